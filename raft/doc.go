@@ -102,8 +102,8 @@
 //     follower. After a refusal, the leader probes for the place where the logs match.
 //   - The next entries carry the new commitIndex. If no entries follow, a heartbeat carries it,
 //     within a fifth of the heartbeat interval.
-//   - With Config.IdleInterval, heartbeats are rarer while all followers are up to date, and learners
-//     get only every fourth one. An unanswered heartbeat is still repeated after a HeartbeatInterval.
+//   - With Config.IdleInterval, heartbeats are rarer while all voters are up to date. An unanswered
+//     heartbeat is still repeated after a HeartbeatInterval. Learners wait four times as long for both.
 //   - Membership changes use joint consensus (section 6), one change at a time, and only after the
 //     leader has committed an entry of its term. The leader leaves the joint configuration by
 //     itself. Learners receive the log but do not count in majorities.

@@ -180,7 +180,7 @@ func (e *encoder) progress(p *progress) {
 	e.n(uint64(p.window.bytes))
 	e.n(p.sentCommit)
 	e.t(p.lastHeard)
-	e.n(uint64(p.rested))
+	e.t(p.heartbeatAt)
 	e.n(p.round)
 	e.snapshot(p.snapshot)
 	e.n(p.offset)

@@ -25,8 +25,8 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[saves]():       "issued durable durableIndex pending hard hardSeq index snapshot held",
 	reflect.TypeFor[pendingSave](): "lastIndex done",
 	reflect.TypeFor[heldMessage](): "after m",
-	reflect.TypeFor[progress](): "id match next probing waiting window sentCommit lastHeard roundTrip arriving rested " +
-		"round snapshot offset received resent",
+	reflect.TypeFor[progress](): "id match next probing waiting window sentCommit lastHeard roundTrip arriving " +
+		"heartbeatAt round snapshot offset received resent",
 	reflect.TypeFor[window]():          "inflight bytes",
 	reflect.TypeFor[sent]():            "last bytes",
 	reflect.TypeFor[reads]():           "round open began index asked waiting leaseUntil handedOver",
@@ -132,6 +132,7 @@ func canonical(c *Core) {
 	}
 	for _, p := range c.peers {
 		past(&p.lastHeard)
+		p.heartbeatAt = 0
 		p.arriving = 0 // only fast networks are modelled
 	}
 	c.reads.leaseUntil = 0 // no model has leases, which depend on clocks

@@ -25,8 +25,8 @@ type progress struct {
 	// sentCommit is the highest commitIndex that we have sent to the follower.
 	sentCommit uint64
 	lastHeard  time.Duration
-	// rested counts the heartbeats in a row that an idle leader did not send to this learner.
-	rested int
+	// heartbeatAt is when the last heartbeat was sent to this follower.
+	heartbeatAt time.Duration
 	// round is the latest round that the follower has answered; see read.go.
 	round uint64
 

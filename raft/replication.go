@@ -99,8 +99,7 @@ func (c *Core) heartbeat() {
 		c.becomeFollower(c.currentTerm, None)
 		return
 	}
-	idle := c.cfg.IdleInterval > 0 && c.idle()
-	if next := c.heartbeatAt + c.cfg.IdleInterval; idle && c.now < next {
+	if next := c.heartbeatAt + c.cfg.IdleInterval; c.now < next && c.idle() {
 		c.heartbeatDeadline = next
 		return
 	}
@@ -109,11 +108,10 @@ func (c *Core) heartbeat() {
 		c.beginRound()
 	}
 	for _, p := range c.peers {
-		if idle && p.rested < learnerShare-1 && !c.Configuration().IsVoter(p.id) {
-			p.rested++
+		if c.rests(p) {
 			continue
 		}
-		p.rested = 0
+		p.heartbeatAt = c.now
 		if p.probing && p.snapshot == nil && p.next > c.log.base && p.next <= c.log.lastIndex() && !c.underWay(p) {
 			c.sendAppend(p)
 		} else {
@@ -151,25 +149,43 @@ func (c *Core) underWay(p *progress) bool {
 	return trip >= c.cfg.HeartbeatInterval && c.now < p.arriving+4*trip+repeatedPacket
 }
 
-// idle reports whether this leader has nothing to do: no read and no entry waits, and all followers
-// are up to date and have answered the last heartbeat. So a lost heartbeat is repeated after a
-// HeartbeatInterval. Followers that are silent for too long do not count.
+// idle reports whether this leader has nothing to do: no read and no entry waits, all followers
+// were sent the commit index, and all voters are up to date. So a heartbeat that a voter has not answered is
+// repeated after a HeartbeatInterval. Followers that are silent for too long do not count.
 func (c *Core) idle() bool {
 	if c.reads.open || c.commitIndex < c.log.lastIndex() {
 		return false
 	}
 	for _, p := range c.peers {
-		upToDate := p.match == c.log.lastIndex() && p.sentCommit == c.commitIndex && (p.lastHeard > c.heartbeatAt || p.rested > 0)
-		if !upToDate && !c.silent(p) {
+		waits := p.sentCommit < c.commitIndex || !c.upToDate(p) && c.Configuration().IsVoter(p.id)
+		if waits && !c.silent(p) {
 			return false
 		}
 	}
 	return true
 }
 
-// An idle leader sends learners only every learnerShare-th heartbeat: no election waits for them, and a room
-// may have many. So a learner and its leader also wait learnerShare times as long before they miss one another.
+// upToDate reports whether a follower has the whole log, and has answered its last heartbeat.
+func (c *Core) upToDate(p *progress) bool {
+	return p.match == c.log.lastIndex() && p.lastHeard > p.heartbeatAt
+}
+
+// With an IdleInterval, learners wait learnerShare times as long for a heartbeat as voters: no election waits for
+// them, and a room may have many. So a learner and its leader also wait that much longer before they miss one another.
 const learnerShare = 4
+
+// rests reports whether a follower is a learner whose heartbeat is not due. Each learner has its own pace, so a slow
+// one causes no messages to the others.
+func (c *Core) rests(p *progress) bool {
+	if c.cfg.IdleInterval == 0 || p.sentCommit < c.commitIndex || c.Configuration().IsVoter(p.id) {
+		return false
+	}
+	interval := c.cfg.HeartbeatInterval
+	if c.upToDate(p) || c.silent(p) {
+		interval = c.cfg.IdleInterval
+	}
+	return c.now < p.heartbeatAt+learnerShare*interval
+}
 
 // patience returns the shortest silence after which a follower and its leader miss one another. voter says whether
 // the follower is one.

@@ -137,8 +137,8 @@ func TestIdleInterval(t *testing.T) {
 	next(cfg.IdleInterval - time.Millisecond)
 }
 
-// Learners get every fourth heartbeat of an idle leader. An unanswered one is repeated soon. A learner does
-// not miss its leader meanwhile.
+// Learners get every fourth heartbeat of an idle leader. An unanswered one is repeated sooner, but
+// only to that learner. A learner does not miss its leader meanwhile.
 func TestLearnersHearLess(t *testing.T) {
 	cfg := testConfig()
 	cfg.IdleInterval = 150 * time.Millisecond
@@ -156,13 +156,22 @@ func TestLearnersHearLess(t *testing.T) {
 			step(t, c, Message{Type: AppendEntriesReply, From: m.To, Term: 2, LogIndex: c.log.lastIndex(), Round: m.Round})
 		}
 	}
-	for i, want := range []time.Duration{4 * cfg.IdleInterval, 4 * cfg.IdleInterval, c.cfg.HeartbeatInterval, 4 * cfg.IdleInterval} {
-		if gap := times[3][i+1] - times[3][i]; gap != want {
+	for i, idles := range []time.Duration{4, 4, 2, 4} {
+		if gap, want := times[3][i+1]-times[3][i], idles*cfg.IdleInterval; gap != want {
 			t.Errorf("heartbeat %d for the learner comes after %v, want %v", i+1, gap, want)
 		}
 	}
-	if gap := times[2][1] - times[2][0]; gap != cfg.IdleInterval {
-		t.Errorf("the voter hears after %v", gap)
+	for i, at := range times[2][1:] {
+		if gap := at - times[2][i]; gap != cfg.IdleInterval {
+			t.Errorf("the voter hears heartbeat %d after %v", i+1, gap)
+		}
+	}
+
+	c.Propose(c.now, []byte("x"))
+	drain(t, c)
+	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: c.log.lastIndex()})
+	if told := ofType(timeout(t, c), AppendEntries); len(told) != 2 || told[1].Commit != c.log.lastIndex() {
+		t.Errorf("the commit is told by %v", told)
 	}
 
 	cfg.ID = 3
