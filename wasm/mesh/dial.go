@@ -91,18 +91,30 @@ func (m *Mesh) offers(p *peer) bool {
 	return m.cfg.Self.ID < p.ID
 }
 
-// dial makes a connection to a peer, or asks the peer for an offer, when it is time.
+// dial calls a peer if this server needs the connection, and it is time.
 func (m *Mesh) dial(now time.Duration, p *peer) {
 	switch {
-	case !m.begun() || !p.listed || p.webrtc != nil || now < p.dialAt:
+	case !p.needed || p.webrtc != nil || now < p.dialAt:
+	case p.inTurn && m.isBusy(now):
+		p.dialAt = now + turnEvery
+	default:
+		m.call(now, p)
+	}
+}
+
+// call makes a connection to a peer that has no connection, or asks the peer for an offer.
+func (m *Mesh) call(now time.Duration, p *peer) {
+	switch {
+	case !m.begun() || !p.listed || p.webrtc != nil:
 	case m.cfg.NoWebRTC || p.noWebRTC:
 		p.dialAt = never
 	case m.offers(p):
+		p.busyUntil = now + requestAfter
 		p.number = max(p.number+1, uint32(now/time.Millisecond)) // higher than before, even if the peer was forgotten
 		m.connectTo(now, p, nil)
 	default:
 		m.signal(p.Peer, signal{Kind: signalRequest})
-		p.dialAt = now + requestAfter
+		p.dialAt, p.busyUntil = now+requestAfter, now+requestAfter
 	}
 }
 
@@ -270,6 +282,7 @@ func (m *Mesh) signaled(now time.Duration, from Peer, payload []byte) {
 				m.closeLine(now, l, errors.New("the peer has lost the connection"))
 			}
 			m.dialNow(now, p)
+			m.call(now, p) // also if this server does not need the peer, or the peer's turn has not come
 		}
 	case signalOffer:
 		if m.offers(p) || s.Number <= p.number {

@@ -9,6 +9,8 @@
 //
 //	signaling     lists who is in the room, and carries sealed signals       room.go
 //	   |
+//	in a large room: is one of the two a hub?                                hubs.go
+//	   |
 //	offer, answer, candidates -> a WebRTC connection, made again if it ends  dial.go, pion.go
 //	   |
 //	a line: a channel to one peer over one wire. Is the peer there?          line.go
@@ -64,7 +66,7 @@
 //	offer      a session description: a new connection, with a higher number than any before
 //	answer     the same, to the offer of this number
 //	candidate  an address for the connection of this number
-//	request    asks for an offer: no offer came, or the connection is lost
+//	request    asks for an offer: no offer came, the connection is lost, or only the sender needs it
 //	unable     answers an offer or a request: the sender cannot make WebRTC connections
 //	prove      a question that only an older run of the same server can answer
 //	proof      the answer to that question

@@ -31,6 +31,12 @@ type peer struct {
 	number   uint32        // of the last WebRTC connection
 	failures int           // how many connections in a row did not last
 	dialAt   time.Duration // when to make the next one, or to ask the peer for an offer
+
+	// See hubs.go.
+	oneOfMany bool          // the room is large, and this is no pair of two hubs
+	needed    bool          // this server dials it
+	inTurn    bool          // but only while it makes few other connections
+	busyUntil time.Duration // until when the last call counts as a connection that is being made
 }
 
 func (p *peer) lines() []*line {
@@ -60,7 +66,7 @@ func (p *peer) reached() bool { return p.webrtc.open() || p.broadcast.open() }
 // due returns the time at which tick has something to do for the peer.
 func (p *peer) due(peers int) time.Duration {
 	due := never
-	if p.listed && p.webrtc == nil {
+	if p.listed && p.needed && p.webrtc == nil {
 		due = p.dialAt
 	}
 	for _, l := range p.lines() {

@@ -39,6 +39,7 @@ type Status struct {
 type Link struct {
 	Peer   Peer
 	Listed bool // by signaling
+	Needed bool // false if both servers of a large room are no hubs. Then this server does not dial
 	Near   bool // it is in another tab of this browser, and answers there
 	// Wire carries the frames since Since, a time of Config.Clock. It is empty if the peer is not
 	// up.
@@ -60,7 +61,8 @@ func (m *Mesh) Status() Status {
 	}
 	now := m.cfg.Clock.Now()
 	for _, p := range m.peers {
-		k := Link{Peer: p.Peer, Listed: p.listed, Near: p.broadcast.open(), Wire: p.wire, Since: p.since, State: "waiting"}
+		k := Link{Peer: p.Peer, Listed: p.listed, Needed: p.needed, Near: p.broadcast.open(), Wire: p.wire,
+			Since: p.since, State: "waiting"}
 		if m.cfg.NoWebRTC || p.noWebRTC {
 			k.State = "down"
 		}
@@ -70,6 +72,13 @@ func (m *Mesh) Status() Status {
 		s.Links = append(s.Links, k)
 	}
 	return s
+}
+
+// Connected returns the number of peers that are up.
+func (m *Mesh) Connected() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.up)
 }
 
 func (l *line) state(now time.Duration) string {
@@ -111,6 +120,7 @@ func (m listener) Welcome(peers []signaling.Peer) {
 		for _, p := range m.peers {
 			m.forget(p)
 		}
+		m.chooseNeeded(now)
 		m.beginIfOnly(now)
 	})
 }
@@ -119,7 +129,12 @@ func (m listener) useICE(servers []signaling.ICEServer) {
 	m.do(func(time.Duration) { m.iceServers = servers })
 }
 
-func (m listener) Joined(p signaling.Peer) { m.do(func(now time.Duration) { m.joined(now, p) }) }
+func (m listener) Joined(p signaling.Peer) {
+	m.do(func(now time.Duration) {
+		m.joined(now, p)
+		m.chooseNeeded(now)
+	})
+}
 
 func (m listener) Left(s signaling.Peer) {
 	m.do(func(now time.Duration) {
@@ -135,6 +150,7 @@ func (m listener) Left(s signaling.Peer) {
 			l.ask(now, leftWithin)
 		}
 		m.forget(p)
+		m.chooseNeeded(now)
 	})
 }
 
@@ -185,7 +201,6 @@ func (m *Mesh) joined(now time.Duration, s signaling.Peer) {
 	if p.dialAt = now; !m.offers(p) {
 		p.dialAt += requestAfter
 	}
-	m.dial(now, p)
 }
 
 // peerOf converts a peer. The client has checked its form.

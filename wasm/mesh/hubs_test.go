@@ -1,0 +1,122 @@
+package mesh
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+)
+
+func fewLinks(cfg *Config) { cfg.SmallRoom = 4 }
+
+// crowd starts n servers in browsers of their own. Their ids are in another order than their starts.
+func (w *world) crowd(n int) (all []*guest) {
+	for i := range n {
+		all = append(all, w.join(raft.ID(1+i*29%n), alone, fewLinks))
+	}
+	time.Sleep(time.Second)
+	return all
+}
+
+func except(all []*guest, one *guest) []*guest {
+	return slices.DeleteFunc(slices.Clone(all), func(g *guest) bool { return g == one })
+}
+
+func TestConnectionsGrowWithTheServers(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := w.crowd(64)
+		hubs := all[:5]
+		for _, g := range hubs { // the others do not know it
+			g.SetHubs([]raft.ID{g.self.ID})
+		}
+		time.Sleep(time.Second) // less than requestAfter
+		for _, g := range hubs {
+			g.linked(except(all, g)...)
+		}
+		time.Sleep(time.Minute)
+		for _, g := range all[5:] {
+			g.linked(hubs...)
+		}
+		w.change(func() {
+			if pairs := 5*59 + 10; w.made != 2*pairs {
+				t.Errorf("%d ends of connections were made for %d pairs", w.made, pairs)
+			}
+		})
+	})
+}
+
+func TestOldestServersReplaceLostHubs(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := w.crowd(10)
+		all[9].linked(all[0], all[1])
+		all[0].kill()
+		all[1].kill()
+		time.Sleep(time.Second)
+		all[9].linked(all[2], all[3])
+		all[2].linked(all[3:]...)
+	})
+}
+
+func TestOlderPageIsConnectedToAll(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := w.crowd(10)
+		older := w.join(5<<32, alone) // all others would have to offer
+		time.Sleep(requestAfter + time.Second)
+		older.linked(all...)
+	})
+}
+
+func TestRoomThatShrinksConnectsAll(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := w.crowd(6)
+		all[5].linked(all[0], all[1])
+		all[2].kill()
+		all[3].kill()
+		time.Sleep(time.Second)
+		all[5].linked(all[0], all[1], all[4])
+	})
+}
+
+func TestHubMakesFewConnectionsAtATime(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := w.crowd(30)
+		hub, calls := all[29], 0
+		w.change(func() {
+			w.tamper = func(from, _ Peer, kind string) bool {
+				if from == hub.self && (kind == signalOffer || kind == signalRequest) {
+					calls++
+				}
+				return true
+			}
+		})
+		hub.SetHubs([]raft.ID{hub.self.ID})
+		time.Sleep(requestAfter - time.Millisecond)
+		w.change(func() {
+			if w.tamper = nil; calls != atATime {
+				t.Errorf("the hub called %d servers, of which none answered", calls)
+			}
+		})
+		time.Sleep(connectWithin)
+		hub.linked(all[:29]...)
+	})
+}
+
+// Each slow answer once caused more pings, so the hubs of a busy room never recovered.
+func TestSlowHubGetsNoMorePings(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := w.crowd(30)
+		time.Sleep(time.Minute)
+		pings := func() (n uint32) {
+			all[29].do(func(time.Duration) { n -= all[29].pings })
+			time.Sleep(time.Minute)
+			all[29].do(func(time.Duration) { n += all[29].pings })
+			return n
+		}
+		all[0].line.Delay(300 * time.Millisecond)
+		all[1].line.Delay(300 * time.Millisecond)
+		if n, most := pings(), oldestHubs*uint32(1+time.Minute/(29*pingGap)); n > most {
+			t.Errorf("%d pings in a minute, want at most %d", n, most)
+		}
+	})
+}
