@@ -21,7 +21,7 @@
 //	open_js.go                                 the server of a page
 //	lock.go, upgrade.go, room.go, teaching.go,
 //	foundation.go, state.go, controls.go       what people and pages ask of a server
-//	frames.go, run.go                          one run, and its frames
+//	frames.go, hubs.go, run.go                 one run, its frames, and a large room
 //	commands.go, pages.go, presence.go         the map's clients
 //	runs.go, ends.go, phases.go                one run after another, and why they end
 //	server.go, codes.go                        a server's settings, and the codes of failed commands

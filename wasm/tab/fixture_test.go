@@ -61,6 +61,8 @@ type world struct {
 	limits signaling.Limits
 	// isOld is Config.isOld of the servers that are started next.
 	isOld bool
+	// smallRoom is their Config.smallRoom.
+	smallRoom int
 
 	mu      sync.Mutex
 	servers []*testServer
@@ -184,7 +186,7 @@ func (w *world) start(kind signaling.Kind, home Home) *testServer {
 		Room: room, Signal: signal, Page: "http://" + w.addr + "/",
 		Kind: kind, Home: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true },
-		Settings:      w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld,
+		Settings:      w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
 	})
 	s.Server = server
 	w.mu.Lock()

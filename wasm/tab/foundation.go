@@ -1,6 +1,7 @@
 package tab
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -44,7 +45,8 @@ func (s *Server) FoundAnew(from raft.ID) error {
 		return newFailure(CodeInvalid, "this room's cluster can go on as it is, or will soon")
 	default:
 		if from = r.longest(); from != s.id {
-			if !r.mesh.Send(from, []byte{frameFoundAnew}) {
+			if !r.mesh.Send(from, []byte{frameFoundAnew}) &&
+				!r.mesh.Send(r.telemetry.about(from).via, []byte(string(frameFoundAnew)+from.String())) {
 				return fmt.Errorf("%s, which has the longest log, is not connected to this server. Try again", view.Name(from))
 			}
 			return nil
@@ -91,11 +93,13 @@ func (r *run) longest() raft.ID {
 		return r.s.id
 	}
 	best, own := r.s.id, r.digest()
-	for _, k := range r.mesh.Status().Links {
-		kn := r.telemetry.about(k.Peer.ID)
-		if d := kn.digest; k.Wire != "" && kn.at > 0 && st.Configuration.IsMember(k.Peer.ID) &&
-			(d.LastTerm > own.LastTerm || d.LastTerm == own.LastTerm && (d.LastIndex > own.LastIndex || d.LastIndex == own.LastIndex && k.Peer.ID > best)) {
-			best, own = k.Peer.ID, d
+	for _, m := range r.s.State().Members {
+		kn := r.telemetry.about(m.ID)
+		d := kn.digest
+		order := cmp.Or(cmp.Compare(d.LastTerm, own.LastTerm), cmp.Compare(d.LastIndex, own.LastIndex),
+			cmp.Compare(m.ID, best))
+		if m.Transport != "" && kn.at > 0 && order > 0 {
+			best, own = m.ID, d
 		}
 	}
 	return best

@@ -18,24 +18,33 @@ type notes struct {
 	mu sync.Mutex
 	// members are all that were members during this run, at most maxKnown.
 	members    map[raft.ID]bool
-	trouble    error         // why the cluster does not let this server in, if a peer has told
-	leaderless time.Duration // since when no leader is known; negative if one is
-	refused    string        // the sender of the last refused message, and the reason
-	refusedAt  time.Duration // when this was last reported
+	conf       raft.Configuration // the present one
+	trouble    error              // why the cluster does not let this server in, if a peer has told
+	leaderless time.Duration      // since when no leader is known; negative if one is
+	refused    string             // the sender of the last refused message, and the reason
+	refusedAt  time.Duration      // when this was last reported
 	// arrived is how much has come of the snapshot that a leader sends, and arriving its size, in bytes.
 	arrived, arriving uint64
 }
 
 // setMembers notes the present members.
-func (n *notes) setMembers(ids []raft.ID) {
+func (n *notes) setMembers(conf raft.Configuration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.members == nil || len(n.members) > maxKnown {
 		n.members = map[raft.ID]bool{}
 	}
-	for _, id := range ids {
+	n.conf = conf
+	for _, id := range conf.Members() {
 		n.members[id] = true
 	}
+}
+
+// areVoters reports whether both servers vote.
+func (n *notes) areVoters(a, b raft.ID) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.conf.IsVoter(a) && n.conf.IsVoter(b)
 }
 
 // setTrouble notes a reason why this server may not be let in.

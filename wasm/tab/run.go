@@ -1,6 +1,7 @@
 package tab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -26,7 +27,6 @@ type run struct {
 	faults    *node.Faults // of the links to the others
 	machine   *kv.Map
 	node      *node.Node
-	started   chan struct{} // closed when node is set; the node's first events can come before
 	telemetry *telemetry
 	commands  commands
 	pages     pages
@@ -35,6 +35,9 @@ type run struct {
 	written   []string      // keys, since the last event "apply"; only the node's loop uses this
 	search    search        // for extras
 	notes     notes
+	changed   chan struct{} // holds a value until followRoom has seen a change
+	asked     raft.ID       // the hub that lookAtRoom asked last
+	askedAt   time.Duration
 }
 
 // begin makes a run: its storage, the mesh, and the node that uses both. The node receives nothing
@@ -48,11 +51,12 @@ func (s *Server) begin(number int) (*run, error) {
 	}
 	self := mesh.Peer{ID: s.id, Incarnation: mesh.NewIncarnation(), Kind: s.cfg.Kind}
 	r := &run{s: s, number: number, self: self, began: s.cfg.Clock.Now(), storage: storage, faults: node.NewFaults(s.slowClock, newRand()),
-		machine: kv.NewMap(), started: make(chan struct{}), commands: commands{clock: s.slowClock}, notes: notes{leaderless: s.cfg.Clock.Now()}}
+		machine: kv.NewMap(), changed: make(chan struct{}, 1), commands: commands{clock: s.slowClock},
+		notes: notes{leaderless: s.cfg.Clock.Now()}}
 	r.mesh = mesh.Open(mesh.Config{
 		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster, NoWebRTC: s.cfg.NoWebRTC,
 		Clock: s.cfg.Clock, Logger: s.cfg.Logger, Loopback: s.cfg.Loopback, Prove: s.cfg.Home.Prove, Greet: r.greeting,
-		MayOvertake: wire.MayOvertake,
+		MayOvertake: wire.MayOvertake, SmallRoom: cmp.Or(s.cfg.smallRoom, smallRoom),
 	})
 	r.machine.OnWrite(func(key string) { r.written = append(r.written, key) })
 	r.search.run = r
@@ -68,7 +72,6 @@ func (s *Server) begin(number int) (*run, error) {
 		storage.Close()
 		return nil, err
 	}
-	close(r.started)
 	return r, nil
 }
 
@@ -79,11 +82,12 @@ func (r *run) open() {
 	r.s.applyTeaching()
 	r.telemetry.open()
 	r.pages.open()
-	r.noteMembers()
 	r.search.begin()
 	if r.node.Status().Leader != raft.None { // the only voter of a cluster leads by now
 		r.search.end()
 	}
+	r.lookAtRoom()
+	go r.followRoom()
 	go r.mesh.Run(r.handle)
 	go func() {
 		<-r.node.Done()
@@ -155,7 +159,7 @@ func (r *run) observe(e node.Event) {
 		}
 		r.noteMessage("received", e.Peer, e.Message)
 	case node.EventMembers:
-		go r.noteMembers()
+		r.roomChanged()
 		r.s.emit("peer", view.PeerEvent{Reason: "members"})
 	case node.EventSnapshot, node.EventRestored:
 		r.notes.setSnapshot(nil)
@@ -209,12 +213,6 @@ func (r *run) refuse(from raft.ID, why error) {
 	}
 }
 
-func (r *run) noteMembers() {
-	<-r.started
-	conf := r.node.Status().Configuration
-	r.notes.setMembers(conf.Members())
-}
-
 // noteLeader is called when the known leader may have changed.
 func (r *run) noteLeader(leader raft.ID) {
 	if leader != raft.None {
@@ -241,10 +239,10 @@ func (r *run) digest() digest {
 	if last := r.node.Entries(st.LastIndex, st.LastIndex); len(last) > 0 {
 		lastTerm = last[0].Term
 	}
-	d := digest{Standing: view.StandingOf(st, page), LastTerm: lastTerm, Lesson: lesson, Version: kv.Version,
-		Traces: r.node.Traces(raft.None), Name: view.GivenName(r.s.id)}
+	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
+		Traces: r.node.Traces(raft.None), Name: view.GivenName(r.s.id), Connected: max(1, r.mesh.Connected())}
 	if r.s.cfg.isOld {
-		d.Version = 0
+		d.Version, d.Connected = 0, 0
 	}
 	return d
 }

@@ -47,6 +47,8 @@ type Config struct {
 	Ended func(why error)
 	// isOld makes the server look like one whose program knows the first commands only: for tests.
 	isOld bool
+	// smallRoom, if set, takes the place of the constant: for tests.
+	smallRoom int
 }
 
 // Extras is how a server has its page run extras.

@@ -84,7 +84,7 @@ func (s *Server) applyTeaching() {
 }
 
 // Campaign makes the election timeouts of servers pass now; without ids, that of this server. A
-// leader has no election timeout.
+// leader has no election timeout, and a standby never campaigns.
 func (s *Server) Campaign(ids ...raft.ID) error {
 	r, stopped := s.running()
 	if stopped != nil {
@@ -95,7 +95,7 @@ func (s *Server) Campaign(ids ...raft.ID) error {
 	for _, id := range ids {
 		if id == s.id {
 			self = true
-		} else if !r.mesh.Send(id, []byte{frameCampaign}) {
+		} else if !r.mesh.Send(id, []byte{frameCampaign}) && r.telemetry.about(id).via == raft.None {
 			err = fmt.Errorf("%s is not connected to this server", view.Name(id))
 		}
 	}

@@ -3,6 +3,7 @@ package tab
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"math"
 	"sync"
 	"time"
@@ -14,7 +15,10 @@ import (
 
 // telemetry.go: servers send one another digests of their state, for people to look at. Digests
 // never reach the core. A server sends one to all connected servers soon after a change, and every
-// digestIdle without one, or more rarely in a large room. A lost digest is not repeated.
+// digestIdle without one. A lost digest is not repeated.
+//
+// In a large room digests would be most of what servers do. There only the voters tell one another
+// at this pace. All others get digests more rarely.
 //
 // A digest also carries the node's Traces, which show when storage has gone back in time. So a server
 // that connects gets a digest at once.
@@ -25,8 +29,10 @@ const (
 	// digestAfter is the time from a change to the digest of it. Elections and commits change more at once,
 	// and need the processor.
 	digestAfter = 50 * time.Millisecond
+	// gapShare is the same in a large room, for each other server, unless both ends vote.
+	gapShare = 30 * time.Millisecond
 	// digestIdle is the time between two digests if nothing changes. In a large room it is digestShare for
-	// each receiver, up to digestRare: all servers send to all others. That is less than view.StaleAfter.
+	// each other server, up to digestRare. That is less than view.StaleAfter.
 	digestIdle  = 2 * time.Second
 	digestShare = 130 * time.Millisecond
 	digestRare  = 4 * time.Second
@@ -38,27 +44,38 @@ const (
 const (
 	frameDigest    = 'd' // a digest follows
 	frameCampaign  = 'c' // makes the server's election timeout pass
-	frameFoundAnew = 'f' // makes the server found the room's cluster anew
+	frameFoundAnew = 'f' // makes the server found the room's cluster anew. An id may follow: then that server does it
 	frameUpgrade   = 'u' // asks the leader to upgrade the cluster: see upgrade.go
+	frameAskOthers = 'a' // asks a hub for frameOthers: see hubs.go
+	frameOthers    = 'o' // what the other servers have told a hub
 )
 
 // digest is the report of a server about itself. Its frame is frameDigest and then JSON.
 type digest struct {
-	view.Standing
-	LastTerm uint64  `json:"lastTerm"` // of the log's last entry
-	Lesson   *lesson `json:"lesson"`
-	Traces   string  `json:"traces"`
-	Version  uint8   `json:"version"` // of the newest commands that the program knows; 0 in old programs
+	summary
+	Lesson *lesson `json:"lesson"`
+	Traces string  `json:"traces"`
 	// Name is view.GivenName. Old programs neither tell nor read it.
 	Name string `json:"name,omitempty"`
+	// Connected is the number of servers that are connected. Old programs do not tell it.
+	Connected int `json:"connected,omitempty"`
 }
 
-func (d digest) frame() []byte {
-	text, err := json.Marshal(d)
+// summary is the part of a digest that a hub passes on, besides the name.
+type summary struct {
+	view.Standing
+	LastTerm uint64 `json:"lastTerm"` // of the log's last entry
+	Version  uint8  `json:"version"`  // of the newest commands that the program knows; 0 in old programs
+}
+
+func (d digest) frame() []byte { return jsonFrame(frameDigest, d) }
+
+func jsonFrame(kind byte, value any) []byte {
+	text, err := json.Marshal(value)
 	if err != nil {
 		panic(err) // our own type
 	}
-	return append([]byte{frameDigest}, text...)
+	return append([]byte{kind}, text...)
 }
 
 // telemetry sends a server's digests and keeps those of the others.
@@ -66,15 +83,18 @@ type telemetry struct {
 	clock node.Clock
 	// own returns the digest of this server.
 	own func() digest
-	// send sends a frame to all connected servers, or drops it, and returns their number. It does not wait.
-	send  func(frame []byte) int
+	// send sends a frame to all connected servers, or only from a voter to the other voters. It may drop the
+	// frame, and does not wait. It returns the number of other servers in the room.
+	send  func(frame []byte, toAll bool) int
 	timer node.Timer
 
 	mu     sync.Mutex
 	others map[raft.ID]*known
-	opened bool // and not closed
-	last   digest
+	opened bool          // and not closed
+	last   digest        // that was sent to all
+	latest digest        // that was sent to the voters at least
 	sentAt time.Duration // when last was sent
+	gap    time.Duration // until all get a changed one
 	idle   time.Duration // until it is sent again
 	toldAt time.Duration // when own was called last
 	dueAt  time.Duration // when the timer is to fire; 0 if it is not set
@@ -86,9 +106,10 @@ type known struct {
 	frame  []byte        // that brought it
 	rate   float64       // applied entries a second, between the last two digests
 	at     time.Duration // when the digest came; 0 if none has come
+	via    raft.ID       // the hub that has passed the digest on; None if it came directly
 }
 
-func newTelemetry(clock node.Clock, own func() digest, send func(frame []byte) int) *telemetry {
+func newTelemetry(clock node.Clock, own func() digest, send func(frame []byte, toAll bool) int) *telemetry {
 	t := &telemetry{clock: clock, own: own, send: send, others: map[raft.ID]*known{}, idle: digestIdle}
 	t.timer = clock.Timer(t.report)
 	return t
@@ -132,9 +153,20 @@ func (t *telemetry) report() {
 	defer t.mu.Unlock()
 	now := t.clock.Now()
 	t.toldAt, t.dueAt = now, 0
-	if t.opened && (d != t.last || now-t.sentAt >= t.idle) {
-		t.last, t.sentAt = d, now
-		t.idle = min(max(digestIdle, time.Duration(t.send(d.frame()))*digestShare), digestRare)
+	switch since := now - t.sentAt; {
+	case !t.opened:
+	case since >= t.idle || d != t.last && since >= t.gap || d.Lesson != t.last.Lesson:
+		others := t.send(d.frame(), true)
+		t.last, t.sentAt, t.gap = d, now, 0
+		t.idle = min(max(digestIdle, time.Duration(others)*digestShare), digestRare)
+		if others >= smallRoom {
+			t.gap = min(time.Duration(others)*gapShare, digestIdle)
+		}
+	case d != t.latest:
+		t.send(d.frame(), false)
+	}
+	if t.latest = d; d != t.last {
+		t.arm(t.sentAt + t.gap)
 	}
 	t.arm(t.sentAt + t.idle)
 }
@@ -149,6 +181,26 @@ func (t *telemetry) receive(from raft.ID, frame []byte) (d digest, err error) {
 	} else if err := json.Unmarshal(frame[1:], &d); err != nil {
 		return d, err
 	}
+	t.keep(from, d).frame = frame
+	return d, nil
+}
+
+// receiveVia takes the digests that a hub has passed on. They replace all that came in this way before.
+func (t *telemetry) receiveVia(hub raft.ID, digests map[raft.ID]digest) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, d := range digests {
+		t.keep(id, d).via = hub
+	}
+	maps.DeleteFunc(t.others, func(id raft.ID, k *known) bool {
+		_, isTold := digests[id]
+		return k.via != raft.None && !isTold
+	})
+}
+
+// keep notes the digest of a server. The caller holds mu.
+func (t *telemetry) keep(from raft.ID, d digest) *known {
+	k := t.others[from]
 	if k == nil {
 		if len(t.others) >= maxKnown {
 			clear(t.others) // connected servers send another digest soon
@@ -161,9 +213,9 @@ func (t *telemetry) receive(from raft.ID, frame []byte) (d digest, err error) {
 	if k.at > 0 && now > k.at && d.LastApplied > k.digest.LastApplied {
 		k.rate = math.Round(float64(d.LastApplied-k.digest.LastApplied) / (now - k.at).Seconds())
 	}
-	k.digest, k.frame, k.at = d, frame, now
+	*k = known{digest: d, rate: k.rate, at: now}
 	view.GiveName(from, d.Name)
-	return d, nil
+	return k
 }
 
 // about returns what is known about a server.
@@ -183,7 +235,7 @@ func (t *telemetry) reports() map[raft.ID]view.Report {
 	out := make(map[raft.ID]view.Report, len(t.others))
 	for id, k := range t.others {
 		if k.at > 0 {
-			out[id] = view.Report{Standing: k.digest.Standing, At: k.at, Rate: k.rate}
+			out[id] = view.Report{Standing: k.digest.Standing, At: k.at, Rate: k.rate, Via: k.via}
 		}
 	}
 	return out

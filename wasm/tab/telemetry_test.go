@@ -52,8 +52,9 @@ func (tl *teller) reset() {
 }
 
 type sentDigest struct {
-	at time.Duration
-	d  digest
+	at    time.Duration
+	d     digest
+	toAll bool
 }
 
 // inVirtualTime runs a test with a teller.
@@ -69,14 +70,14 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, tl *teller)) {
 				tl.asked++
 				return tl.is
 			},
-			func(frame []byte) int {
+			func(frame []byte, toAll bool) int {
 				var d digest
 				if err := json.Unmarshal(frame[1:], &d); err != nil || frame[0] != frameDigest {
 					t.Errorf("%q: %v", frame, err)
 				}
 				tl.lock.Lock()
 				defer tl.lock.Unlock()
-				tl.sent = append(tl.sent, sentDigest{tl.clock.Now(), d})
+				tl.sent = append(tl.sent, sentDigest{tl.clock.Now(), d, toAll})
 				return tl.receivers
 			})
 		tl.open()
@@ -89,6 +90,32 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, tl *teller)) {
 func (tl *teller) run(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
+}
+
+func TestLargeRoomTellsStandbysMoreRarely(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, tl *teller) {
+		tl.change(func(*digest) { tl.receivers = 50 })
+		tl.run(time.Minute)
+		tl.reset()
+		for range 600 { // for six seconds
+			tl.change(func(d *digest) { d.LastIndex++ })
+			tl.run(10 * time.Millisecond)
+		}
+		tl.run(50 * gapShare)
+		sent, _ := tl.look()
+		toAll := slices.DeleteFunc(slices.Clone(sent), func(s sentDigest) bool { return !s.toAll })
+		if len(sent) < 30 || len(toAll) > 6 || toAll[len(toAll)-1].d.LastIndex != 600 {
+			t.Errorf("voters got %d digests, and all others these: %+v", len(sent), toAll)
+		}
+		for version := range uint64(2) { // a partition must begin everywhere at once
+			tl.reset()
+			tl.change(func(d *digest) { d.Lesson = &lesson{Version: version} })
+			tl.run(digestGap)
+			if sent, _ := tl.look(); len(sent) != 1 || !sent[0].toAll {
+				t.Errorf("after new settings it sent %+v", sent)
+			}
+		}
+	})
 }
 
 func TestTelemetryIdle(t *testing.T) {
@@ -309,7 +336,8 @@ func TestTelemetryChangesNothing(t *testing.T) {
 		before := leader.State()
 		r, _ := s.current()
 		r.telemetry.close()
-		forged := digest{Standing: view.Standing{Role: "leader", Term: 1 << 40, Leader: s.id, VotedFor: s.id, LastIndex: 1 << 50, CommitIndex: 1 << 50}}
+		forged := digest{summary: summary{Standing: view.Standing{Role: "leader", Term: 1 << 40, Leader: s.id,
+			VotedFor: s.id, LastIndex: 1 << 50, CommitIndex: 1 << 50}}}
 		r.mesh.Send(leader.id, forged.frame())
 		r.mesh.Send(leader.id, []byte{frameDigest, 1, 2, 3})
 		w.await("the forged digest to be shown, and the damaged one refused", func() bool {

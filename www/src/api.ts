@@ -60,6 +60,10 @@ export interface Member extends Standing {
    * WebRTC. */
   link: Link;
   transport: Transport;
+  /** In a room of more than 12 servers, two that do not vote are not connected to each other. Then this
+   * is the id of the server that passes the reports on, and link and transport are those to it.
+   * Otherwise empty. */
+  via: string;
   /** True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
    * does not stop the reports of the servers. */
   blocked: boolean;

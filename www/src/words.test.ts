@@ -9,7 +9,8 @@ import {
 function member(id: string, name: string, more: Partial<Member> = {}): Member {
   return {
     id, name, role: "follower", voter: true, self: false, reachable: true,
-    term: 3, matchIndex: null, nextIndex: null, progress: null, removalMs: null, rttMs: 1, link: "open", transport: "webrtc", blocked: false,
+    term: 3, matchIndex: null, nextIndex: null, progress: null, removalMs: null, rttMs: 1, link: "open",
+    transport: "webrtc", via: "", blocked: false,
     leader: "a1", votedFor: "a1", commitIndex: 9, lastApplied: 9, lastIndex: 9, durableIndex: 9, snapshotIndex: 0,
     appliedPerSecond: 0, hidden: false, host: "", ageMs: 40, stale: false, ...more,
   };
@@ -32,6 +33,7 @@ test("a link, in words", () => {
   assert.equal(linkWords(member("a", "heron")), "connected by WebRTC");
   assert.equal(linkWords(member("a", "heron", { transport: "broadcast" })), "connected inside this browser, by BroadcastChannel");
   assert.equal(linkWords(member("a", "heron", { link: "connecting", transport: "" })), "connecting");
+  assert.match(linkWords(member("a", "heron", { via: "b" })), /^connected to the servers that vote/);
   assert.equal(linkWords(member("a", "heron", { blocked: true })), "cut off from this tab");
   assert.equal(linkWords(member("a", "heron", { link: "self", transport: "" })), "this tab");
 });
@@ -227,4 +229,10 @@ test("what a lesson has changed, in words", () => {
   // A server behind a partition still reports its role. A server behind a cut link does not.
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true })), "leader");
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true, stale: true })), "away");
+});
+
+test("the line of a working room counts those that stand by", () => {
+  const standby = (id: string, reachable: boolean) => member(id, id, { role: "standby", voter: false, reachable });
+  const members = [...state().members, standby("d4", true), standby("e5", false)];
+  assert.equal(wellWords(state({ members })), "4 servers (3 vote), heron leads.");
 });

@@ -34,6 +34,7 @@ const transports: Record<Transport, string> = {
 /** Describes the link to a member: its state and its transport. */
 export function linkWords(member: Member): string {
   if (member.blocked) return "cut off from this tab";
+  if (member.via && member.reachable) return "connected to the servers that vote, which pass its reports on";
   const how = links[member.link] ?? member.link;
   const by = transports[member.transport] ?? member.transport;
   return by ? `${how} ${by}` : how;
@@ -45,8 +46,9 @@ export function membersOf(state: State): Member[] {
   const members = [...state.members];
   if (!members.some((member) => member.self)) {
     members.push({
-      ...state, voter: false, self: true, reachable: true, matchIndex: null, nextIndex: null, progress: null, removalMs: null,
-      rttMs: null, link: "self", transport: "", blocked: false, appliedPerSecond: 0, ageMs: 0, stale: false,
+      ...state, voter: false, self: true, reachable: true, matchIndex: null, nextIndex: null, progress: null,
+      removalMs: null, rttMs: null, link: "self", transport: "", via: "", blocked: false, appliedPerSecond: 0,
+      ageMs: 0, stale: false,
     });
   }
   return members.sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
@@ -200,7 +202,10 @@ export function wellWords(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (state.role === "joining" || (alive < needed && state.teaching.groups.length === 0)) return "Looking for the room's other servers.";
   const here = state.members.filter((member) => hostWords(member, state) === "in this tab").length; // besides its own
-  const servers = (alive < voters ? `${alive} of ${voters} servers connected` : count(voters, "server")) + (here > 0 ? `, ${here + 1} in this tab` : "");
+  const standbys = state.members.filter((member) => member.role === "standby" && member.reachable).length;
+  const all = standbys > 0 ? `${voters + standbys} servers (${voters} vote)` : count(voters, "server");
+  const servers = (alive < voters ? `${alive} of ${voters} servers connected` : all) +
+    (here > 0 ? `, ${here + 1} in this tab` : "");
   const lost = lostLeader(state);
   if (lost) return `The leader ${lost.blocked ? "is beyond the cut" : "cannot be reached"}. The first server to lose its patience asks for votes.`;
   const leader = state.leader

@@ -73,6 +73,7 @@ type Report struct {
 	Standing
 	At   time.Duration // when it came
 	Rate float64       // Member.AppliedPerSecond
+	Via  raft.ID       // the hub that has passed it on; None if it came directly
 }
 
 // State returns the state that people see.

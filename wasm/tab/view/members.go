@@ -56,6 +56,11 @@ func (f *Facts) roleOf(id raft.ID) string {
 // describe fills in what this server knows about another one.
 func (f *Facts) describe(m *Member) {
 	k, st := LinkTo(m.ID, f.Run.Mesh.Links), f.Node
+	report, hasTold := f.Run.Reports[m.ID]
+	if k.Wire == "" && k.Listed && !k.Needed && report.Via != raft.None && f.Now-report.At <= StaleAfter {
+		k, m.Via = LinkTo(report.Via, f.Run.Mesh.Links), report.Via
+		k.RTT = 0
+	}
 	if k.State != "" {
 		m.Link = k.State
 	}
@@ -66,7 +71,7 @@ func (f *Facts) describe(m *Member) {
 		ms := float64(k.RTT.Microseconds()) / 1000
 		m.RTTMs = &ms
 	}
-	if report, ok := f.Run.Reports[m.ID]; ok {
+	if hasTold {
 		age, role := max(0, f.Now-report.At), m.Role
 		ms := age.Milliseconds()
 		m.AgeMs, m.Stale, m.AppliedPerSecond = &ms, age > StaleAfter, report.Rate
