@@ -225,8 +225,8 @@ soak: e2e-ready ## test real browsers with random faults for MINUTES=10; SEED=n 
 e2e-long: firefox e2e-ready ## the long forms of tests: ten minutes hidden, a million commands; RUN=TestLong picks some
 	cd www/e2e && TABRAFT_LONG="$${TABRAFT_LONG:-all}" go test -count=1 -v -timeout 4h -run '$(RUN)' ./...
 
-bench: browser-tools build ## measure three tabs in a real Chromium and print the table
-	@cd www/e2e && TABRAFT_BENCH=1 go test -count=1 -v -timeout 20m -run '^TestBench$$' ./...
+bench: browser-tools build ## measure tabs in a real Chromium and print the table; RUN=room picks a part
+	@cd www/e2e && TABRAFT_BENCH=1 go test -count=1 -v -timeout 30m -run '^TestBench$$/$(RUN)' ./...
 
 bench-weak: browser-tools build ## measure waits and memory with Chromium held to a half and a quarter of a core; needs root on Linux; RUN=lab picks a part
 	@for part in 50 25; do \

@@ -60,6 +60,7 @@ func TestBench(t *testing.T) {
 	t.Run("screen", func(t *testing.T) { benchScreen(t, table) })
 	t.Run("failover", func(t *testing.T) { benchFailovers(t, table) })
 	t.Run("phones", func(t *testing.T) { benchPhones(t, table) })
+	t.Run("room", func(t *testing.T) { benchRoom(t, table) })
 	t.Run("lesson", func(t *testing.T) { benchLesson(t, table) })
 	t.Run("lab", func(t *testing.T) { benchLab(t, table) })
 	if weakPart > 0 {
