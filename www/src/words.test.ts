@@ -33,7 +33,7 @@ test("a link, in words", () => {
   assert.equal(linkWords(member("a", "heron")), "connected by WebRTC");
   assert.equal(linkWords(member("a", "heron", { transport: "broadcast" })), "connected inside this browser, by BroadcastChannel");
   assert.equal(linkWords(member("a", "heron", { link: "connecting", transport: "" })), "connecting");
-  assert.match(linkWords(member("a", "heron", { via: "b" })), /^connected to the servers that vote/);
+  assert.match(linkWords(member("a", "heron", { via: "b" })), /^no direct link/);
   assert.equal(linkWords(member("a", "heron", { blocked: true })), "cut off from this tab");
   assert.equal(linkWords(member("a", "heron", { link: "self", transport: "" })), "this tab");
 });

@@ -34,7 +34,7 @@ const transports: Record<Transport, string> = {
 /** Describes the link to a member: its state and its transport. */
 export function linkWords(member: Member): string {
   if (member.blocked) return "cut off from this tab";
-  if (member.via && member.reachable) return "connected to the servers that vote, which pass its reports on";
+  if (member.via && member.reachable) return "no direct link: another server tells this tab how it is doing";
   const how = links[member.link] ?? member.link;
   const by = transports[member.transport] ?? member.transport;
   return by ? `${how} ${by}` : how;
