@@ -111,7 +111,8 @@ export class RingNode {
     const rows = Math.min(lines, shown), { x, top, anchor } = this.#label(rows);
     let row = 0;
     this.#texts.forEach((element, i) => {
-      const text = fit(row < rows ? texts[i]! : [], room, element);
+      const nameless = i > 0 && row === 0; // where the name does not fit, a part of the role only confuses
+      const text = fit(row < rows && !nameless ? texts[i]! : [], room, element);
       say(element, text);
       if (text === "") return;
       set(element, "x", x);
@@ -119,7 +120,8 @@ export class RingNode {
       set(element, "text-anchor", anchor);
       row++;
     });
-    this.#fill(row < rows ? Math.min(squares, Math.floor((room + 0.25 * this.#em) / (squareStep * this.#em))) : 0, x, top + (row + 0.25) * lineHeight * this.#em, anchor);
+    const most = row > 0 && row < rows ? Math.floor((room + 0.25 * this.#em) / (squareStep * this.#em)) : 0;
+    this.#fill(Math.min(squares, most), x, top + (row + 0.25) * lineHeight * this.#em, anchor);
   }
 
   /** Returns where a label with this number of lines begins, and how it is aligned. */
