@@ -54,12 +54,12 @@ func (r *run) lookAtRoom() {
 	best, most := raft.None, 0
 	for _, k := range links {
 		id := k.Peer.ID
-		switch about := r.telemetry.about(id); {
-		case k.Wire == "" || about.at == 0 || about.via != raft.None || r.faults.Blocked(id):
-		case about.digest.Connected == 0: // an older page cannot tell of the others
+		switch d, ok := r.freshDigest(k); {
+		case !ok:
+		case d.Connected == 0: // an older page cannot tell of the others
 			hubs = append(hubs, r.s.id)
-		case about.digest.Connected > most, about.digest.Connected == most && id^r.s.id < best^r.s.id:
-			best, most = id, about.digest.Connected // of equal hubs, different servers choose different ones
+		case d.Connected > most, d.Connected == most && id^r.s.id < best^r.s.id:
+			best, most = id, d.Connected // of equal hubs, different servers choose different ones
 		}
 	}
 	r.mesh.SetHubs(hubs)
@@ -69,6 +69,13 @@ func (r *run) lookAtRoom() {
 		r.asked, r.askedAt = best, now
 		r.mesh.Send(best, []byte{frameAskOthers})
 	}
+}
+
+// freshDigest returns the digest of a connected server, unless the server has become silent or is cut off.
+func (r *run) freshDigest(k mesh.Link) (d digest, ok bool) {
+	about := r.telemetry.about(k.Peer.ID)
+	isFresh := about.at > 0 && about.via == raft.None && r.s.cfg.Clock.Now()-about.at <= view.StaleAfter
+	return about.digest, isFresh && k.Wire != "" && !r.faults.Blocked(k.Peer.ID)
 }
 
 // alike are servers with the same summary. In most rooms all standbys are in a few such groups.
@@ -82,17 +89,17 @@ func (r *run) tellOthers(to raft.ID) {
 	if r.faults.Blocked(to) {
 		return
 	}
-	groups, now := []alike{}, r.s.cfg.Clock.Now()
+	groups := []alike{}
 	for _, k := range r.mesh.Status().Links {
-		about := r.telemetry.about(k.Peer.ID)
-		if k.Wire == "" || about.at == 0 || about.via != raft.None || now-about.at > view.StaleAfter {
+		d, ok := r.freshDigest(k)
+		if !ok {
 			continue
 		}
-		i := slices.IndexFunc(groups, func(g alike) bool { return g.summary == about.digest.summary })
+		i := slices.IndexFunc(groups, func(g alike) bool { return g.summary == d.summary })
 		if i < 0 {
-			i, groups = len(groups), append(groups, alike{about.digest.summary, map[raft.ID]string{}})
+			i, groups = len(groups), append(groups, alike{d.summary, map[raft.ID]string{}})
 		}
-		groups[i].Names[k.Peer.ID] = about.digest.Name
+		groups[i].Names[k.Peer.ID] = d.Name
 	}
 	r.mesh.Send(to, jsonFrame(frameOthers, groups))
 }

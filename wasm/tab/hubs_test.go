@@ -37,10 +37,18 @@ func TestStandbysSeeEachOtherThroughAHub(t *testing.T) {
 	a, b := tabs[5], tabs[6]
 	index := a.must(put("colour", "green")).Index
 	b.SetHidden(true)
+	hub := raft.None
 	w.await("the report of the other standby", func() bool {
 		m := a.sees(b)
+		hub = m.Via
 		return m.Reachable && m.Via != raft.None && m.Hidden && m.LastIndex >= index && m.Role == view.RoleStandby
 	})
+	for _, s := range tabs {
+		if s.id == hub {
+			s.Faults().Isolate(true) // its links stay open
+		}
+	}
+	w.await("another hub", func() bool { m := a.sees(b); return m.Reachable && m.Via != hub })
 	b.close()
 	w.await("the closed standby to be away", func() bool { return !a.sees(b).Reachable })
 }
