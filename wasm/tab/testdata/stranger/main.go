@@ -69,7 +69,7 @@ type stranger struct {
 
 	mu       sync.Mutex
 	peers    map[string]*target
-	recorded [][]byte // frames that servers sent
+	recorded [][]byte // frames that the servers' nodes sent
 }
 
 // target is one server.
@@ -170,7 +170,7 @@ func (s *stranger) answer(t *target, m signal) error {
 func (s *stranger) record(message []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(message) > 1 && message[0] == 0 && len(s.recorded) < 1000 {
+	if len(message) > 1 && message[0] == 0 && message[1] == wire.Version && len(s.recorded) < 1000 {
 		s.recorded = append(s.recorded, append([]byte(nil), message...))
 	}
 }
@@ -198,6 +198,9 @@ type attack struct {
 // whole is a frame in one message.
 func whole(frame []byte) []byte { return append([]byte{0}, frame...) }
 
+// ping is a message of package mesh.
+var ping = []byte{2, 0, 0, 0, 1}
+
 var attacks = []attack{
 	{"forges", func(s *stranger, to raft.ID, send func([]byte) bool) {
 		for range 100 {
@@ -221,19 +224,15 @@ var attacks = []attack{
 		}
 	}},
 	{"replays", func(s *stranger, _ raft.ID, send func([]byte) bool) {
-		for i := 0; ; i++ {
+		var recorded [][]byte
+		for len(recorded) == 0 && send(ping) { // a server greets a peer of which it has heard
+			time.Sleep(10 * time.Millisecond)
 			s.mu.Lock()
-			n := len(s.recorded)
-			var b []byte
-			if n > 0 {
-				b = s.recorded[i%n]
-			}
+			recorded = s.recorded
 			s.mu.Unlock()
-			if b == nil {
-				time.Sleep(10 * time.Millisecond)
-			} else if !send(b) {
-				return
-			}
+		}
+		for i := 0; i < 200 && len(recorded) > 0; i++ {
+			send(recorded[i%len(recorded)])
 		}
 	}},
 	{"floods commands", func(s *stranger, to raft.ID, send func([]byte) bool) {
