@@ -185,10 +185,13 @@ TIMED := $(addprefix tabraft/,signaling signaling/client signaling/relay wasm/me
 test-go-timed: build/race.work
 	$(RACING) $(TIMED)
 
+# On a new machine these tests compile much, beside the browsers and with the lowest priority. So Go's ten minutes
+# are too few.
 test-go-any: build/race.work
 	@$(if $(CC_PATH),,echo "no C compiler: without the race detector")
-	go test -vet=off $(filter-out $(RACE) $(TIMED),$(shell $(SETTINGS) go list ./...)) ./raft/lab/textbook
-	$(RACING) $(if $(CC_PATH),-skip '$(CHURN)') $(RACE)
+	go test -vet=off -timeout 40m $(filter-out $(RACE) $(TIMED),$(shell $(SETTINGS) go list ./...)) \
+		./raft/lab/textbook
+	$(RACING) -timeout 40m $(if $(CC_PATH),-skip '$(CHURN)') $(RACE)
 
 test-js: build/browser.work ## run what needs no browser again in Node
 	@if command -v node >/dev/null; then \
