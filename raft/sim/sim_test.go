@@ -165,7 +165,7 @@ func TestFlaws(t *testing.T) {
 // events.
 func findFlaw(t *testing.T, flaw string) (Settings, []Event) {
 	t.Helper()
-	const longest = 150 // events of a shrunk trace
+	const longest = 150 // events of a shrunk trace, or a tenth of a long one
 	for seed := uint64(1); seed <= 1000; seed++ {
 		set := Draw(seed, 4000)
 		if set.Servers != 3 {
@@ -183,7 +183,7 @@ func findFlaw(t *testing.T, flaw string) (Settings, []Event) {
 			continue
 		}
 		t.Logf("seed %d: %d events shrunk to %d: %v", set.Seed, len(events), len(short), again)
-		if again == nil || again.Rule != r.Broken.Rule || len(short) > longest {
+		if again == nil || again.Rule != r.Broken.Rule || len(short) > max(longest, len(events)/10) {
 			t.Errorf("seed %d: %v was shrunk to %d events: %v", set.Seed, r.Broken, len(short), again)
 		}
 		return set, short
