@@ -40,7 +40,9 @@ func TestLabPageHelps(t *testing.T) {
 		t.Errorf("one missing import is explained like this:\n%s", text)
 	}
 	tb.labPress(".problems", "Add the import")
-	waitText(t, tb, ".build", "No mistakes", labBuildTimeout)
+	// The page checks the files, and builds them once when its compiler has come. Either can be the last.
+	waitTrue(t, tb, "files without a mistake", labBuildTimeout,
+		`/No mistakes|Compiled in/.test(document.querySelector(".build").textContent)`)
 
 	system, err := os.ReadFile(everySystemCall)
 	must.Succeed(t, err)
