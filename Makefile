@@ -87,14 +87,14 @@ run: export GOFLAGS := $(GOFLAGS) $(NO_TABLES)
 run: export CGO_ENABLED := 0
 run: ## build everything and serve it; ADDR=:8081 for another port
 	@$(MAKE) --no-print-directory -j2 first-programs
-	@$(MAKE) --no-print-directory www-dist-$(if $(FIRST),first,so-far)
+	@$(MAKE) --no-print-directory www-dist-$(if $(FIRST_BUILD),first,so-far)
 	@nice -n 19 $(MAKE) --no-print-directory www-dist-later SERVER=$$$$ & exec build/run/tabraft serve -addr $(ADDR)
 
 first-programs: live build/tab.wasm
 
 live:
 	@echo "building the server"
-	@go build -tags 'live,$(if $(TABRAFT_BUS),bus)' -ldflags="-s -w" -o build/run/ $(if $(FIRST),./www/pack) ./signaling/cmd/tabraft
+	@go build -tags 'live,$(if $(TABRAFT_BUS),bus)' -ldflags="-s -w" -o build/run/ $(if $(FIRST_BUILD),./www/pack) ./signaling/cmd/tabraft
 
 lab: www-dist-fast ## serve the lab with your Raft to this computer: RAFT=./myraft, otherwise the textbook's
 	$(build-program)

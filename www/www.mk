@@ -41,7 +41,7 @@ build/www/packed-fast: $(WWW_SOURCES) $(WWW_BUILT)
 
 # What `make run` serves while the rest is made. The first time, a small build of pack does it:
 # www/pack/live.go. Later there can be files that a change has made stale.
-FIRST := $(if $(wildcard build/www/packed*),,yes)
+FIRST_BUILD := $(if $(wildcard build/www/packed*),,yes)
 STALE  = $$(for file in $(WWW_BUILT); do $(MAKE) -qs $$file || echo $$file; done)
 
 www-dist-first:
@@ -52,7 +52,7 @@ www-dist-so-far:
 
 www-dist-later:
 	@mkdir -p build
-	@$(if $(FIRST),echo "tabraft: the lessons and the manual come next; the lab takes some minutes" ;)\
+	@$(if $(FIRST_BUILD),echo "tabraft: the lessons and the manual come next; the lab takes some minutes" ;)\
 	stale="$(STALE)"; \
 	while [ -n "$$stale" ]; do \
 		set -- $$stale; file=$$1; shift; stale="$$*"; \
