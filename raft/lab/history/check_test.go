@@ -239,7 +239,8 @@ func TestContradictionInOneSentence(t *testing.T) {
 		{new(play).put(1, "1").get(2, ""), "Client 2 found no x after client 1 had been told x=1."},
 		{new(play).put(1, "1").get(2, "7"), "Client 2 read x=7, which nobody had written."},
 		{new(play).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read x without a after it had been told that a was appended."},
-		{new(play).append(1, "a").append(2, "b").get(3, "aab"), "Client 3 read x=aab, and a was written once."},
+		{new(play).append(1, "a").append(2, "b").get(3, "aab"),
+			"Client 3 read x with a twice, which client 1 had appended once."},
 		{new(play).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"), "Client 1 read x without b after client 2 had been told that b was appended."},
 		{new(play).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK), "Client 2 was told x=b in version 1 after client 1 had been told x=a in version 1."},
 		{new(play).putVersion(1, "a", 0, OK).putVersion(1, "b", 1, OK).getVersion(2, "a", 1), "Client 2 read x=a in version 1 after client 1 had been told x=b in version 2."},
@@ -249,6 +250,23 @@ func TestContradictionInOneSentence(t *testing.T) {
 		if v := Check(c.play.ops); v.OK || v.Text != c.want {
 			t.Errorf("%s\ngot  %s\nwant %s", listed(c.play.ops), v.Text, c.want)
 		}
+	}
+}
+
+// The search for the fewest operations lets each append happen at any time, also before the put, where nobody
+// sees it. It must not try every choice of these.
+func TestOneOfManyAppendsTwice(t *testing.T) {
+	p, value := new(play).put(0, "0"), "0"
+	for i := range 40 {
+		text := fmt.Sprintf("x 10 %d y", i)
+		p.append(10, text)
+		if value += text; i == 24 {
+			value += text
+		}
+	}
+	v := Check(p.get(0, value).ops)
+	if len(v.Ops) != 1 || v.Text != `Client 0 read x with "x 10 24 y" twice, which client 10 had appended once.` {
+		t.Errorf("%d operations: %s", len(v.Ops), v.Text)
 	}
 }
 

@@ -384,7 +384,7 @@ func (s *search) needed(p possibility) (held bool, next string) {
 	return true, a[:n]
 }
 
-// write lets a write take effect. It returns false if a later answer excludes this.
+// write lets a write take effect. It returns false if a later answer excludes this, or if it explains nothing.
 func (s *search) write(p possibility, i int) (possibility, bool) {
 	it := &s.items[i]
 	next := p
@@ -394,6 +394,10 @@ func (s *search) write(p possibility, i int) (possibility, bool) {
 	switch {
 	case it.Kind == Append:
 		next.state = s.extend(p.state, it.Value)
+		if it.open && next.first < 0 {
+			// It need not take effect, and nobody would see it. Otherwise every choice of such appends is tried.
+			return next, false
+		}
 	default:
 		if s.versions {
 			next.version++

@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -30,6 +29,9 @@ func (k *key) sentence(ops []int, last int) string {
 		return text
 	}
 	if len(ops) == 1 {
+		if y := k.doubled(z); y != nil {
+			return twice(z, y)
+		}
 		return fmt.Sprintf("%s, %s.", capital(z.told(z, false)), z.impossible(k))
 	}
 	for _, y := range before {
@@ -78,16 +80,37 @@ func textContradiction(z *item, before []*item) string {
 		if y.Kind != Append || y.Value == "" {
 			continue
 		}
-		who := fmt.Sprintf("%s read %s", capital(z.who(z)), z.Key)
 		switch strings.Count(z.Got, y.Value) {
 		case 0:
-			return fmt.Sprintf("%s without %s after %s.", who, short(y.Value), y.told(z, true))
+			return fmt.Sprintf("%s read %s without %s after %s.",
+				capital(z.who(z)), z.Key, short(y.Value), y.told(z, true))
 		case 1:
 		default:
-			return fmt.Sprintf("%s with %s twice, which %s had appended once.", who, short(y.Value), y.who(z))
+			return twice(z, y)
 		}
 	}
 	return ""
+}
+
+// twice says that a read found the text of an append more than once.
+func twice(read, y *item) string {
+	return fmt.Sprintf("%s read %s with %s twice, which %s had appended once.",
+		capital(read.who(read)), read.Key, short(y.Value), y.who(read))
+}
+
+// doubled returns the first append whose text a read found more than once, although no other write has it.
+func (k *key) doubled(read *item) *item {
+	for i := range k.items {
+		y := &k.items[i]
+		if y.Kind != Append || y.Value == "" || y.call > read.ret || strings.Count(read.Got, y.Value) < 2 {
+			continue
+		}
+		has := func(o item) bool { return o.Op != y.Op && o.call < read.ret && strings.Contains(o.Value, y.Value) }
+		if !slices.ContainsFunc(k.items, has) {
+			return y
+		}
+	}
+	return nil
 }
 
 // impossible says why an answer has no explanation, whatever else happened.
@@ -99,21 +122,8 @@ func (it *item) impossible(k *key) string {
 			}
 		}
 	}
-	if it.Kind != Get || it.Got == "" {
-		return "and no order of the writes leads to this"
-	}
-	written := map[string]int{}
-	for _, o := range k.items {
-		if o.Kind != Get && o.call < it.ret && o.Value != "" && strings.Contains(it.Got, o.Value) {
-			written[o.Value]++
-		}
-	}
-	for _, value := range slices.Sorted(maps.Keys(written)) {
-		if written[value] == 1 && strings.Count(it.Got, value) > 1 {
-			return fmt.Sprintf("and %s was written once", short(value))
-		}
-	}
-	if len(written) == 0 {
+	found := func(o item) bool { return o.call < it.ret && o.Value != "" && strings.Contains(it.Got, o.Value) }
+	if it.Kind == Get && it.Got != "" && !slices.ContainsFunc(k.items, found) {
 		return "which nobody had written"
 	}
 	return "and no order of the writes leads to this"
