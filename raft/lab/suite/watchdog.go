@@ -65,7 +65,9 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 		lastStill = now
 		running.look(stacks)
 		if had := processorTime() - had; spins(still, had, spinLimit) {
-			if at := running.found(); at != nil || spins(still, had, spinFactor*spinLimit) {
+			// The lab itself may need long, to judge a history on a slow computer. That is no loop of the student's.
+			students := stacks.text(goroutine.running) != ""
+			if at := running.found(); at != nil || students && spins(still, had, spinFactor*spinLimit) {
 				return l.loopFailure(at, stacks, still)
 			}
 		}

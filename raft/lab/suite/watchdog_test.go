@@ -1,9 +1,35 @@
 package suite
 
 import (
+	"runtime"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"tabraft/raft/lab/labrpc"
+	"tabraft/raft/lab/tester"
+	"tabraft/raft/lab/textbook"
+	"tabraft/raft/must"
 )
+
+// The lab's own work is no loop of the student's, however long it takes. A function of this package is the lab's.
+func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
+	if runtime.GOOS == "js" {
+		t.Skip("needs a second thread")
+	}
+	var done atomic.Bool
+	time.AfterFunc(deadlockAfter+5*watchEvery, func() { done.Store(true) })
+	mk := func(peers []*labrpc.ClientEnd, me int, p *tester.Persister, applied chan textbook.ApplyMsg) *textbook.Raft {
+		for !done.Load() {
+		}
+		return textbook.Make(peers, me, p, applied)
+	}
+	r, err := Run(Options{Make: mk, Run: "InitialElection", Seed: 1, SpinLimit: time.Millisecond})
+	must.Succeed(t, err)
+	if !r.Passed() {
+		t.Error(r.Results[0].Text(""))
+	}
+}
 
 // A process that waits for a processor is not in an endless loop. This matters for good Rafts on a
 // busy machine.
