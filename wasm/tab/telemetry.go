@@ -26,11 +26,12 @@ import (
 const (
 	// digestGap is the shortest time between two digests of one server.
 	digestGap = 200 * time.Millisecond
+	// gapShare makes that time longer in a large room: a server that does not vote, or sends to one that does not,
+	// waits this long for each other server in the room.
+	gapShare = 30 * time.Millisecond
 	// digestAfter is the time from a change to the digest of it. Elections and commits change more at once,
 	// and need the processor.
 	digestAfter = 50 * time.Millisecond
-	// gapShare is the same in a large room, for each other server, unless both ends vote.
-	gapShare = 30 * time.Millisecond
 	// digestIdle is the time between two digests if nothing changes. In a large room it is digestShare for
 	// each other server, up to digestRare. That is less than view.StaleAfter.
 	digestIdle  = 2 * time.Second
@@ -88,16 +89,16 @@ type telemetry struct {
 	send  func(frame []byte, toAll bool) int
 	timer node.Timer
 
-	mu     sync.Mutex
-	others map[raft.ID]*known
-	opened bool          // and not closed
-	last   digest        // that was sent to all
-	latest digest        // that was sent to the voters at least
-	sentAt time.Duration // when last was sent
-	gap    time.Duration // until all get a changed one
-	idle   time.Duration // until it is sent again
-	toldAt time.Duration // when own was called last
-	dueAt  time.Duration // when the timer is to fire; 0 if it is not set
+	mu       sync.Mutex
+	others   map[raft.ID]*known
+	opened   bool          // and not closed
+	toAll    digest        // the last one that all got
+	toVoters digest        // the last one that the voters got
+	sentAt   time.Duration // when toAll was sent
+	gap      time.Duration // until all get a changed one
+	idle     time.Duration // until it is sent again
+	toldAt   time.Duration // when own was called last
+	dueAt    time.Duration // when the timer is to fire; 0 if it is not set
 }
 
 // known is what this server knows about another one.
@@ -155,17 +156,17 @@ func (t *telemetry) report() {
 	t.toldAt, t.dueAt = now, 0
 	switch since := now - t.sentAt; {
 	case !t.opened:
-	case since >= t.idle || d != t.last && since >= t.gap || d.Lesson != t.last.Lesson:
+	case since >= t.idle || d != t.toAll && since >= t.gap || d.Lesson != t.toAll.Lesson:
 		others := t.send(d.frame(), true)
-		t.last, t.sentAt, t.gap = d, now, 0
+		t.toAll, t.sentAt, t.gap = d, now, 0
 		t.idle = min(max(digestIdle, time.Duration(others)*digestShare), digestRare)
 		if others >= smallRoom {
 			t.gap = min(time.Duration(others)*gapShare, digestIdle)
 		}
-	case d != t.latest:
+	case d != t.toVoters:
 		t.send(d.frame(), false)
 	}
-	if t.latest = d; d != t.last {
+	if t.toVoters = d; d != t.toAll {
 		t.arm(t.sentAt + t.gap)
 	}
 	t.arm(t.sentAt + t.idle)
