@@ -41,14 +41,8 @@ func benchPhones(t *testing.T, table *table) {
 			if s.Role != "leader" {
 				return errors.Join(fmt.Errorf("the tab is %s", s.Role), leads.tryEval(fmt.Sprintf("tabraft.transfer(%q)", s.ID), nil))
 			}
-			reached := 0
-			for _, m := range s.Members {
-				if m.Reachable {
-					reached++
-				}
-			}
-			if len(s.Members) != n || reached != n {
-				return fmt.Errorf("%d members, %d of them connected", len(s.Members), reached)
+			if len(s.Members) != n || reached(s) != n {
+				return fmt.Errorf("%d members, %d of them connected", len(s.Members), reached(s))
 			}
 			return nil
 		})

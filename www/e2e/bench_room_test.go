@@ -59,14 +59,6 @@ func benchRoomOf(t *testing.T, table *table, name string, size, browsers int) {
 		}
 	}
 	last := open(size - 1)
-	reached := func(s State) (n int) {
-		for _, m := range s.Members {
-			if m.Reachable {
-				n++
-			}
-		}
-		return n
-	}
 	waitState(t, "all members", benchRoomTimeout, func(s State) bool { return reached(s) == size }, first, last)
 	took, used := time.Since(begun), spent()-before
 	table.add(name+": until the first and the last reach all", fmt.Sprintf("%.1f s", took.Seconds()), "",
@@ -76,8 +68,12 @@ func benchRoomOf(t *testing.T, table *table, name string, size, browsers int) {
 	before, term := spent(), first.state().Term
 	time.Sleep(benchIdle)
 	idle := (spent() - before).Seconds() / benchIdle.Seconds()
+	memory := 0.0
+	for _, process := range descendants(processTimes(t), os.Getpid()) {
+		memory += processMemory(process)
+	}
 	table.add(name+": at rest, for each server", fmt.Sprintf("%.1f %% of a core, %.0f MB",
-		100*idle/float64(size), treeMemory(processTimes(t), os.Getpid())/float64(size)), "")
+		100*idle/float64(size), memory/float64(size)), "")
 
 	commit := func() float64 { // in milliseconds; a command that fails is repeated
 		return waitFor(t, "a commit", benchTimeout, func() error {
@@ -116,12 +112,12 @@ func benchRoomOf(t *testing.T, table *table, name string, size, browsers int) {
 	}
 }
 
-// treeMemory returns the memory of all descendants of a process, in MB.
-func treeMemory(processes map[int]processTime, root int) (sum float64) {
-	for id, p := range processes {
-		if p.parent == root {
-			sum += processMemory(id) + treeMemory(processes, id)
+// reached returns how many members a server can reach, itself included.
+func reached(s State) (n int) {
+	for _, m := range s.Members {
+		if m.Reachable {
+			n++
 		}
 	}
-	return sum
+	return n
 }

@@ -63,18 +63,11 @@ func (w *memoryWatch) read() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.now = map[int]float64{}
-	processes := processTimes(w.b.t)
-	var add func(root int)
-	add = func(root int) {
-		w.now[root] = processMemory(root)
-		w.now[0] += w.now[root]
-		for process, p := range processes {
-			if p.parent == root {
-				add(process)
-			}
-		}
+	root := chromedp.FromContext(w.b.ctx).Browser.Process().Pid
+	for _, process := range append(descendants(processTimes(w.b.t), root), root) {
+		w.now[process] = processMemory(process)
+		w.now[0] += w.now[process]
 	}
-	add(chromedp.FromContext(w.b.ctx).Browser.Process().Pid)
 	for process, memory := range w.now {
 		w.most[process] = max(w.most[process], memory)
 	}

@@ -122,10 +122,18 @@ func processTimes(t testing.TB) map[int]processTime {
 // treeTime returns the processor time of a process and all its descendants.
 func treeTime(times map[int]processTime, root int) time.Duration {
 	used := times[root].used
-	for pid, p := range times {
-		if p.parent == root {
-			used += treeTime(times, pid)
-		}
+	for _, pid := range descendants(times, root) {
+		used += times[pid].used
 	}
 	return used
+}
+
+// descendants returns the processes that a process has started, and theirs.
+func descendants(times map[int]processTime, root int) (all []int) {
+	for pid, p := range times {
+		if p.parent == root {
+			all = append(append(all, pid), descendants(times, pid)...)
+		}
+	}
+	return all
 }
