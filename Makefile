@@ -150,13 +150,14 @@ endef
 build: TRIMPATH := -trimpath
 build: FOR := $(TARGET)
 
-# The tests in browsers mostly wait. So the others run at the same time, with the lowest priority.
+# The tests in browsers often wait, and those in Node use one core. So the native ones run at the same time, with the
+# lowest priority.
 # make bench prints how long all took, from build/tested.
 test: test-ready ## run the tests: native, GOOS=js, and in a browser
 	@cat /proc/uptime >build/tested 2>/dev/null; \
-	nice -n 19 $(MAKE) --no-print-directory -k test-go-any test-js >build/beside.log 2>&1 & beside=$$!; trap 'kill $$beside 2>/dev/null' EXIT INT TERM; \
-	failed=; $(MAKE) --no-print-directory e2e || failed="$$failed e2e"; \
-	wait $$beside || failed="$$failed test-go-any/test-js"; cat build/beside.log; \
+	nice -n 19 $(MAKE) --no-print-directory test-go-any >build/beside.log 2>&1 & beside=$$!; trap 'kill $$beside 2>/dev/null' EXIT INT TERM; \
+	failed=; for part in e2e test-js; do $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; done; \
+	wait $$beside || failed="$$failed test-go-any"; cat build/beside.log; \
 	$(MAKE) --no-print-directory test-go-timed || failed="$$failed test-go-timed"; \
 	cat /proc/uptime >>build/tested 2>/dev/null; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
@@ -180,8 +181,8 @@ build/race.work: go.mod
 	echo 'replace github.com/pion/webrtc/v3 => ./webrtc'; } >$@
 
 # These tests use real connections and have time limits of some seconds. So nothing else runs
-# at the same time.
-TIMED := $(addprefix tabraft/,signaling signaling/client signaling/relay wasm/mesh wasm/tab www/command)
+# at the same time. The longest come first.
+TIMED := $(addprefix tabraft/,wasm/tab wasm/mesh www/command signaling signaling/client signaling/relay)
 test-go-timed: build/race.work
 	$(RACING) $(TIMED)
 
