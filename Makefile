@@ -47,12 +47,11 @@ $(shell mkdir -p build; [ -e $(GO_VERSION) ] || { echo "$(GO_ENV)" >$(GO_VERSION
 # Packages that the race detector watches: in all others one thing happens at a time, or they run
 # these. It makes tests up to ten times slower.
 RACE := $(addprefix tabraft/,raft/node raft/node/tlsnet raft/node/wal raft/lab/labrpc raft/lab/room raft/lab/textbook wasm/browser wasm/labroom)
-# The lab's longest test takes as long as its other 27. The next one does the same over bad links.
-CHURN      := ^TestReliableChurn2C$$
-
-# Searches for mistakes of the core, and long times in virtual networks. Natively they find what they would find under
-# GOOS=js.
-SEARCHES := ^TestModel|^Test(Short|RandomInputs|LogAgainstList|TallyExhaustively|ExactlyOnce|IdleCluster|.*FarApart)$$
+# Long times in virtual networks. They run once, without the race detector: shorter tests run the same code with it.
+LONG := ^Test(ReliableChurn2C|IdleCluster|LeadershipComesNearer|.*FarApart)$$
+# Searches for mistakes. Natively they and the long tests find what they would find under GOOS=js.
+SEARCHES := ^TestModel|^Test(Short|Random(Inputs|Answers|Members)|LogAgainstList|TallyExhaustively|ExactlyOnce)$$
+SEARCHES := $(SEARCHES)|^Test(LockHasOneHolder|SameSessionsExpireAfterRestore|SnapshotsStayWithinTheirLimit)$$
 
 # Packages that run under GOOS=js without a browser, and those with files for GOOS=js alone.
 PURE_PACKAGES := ./raft ./raft/kv ./raft/node ./raft/sim ./raft/stage ./raft/wire \
@@ -191,13 +190,13 @@ test-go-timed: build/race.work
 test-go-any: build/race.work
 	@$(if $(CC_PATH),,echo "no C compiler: without the race detector")
 	go test -vet=off -timeout 40m $(filter-out $(RACE) $(TIMED),$(shell $(SETTINGS) go list ./...)) \
-		./raft/lab/textbook
-	$(RACING) -timeout 40m $(if $(CC_PATH),-skip '$(CHURN)') $(RACE)
+		./raft/lab/textbook ./raft/node
+	$(RACING) -timeout 40m $(if $(CC_PATH),-skip '$(LONG)') $(RACE)
 
 test-js: build/browser.work ## run what needs no browser again in Node
 	@if command -v node >/dev/null; then \
 		echo "$(JS) go test $(PURE_PACKAGES)"; \
-		$(JS) go test -vet=off -skip '$(SEARCHES)' -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" $(PURE_PACKAGES) && \
+		$(JS) go test -vet=off -skip '$(SEARCHES)|$(LONG)' -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" $(PURE_PACKAGES) && \
 		$(MAKE) --no-print-directory www-test; \
 	else \
 		echo "no node: the pure packages are not tested under GOOS=js"; \
