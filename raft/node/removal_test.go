@@ -343,8 +343,10 @@ func TestReplacedLeaderDoesNotEndAMember(t *testing.T) {
 		others := c.others(old)
 		c.part(old, true)
 		c.until("the others elect", 3*time.Second, func() bool { l := c.leader(); return l != nil && l != old })
+		c.net.Cut(4, old.id, true) // or the old leader, which never steps down here, may let it in
 		fresh := c.start(4)
 		c.until("it is let in", 3*time.Second, func() bool { return len(c.voters()) == 4 })
+		c.net.Cut(fresh.id, old.id, false)
 		c.net.Cut(others[0].id, fresh.id, true) // so that it campaigns
 		c.net.Cut(others[1].id, fresh.id, true)
 		time.Sleep(5 * time.Second)
