@@ -174,7 +174,13 @@ func TestDropOnALink(t *testing.T) {
 			s.Faults().Set(other.id, node.Fault{Drop: 0.2})
 		}
 		for i := range 20 {
-			servers[i%3].must(put(fmt.Sprint(i), "x"))
+			// With so much loss a command gets no answer in time, in one run of some hundred. Its caller is told so.
+			at, command := servers[i%3], put(fmt.Sprint(i), "x")
+			if r := w.answered(at.ask(command)); r.err != nil && r.err.Code == "uncertain" {
+				at.must(command)
+			} else if r.err != nil {
+				t.Fatal(r.err)
+			}
 		}
 		for _, other := range without(servers, s) {
 			s.Faults().Set(other.id, node.Fault{})
