@@ -154,7 +154,8 @@ build: FOR := $(TARGET)
 # make bench prints how long all took, from build/tested.
 test: test-ready ## run the tests: native, GOOS=js, and in a browser
 	@cat /proc/uptime >build/tested 2>/dev/null; \
-	nice -n 19 $(MAKE) --no-print-directory test-go-any >build/beside.log 2>&1 & beside=$$!; trap 'kill $$beside 2>/dev/null' EXIT INT TERM; \
+	nice -n 19 $(MAKE) --no-print-directory test-go-any >build/beside.log 2>&1 & beside=$$!; \
+	trap 'kill $$beside 2>/dev/null' EXIT INT TERM; \
 	failed=; for part in e2e test-js; do $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; done; \
 	wait $$beside || failed="$$failed test-go-any"; cat build/beside.log; \
 	$(MAKE) --no-print-directory test-go-timed || failed="$$failed test-go-timed"; \
@@ -196,7 +197,8 @@ test-go-any: build/race.work
 test-js: build/browser.work ## run what needs no browser again in Node
 	@if command -v node >/dev/null; then \
 		echo "$(JS) go test $(PURE_PACKAGES)"; \
-		$(JS) go test -vet=off -skip '$(SEARCHES)|$(LONG)' -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" $(PURE_PACKAGES) && \
+		$(JS) go test -vet=off -skip '$(SEARCHES)|$(LONG)' \
+			-exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" $(PURE_PACKAGES) && \
 		$(MAKE) --no-print-directory www-test; \
 	else \
 		echo "no node: the pure packages are not tested under GOOS=js"; \
