@@ -291,8 +291,10 @@ func (m *Mesh) signaled(now time.Duration, from Peer, payload []byte) {
 		if l != nil {
 			m.closeLine(now, l, errors.New("the peer made a new connection"))
 		}
-		p.number = s.Number
-		m.connectTo(now, p, &s)
+		if m.peers[from] == p { // else it has left signaling, and was forgotten with its last line
+			p.number = s.Number
+			m.connectTo(now, p, &s)
+		}
 	case signalAnswer, signalCandidate:
 		if l == nil || s.Number != p.number || s.Kind == signalAnswer && (l.answered || !m.offers(p)) {
 			return

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -458,6 +459,27 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 		a.sends(b, "x")
 		if told := append(a.told(), b.told()...); len(told) > 0 {
 			t.Errorf("%q", told)
+		}
+	})
+}
+
+// An offer can come after signaling has said that its server left. It ends the old connection, and so the peer is
+// forgotten. Nothing would ever end a new one.
+func TestOfferOfAServerThatLeft(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, b := w.join(1, alone), w.join(2, alone)
+		time.Sleep(time.Second)
+		a.client.(*socket).leave()
+		time.Sleep(time.Second)
+		b.linked(a)
+		var before, after int
+		w.change(func() { before = w.made })
+		offer := signal{To: b.self.Incarnation, Kind: signalOffer, Number: math.MaxUint32, Text: "connection 1"}
+		payload, _ := json.Marshal(offer)
+		listener{b.Mesh, w.room}.Signal(a.self.signaling(), payload)
+		w.change(func() { after = w.made })
+		if after != before {
+			t.Error("a connection to a forgotten peer")
 		}
 	})
 }
