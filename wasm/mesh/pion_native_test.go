@@ -4,7 +4,6 @@ package mesh
 
 import (
 	"runtime"
-	"strings"
 	"testing"
 	"time"
 )
@@ -12,7 +11,7 @@ import (
 // A connection can be closed at any moment while it is being made. Then nothing of it may go on, although pion reads a
 // part of its state without the lock: see build/race.work in the Makefile.
 func TestClosedWhileConnecting(t *testing.T) {
-	before := goroutines()
+	before := runtime.NumGoroutine()
 	for round := range 40 {
 		candidates := [2]chan string{make(chan string, 100), make(chan string, 100)}
 		var ends [2]connection
@@ -49,13 +48,5 @@ func TestClosedWhileConnecting(t *testing.T) {
 			<-end.Close()
 		}
 	}
-	soon(t, "the end of all that the connections began", func() bool { return goroutines() <= before })
-}
-
-// goroutines counts all but the readers of data channels. If a connection ends just before its channels open, pion
-// 3.3.6 opens them all the same, and their readers wait for ever. They hold memory, but no socket or timer.
-func goroutines() int {
-	stacks := make([]byte, 4<<20)
-	all := string(stacks[:runtime.Stack(stacks, true)])
-	return strings.Count(all, "\n\n") + 1 - strings.Count(all, ".(*DataChannel).readLoop(")
+	soon(t, "the end of all that the connections began", func() bool { return runtime.NumGoroutine() <= before })
 }
