@@ -3,6 +3,7 @@ package suite
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"tabraft/raft/lab/suite/rules"
@@ -66,7 +67,7 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 		running.look(stacks)
 		if had := processorTime() - had; spins(still, had, spinLimit) {
 			// The lab itself may need long, to judge a history on a slow computer. That is no loop of the student's.
-			students := stacks.text(goroutine.running) != ""
+			students := slices.ContainsFunc(stacks, func(g goroutine) bool { return g.running() && len(g.own()) > 0 })
 			if at := running.found(); at != nil || students && spins(still, had, spinFactor*spinLimit) {
 				return l.loopFailure(at, stacks, still)
 			}

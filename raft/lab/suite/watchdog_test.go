@@ -12,7 +12,8 @@ import (
 	"tabraft/raft/must"
 )
 
-// The lab's own work is no loop of the student's, however long it takes. A function of this package is the lab's.
+// The lab's own work is no loop of the student's, however long it takes.
+// The loop below counts as the lab's work, because it stands in the lab's package.
 func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
 	if runtime.GOOS == "js" {
 		t.Skip("needs a second thread")
