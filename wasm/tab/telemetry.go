@@ -26,8 +26,8 @@ import (
 const (
 	// digestGap is the shortest time between two digests of one server.
 	digestGap = 200 * time.Millisecond
-	// gapShare makes that time longer in a large room: a server that does not vote, or sends to one that does not,
-	// waits this long for each other server in the room.
+	// In a large room, the time between two digests to all is gapShare times the number of receivers. Voters still
+	// tell one another of a change sooner.
 	gapShare = 30 * time.Millisecond
 	// digestAfter is the time from a change to the digest of it. Elections and commits change more at once,
 	// and need the processor.
