@@ -49,9 +49,12 @@ $(shell mkdir -p build; [ -e $(GO_VERSION) ] || { echo "$(GO_ENV)" >$(GO_VERSION
 RACE := $(addprefix tabraft/,raft/node raft/node/tlsnet raft/node/wal raft/lab/labrpc raft/lab/room raft/lab/textbook wasm/browser wasm/labroom)
 # Long times in virtual networks. They run once, without the race detector: shorter tests run the same code with it.
 LONG := ^Test(ReliableChurn2C|IdleCluster|LeadershipComesNearer|.*FarApart)$$
+# Many rounds of random faults in virtual time. All run without the race detector, and the first ones (-short) with it.
+ROUNDS := ^Test(.*(Under|After)Faults|FramesArriveWholeAndOnce)$$
 # Searches for mistakes. Natively they and the long tests find what they would find under GOOS=js.
 SEARCHES := ^TestModel|^Test(Short|Random(Inputs|Answers|Members)|LogAgainstList|TallyExhaustively|ExactlyOnce)$$
 SEARCHES := $(SEARCHES)|^Test(LockHasOneHolder|SameSessionsExpireAfterRestore|SnapshotsStayWithinTheirLimit)$$
+SEARCHES := $(SEARCHES)|^Test(ChangedLog|AnyCommands|Flaws)$$
 
 # Packages that run under GOOS=js without a browser, and those with files for GOOS=js alone.
 PURE_PACKAGES := ./raft ./raft/kv ./raft/node ./raft/sim ./raft/stage ./raft/wire \
@@ -184,7 +187,7 @@ build/race.work: go.mod
 # at the same time. The longest come first.
 TIMED := $(addprefix tabraft/,wasm/tab wasm/mesh www/command signaling signaling/client signaling/relay)
 test-go-timed: build/race.work
-	$(RACING) $(TIMED)
+	$(RACING) -short $(TIMED)
 
 # On a new machine these tests compile much, beside the browsers and with the lowest priority. So Go's ten minutes
 # are too few.
@@ -192,6 +195,7 @@ test-go-any: build/race.work
 	@$(if $(CC_PATH),,echo "no C compiler: without the race detector")
 	go test -vet=off -timeout 40m $(filter-out $(RACE) $(TIMED),$(shell $(SETTINGS) go list ./...)) \
 		./raft/lab/textbook ./raft/node
+	go test -vet=off -timeout 40m -run '$(ROUNDS)' ./wasm/tab ./wasm/mesh
 	$(RACING) -timeout 40m $(if $(CC_PATH),-skip '$(LONG)') $(RACE)
 
 test-js: build/browser.work ## run what needs no browser again in Node

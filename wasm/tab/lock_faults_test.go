@@ -19,6 +19,13 @@ import (
 
 var changesFlag = flag.Int("changes", 300, "how often a lock changes its owner in the test with faults")
 
+func wantedChanges() int {
+	if testing.Short() {
+		return min(*changesFlag, 60)
+	}
+	return *changesFlag
+}
+
 // guarded is something that a lock protects, outside the cluster. Like every such thing it refuses a
 // fencing number that is lower than one it has seen.
 type guarded struct {
@@ -58,7 +65,7 @@ func TestLockUnderFaults(t *testing.T) {
 		for _, s := range all {
 			u.start(s)
 		}
-		faults := w.disturb(all, func() bool { return u.changes() < *changesFlag }, u.start)
+		faults := w.disturb(all, func() bool { return u.changes() < wantedChanges() }, u.start)
 		close(u.done)
 		u.running.Wait()
 		last := uint64(0)
@@ -211,7 +218,7 @@ func TestUpdatesUnderFaults(t *testing.T) {
 		for _, s := range all {
 			start(s)
 		}
-		faults := w.disturb(all, func() bool { mu.Lock(); defer mu.Unlock(); return len(moves) < *changesFlag }, start)
+		faults := w.disturb(all, func() bool { mu.Lock(); defer mu.Unlock(); return len(moves) < wantedChanges() }, start)
 		close(done)
 		running.Wait()
 		value := func(key string) int { n, _ := strconv.Atoi(*all[0].must(get(key)).Value); return n }
