@@ -12,6 +12,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
+	"tabraft/raft/must"
 	"tabraft/raft/node/wal"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
@@ -342,10 +343,10 @@ func TestFoundedTwice(t *testing.T) {
 					w.move(shelves[1], &left[1], mesh.NewMemoryBrowser())
 				}
 				w.await("the offer to go on", func() bool { return left[0].gone() >= 3 && left[1].gone() >= 3 })
-				for _, s := range left {
-					if err := s.FoundAnew(raft.None); err != nil {
-						t.Fatal(err)
-					}
+				must.Succeed(t, left[0].FoundAnew(raft.None))
+				// The first person may have ended the server that the second one asks. Then that one is refused.
+				if err := left[1].FoundAnew(raft.None); err != nil && apart {
+					t.Fatal(err)
 				}
 				if apart {
 					w.settle(shelves[1:], left[1:])
