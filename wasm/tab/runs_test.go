@@ -47,6 +47,7 @@ func TestLeaderLeaves(t *testing.T) {
 		if n := len(next.Map().Entries()); n != 22 {
 			t.Errorf("%d keys of 22: %v", n, next.Map().Entries())
 		}
+		w.await("the old leader is missed", func() bool { return next.State().Quorum.Alive < 3 })
 		state := next.State()
 		if (state.Quorum != view.Quorum{Alive: 2, Needed: 2, Voters: 3}) || state.Problem != "" && state.Problem != w.problem {
 			t.Errorf("quorum %+v, problem %q", state.Quorum, state.Reason)
