@@ -4,6 +4,7 @@ package tab
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -124,7 +125,8 @@ func TestTwoNewLinksAtOnce(t *testing.T) {
 	})
 }
 
-// Servers may crash at any moment while the room gets a new link. They find one another again.
+// Servers may crash at any moment while the room gets a new link. A majority finds one another again. The
+// third server may come back too late to learn the link. Then it says so, and goes on when somebody opens that link.
 func TestCrashDuringNewLink(t *testing.T) {
 	for moment := range 12 {
 		t.Run(fmt.Sprint(moment, " ms"), func(t *testing.T) {
@@ -142,6 +144,19 @@ func TestCrashDuringNewLink(t *testing.T) {
 				}
 				if err := <-made; err != nil {
 					t.Log(err) // the new link may exist or not
+				}
+				time.Sleep(10 * time.Second)
+				for _, s := range servers {
+					if room := s.currentRoom(); room.Newer(w.room) {
+						w.room = room
+					}
+				}
+				i := slices.IndexFunc(servers, func(s *testServer) bool { return s.currentRoom() != w.room })
+				if i >= 0 {
+					late := servers[i]
+					w.await("the advice", func() bool { return strings.Contains(late.State().Reason, "new link") })
+					late.Leave()
+					servers[i] = w.start(late.cfg.Kind, late.home)
 				}
 				w.awaitVoters(servers...)
 				for _, s := range servers {
