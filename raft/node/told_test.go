@@ -70,10 +70,9 @@ func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
 // A new server joins only a cluster that it has asked.
 func TestUnaskedJoinReplyIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		fresh := c.start(4)
-		fresh.PeerUp(stranger)
+		fresh := c.start(4) // without PeerUp, after which it may ask at any moment
 		h := wire.Header{Cluster: testCluster + 1, From: stranger}
-		fresh.Deliver(stranger, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: stranger})) // before it was asked
+		fresh.Deliver(stranger, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: stranger}))
 		synctest.Wait()
 		if cluster := fresh.Status().Cluster; cluster != 0 {
 			t.Errorf("it is in cluster %d", cluster)
