@@ -10,15 +10,15 @@ import (
 	"tabraft/raft/must"
 )
 
-// maxTabProgram is the largest allowed size of tab.wasm, in MB with gzip. In a quick build, gzip
-// compresses as well as in a release, but brotli does not.
-const maxTabProgram = 1.69
+// maxTabProgram is the largest allowed size of tab.wasm, in MB with the brotli of a quick build. A release makes
+// about 1.22 MB of that. gzip is no measure: that of Go 1.27 makes 3 % more of the same program than that of Go 1.26.
+const maxTabProgram = 1.45
 
 func TestTabProgramIsSmall(t *testing.T) {
 	t.Parallel()
-	if _, gzip, _ := tabProgram(t, startServer(t)); gzip > maxTabProgram {
-		t.Errorf("tab.wasm has %.2f MB with gzip, at most %.2f are allowed: which package did the last change bring into it? "+
-			"wasm/pion/ice tells how those of pion are kept out", gzip, maxTabProgram)
+	if _, _, brotli := tabProgram(t, startServer(t)); brotli > maxTabProgram {
+		t.Errorf("tab.wasm has %.2f MB with brotli, at most %.2f are allowed: which package did the last change "+
+			"bring into it? wasm/pion/ice tells how those of pion are kept out", brotli, maxTabProgram)
 	}
 }
 
