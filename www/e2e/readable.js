@@ -23,7 +23,9 @@
 		if (!seen.has(line)) found.push(line);
 		seen.add(line);
 	};
-	const shown = (element) => element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) && !element.closest(".offscreen, .skip, [inert], noscript");
+	// What flies between real tabs (.flights) is there by chance, crosses texts, and fades if it is lost.
+	const shown = (element) => element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
+		!element.closest(".offscreen, .skip, [inert], noscript, .flights");
 	// The part of a box that its scrollers show.
 	const clipped = (box, element) => {
 		let { left, top, right, bottom } = box;
