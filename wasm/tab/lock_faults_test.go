@@ -218,7 +218,8 @@ func TestUpdatesUnderFaults(t *testing.T) {
 		for _, s := range all {
 			start(s)
 		}
-		faults := w.disturb(all, func() bool { mu.Lock(); defer mu.Unlock(); return len(moves) < wantedChanges() }, start)
+		more := func() bool { mu.Lock(); defer mu.Unlock(); return len(moves) < wantedChanges() }
+		faults := w.disturb(all, more, start)
 		close(done)
 		running.Wait()
 		value := func(key string) int { n, _ := strconv.Atoi(*all[0].must(get(key)).Value); return n }
