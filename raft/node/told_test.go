@@ -70,7 +70,7 @@ func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
 // A new server joins only a cluster that it has asked.
 func TestUnaskedJoinReplyIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		fresh := c.start(4) // without PeerUp, after which it may ask at any moment
+		fresh := c.start(4) // no PeerUp: with it, the server could ask the stranger first
 		h := wire.Header{Cluster: testCluster + 1, From: stranger}
 		fresh.Deliver(stranger, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: stranger}))
 		synctest.Wait()

@@ -291,7 +291,7 @@ func (m *Mesh) signaled(now time.Duration, from Peer, payload []byte) {
 		if l != nil {
 			m.closeLine(now, l, errors.New("the peer made a new connection"))
 		}
-		if m.peers[from] == p { // else it has left signaling, and was forgotten with its last line
+		if m.peers[from] == p { // closeLine forgets a peer that has left signaling and has no other line
 			p.number = s.Number
 			m.connectTo(now, p, &s)
 		}

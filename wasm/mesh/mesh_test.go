@@ -464,7 +464,7 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 }
 
 // An offer can come after signaling has said that its server left. It ends the old connection, and so the peer is
-// forgotten. Nothing would ever end a new one.
+// forgotten. No new connection may be made then, because nothing would ever close it.
 func TestOfferOfAServerThatLeft(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.join(1, alone), w.join(2, alone)

@@ -344,7 +344,7 @@ func TestFoundedTwice(t *testing.T) {
 				}
 				w.await("the offer to go on", func() bool { return left[0].gone() >= 3 && left[1].gone() >= 3 })
 				must.Succeed(t, left[0].FoundAnew(raft.None))
-				// The first person may have ended the server that the second one asks. Then that one is refused.
+				// The first call may end the server that the second call needs. Then the second call fails.
 				if err := left[1].FoundAnew(raft.None); err != nil && apart {
 					t.Fatal(err)
 				}

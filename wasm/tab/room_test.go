@@ -125,8 +125,8 @@ func TestTwoNewLinksAtOnce(t *testing.T) {
 	})
 }
 
-// Servers may crash at any moment while the room gets a new link. A majority finds one another again. The
-// third server may come back too late to learn the link. Then it says so, and goes on when somebody opens that link.
+// Servers may crash at any moment while the room gets a new link. At least two find each other again. The third
+// may come back too late to learn the link. Then it says so, and goes on when somebody opens the new link.
 func TestCrashDuringNewLink(t *testing.T) {
 	for moment := range 12 {
 		t.Run(fmt.Sprint(moment, " ms"), func(t *testing.T) {

@@ -23,7 +23,7 @@
 		if (!seen.has(line)) found.push(line);
 		seen.add(line);
 	};
-	// What flies between real tabs (.flights) is there by chance, crosses texts, and fades if it is lost.
+	// Messages between real tabs (.flights) are left out: they appear by chance, cross texts, and fade when lost.
 	const shown = (element) => element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
 		!element.closest(".offscreen, .skip, [inert], noscript, .flights");
 	// The part of a box that its scrollers show.

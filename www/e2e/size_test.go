@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/must"
 )
 
-// maxTabProgram is the largest allowed size of tab.wasm, in MB with the brotli of a quick build. A release makes
-// about 1.22 MB of that. gzip is no measure: that of Go 1.27 makes 3 % more of the same program than that of Go 1.26.
+// maxTabProgram is the largest allowed size of tab.wasm, in MB with the fast brotli of a quick build. In a release,
+// such a program has about 1.22 MB. The test does not use gzip, because its result depends on the version of Go.
 const maxTabProgram = 1.45
 
 func TestTabProgramIsSmall(t *testing.T) {

@@ -384,8 +384,8 @@ func (s *search) needed(p possibility) (held bool, next string) {
 	return true, a[:n]
 }
 
-// write lets a write take effect. It returns false if a later answer excludes this. It also does for an append that
-// got no answer and that no read shows: the search can do without it.
+// write lets a write take effect. It returns false if a later answer excludes this. It also returns false for an
+// append that got no answer and that no read shows: the search does not need it.
 func (s *search) write(p possibility, i int) (possibility, bool) {
 	it := &s.items[i]
 	next := p
