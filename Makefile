@@ -47,8 +47,10 @@ $(shell mkdir -p build; [ -e $(GO_VERSION) ] || { echo "$(GO_ENV)" >$(GO_VERSION
 # Packages that the race detector watches: in all others one thing happens at a time, or they run
 # these. It makes tests up to ten times slower.
 RACE := $(addprefix tabraft/,raft/node raft/node/tlsnet raft/node/wal raft/lab/labrpc raft/lab/room raft/lab/textbook wasm/browser wasm/labroom)
-# Long times in virtual networks. They run once, without the race detector: shorter tests run the same code with it.
-LONG := ^Test(ReliableChurn2C|IdleCluster|LeadershipComesNearer|.*FarApart)$$
+# Long times and large rooms in virtual networks. They run once, without the race detector: shorter tests run the same
+# code with it.
+LONG := ^Test(ReliableChurn2C|IdleCluster|LeadershipComesNearer|.*FarApart|RemovalOnlyIfFewerServersAreNeeded)$$
+LONG := $(LONG)|^Test(FoundAnewFromAStandbyBehindAHub|ConnectionsGrowWithTheServers|RunTakesNamesOfEveryYear)$$
 # Many rounds of random faults in virtual time. All run without the race detector, and the first ones (-short) with it.
 ROUNDS := ^Test(.*(Under|After)Faults|FramesArriveWholeAndOnce)$$
 # Searches for mistakes. Natively they and the long tests find what they would find under GOOS=js.
@@ -174,7 +176,7 @@ test-go: test-go-any test-go-timed ## run the native tests, with the race detect
 # pion/webrtc 3.3.6 reads ICETransport.mux without its lock while it closes. Nothing comes of it, as
 # TestClosedWhileConnecting shows, but the race detector would report it once in some hundred runs. So its tests have a
 # copy in which that line uses what was read with the lock.
-RACING = $(if $(CC_PATH),GOWORK="$(CURDIR)/build/race.work" go test -race,go test) -vet=off
+RACING = $(if $(CC_PATH),GOWORK="$(CURDIR)/build/race.work" go test -race,go test) -vet=off -short -skip '$(LONG)'
 build/race.work: go.mod
 	@rm -rf build/webrtc; mkdir -p build; go mod download github.com/pion/webrtc/v3
 	@cp -R "$$(go list -m -f '{{.Dir}}' github.com/pion/webrtc/v3)" build/webrtc; chmod -R u+w build/webrtc
@@ -187,7 +189,7 @@ build/race.work: go.mod
 # at the same time. The longest come first.
 TIMED := $(addprefix tabraft/,wasm/tab wasm/mesh www/command signaling signaling/client signaling/relay)
 test-go-timed: build/race.work
-	$(RACING) -short $(TIMED)
+	$(RACING) $(TIMED)
 
 # On a new machine these tests compile much, beside the browsers and with the lowest priority. So Go's ten minutes
 # are too few.
@@ -195,8 +197,8 @@ test-go-any: build/race.work
 	@$(if $(CC_PATH),,echo "no C compiler: without the race detector")
 	go test -vet=off -timeout 40m $(filter-out $(RACE) $(TIMED),$(shell $(SETTINGS) go list ./...)) \
 		./raft/lab/textbook ./raft/node
-	go test -vet=off -timeout 40m -run '$(ROUNDS)' ./wasm/tab ./wasm/mesh
-	$(RACING) -timeout 40m $(if $(CC_PATH),-skip '$(LONG)') $(RACE)
+	go test -vet=off -timeout 40m -run '$(ROUNDS)|$(LONG)' ./wasm/tab ./wasm/mesh
+	$(RACING) -timeout 40m $(RACE)
 
 test-js: build/browser.work ## run what needs no browser again in Node
 	@if command -v node >/dev/null; then \

@@ -41,7 +41,11 @@ type tracesUnderWay struct {
 
 // eachSeed runs a test in a cluster of three, once for each seed.
 func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c *chaos)) {
-	for seed := *firstFlag; seed < *firstFlag+uint64(*seedsFlag); seed++ {
+	seeds := uint64(*seedsFlag)
+	if testing.Short() {
+		seeds = min(seeds, 1)
+	}
+	for seed := *firstFlag; seed < *firstFlag+seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := &chaos{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 7)), ended: map[raft.ID]error{}}

@@ -73,7 +73,11 @@ func (s *service) lowest() int {
 }
 
 func TestChaos(t *testing.T) {
-	for seed := range uint64(chaosSeeds) {
+	seeds := uint64(chaosSeeds)
+	if testing.Short() {
+		seeds = 2
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { chaos(t, seed) })
 		})
