@@ -113,6 +113,8 @@ build/bugs.json: build/lab.json
 build/exam.json: build/lab.json
 	@go run ./www/compiler exam $@
 
+# Node would read the extra certificates again for each file, which takes longer than the tests. None uses a network.
+www-test: export NODE_EXTRA_CA_CERTS :=
 www-test:
 	@rm -rf build/www-test
 	@go tool esbuild --bundle --charset=utf8 --target=es2022 --log-level=warning --platform=node --format=esm --out-extension:.js=.mjs --outdir=build/www-test $(WWW_TESTS)
