@@ -275,7 +275,7 @@ lab-broken: ## test every Raft that has a bug, and compare with raft/lab/broken/
 	go test ./raft/lab/broken -run '^TestOneSeed$$' -count=1 -timeout 90m -v -one
 	go test ./raft/lab/broken -run '^TestCorrect$$' -count=1 -timeout 90m -v -correct 5
 	go test ./raft/lab/broken/services -count=1 -timeout 90m -v -all -seeds 5
-	go test ./raft/lab/gaps -run '^TestNoWrongAnswer(OfTheServicePasses|IsRightInAllRows)$$' -count=1 -timeout 90m -v -all
+	go test ./raft/lab/gaps -count=1 -timeout 90m -v -all -seeds 2
 
 screenshot: browser-tools build ## make the README's picture, www/screenshot.png
 	cd www/e2e && TABRAFT_SHOT="$(CURDIR)/www/screenshot.png" go test -count=1 -v -timeout 5m -run '^TestScreenshot$$' ./...

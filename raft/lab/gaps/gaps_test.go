@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	seeds   = flag.Int("seeds", 2, "with how many seeds each test runs")
+	seeds   = flag.Int("seeds", 1, "with how many seeds each test runs")
 	allFlag = flag.Bool("all", false, "try the wrong answers to the gaps of the service, too")
 )
 
