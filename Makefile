@@ -9,8 +9,14 @@ ADDR ?= :8080
 # What the tests in a browser run: a pattern for go test's -run.
 RUN  ?= .
 # More tests in browsers among faults, for which make test has no time: make
-# e2e-faults. Most of what they do, make test's short soak does, too.
-FAULTS := TestSiteOnBroker|TestChurn|TestSuspended|TestStoppedLeaders|TestFarNetworkFlaps|TestFarNetworkSlow|TestFarAddress|TestFirefox|TestPlainHTTPTen|TestTenTabsAfter|TestMixedClusterUnder|TestHiddenInFlight|TestRestoredSession|TestPlainHTTPStopped|TestBackButton|TestStorageIsBusy|TestCopiedProfile|TestManyDuplicates|TestCrashAndReopen|TestRepeatedLeaderChanges|TestLinkOneWay|TestLateTab|TestStrangerFloods|TestLabRoomOfFive
+# e2e-faults. Most of what they do, make test's short soak or a native test does, too.
+FAULTS := TestChurn|TestSuspended|TestStoppedLeaders|TestRepeatedLeaderChanges|TestLeaderWithBusyPage|TestHiddenInFlight
+FAULTS := $(FAULTS)|TestTenTabs|TestPlainHTTPTen|TestPlainHTTPStopped|TestManyDuplicates|TestLateTab|TestBackButton
+FAULTS := $(FAULTS)|TestRestoredSession|TestStorageIsBusy|TestCopiedProfile|TestCrashAndReopen|TestDataDeleted
+FAULTS := $(FAULTS)|TestFarNetworkFlaps|TestFarNetworkSlow|TestFarAddress|TestTabAddressChanges|TestLinkOneWay
+FAULTS := $(FAULTS)|TestSignalingKilled|TestSiteOnBroker|TestStaticSiteAndProxied|TestWithoutWebRTC
+FAULTS := $(FAULTS)|TestStrangerAttacks|TestStrangerFloods|TestLabRoomOfFive|TestLabSeatTakenTwice
+FAULTS := $(FAULTS)|TestFirefox|TestLinkedRaftHasNoStorageOrNetwork/Firefox|TestMixedClusterUnder|TestNativePeer
 # Tests of servers in different networks, far from one another: make e2e-far. make test has a short one.
 FAR := TestFarApart|TestFarNewMember|TestFarJoin
 # Tests of what people install: make test-packages. make test has the one with Vite.
@@ -220,7 +226,7 @@ npm-ready := $(if $(shell command -v npm),packages build/project/package-lock.js
 e2e: e2e-ready $(if $(filter .,$(RUN))$(findstring Package,$(RUN)),$(npm-ready)) ## run the tests in real browsers; RUN=Name picks some
 	cd www/e2e && go test -vet=off -count=1 -v -timeout 40m -parallel 2 -run '$(RUN)' $(if $(filter .,$(RUN)),-skip '$(FAULTS)|$(PACKAGES)|$(FAR)') ./...
 
-e2e-faults: firefox e2e-ready ## run more tests of faults, networks and Firefox, about 14 minutes; RUN=Name picks some
+e2e-faults: firefox e2e-ready ## run more tests of faults, networks and Firefox, about 17 minutes; RUN=Name picks some
 	cd www/e2e && go test -count=1 -v -timeout 60m -parallel 2 -run '$(if $(filter .,$(RUN)),$(FAULTS),$(RUN))' ./...
 
 e2e-far: e2e-ready ## test servers in different networks, up to 800 ms apart; needs root on Linux; RUN=Name picks some
