@@ -14,7 +14,8 @@ FAULTS := TestChurn|TestSuspended|TestStoppedLeaders|TestRepeatedLeaderChanges|T
 FAULTS := $(FAULTS)|TestTenTabs|TestPlainHTTPTen|TestPlainHTTPStopped|TestManyDuplicates|TestLateTab|TestBackButton
 FAULTS := $(FAULTS)|TestRestoredSession|TestStorageIsBusy|TestCopiedProfile|TestCrashAndReopen|TestDataDeleted
 FAULTS := $(FAULTS)|TestFarNetworkFlaps|TestFarNetworkSlow|TestFarAddress|TestTabAddressChanges|TestLinkOneWay
-FAULTS := $(FAULTS)|TestSignalingKilled|TestSiteOnBroker|TestStaticSiteAndProxied|TestWithoutWebRTC
+FAULTS := $(FAULTS)|TestSignalingKilled|TestSiteOnBroker|TestStaticSiteAndProxied|TestGoOnWithoutTheSite
+FAULTS := $(FAULTS)|TestFlightMode|TestWithoutWebRTC
 FAULTS := $(FAULTS)|TestStrangerAttacks|TestStrangerFloods|TestLabRoomOfFive|TestLabSeatTakenTwice
 FAULTS := $(FAULTS)|TestFirefox|TestLinkedRaftHasNoStorageOrNetwork/Firefox|TestMixedClusterUnder|TestNativePeer
 # Tests of servers in different networks, far from one another: make e2e-far. make test has a short one.
@@ -53,8 +54,8 @@ $(shell mkdir -p build; [ -e $(GO_VERSION) ] || { echo "$(GO_ENV)" >$(GO_VERSION
 # Packages that the race detector watches: in all others one thing happens at a time, or they run
 # these. It makes tests up to ten times slower.
 RACE := $(addprefix tabraft/,raft/node raft/node/tlsnet raft/node/wal raft/lab/labrpc raft/lab/room raft/lab/textbook wasm/browser wasm/labroom)
-# Long times and large rooms in virtual networks. They run once, without the race detector: shorter tests run the same
-# code with it.
+# Long tests, such as long times and large rooms in virtual networks. They run once, without the race detector: shorter
+# tests run the same code with it.
 LONG := ^Test(ReliableChurn2C|IdleCluster|LeadershipComesNearer|.*FarApart|RemovalOnlyIfFewerServersAreNeeded)$$
 LONG := $(LONG)|^Test(FoundAnewFromAStandbyBehindAHub|ConnectionsGrowWithTheServers|RunTakesNamesOfEveryYear)$$
 # Many rounds of random faults in virtual time. All run without the race detector, and the first ones (-short) with it.
