@@ -68,6 +68,7 @@ func TestExamples(t *testing.T) {
 	host.front()
 	waitFor(t, "the game to go on", gatherTimeout, func() error { return movesAll(host) })
 	waitText(t, host, "[role=status]", "the game went on after", spreadTimeout)
+	waitTrue(t, host, "the host's title to have the star", gatherTimeout, `document.title.startsWith("★")`)
 
 	manual := b.open(s.url + "docs/api/")
 	waitFor(t, "the button that runs the first example", loadTimeout, func() error { return manual.tryEval(`document.querySelector("td button").click()`, nil) })
