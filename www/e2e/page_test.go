@@ -19,6 +19,7 @@ func TestOneTab(t *testing.T) {
 		test func(t *testing.T, r *room, tb *tab)
 	}{
 		{"the table of the log has no holes", logTableHasNoHoles},
+		{"the table of the log after a failed question", logTableAfterNoAnswer},
 		{"text is not HTML", textIsNotHTML},
 		{"content policy", contentPolicy},
 		{"keyboard", keyboard},
@@ -182,6 +183,21 @@ func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 		waitText(t, tb, notice, "this tab leads", spreadTimeout)
 		wantWholeLog(t, tb)
 	}
+}
+
+// Many entries come, but the page gets no answer when it asks for them, as from a server that has just crashed. The
+// old rows must not stand for them afterwards.
+func logTableAfterNoAnswer(t *testing.T, r *room, tb *tab) {
+	r.fill(tb, "old", 100)
+	wantWholeLog(t, tb)
+	tb.eval(`window.entriesOf = tabraft.entriesOf;
+		tabraft.entriesOf = (from, to) => { window.asked = to; return Promise.reject(new Error("stopped")); };
+		Promise.all(Array.from({length: 150}, (_, k) => tabraft.put("many" + k, "v"))).then(() => true)`, nil)
+	r.put(tb, "last", "v")
+	waitTrue(t, tb, "the page to ask", spreadTimeout, fmt.Sprintf("window.asked >= %d", tb.state().LastIndex))
+	tb.eval(`tabraft.entriesOf = window.entriesOf, true`, nil)
+	r.put(tb, "next", "v")
+	wantWholeLog(t, tb)
 }
 
 // wantWholeLog scrolls up, and waits until the page shows the newest entries of the log without a gap.

@@ -82,12 +82,18 @@ export class LogTable extends HTMLElement {
     let from = first;
     while (!many && this.#rows.get(from)?.final) from++;
     const entries = await live.api!.entriesOf(from, state.lastIndex).catch(() => []); // a stopped server returns none
-    // New texts in old rows take less time than new rows.
-    if (many) this.#rows = new Map([...this.#rows].sort(([a], [b]) => a - b).map(([, row], i) => [first + i, row]));
+    if (many && entries.length > 0) this.#reuse(entries);
     this.#forget(first, state.lastIndex);
     for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);
     for (const [index, row] of this.#rows) this.#mark(row, index, state);
     this.#summarise(state, first);
+  }
+
+  /** Gives the rows to these entries, and removes the rest. New texts in old rows take less time than new rows. */
+  #reuse(entries: LogEntry[]): void {
+    const rows = [...this.#rows].sort(([a], [b]) => a - b).map(([, row]) => row);
+    for (const row of rows.splice(entries.length)) row.element.remove();
+    this.#rows = new Map(rows.map((row, i) => [entries[i]!.index, row]));
   }
 
   /** Removes the rows outside the shown part of the log. */
