@@ -113,7 +113,7 @@ build/bugs.json: build/lab.json
 build/exam.json: build/lab.json
 	@go run ./www/compiler exam $@
 
-# Node would read the extra certificates again for each file, which takes longer than the tests. None uses a network.
+# These tests need no certificates. Node would load the extra ones for each file, which takes longer than the tests.
 www-test: export NODE_EXTRA_CA_CERTS :=
 www-test:
 	@rm -rf build/www-test

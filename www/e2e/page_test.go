@@ -19,7 +19,7 @@ func TestOneTab(t *testing.T) {
 		test func(t *testing.T, r *room, tb *tab)
 	}{
 		{"the table of the log has no holes", logTableHasNoHoles},
-		{"the table of the log after a failed question", logTableAfterNoAnswer},
+		{"the table of the log after no answer", logTableAfterNoAnswer},
 		{"text is not HTML", textIsNotHTML},
 		{"content policy", contentPolicy},
 		{"keyboard", keyboard},
@@ -185,8 +185,8 @@ func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 	}
 }
 
-// Many entries come, but the page gets no answer when it asks for them, as from a server that has just crashed. The
-// old rows must not stand for them afterwards.
+// The log grows by many entries. The page asks for them and gets no answer, as if the server had crashed. Afterwards
+// the table must show the new entries, not the old ones.
 func logTableAfterNoAnswer(t *testing.T, r *room, tb *tab) {
 	r.fill(tb, "old", 100)
 	wantWholeLog(t, tb)

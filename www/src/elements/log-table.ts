@@ -89,7 +89,7 @@ export class LogTable extends HTMLElement {
     this.#summarise(state, first);
   }
 
-  /** Gives the rows to these entries, and removes the rest. New texts in old rows take less time than new rows. */
+  /** Uses the old rows for these entries, and removes the other rows. That is faster than making new rows. */
   #reuse(entries: LogEntry[]): void {
     const rows = [...this.#rows].sort(([a], [b]) => a - b).map(([, row]) => row);
     for (const row of rows.splice(entries.length)) row.element.remove();
