@@ -114,10 +114,12 @@ build/exam.json: build/lab.json
 	@go run ./www/compiler exam $@
 
 # These tests need no certificates. Node would load the extra ones for each file, which takes longer than the tests.
+# `go run` uses the esbuild that was compiled for www/pack. `go tool` would compile it again, without GOFLAGS.
 www-test: export NODE_EXTRA_CA_CERTS :=
 www-test:
 	@rm -rf build/www-test
-	@go tool esbuild --bundle --charset=utf8 --target=es2022 --log-level=warning --platform=node --format=esm --out-extension:.js=.mjs --outdir=build/www-test $(WWW_TESTS)
+	@go run github.com/evanw/esbuild/cmd/esbuild --bundle --charset=utf8 --target=es2022 --log-level=warning \
+		--platform=node --format=esm --out-extension:.js=.mjs --outdir=build/www-test $(WWW_TESTS)
 	@node --test $$(find build/www-test -name '*.mjs')
 
 WWW_LINTERS := typescript@5.9.3 eslint@10.17.0 typescript-eslint@8.76.0
