@@ -22,6 +22,9 @@ func (b *browser) openAs(url string) *tab {
 	own, err := chromedp.CallBrowser(b.ctx, target.CreateBrowserContext, target.CreateBrowserContextParams{})
 	must.Succeed(b.t, err)
 	b.t.Cleanup(func() {
+		if b.t.Failed() {
+			return // the tab stays for its traces, and then the browser ends
+		}
 		_, _ = chromedp.CallBrowser(b.ctx, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own)) // the browser may have ended
 	})
 	yes := true
@@ -67,8 +70,10 @@ func me(t *testing.T, student *tab) (p pupil) {
 	return p
 }
 
-// firstLesson does what the first lesson asks for, fast.
-const firstLesson = "stage.pause(), stage.run(`crash leader\nplay 500ms\ncrash leader\nplay 500ms\nrestart\nplay 100ms`).then(() => true)"
+// firstLesson begins the first lesson again and runs its steps, which TestLessonsCanBeSolved tries natively. They have
+// to begin at a fixed moment: from some others, the last 100 ms end before the leader's next heartbeat arrives.
+const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
+	"restart\nplay 100ms`).then(() => true)"
 
 // A teacher and two students, each with a browser: one has scanned the code, one types it. Nobody is
 // lost when pages are reloaded, and the projector shows no name.
