@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"context"
 	"slices"
 	"syscall/js"
 	"time"
@@ -41,6 +42,31 @@ func (d *Disk) Unused(room string, id raft.ID) (Server, error) {
 		return Server{}, err
 	}
 	return known[0], nil
+}
+
+// awaitTurn waits while another tab takes a server. Then the others wait for this one, until it calls end.
+//
+// Take opens the files first, and then stores that the server is an extra. A tab that looked in between would find it
+// neither free nor an extra, and would make one more server. The turn prevents only that. So a tab goes on without
+// it after givenWithin, or if the browser refuses the lock.
+func (d *Disk) awaitTurn(id raft.ID) (end func()) {
+	locks := js.Global().Get("navigator").Get("locks")
+	if d.claims != nil || !locks.Truthy() {
+		return func() {}
+	}
+	keep := browser.Func(func(resolve js.Value) { end = func() { resolve.Invoke() } })
+	defer keep.Release()
+	ended := js.Global().Get("Promise").New(keep)
+	waits, stop := context.WithTimeout(context.Background(), givenWithin)
+	defer stop()
+	var granted js.Func
+	granted = js.FuncOf(func(js.Value, []js.Value) any {
+		granted.Release()
+		stop()
+		return ended
+	})
+	_, _ = browser.Await(waits, locks.Call("request", d.value.Get("name").String()+"/take "+id.String(), granted))
+	return end
 }
 
 // OnAsked calls give, in a goroutine, when a tab asks for the extra that this program runs. give

@@ -3,10 +3,12 @@ package disk
 import (
 	"errors"
 	"slices"
+	"syscall/js"
 	"testing"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/wasm/browser"
 )
 
 // A page runs two extras beside its own server, and three tabs open at once. Two of them get the
@@ -38,28 +40,68 @@ func TestTabsTakeExtras(t *testing.T) {
 	got := make(chan raft.ID)
 	for range 3 {
 		d := opened(t, where)
-		go func() {
-			mine := raft.None
-			_, err := d.Choose("r", raft.None, func(s Server) (bool, error) {
-				store, err := d.Take("r", s)
-				if errors.Is(err, ErrTaken) {
-					return false, nil
-				}
-				if err == nil {
-					t.Cleanup(func() { store.Close() })
-					mine = s.ID
-				}
-				return err == nil, err
-			})
-			if err != nil {
-				t.Error(err)
-			}
-			got <- mine
-		}()
+		go func() { got <- choose(t, d) }()
 	}
 	all := []raft.ID{<-got, <-got, <-got}
 	slices.Sort(all)
 	if !slices.Equal(all, []raft.ID{raft.None, id + 1, id + 2}) {
 		t.Errorf("the tabs got %v", all)
 	}
+}
+
+// A tab opens while a page takes an extra, and has only the first of its files. The tab gets that server, and
+// does not make one more.
+func TestTabOpensWhileAnExtraIsTaken(t *testing.T) {
+	where := name(t)
+	tab, page := opened(t, where), opened(t, where)
+	if tab.claims != nil {
+		t.Skip("without files a server is taken in one step")
+	}
+	take(t, tab, id).Close()
+	s, err := page.Unused("r", id)
+	ok(t, err)
+	s.Extra = true
+	between := make(chan struct{})
+	tell := browser.Func(func(js.Value) { close(between) })
+	defer tell.Release()
+	page.folder = js.Global().Call("Function", "folder", "tell", `return { async getFileHandle(name, how) {
+		if (name.endsWith("-b")) await new Promise((go) => { tell(); setTimeout(go, 300); });
+		return folder.getFileHandle(name, how);
+	} }`).Invoke(page.folder, tell)
+	taken := make(chan error)
+	go func() {
+		store, err := page.Take("r", s)
+		if err == nil {
+			page.OnAsked(id, func() {
+				store.Close()
+				page.Gave(id)
+			})
+		}
+		taken <- err
+	}()
+	<-between
+	got := choose(t, tab)
+	ok(t, <-taken)
+	if got != id {
+		t.Errorf("the tab got %v", got)
+	}
+}
+
+// choose returns the server that a new tab takes, or raft.None.
+func choose(t *testing.T, d *Disk) (mine raft.ID) {
+	_, err := d.Choose("r", raft.None, func(s Server) (bool, error) {
+		store, err := d.Take("r", s)
+		if errors.Is(err, ErrTaken) {
+			return false, nil
+		}
+		if err == nil {
+			t.Cleanup(func() { store.Close() })
+			mine = s.ID
+		}
+		return err == nil, err
+	})
+	if err != nil {
+		t.Error(err)
+	}
+	return mine
 }

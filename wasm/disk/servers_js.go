@@ -140,6 +140,7 @@ func inOrder(known []Server, own raft.ID) []Server {
 // Take gives this tab a server, until the store is closed or the tab ends. It makes a server that
 // is new. It fails with ErrTaken if another tab has the server, or had it after Servers returned s.
 func (d *Disk) Take(room string, s Server) (wal.Store, error) {
+	defer d.awaitTurn(s.ID)()
 	store, err := d.Records(s.ID)
 	if err != nil {
 		return nil, fmt.Errorf("take server %v: %w", s.ID, err)
