@@ -349,7 +349,7 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 		t.Errorf("the page of the loop did not come to its events for %.0f ms", slowest)
 	}
 	waitLabRoom(t, "two", tabs[:4]...)
-	waitText(t, loops, "section.trouble", "a loop never waits", labRunTimeout)
+	waitText(t, loops, "section.trouble", "a loop never ends", labRunTimeout)
 	loops.labPress("section.trouble", "Start again")
 	waitLabRoom(t, "three", tabs...)
 

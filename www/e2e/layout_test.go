@@ -166,7 +166,7 @@ func wantInside(t *testing.T, tb viewed, what string, v view) {
 		Out   []string `json:"out"`
 	}
 	// A page that fades in is pale at first.
-	tb.eval(`document.getAnimations().forEach((a) => { if (a instanceof CSSTransition) a.finish(); });
+	tb.eval(`document.getAnimations().forEach((a) => { if (a instanceof CSSTransition) a.finish(); }),
 	new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done({
 		width: document.documentElement.scrollWidth,
 		out: [...document.querySelectorAll("body *")]
