@@ -47,8 +47,8 @@ func (d *Disk) Unused(room string, id raft.ID) (Server, error) {
 // awaitTurn waits while another tab takes a server. Then the others wait for this one, until it calls end.
 //
 // Take opens the files first, and then stores that the server is an extra. A tab that looked in between would find it
-// neither free nor an extra, and would make one more server. The turn prevents only that. So a tab goes on without
-// it after givenWithin, or if the browser refuses the lock.
+// neither free nor an extra, and would make one more server. That loses no data. So a tab stops waiting after
+// givenWithin, or if the browser refuses the lock.
 func (d *Disk) awaitTurn(id raft.ID) (end func()) {
 	locks := js.Global().Get("navigator").Get("locks")
 	if d.claims != nil || !locks.Truthy() {

@@ -49,8 +49,8 @@ func TestTabsTakeExtras(t *testing.T) {
 	}
 }
 
-// A tab opens while a page takes an extra, and has only the first of its files. The tab gets that server, and
-// does not make one more.
+// A page takes an extra, and has opened only the first of its two files. At this moment a tab opens. It gets that
+// server, and does not make one more.
 func TestTabOpensWhileAnExtraIsTaken(t *testing.T) {
 	where := name(t)
 	tab, page := opened(t, where), opened(t, where)

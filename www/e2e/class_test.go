@@ -70,8 +70,8 @@ func me(t *testing.T, student *tab) (p pupil) {
 	return p
 }
 
-// firstLesson begins the first lesson again and runs its steps, which TestLessonsCanBeSolved tries natively. They have
-// to begin at a fixed moment: from some others, the last 100 ms end before the leader's next heartbeat arrives.
+// firstLesson begins the first lesson again and runs its steps, which TestLessonsCanBeSolved tries natively. The steps
+// must begin at a fixed moment. If they begin at another one, the last 100 ms can be too short for the last goal.
 const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
 	"restart\nplay 100ms`).then(() => true)"
 
