@@ -203,7 +203,8 @@ func TestCoreInParts(t *testing.T) {
 		t.Skip("this needs Node")
 	}
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "raft.wasm")
-	build := golang.Command(ctx, "../../raft", "test", "-c", "-trimpath", "-gcflags=all=-dwarf=false", "-o", program)
+	build := golang.Command(ctx, "../../raft", "test", "-c", "-vet=off", "-trimpath",
+		"-gcflags=all=-dwarf=false", "-o", program)
 	build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
 	if _, err := golang.Output(ctx, build); err != nil {
 		t.Fatal(err)

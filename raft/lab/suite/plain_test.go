@@ -51,7 +51,7 @@ func buildPlain(name string, env ...string) (string, error) {
 	}
 	path := filepath.Join(dir, name)
 	ctx := context.Background()
-	cmd := golang.Command(ctx, ".", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-o", path, "./testdata/plain")
+	cmd := golang.Command(ctx, ".", "build", "-o", path, "./testdata/plain")
 	if len(env) > 0 { // the page's programs have this runtime
 		changed, err := golang.ForRafts(ctx, ".", dir)
 		if err != nil {

@@ -16,11 +16,15 @@ import (
 	"strings"
 )
 
+// noTables makes no tables for debuggers: that takes a sixth of the time, and stacks do not need them.
+const noTables = "-gcflags=all=-dwarf=false"
+
 // settings replace what people have set for their own work, also by `go env -w`. An empty value would not replace that.
 func settings() []string {
 	flags := "GOFLAGS=-buildvcs=false"
 	for flag := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
-		if flag == "-trimpath" || flag == "-modcacherw" { // these do not change what a program does
+		// These do not change what a program does. Without them, Go would not find what it has compiled with them.
+		if flag == "-trimpath" || flag == "-modcacherw" || flag == noTables {
 			flags += " " + flag
 		}
 	}

@@ -14,8 +14,8 @@ import (
 // People's settings, such as those for another project, do not reach the go commands of the lab.
 func TestSettingsOfOtherProjects(t *testing.T) {
 	for name, value := range map[string]string{
-		"GO111MODULE": "off", "GOFLAGS": "-mod=vendor -race -tags=debug -trimpath", "GOOS": "plan9", "GOARCH": "wasm",
-		"GOWORK": "/nowhere/go.work",
+		"GO111MODULE": "off", "GOOS": "plan9", "GOARCH": "wasm", "GOWORK": "/nowhere/go.work",
+		"GOFLAGS": "-mod=vendor -race -tags=debug -gcflags=-N -trimpath " + noTables,
 	} {
 		t.Setenv(name, value)
 	}
@@ -23,7 +23,7 @@ func TestSettingsOfOtherProjects(t *testing.T) {
 	if err != nil || !strings.Contains(string(out), "suite/golang [command.go source.go time.go]") {
 		t.Errorf("%s, %v", out, err)
 	}
-	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath") {
+	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noTables) {
 		t.Error(env)
 	}
 	want := "GO111MODULE=on GOOS=" + runtime.GOOS + " GOARCH=" + runtime.GOARCH + " GOFLAGS=-mod=readonly "

@@ -152,7 +152,6 @@ func (s *Source) Change(file string, pairs ...string) error {
 }
 
 // Command returns a go command that sees the changes, such as build or list. All folders share what it has compiled.
-// It makes no tables for debuggers: that takes a sixth of the time, and stacks do not need them.
 func (s *Source) Command(ctx context.Context, command string, args ...string) (*exec.Cmd, error) {
 	text, err := json.Marshal(s)
 	if err != nil {
@@ -162,8 +161,7 @@ func (s *Source) Command(ctx context.Context, command string, args ...string) (*
 	if err := os.WriteFile(overlay, text, 0o644); err != nil {
 		return nil, err
 	}
-	c := Command(ctx, s.dir, append([]string{command, "-trimpath", "-gcflags=all=-dwarf=false", "-overlay", overlay},
-		args...)...)
+	c := Command(ctx, s.dir, append([]string{command, "-trimpath", noTables, "-overlay", overlay}, args...)...)
 	c.Env = append(c.Env, s.settings...)
 	if s.program != "go" {
 		c.Path, c.Err = s.program, nil
