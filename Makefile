@@ -44,6 +44,8 @@ $(foreach setting,$(SETTINGS),$(eval override $(setting)))
 export GO111MODULE GOWORK GOOS GOARCH
 NO_TABLES      := -gcflags=all=-dwarf=false
 export GOFLAGS := -buildvcs=false $(filter -trimpath -modcacherw $(NO_TABLES),$(GOFLAGS))
+# What the lab's tests compile has these flags. With the same ones, lint and all tests share it.
+lint test: export GOFLAGS := $(GOFLAGS) -trimpath $(NO_TABLES)
 
 # All programs depend on this file, which names the version of Go. So another version compiles them again. A new file
 # gets an old date: nothing is wrong with what was compiled before it.
