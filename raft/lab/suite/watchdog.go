@@ -21,6 +21,9 @@ const (
 	SpinLimit = 5 * time.Second
 	// spinFactor multiplies SpinLimit if virtual time stands still but no such goroutine is found.
 	spinFactor = 4
+	// spinLooks is how often the watchdog must see the student's code run before it reports a loop. The lab itself
+	// may need long, to judge a history on a slow computer, and then the student's code runs for a moment.
+	spinLooks = 5
 	// RealLimit is the default limit for a test in real time.
 	RealLimit = 10 * time.Minute
 )
@@ -39,7 +42,7 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 	defer every.Stop()
 	begun := time.Now()
 	last, since, had, lastStill := int64(-1), begun, processorTime(), ""
-	var running loops
+	running, seen := loops{}, 0
 	for {
 		select {
 		case <-done:
@@ -51,7 +54,7 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 		}
 		if t := l.ticks.Load(); t != last {
 			last, since, had, lastStill = t, time.Now(), processorTime(), ""
-			running = loops{}
+			running, seen = loops{}, 0
 			continue
 		}
 		still := time.Since(since)
@@ -65,9 +68,11 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 		}
 		lastStill = now
 		running.look(stacks)
-		if had := processorTime() - had; spins(still, had, spinLimit) {
-			// The lab itself may need long, to judge a history on a slow computer. That is no loop of the student's.
-			students := slices.ContainsFunc(stacks, func(g goroutine) bool { return g.running() && len(g.own()) > 0 })
+		students := slices.ContainsFunc(stacks, func(g goroutine) bool { return g.running() && len(g.own()) > 0 })
+		if students {
+			seen++
+		}
+		if had := processorTime() - had; seen >= spinLooks && spins(still, had, spinLimit) {
 			if at := running.found(); at != nil || students && spins(still, had, spinFactor*spinLimit) {
 				return l.loopFailure(at, stacks, still)
 			}

@@ -7,22 +7,26 @@ import (
 	"time"
 
 	"tabraft/raft/lab/labrpc"
+	"tabraft/raft/lab/suite/testdata/busy"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/must"
 )
 
-// The lab's own work is no loop of the student's, however long it takes.
-// The loop below counts as the lab's work, because it stands in the lab's package.
+// The lab's own work is no loop of the student's, however long it takes. Nor is the student's code that the
+// watchdog sees just after it. The first loop below counts as the lab's work, because it stands in the lab's package.
 func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
 	if runtime.GOOS == "js" {
 		t.Skip("needs a second thread")
 	}
-	var done atomic.Bool
-	time.AfterFunc(deadlockAfter+5*watchEvery, func() { done.Store(true) })
+	const long = deadlockAfter + 5*watchEvery
+	var done, studentDone atomic.Bool
+	time.AfterFunc(long, func() { done.Store(true) })
+	time.AfterFunc(long+watchEvery*3/2, func() { studentDone.Store(true) })
 	mk := func(peers []*labrpc.ClientEnd, me int, p *tester.Persister, applied chan textbook.ApplyMsg) *textbook.Raft {
 		for !done.Load() {
 		}
+		busy.Until(&studentDone)
 		return textbook.Make(peers, me, p, applied)
 	}
 	r, err := Run(Options{Make: mk, Run: "InitialElection", Seed: 1, SpinLimit: time.Millisecond})
