@@ -229,7 +229,7 @@ npm-ready := $(if $(shell command -v npm),packages build/project/package-lock.js
 e2e: e2e-ready $(if $(filter .,$(RUN))$(findstring Package,$(RUN)),$(npm-ready)) ## run the tests in real browsers; RUN=Name picks some
 	cd www/e2e && go test -vet=off -count=1 -v -timeout 40m -parallel 2 -run '$(RUN)' $(if $(filter .,$(RUN)),-skip '$(FAULTS)|$(PACKAGES)|$(FAR)') ./...
 
-e2e-faults: firefox e2e-ready ## run more tests of faults, networks and Firefox, about 17 minutes; RUN=Name picks some
+e2e-faults: firefox e2e-ready ## run more tests of faults, networks and Firefox, 10 to 17 minutes; RUN=Name picks some
 	cd www/e2e && go test -count=1 -v -timeout 60m -parallel 2 -run '$(if $(filter .,$(RUN)),$(FAULTS),$(RUN))' ./...
 
 e2e-far: e2e-ready ## test servers in different networks, up to 800 ms apart; needs root on Linux; RUN=Name picks some
