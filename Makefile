@@ -44,7 +44,7 @@ $(foreach setting,$(SETTINGS),$(eval override $(setting)))
 export GO111MODULE GOWORK GOOS GOARCH
 NO_TABLES      := -gcflags=all=-dwarf=false
 export GOFLAGS := -buildvcs=false $(filter -trimpath -modcacherw $(NO_TABLES),$(GOFLAGS))
-# What the lab's tests compile has these flags. With the same ones, lint and all tests share it.
+# The lab compiles with these flags. Lint and all tests use them too, so Go compiles less.
 lint test: export GOFLAGS := $(GOFLAGS) -trimpath $(NO_TABLES)
 
 # All programs depend on this file, which names the version of Go. So another version compiles them again. A new file

@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/must"
 )
 
-// The lab's own work is no loop of the student's, however long it takes. Nor is the student's code that the
-// watchdog sees just after it. The first loop below counts as the lab's work, because it stands in the lab's package.
+// The lab's own work is no loop of the student's, however long it takes. The student's code may also run for a moment
+// after that work. The first loop below counts as the lab's work, because it stands in the lab's package.
 func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
 	if runtime.GOOS == "js" {
 		t.Skip("needs a second thread")

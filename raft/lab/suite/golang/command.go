@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// noTables makes no tables for debuggers: that takes a sixth of the time, and stacks do not need them.
+// noTables leaves out the tables for debuggers. They take a sixth of the compiler's time, and stacks do not need them.
 const noTables = "-gcflags=all=-dwarf=false"
 
 // settings replace what people have set for their own work, also by `go env -w`. An empty value would not replace that.
