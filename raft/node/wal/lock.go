@@ -20,3 +20,12 @@ func locked(path, hint string) error {
 	}
 	return fmt.Errorf("%w%s", ErrLocked, hint)
 }
+
+// writePID writes this process's ID to the lock file, which tells people which server has the directory.
+func writePID(f *os.File) error {
+	if err := f.Truncate(0); err != nil {
+		return err
+	}
+	_, err := f.WriteString(strconv.Itoa(os.Getpid()) + "\n")
+	return err
+}

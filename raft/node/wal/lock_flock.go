@@ -5,7 +5,6 @@ package wal
 import (
 	"errors"
 	"os"
-	"strconv"
 	"syscall"
 )
 
@@ -31,12 +30,7 @@ func lockDir(path string) (*dirLock, error) {
 		}
 		return nil, err
 	}
-	// The process id tells people which server has the directory.
-	err = f.Truncate(0)
-	if err == nil {
-		_, err = f.WriteString(strconv.Itoa(os.Getpid()) + "\n")
-	}
-	if err != nil {
+	if err := writePID(f); err != nil {
 		f.Close()
 		return nil, err
 	}

@@ -1,11 +1,10 @@
-//go:build !(darwin || dragonfly || freebsd || illumos || linux || netbsd || openbsd)
+//go:build !(darwin || dragonfly || freebsd || illumos || linux || netbsd || openbsd || windows)
 
 package wal
 
 import (
 	"errors"
 	"os"
-	"strconv"
 )
 
 // dirLock is a lock file that exists as long as the directory is open. A process that is killed
@@ -20,8 +19,7 @@ func lockDir(path string) (*dirLock, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = f.WriteString(strconv.Itoa(os.Getpid()) + "\n")
-	if err = errors.Join(err, f.Close()); err != nil {
+	if err = errors.Join(writePID(f), f.Close()); err != nil {
 		os.Remove(path)
 		return nil, err
 	}

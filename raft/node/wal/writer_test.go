@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -215,7 +214,7 @@ func TestKilled(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := child.Start(); err != nil {
-			t.Skip(err) // this platform has no processes
+			t.Fatal(err)
 		}
 		defer child.Process.Kill() // if the test ends early
 		lines, seen := bufio.NewScanner(out), 0
@@ -233,7 +232,6 @@ func TestKilled(t *testing.T) {
 		if seen < 200 {
 			t.Fatalf("the child ended after %d saves", seen)
 		}
-		os.Remove(filepath.Join(dir, lockName)) // on systems where the lock file stays
 		d := openDir(t, dir)
 		st := stored(t, d)
 		n := lastIndex(st)
