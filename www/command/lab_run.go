@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -20,6 +19,7 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
 )
 
@@ -91,7 +91,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		return false, err
 	}
 	defer os.RemoveAll(temp)
-	program := filepath.Join(temp, "lab")
+	program := golang.Executable(temp, "lab")
 	if err := o.build(ctx, p, program, stderr); err != nil {
 		return false, err
 	}

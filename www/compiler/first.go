@@ -16,6 +16,7 @@ import (
 
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/suite/golang"
 )
 
 // raftProgram is the file main.go that runs the tests of a Raft. It names runner.Main by a link: to read the
@@ -76,7 +77,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	if err != nil {
 		return made, err
 	}
-	link := filepath.Join(temp, "link")
+	link := golang.Executable(temp, "link")
 	if err := makeLinker(context.Background(), link); err != nil {
 		return made, err
 	}
@@ -93,13 +94,14 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 			return
 		}
 		c := exec.Command(tool, args...)
-		c.Dir, c.Env = temp, append(os.Environ(), "GOOS=js", "GOARCH=wasm")
+		c.Dir = temp
+		c.Env = append(c.Environ(), "GOOS=js", "GOARCH=wasm") // with PWD, which -trimpath must match
 		if said, failed := c.CombinedOutput(); failed != nil {
 			err = fmt.Errorf("%s: %w\n%s", tool, failed, said)
 		}
 	}
 	compile := func(out, path string, names ...string) {
-		run(filepath.Join(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion, "-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + student.Module, "-importcfg", "config"}, names...)...)
+		run(golang.Executable(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion, "-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + student.Module, "-importcfg", "config"}, names...)...)
 	}
 	var config, linked, program strings.Builder
 	program.WriteString("package main\n\nimport (\n\t\"unsafe\"\n")

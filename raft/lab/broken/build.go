@@ -101,7 +101,7 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 	for name := range source {
 		changed.Replace[filepath.Join(root, rafts, name)] = filepath.Join(dir, "source", name)
 	}
-	out := filepath.Join(dir, "rafts")
+	out := golang.Executable(dir, "rafts")
 	build, err := changed.Command(ctx, "build", "-o", out, "./"+rafts)
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 	}
 	paths := map[string]string{}
 	for _, name := range names {
-		paths[name] = filepath.Join(dir, "test-"+name)
+		paths[name] = golang.Executable(dir, "test-"+name)
 		if err := os.Link(out, paths[name]); err != nil {
 			return nil, err
 		}
@@ -145,7 +145,7 @@ var makes = map[string]any{
 %s}
 
 func main() {
-	name := strings.TrimPrefix(filepath.Base(os.Args[0]), "test-")
+	name := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(os.Args[0]), "test-"), ".exe")
 	if makes[name] == nil {
 		fmt.Fprintf(os.Stderr, "there is no Raft %%q\n", name)
 		os.Exit(runner.Misused)

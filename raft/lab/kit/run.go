@@ -219,13 +219,14 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 		return 0, err
 	}
 	defer results.Close()
-	args := []string{"-results", "3", "-run", "^Test" + t.test.ID() + "$", "-seed", strconv.FormatUint(t.seed, 10), "-count", strconv.Itoa(t.count)}
+	c := exec.CommandContext(ctx, program, "-run", "^Test"+t.test.ID()+"$", "-seed", strconv.FormatUint(t.seed, 10),
+		"-count", strconv.Itoa(t.count))
+	c.Args = append(c.Args, "-results", fmt.Sprint(inherit(c, w)))
 	if real {
-		args = append(args, "-real")
+		c.Args = append(c.Args, "-real")
 	}
-	c := exec.CommandContext(ctx, program, args...)
 	var printed, said Tail
-	c.Stdout, c.Stderr, c.ExtraFiles = &printed, &said, []*os.File{w}
+	c.Stdout, c.Stderr = &printed, &said
 	if err := c.Start(); err != nil {
 		w.Close()
 		return 0, err

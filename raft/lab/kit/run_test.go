@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	flags := flag.NewFlagSet("", flag.ExitOnError)
 	test := flags.String("run", "", "")
 	seed := flags.Uint64("seed", 0, "")
-	flags.Uint("results", 3, "")
+	results := flags.Uint("results", 3, "")
 	flags.Int("count", 1, "")
 	flags.Parse(os.Args[1:])
 	if how == "fatal" {
@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Kind: rules.Spin, Message: "it never waits",
 			Loop: &suite.Loop{Server: "1", Still: 5, Calls: []rules.Code{{File: "raft.go", Line: 3, Func: "(*Raft).killed"}, {File: "raft.go", Line: 7, Func: "(*Raft).ticker"}}}}
 	}
-	json.NewEncoder(os.NewFile(3, "results")).Encode(r)
+	json.NewEncoder(os.NewFile(uintptr(*results), "results")).Encode(r)
 	switch {
 	case how == "loops":
 		os.Exit(runner.Aborted)

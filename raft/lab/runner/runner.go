@@ -47,8 +47,8 @@ const memoryInterval = 100 * time.Millisecond
 //	-real          in real time
 //	-past TIME     how long a run goes on after a rule was broken
 //	-rows GAPS     try the rows of these gaps instead, as 1,2 or all, and write one rows.Answers for each gap
-//	-results FD    where to write the results; 1, the standard output, is also the
-//	               student's
+//	-results FD    the file descriptor (on Windows, the handle) for the results; the default is the standard
+//	               output, which the student's code also writes to
 //
 // Under GOOS=js, if the host has set tabraftLab, Main carries out its order instead: see Order.
 //
@@ -74,7 +74,10 @@ func Main(makeRaft any, services ...suite.Lab) {
 	signal.Ignore(os.Interrupt)
 	var running atomic.Pointer[string]
 	go watchMemory(&running)
-	out := json.NewEncoder(os.NewFile(uintptr(*results), "results"))
+	out := json.NewEncoder(os.Stdout)
+	if *results != 1 {
+		out = json.NewEncoder(os.NewFile(uintptr(*results), "results"))
+	}
 	if *inRows != "" {
 		var gaps []int
 		if *inRows != "all" {

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 )
@@ -36,8 +37,19 @@ func settings() []string {
 // Settings that say where Go finds modules and toolchains stay.
 func Command(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, "go", args...)
-	c.Dir, c.Env = dir, append(os.Environ(), settings()...)
+	c.Dir = dir
+	// Environ sets PWD to Dir. Without it, the go command would resolve symbolic links in the folder's path, such as
+	// macOS's /var, and the paths of an overlay would no longer match.
+	c.Env = append(c.Environ(), settings()...)
 	return c
+}
+
+// Executable returns the path of a program in a folder, with the extension that Windows needs to start it.
+func Executable(dir, name string) string {
+	if runtime.GOOS == "windows" {
+		name += ".exe"
+	}
+	return filepath.Join(dir, name)
 }
 
 // Before returns the settings that a person must write before a go command here, since others would make it fail:

@@ -106,7 +106,7 @@ func (s *Source) leaveCache() error {
 			return err
 		}
 	}
-	s.root, s.program = link, filepath.Join(link, "bin", "go")
+	s.root, s.program = link, Executable(filepath.Join(link, "bin"), "go")
 	s.settings = []string{"GOROOT=" + link, "GOTOOLCHAIN=local"}
 	return nil
 }
