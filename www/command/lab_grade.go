@@ -29,11 +29,11 @@ const pointsFile = "points.txt"
 
 // gradeFlags are the flags of `tabraft lab grade`.
 type gradeFlags struct {
-	points, example, table, column, similar, gradescope, results, lab string
-	count, parallel                                                   int
-	time                                                              time.Duration
-	tells                                                             tells.Plan
-	exam                                                              bool
+	points, example, table, column, similar, gradescope, linux, results, lab string
+	count, parallel                                                          int
+	time                                                                     time.Duration
+	tells                                                                    tells.Plan
+	exam                                                                     bool
 }
 
 // labGrade is `tabraft lab grade`.
@@ -53,6 +53,7 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.BoolVar(&f.exam, "exam", false,
 		"write an exam for each person, with questions about the person's own Raft, to print, and end")
 	flags.StringVar(&f.gradescope, "gradescope", "", "write what Gradescope needs into this `folder`, to zip and upload, and end")
+	flags.StringVar(&f.linux, "linux", "", "`file` with tabraft for linux/amd64, for -gradescope on another system")
 	flags.StringVar(&f.results, "results", "",
 		"the folder is one hand-in: write its marks into this `file`, in the form of "+
 			"Gradescope, or of Classroom 50 where that runs this")
@@ -80,7 +81,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		return err
 	}
 	if f.gradescope != "" {
-		return f.writeGradescope(program, points, text, stdout)
+		return f.writeGradescope(cmp.Or(f.linux, program), points, text, stdout)
 	}
 	progress := newProgress(stderr)
 	o := grade.Options{

@@ -13,6 +13,7 @@ import (
 // A teacher can give hand-ins more time at Gradescope. What does not fit is refused, since tests that have not run give
 // no points.
 func TestGradescopeHasMoreTime(t *testing.T) {
+	needLinuxProgram(t)
 	to := filepath.Join(t.TempDir(), "autograder")
 	args := []string{"grade", "-gradescope", to, "-count", "50", t.TempDir()}
 	if status, _, errs := lab(t, args...); status != exitFailed || !strings.Contains(errs, "-time 40m") {
@@ -29,6 +30,7 @@ func TestGradescopeHasMoreTime(t *testing.T) {
 
 // Gradescope's machines have another time zone than the teacher, and a day begins when the teacher's does.
 func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
+	needLinuxProgram(t)
 	to := filepath.Join(t.TempDir(), "autograder")
 	begins := time.Date(2027, 2, 10, 0, 0, 0, 0, time.Local).Format(time.RFC3339)
 	status, _, errs := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2027-02-10", t.TempDir())

@@ -2,12 +2,13 @@ package grade
 
 import (
 	"context"
+	"debug/buildinfo"
 	"errors"
 	"fmt"
-	"io"
 	"os"
+	"path"
 	"path/filepath"
-	"runtime"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
@@ -68,11 +69,12 @@ exec /autograder/source/tabraft lab grade -parallel 1 -time TIME -count COUNT TE
   -points /autograder/source/points.txt -results /autograder/results/results.json /autograder/submission
 `
 
-// WriteGradescope writes the files that Gradescope wants in a zip: its two scripts, this program and
-// the points. runs is how often each test runs, limit how long a hand-in may take, and plan what students see.
+// WriteGradescope writes the files that Gradescope wants in a zip: its two scripts, the points, and program,
+// which must be tabraft for linux/amd64. runs is how often each test runs, limit how long a submission may take, and
+// plan what students see.
 func WriteGradescope(dir, program string, points []byte, runs int, limit time.Duration, plan tells.Plan) error {
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		return fmt.Errorf("Gradescope runs programs for Linux on amd64, and this one is for %s on %s: make the folder with that one", runtime.GOOS, runtime.GOARCH)
+	if err := checkLinuxProgram(program); err != nil {
+		return err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -91,20 +93,33 @@ func WriteGradescope(dir, program string, points []byte, runs int, limit time.Du
 			return err
 		}
 	}
-	from, err := os.Open(program)
+	// The program is read whole first, because it may be the file that is about to be written.
+	content, err := os.ReadFile(program)
 	if err != nil {
 		return err
 	}
-	defer from.Close()
-	to, err := os.OpenFile(filepath.Join(dir, "tabraft"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o755)
+	return os.WriteFile(filepath.Join(dir, "tabraft"), content, 0o755)
+}
+
+// checkLinuxProgram returns an error unless the file is a Go program that Gradescope's machines can run.
+func checkLinuxProgram(program string) error {
+	const advice = "Gradescope needs tabraft for linux/amd64. Name that program with -linux FILE: take it from a " +
+		"release, or run `go run ./www/dev build-linux` in a clone"
+	info, err := buildinfo.ReadFile(program)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w. %s", err, advice)
 	}
-	if _, err = io.Copy(to, from); err != nil {
-		to.Close()
-		return err
+	built := map[string]string{}
+	for _, setting := range info.Settings {
+		built[setting.Key] = setting.Value
 	}
-	return to.Close()
+	if platform := built["GOOS"] + "/" + built["GOARCH"]; platform != "linux/amd64" {
+		return fmt.Errorf("%s is for %s, but %s", program, platform, advice)
+	}
+	if own, ok := debug.ReadBuildInfo(); ok && path.Base(info.Path) != path.Base(own.Path) {
+		return fmt.Errorf("%s is the program %s, but %s", program, info.Path, advice)
+	}
+	return nil
 }
 
 // One marks the hand-in in a folder, and writes its results into a file, again after each test. The form is
