@@ -135,7 +135,7 @@ func (l *lab) submitIn(s *server, r *run, by int) (int, bool) {
 	l.Go(new(sync.WaitGroup), func() {
 		defer s.submits.Add(-1)
 		var a answer
-		l.Wait(s.number, "Submit", func() { a.err, a.result = r.program.rsm.Submit(Step{by}) })
+		l.Wait(s.number, "Submit", func() { a.err, a.result = r.program.submit(Step{by}) })
 		answered <- a
 	})
 	var a answer

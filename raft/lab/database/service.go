@@ -190,19 +190,29 @@ type program struct {
 	services []any     // their methods can be called
 	named    []any     // those that the student has named, which the tests kill
 	raft     stater    // nil if there is no Raft, or if it was not found
-	rsm      submitter // of an RSM
+	submit   submitter // of an RSM
 	counter  *counter  // the service on an RSM
 }
 
-type (
-	stater interface {
-		GetState() (term int, isLeader bool)
+type stater interface {
+	GetState() (term int, isLeader bool)
+}
+
+// A submitter is the method Submit of an RSM.
+type submitter func(req any) (rpc.Err, any)
+
+// rsmOf returns the method Submit and the Raft of an RSM. It finds the methods by name, because their result types
+// belong to the checkout: raftapi.Raft differs by year, and students add to it and to rpc.Err.
+func rsmOf(rsm any) (submitter, any) {
+	submit, raft := reflect.ValueOf(rsm).MethodByName("Submit"), reflect.ValueOf(rsm).MethodByName("Raft")
+	if !submit.IsValid() || !raft.IsValid() {
+		panic(fmt.Sprintf("MakeRSM returns a %T, which lacks the method Submit or Raft", rsm))
 	}
-	submitter interface {
-		Submit(req any) (rpc.Err, any)
-		Raft() raftapi.Raft
-	}
-)
+	return func(req any) (rpc.Err, any) {
+		results := submit.Call([]reflect.Value{reflect.ValueOf(req)})
+		return rpc.Err(results[0].String()), results[1].Interface()
+	}, raft.Call(nil)[0].Interface()
+}
 
 // run starts a program on a server of a group. ctrlers and end lead out of the group: see connection.
 func (f functions) run(group int, ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int,
@@ -217,8 +227,9 @@ func (f functions) run(group int, ends []*labrpc.ClientEnd, me int, persister *t
 	}
 	made := start.call(ends, tester.Tgid(group), me, persister, maxState, c, &tester.TesterClnt{}, group, ctrlers, end)
 	p := program{counter: c}
-	if rsm, ok := made.(submitter); ok && f.Kind == course.RSM {
-		p.rsm, p.named = rsm, []any{rsm.Raft()}
+	if f.Kind == course.RSM {
+		submit, rf := rsmOf(made)
+		p.submit, p.named = submit, []any{rf}
 	} else if list := reflect.ValueOf(made); list.Kind() == reflect.Slice {
 		for i := range list.Len() {
 			p.named = append(p.named, list.Index(i).Interface())

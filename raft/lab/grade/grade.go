@@ -78,6 +78,8 @@ type Test struct {
 	Failure *kit.Result `json:"failure,omitempty"`
 	Blame   *kit.Blame  `json:"blame,omitempty"`
 	Ours    int         `json:"ours,omitempty"`
+	// Untested says how the lab itself has failed in a run. Then the test has no result.
+	Untested string `json:"untested,omitempty"`
 
 	all    []kit.Result
 	silent bool // a run did not end in time
@@ -185,7 +187,7 @@ func (g *grading) person(ctx context.Context, h *HandIn) (*Marks, error) {
 			return m, save(file, m)
 		}
 		err := g.runTests(ctx, m.Name, todo, program, func(t, done *Test) error {
-			t.Runs, t.Passed, t.Failure = g.Points.Runs, done.Passed, done.Failure
+			t.Runs, t.Passed, t.Failure, t.Untested = g.Points.Runs, done.Passed, done.Failure, done.Untested
 			g.Points.mark(m)
 			err := save(file, m)
 			if err == nil && g.Saved != nil {
@@ -203,6 +205,9 @@ func (g *grading) person(ctx context.Context, h *HandIn) (*Marks, error) {
 		}
 	}
 	g.Points.mark(m)
+	if i := slices.IndexFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }); i >= 0 {
+		m.Why = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
+	}
 	if err := g.blame(ctx, s, m); err != nil {
 		return nil, errors.Join(err, save(file, m))
 	}
@@ -306,6 +311,10 @@ func (g *grading) runTests(ctx context.Context, name string, tests []*Test, prog
 func (t *Test) add(r kit.Result) {
 	if r.Verdict == suite.Skipped { // for example, the Raft has no Snapshot
 		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Message: r.Why}
+	}
+	if r.Verdict == suite.Untested {
+		t.Untested = r.Why
+		return
 	}
 	t.all = append(t.all, r)
 	if r.Verdict == suite.Passed {

@@ -40,8 +40,10 @@ func (r *Report) sort() {
 	})
 }
 
-// Passed reports whether all requested runs were made and none of them failed.
-func (r *Report) Passed() bool { return r.Stopped == "" && r.count(suite.Failed) == 0 }
+// Passed reports whether all requested runs were made, and each has passed or was skipped.
+func (r *Report) Passed() bool {
+	return r.Stopped == "" && r.count(suite.Failed)+r.count(suite.Untested) == 0
+}
 
 func (r *Report) count(v suite.Verdict) int {
 	n := 0
@@ -79,12 +81,17 @@ func (r *Report) failed() []string {
 // stopped, the last line says so.
 func (r *Report) Summary() string {
 	var b strings.Builder
-	skipped := r.count(suite.Skipped)
-	ran := len(r.Results) - skipped
+	skipped, untested := r.count(suite.Skipped), r.count(suite.Untested)
+	ran := len(r.Results) - skipped - untested
 	if failed := r.count(suite.Failed); failed > 0 {
 		fmt.Fprintf(&b, "%d of %d runs failed", failed, ran)
+	} else if untested > 0 {
+		fmt.Fprintf(&b, "%d runs passed", ran)
 	} else {
 		fmt.Fprintf(&b, "All %d runs passed", ran)
+	}
+	if untested > 0 {
+		fmt.Fprintf(&b, ", %d could not be tested", untested)
 	}
 	if skipped > 0 {
 		fmt.Fprintf(&b, ", %d were skipped", skipped)
@@ -123,7 +130,7 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 	var shortest *Result
 	for _, c := range r.cases {
 		passed, runs, skipped, slowest := 0, 0, "", 0.0
-		var worst *Result
+		var worst, untested *Result
 		for i := range r.Results {
 			x := &r.Results[i]
 			if x.Test != c.ID() {
@@ -136,6 +143,8 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 				passed++
 			case x.Verdict == suite.Skipped:
 				skipped = x.Why
+			case x.Verdict == suite.Untested:
+				untested = x
 			case worst == nil || x.Seconds < worst.Seconds:
 				worst = x
 			}
@@ -154,6 +163,9 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 			if shortest == nil || worst.Seconds < shortest.Seconds {
 				shortest = worst
 			}
+		}
+		if untested != nil {
+			fmt.Fprintf(&b, "  seed %d could not be tested: %s", untested.Seed, untested.Why)
 		}
 		b.WriteString("\n")
 	}

@@ -267,7 +267,7 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 	// os.Exit or log.Fatal, with any status.
 	r := Died(t.test.ID(), t.seed+uint64(ran), cmp.Or(said.String(), c.ProcessState.String()), printed.String())
 	r.Title, r.Service, r.Peers = t.test.Title, t.test.Service, t.test.Servers
-	if r.Service {
+	if r.Service && r.Failure != nil {
 		r.Failure.Finding = causes.Panicked(r.Failure.Message)
 	}
 	done(r)
@@ -289,7 +289,9 @@ func Died(test string, seed uint64, said, printed string) Result {
 		}
 	}
 	r.Failure = &suite.Failure{}
-	if crash, ok := suite.ExplainCrash(said); ok {
+	if crash, ok := suite.ExplainCrash(said); ok && crash.OfLab() {
+		r.Verdict, r.Why, r.Failure = suite.Untested, suite.LabPanic(crash.Message), nil
+	} else if ok {
 		r.Failure.Message, r.Failure.Stacks = crash.String(), crash.Stack
 	} else { // the last line says why, as after log.Fatal
 		said = strings.TrimSpace(said)

@@ -119,7 +119,7 @@ func Test(t *testing.T, mk any) {
 		fmt.Println("A goroutine cannot be stopped: the tests that follow are not run.")
 		fmt.Println("FAIL")
 		os.Exit(1)
-	case r.Verdict == Failed:
+	case r.Verdict != Passed:
 		t.Fail()
 	}
 }

@@ -15,6 +15,10 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 		return
 	}
 	g, _, _ := parseGoroutine("goroutine 0 [running]:\n" + afterPanic(string(stack)))
+	if len(g.own()) == 0 {
+		l.fail(labFailed, LabPanic(fmt.Sprintf("panic in %s: %v", what, v)))
+		return
+	}
 	g.server = who
 	if server, err := strconv.Atoi(who); err == nil {
 		l.watch.Panicked(server, what)
@@ -25,6 +29,14 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 	if l.failure != nil && l.failure.Stacks == "" {
 		l.failure.Stacks, l.failure.Code = stacks{g}.studentsText(), g.code()
 	}
+}
+
+// labFailed is the kind of a failure that gives the verdict Untested.
+const labFailed rules.Kind = "the lab failed"
+
+// LabPanic returns Result.Why for a panic whose stack has no line of the student's code.
+func LabPanic(message string) string {
+	return "the lab itself has failed, which says nothing about your code: " + message
 }
 
 // afterPanic returns the part of a stack below the call of panic.
@@ -51,6 +63,9 @@ type Crash struct {
 	// Code is the same as Where, for the page.
 	Code *rules.Code `json:"code,omitempty"`
 }
+
+// OfLab reports whether a goroutine has panicked whose stack has no line of the student's code.
+func (c Crash) OfLab() bool { return strings.HasPrefix(c.Message, "panic: ") && c.Where == nowhere }
 
 func (c Crash) String() string {
 	if c.Test == "" { // in a room

@@ -16,6 +16,8 @@ const (
 	Passed  Verdict = "passed"
 	Failed  Verdict = "failed"
 	Skipped Verdict = "skipped" // the Raft lacks what the test needs, or its year did not have the test
+	// Untested is no verdict on the student's code: the lab itself has failed.
+	Untested Verdict = "untested"
 )
 
 // A Result is the result of one run of a test.
@@ -28,7 +30,7 @@ type Result struct {
 	Seed    uint64      `json:"seed"`           // 0 if the teacher keeps it
 	Year    course.Year `json:"year,omitempty"` // gives Line its form
 	Verdict Verdict     `json:"verdict"`
-	// Why says why the test was skipped.
+	// Why says why the test was skipped, or could not be tested.
 	Why string `json:"why,omitempty"`
 	// The numbers in the course's line: the time in seconds (virtual, unless the run was in real
 	// time), the number of servers, of RPCs, of bytes in RPCs, and of applied indexes.
@@ -160,6 +162,8 @@ func (r Result) Text(replay string) string {
 		b.WriteString(r.Line() + "\n")
 	case Skipped:
 		b.WriteString("  ... skipped: " + r.Why + "\n")
+	case Untested:
+		b.WriteString("  ... could not be tested: " + indent(r.Why) + "\n")
 	case Failed:
 		r.Failure.write(&b, r)
 		if replay != "" {
@@ -232,6 +236,10 @@ func (l *Base) result(stuck *Failure) Result {
 	}
 	if l.opened.Load() {
 		r.Digest = l.watch.Digest()
+	}
+	if f != nil && f.Kind == labFailed {
+		r.Verdict, r.Why = Untested, f.Message
+		return r
 	}
 	if f != nil {
 		r.Verdict, r.Failure = Failed, f

@@ -159,11 +159,14 @@ func (s stacks) stillness() string {
 	return b.String()
 }
 
+// nowhere is the place of a goroutine that runs none of the student's code.
+const nowhere = "?"
+
 // where returns the innermost call of the student's code, as text.
 func (g goroutine) where() string {
 	own := g.own()
 	if len(own) == 0 {
-		return "?"
+		return nowhere
 	}
 	return own[0].String()
 }

@@ -81,7 +81,7 @@ type Report struct {
 // Passed reports whether every test that ran has passed.
 func (r Report) Passed() bool {
 	for _, res := range r.Results {
-		if res.Verdict == Failed {
+		if res.Verdict == Failed || res.Verdict == Untested {
 			return false
 		}
 	}

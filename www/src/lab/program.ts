@@ -115,7 +115,8 @@ const checkEvery = 500;
 
 /** The fields of runner.Told and runner.Explained that are used here. */
 interface Told {
-  verdict: "passed" | "failed" | "skipped";
+  /** "untested" means that the lab itself has failed. The page shows it as a skipped test, with the reason. */
+  verdict: "passed" | "failed" | "skipped" | "untested";
   /** True for a test of a service. */
   service?: boolean;
   line: string;
@@ -157,7 +158,7 @@ export class Program {
     };
     const result = read<Told>(end, "result");
     if (result) {
-      outcome.verdict = result.verdict;
+      outcome.verdict = result.verdict === "untested" ? "skipped" : result.verdict;
       outcome.digest = result.digest;
       outcome.loops = result.failure?.kind === "endless loop";
       if (result.trials) outcome.trials = result.trials;
