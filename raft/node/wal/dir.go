@@ -18,7 +18,9 @@ var logNames = [2]string{"log-a", "log-b"}
 // Dir is a Store in a directory of a disk.
 type Dir struct {
 	*Files
-	lock *dirLock
+	lock        *dirLock
+	length      *os.File // see length.go
+	fingerprint uint64
 }
 
 // OpenDir opens a server's directory, and creates it if necessary. It fails with ErrLocked if the
@@ -51,12 +53,21 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 		files[i] = diskFile{f}
 		open = append(open, f)
 	}
+	length, err := os.OpenFile(filepath.Join(path, lengthName), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	open = append(open, length)
+	fingerprint, err := fingerprintOf(filepath.Join(path, originName), length)
+	if err != nil {
+		return nil, err
+	}
 	// A crash must not lose the names of the files either.
-	return &Dir{NewFiles(files[0], files[1], logger), lock}, syncDir(path)
+	return &Dir{NewFiles(files[0], files[1], logger), lock, length, fingerprint}, syncDir(path)
 }
 
 // Close closes the files, and unlocks the directory.
-func (d *Dir) Close() error { return errors.Join(d.Files.Close(), d.lock.Close()) }
+func (d *Dir) Close() error { return errors.Join(d.Files.Close(), d.length.Close(), d.lock.Close()) }
 
 type diskFile struct{ *os.File }
 

@@ -43,4 +43,10 @@
 // So each record has a check: the crc of the salt, the record's offset and its length. It shows
 // where a later record begins. The salt is random, so that no command can contain bytes that look
 // like a record.
+//
+// # After a loss
+//
+// A damaged last record may also have been acknowledged, if the file was truncated or the disk has lied. So Open
+// sets node.Recovery.Suspect, and the node asks the other servers before it votes. A Dir has two more files, by which
+// it notices a log that ends too early, and a directory that was copied: see length.go.
 package wal

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -29,6 +30,7 @@ type Files struct {
 	at     int    // which file has the log
 	header header // of the log
 	size   int64  // where the next record goes
+	intact int64  // where the intact records ended at Load
 }
 
 var _ Store = (*Files)(nil)
@@ -50,7 +52,8 @@ func about(f File, err error) error {
 }
 
 // Load implements Store. If a crash left an unfinished record at the end, Load cuts it off with a
-// warning. Other damage is ErrCorrupt. The log of a newer version is ErrVersion.
+// warning. A truncated file looks the same, so Load also sets node.Recovery.Suspect. Other damage is ErrCorrupt. The
+// log of a newer version is ErrVersion.
 func (s *Files) Load(f func(record []byte) error) error {
 	if err := s.choose(); err != nil {
 		return err
@@ -61,10 +64,17 @@ func (s *Files) Load(f func(record []byte) error) error {
 		if err != nil {
 			return err
 		}
-		if s.size, err = replay(log, &s.header, size, f); err != nil || s.size == size {
+		s.size, err = replay(log, &s.header, size, f)
+		if s.intact = s.size; err != nil || s.size == size {
 			return err
 		}
 		s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(), "offset", s.size, "bytes", size-s.size)
+		// Without a record, nothing is left of the server, not even its id.
+		if s.size > headerSize && !s.endsWithPadding() {
+			if err := s.noteDamage(fieldSuspect, "the end of the log is damaged", f); err != nil {
+				return err
+			}
+		}
 		if err := log.Truncate(s.size); err != nil {
 			return err
 		}
@@ -179,11 +189,20 @@ func (s *Files) Replace(record []byte) error {
 	return empty(old)
 }
 
-// HasSpace implements Store. It writes zeros behind the log, and cuts them off again. After a crash
-// in between, Load cuts them off, like an unfinished record.
+// HasSpace implements Store. It writes padding behind the log, and cuts it off again. After a crash
+// in between, Load cuts it off, like an unfinished record.
 func (s *Files) HasSpace() error {
-	err := write(s.log(), make([]byte, SpaceNeeded), s.size)
+	err := write(s.log(), bytes.Repeat([]byte(padding), SpaceNeeded/len(padding)), s.size)
 	return errors.Join(err, about(s.log(), s.log().Truncate(s.size)))
+}
+
+const padding = "padding\n"
+
+// endsWithPadding reports whether HasSpace has written what follows the records.
+func (s *Files) endsWithPadding() bool {
+	var b [len(padding)]byte
+	n, _ := s.log().ReadAt(b[:], s.size)
+	return string(b[:n]) == padding
 }
 
 // Close closes both files.

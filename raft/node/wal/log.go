@@ -83,6 +83,7 @@ type Log struct {
 	done     []func(error) // of the saves in pending
 	err      error         // the first error; nothing is written after it
 	closed   bool
+	recovery node.Recovery
 }
 
 var _ node.Storage = (*Log)(nil)
@@ -104,7 +105,7 @@ func (l *Log) replay(kind byte, item []byte) error {
 	case kind == itemSave && (len(item) == 0 || item[0] <= wire.SaveVersion):
 		return wire.ReplaySave(l.stored, item)
 	case kind == itemMeta:
-		return json.Unmarshal(item, &l.meta)
+		return errors.Join(json.Unmarshal(item, &l.meta), json.Unmarshal(item, &l.recovery))
 	}
 	return fmt.Errorf("%w (an item of kind %d)", ErrVersion, kind)
 }
@@ -138,18 +139,10 @@ func (l *Log) SetMeta(m Meta) error {
 	stored := make(chan error, 1)
 	l.mu.Lock()
 	l.meta = m
-	text := m.encode()
+	text := encodeJSON(m)
 	l.add(itemMeta, len(text), false, func(b []byte) []byte { return append(b, text...) }, func(err error) { stored <- err })
 	l.mu.Unlock()
 	return <-stored
-}
-
-func (m Meta) encode() []byte {
-	text, err := json.Marshal(m)
-	if err != nil {
-		panic(err) // our own type
-	}
-	return text
 }
 
 // Save queues s for the store and returns at once. The caller may change s afterwards, except for the
@@ -207,7 +200,11 @@ func (l *Log) makeRoom(size int, replaces bool) error {
 		l.pending = append(l.pending, make([]byte, RecordHeader)...)
 	}
 	if replaces && l.meta.ID != raft.None {
-		text := l.meta.encode()
+		text := encodeJSON(l.meta)
+		l.pending = append(appendItemHeader(l.pending, itemMeta, len(text)), text...)
+	}
+	if replaces && l.recovery != (node.Recovery{}) {
+		text := encodeJSON(l.recovery)
 		l.pending = append(appendItemHeader(l.pending, itemMeta, len(text)), text...)
 	}
 	return nil

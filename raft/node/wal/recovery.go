@@ -1,0 +1,62 @@
+package wal
+
+import (
+	"encoding/json"
+
+	"tabraft/raft/node"
+)
+
+// recovery.go: stores a node.Recovery. It is an item of the same kind as Meta, with other JSON fields, so older
+// programs skip it. An item changes only the fields that it has.
+
+var _ node.RecoveryStorage = (*Log)(nil)
+
+// IsNew reports whether the log has no term and no entries. It must be called before Load.
+func (l *Log) IsNew() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.stored.HardState.Term == 0
+}
+
+// LoadRecovery implements node.RecoveryStorage.
+func (l *Log) LoadRecovery() node.Recovery {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.recovery
+}
+
+// SaveRecovery implements node.RecoveryStorage.
+func (l *Log) SaveRecovery(r node.Recovery) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.recovery = r
+	text := encodeJSON(r)
+	l.add(itemMeta, len(text), false, func(b []byte) []byte { return append(b, text...) }, func(error) {})
+}
+
+func encodeJSON(value any) []byte {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err) // our own types
+	}
+	return text
+}
+
+// The JSON names of the fields of node.Recovery that a Store sets.
+const (
+	fieldSuspect = "suspect"
+	fieldLost    = "lost"
+)
+
+// noteDamage appends a record that sets a field of the Recovery, and passes it to the callback of Load. It
+// overwrites a torn record instead of removing it first, so that no crash can erase the evidence.
+func (s *Files) noteDamage(field, reason string, f func(record []byte) error) error {
+	text := encodeJSON(map[string]string{field: reason})
+	record := append(appendItemHeader(make([]byte, RecordHeader), itemMeta, len(text)), text...)
+	sealRecord(record, s.header.salt[:], s.size)
+	if err := write(s.log(), record, s.size); err != nil {
+		return err
+	}
+	s.size += int64(len(record))
+	return f(record[RecordHeader:])
+}

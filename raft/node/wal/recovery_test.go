@@ -1,0 +1,110 @@
+package wal
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"tabraft/raft/must"
+	"tabraft/raft/node"
+)
+
+// recoveryOf returns the Recovery with which a directory opens.
+func recoveryOf(t *testing.T, path string) node.Recovery {
+	t.Helper()
+	dir := openDir(t, path)
+	defer dir.Close()
+	l := open(t, dir)
+	defer l.Close()
+	return l.LoadRecovery()
+}
+
+// fillDir writes four records, and returns the offset after each.
+func fillDir(t *testing.T, path string) (ends []int64) {
+	t.Helper()
+	dir := openDir(t, path)
+	defer dir.Close()
+	l := open(t, dir)
+	defer l.Close()
+	for i := range uint64(4) {
+		must.Succeed(t, saveNow(l, nthSave(i+1)))
+		ends = append(ends, dir.size)
+	}
+	return ends
+}
+
+func TestTornTailStaysSuspect(t *testing.T) {
+	log, offsets := makeLog(t, 3)
+	for steps := range 6 { // the power fails again while the log is opened
+		for _, share := range []float64{0, 0.5, 1} {
+			m := newMemory(log[:offsets[3]-1])
+			m.steps = steps
+			if l, err := Open(m.store()); err == nil {
+				l.Close()
+			}
+			m.lose(share)
+			if r := open(t, m.store()).LoadRecovery(); r.Suspect == "" || r.Lost != "" {
+				t.Errorf("after %d steps, with %v of the writes: %+v", steps, share, r)
+			}
+		}
+	}
+}
+
+func TestRecoverySurvivesSnapshots(t *testing.T) {
+	m := newMemory(nil)
+	for i, want := range []node.Recovery{{Lost: "why", Watermarks: "marks"}, {Watermarks: "others"}, {}} {
+		l := open(t, m.store())
+		l.SaveRecovery(want)
+		must.Succeed(t, l.SetMeta(Meta{ID: 1}))
+		for range 2 {
+			l.Close()
+			if l = open(t, m.store()); l.LoadRecovery() != want {
+				t.Errorf("got %+v, want %+v", l.LoadRecovery(), want)
+			}
+			must.Succeed(t, saveNow(l, nthSnapshot(uint64(3+i), uint64(2+i))))
+		}
+		l.Close()
+	}
+}
+
+func TestDirNoticesTruncationBetweenRecords(t *testing.T) {
+	path := t.TempDir()
+	ends := fillDir(t, path)
+	if r := recoveryOf(t, path); r != (node.Recovery{}) {
+		t.Errorf("an intact directory: %+v", r)
+	}
+	must.Succeed(t, os.Truncate(filepath.Join(path, logNames[0]), ends[2]))
+	for range 2 { // until the node clears it
+		if r := recoveryOf(t, path); r.Lost == "" {
+			t.Errorf("a truncated log: %+v", r)
+		}
+	}
+}
+
+func TestDirNoticesThatItIsACopy(t *testing.T) {
+	path, copied, moved := filepath.Join(t.TempDir(), "dir"), t.TempDir(), filepath.Join(t.TempDir(), "moved")
+	fillDir(t, path)
+	must.Succeed(t, os.CopyFS(copied, os.DirFS(path)))
+	if r := recoveryOf(t, copied); r.Suspect == "" || r.Lost != "" {
+		t.Errorf("a copy: %+v", r)
+	}
+	must.Succeed(t, os.Rename(path, moved))
+	if r := recoveryOf(t, moved); r != (node.Recovery{}) {
+		t.Errorf("a renamed directory: %+v", r)
+	}
+}
+
+// A power failure can lose the unsynced writes to the file "length", and older versions have no such file.
+func TestStaleLengthIsNoDamage(t *testing.T) {
+	path := t.TempDir()
+	recoveryOf(t, path)
+	stale, err := os.ReadFile(filepath.Join(path, lengthName))
+	must.Succeed(t, err)
+	fillDir(t, path)
+	for _, content := range [][]byte{stale, stale[:10], make([]byte, lengthSize), nil} {
+		must.Succeed(t, os.WriteFile(filepath.Join(path, lengthName), content, 0o600))
+		if r := recoveryOf(t, path); r != (node.Recovery{}) {
+			t.Errorf("% x: %+v", content, r)
+		}
+	}
+}
