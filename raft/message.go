@@ -60,9 +60,13 @@ const (
 	// are older than this kind refuse the entry. So they never apply commands that they would
 	// misread.
 	EntryUpgrade
+	// EntrySession carries a command with its number in a client session, so that a duplicate can be
+	// recognized (dissertation, 6.3). The driver defines the encoding. Programs that are older than this
+	// kind refuse the entry.
+	EntrySession
 )
 
-func (k EntryKind) known() bool { return k <= EntryUpgrade }
+func (k EntryKind) known() bool { return k <= EntrySession }
 
 func (k EntryKind) String() string {
 	switch k {
@@ -74,6 +78,8 @@ func (k EntryKind) String() string {
 		return "configuration"
 	case EntryUpgrade:
 		return "upgrade"
+	case EntrySession:
+		return "session"
 	}
 	return fmt.Sprintf("EntryKind(%d)", uint8(k))
 }
@@ -188,6 +194,9 @@ type Snapshot struct {
 	ConfigurationIndex uint64
 	// Data is the state machine's state after it applied Index.
 	Data []byte
+	// External is set if Data only identifies the state, which the driver stores and transfers itself.
+	// Programs that are older than this field refuse such a snapshot.
+	External bool
 }
 
 // Chunk is a part of a snapshot in an InstallSnapshot. Every chunk describes the whole snapshot,
@@ -199,6 +208,7 @@ type Chunk struct {
 	Configuration      []byte
 	ConfigurationIndex uint64
 	Data               []byte
+	External           bool // as in Snapshot
 }
 
 // HardState is the state, apart from the log, that a server must store before it answers an RPC

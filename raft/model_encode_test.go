@@ -91,6 +91,7 @@ func (e *encoder) snapshot(s *Snapshot) {
 		e.configuration(&s.Configuration)
 		e.n(s.ConfigurationIndex)
 		e.data(s.Data)
+		e.yes(s.External)
 	}
 }
 
@@ -109,6 +110,7 @@ func (e *encoder) message(m *Message) {
 		e.encodedConfiguration(k.Configuration)
 		e.n(k.ConfigurationIndex)
 		e.data(k.Data)
+		e.yes(k.External)
 	}
 }
 

@@ -26,7 +26,14 @@ var errNotApplied = errors.New("raft: a snapshot of an index that is not applied
 // Compact takes a snapshot: data is the state of the state machine after the entry at index, which
 // Ready has handed out. The core stores the snapshot with the next save and deletes the entries
 // that it covers, except for the newest ones. The core owns data from now on.
-func (c *Core) Compact(index uint64, data []byte) error {
+func (c *Core) Compact(index uint64, data []byte) error { return c.compact(index, data, false) }
+
+// CompactExternal is Compact for a state that the driver has made durable itself: see Snapshot.External.
+func (c *Core) CompactExternal(index uint64, reference []byte) error {
+	return c.compact(index, reference, true)
+}
+
+func (c *Core) compact(index uint64, data []byte, external bool) error {
 	switch {
 	case index > c.lastApplied:
 		return fmt.Errorf("%w: %d, applied %d", errNotApplied, index, c.lastApplied)
@@ -34,7 +41,7 @@ func (c *Core) Compact(index uint64, data []byte) error {
 		return ErrCompacted
 	}
 	conf := c.configurationUpTo(index)
-	c.useSnapshot(&Snapshot{Index: index, Term: c.log.term(index), Data: data,
+	c.useSnapshot(&Snapshot{Index: index, Term: c.log.term(index), Data: data, External: external,
 		Configuration: conf.Configuration, ConfigurationIndex: conf.index})
 	c.trimLog()
 	return nil
@@ -112,7 +119,7 @@ func (c *Core) sendChunk(p *progress, limit int) {
 	data := s.Data[p.offset:min(p.offset+uint64(limit), uint64(len(s.Data)))]
 	c.send(Message{Type: InstallSnapshot, To: p.id, Term: c.currentTerm, Round: c.reads.round,
 		LogIndex: s.Index, LogTerm: s.Term,
-		Chunk: &Chunk{Offset: p.offset, Size: uint64(len(s.Data)), Data: data,
+		Chunk: &Chunk{Offset: p.offset, Size: uint64(len(s.Data)), Data: data, External: s.External,
 			Configuration: s.Configuration.Encode(), ConfigurationIndex: s.ConfigurationIndex}})
 	p.offset += uint64(len(data))
 	c.noteSent(p, len(data))
@@ -149,7 +156,8 @@ type incoming struct {
 }
 
 func (in *incoming) is(m *Message) bool {
-	return in.term == m.Term && in.Index == m.LogIndex && in.Term == m.LogTerm && in.size == m.Chunk.Size
+	return in.term == m.Term && in.Index == m.LogIndex && in.Term == m.LogTerm && in.size == m.Chunk.Size &&
+		in.External == m.Chunk.External
 }
 
 // handleInstall is the receiver's side of InstallSnapshot (Figure 13). The
@@ -163,7 +171,8 @@ func (c *Core) handleInstall(m Message) {
 	}
 	in := &c.incoming
 	if !in.is(&m) {
-		*in = incoming{term: m.Term, Snapshot: Snapshot{Index: m.LogIndex, Term: m.LogTerm}, size: m.Chunk.Size}
+		*in = incoming{term: m.Term, size: m.Chunk.Size,
+			Snapshot: Snapshot{Index: m.LogIndex, Term: m.LogTerm, External: m.Chunk.External}}
 	}
 	came := uint64(len(in.Data))
 	if m.Chunk.Offset <= came && m.Chunk.Offset+uint64(len(m.Chunk.Data)) >= came {

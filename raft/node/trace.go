@@ -56,6 +56,8 @@ type traces struct {
 	Yours *trace `json:"yours,omitempty"`
 	// Apart: the two have committed different entries.
 	Apart bool `json:"apart,omitempty"`
+	// Protocol is what the sender understands: see protocol.go.
+	Protocol int `json:"protocol,omitempty"`
 }
 
 // Traces returns what to tell another server about what is stored, for its TakeTraces. It is to be told
@@ -68,6 +70,7 @@ func (n *Node) Traces(to raft.ID) string {
 	stored, commit, durable := n.saving.stored, n.core.View().CommitIndex, n.core.Status().DurableIndex
 	t := traces{Cluster: n.cluster, Apart: n.apart(to), Mine: trace{Term: stored.Term, Vote: stored.Vote,
 		Commit: commit, CommitTerm: n.termAt(commit), CommitSum: n.sum(commit)}}
+	t.Protocol = n.protocol
 	if n.termAt(durable) == stored.Term {
 		t.Mine.Index = durable
 	}
@@ -88,6 +91,7 @@ func (n *Node) TakeTraces(from raft.ID, text string) error {
 		return fmt.Errorf("what it tells of its storage cannot be read: %w", err)
 	}
 	n.call(func() {
+		n.noteProtocol(from, t.Protocol)
 		if t.Yours != nil && !n.has().covers(t.Yours) {
 			n.end(ErrWentBack)
 			return

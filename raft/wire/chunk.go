@@ -32,13 +32,14 @@ func chunkSize(c *raft.Chunk) int {
 
 // chunk reads a chunk, or returns nil after an error. The core checks whether the chunk fits the
 // snapshot.
-func (r *reader) chunk() *raft.Chunk {
+func (r *reader) chunk(external bool) *raft.Chunk {
 	c := raft.Chunk{
 		Offset:             r.uv("chunk offset"),
 		Size:               r.uv("chunk size"),
 		ConfigurationIndex: r.uv("chunk configuration index"),
 		Configuration:      r.bytes("chunk configuration", MaxConfiguration),
 		Data:               r.bytes("chunk data", MaxChunk),
+		External:           external,
 	}
 	if r.err != nil {
 		return nil

@@ -30,7 +30,8 @@
 //
 //	                type     1     a raft.MessageType
 //	                flags    1     bit 0: Reject; bit 1: Force, only in a
-//	                               RequestVote; the others are zero
+//	                               RequestVote; bit 2: Chunk.External, only in an
+//	                               InstallSnapshot; the others are zero
 //	                term     uv
 //	                logIndex uv
 //	                logTerm  uv
@@ -72,11 +73,18 @@
 //
 //	8 Greet         empty
 //
+//	9 ProposeSession  as Propose
+//
+//	10 Fetch        snapshot index uv, checksum 8, block uv
+//
+//	11 Block        as Fetch, then: data bytes
+//
 // # Save
 //
 // A save is one raft.Save, encoded for storage:
 //
-//	version   1     2, or 3 (SaveVersion) if an entry is a raft.EntryUpgrade
+//	version   1     5 (SaveVersion) if the snapshot is external, else 4 if an entry is a
+//	                raft.EntrySession, else 3 if one is a raft.EntryUpgrade, else 2
 //	term      uv    currentTerm
 //	vote      8     votedFor
 //	commit    uv

@@ -52,10 +52,14 @@ func (r *reader) entries(out []raft.Entry, index, term uint64, limit int) {
 			r.fail("entry term", ErrMalformed, "beyond 64 bits")
 		}
 		kind := raft.EntryKind(r.byte("entry kind"))
-		if kind > raft.EntryUpgrade {
+		if kind > raft.EntrySession {
 			r.fail("entry kind", ErrMalformed, "no kind %d", uint8(kind))
 		}
-		data := r.bytes("entry data", limit)
+		most := limit
+		if kind == raft.EntrySession {
+			most = max(limit, MaxCommand+MaxStamp)
+		}
+		data := r.bytes("entry data", most)
 		if r.err != nil {
 			return
 		}

@@ -22,6 +22,8 @@ const (
 	// MaxCommand is the largest Entry.Data, Proposal.Command and ProposalReply.Result, in bytes. A
 	// frame has room for at least one of this size.
 	MaxCommand = 192 << 10
+	// MaxStamp is how many bytes a raft.EntrySession, or its proposal, may have beyond MaxCommand.
+	MaxStamp = 4 * binary.MaxVarintLen64
 	// MaxChunk is the largest Chunk.Data, in bytes. A frame has room for at least one of this size.
 	MaxChunk = 192 << 10
 	// MaxConfiguration is the longest Chunk.Configuration, in bytes.
@@ -75,9 +77,16 @@ const (
 	KindTransfer
 	// KindGreet names the cluster of its sender. It has no answer.
 	KindGreet
+	// KindProposeSession is a KindPropose whose commands become entries of the kind raft.EntrySession.
+	KindProposeSession
+	// KindFetch requests a block of an external snapshot.
+	KindFetch
+	// KindBlock answers a KindFetch.
+	KindBlock
 )
 
-var kindNames = [...]string{"?", "Raft", "Propose", "ProposeReply", "Join", "JoinReply", "Remove", "Transfer", "Greet"}
+var kindNames = [...]string{"?", "Raft", "Propose", "ProposeReply", "Join", "JoinReply", "Remove", "Transfer", "Greet",
+	"ProposeSession", "Fetch", "Block"}
 
 func (k Kind) known() bool { return k > 0 && int(k) < len(kindNames) }
 
@@ -100,12 +109,13 @@ type Header struct {
 type Frame struct {
 	Header
 	Messages  []raft.Message  // KindRaft
-	Proposals []Proposal      // KindPropose
+	Proposals []Proposal      // KindPropose, KindProposeSession
 	Replies   []ProposalReply // KindProposeReply
 	Join      Join            // KindJoin
 	JoinReply JoinReply       // KindJoinReply
 	Remove    raft.ID         // KindRemove
 	Transfer  raft.ID         // KindTransfer
+	Block     Block           // KindFetch, KindBlock
 }
 
 func appendHeader(dst []byte, h Header, kind Kind) []byte {
@@ -137,7 +147,11 @@ func (d *Decoder) Decode(frame []byte) (Frame, error) {
 		case KindRaft:
 			f.Messages = r.messages(d, f.From)
 		case KindPropose:
-			f.Proposals = r.proposals()
+			f.Proposals = r.proposals(MaxCommand)
+		case KindProposeSession:
+			f.Proposals = r.proposals(MaxCommand + MaxStamp)
+		case KindFetch, KindBlock:
+			f.Block = r.block(f.Kind)
 		case KindProposeReply:
 			f.Replies = r.replies()
 		case KindJoin:

@@ -60,6 +60,12 @@ func FuzzDecode(f *testing.F) {
 			again = AppendRemove(nil, frame.Header, frame.Remove)
 		case KindTransfer:
 			again = AppendTransfer(nil, frame.Header, frame.Transfer)
+		case KindProposeSession:
+			again = AppendProposeSession(nil, frame.Header, frame.Proposals)
+		case KindFetch:
+			again = AppendFetch(nil, frame.Header, frame.Block)
+		case KindBlock:
+			again = AppendBlock(nil, frame.Header, frame.Block)
 		case KindGreet:
 			again = AppendGreet(nil, frame.Header)
 		}

@@ -16,7 +16,8 @@ const (
 	CodeOK Code = iota
 	// CodeNotLeader: not done, and will not be. Leader is the leader, if it is known.
 	CodeNotLeader
-	// CodeTooLarge: not done; the command is larger than MaxCommand.
+	// CodeTooLarge: not done; the command is larger than MaxCommand. With an Index it means the opposite:
+	// done, but the reply does not carry the result.
 	CodeTooLarge
 	// CodeOverloaded: not done; too many commands wait already. Ask later.
 	CodeOverloaded
@@ -79,11 +80,20 @@ const (
 
 // AppendPropose appends a frame with one or more proposals.
 func AppendPropose(dst []byte, h Header, proposals []Proposal) []byte {
+	return appendPropose(dst, h, KindPropose, proposals)
+}
+
+// AppendProposeSession is AppendPropose for a KindProposeSession.
+func AppendProposeSession(dst []byte, h Header, proposals []Proposal) []byte {
+	return appendPropose(dst, h, KindProposeSession, proposals)
+}
+
+func appendPropose(dst []byte, h Header, kind Kind, proposals []Proposal) []byte {
 	size := HeaderSize + countSize
 	for i := range proposals {
 		size += proposals[i].size()
 	}
-	dst = appendHeader(slices.Grow(dst, size), h, KindPropose)
+	dst = appendHeader(slices.Grow(dst, size), h, kind)
 	dst = binary.AppendUvarint(dst, uint64(len(proposals)))
 	for i := range proposals {
 		dst = binary.AppendUvarint(dst, proposals[i].Request)
@@ -170,14 +180,14 @@ func (p *ProposalReply) size() int {
 	return uvSize(p.Request) + 1 + uvSize(p.Index) + uvSize(p.Term) + uvSize(uint64(p.Leader)) + bytesSize(p.Result)
 }
 
-func (r *reader) proposals() []Proposal {
+func (r *reader) proposals(limit int) []Proposal {
 	n := r.some("proposals", MaxProposals, minProposal)
 	if n == 0 {
 		return nil
 	}
 	out := make([]Proposal, n)
 	for i := range out {
-		out[i] = Proposal{Request: r.uv("request"), Command: r.bytes("command", MaxCommand)}
+		out[i] = Proposal{Request: r.uv("request"), Command: r.bytes("command", limit)}
 		if r.err != nil {
 			return nil
 		}

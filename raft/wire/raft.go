@@ -10,9 +10,10 @@ import (
 const (
 	// minMessage is the length of the shortest message.
 	minMessage = 9
-	// flagReject and flagForce are the bits of a message's flags.
-	flagReject = 1
-	flagForce  = 2
+	// flagReject, flagForce and flagExternal are the bits of a message's flags.
+	flagReject   = 1
+	flagForce    = 2
+	flagExternal = 4
 	// countSize bounds the length of a count at the beginning of a Raft frame's body.
 	countSize = 3
 )
@@ -57,6 +58,9 @@ func appendMessage(dst []byte, m *raft.Message) []byte {
 	}
 	if m.Force {
 		flags |= flagForce
+	}
+	if m.Type == raft.InstallSnapshot && m.Chunk != nil && m.Chunk.External {
+		flags |= flagExternal
 	}
 	dst = append(dst, byte(m.Type), flags)
 	dst = binary.AppendUvarint(dst, m.Term)
@@ -124,13 +128,13 @@ func (r *reader) messages(d *Decoder, from raft.ID) []raft.Message {
 	for i := range out {
 		m := &out[i]
 		m.From = from
-		count := r.message(m, len(entries))
+		count, external := r.message(m, len(entries))
 		if count > 0 {
 			m.Entries, entries = entries[:count:count], entries[count:]
 			r.entries(m.Entries, m.LogIndex, m.LogTerm, MaxCommand)
 		}
 		if m.Type == raft.InstallSnapshot {
-			m.Chunk = r.chunk()
+			m.Chunk = r.chunk(external)
 		}
 		if r.err != nil {
 			return nil
@@ -155,14 +159,15 @@ func room[T any](old []T, n int) []T {
 	return old[:n]
 }
 
-// message reads a message up to its entries, and returns their number.
-func (r *reader) message(m *raft.Message, limit int) int {
+// message reads a message up to its entries, and returns their number, and whether its chunk is external.
+func (r *reader) message(m *raft.Message, limit int) (entries int, external bool) {
 	m.Type = raft.MessageType(r.byte("message type"))
 	if !m.Type.Known() {
 		r.fail("message type", ErrMalformed, "no type %d", uint8(m.Type))
 	}
 	flags := r.byte("flags")
-	if flags&^(flagReject|flagForce) != 0 || flags&flagForce != 0 && m.Type != raft.RequestVote {
+	if flags&^(flagReject|flagForce|flagExternal) != 0 || flags&flagForce != 0 && m.Type != raft.RequestVote ||
+		flags&flagExternal != 0 && m.Type != raft.InstallSnapshot {
 		r.fail("flags", ErrMalformed, "%#02x in a %v", flags, m.Type)
 	}
 	m.Reject, m.Force = flags&flagReject != 0, flags&flagForce != 0
@@ -175,15 +180,15 @@ func (r *reader) message(m *raft.Message, limit int) int {
 	n := r.uv("entries")
 	switch {
 	case r.err != nil:
-		return 0
+		return 0, false
 	case n > uint64(limit):
 		r.fail("entries", ErrMalformed, "more than announced")
-		return 0
+		return 0, false
 	case n > 0 && m.Type != raft.AppendEntries:
 		r.fail("entries", ErrMalformed, "in a %v", m.Type)
-		return 0
+		return 0, false
 	}
-	return int(n)
+	return int(n), flags&flagExternal != 0
 }
 
 // MayOvertake reports whether a frame may arrive before frames that were sent earlier, since it has one short

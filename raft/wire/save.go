@@ -9,11 +9,13 @@ import (
 	"tabraft/raft"
 )
 
-// SaveVersion is the newest version of the save format, the first byte of each save. Only a save with
-// a raft.EntryUpgrade has this version. All others have version 2, which older servers can read.
+// SaveVersion is the newest version of the save format, the first byte of each save. A save has the lowest
+// version that can express it, so that older servers read as much as they understand.
 const (
-	SaveVersion  = 3
-	plainVersion = 2
+	SaveVersion    = 5 // it has an external snapshot
+	sessionVersion = 4 // it has a raft.EntrySession
+	upgradeVersion = 3 // it has a raft.EntryUpgrade
+	plainVersion   = 2
 )
 
 // AppendSave appends s as a record for storage. The record has no limit of length. The entries must
@@ -30,7 +32,7 @@ func AppendSave(dst []byte, s *raft.Save) []byte {
 // AppendSaveHead appends what stands in a record before the data of the snapshot. So a long snapshot need not be
 // copied.
 func AppendSaveHead(dst []byte, s *raft.Save) []byte {
-	dst = append(dst, saveVersion(s.Entries))
+	dst = append(dst, saveVersion(s))
 	dst = binary.AppendUvarint(dst, s.HardState.Term)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(s.HardState.Vote))
 	dst = binary.AppendUvarint(dst, s.HardState.Commit)
@@ -48,11 +50,20 @@ func AppendSaveTail(dst []byte, s *raft.Save) []byte {
 	return appendEntries(dst, first-1, 0, s.Entries)
 }
 
-func saveVersion(entries []raft.Entry) byte {
-	if slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.Kind == raft.EntryUpgrade }) {
+func saveVersion(s *raft.Save) byte {
+	if s.Snapshot != nil && s.Snapshot.External {
 		return SaveVersion
 	}
-	return plainVersion
+	version := byte(plainVersion)
+	for i := range s.Entries {
+		switch s.Entries[i].Kind {
+		case raft.EntrySession:
+			return sessionVersion
+		case raft.EntryUpgrade:
+			version = upgradeVersion
+		}
+	}
+	return version
 }
 
 // SaveSize returns the exact length of the record that AppendSave makes of s, in bytes.
@@ -81,11 +92,13 @@ func ReplaySave(st *raft.Stored, record []byte) error {
 func replay(st *raft.Stored, record []byte) error {
 	r := reader{buf: record}
 	version := r.byte("version")
-	if r.err == nil && version != SaveVersion && version != plainVersion {
+	if r.err == nil && (version > SaveVersion || version < plainVersion) {
 		r.fail("version", ErrVersion, "it has version %d, this server reads %d", version, SaveVersion)
 	}
 	s := raft.Save{HardState: raft.HardState{Term: r.uv("term"), Vote: raft.ID(r.uint64("vote")), Commit: r.uv("commit")}}
-	s.Snapshot = r.snapshot()
+	if s.Snapshot = r.snapshot(); s.Snapshot != nil {
+		s.Snapshot.External = version == SaveVersion
+	}
 	// The new entries are first put behind the old ones. They replace deleted entries only after
 	// all checks.
 	var all []raft.Entry
@@ -106,7 +119,7 @@ func replay(st *raft.Stored, record []byte) error {
 		s.Entries = all[old:]
 		r.entries(s.Entries, first-1, 0, math.MaxInt32)
 	}
-	if r.end(); r.err == nil && version != saveVersion(s.Entries) {
+	if r.end(); r.err == nil && version != saveVersion(&s) {
 		r.fail("version", ErrMalformed, "version %d does not fit the entries", version)
 	}
 	if r.err != nil {

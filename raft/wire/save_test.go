@@ -165,7 +165,7 @@ func TestReplayRefuses(t *testing.T) {
 	}
 	good := raft.Save{HardState: hs(3, 7, 2), Entries: entries(4, 3, "d")}
 	wrongVersion := AppendSave(nil, &good)
-	wrongVersion[0] = 4
+	wrongVersion[0] = 99
 	whole := AppendSave(nil, &good)
 	for _, c := range []struct {
 		name   string
@@ -173,7 +173,7 @@ func TestReplayRefuses(t *testing.T) {
 		want   error
 		text   string
 	}{
-		{"version", wrongVersion, ErrVersion, "it has version 4, this server reads 3"},
+		{"version", wrongVersion, ErrVersion, "it has version 99, this server reads"},
 		{"trailing", append(whole[:len(whole):len(whole)], 1), ErrTrailing, ""},
 		{"trailing after state", append(AppendSave(nil, &raft.Save{HardState: hs(3, 7, 2)}), 1), ErrTrailing, ""},
 		{"gap", AppendSave(nil, &raft.Save{HardState: hs(3, 7, 2), Entries: entries(5, 3, "e")}), ErrOrder, "entry 5 after entry 3"},

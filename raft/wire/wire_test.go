@@ -167,7 +167,7 @@ func TestMalformedIsRefused(t *testing.T) {
 	other := AppendJoin(nil, header(0), Join{})
 	other[0] = 9
 	strange := AppendJoin(nil, header(0), Join{})
-	strange[1] = 9
+	strange[1] = 99
 	long := raftFrame(1, 1, 5, 0, 1, 0, 0, 0, 0, 0, 1, 0, 0)
 	long = append(long, 0x81, 0x80, 0x0c) // 192 KiB and 1 byte
 	long = append(long, make([]byte, MaxCommand+1)...)
@@ -178,7 +178,7 @@ func TestMalformedIsRefused(t *testing.T) {
 		text  string
 	}{
 		{"version", other, ErrVersion, "it has version 9, this server speaks 2"},
-		{"kind", strange, ErrMalformed, "no kind 9"},
+		{"kind", strange, ErrMalformed, "no kind 99"},
 		{"nothing", nil, ErrTruncated, "version, byte 0"},
 		{"no sender", AppendJoin(nil, Header{}, Join{}), ErrMalformed, "without sender"},
 		{"huge frame", make([]byte, MaxFrame+1), ErrTooLarge, "at most 262144"},
@@ -194,7 +194,7 @@ func TestMalformedIsRefused(t *testing.T) {
 		{"message type 12", raftFrame(1, 0, 12, 0, 0, 0, 0, 0, 0, 0, 0), ErrMalformed, "no type 12"},
 		{"flags", raftFrame(1, 0, 3, 4, 0, 0, 0, 0, 0, 0, 0), ErrMalformed, "flags"},
 		{"Force elsewhere", raftFrame(1, 0, 1, 2, 0, 0, 0, 0, 0, 0, 0), ErrMalformed, "0x02 in a RequestPreVote"},
-		{"entry kind", raftFrame(1, 1, 5, 0, 1, 0, 0, 0, 0, 0, 1, 0, 4, 0), ErrMalformed, "no kind 4"},
+		{"entry kind", raftFrame(1, 1, 5, 0, 1, 0, 0, 0, 0, 0, 1, 0, 99, 0), ErrMalformed, "no kind 99"},
 		{"long varint", raftFrame(1, 0, 5, 0, 0x81, 0, 0, 0, 0, 0, 0, 0), ErrMalformed, "longer than needed"},
 		{"huge varint", raftFrame(1, 0, 5, 0, 255, 255, 255, 255, 255, 255, 255, 255, 255, 2, 0, 0, 0, 0, 0, 0), ErrMalformed, "more than 64 bits"},
 		{"falling term", raftFrame(1, 1, 5, 0, 1, 0, 2, 0, 0, 0, 1, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1, 0, 0), ErrMalformed, "entry term"},
@@ -250,7 +250,7 @@ func TestInstallSnapshotWithoutChunk(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	for got, want := range map[string]string{
-		KindPropose.String(): "Propose", Kind(9).String(): "Kind(9)", Kind(0).String(): "Kind(0)",
+		KindPropose.String(): "Propose", Kind(99).String(): "Kind(99)", Kind(0).String(): "Kind(0)",
 		CodeNotLeader.String(): "not leader", Code(200).String(): "Code(200)",
 	} {
 		if got != want {

@@ -1,0 +1,18 @@
+package node
+
+import "tabraft/raft"
+
+// protocol.go: which servers understand sessions and external snapshots. Each server announces its protocol in its
+// Traces, where older programs ignore it.
+
+// sessionProtocol is the protocol of a server that understands raft.EntrySession and raft.Snapshot.External. All
+// others announce none.
+const sessionProtocol = 2
+
+// noteProtocol records what a peer has announced. It is remembered after the peer has disconnected.
+func (n *Node) noteProtocol(peer raft.ID, protocol int) {
+	if n.protocols == nil || len(n.protocols) >= maxTold {
+		n.protocols = map[raft.ID]int{}
+	}
+	n.protocols[peer] = protocol
+}
