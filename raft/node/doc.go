@@ -16,6 +16,9 @@
 //
 //   - Clients can propose at any server. Proposals are forwarded to the leader, wait while there is
 //     no leader, and are answered with the state machine's result (propose.go).
+//   - A Client numbers commands in a session, so that duplicates can be dropped (session.go).
+//   - StartConcurrent drops them for any state machine (once.go), gives the state machine its own goroutine
+//     (worker.go), and keeps snapshots in files (worker_snapshot.go, fetch.go).
 //   - Clients can read at any server, without a log entry (read.go).
 //   - All waits for answers follow the round trips that the Transport measures (distance.go).
 //   - A leader far from the others hands over to a voter who is near them (nearer.go).

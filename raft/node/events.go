@@ -35,6 +35,9 @@ const (
 	EventStorage
 	// EventStopped: the server stopped, for the reason Err.
 	EventStopped
+	// EventSnapshotFailed: a snapshot could not be taken, sent or received, for the reason Err. The
+	// server goes on, and tries again later.
+	EventSnapshotFailed
 )
 
 // Event is something that happened. Only the fields of its kind are set. Entries and Message are

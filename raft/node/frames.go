@@ -42,8 +42,12 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	switch f.Kind {
 	case wire.KindRaft:
 		n.handleMessages(now, f)
-	case wire.KindPropose:
+	case wire.KindPropose, wire.KindProposeSession:
 		n.handlePropose(now, f)
+	case wire.KindFetch, wire.KindBlock:
+		if n.worker != nil {
+			n.worker.handleBlock(now, &f)
+		}
 	case wire.KindProposeReply:
 		n.handleReplies(now, f)
 	case wire.KindRemove:
@@ -86,6 +90,12 @@ func (n *Node) handleMessages(now time.Duration, f wire.Frame) {
 func (n *Node) step(now time.Duration, m *raft.Message) error {
 	if err := n.checkTerm(m); err != nil {
 		return err
+	}
+	if m.Chunk != nil && m.Chunk.External {
+		if n.worker == nil {
+			return errNotConcurrent
+		}
+		return n.worker.install(now, m)
 	}
 	return n.core.Step(now, *m)
 }

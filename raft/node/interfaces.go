@@ -28,14 +28,14 @@ type Transport interface {
 	Send(to raft.ID, frame []byte) bool
 }
 
-// StateMachine applies the log's commands. The loop makes one call at a time.
+// StateMachine applies the log's commands. It gets one call at a time.
 type StateMachine interface {
-	// Apply applies one committed command. It returns the encoded result, at most wire.MaxCommand
-	// bytes, for the client. The result may depend on the earlier commands only. Apply must not
+	// Apply applies one committed command. It returns the encoded result for the client: see
+	// ErrResultLost for its size. The result may depend on the earlier commands only. Apply must not
 	// keep or change command.
 	Apply(index uint64, command []byte) []byte
-	// Snapshot returns the encoded state. The state machine must not use the bytes afterwards. The
-	// server does nothing else during the call.
+	// Snapshot returns the encoded state. The state machine must not use the bytes afterwards. No
+	// command is applied during the call: see Streamer for large states.
 	Snapshot() []byte
 	// Restore sets the state to the result of a Snapshot, taken here or on another server. It must
 	// not keep or change data. After an error the server stops.

@@ -84,6 +84,8 @@ type cluster struct {
 	servers map[raft.ID]*server
 	// configure, if set, changes the Config of servers that start later.
 	configure func(*Config)
+	// launch starts a node.
+	launch func(Config) (*Node, error)
 }
 
 // withCluster runs a test in virtual time with a cluster that has no servers yet, and ofThree with one of three.
@@ -100,6 +102,7 @@ func ofThree(t *testing.T, test func(t *testing.T, c *cluster)) {
 
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t, net: NewMemoryNetwork(linkDelay), clock: NewSystemClock(), servers: map[raft.ID]*server{}}
+	c.launch = Start
 	t.Cleanup(func() {
 		for _, s := range c.servers {
 			if s.Node != nil {
@@ -131,7 +134,7 @@ func (c *cluster) start(id raft.ID) *server {
 	if c.configure != nil {
 		c.configure(&cfg)
 	}
-	n, err := Start(cfg)
+	n, err := c.launch(cfg)
 	must.Succeed(c.t, err)
 	s.Node = n
 	s.port.Attach(n)

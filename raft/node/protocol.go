@@ -1,6 +1,10 @@
 package node
 
-import "tabraft/raft"
+import (
+	"errors"
+
+	"tabraft/raft"
+)
 
 // protocol.go: which servers understand sessions and external snapshots. Each server announces its protocol in its
 // Traces, where older programs ignore it.
@@ -9,10 +13,22 @@ import "tabraft/raft"
 // others announce none.
 const sessionProtocol = 2
 
+var errNotConcurrent = errors.New("this cluster needs package server or node.StartConcurrent")
+
 // noteProtocol records what a peer has announced. It is remembered after the peer has disconnected.
 func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 	if n.protocols == nil || len(n.protocols) >= maxTold {
 		n.protocols = map[raft.ID]int{}
 	}
 	n.protocols[peer] = protocol
+}
+
+// outdated returns the members that have announced an older protocol than this server's.
+func (n *Node) outdated() (old []raft.ID) {
+	for _, id := range n.core.Configuration().Members() {
+		if protocol, heard := n.protocols[id]; heard && protocol < n.protocol {
+			old = append(old, id)
+		}
+	}
+	return old
 }

@@ -84,6 +84,10 @@ func (n *Node) apply(entries []raft.Entry) {
 	if len(entries) == 0 {
 		return
 	}
+	if n.worker != nil {
+		n.worker.apply(entries)
+		return
+	}
 	bytes := 0
 	for i := range entries {
 		e := &entries[i]
@@ -93,11 +97,15 @@ func (n *Node) apply(entries []raft.Entry) {
 		case raft.EntryCommand:
 			result = n.cfg.Machine.Apply(e.Index, e.Data)
 		case raft.EntryUpgrade:
-			if n.upgrade(e); n.err != nil {
+			if err := upgrade(n.cfg.Machine, e); err != nil {
+				n.end(err)
 				return
 			}
+		case raft.EntrySession:
+			n.end(errNotConcurrent)
+			return
 		}
-		n.answer(e, result)
+		n.answer(e, result, true)
 	}
 	n.applied, n.busy = entries[len(entries)-1].Index, len(entries) > 1
 	n.emit(Event{Kind: EventApplied, Entries: entries})

@@ -132,10 +132,20 @@ func (n *Node) takeReports(now time.Duration) {
 		if n.saving.end(x.seq); x.seq == 0 {
 			continue // the core does not know of it: see storeCommit
 		}
-		if err := n.core.Saved(now, x.seq); err != nil {
-			n.end(err)
+		if n.worker != nil && n.worker.holdSave(x.seq) {
+			continue
+		}
+		if n.saved(now, x.seq); n.err != nil {
 			return
 		}
-		n.snapshotSaved(x.seq)
 	}
+}
+
+// saved tells the core that a save is durable.
+func (n *Node) saved(now time.Duration, seq uint64) {
+	if err := n.core.Saved(now, seq); err != nil {
+		n.end(err)
+		return
+	}
+	n.snapshotSaved(seq)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"tabraft/raft"
@@ -16,7 +17,7 @@ import (
 // all servers, which apply the same entries, would pause at the same time.
 //
 // A server does nothing else during Machine.Snapshot. If that took long the last time, a leader first lets another
-// voter lead, so that nobody waits.
+// voter lead, so that nobody waits. A node with a worker takes snapshots in the background: see worker_snapshot.go.
 
 // DefaultSnapshotBytes is the default of Config.SnapshotBytes.
 const DefaultSnapshotBytes = 4 << 20
@@ -37,6 +38,8 @@ type snapshots struct {
 	due     int           // the value of applied at which the next snapshot is taken
 	took    time.Duration // by Machine.Snapshot, the last time
 	asked   uint64        // the term in which this leader asked another voter to lead before the next snapshot
+	size    int           // of the latest snapshot
+	err     error         // why a later one has failed
 	saves   []snapshotSave
 	waiting []snapshotWaiter
 }
@@ -73,6 +76,10 @@ func (n *Node) snapshotNow(done func(uint64, error)) {
 		done(0, ErrNothingApplied)
 		return
 	}
+	if n.applied > s.index && n.worker != nil {
+		s.waiting = append(s.waiting, snapshotWaiter{n.applied, done}) // the worker takes one in this round
+		return
+	}
 	if n.applied > s.index {
 		if err := n.compact(); err != nil {
 			done(0, err)
@@ -88,15 +95,28 @@ func (n *Node) snapshotNow(done func(uint64, error)) {
 
 // restore sets the state machine to a snapshot from storage or from the leader.
 func (n *Node) restore(snapshot *raft.Snapshot) {
+	if n.worker != nil {
+		n.worker.restore(snapshot)
+		return
+	}
+	if snapshot.External {
+		n.end(errNotConcurrent)
+		return
+	}
 	if err := n.cfg.Machine.Restore(snapshot.Data); err != nil {
 		n.end(fmt.Errorf("restoring the snapshot up to entry %d: %w", snapshot.Index, err))
 		return
 	}
-	s := &n.snapshots
-	n.applied, s.index = snapshot.Index, snapshot.Index
+	n.restored(snapshot.Index, len(snapshot.Data))
 	n.planSnapshot(len(snapshot.Data))
-	n.skipProposals(snapshot.Index)
-	n.emit(Event{Kind: EventRestored, Index: snapshot.Index, Size: len(snapshot.Data)})
+}
+
+// restored notes that the state machine has a snapshot.
+func (n *Node) restored(index uint64, size int) {
+	s := &n.snapshots
+	n.applied, s.index, s.size, s.err = index, max(s.index, index), size, nil
+	n.skipProposals(index)
+	n.emit(Event{Kind: EventRestored, Index: index, Size: size})
 }
 
 // noteApplied counts applied bytes, and takes a snapshot if it is time.
@@ -108,6 +128,7 @@ func (n *Node) noteApplied(bytes int) {
 	}
 	if err := n.compact(); err != nil {
 		n.reject(raft.None, err)
+		n.snapshotFailed(err)
 		n.planSnapshot(2 * s.due)
 	}
 }
@@ -131,18 +152,44 @@ func (n *Node) compact() error {
 	began := n.now()
 	data := n.cfg.Machine.Snapshot()
 	n.snapshots.took = n.now() - began
-	if limit := n.cfg.Raft.MaxSnapshotBytes; len(data) > limit && limit > 0 {
-		return fmt.Errorf("%w: %d bytes, at most %d", ErrSnapshotTooLarge, len(data), limit)
-	}
 	size := len(data)
+	if err := n.checkSnapshotSize(size); err != nil {
+		return err
+	}
 	err := n.core.Compact(n.applied, data)
 	if err != nil {
 		return fmt.Errorf("taking a snapshot up to entry %d: %w", n.applied, err)
 	}
-	n.snapshots.index = n.applied
+	n.compacted(n.applied, size)
 	n.planSnapshot(size)
-	n.emit(Event{Kind: EventSnapshot, Index: n.applied, Size: size})
 	return nil
+}
+
+func (n *Node) checkSnapshotSize(size int) error {
+	if limit := n.cfg.Raft.MaxSnapshotBytes; size > limit {
+		return fmt.Errorf("%w: %d bytes, at most %d", ErrSnapshotTooLarge, size, limit)
+	}
+	return nil
+}
+
+// compacted notes that the core has a new snapshot of this server.
+func (n *Node) compacted(index uint64, size int) {
+	s := &n.snapshots
+	s.index, s.size, s.err = index, size, nil
+	n.emit(Event{Kind: EventSnapshot, Index: index, Size: size})
+}
+
+// snapshotFailed tells the observer, and the callers of Snapshot whose snapshot is not taken yet.
+func (n *Node) snapshotFailed(err error) {
+	s := &n.snapshots
+	s.err = err
+	n.emit(Event{Kind: EventSnapshotFailed, Err: err})
+	s.waiting = slices.DeleteFunc(s.waiting, func(w snapshotWaiter) bool {
+		if w.index > s.index {
+			n.answers = append(n.answers, func() { w.done(0, err) })
+		}
+		return w.index > s.index
+	})
 }
 
 // planSnapshot decides when to take the next snapshot, after one of size bytes.
@@ -170,7 +217,8 @@ func (n *Node) snapshotSaved(seq uint64) {
 	s.waiting = nil
 	for _, w := range waiting {
 		if w.index <= s.durable {
-			n.answers = append(n.answers, func() { w.done(w.index, nil) })
+			index := s.durable
+			n.answers = append(n.answers, func() { w.done(index, nil) })
 		} else {
 			s.waiting = append(s.waiting, w)
 		}

@@ -24,6 +24,11 @@ type Status struct {
 	RemoveAfter time.Duration
 	// Removals has the members that this leader will remove, with the times.
 	Removals map[raft.ID]time.Duration
+	// SnapshotBytes is the size of the latest snapshot. SnapshotErr is why a later one has failed, or nil.
+	SnapshotBytes int
+	SnapshotErr   error
+	// Outdated has the members that are too old for sessions and external snapshots: see StartConcurrent.
+	Outdated []raft.ID
 }
 
 // Status returns the server's state between two rounds of the loop, and waits for the end of a
@@ -32,6 +37,8 @@ func (n *Node) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(), RemoveAfter: n.removeAfter, Removals: n.membership.due, Foreign: n.foreign}
+	st.LastApplied, st.Outdated = n.applied, n.outdated()
+	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
 	if n.saving.slow {
 		st.StorageSilent = max(SlowSave, st.Now-n.saving.since)
 	}

@@ -21,13 +21,14 @@ func (n *Node) Upgrade(version uint8) {
 }
 
 // upgrade carries out a committed EntryUpgrade.
-func (n *Node) upgrade(e *raft.Entry) {
-	machine, ok := n.cfg.Machine.(Upgrader)
+func upgrade(m StateMachine, e *raft.Entry) error {
+	machine, ok := m.(Upgrader)
 	err := fmt.Errorf("this state machine has no commands of version %d", e.Data[0])
 	if ok {
 		err = machine.Upgrade(e.Data[0])
 	}
 	if err != nil {
-		n.end(fmt.Errorf("entry %d: %w", e.Index, err))
+		return fmt.Errorf("entry %d: %w", e.Index, err)
 	}
+	return nil
 }

@@ -10,6 +10,6 @@
 // The program in the folder example is all of this in 60 lines: it gives each name to whoever asks for it first.
 // www/docs/go.md says how to run it, and what to do when a computer is lost.
 //
-// A command may be applied twice, if the answer to the first copy was lost. So let the second copy change nothing,
-// as in the example, or use the sessions of package kv.
+// Propose applies a command once, even if the leader changes. The state machine may be slow, and its state may have
+// any size if it is a node.Streamer.
 package server

@@ -33,6 +33,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_applied_index", "The last log entry that the state machine has applied.", st.LastApplied)
 	write("tabraft_snapshot_index", "The last log entry in the latest snapshot.", st.SnapshotIndex)
 	write("tabraft_storage_silent_seconds", "How long the disk has not answered.", st.StorageSilent.Seconds())
+	snapshotMetrics(st, write)
 	if len(st.Progress) > 0 {
 		fmt.Fprint(&out, "# HELP tabraft_silent_seconds How long the leader has heard nothing from a server.\n",
 			"# TYPE tabraft_silent_seconds gauge\n")

@@ -88,7 +88,7 @@ func Start(cfg Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s.close = append(s.close, network.Close)
-	s.Node, err = node.Start(node.Config{
+	s.Node, err = startNode(cfg.Dir, node.Config{
 		ID: id, Cluster: log.Meta().Cluster, Storage: log, Transport: network, Machine: cfg.Machine,
 		Admitted:    func(cluster uint64) error { return log.SetMeta(wal.Meta{ID: id, Cluster: cluster}) },
 		RemoveAfter: RemoveAfter, Observer: s.note, Clock: node.NewSystemClock(),
@@ -130,6 +130,7 @@ func (s *Server) view(look func(node.ReadResult)) error {
 
 // note logs what somebody may have to look at.
 func (s *Server) note(e node.Event) {
+	s.noteSnapshot(e)
 	switch {
 	case e.Kind == node.EventStorage && e.Err != nil:
 		s.log.Warn("the disk is slow", "error", e.Err)

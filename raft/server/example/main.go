@@ -24,7 +24,7 @@ type owners map[string]string
 
 func (o owners) Apply(_ uint64, command []byte) []byte {
 	name, owner, _ := strings.Cut(string(command), " ")
-	if o[name] == "" { // so a command that comes twice changes nothing
+	if o[name] == "" {
 		o[name] = owner
 	}
 	return []byte(o[name])

@@ -1,0 +1,218 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/wire"
+)
+
+// fetch.go: transfers the file of an external snapshot. The leader's InstallSnapshot carries only the reference. The
+// follower requests the file's blocks and writes them to its disk. Until the file is durable, its core gets the
+// message without the reference: so it follows the leader, who repeats the message with each heartbeat.
+
+const (
+	// fetchWindow is how many blocks may be requested and not yet written.
+	fetchWindow = 8
+	// fetchTimeout is the silence after which a follower requests blocks again.
+	fetchTimeout = time.Second
+	// maxBlockRequests bounds the requests that wait for the disk. Further ones are dropped.
+	maxBlockRequests = 8 * fetchWindow
+)
+
+// fetch is a file that is being received. It belongs to the loop.
+type fetch struct {
+	reference
+	install raft.Message // the leader's latest one with the reference
+	// These count blocks: written <= received <= requested.
+	written, received, requested uint64
+	movedAt                      time.Duration
+	complete                     bool
+	blockQueue                   chan []byte // to the goroutine that writes; closed when the fetch ends
+}
+
+type blockRequest struct {
+	from raft.ID
+	wire.Block
+}
+
+// install takes an InstallSnapshot of an external snapshot.
+func (w *worker) install(now time.Duration, m *raft.Message) error {
+	n := w.n
+	if len(m.Chunk.Data) == 0 && m.Chunk.Size == referenceSize {
+		return n.core.Step(now, *m) // a heartbeat
+	}
+	ref, err := decodeReference(m.LogIndex, m.Chunk.Data)
+	if err != nil || m.Chunk.Size != referenceSize {
+		return errors.New("the reference to its snapshot is malformed")
+	}
+	if f := w.fetch; f != nil && f.reference == ref && f.complete {
+		return n.core.Step(now, *m)
+	}
+	heartbeat, chunk := *m, *m.Chunk
+	heartbeat.Chunk, chunk.Data = &chunk, nil
+	if err := n.core.Step(now, heartbeat); err != nil {
+		return err
+	}
+	if v := n.core.View(); v.Term != m.Term || v.CommitIndex >= ref.index || now < w.fetchAgain {
+		return nil
+	}
+	if w.fetch == nil || w.fetch.reference != ref {
+		w.beginFetch(now, ref)
+	}
+	f := w.fetch
+	if f.install.From != m.From || now-max(f.movedAt, n.proposals.movedAt) >= fetchTimeout+n.distance.travel() {
+		f.requested, f.movedAt = f.received, now
+	}
+	f.install = *m
+	w.requestBlocks(f)
+	return nil
+}
+
+func (w *worker) beginFetch(now time.Duration, ref reference) {
+	w.endFetch()
+	f := &fetch{reference: ref, movedAt: now, blockQueue: make(chan []byte, fetchWindow)}
+	w.fetch = f
+	inLoop := func(do func()) {
+		w.n.call(func() {
+			if w.fetch == f {
+				do()
+			}
+		}, func(error) {})
+	}
+	w.running.Go(func() {
+		err := w.store.Create(func(file io.Writer) (string, error) {
+			return ref.name(), receiveBlocks(file, ref, f.blockQueue, func() {
+				inLoop(func() {
+					f.written++
+					w.requestBlocks(f)
+				})
+			})
+		})
+		inLoop(func() { w.fetched(f, err) })
+	})
+}
+
+// receiveBlocks checks and writes all blocks of a file, and calls written after each.
+func receiveBlocks(file io.Writer, want reference, blocks <-chan []byte, written func()) error {
+	got := reference{index: want.index}
+	for number := range want.blocks() {
+		block, ok := <-blocks
+		if !ok {
+			return ErrStopped
+		}
+		if err := checkBlock(want.index, number, block); err != nil {
+			return err
+		}
+		if _, err := file.Write(block); err != nil {
+			return err
+		}
+		got.add(block)
+		written()
+	}
+	if got != want {
+		return fmt.Errorf("%w: its checksum is wrong", errDamaged)
+	}
+	return nil
+}
+
+func (w *worker) requestBlocks(f *fetch) {
+	for ; f.requested < min(f.written+fetchWindow, f.blocks()); f.requested++ {
+		request := wire.Block{Index: f.index, Sum: f.sum, Number: f.requested}
+		if !w.n.cfg.Transport.Send(f.install.From, wire.AppendFetch(nil, w.n.header(), request)) {
+			return
+		}
+	}
+}
+
+// fetched installs a snapshot whose file is durable.
+func (w *worker) fetched(f *fetch, err error) {
+	now := w.n.now()
+	if err != nil {
+		w.endFetch()
+		w.fetchAgain = now + fetchTimeout
+		w.n.snapshotFailed(fmt.Errorf("receiving the snapshot up to entry %d: %w", f.index, err))
+		return
+	}
+	f.complete = true
+	if err := w.n.core.Step(now, f.install); err != nil {
+		w.n.reject(f.install.From, err)
+	}
+}
+
+func (w *worker) endFetch() {
+	if w.fetch != nil {
+		close(w.fetch.blockQueue)
+		w.fetch = nil
+	}
+}
+
+// handleBlock takes a block, or the request for one.
+func (w *worker) handleBlock(now time.Duration, frame *wire.Frame) {
+	b, f := frame.Block, w.fetch
+	switch {
+	case frame.Kind == wire.KindFetch && w.n.core.Configuration().IsMember(frame.From):
+		select {
+		case w.requests <- blockRequest{frame.From, b}:
+		default:
+		}
+	case frame.Kind == wire.KindBlock && f != nil && b.Index == f.index && b.Sum == f.sum &&
+		b.Number == f.received && f.received < f.written+fetchWindow:
+		f.blockQueue <- b.Data
+		f.received++
+		f.requested, f.movedAt = max(f.requested, f.received), now
+	default:
+		return
+	}
+	w.n.core.Heard(now, frame.From) // heartbeats and their answers may wait behind blocks
+}
+
+// serveBlocks reads the blocks that followers request. A server whose own file is damaged stops.
+func (w *worker) serveBlocks() {
+	n, buffer := w.n, make([]byte, blockSize+crcSize)
+	for {
+		var q blockRequest
+		select {
+		case q = <-w.requests:
+		case <-w.quit:
+			return
+		}
+		ref := reference{index: q.Index, sum: q.Sum}
+		file, err := w.store.Open(ref.name())
+		if err == nil {
+			q.Data, err = readBlock(file, q.Index, q.Number, buffer)
+			file.Close()
+		}
+		q.Data = slices.Clone(q.Data)
+		n.call(func() {
+			if err == nil {
+				n.cfg.Transport.Send(q.from, wire.AppendBlock(nil, n.header(), q.Block))
+			} else if w.isCurrent(q.Block) { // an older file may have been pruned
+				w.blockFailed(ref, err)
+			}
+		}, func(error) {})
+	}
+}
+
+// isCurrent reports whether a block belongs to the latest snapshot.
+func (w *worker) isCurrent(b wire.Block) bool {
+	s := w.n.core.Snapshot()
+	if s == nil || !s.External {
+		return false
+	}
+	ref, err := decodeReference(s.Index, s.Data)
+	return err == nil && ref.index == b.Index && ref.sum == b.Sum && b.Number < ref.blocks()
+}
+
+func (w *worker) blockFailed(ref reference, err error) {
+	if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
+		w.n.end(unreadable(ref, err))
+	} else { // too many open files, for example
+		w.n.snapshotFailed(fmt.Errorf("sending %s: %w", ref.name(), err))
+	}
+}

@@ -1,0 +1,190 @@
+package node
+
+import (
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/wire"
+)
+
+// once.go: applies each command once, for any state machine. Every run of a server has one session (session.go),
+// and its commands are entries of the kind raft.EntrySession:
+//
+//	server uv, session uv, seq uv, done uv, command
+//
+// An entry of session 0 opens a session. It changes nothing, but its index is higher than the id of every earlier
+// session of that server. So the table needs only the latest session of each server, and no session that is in use
+// ever expires.
+//
+// The table holds no results, because the server that proposed a command applies it, too. So a result may have any
+// size. Only a server that skips its own command by a snapshot depends on the leader's reply: see ErrResultLost.
+//
+// Older servers refuse such entries. While a cluster may have one, commands are plain entries and are never sent
+// twice, so they fail with ErrUncertain if the leader fails.
+
+// sessionWindow bounds the distance between a command's Seq and Done, and so the size of the table.
+const sessionWindow = 1 << 20
+
+var (
+	// errNoSessions answers the command that opens a session while a member may be too old for it.
+	errNoSessions = errors.New("not all servers understand sessions")
+	errExpired    = failure("uncertain", "another server has this one's id; the command may have been executed or not")
+	errTable      = errors.New("its table of sessions is malformed")
+)
+
+func appendStamp(dst []byte, server raft.ID, s Stamp) []byte {
+	for _, v := range [...]uint64{uint64(server), s.Session, s.Seq, s.Done} {
+		dst = binary.AppendUvarint(dst, v)
+	}
+	return dst
+}
+
+// cutStamp splits the data of an EntrySession. Malformed data has the zero Stamp, so every server ignores it.
+func cutStamp(data []byte) (server raft.ID, s Stamp, command []byte) {
+	r := varints{rest: data}
+	server, s = raft.ID(r.next()), Stamp{r.next(), r.next(), r.next()}
+	if r.failed || s.Seq-s.Done >= sessionWindow {
+		return raft.None, Stamp{}, nil
+	}
+	return server, s, r.rest
+}
+
+type varints struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *varints) next() uint64 {
+	v, n := binary.Uvarint(r.rest)
+	if n <= 0 {
+		r.failed = true
+		return 0
+	}
+	r.rest = r.rest[n:]
+	return v
+}
+
+// sessionTable is replicated state: the latest session of each server.
+type sessionTable map[raft.ID]*appliedSession
+
+type appliedSession struct {
+	id, done uint64
+	applied  []uint64 // the numbers from done on that were applied, in ascending order
+}
+
+// verdict is what became of an entry.
+type verdict uint8
+
+const (
+	executed verdict = iota
+	duplicate
+	expired
+)
+
+// admit decides whether a command is to be executed, and records it.
+func (t sessionTable) admit(server raft.ID, stamp Stamp) verdict {
+	s := t[server]
+	if s == nil || stamp.Session > s.id {
+		s = &appliedSession{id: stamp.Session}
+		t[server] = s
+	}
+	if stamp.Session < s.id {
+		return expired
+	}
+	if stamp.Done > s.done {
+		keep, _ := slices.BinarySearch(s.applied, stamp.Done)
+		s.done, s.applied = stamp.Done, s.applied[keep:]
+	}
+	at, found := slices.BinarySearch(s.applied, stamp.Seq)
+	if found || stamp.Seq < s.done {
+		return duplicate
+	}
+	s.applied = slices.Insert(s.applied, at, stamp.Seq)
+	return executed
+}
+
+// encode returns, for each session: server uv, id uv, done uv, count uv, and each applied number less done as a uv.
+func (t sessionTable) encode() (b []byte) {
+	for _, server := range slices.Sorted(maps.Keys(t)) {
+		s := t[server]
+		for _, v := range [...]uint64{uint64(server), s.id, s.done, uint64(len(s.applied))} {
+			b = binary.AppendUvarint(b, v)
+		}
+		for _, seq := range s.applied {
+			b = binary.AppendUvarint(b, seq-s.done)
+		}
+	}
+	return b
+}
+
+func decodeSessionTable(b []byte) (sessionTable, error) {
+	t, r := sessionTable{}, varints{rest: b}
+	for len(r.rest) > 0 && !r.failed {
+		server, s := raft.ID(r.next()), &appliedSession{id: r.next(), done: r.next()}
+		for count := r.next(); count > 0 && !r.failed; count-- {
+			s.applied = append(s.applied, s.done+r.next())
+		}
+		t[server] = s
+	}
+	if r.failed {
+		return nil, errTable
+	}
+	return t, nil
+}
+
+// propose proposes a command in this server's session.
+func (w *worker) propose(command []byte, deadline time.Duration, done func(Result, error)) {
+	w.client.propose(sessionCommand{deadline: deadline, done: done, encode: func(s Stamp) []byte {
+		if s.Session == 0 {
+			return command
+		}
+		return append(appendStamp(make([]byte, 0, wire.MaxStamp+len(command)), w.n.cfg.ID, s), command...)
+	}})
+}
+
+// maySession reports whether this server may open a session, if that is known yet. It may if the log has sessions
+// already, or if all members have announced them. In a cluster without any commands yet, it is enough that no member
+// is known to be older: otherwise a new cluster that starts without one of its servers would have no sessions.
+func (w *worker) maySession() (may, known bool) {
+	n := w.n
+	v, conf := n.view()
+	if w.sessionsSeen {
+		return true, true
+	}
+	unheard := false
+	for _, id := range conf.Members() {
+		_, heard := n.protocols[id]
+		unheard = unheard || !heard && id != n.cfg.ID
+	}
+	current := len(n.outdated()) == 0
+	switch {
+	case !conf.IsMember(n.cfg.ID):
+		return false, false
+	case current && !unheard:
+		return true, true
+	case v.Leader == raft.None || w.seenTerm != v.Term:
+		return false, false // the part of the log that this server lacks may decide
+	}
+	return current && !w.plainSeen, true
+}
+
+// settle answers those who wait for an applied EntrySession.
+func (w *worker) settle(o *outcome) {
+	n := w.n
+	if request, mine := n.proposals.stamped[o.stamp]; mine && o.server == n.cfg.ID {
+		switch o.verdict {
+		case executed:
+			n.finish(request, Result{o.entry.Index, o.entry.Term, o.result}, nil)
+		case duplicate:
+			n.finish(request, Result{}, ErrResultLost) // a snapshot has skipped the first copy
+		case expired:
+			w.client.Expire(o.stamp.Session)
+			n.finish(request, Result{}, errExpired)
+		}
+	}
+	n.answer(o.entry, o.result, o.verdict == executed)
+}

@@ -1,0 +1,234 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/must"
+	"tabraft/raft/wire"
+)
+
+func TestCommandsAreAppliedOnceWhenTheLeaderEnds(t *testing.T) {
+	for _, clean := range []bool{false, true} {
+		for after := range 8 { // milliseconds: from before the commands arrive until they are answered
+			withWorkers(t, func(t *testing.T, c *workers) {
+				c.three()
+				leader, follower := c.leader(), c.aFollower()
+				c.propose(follower, "first")
+				wait := c.proposeAll(follower, "c", 64)
+				if time.Sleep(time.Duration(after) * time.Millisecond); clean {
+					leader.HandOver()
+				}
+				leader.crash()
+				if errs := wait(); len(errs) > 0 || len(c.agreed()) != 65 {
+					t.Errorf("clean %t, after %d ms: %d applied, %v", clean, after, len(c.agreed()), errs)
+				}
+			})
+		}
+	}
+}
+
+// Servers crash, restart and lose messages while they take snapshots and catch up through them.
+func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
+	for seed := range uint64(12) {
+		withWorkers(t, func(t *testing.T, c *workers) {
+			c.stream = seed%2 == 0
+			c.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 1000, -1 }
+			c.three()
+			random := rand.New(rand.NewPCG(seed, 0))
+			pick := func() *server { return c.servers[raft.ID(1+random.IntN(3))] }
+			var waits []func() []error
+			for round := range 30 {
+				waits = append(waits, c.proposeAll(pick(), fmt.Sprint("r", round), 10))
+				time.Sleep(time.Duration(random.IntN(8)) * time.Millisecond)
+				pause := time.Duration(random.IntN(900)) * time.Millisecond
+				if s, other := pick(), pick(); random.IntN(2) == 0 {
+					s.crash()
+					time.Sleep(pause)
+					c.start(s.id)
+				} else {
+					c.net.Cut(s.id, other.id, true)
+					time.Sleep(pause)
+					c.net.Cut(s.id, other.id, false)
+				}
+			}
+			succeeded := make([]int, len(waits))
+			for round, wait := range waits {
+				succeeded[round] = 10 - len(wait())
+			}
+			applied := make([]int, len(waits))
+			for _, command := range c.agreed() {
+				var round int
+				fmt.Sscanf(command, "r%d", &round)
+				applied[round]++
+			}
+			total := 0
+			for round := range waits {
+				if total += succeeded[round]; applied[round] < succeeded[round] {
+					t.Errorf("seed %d, round %d: %d succeeded, %d applied", seed, round, succeeded[round], applied[round])
+				}
+			}
+			if total < 100 {
+				t.Errorf("seed %d: only %d commands succeeded", seed, total)
+			}
+		})
+	}
+}
+
+// The follower hears nothing, so it sends its command again. By then the leader knows it only from a snapshot.
+func TestSnapshotRemembersAppliedCommands(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.configure = func(cfg *Config) { cfg.Raft.RetainedBytes = -1 }
+		c.three()
+		follower := c.aFollower()
+		c.propose(follower, "first")
+		others := slices.DeleteFunc(c.running(), func(s *server) bool { return s == follower })
+		cut := func(cut bool) {
+			for _, s := range others {
+				c.net.Cut(s.id, follower.id, cut)
+			}
+		}
+		cut(true)
+		wait := c.proposeAll(follower, "c", 1)
+		time.Sleep(100 * time.Millisecond)
+		for _, s := range others {
+			c.mustSnapshot(s)
+			s.crash()
+			c.start(s.id)
+		}
+		time.Sleep(2 * time.Second)
+		cut(false)
+		errs := wait()
+		if len(errs) != 1 || !errors.Is(errs[0], ErrResultLost) || !errors.Is(errs[0], ErrUncertain) {
+			t.Errorf("the command ends with %v", errs)
+		}
+		if all := c.agreed(); len(all) != 2 {
+			t.Errorf("applied %q", all)
+		}
+	})
+}
+
+func TestResultsOfAnySizeAreDelivered(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.three()
+		for _, s := range c.running() {
+			for _, size := range []int{0, wire.MaxCommand, wire.MaxCommand + 1, 300_000, 20 << 20} {
+				if r := c.propose(s, fmt.Sprint("answer ", size, " at ", s.id)); len(r.Value) != size {
+					t.Errorf("server %d gets %d bytes, not %d", s.id, len(r.Value), size)
+				}
+			}
+		}
+		c.agreed()
+	})
+}
+
+func TestLargeResultIsRefusedWithoutSessions(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
+		c.three()
+		if _, err := c.aFollower().Propose(t.Context(), []byte("answer 300000")); !errors.Is(err, ErrResultLost) {
+			t.Errorf("the command ends with %v", err)
+		}
+		if all := c.agreed(); len(all) != 1 {
+			t.Errorf("applied %q", all)
+		}
+	})
+}
+
+func TestSessionsKeepTheLimitOfCommands(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.three()
+		c.propose(c.aFollower(), string(slices.Repeat([]byte("x"), wire.MaxCommand)))
+		if _, err := c.aFollower().Propose(t.Context(), make([]byte, wire.MaxCommand+1)); err != ErrTooLarge {
+			t.Errorf("a larger command ends with %v", err)
+		}
+		c.agreed()
+	})
+}
+
+// A server that Start has started stops at a session entry or an external snapshot, so it stands for an older one.
+func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
+		c.three()
+		c.propose(c.leader(), "old")
+		for _, s := range c.running() {
+			s.crash()
+			c.old[s.id] = false
+			c.start(s.id)
+			c.announce()
+			for _, at := range c.running() {
+				c.propose(at, fmt.Sprint("after ", s.id, " at ", at.id))
+			}
+			c.agreed()
+			c.mustSnapshot(s)
+			if got, files := s.Status().Outdated, c.stores[s.id].names(); len(got) != 3-int(s.id) ||
+				(len(files) > 0) != (s.id == 3) {
+				t.Errorf("server %d: outdated %v, files %v", s.id, got, files)
+			}
+		}
+		if all := c.agreed(); len(all) != 10 {
+			t.Errorf("applied %q", all)
+		}
+	})
+}
+
+func TestCommandsAreNotRepeatedWhileAServerIsOld(t *testing.T) {
+	uncertain := 0
+	for after := range 8 {
+		withWorkers(t, func(t *testing.T, c *workers) {
+			c.old = map[raft.ID]bool{3: true}
+			c.three()
+			c.announce()
+			wait := c.proposeAll(c.servers[2], "c", 64)
+			time.Sleep(time.Duration(after) * time.Millisecond)
+			c.leader().crash()
+			errs := wait()
+			for _, err := range errs {
+				if uncertain++; !errors.Is(err, ErrUncertain) {
+					t.Errorf("a command ends with %v", err)
+				}
+			}
+			if applied := len(c.agreed()); applied < 64-len(errs) {
+				t.Errorf("%d applied, %d failed", applied, len(errs))
+			}
+		})
+	}
+	if uncertain == 0 {
+		t.Error("no command was in flight")
+	}
+}
+
+func TestSessionTable(t *testing.T) {
+	table := sessionTable{}
+	for i, step := range []struct {
+		server raft.ID
+		stamp  Stamp
+		want   verdict
+	}{
+		{1, Stamp{5, 2, 1}, executed}, {1, Stamp{5, 1, 1}, executed}, {1, Stamp{5, 2, 1}, duplicate},
+		{2, Stamp{6, 2, 1}, executed},
+		{1, Stamp{5, 6, 4}, executed}, {1, Stamp{5, 3, 1}, duplicate}, // its client has given up
+		{1, Stamp{5, 4, 1}, executed}, {1, Stamp{5, 6, 6}, duplicate},
+		{1, Stamp{9, 1, 1}, executed}, {1, Stamp{5, 7, 7}, expired},
+	} {
+		if got := table.admit(step.server, step.stamp); got != step.want {
+			t.Errorf("step %d: %d, want %d", i, got, step.want)
+		}
+		encoded := table.encode()
+		again, err := decodeSessionTable(encoded)
+		must.Succeed(t, err)
+		if !reflect.DeepEqual(again, table) {
+			t.Errorf("step %d: the table changes in a snapshot", i)
+		}
+		if _, err := decodeSessionTable(encoded[:len(encoded)-1]); err == nil {
+			t.Errorf("step %d: a truncated table is accepted", i)
+		}
+	}
+}

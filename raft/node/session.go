@@ -1,0 +1,170 @@
+package node
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"tabraft/raft"
+)
+
+// session.go: the client's side of a session (dissertation, 6.3). A node sends a command again if its answer is
+// lost, so the log may have it twice. The client numbers its commands, and whoever applies them drops duplicates:
+// package kv for its own commands, and once.go for any state machine.
+
+// Stamp identifies a command within a session.
+type Stamp struct {
+	// Session is the log index of the command that opened the session.
+	Session uint64
+	// Seq numbers the session's commands from 1. The client sends no command below Done again.
+	Seq, Done uint64
+}
+
+// Client proposes commands in a session, which it opens before the first one. It is for state machines that keep
+// sessions themselves, such as kv.Map. Its methods may be called from any goroutine.
+type Client struct {
+	node   *Node
+	open   []byte
+	window uint64
+	kind   raft.EntryKind
+
+	mu      sync.Mutex
+	session *session // nil until it is open
+	opening bool
+	waiting []sessionCommand // for the session
+}
+
+type session struct {
+	id         uint64
+	unanswered numbered[struct{}] // by Seq
+}
+
+type sessionCommand struct {
+	encode   func(Stamp) []byte
+	deadline time.Duration // 0 for ProposeTimeout from now
+	done     func(Result, error)
+}
+
+// NewClient returns a client that proposes at n. The command open opens a session. A command fails with
+// ErrOverloaded if its Seq would be window or more above its Done.
+func NewClient(n *Node, open []byte, window int) *Client {
+	return &Client{node: n, open: open, window: uint64(window)}
+}
+
+// Propose is Node.ProposeFunc for the command that encode returns for its Stamp. encode is called at most once,
+// before done.
+func (c *Client) Propose(encode func(Stamp) []byte, done func(Result, error)) {
+	c.propose(sessionCommand{encode: encode, done: done})
+}
+
+// Expire is to be called when the state machine has forgotten a session. The next command opens another one.
+func (c *Client) Expire(session uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.session != nil && c.session.id == session {
+		c.session = nil
+	}
+}
+
+func (c *Client) propose(q sessionCommand) {
+	c.mu.Lock()
+	if s := c.session; s != nil {
+		c.mu.Unlock()
+		c.send(s, q)
+		return
+	}
+	if uint64(len(c.waiting)) >= min(c.window, maxOutstanding) {
+		c.mu.Unlock()
+		q.done(Result{}, ErrOverloaded)
+		return
+	}
+	if q.deadline == 0 {
+		q.deadline = c.node.now() + ProposeTimeout
+	}
+	c.waiting = append(c.waiting, q)
+	first := !c.opening
+	c.opening = true
+	c.mu.Unlock()
+	if first {
+		c.openSession(q.deadline)
+	}
+}
+
+// send stamps a command and proposes it. Without a session, the command gets the zero Stamp and is never repeated.
+func (c *Client) send(s *session, q sessionCommand) {
+	if s == nil {
+		c.node.submit(proposal{command: q.encode(Stamp{}), atMostOnce: true, deadline: q.deadline, done: q.done})
+		return
+	}
+	c.mu.Lock()
+	stamp := Stamp{s.id, s.unanswered.end(), s.unanswered.first}
+	if stamp.Seq-stamp.Done >= c.window {
+		c.mu.Unlock()
+		q.done(Result{}, ErrOverloaded)
+		return
+	}
+	s.unanswered.set(stamp.Seq, struct{}{})
+	c.mu.Unlock()
+	done := func(r Result, err error) {
+		c.mu.Lock()
+		s.unanswered.remove(stamp.Seq)
+		c.mu.Unlock()
+		q.done(r, err)
+	}
+	c.node.submit(proposal{command: q.encode(stamp), kind: c.kind, stamp: stamp, deadline: q.deadline, done: done})
+}
+
+// openSession opens a session. It then sends the commands that wait, in order, before any later command.
+func (c *Client) openSession(deadline time.Duration) {
+	c.node.submit(proposal{command: c.open, kind: c.kind, deadline: deadline, done: func(r Result, err error) {
+		var s *session
+		if err == nil {
+			s = &session{id: r.Index, unanswered: numbered[struct{}]{first: 1}}
+		} else if err != errNoSessions {
+			c.notOpened(err)
+			return
+		}
+		for waiting := c.opened(s); len(waiting) > 0; waiting = c.opened(s) {
+			for _, q := range waiting {
+				c.send(s, q)
+			}
+		}
+	}})
+}
+
+// opened returns the commands that wait for the session. If none waits, later ones use the session directly.
+func (c *Client) opened(s *session) []sessionCommand {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	waiting := c.waiting
+	if c.waiting = nil; len(waiting) == 0 {
+		c.session, c.opening = s, false
+	}
+	return waiting
+}
+
+// notOpened fails the commands whose deadline has passed, or all of them if the node has stopped. For the others it
+// tries again to open a session.
+func (c *Client) notOpened(err error) {
+	now := never
+	if errors.Is(err, ErrNoLeader) || errors.Is(err, ErrUncertain) {
+		err, now = c.node.NoLeader(), c.node.now() // the session may have been opened, but no command was sent
+	}
+	c.mu.Lock()
+	var failed, rest []sessionCommand
+	for _, q := range c.waiting {
+		if q.deadline <= now {
+			failed = append(failed, q)
+		} else {
+			rest = append(rest, q)
+		}
+	}
+	c.waiting, c.opening = rest, len(rest) > 0
+	c.mu.Unlock()
+	for _, q := range failed {
+		q.done(Result{}, err)
+	}
+	if len(rest) > 0 {
+		c.openSession(rest[0].deadline)
+	}
+}

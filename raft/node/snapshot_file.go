@@ -1,0 +1,235 @@
+package node
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	"tabraft/raft"
+)
+
+// snapshot_file.go: the file of an external snapshot. Its content is the length of the session table as a uv, the
+// table (once.go), and the state machine's bytes. The content is cut into blocks, each followed by its checksum, so
+// that damage is found before a state machine or another server gets the bytes:
+//
+//	block: data (blockSize; the last one may be shorter), crc 4
+//
+// crc is CRC-32C, continued from the snapshot's index plus the block's number. The log has only a reference to the
+// file, as raft.Snapshot.Data: the length of the content 8, a hash of all crcs 8. Integers are big-endian.
+
+const (
+	blockSize     = 128 << 10
+	crcSize       = 4
+	referenceSize = 16
+	// maxSessionTable bounds the encoded session table, in bytes.
+	maxSessionTable = 256 << 20
+)
+
+// SnapshotStore keeps the files of snapshots. Its methods are called from several goroutines. wal.Snapshots is one.
+type SnapshotStore interface {
+	// Create calls write with a new file. If write returns a name, the file has that name durably when Create
+	// returns. After an error, or a crash before then, there is no such file.
+	Create(write func(io.Writer) (name string, err error)) error
+	// Open opens a file. Its error matches fs.ErrNotExist if there is none.
+	Open(name string) (SnapshotFile, error)
+	// RemoveBefore removes the files whose names sort before name. An open file stays readable, or is not removed.
+	RemoveBefore(name string) error
+}
+
+// SnapshotFile is an open file of a SnapshotStore.
+type SnapshotFile interface {
+	io.ReaderAt
+	io.Closer
+}
+
+var errDamaged = errors.New("the snapshot is damaged")
+
+// reference identifies the file of a snapshot.
+type reference struct{ index, size, sum uint64 }
+
+func decodeReference(index uint64, b []byte) (reference, error) {
+	if len(b) != referenceSize || binary.BigEndian.Uint64(b)-1 >= 1<<60 {
+		return reference{}, fmt.Errorf("%w: its reference is malformed", errDamaged)
+	}
+	return reference{index, binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, nil
+}
+
+func (r reference) encode() []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, r.size), r.sum)
+}
+
+// name returns the name of the file. Names sort by index.
+func (r reference) name() string { return fmt.Sprintf("snapshot-%020d-%016x", r.index, r.sum) }
+
+func (r reference) blocks() uint64 { return (r.size + blockSize - 1) / blockSize }
+
+// add extends the reference by a block with its checksum.
+func (r *reference) add(block []byte) {
+	const prime = 1099511628211 // of FNV
+	r.size += uint64(len(block) - crcSize)
+	r.sum = (r.sum ^ uint64(binary.BigEndian.Uint32(block[len(block)-crcSize:]))) * prime
+}
+
+func blockChecksum(index, number uint64, data []byte) uint32 {
+	return crc32.Update(uint32(index+number), crc32.MakeTable(crc32.Castagnoli), data)
+}
+
+func checkBlock(index, number uint64, block []byte) error {
+	end := len(block) - crcSize
+	if end <= 0 || binary.BigEndian.Uint32(block[end:]) != blockChecksum(index, number, block[:end]) {
+		return fmt.Errorf("%w: block %d is cut off or has a wrong checksum", errDamaged, number)
+	}
+	return nil
+}
+
+// readBlock reads a block with its checksum into buffer, which has room for both, and checks it.
+func readBlock(f io.ReaderAt, index, number uint64, buffer []byte) ([]byte, error) {
+	n, err := f.ReadAt(buffer, int64(number)*(blockSize+crcSize))
+	if err != nil && err != io.EOF {
+		return nil, err
+	}
+	return buffer[:n], checkBlock(index, number, buffer[:n])
+}
+
+// StoreSnapshot writes a state into a store, for a cluster that is to begin with it. It returns an external
+// snapshot, which the caller completes with its term and configuration, and saves.
+func StoreSnapshot(store SnapshotStore, index uint64, state func(io.Writer) error) (*raft.Snapshot, error) {
+	ref, err := writeSnapshot(store, index, nil, state, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &raft.Snapshot{Index: index, Data: ref.encode(), External: true}, nil
+}
+
+// writeSnapshot makes a snapshot durable, unless quit is closed. It calls state once, even if the store fails.
+func writeSnapshot(
+	store SnapshotStore, index uint64, table []byte, state func(io.Writer) error, quit <-chan struct{},
+) (reference, error) {
+	w := &blockWriter{ref: reference{index: index}, block: make([]byte, 0, blockSize+crcSize), quit: quit}
+	err := store.Create(func(file io.Writer) (string, error) {
+		w.file = file
+		_, _ = w.Write(append(binary.AppendUvarint(nil, uint64(len(table))), table...)) // w keeps the error
+		if err := state(w); err != nil {
+			return "", err
+		}
+		w.flush()
+		return w.ref.name(), w.err
+	})
+	if w.file == nil {
+		w.err = err
+		_ = state(w) // so that it releases what it holds
+	}
+	return w.ref, err
+}
+
+type blockWriter struct {
+	file  io.Writer
+	ref   reference // of the blocks so far
+	block []byte
+	quit  <-chan struct{}
+	err   error
+}
+
+func (w *blockWriter) Write(b []byte) (n int, err error) {
+	for n < len(b) && w.err == nil {
+		part := b[n:min(len(b), n+blockSize-len(w.block))]
+		if w.block, n = append(w.block, part...), n+len(part); len(w.block) == blockSize {
+			w.flush()
+		}
+	}
+	return n, w.err
+}
+
+func (w *blockWriter) flush() {
+	if w.err == nil && closed(w.quit) {
+		w.err = ErrStopped
+	}
+	if w.err != nil || len(w.block) == 0 {
+		return
+	}
+	block := binary.BigEndian.AppendUint32(w.block, blockChecksum(w.ref.index, w.ref.blocks(), w.block))
+	w.ref.add(block)
+	_, w.err = w.file.Write(block)
+	w.block = w.block[:0]
+}
+
+// blockReader reads the content of a snapshot's file.
+type blockReader struct {
+	file      io.ReaderAt
+	want, got reference
+	buffer    []byte
+	rest      []byte // of the present block
+	quit      <-chan struct{}
+	err       error
+}
+
+func newBlockReader(file io.ReaderAt, ref reference, quit <-chan struct{}) *blockReader {
+	return &blockReader{
+		file: file, want: ref, got: reference{index: ref.index}, buffer: make([]byte, blockSize+crcSize), quit: quit,
+	}
+}
+
+func (r *blockReader) Read(b []byte) (int, error) {
+	if len(r.rest) == 0 && r.err == nil {
+		r.rest, r.err = r.nextBlock()
+	}
+	if len(r.rest) == 0 {
+		return 0, r.err
+	}
+	n := copy(b, r.rest)
+	r.rest = r.rest[n:]
+	return n, nil
+}
+
+func (r *blockReader) ReadByte() (byte, error) {
+	var b [1]byte
+	_, err := r.Read(b[:])
+	return b[0], err
+}
+
+func (r *blockReader) nextBlock() ([]byte, error) {
+	if r.got == r.want {
+		return nil, io.EOF
+	}
+	if closed(r.quit) {
+		return nil, ErrStopped
+	}
+	block, err := readBlock(r.file, r.got.index, r.got.blocks(), r.buffer)
+	if err != nil {
+		return nil, err
+	}
+	if r.got.add(block); r.got.size >= r.want.size && r.got != r.want {
+		return nil, fmt.Errorf("%w: the file has another snapshot", errDamaged)
+	}
+	return block[:len(block)-crcSize], nil
+}
+
+// left returns how many bytes are still to be read.
+func (r *blockReader) left() uint64 { return r.want.size - r.got.size + uint64(len(r.rest)) }
+
+// sessions reads the session table at the beginning of the content.
+func (r *blockReader) sessions() (sessionTable, error) {
+	size, err := binary.ReadUvarint(r)
+	if err != nil {
+		return nil, err
+	}
+	if size > min(r.left(), maxSessionTable) {
+		return nil, errTable
+	}
+	table := make([]byte, size)
+	if _, err := io.ReadFull(r, table); err != nil {
+		return nil, err
+	}
+	return decodeSessionTable(table)
+}
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

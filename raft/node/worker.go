@@ -1,0 +1,341 @@
+package node
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/wire"
+)
+
+// worker.go: runs the state machine on a goroutine of its own, so that Raft never waits for it. The loop queues
+// committed entries and collects their outcomes. Reads and the start of a snapshot run between two entries.
+//
+// A slow state machine causes back pressure. Commands and reads wait while it works, up to maxOutstanding at each
+// server. A follower with more than maxBacklog to apply delays its acknowledgements, but still answers heartbeats.
+
+const (
+	// maxBacklog is how many bytes of committed entries a follower queues before it takes no more.
+	maxBacklog = 32 << 20
+	// reportInterval is how often the worker wakes the loop while it has more to apply.
+	reportInterval = time.Millisecond
+)
+
+// background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use
+// Start, such as tabs, do not link it. The loop calls all methods; propose and between are for any goroutine.
+type background interface {
+	propose(command []byte, deadline time.Duration, done func(Result, error))
+	between(f func(ReadResult, error))
+	maySession() (may, known bool)
+	apply(entries []raft.Entry)
+	restore(s *raft.Snapshot)
+	collect(now time.Duration)
+	holdSave(seq uint64) bool
+	install(now time.Duration, m *raft.Message) error
+	handleBlock(now time.Duration, f *wire.Frame)
+	stop()
+}
+
+// StartConcurrent is Start for a server in a process of its own. It adds three things:
+//
+//   - Propose and ProposeFunc apply a command once, whatever the state machine, and deliver results of any size.
+//   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time.
+//   - Snapshots are files of the store. They are written and transferred while commands are committed, and a
+//     Streamer's are never in memory as a whole.
+//
+// All servers of the cluster must be started this way. Until they are, commands are sent at most once and snapshots
+// stay in the log, which servers learn from one another's Traces.
+func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
+	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
+		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
+	}
+	n, err := newNode(cfg)
+	if err != nil {
+		return nil, err
+	}
+	w := &worker{n: n, store: store, machine: cfg.Machine, acknowledged: n.saving.stored,
+		requests: make(chan blockRequest, maxBlockRequests), quit: make(chan struct{})}
+	w.wake.L = &w.mu
+	w.client = NewClient(n, appendStamp(nil, cfg.ID, Stamp{}), sessionWindow)
+	w.client.kind = raft.EntrySession
+	n.worker, n.protocol = w, sessionProtocol
+	w.running.Go(w.run)
+	w.running.Go(w.serveBlocks)
+	go n.run()
+	return n, nil
+}
+
+type worker struct {
+	n        *Node
+	store    SnapshotStore
+	client   *Client
+	requests chan blockRequest
+	quit     chan struct{} // closed when the server stops
+	running  sync.WaitGroup
+	backlog  atomic.Int64 // bytes of entries that are queued
+
+	mu        sync.Mutex
+	wake      sync.Cond
+	restores  *pendingRestore // comes before queue
+	queue     [][]raft.Entry
+	calls     []func(ReadResult, error)
+	outcomes  []outcome
+	busySince time.Duration // never while the worker waits
+	err       error         // why the state machine gets no more calls
+
+	// These belong to the worker's goroutine.
+	machine  StateMachine
+	sessions sessionTable // nil until the log has an EntrySession
+	at       ReadResult   // the last applied entry
+
+	// These belong to the loop.
+	spare        []outcome
+	applied      []raft.Entry // for EventApplied
+	sessionsSeen bool         // in the committed log
+	plainSeen    bool         // an EntryCommand, or a snapshot that may have one
+	seenTerm     uint64       // of the last committed entry
+	held         []uint64     // saves that are durable, but not reported to the core
+	acknowledged raft.HardState
+	taking       bool          // a snapshot is being taken
+	goal         uint64        // followers should have this entry before the next snapshot
+	goalAt       time.Duration // when goal was the last applied entry
+	pruned       uint64        // files of snapshots before this index are removed
+	fetch        *fetch        // of the leader's snapshot
+	fetchAgain   time.Duration // not before, after an error
+}
+
+// outcome is what became of an entry, or of a snapshot to restore.
+type outcome struct {
+	entry   *raft.Entry
+	result  []byte
+	server  raft.ID // of an EntrySession
+	stamp   Stamp
+	verdict verdict
+
+	restored *pendingRestore
+	err      error // stops the server
+}
+
+func entrySize(e *raft.Entry) int { return appliedOverhead + len(e.Data) }
+
+// apply queues committed entries.
+func (w *worker) apply(entries []raft.Entry) {
+	bytes := 0
+	for i := range entries {
+		e := &entries[i]
+		bytes += entrySize(e)
+		w.seenTerm = e.Term
+		switch e.Kind {
+		case raft.EntryCommand:
+			w.plainSeen = true
+		case raft.EntrySession:
+			w.sessionsSeen = true
+			if _, stamp, _ := cutStamp(e.Data); stamp.Session == 0 {
+				w.n.answer(e, nil, true) // opening a session need not wait for the state machine
+			}
+		}
+	}
+	w.backlog.Add(int64(bytes))
+	w.mu.Lock()
+	w.queue = append(w.queue, entries)
+	w.mu.Unlock()
+	w.wake.Signal()
+}
+
+// between calls f on the worker's goroutine before the next entry, with the last applied one. If the state machine
+// must not be used any more, f gets the reason.
+func (w *worker) between(f func(ReadResult, error)) {
+	w.mu.Lock()
+	err := w.err
+	if err == nil {
+		w.calls = append(w.calls, f)
+	}
+	w.mu.Unlock()
+	if err != nil {
+		f(ReadResult{}, err)
+	}
+	w.wake.Signal()
+}
+
+// run is the worker's goroutine.
+func (w *worker) run() {
+	reported := w.n.now()
+	w.mu.Lock()
+	for w.err == nil {
+		if len(w.calls) == 0 && len(w.queue) == 0 && w.restores == nil {
+			w.busySince = never
+			w.wake.Wait()
+			w.busySince = w.n.now()
+			continue
+		}
+		calls, o := w.calls, w.next()
+		w.calls = nil
+		w.mu.Unlock()
+		for _, f := range calls {
+			f(w.at, nil)
+		}
+		if o.restored != nil {
+			o.err = w.load(o.restored)
+		} else if o.entry != nil {
+			w.execute(&o)
+		}
+		now := w.n.now()
+		w.mu.Lock()
+		if o.restored == nil && o.entry == nil {
+			continue
+		}
+		if w.outcomes = append(w.outcomes, o); w.err == nil {
+			w.err = o.err
+		}
+		if len(w.queue) == 0 || now-reported >= reportInterval || o.err != nil {
+			reported = now
+			w.n.inbox.nudge()
+		}
+	}
+	calls, err := w.calls, w.err
+	w.calls = nil
+	w.mu.Unlock()
+	for _, f := range calls {
+		f(ReadResult{}, err)
+	}
+}
+
+// next takes the next snapshot or entry from the queue, if there is one. The caller holds mu.
+func (w *worker) next() (o outcome) {
+	if w.restores != nil {
+		o.restored, w.restores = w.restores, nil
+	} else if len(w.queue) > 0 {
+		o.entry = &w.queue[0][0]
+		w.backlog.Add(-int64(entrySize(o.entry)))
+		if w.queue[0] = w.queue[0][1:]; len(w.queue[0]) == 0 {
+			w.queue[0], w.queue = nil, w.queue[1:]
+		}
+	}
+	return o
+}
+
+// execute gives an entry to the state machine.
+func (w *worker) execute(o *outcome) {
+	e := o.entry
+	switch e.Kind {
+	case raft.EntryCommand:
+		o.result = w.machine.Apply(e.Index, e.Data)
+	case raft.EntryUpgrade:
+		o.err = upgrade(w.machine, e)
+	case raft.EntrySession:
+		if w.sessions == nil {
+			w.sessions = sessionTable{}
+		}
+		var command []byte
+		if o.server, o.stamp, command = cutStamp(e.Data); o.stamp.Session == 0 {
+			break
+		}
+		if o.verdict = w.sessions.admit(o.server, o.stamp); o.verdict == executed {
+			o.result = w.machine.Apply(e.Index, command)
+		}
+	}
+	w.at = ReadResult{e.Index, e.Term}
+}
+
+// collect does the worker's part of a round.
+func (w *worker) collect(now time.Duration) {
+	n := w.n
+	if busySince := w.takeOutcomes(); now-recheckInterval >= busySince {
+		n.proposals.workedAt = now
+	}
+	if n.err != nil {
+		return
+	}
+	if len(w.held) > 0 && !w.congested() {
+		w.acknowledged = n.saving.stored
+		for _, seq := range w.held {
+			n.saved(now, seq)
+		}
+		w.held = nil
+	}
+	if f := w.fetch; f != nil && n.core.View().CommitIndex >= f.index {
+		w.endFetch()
+	}
+	w.snapshotIfDue(now)
+	if w.pruned < n.snapshots.durable {
+		w.prune()
+	}
+}
+
+// takeOutcomes answers the clients of applied entries. It returns since when the worker has been busy.
+func (w *worker) takeOutcomes() (busySince time.Duration) {
+	n := w.n
+	w.mu.Lock()
+	outcomes, busySince := w.outcomes, w.busySince
+	w.outcomes = w.spare
+	w.mu.Unlock()
+	clear(w.applied)
+	w.applied = w.applied[:0]
+	first := 0 // of the entries that no event has yet
+	emit := func() {
+		if first < len(w.applied) {
+			n.emit(Event{Kind: EventApplied, Entries: w.applied[first:]})
+			first = len(w.applied)
+		}
+	}
+	for i := range outcomes {
+		o := &outcomes[i]
+		switch {
+		case o.err != nil:
+			n.end(o.err)
+			continue
+		case o.restored != nil:
+			emit()
+			n.restored(o.restored.Index, int(o.restored.size))
+			w.plan(int(o.restored.size))
+			continue
+		case o.entry.Kind == raft.EntrySession:
+			w.settle(o)
+		default:
+			n.answer(o.entry, o.result, true)
+		}
+		n.applied, w.applied = o.entry.Index, append(w.applied, *o.entry)
+		n.snapshots.applied += entrySize(o.entry)
+	}
+	emit()
+	n.busy = len(outcomes) > 1
+	clear(outcomes)
+	w.spare = outcomes[:0]
+	return busySince
+}
+
+// congested reports whether this follower must slow its leader down. An election is never delayed.
+func (w *worker) congested() bool {
+	v := w.n.core.View()
+	return w.backlog.Load() > maxBacklog && v.Role == raft.Follower && v.Leader != raft.None &&
+		v.Term == w.acknowledged.Term && v.Vote == w.acknowledged.Vote
+}
+
+// holdSave reports whether collect will report a durable save to the core later.
+func (w *worker) holdSave(seq uint64) bool {
+	if len(w.held) > 0 || w.congested() {
+		w.held = append(w.held, seq)
+		return true
+	}
+	w.acknowledged = w.n.saving.stored
+	return false
+}
+
+// stop waits for the present call of the state machine and for all background work. The loop has ended.
+func (w *worker) stop() {
+	w.mu.Lock()
+	if w.err == nil {
+		w.err = w.n.err
+	}
+	w.mu.Unlock()
+	w.wake.Signal()
+	close(w.quit)
+	w.endFetch()
+	w.running.Wait()
+	w.restores.close()
+	w.n.mu.Lock()
+	defer w.n.mu.Unlock()
+	w.takeOutcomes()
+}

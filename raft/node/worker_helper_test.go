@@ -1,0 +1,229 @@
+package node
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+)
+
+// memorySnapshots is a SnapshotStore in memory.
+type memorySnapshots struct {
+	mu    sync.Mutex
+	files map[string][]byte
+	err   error // of Create
+}
+
+func (s *memorySnapshots) Create(write func(io.Writer) (string, error)) error {
+	s.mu.Lock()
+	err := s.err
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	name, err := write(&b)
+	if err == nil {
+		s.change(func() { s.files[name] = b.Bytes() })
+	}
+	return err
+}
+
+type memoryFile struct{ *bytes.Reader }
+
+func (memoryFile) Close() error { return nil }
+
+func (s *memorySnapshots) Open(name string) (SnapshotFile, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if b, found := s.files[name]; found {
+		return memoryFile{bytes.NewReader(b)}, nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+func (s *memorySnapshots) RemoveBefore(limit string) error {
+	s.change(func() { maps.DeleteFunc(s.files, func(name string, _ []byte) bool { return name < limit }) })
+	return nil
+}
+
+func (s *memorySnapshots) change(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
+}
+
+func (s *memorySnapshots) names() (names []string) {
+	s.change(func() { names = slices.Sorted(maps.Keys(s.files)) })
+	return names
+}
+
+// tunable is a list that drops no duplicates. A command "sleep DURATION ..." takes that long, and "answer BYTES ..."
+// has a result of that size.
+type tunable struct {
+	*list
+	delay time.Duration // of every command
+	pause time.Duration // of every snapshot
+}
+
+func (m *tunable) Apply(index uint64, command []byte) []byte {
+	time.Sleep(m.delay)
+	if rest, ok := strings.CutPrefix(string(command), "sleep "); ok {
+		d, _ := time.ParseDuration(strings.Fields(rest)[0])
+		time.Sleep(d)
+	}
+	result, size := m.list.Apply(index, command), 0
+	if _, err := fmt.Sscanf(string(command[:min(len(command), 20)]), "answer %d", &size); err == nil {
+		return make([]byte, size)
+	}
+	return result
+}
+
+func (m *tunable) Snapshot() []byte {
+	time.Sleep(m.pause)
+	return m.list.Snapshot()
+}
+
+// streaming is a tunable Streamer.
+type streaming struct{ *tunable }
+
+func (m streaming) SnapshotStream() func(io.Writer) error {
+	commands := m.applied()
+	return func(w io.Writer) error {
+		time.Sleep(m.pause)
+		return json.NewEncoder(w).Encode(commands)
+	}
+}
+
+func (m streaming) RestoreStream(r io.Reader) error {
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
+	return m.Restore(data)
+}
+
+// workers is a cluster whose servers are started by StartConcurrent. Its settings apply to later starts.
+type workers struct {
+	*cluster
+	stores map[raft.ID]*memorySnapshots
+	stream bool
+	pause  time.Duration
+	delays map[raft.ID]time.Duration
+	old    map[raft.ID]bool // started by Start
+}
+
+// withWorkers runs a test in virtual time with a cluster that has no servers yet.
+func withWorkers(t *testing.T, test func(t *testing.T, c *workers)) {
+	withCluster(t, func(t *testing.T, plain *cluster) {
+		c := &workers{cluster: plain, stores: map[raft.ID]*memorySnapshots{}}
+		c.launch = func(cfg Config) (*Node, error) {
+			machine := &tunable{cfg.Machine.(*list), c.delays[cfg.ID], c.pause}
+			if cfg.Machine = machine; c.stream {
+				cfg.Machine = streaming{machine}
+			}
+			if c.old[cfg.ID] {
+				return Start(cfg)
+			}
+			if c.stores[cfg.ID] == nil {
+				c.stores[cfg.ID] = &memorySnapshots{files: map[string][]byte{}}
+			}
+			return StartConcurrent(cfg, c.stores[cfg.ID])
+		}
+		test(t, c)
+	})
+}
+
+// announce has all servers exchange their Traces, as a network does when they connect.
+func (c *workers) announce() {
+	for _, from := range c.running() {
+		for _, to := range c.running() {
+			if from == to {
+				continue
+			}
+			if err := to.TakeTraces(from.id, from.Traces(to.id)); err != nil {
+				c.t.Fatal(err)
+			}
+		}
+	}
+}
+
+func (c *workers) aFollower() *server {
+	leader := c.leader()
+	return c.running()[slices.IndexFunc(c.running(), func(s *server) bool { return s != leader })]
+}
+
+// proposeAll proposes count different commands at once. wait returns their errors.
+func (c *workers) proposeAll(s *server, prefix string, count int) (wait func() []error) {
+	errs, n := make([]error, count), s.Node
+	var all sync.WaitGroup
+	for i := range count {
+		all.Go(func() {
+			command := fmt.Sprint(prefix, " ", i)
+			r, err := n.Propose(c.t.Context(), []byte(command))
+			if err == nil && string(r.Value) != fmt.Sprintf("%d:%s", r.Index, command) {
+				c.t.Errorf("%.40q has the result %.40q at index %d", command, r.Value, r.Index)
+			}
+			errs[i] = err
+		})
+	}
+	return func() []error {
+		all.Wait()
+		return slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+	}
+}
+
+func (c *workers) mustProposeAll(s *server, prefix string, count int) {
+	c.t.Helper()
+	if errs := c.proposeAll(s, prefix, count)(); len(errs) > 0 {
+		c.t.Fatalf("%d commands failed: %v", len(errs), errs[0])
+	}
+}
+
+// agreed waits until all servers have applied the same commands, checks that none was applied twice, and returns them.
+func (c *workers) agreed() []string {
+	c.t.Helper()
+	for _, s := range c.running() {
+		var err error
+		c.until("a read", time.Minute, func() bool { _, err = s.Read(c.t.Context()); return err == nil })
+	}
+	all := c.running()[0].machine.applied()
+	for _, s := range c.running() {
+		if !slices.Equal(s.machine.applied(), all) {
+			c.t.Fatalf("server %d has applied other commands: %d, not %d", s.id, len(s.machine.applied()), len(all))
+		}
+	}
+	if distinct := len(slices.Compact(slices.Sorted(slices.Values(all)))); distinct != len(all) {
+		c.t.Fatalf("%d commands were applied %d times", distinct, len(all))
+	}
+	return all
+}
+
+func (c *workers) mustSnapshot(s *server) {
+	c.t.Helper()
+	if _, err := s.Snapshot(c.t.Context()); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// sameTerm returns a function that fails the test if there was an election meanwhile.
+func (c *workers) sameTerm() func() {
+	term := c.leader().Status().Term
+	return func() {
+		c.t.Helper()
+		for _, s := range c.running() {
+			if is := s.Status().Term; is != term {
+				c.t.Errorf("server %d is in term %d, not %d", s.id, is, term)
+			}
+		}
+	}
+}

@@ -1,0 +1,210 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+)
+
+// worker_snapshot.go: takes and restores the snapshots of a node with a worker. The worker captures the state
+// between two entries, another goroutine writes the file (snapshot_file.go), and then the loop compacts the log.
+
+const (
+	// streamShare: a Streamer's next snapshot is due after entries of this fraction of its size. The entries are in
+	// memory until then, and a stream costs only background work.
+	streamShare = 4
+	// leastPostponed is how many bytes of entries a leader keeps at least for a follower that is catching up.
+	leastPostponed = 64 << 20
+)
+
+// Streamer is a StateMachine whose snapshots may have any size. StartConcurrent writes them while commands are
+// applied, and never holds them in memory. Both methods use the same encoding as Snapshot and Restore.
+type Streamer interface {
+	// SnapshotStream captures the state, and should be quick, because commands wait meanwhile. write is called
+	// once, on another goroutine, and must write the captured state even though the state machine goes on. It must
+	// return when w fails. Several captures may exist at a time.
+	SnapshotStream() (write func(w io.Writer) error)
+	// RestoreStream replaces the state by what a snapshot has written. After an error the server stops.
+	RestoreStream(r io.Reader) error
+}
+
+// plan decides when to take the next snapshot, after one of size bytes.
+func (w *worker) plan(size int) {
+	if _, ok := w.machine.(Streamer); ok && w.sessionsSeen {
+		size /= streamShare
+	}
+	w.n.planSnapshot(size)
+}
+
+// snapshotIfDue begins a snapshot if a caller of Snapshot waits for one, or if enough was applied.
+func (w *worker) snapshotIfDue(now time.Duration) {
+	s := &w.n.snapshots
+	if len(s.waiting) > 0 {
+		w.n.snapshotSaved(0) // the leader's snapshot may have served them
+	}
+	switch {
+	case w.taking:
+	case slices.ContainsFunc(s.waiting, func(q snapshotWaiter) bool { return q.index > s.index }),
+		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postpones(now):
+		w.snapshot()
+	}
+}
+
+// postpones reports whether a leader keeps its log for a follower that is catching up. Otherwise each new snapshot
+// would restart a long transfer.
+func (w *worker) postpones(now time.Duration) bool {
+	n, s := w.n, &w.n.snapshots
+	if s.applied-s.due >= max(s.size, leastPostponed) {
+		return false
+	}
+	progress := n.core.Status().Progress
+	behind := func() bool {
+		return slices.ContainsFunc(progress, func(p raft.ProgressStatus) bool {
+			return p.Match < w.goal && now-p.LastHeard < n.electionTimeout()
+		})
+	}
+	if now-w.goalAt > n.cfg.Raft.HeartbeatInterval && !behind() {
+		w.goal, w.goalAt = n.applied, now // a follower that reaches it late may be far behind again
+	}
+	return behind()
+}
+
+// snapshot begins a snapshot.
+func (w *worker) snapshot() {
+	w.taking = true
+	covered := w.n.snapshots.applied
+	w.between(func(at ReadResult, err error) {
+		if err != nil {
+			return // the server stops
+		}
+		finish := func(data []byte, external bool, size int, err error) {
+			w.n.call(func() { w.compact(at.Index, data, external, size, covered, err) }, func(error) {})
+		}
+		var state func(io.Writer) error
+		if streamer, ok := w.machine.(Streamer); ok && w.sessions != nil {
+			state = streamer.SnapshotStream()
+		} else {
+			data := w.machine.Snapshot()
+			if err := w.n.checkSnapshotSize(len(data)); err != nil || w.sessions == nil {
+				finish(data, false, len(data), err) // older servers may need it
+				return
+			}
+			state = func(to io.Writer) error { _, err := to.Write(data); return err }
+		}
+		table := w.sessions.encode()
+		w.running.Go(func() {
+			ref, err := writeSnapshot(w.store, at.Index, table, state, w.quit)
+			finish(ref.encode(), true, int(ref.size), err)
+		})
+	})
+}
+
+// compact replaces the log by a snapshot. covered is the part of snapshots.applied that it covers.
+func (w *worker) compact(index uint64, data []byte, external bool, size, covered int, err error) {
+	n, s := w.n, &w.n.snapshots
+	w.taking = false
+	if err == nil && external {
+		err = n.core.CompactExternal(index, data)
+	} else if err == nil {
+		err = n.core.Compact(index, data)
+	}
+	switch {
+	case errors.Is(err, raft.ErrCompacted): // the leader's snapshot came meanwhile
+		s.index, w.pruned = n.core.SnapshotIndex(), 0
+		w.plan(size)
+	case err != nil:
+		n.snapshotFailed(fmt.Errorf("taking a snapshot up to entry %d: %w", index, err))
+		n.planSnapshot(max(min(2*s.due, maxBacklog), size/streamShare))
+	default:
+		since := max(0, s.applied-covered)
+		n.compacted(index, size)
+		w.plan(size)
+		s.applied = since
+	}
+}
+
+// prune removes the files of snapshots that a durable one has replaced.
+func (w *worker) prune() {
+	w.pruned = w.n.snapshots.durable
+	name := reference{index: w.pruned}.name()
+	w.running.Go(func() {
+		_ = w.store.RemoveBefore(name) // the next snapshot tries again
+	})
+}
+
+// pendingRestore is a snapshot that the state machine is to be set to. Its file is open, so that it cannot be pruned.
+type pendingRestore struct {
+	*raft.Snapshot
+	size uint64
+	ref  reference
+	file SnapshotFile
+}
+
+func (p *pendingRestore) close() {
+	if p != nil && p.file != nil {
+		p.file.Close()
+	}
+}
+
+// restore queues a snapshot, which replaces all that is queued.
+func (w *worker) restore(s *raft.Snapshot) {
+	p := &pendingRestore{Snapshot: s, size: uint64(len(s.Data))}
+	if s.External {
+		var err error
+		if p.ref, err = decodeReference(s.Index, s.Data); err == nil {
+			p.size = p.ref.size
+			p.file, err = w.store.Open(p.ref.name())
+		}
+		if err != nil {
+			w.n.end(unreadable(p.ref, err))
+			return
+		}
+	}
+	w.seenTerm, w.plainSeen, w.sessionsSeen = s.Term, true, s.External
+	w.mu.Lock()
+	w.restores.close()
+	w.restores, w.queue = p, nil
+	w.backlog.Store(0)
+	w.mu.Unlock()
+	w.wake.Signal()
+}
+
+// load sets the state machine to a snapshot.
+func (w *worker) load(p *pendingRestore) (err error) {
+	defer p.close()
+	w.at = ReadResult{p.Index, p.Term}
+	if p.External {
+		r := newBlockReader(p.file, p.ref, w.quit)
+		if err = w.loadFile(r); r.err != nil && r.err != io.EOF {
+			return unreadable(p.ref, r.err) // whatever the state machine has made of it
+		}
+	} else {
+		w.sessions, err = nil, w.machine.Restore(p.Data)
+	}
+	if err != nil {
+		return fmt.Errorf("restoring the snapshot up to entry %d: %w", p.Index, err)
+	}
+	return nil
+}
+
+func (w *worker) loadFile(r *blockReader) (err error) {
+	if w.sessions, err = r.sessions(); err != nil {
+		return err
+	}
+	if streamer, ok := w.machine.(Streamer); ok {
+		return streamer.RestoreStream(r)
+	}
+	data := make([]byte, r.left())
+	if _, err := io.ReadFull(r, data); err != nil {
+		return err
+	}
+	return w.machine.Restore(data)
+}
+
+func unreadable(ref reference, err error) error {
+	return fmt.Errorf("cannot read %s, so replace this server by a new one that joins the cluster: %w", ref.name(), err)
+}

@@ -1,0 +1,272 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/must"
+	"tabraft/raft/tier"
+)
+
+func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {
+	for command, count := range map[string]int{"sleep 50ms": 200, "sleep 20s": 2} {
+		withWorkers(t, func(t *testing.T, c *workers) {
+			c.three()
+			defer c.sameTerm()()
+			wait := c.proposeAll(c.aFollower(), command, count)
+			time.Sleep(time.Second)
+			_, err := c.leader().Read(t.Context())
+			must.Succeed(t, err)
+			if errs := wait(); len(errs) > 0 || len(c.agreed()) != count {
+				t.Errorf("%s: %d applied, %v", command, len(c.agreed()), errs)
+			}
+		})
+	}
+}
+
+func TestSlowFollowersSlowTheLeaderDown(t *testing.T) {
+	tier.Long(t)
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
+		c.delays = map[raft.ID]time.Duration{2: 100 * time.Millisecond, 3: 100 * time.Millisecond}
+		c.three()
+		defer c.sameTerm()()
+		const size = 180 << 10
+		command := strings.Repeat("x", size)
+		for i := range maxBacklog/size + 60 {
+			c.propose(c.leader(), fmt.Sprint(i, command))
+		}
+		for _, s := range c.running() {
+			if st := s.Status(); st.CommitIndex-st.LastApplied > maxBacklog/size+5 {
+				t.Errorf("server %d has %d entries to apply", s.id, st.CommitIndex-st.LastApplied)
+			}
+		}
+	})
+}
+
+func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.stream, c.pause = true, 10*time.Second
+		c.three()
+		leader, sameTerm := c.leader(), c.sameTerm()
+		captured := c.propose(leader, "first").Index
+		go leader.Node.Snapshot(t.Context())
+		for i := 0; leader.Status().SnapshotIndex == 0; i++ {
+			time.Sleep(100 * time.Millisecond)
+			began := time.Now()
+			if c.propose(leader, fmt.Sprint(i)); time.Since(began) > 10*time.Millisecond {
+				t.Fatalf("a command takes %v", time.Since(began))
+			}
+		}
+		if index := leader.Status().SnapshotIndex; index != captured {
+			t.Errorf("the snapshot is of entry %d, not %d", index, captured)
+		}
+		sameTerm()
+		before := len(c.agreed())
+		leader.crash()
+		c.start(leader.id)
+		if after := len(c.agreed()); after != before || leader.machine.restores() != 1 {
+			t.Errorf("%d commands after a restart, %d before", after, before)
+		}
+	})
+}
+
+func TestSlowSnapshotOfBytesCausesNoElection(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.pause = 8 * time.Second
+		c.configure = func(cfg *Config) { cfg.SnapshotBytes = 500 }
+		c.three()
+		defer c.sameTerm()()
+		for i := range 40 {
+			c.propose(c.aFollower(), fmt.Sprint(i))
+		}
+		if c.agreed(); c.leader().Status().SnapshotIndex == 0 {
+			t.Error("there was no snapshot")
+		}
+	})
+}
+
+// large fills the state with about 3 MB, and has all servers take a snapshot.
+func (c *workers) large() {
+	c.mustProposeAll(c.leader(), strings.Repeat("x", 100_000), 30)
+	c.agreed()
+	for _, s := range c.running() {
+		c.mustSnapshot(s)
+	}
+}
+
+func TestStreamIsNotLimitedAndReachesNewServers(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.stream = true
+		c.configure = func(cfg *Config) { cfg.Raft.MaxSnapshotBytes = 1000 }
+		c.three()
+		c.large()
+		joiner := c.start(4)
+		c.untilVoters(4)
+		if all := c.agreed(); len(all) != 30 || joiner.machine.restores() != 1 {
+			t.Errorf("%d commands, %d restores", len(all), joiner.machine.restores())
+		}
+		c.propose(joiner, "more")
+		c.mustSnapshot(joiner)
+		joiner.crash()
+		c.start(4)
+		if all, files := c.agreed(), c.stores[4].names(); len(all) != 31 || len(files) != 1 {
+			t.Errorf("%d commands, the files %v", len(all), files)
+		}
+	})
+}
+
+func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
+	full := errors.New("the disk is full")
+	for name, fault := range map[string]func(c *workers, joiner *server){
+		"lost blocks": func(c *workers, joiner *server) {
+			c.net.Cut(c.leader().id, joiner.id, true)
+			time.Sleep(20 * time.Millisecond)
+			c.net.Cut(c.leader().id, joiner.id, false)
+		},
+		"the leader crashes":   func(c *workers, _ *server) { c.leader().crash() },
+		"the receiver crashes": func(c *workers, joiner *server) { joiner.crash(); c.start(joiner.id) },
+		"a newer snapshot": func(c *workers, _ *server) {
+			c.propose(c.leader(), "more")
+			c.mustSnapshot(c.leader())
+		},
+		"a full disk": func(c *workers, joiner *server) {
+			store := c.stores[joiner.id]
+			joiner.crash()
+			store.change(func() { store.err = full })
+			c.start(joiner.id)
+			c.until("it is reported", 5*time.Second, func() bool { return errors.Is(joiner.Status().SnapshotErr, full) })
+			store.change(func() { store.err = nil })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withWorkers(t, func(t *testing.T, c *workers) {
+				c.three()
+				c.large()
+				joiner := c.start(4)
+				c.until("the transfer is under way", 5*time.Second, func() bool {
+					joiner.mu.Lock()
+					defer joiner.mu.Unlock()
+					f := joiner.worker.(*worker).fetch
+					return f != nil && f.received > 0
+				})
+				fault(c, joiner)
+				if all := c.agreed(); len(all) < 30 || joiner.Status().SnapshotErr != nil {
+					t.Errorf("%d commands, %v", len(all), joiner.Status().SnapshotErr)
+				}
+			})
+		})
+	}
+}
+
+// On a slow network, the leader applies enough for many snapshots during one transfer.
+func TestNewServerCatchesUpUnderLoad(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.stream = true
+		c.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 1000, -1 }
+		c.three()
+		c.large()
+		c.net.mu.Lock()
+		c.net.extra = func(_, to raft.ID, frame []byte) time.Duration {
+			if to == 4 && len(frame) > blockSize {
+				return 100 * time.Millisecond
+			}
+			return 0
+		}
+		c.net.mu.Unlock()
+		joiner := c.start(4)
+		for i := 0; joiner.Status().LastApplied == 0; i++ {
+			if c.propose(c.leader(), fmt.Sprint(i, strings.Repeat("y", 30_000))); i > 1000 {
+				t.Fatal("the transfer does not end")
+			}
+		}
+		if c.agreed(); joiner.machine.restores() != 1 {
+			t.Errorf("%d restores", joiner.machine.restores())
+		}
+	})
+}
+
+func TestDamagedSnapshotStopsItsServer(t *testing.T) {
+	for name, damage := range map[string]func(files map[string][]byte, name string){
+		"a flipped bit":   func(files map[string][]byte, name string) { files[name][3*blockSize] ^= 1 },
+		"cut in a block":  func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+100] },
+		"cut after one":   func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+crcSize] },
+		"no file anymore": func(files map[string][]byte, name string) { delete(files, name) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withWorkers(t, func(t *testing.T, c *workers) {
+				c.three()
+				c.large()
+				leader := c.leader()
+				store := c.stores[leader.id]
+				file := store.names()[0]
+				store.change(func() { damage(store.files, file) })
+				c.start(4)
+				for _, when := range []string{"it sends the file", "it starts"} {
+					c.until("it stops when "+when, 5*time.Second, func() bool { return leader.Err() != nil })
+					if err := leader.Err(); !strings.Contains(err.Error(), file) ||
+						!errors.Is(err, errDamaged) && !errors.Is(err, fs.ErrNotExist) {
+						t.Errorf("when %s: %v", when, err)
+					}
+					if leader.crash(); when != "it starts" {
+						c.start(leader.id)
+					}
+				}
+				if all := c.agreed(); len(all) != 30 {
+					t.Errorf("%d commands", len(all))
+				}
+			})
+		})
+	}
+}
+
+func TestFailedSnapshotIsReportedAndLosesNothing(t *testing.T) {
+	full := errors.New("the disk is full")
+	for _, want := range []error{ErrSnapshotTooLarge, full} {
+		withWorkers(t, func(t *testing.T, c *workers) {
+			if want == ErrSnapshotTooLarge {
+				c.configure = func(cfg *Config) { cfg.Raft.MaxSnapshotBytes = 100 }
+			}
+			c.three()
+			leader, store := c.leader(), c.stores[c.leader().id]
+			c.mustProposeAll(leader, "a command", 30)
+			store.change(func() { store.err = full })
+			if _, err := leader.Snapshot(t.Context()); !errors.Is(err, want) || !errors.Is(leader.Status().SnapshotErr, want) {
+				t.Errorf("%v and %v, want %v", err, leader.Status().SnapshotErr, want)
+			}
+			c.start(4)
+			if all := c.agreed(); len(all) != 30 {
+				t.Errorf("%d commands", len(all))
+			}
+		})
+	}
+}
+
+func TestSnapshotLimitHasItsDefault(t *testing.T) {
+	ofThree(t, func(t *testing.T, c *cluster) {
+		limit := defaults.MaxSnapshotBytes
+		if n := c.leader(); n.checkSnapshotSize(limit) != nil || !errors.Is(n.checkSnapshotSize(limit+1), ErrSnapshotTooLarge) {
+			t.Errorf("the limit is not %d bytes", limit)
+		}
+	})
+}
+
+func TestStopWaitsForTheStateMachine(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.three()
+		leader := c.leader()
+		wait := c.proposeAll(leader, "sleep 1s", 3)
+		time.Sleep(1500 * time.Millisecond)
+		leader.Stop()
+		applied := len(leader.machine.applied())
+		errs := wait()
+		if time.Sleep(5 * time.Second); applied != 2 || len(leader.machine.applied()) != 2 || len(errs) != 1 {
+			t.Errorf("%d applied, later %d; %v", applied, len(leader.machine.applied()), errs)
+		}
+	})
+}
