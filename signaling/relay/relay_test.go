@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net"
 	"net/netip"
+	"runtime"
 	"testing"
 	"time"
 
@@ -100,7 +101,11 @@ func TestAnswerComesFromTheAddressThatWasAsked(t *testing.T) {
 	s := New("", packets.(*net.UDPConn))
 	defer s.Close()
 	_, port, _ := net.SplitHostPort(packets.LocalAddr().String())
-	for _, address := range []string{"127.0.0.1", "127.0.0.2", "::1"} {
+	addresses := []string{"127.0.0.1", "::1"}
+	if runtime.GOOS == "linux" { // macOS lacks this address, and only on Linux does the relay choose its source
+		addresses = append(addresses, "127.0.0.2")
+	}
+	for _, address := range addresses {
 		conn, err := net.Dial("udp", net.JoinHostPort(address, port)) // it hears nobody else
 		if err != nil {
 			t.Log(err) // some systems have one address only, or no IPv6

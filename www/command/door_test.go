@@ -22,7 +22,12 @@ import (
 // openDoor runs a door with most places until the test ends. Its web server answers "here".
 func openDoor(t *testing.T, most int) (d *door, log *bytes.Buffer) {
 	t.Helper()
-	listener, err := listen("127.0.0.1:0")
+	return openDoorAt(t, "127.0.0.1:0", most)
+}
+
+func openDoorAt(t *testing.T, address string, most int) (d *door, log *bytes.Buffer) {
+	t.Helper()
+	listener, err := listen(address)
 	must.Succeed(t, err)
 	log = &bytes.Buffer{} // written under the door's lock
 	d = newDoor(listener, most, slog.New(slog.NewTextHandler(log, nil)), relay.New("", nil))
@@ -32,9 +37,13 @@ func openDoor(t *testing.T, most int) (d *door, log *bytes.Buffer) {
 	return d, log
 }
 
-// from returns a dialer that uses this address of this computer.
-func from(address string) *net.Dialer {
-	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(address)}, Timeout: patience}
+// dialFrom connects to the door from a loopback address.
+func (d *door) dialFrom(address string) (net.Conn, error) {
+	from, to := net.ParseIP(address), *d.Addr().(*net.TCPAddr)
+	if to.IP = net.IPv6loopback; from.To4() != nil {
+		to.IP = net.IPv4(127, 0, 0, 1)
+	}
+	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: patience}).Dial("tcp", to.String())
 }
 
 // knock opens a socket, and sends a text. When it returns, the door has passed the socket on to who has answered.
@@ -62,12 +71,30 @@ func (d *door) people() (all []string) {
 // One computer opens far more sockets than there are places. Others can still connect, and the log
 // mentions it.
 func TestIdleSocketsDoNotBlockOthers(t *testing.T) {
+	// macOS has only one loopback address for IPv4, and many containers have none for IPv6.
+	for _, c := range []struct{ listen, quiet, flooding, newcomer string }{
+		{"127.0.0.1:0", "127.0.0.2", "127.0.0.3", "127.0.0.4"},
+		{":0", "::1", "127.0.0.1", "::1"},
+	} {
+		t.Run(c.quiet, func(t *testing.T) {
+			probe, err := net.Listen("tcp", net.JoinHostPort(c.quiet, "0"))
+			if err != nil {
+				t.Skip("this computer does not have the address")
+			}
+			probe.Close()
+			checkIdleSockets(t, c.listen, c.quiet, c.flooding, c.newcomer)
+		})
+	}
+}
+
+func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
 	const most = 50
-	d, log := openDoor(t, most)
+	d, log := openDoorAt(t, listen, most)
 	ask := func(address string) {
 		t.Helper()
-		client := http.Client{Timeout: patience, Transport: &http.Transport{DialContext: from(address).DialContext, DisableKeepAlives: true}}
-		answer, err := client.Get("http://" + d.Addr().String())
+		dial := func(context.Context, string, string) (net.Conn, error) { return d.dialFrom(address) }
+		client := http.Client{Timeout: patience, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+		answer, err := client.Get("http://localhost/")
 		if err != nil {
 			t.Fatalf("%s gets no page: %v", address, err)
 		}
@@ -76,21 +103,21 @@ func TestIdleSocketsDoNotBlockOthers(t *testing.T) {
 			t.Errorf("%s gets %q", address, body)
 		}
 	}
-	quiet, err := from("127.0.0.2").Dial("tcp", d.Addr().String())
+	single, err := d.dialFrom(quiet)
 	must.Succeed(t, err)
-	defer quiet.Close()
+	defer single.Close()
 	for range 4 * most {
-		idle, err := from("127.0.0.3").Dial("tcp", d.Addr().String())
+		idle, err := d.dialFrom(flooding)
 		must.Succeed(t, err)
 		defer idle.Close()
 	}
-	for _, address := range []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"} {
+	for _, address := range []string{quiet, flooding, newcomer} {
 		ask(address)
 	}
-	if people := d.people(); len(people) > most || !slices.Contains(people, "127.0.0.2") {
+	if people := d.people(); len(people) > most || !slices.Contains(people, quiet) {
 		t.Errorf("%d sockets are open; an address with few sockets lost one: %v", len(people), people)
 	}
-	if !strings.Contains(log.String(), "127.0.0.3") {
+	if !strings.Contains(log.String(), flooding) {
 		t.Errorf("the log says %q", log)
 	}
 }
