@@ -4,11 +4,14 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // After random calls of append, cut, compact and reset, the log has the same entries as a simple
 // list. Slices that it returned earlier do not change.
 func TestLogAgainstList(t *testing.T) {
+	tier.Once(t)
 	type handed struct{ got, want []Entry }
 	same := func(a, b []Entry) bool {
 		return slices.EqualFunc(a, b, func(a, b Entry) bool {

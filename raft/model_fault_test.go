@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // model_fault_test.go: does the model find mistakes? Here the servers make a mistake, and the
@@ -138,6 +140,7 @@ func commitOldTerms(c *Core) {
 }
 
 func TestModelFindsMistakes(t *testing.T) {
+	tier.Once(t)
 	for _, f := range modelFaults {
 		t.Run(strings.ReplaceAll(f.name, " ", "_"), func(t *testing.T) {
 			x := newExplorer(f.model)
@@ -155,6 +158,7 @@ func TestModelFindsMistakes(t *testing.T) {
 
 // The trace is readable for people.
 func TestModelTrace(t *testing.T) {
+	tier.Once(t)
 	x := newExplorer(modelFaults[0].model)
 	v := x.explore(mostStates)
 	if v == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // model_state_test.go: copies of cores, without the differences that have no effect. Only this file
@@ -46,6 +47,7 @@ var modelFields = map[reflect.Type]string{
 }
 
 func TestModelKnowsEveryField(t *testing.T) {
+	tier.Once(t)
 	for typ, want := range modelFields {
 		var names []string
 		for i := range typ.NumField() {
@@ -153,6 +155,7 @@ func once[T any](list []T, message func(*T) *Message) []T {
 
 // With the servers renamed, a core has the same bytes as a core whose servers have the new names.
 func TestModelRenaming(t *testing.T) {
+	tier.Once(t)
 	bytesOf := func(id ID, to renaming) []byte {
 		cfg := Config{ID: id, Rand: rand.New(rand.NewPCG(1, 1)), DisablePreVote: true}
 		st := storedTerms(3, 1, 1)

@@ -1,13 +1,14 @@
 package raft
 
 import (
-	"flag"
 	"fmt"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // model_test.go: an exhaustive small model. It explores, breadth first, every state that three real
@@ -37,11 +38,6 @@ import (
 const (
 	mostStates     = 2_000_000  // of a small model; a larger one grows without bound
 	mostWideStates = 60_000_000 // of a wide model: about 2.5 GB
-)
-
-var (
-	flagWide = flag.Bool("model.wide", false, "explore the wide models")
-	flagOnly = flag.String("model.only", "", "explore only the models whose name contains this")
 )
 
 // Settings of the servers. plainRaft is the paper's Raft, without the refinements.
@@ -107,13 +103,14 @@ var smallModels = []*model{
 		limits: limits{inTimeout: 1, inRead: 1}, meets: "reads,elections,commits"},
 }
 
-// modelsWhereSlow are the only models explored under GOOS=js, -race and -short.
+// modelsWhereSlow are the only models explored under GOOS=js and -race.
 var modelsWhereSlow = []string{"crash", "three to two"}
 
 func TestModel(t *testing.T) {
+	tier.Once(t)
 	for _, m := range smallModels {
 		t.Run(m.name, func(t *testing.T) {
-			if slow := runtime.GOOS == "js" || raceEnabled || testing.Short(); slow && !slices.Contains(modelsWhereSlow, m.name) {
+			if slow := runtime.GOOS == "js" || raceEnabled; slow && !slices.Contains(modelsWhereSlow, m.name) {
 				t.Skip("explored natively, without the race detector")
 			}
 			exploreAll(t, m, mostStates)
@@ -122,14 +119,9 @@ func TestModel(t *testing.T) {
 }
 
 func TestModelWide(t *testing.T) {
-	if !*flagWide {
-		t.Skip("minutes and gigabytes: make model")
-	}
+	tier.Nightly(t)
 	for _, m := range wideModels {
 		t.Run(m.name, func(t *testing.T) {
-			if !strings.Contains(m.name, *flagOnly) {
-				t.Skip()
-			}
 			exploreAll(t, m, mostWideStates)
 			runtime.GC() // frees the tables of this model
 		})
@@ -194,6 +186,7 @@ func (x *explorer) bounds() string {
 
 // Merging must leave one state of all states that differ only in names.
 func TestModelMerging(t *testing.T) {
+	tier.Once(t)
 	merged := model{cfg: preVote, voters: 3, maxTerm: 2, sync: true, limits: limits{inTimeout: 2, inPropose: 1, inCrash: 1}}
 	x := newExplorer(&merged)
 	if v := x.explore(mostStates); v != nil || !x.complete() {
@@ -215,6 +208,7 @@ func TestModelMerging(t *testing.T) {
 
 // Without dead messages, the servers must reach the same states as with them.
 func TestModelDeadMessages(t *testing.T) {
+	tier.Once(t)
 	for _, m := range []model{
 		{cfg: plainRaft, voters: 3, maxTerm: 2, stale: true, limits: limits{inTimeout: unlimited}},
 		{cfg: plainRaft, voters: 3, maxTerm: 3, stale: true, sync: true, limits: limits{inTimeout: 2}},

@@ -3,6 +3,8 @@ package raft
 import (
 	"math/rand/v2"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // subset returns the servers 1..5 whose bits are set.
@@ -28,6 +30,7 @@ func TestBug45Majority(t *testing.T) {
 // Every result of a vote in every configuration of up to five servers, joint or not. The vote is
 // won if both sets have a majority. It is lost if the missing votes cannot bring that about.
 func TestTallyExhaustively(t *testing.T) {
+	tier.Once(t)
 	wins := func(voters []ID, yes func(ID) bool) bool {
 		n := 0
 		for _, id := range voters {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // For any input in any order, a core does not panic, keeps its invariants and limits, and does not
@@ -24,6 +25,7 @@ func FuzzInputs(f *testing.F) {
 
 // The same as FuzzInputs, with a fixed set of random scripts.
 func TestRandomInputs(t *testing.T) {
+	tier.Once(t)
 	seen := map[string]int{}
 	for seed := range uint64(150) {
 		rng := rand.New(rand.NewPCG(seed, 4))

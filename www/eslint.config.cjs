@@ -1,4 +1,4 @@
-// The linter of the pages: make www-lint. It finds its packages by NODE_PATH.
+// The linter of the pages: make lint-pages. It finds its packages by NODE_PATH.
 
 const { configs } = require("typescript-eslint");
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // client is a client in the property test. sent has all its commands. answers has the model's
@@ -58,6 +59,7 @@ func randomCommand(rng *rand.Rand) Command {
 // log, and is sometimes replaced by a new map from a snapshot. At every step it must be equal to
 // the first map, and return the same results.
 func TestExactlyOnce(t *testing.T) {
+	tier.Once(t)
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 7))
 		w, twin := newWorld(t), NewMap()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // busy returns a map with entries and two sessions. One session has remembered and forgotten
@@ -147,6 +148,7 @@ func TestRetryAcrossSnapshotTakesEffectOnce(t *testing.T) {
 
 // The least recently used session expires, by the order of the log. A snapshot keeps this order.
 func TestSameSessionsExpireAfterRestore(t *testing.T) {
+	tier.Once(t)
 	w := newWorld(t)
 	var all []*Session
 	for range MaxSessions {
@@ -178,6 +180,7 @@ func TestSameSessionsExpireAfterRestore(t *testing.T) {
 
 // Other servers accept the snapshot of a full map.
 func TestSnapshotsStayWithinTheirLimit(t *testing.T) {
+	tier.Once(t)
 	if limit := 256 << 20; MaxSnapshot > limit {
 		t.Errorf("MaxSnapshot is %d, servers take %d", MaxSnapshot, limit)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 func update(checks []Check, writes ...Write) Command {
@@ -120,6 +121,7 @@ func TestNewCommandsAreRefusedBeforeTheUpgrade(t *testing.T) {
 // Clients lock and unlock in any order, and end. The first key of the queue holds the lock. The
 // fencing numbers of the holders rise, and a write that checks the lock is refused to all others.
 func TestLockHasOneHolder(t *testing.T) {
+	tier.Once(t)
 	for seed := range uint64(100) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		w := newWorld(t)

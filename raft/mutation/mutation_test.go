@@ -14,14 +14,13 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 func theTree(t *testing.T) *tree {
 	t.Helper()
 	tree, err := readTree()
-	if err != nil {
-		t.Skip(err) // without a go command
-	}
+	must.Succeed(t, err)
 	return tree
 }
 
@@ -73,6 +72,7 @@ func exported(t *testing.T, tree *tree) importer.Lookup {
 
 // Every mutant compiles.
 func TestMutantsCompile(t *testing.T) {
+	tier.Lab(t)
 	tree := theTree(t)
 	fset := token.NewFileSet()
 	library := importer.ForCompiler(fset, "gc", exported(t, tree))
@@ -115,9 +115,7 @@ func TestMutantsCompile(t *testing.T) {
 
 // A mutant is built with the overlay, and its own test notices it.
 func TestMutantIsNoticed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds raft's tests")
-	}
+	tier.Lab(t)
 	tree := theTree(t)
 	bugs, err := tree.bugTests()
 	must.Succeed(t, err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/tier"
 )
 
 // distant is a network on which a round trip takes a time, more or less by a quarter. It loses packets. Their
@@ -67,6 +68,7 @@ func (c *cluster) endLeader(how string, leader *server) (back func()) {
 // A command is logged once. A closed leader is replaced after about two and a half round trips, and another one after
 // about three and an election timeout, or two if the first votes are split.
 func TestFarApart(t *testing.T) {
+	tier.Once(t)
 	const ms = time.Millisecond
 	for _, d := range []distant{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0}, {800 * ms, 0},
 		{200 * ms, 1}, {200 * ms, 5}} {
@@ -118,6 +120,7 @@ func (d distant) test(t *testing.T, seed uint64) {
 
 // Three servers become voters, however far apart.
 func TestThreeVotersFarApart(t *testing.T) {
+	tier.Once(t)
 	for seed := range uint64(50) {
 		withCluster(t, func(t *testing.T, c *cluster) {
 			distant{800 * time.Millisecond, 0}.between(c, seed)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/tier"
 	"tabraft/raft/wire"
 )
 
@@ -51,6 +52,7 @@ func (d distant) narrow(c *cluster, window int, loose bool) {
 // stays, also where votes and heartbeats wait behind the values. The smallest window is that of a line which loses one
 // of twenty packets.
 func TestLargeValuesFarApart(t *testing.T) {
+	tier.Once(t)
 	const ms = time.Millisecond
 	for _, line := range []struct {
 		roundTrip time.Duration
@@ -91,6 +93,7 @@ func TestLargeValuesFarApart(t *testing.T) {
 
 // A new member gets 10 MB within 15 s over a round trip of 200 ms. Meanwhile the others write as fast as before.
 func TestLargeSnapshotFarApart(t *testing.T) {
+	tier.Once(t)
 	withCluster(t, func(t *testing.T, c *cluster) {
 		d := distant{200 * time.Millisecond, 0}
 		d.between(c, 1)

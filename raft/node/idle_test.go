@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/tier"
 )
 
 // lossy is a Transport that loses one frame in ten while loses is set.
@@ -25,6 +26,7 @@ func (l lossy) Send(to raft.ID, frame []byte) bool {
 // frames are lost. Afterwards, a command is replicated and a closed leader is replaced as fast as
 // in a busy cluster.
 func TestIdleCluster(t *testing.T) {
+	tier.Once(t)
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			delay   = 15 * time.Millisecond

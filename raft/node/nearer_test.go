@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/tier"
 )
 
 // placed is the transport of a server in one of two places.
@@ -36,6 +37,7 @@ func (p placed) RoundTrip(to raft.ID) time.Duration {
 // The first server is far from the two others, and leads. One of them takes over, once. For a small difference, nobody
 // does.
 func TestLeadershipComesNearer(t *testing.T) {
+	tier.Once(t)
 	for _, c := range []struct {
 		roundTrip time.Duration
 		moves     uint64

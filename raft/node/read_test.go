@@ -84,7 +84,7 @@ func TestReadsShareTickets(t *testing.T) {
 		c.three()
 		s := c.servers[2]
 		if c.leader() == s {
-			t.Skip("this seed makes it the leader")
+			t.Fatal("server 2 leads, so it would ask nobody")
 		}
 		done := make(chan error, 1000)
 		for range 10 {

@@ -11,6 +11,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 	"tabraft/raft/wire"
 )
 
@@ -73,6 +74,7 @@ func TestAwayServerIsRemoved(t *testing.T) {
 // Servers that are away are removed only if fewer servers are needed afterwards. A teacher may
 // close one of three tabs, and explain for a minute what a majority is.
 func TestRemovalOnlyIfFewerServersAreNeeded(t *testing.T) {
+	tier.Once(t)
 	for _, test := range []struct{ voters, gone, left int }{
 		{2, 1, 2}, {3, 1, 3}, {3, 2, 3}, {4, 1, 3}, {4, 2, 4}, {5, 1, 5}, {5, 2, 3}, {6, 1, 5}, {6, 2, 5}, {7, 3, 5},
 	} {

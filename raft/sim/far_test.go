@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // far makes the round trip 800 ms, more or less by a quarter.
@@ -16,6 +17,7 @@ func (s *Settings) far() {
 
 // Servers far apart elect one leader, who stays, writes and reads.
 func TestFarApart(t *testing.T) {
+	tier.Once(t)
 	for seed := range uint64(20) {
 		set := Settings{Seed: seed, Steps: 10000, Servers: 5, Founders: 5, Clients: 5, Keys: 2, Think: 100 * time.Millisecond,
 			Reads: 500, Ordered: true, WriteMin: time.Millisecond, WriteMax: 20 * time.Millisecond}
@@ -35,6 +37,7 @@ func TestFarApart(t *testing.T) {
 
 // Far apart, no fault breaks a rule, and the cluster works again afterwards.
 func TestFaultsFarApart(t *testing.T) {
+	tier.Once(t)
 	for seed := range uint64(40) {
 		set := Draw(seed, 4000)
 		set.far()

@@ -10,29 +10,29 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 var (
-	flagSeeds  = flag.Int("seeds", 120, "how many seeds of the day to run, besides the fixed ones")
-	flagFirst  = flag.Uint64("first", 0, "the first seed instead of the day's")
+	flagSeeds  = flag.Int("seeds", 120, "how many seeds to run besides the fixed ones")
+	flagFirst  = flag.Uint64("first", 0, "the first of these seeds, instead of one that follows from tier.Seed")
 	flagSteps  = flag.Int("steps", 6000, "how many events each run has")
 	flagUpdate = flag.Bool("update", false, "write what the tests compare with into testdata")
 )
 
-// fixedSeeds is how many seeds are the same every day.
+// fixedSeeds is how many seeds are the same in every run.
 const fixedSeeds = 80
 
-// TestShort runs the fixed seeds and the seeds of the day.
+// TestShort runs the fixed seeds and those that follow from tier.Seed.
 func TestShort(t *testing.T) {
+	tier.Once(t)
 	first := *flagFirst
 	if first == 0 {
-		y, m, d := time.Now().UTC().Date()
-		first = uint64(y)*1e8 + uint64(m)*1e6 + uint64(d)*1e4
+		first = tier.Seed(t) * 1e4
 	}
-	t.Logf("seeds 1 to %d and, for today, %d to %d (-first %d)", fixedSeeds, first, first+uint64(*flagSeeds)-1, first)
+	t.Logf("seeds 1 to %d and %d to %d (-first %d)", fixedSeeds, first, first+uint64(*flagSeeds)-1, first)
 	var seeds []uint64
 	for i := range uint64(fixedSeeds) {
 		seeds = append(seeds, i+1)
@@ -147,6 +147,7 @@ func TestGolden(t *testing.T) {
 //
 //	go test ./raft/sim -run TestFlaws -update
 func TestFlaws(t *testing.T) {
+	tier.Once(t)
 	for _, flaw := range Flaws() {
 		t.Run(flaw, func(t *testing.T) {
 			set, short := findFlaw(t, flaw)

@@ -14,6 +14,7 @@ import (
 
 	"tabraft/raft/must"
 	"tabraft/raft/testdata"
+	"tabraft/raft/tier"
 )
 
 // stories returns the names of all files in raft/testdata.
@@ -220,6 +221,7 @@ func TestMistakeDoesNotEndStory(t *testing.T) {
 // Random commands cause no panic, and break no rule unless a flaw is on. The same commands make the
 // same story.
 func TestAnyCommands(t *testing.T) {
+	tier.Once(t)
 	const worlds, length = 30, 60
 	broken := 0
 	for seed := range uint64(worlds) {

@@ -1,25 +1,27 @@
-// Package tier lets a test declare which tier of the test suite it belongs to.
+// Package tier lets a test declare which tier of the test suite it belongs to, and gives it its seed.
 //
 // A test without a declaration is in the fast tier, which is what plain `go test ./...` runs. Any other test calls
-// one of the functions of this package as its first statement:
+// Lab, Long, Browser, Nightly or Manual as its first statement:
 //
 //	func TestCompilesTheTextbook(t *testing.T) {
 //		tier.Lab(t)
 //
-// It is then skipped unless the environment variable TABRAFT_TIERS names its tier, or is "all":
+// `make test-lab` then finds and runs it. Plain go test skips it unless TABRAFT_TIERS names its tier:
 //
 //	TABRAFT_TIERS=lab,long go test ./raft/lab/kit
+//
+// The value "all" enables every tier that gates a change, which leaves out the nightly one.
 package tier
 
 import (
+	"hash/fnv"
+	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
-
-// Variable is the environment variable that enables tiers: their names separated by commas, or "all".
-const Variable = "TABRAFT_TIERS"
 
 // Lab declares a test that calls the Go compiler.
 func Lab(t testing.TB) { t.Helper(); require(t, "lab") }
@@ -30,18 +32,75 @@ func Long(t testing.TB) { t.Helper(); require(t, "long") }
 // Browser declares a test that drives a real browser and needs the complete site.
 func Browser(t testing.TB) { t.Helper(); require(t, "browser") }
 
-// Nightly declares a test that does not gate a change: it searches with fresh seeds, or takes minutes.
+// Nightly declares a test that does not gate a change, because it takes minutes or needs unusual programs.
 func Nightly(t testing.TB) { t.Helper(); require(t, "nightly") }
 
-// Enabled reports whether the environment enables the tier with that name.
+// Manual declares a measurement or a tool in the form of a test. It runs only if somebody has asked for it, and how
+// says in which way.
+func Manual(t testing.TB, asked bool, how string) {
+	t.Helper()
+	if !asked {
+		t.Skipf("not in this tier: %s runs it", how)
+	}
+}
+
+// Once keeps the race and js tiers, which pass -short, from repeating a test that would be slow there and find nothing
+// that shorter tests of the same code do not.
+func Once(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not in this tier: it runs without -short")
+	}
+}
+
+// Enabled reports whether the tier with that name is enabled. A test may take a longer form in the nightly tier.
 func Enabled(name string) bool {
-	names := strings.Split(os.Getenv(Variable), ",")
-	return slices.Contains(names, name) || slices.Contains(names, "all")
+	names := strings.Split(os.Getenv("TABRAFT_TIERS"), ",")
+	return slices.Contains(names, name) || name != "nightly" && slices.Contains(names, "all")
 }
 
 func require(t testing.TB, name string) {
 	t.Helper()
 	if !Enabled(name) {
-		t.Skipf("in the %s tier: set %s=%s to run it", name, Variable, name)
+		t.Skipf("not in this tier: TABRAFT_TIERS=%s runs it", name)
 	}
+}
+
+// Missing skips a test because this computer lacks something that it needs, such as a browser. If TABRAFT_STRICT is
+// set, as in CI, the test fails instead.
+func Missing(t testing.TB, what string) {
+	t.Helper()
+	if os.Getenv("TABRAFT_STRICT") != "" {
+		t.Fatalf("this test needs %s", what)
+	}
+	t.Skipf("this test needs %s", what)
+}
+
+const seedVariable = "TABRAFT_TEST_SEED"
+
+// The lab reads the variable too, also in the programs that a test starts.
+func init() {
+	if os.Getenv(seedVariable) == "" {
+		os.Setenv(seedVariable, "1")
+	}
+}
+
+// Seed returns the seed of a test's random choices, and logs it. It is 1 unless TABRAFT_TEST_SEED names another, which
+// is how `make test SEED=n` and the nightly tier vary it.
+func Seed(t testing.TB) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(os.Getenv(seedVariable), 10, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", seedVariable, err)
+	}
+	t.Logf("SEED=%d", seed)
+	return seed
+}
+
+// Rand returns a generator that depends only on Seed and the test's name. It is not safe for concurrent use.
+func Rand(t testing.TB) *rand.Rand {
+	t.Helper()
+	name := fnv.New64a()
+	name.Write([]byte(t.Name()))
+	return rand.New(rand.NewPCG(Seed(t), name.Sum64()))
 }

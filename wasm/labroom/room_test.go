@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 
 	"tabraft/raft/lab/room"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // openTab is a tab that records the calls of its Room.
@@ -34,6 +34,13 @@ func (t *openTab) got() []room.Frame {
 // openTabs connects tabs in one process. About one of loses messages is lost. For 0, all arrive.
 func openTabs(t *testing.T, seats, loses int) []*openTab {
 	tabs := make([]*openTab, seats)
+	var mu sync.Mutex
+	random := tier.Rand(t)
+	lost := func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return loses > 0 && random.IntN(loses) == 0
+	}
 	for me := range tabs {
 		this := &openTab{}
 		tabs[me] = this
@@ -43,7 +50,7 @@ func openTabs(t *testing.T, seats, loses int) []*openTab {
 				if len(message) > MaxMessage {
 					t.Errorf("a message of %d bytes", len(message))
 				}
-				if this.closed.Load() || loses > 0 && rand.IntN(loses) == 0 {
+				if this.closed.Load() || lost() {
 					return false
 				}
 				message = bytes.Clone(message)
@@ -95,10 +102,11 @@ func live(d time.Duration, tabs ...*openTab) {
 func TestProgramReachesEveryTab(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tabs := openTabs(t, 3, 10)
+		random := tier.Rand(t)
 		program := func(size int) []byte {
 			b := make([]byte, size)
 			for i := range b {
-				b[i] = byte(rand.Uint32())
+				b[i] = byte(random.Uint32())
 			}
 			return b
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/tier"
 )
 
 func fewLinks(cfg *Config) { cfg.SmallRoom = 4 }
@@ -24,6 +25,7 @@ func except(all []*guest, one *guest) []*guest {
 }
 
 func TestConnectionsGrowWithTheServers(t *testing.T) {
+	tier.Once(t)
 	inWorld(t, func(w *world) {
 		all := w.crowd(64)
 		hubs := all[:5]

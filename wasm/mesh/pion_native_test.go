@@ -9,7 +9,7 @@ import (
 )
 
 // A connection can be closed at any moment while it is being made. Then nothing of it may go on, although pion reads a
-// part of its state without the lock: see build/race.work in the Makefile.
+// part of its state without the lock: see pionWithoutRace in www/dev.
 func TestClosedWhileConnecting(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for round := range 40 {

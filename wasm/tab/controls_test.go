@@ -124,11 +124,7 @@ func TestSnapshotReplacesAWaitingCommand(t *testing.T) {
 		}
 		old.Faults().Isolate(false)
 		if r := w.answered(replies); r.err != nil {
-			// The test took longer than a command waits.
-			if r.err.Code != CodeUncertain {
-				t.Errorf("%+v", r.err)
-			}
-			t.Skipf("the machine is too slow for this test: %v", r.err)
+			t.Fatalf("the command failed: %+v", r.err)
 		}
 		w.awaitSame(servers...)
 		if !old.heard(func(e view.Event) bool { x, ok := e.Data.(view.SnapshotEvent); return ok && x.Restored }) {

@@ -8,6 +8,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 	"tabraft/wasm/tab/view"
 )
 
@@ -65,6 +66,7 @@ func TestOlderPageHasAllServersConnect(t *testing.T) {
 
 // All voters are gone. The standby with the longest log is no hub, and neither is the one whose button is pressed.
 func TestFoundAnewFromAStandbyBehindAHub(t *testing.T) {
+	tier.Once(t)
 	w, shelves, tabs := largeRoom(t, 6)
 	behind, asks, longest := tabs[5:10], tabs[9], tabs[10]
 	for _, s := range behind {

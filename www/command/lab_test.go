@@ -12,6 +12,7 @@ import (
 
 	"tabraft/raft/lab/student"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // subcommand returns a function that runs `tabraft NAME` with arguments.
@@ -27,6 +28,7 @@ var lab, simCommand = subcommand("lab"), subcommand("sim")
 
 // A student makes a new module, puts a Raft into it, runs its tests, and makes a mistake.
 func TestLab(t *testing.T) {
+	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	dir := filepath.Join(t.TempDir(), "mine")
 	if status, out, errs := lab(t, "new", dir); status != exitOK || !strings.Contains(out, "go test -run 3A") {
@@ -80,6 +82,7 @@ func TestLab(t *testing.T) {
 // A student has a Raft in the course's checkout. It is tested there, then imported into a module,
 // then tested as one file.
 func TestLabFromCheckout(t *testing.T) {
+	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	archive, err := os.ReadFile("../../raft/lab/internal/forms/testdata/2020.txtar")
 	must.Succeed(t, err)

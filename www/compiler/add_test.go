@@ -11,6 +11,7 @@ import (
 
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 	"tabraft/www/compiler/testdata/features"
 )
 
@@ -49,9 +50,10 @@ require(exec);
 // A program that the page's linker has added to the base does the same as one of Go's own linker, with each Go that
 // the lab knows.
 func TestAddedProgram(t *testing.T) {
+	tier.Lab(t)
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Skip("this needs Node")
+		tier.Missing(t, "Node")
 	}
 	t.Chdir("../..")
 	for _, release := range golang.Known {
@@ -60,7 +62,7 @@ func TestAddedProgram(t *testing.T) {
 				t.Setenv("GOTOOLCHAIN", release)
 			}
 			if _, err := goEnv("GOVERSION"); err != nil {
-				t.Skip("without a network, only the Go that is here is tested: ", err)
+				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
 			testAddedProgram(t, node)
 		})

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/tier"
+
 	"github.com/gorilla/websocket"
 	"golang.org/x/crypto/nacl/box"
 )
@@ -31,9 +33,7 @@ const (
 // TestBenchClass measures what a class costs the teacher's laptop: the server, and the teacher's page in a
 // real Chromium. The students are sockets that send the same letters as pages do.
 func TestBenchClass(t *testing.T) {
-	if os.Getenv("TABRAFT_BENCH") == "" {
-		t.Skip("TABRAFT_BENCH=1 runs the measurements")
-	}
+	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "TABRAFT_BENCH=1")
 	table := &table{title: "A class, on the teacher's computer"}
 	for _, n := range []int{30, 200} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) { benchClass(t, n, table) })

@@ -5,23 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
 )
-
-// benchTests adds how long `make test` took when it last ran here. What bounds it is the processor time.
-func benchTests(table *table) {
-	text, _ := os.ReadFile(filepath.Join("..", "..", "build", "tested"))
-	var begun, idle, ended, idleAtEnd float64 // the times and idle times of /proc/uptime, in seconds
-	if n, _ := fmt.Sscan(string(text), &begun, &idle, &ended, &idleAtEnd); n < 4 {
-		return
-	}
-	took := ended - begun
-	table.add("`make test`, when it last ran here", fmt.Sprintf("%.1f minutes", took/60), "10 minutes, with `make lint`",
-		fmt.Sprintf("%d processors, busy %.0f %% of the time", runtime.NumCPU(), 100-100*(idleAtEnd-idle)/took/float64(runtime.NumCPU())))
-}
 
 // cloneTimeout bounds the time from `make run` to the first page.
 const cloneTimeout = 10 * time.Minute

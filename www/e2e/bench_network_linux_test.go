@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 const (
@@ -16,9 +18,7 @@ const (
 // TestBenchNetwork measures how soon links and signaling work again after an outage of the network,
 // and prints a table.
 func TestBenchNetwork(t *testing.T) {
-	if os.Getenv("TABRAFT_BENCH") == "" {
-		t.Skip("make bench-network runs the measurements")
-	}
+	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "make bench-network")
 	table := &table{title: "When the network is broken, and whole again"}
 	t.Run("signaling", func(t *testing.T) { benchSignaling(t, table) })
 	t.Run("far", func(t *testing.T) { benchFar(t, table) })

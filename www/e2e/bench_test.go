@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/chromedp"
 )
 
@@ -35,9 +37,7 @@ const (
 // programs, measured a moment before. Times in a page are by the page's clock. To run one part:
 // -run TestBench/failover.
 func TestBench(t *testing.T) {
-	if os.Getenv("TABRAFT_BENCH") == "" {
-		t.Skip("make bench runs the measurements")
-	}
+	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "make bench")
 	table := &table{}
 	t.Run("size", func(t *testing.T) {
 		raw, gzip, brotli := tabProgram(t, startServer(t))
@@ -67,7 +67,6 @@ func TestBench(t *testing.T) {
 		t.Run("together", func(t *testing.T) { benchTogether(t, table) })
 	}
 	t.Run("clone", func(t *testing.T) { benchClone(t, table) })
-	benchTests(table)
 	fmt.Println(table)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/listeners"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // startBroker starts an MQTT broker, and returns its address for pages.
@@ -34,6 +35,7 @@ func startBroker(t *testing.T) string {
 
 // Plain files and an MQTT broker connect pages of two people: no program of tabraft runs elsewhere.
 func TestJoinOnBroker(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	site, broker, b, c := plainFiles(t), startBroker(t), startBrowser(t, browserOptions{}), newCluster[*tab](t)
 	join := func(room string) *tab {
@@ -55,6 +57,7 @@ func TestJoinOnBroker(t *testing.T) {
 
 // A site that was made for a broker has rooms and classes.
 func TestSiteOnBroker(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	folder := t.TempDir()
 	must.Succeed(t, makeSite(folder, startBroker(t)))

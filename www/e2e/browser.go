@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 const (
@@ -58,6 +59,7 @@ func (o browserOptions) plain() bool {
 type browser struct {
 	t       testing.TB
 	number  int // of the browser among those of all tests, from 1
+	seed    uint64
 	profile string
 	options browserOptions
 	ctx     context.Context
@@ -79,7 +81,7 @@ func startBrowser(t testing.TB, options browserOptions) *browser {
 	if weakPart > 0 && options.run == nil {
 		options.run = runWeak
 	}
-	b := &browser{t: t, number: int(browsers.Add(1)), options: options, profile: options.profile}
+	b := &browser{t: t, number: int(browsers.Add(1)), seed: tier.Seed(t), options: options, profile: options.profile}
 	traceFolder(t)
 	if !options.plain() || !b.takeSpare() {
 		if b.profile == "" {
@@ -236,6 +238,13 @@ type openOptions struct {
 	server string
 }
 
+// seededLab is JavaScript that seeds Math.random in the lab's page, which draws the seeds of its runs from it. Each
+// load of a tab gets another sequence, because the page also draws its identity from it.
+const seededLab = `if (location.pathname.includes("/lab/") && window === top) try {
+	let state = (%d * 1000 + (sessionStorage.e2eLoads = Number(sessionStorage.e2eLoads ?? 0) + 1)) >>> 0;
+	Math.random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
+} catch {} // a test has taken the storage away`
+
 // open opens a page in a new tab and returns when the navigation has begun.
 func (b *browser) open(url string) *tab {
 	b.t.Helper()
@@ -250,6 +259,10 @@ func (b *browser) openWith(url string, options openOptions) *tab {
 	if err != nil {
 		b.t.Fatalf("open a tab: %v", err)
 	}
+	b.mu.Lock()
+	opened := len(b.tabs)
+	b.mu.Unlock()
+	tb.injectScript(fmt.Sprintf(seededLab, b.seed*1000+uint64(opened)))
 	if options.inject != "" {
 		tb.injectScript(options.inject)
 	}

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // A page that is busy for 5 s does not disturb its server: the server keeps leading, and commands
 // of other tabs commit. On a very busy machine leaders change for other reasons, so one success in
 // four tries is enough.
 func TestLeaderWithBusyPageKeepsLeading(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

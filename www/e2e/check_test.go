@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // A script builds a history by hand. By default each operation begins after the one before it has
@@ -47,6 +49,7 @@ func (s *script) fails(o operation, how outcome) *operation {
 
 // raft/lab/history has the tests of the search for an order. These are about what check does besides.
 func TestCheckHistory(t *testing.T) {
+	tier.Browser(t)
 	holds := func(value string) map[string]string { return map[string]string{"k": value} }
 	for _, c := range []struct {
 		name  string

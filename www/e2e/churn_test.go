@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // churnRemoveAfter is the setting removeAfterMs of the churn. It is a second more than opening a
@@ -15,12 +17,13 @@ const churnRemoveAfter = 3 * time.Second
 // long form. The configuration follows. Members without a tab are removed, and a new server joins
 // soon if there is a leader.
 func TestChurn(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	most, d := 8, 40*time.Second
 	if longForm() {
 		most, d = 20, 10*time.Minute
 	}
-	n := seed(t)
+	n := tier.Seed(t)
 	r := rand.New(rand.NewPCG(n, 0xc4a2))
 	f := startFleet(t, 1)
 	b := f.browsers[0]

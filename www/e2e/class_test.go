@@ -14,6 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // openAs opens a page like somebody with a browser of their own: without the stored data of other tabs.
@@ -78,6 +79,7 @@ const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 
 // A teacher and two students, each with a browser: one has scanned the code, one types it. Nobody is
 // lost when pages are reloaded, and the projector shows no name.
 func TestClass(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
@@ -158,9 +160,7 @@ func TestClass(t *testing.T) {
 // During the lessons the students' browsers load the lab. Then the teacher takes the class into one room, where
 // each page is a server.
 func TestClassAsOneRaft(t *testing.T) {
-	if !longForm() {
-		t.Skip("make e2e-long RUN=TestClass runs it")
-	}
+	tier.Nightly(t)
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
@@ -202,9 +202,7 @@ func TestClassAsOneRaft(t *testing.T) {
 // A student's Raft gives its vote to everybody. The teacher's page names the rule that this breaks, and the
 // projector shows such a run without its author.
 func TestClassShowsMistake(t *testing.T) {
-	if !longForm() {
-		t.Skip("make e2e-long RUN=TestClass runs it")
-	}
+	tier.Nightly(t)
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
@@ -240,9 +238,7 @@ func TestClassShowsMistake(t *testing.T) {
 // their browser, and while the server and the teacher's page restart. In the end the board has each person
 // once, with every dot.
 func TestClassOfThirty(t *testing.T) {
-	if !longForm() {
-		t.Skip("make e2e-long RUN=TestClass runs it")
-	}
+	tier.Nightly(t)
 	const browsers, each, restless = 3, 10, 10
 	s := startServer(t)
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)

@@ -6,11 +6,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // Three tabs stay one cluster through everything that commonly happens to tabs, one step after
 // another.
 func TestThreeTabs(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -106,4 +109,7 @@ func (r *room) openTen() (ids []string) {
 	return ids
 }
 
-func TestTenTabsAtOnce(t *testing.T) { startRoom(t, browserOptions{}).openTen() }
+func TestTenTabsAtOnce(t *testing.T) {
+	tier.Nightly(t)
+	startRoom(t, browserOptions{}).openTen()
+}

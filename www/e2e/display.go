@@ -4,22 +4,28 @@ import (
 	"bufio"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // displayTimeout bounds the start of the virtual screen.
 const displayTimeout = 30 * time.Second
 
-// startDisplay starts Xvfb on a free display and returns the display's name.
+// startDisplay starts Xvfb on a free display and returns the display's name. On macOS a browser uses the real
+// screen, whatever the name is.
 func startDisplay(t testing.TB) string {
 	t.Helper()
+	if runtime.GOOS == "darwin" {
+		return "unused"
+	}
 	path, err := exec.LookPath("Xvfb")
 	if err != nil {
-		t.Fatal("a headed browser needs Xvfb: install Debian's package xvfb, or run make e2e as root")
+		tier.Missing(t, "Xvfb: run make install-test-deps")
 	}
 	// Xvfb chooses the display's number and writes it to the descriptor.
 	number, write, err := os.Pipe()

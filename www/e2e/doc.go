@@ -36,10 +36,11 @@
 // Tests call t.Parallel, and two run at a time. A test that changes the network, or checks how fast
 // something is, runs alone instead.
 //
-// Tests need the built program. `make e2e` in the repository's root builds it and runs them. By
-// hand:
+// Each test declares its tier (tabraft/raft/tier), except the smoke test of `make test`. Tests need the built program,
+// so run them from the repository's root:
 //
-//	make build && cd www/e2e && go test -count=1 -v -run TestThreeTabs
+//	make test-browser RUN=TestThreeTabs
+//	make test-nightly RUN=TestChurn
 //
 // Environment:
 //
@@ -51,12 +52,12 @@
 //	TABRAFT_BENCH     any value runs the measurements of bench_test.go
 //	TABRAFT_LONG      any value runs the long forms of tests of suspension
 //	                  and churn: a minute of sleep, 20 tabs
-//	MINUTES, SEED     how long TestSoak lasts, and the seed of random choices
+//	MINUTES           how long TestSoak lasts
 //	TABRAFT_SHOT      file to write the README's screenshot to
 //	TABRAFT_LOOK      any value keeps the pictures of TestLayout, under traces/
 //
 // As root on Linux the tests run in their own network namespace, so nothing leaves the machine.
-// Otherwise they use the host's network.
+// Otherwise, or where namespaces are refused, they use the host's network.
 //
 // Chromium has flags that keep background tabs running, such as
 // --disable-background-timer-throttling. The tests do not set them, since a person's browser does

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 const (
@@ -46,11 +47,9 @@ func (tb *tab) memory() int {
 func megabytes(bytes int) string { return fmt.Sprintf("%.1f MB", float64(bytes)/1e6) }
 
 // After a million commands of 100 bytes, storage and memory depend on the size of the map, not on
-// the number of commands. TABRAFT_LONG runs it.
+// the number of commands.
 func TestMillionCommands(t *testing.T) {
-	if os.Getenv("TABRAFT_LONG") == "" {
-		t.Skip("make e2e-long runs it")
-	}
+	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
@@ -88,10 +87,8 @@ func TestMillionCommands(t *testing.T) {
 // The memory of a tab does not grow under a steady load of commands. The load lasts as many minutes
 // as TABRAFT_LONG says, or 60 if it is not a number.
 func TestSteadyLoad(t *testing.T) {
+	tier.Nightly(t)
 	long := os.Getenv("TABRAFT_LONG")
-	if long == "" {
-		t.Skip("make e2e-long runs it")
-	}
 	minutes, err := strconv.Atoi(long)
 	if err != nil {
 		minutes = 60

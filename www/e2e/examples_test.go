@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // The manual's examples for other people's pages: a board on which two tabs draw, and a page of which one
 // tab polls for all. When that tab is closed, another one goes on. The manual itself runs them in frames.
 func TestExamples(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})

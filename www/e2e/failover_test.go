@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // The leader's tab is closed, then another tab. A new tab becomes one of the closed servers, and
@@ -92,6 +94,7 @@ func wantWaitedInVain(t *testing.T, err error) {
 // In a lesson, students close the leader's tab and open a new one many times. The tabs are linked
 // again soon each time, and no round takes much longer than the first.
 func TestRepeatedLeaderChanges(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	const (
 		rounds = 8

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 	"tabraft/signaling/client"
 )
 
@@ -74,6 +75,7 @@ const tcpOnly = "rule add priority 100 ipproto udp blackhole"
 // A tab and two processes in different networks reach only the site, which relays, for one of them over TCP. They
 // are a cluster, and replace a lost leader.
 func TestFarMembers(t *testing.T) {
+	tier.Browser(t)
 	world := newInternet(t, 4)
 	world.keepApart(true)
 	world.set(roundTrip(20*time.Millisecond), world.hosts[1:]...)
@@ -95,6 +97,7 @@ func TestFarMembers(t *testing.T) {
 // A cluster whose servers are far apart keeps its leader while all use it, also with large values, and replaces a
 // lost one.
 func TestFarApart(t *testing.T) {
+	tier.Nightly(t)
 	for _, far := range []time.Duration{20, 200, 500, 800} {
 		far *= time.Millisecond
 		t.Run(far.String(), func(t *testing.T) {
@@ -120,6 +123,7 @@ func TestFarApart(t *testing.T) {
 
 // A new server gets 10 MB from far away.
 func TestFarNewMember(t *testing.T) {
+	tier.Nightly(t)
 	const far, size, limit = 200 * time.Millisecond, 10 << 20, 15 * time.Second
 	world := newInternet(t, 3)
 	site, room := siteAt(t, world.hosts[0]), client.RandomRoom()
@@ -145,6 +149,7 @@ func TestFarNewMember(t *testing.T) {
 // Who can open the page can join the room, whatever the networks forbid. In each case two browsers and a process are
 // in networks of their own.
 func TestFarJoin(t *testing.T) {
+	tier.Nightly(t)
 	world := newInternet(t, 4)
 	site := siteAt(t, world.hosts[0])
 	world.set(roundTrip(50*time.Millisecond), world.hosts[1:]...)

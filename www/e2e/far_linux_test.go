@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // repairTimeout bounds the time until links work again after the network does. A server must first
@@ -143,6 +145,7 @@ func (r *farRoom) cut(both bool) (mend func()) {
 // committing. When the network is back, the server connects again and catches up, without a
 // restart.
 func TestFarNetworkCut(t *testing.T) {
+	tier.Browser(t)
 	r := startFarRoom(t)
 	for _, both := range []bool{true, false} {
 		mend := r.cut(both)
@@ -160,6 +163,7 @@ func TestFarNetworkCut(t *testing.T) {
 
 // Commands commit while the network fails again and again for fractions of a second.
 func TestFarNetworkFlaps(t *testing.T) {
+	tier.Nightly(t)
 	r := startFarRoom(t)
 	for range 15 {
 		mend := r.cut(true)
@@ -174,6 +178,7 @@ func TestFarNetworkFlaps(t *testing.T) {
 
 // A server behind a slow and narrow network stays a member and keeps up.
 func TestFarNetworkSlow(t *testing.T) {
+	tier.Nightly(t)
 	r := startFarRoom(t)
 	const shape = "root tbf rate 256kbit burst 3kb latency 300ms"
 	mustTC(t, "qdisc add dev "+nearLink+" "+shape)
@@ -192,6 +197,7 @@ func TestFarNetworkSlow(t *testing.T) {
 
 // A server whose address changes gets new links, without a reload or a restart.
 func TestFarAddressChanges(t *testing.T) {
+	tier.Nightly(t)
 	r := startFarRoom(t)
 	addresses := []string{farAddress, "192.0.2.9/24", farAddress}
 	for i, next := range addresses[1:] {
@@ -207,6 +213,7 @@ func TestFarAddressChanges(t *testing.T) {
 // The address of the tabs changes, as on another Wi-Fi. Tabs of one browser continue over
 // BroadcastChannel, and tabs of different browsers connect again. No tab is reloaded.
 func TestTabAddressChanges(t *testing.T) {
+	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})
 	needFarEnd(t)
 	tabs := r.openTabs(2)

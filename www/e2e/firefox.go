@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 const (
@@ -90,7 +91,7 @@ func firefoxPath(t testing.TB) string {
 			return path
 		}
 	}
-	t.Skip("no Firefox: install Debian's package firefox-esr, or name one in TABRAFT_FIREFOX; make e2e as root installs it")
+	tier.Missing(t, "Firefox: run make install-test-deps, or name one in TABRAFT_FIREFOX")
 	return ""
 }
 

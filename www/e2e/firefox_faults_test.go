@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // These tests do in Firefox what TestSuspended, TestDataDeleted and TestThreeTabs do in
@@ -29,6 +30,7 @@ func (tb *foxTab) signal(s syscall.Signal) {
 // A tab's process is stopped and continued, first as a follower, then as the leader. The other tabs
 // commit commands meanwhile, and the woken server does not depose their leader.
 func TestFirefoxSuspended(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)
@@ -71,6 +73,7 @@ func TestFirefoxSuspended(t *testing.T) {
 // Firefox's stored data is deleted while the page runs. The tab's server stops and gives the
 // reason. After a reload the tab is a new server.
 func TestFirefoxStorageDeleted(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	m := startMixedRoom(t)
 	tb := m.tabs[inFirefox].(*foxTab)

@@ -1,10 +1,15 @@
 package e2e
 
-import "testing"
+import (
+	"testing"
+
+	"tabraft/raft/tier"
+)
 
 // In Firefox the lab's page runs tests in its Workers. The textbook's Raft passes, and the report
 // about a Raft that panics names the file.
 func TestFirefoxLab(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	s := newStudent(t)
 	url, _ := startLab(t, s.folder)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // A foxRoom is a signaling server, a Firefox, and the cluster of its tabs.
@@ -53,6 +54,7 @@ func (r *foxRoom) content() {
 
 // Three tabs of a Firefox go through the same as those of a Chromium.
 func TestFirefoxThreeTabs(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)
@@ -64,6 +66,7 @@ func TestFirefoxThreeTabs(t *testing.T) {
 // The browser is killed, and later closed. Each time the reopened tabs are the same servers, with
 // every acknowledged command.
 func TestFirefoxBrowserKilled(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)
@@ -91,6 +94,7 @@ func TestFirefoxBrowserKilled(t *testing.T) {
 
 // In Firefox, no element sticks out of the page at any width, light or dark.
 func TestFirefoxLayout(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)

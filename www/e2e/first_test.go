@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // noteBanner notes every mood and text of the banner, and the position of the page below it.
@@ -20,6 +22,7 @@ new MutationObserver(() => {
 // founds a cluster or joins one. Then a normal run leaves no errors and no warnings on the console, and does not breach
 // the content security policy.
 func TestNewTabShowsNoAlarm(t *testing.T) {
+	tier.Browser(t)
 	r := startRoom(t, browserOptions{})
 	var tabs []*tab
 	for _, how := range []string{"the founder", "a tab that joins", "an invited tab"} {
@@ -77,6 +80,7 @@ func TestNewTabShowsNoAlarm(t *testing.T) {
 // The invite link of a page on localhost names an address that other computers reach. To the
 // browser that is another site with other storage.
 func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	if !inPrivateNetwork() {
 		t.Skip("this computer may have no address but localhost")

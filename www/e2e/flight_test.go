@@ -3,6 +3,8 @@ package e2e
 import (
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 const (
@@ -23,6 +25,7 @@ const (
 // closed, reloaded and killed tabs, also without the signaling server. When the network comes back and goes again,
 // links move to WebRTC and back without a reload.
 func TestFlightMode(t *testing.T) {
+	tier.Nightly(t)
 	back := flightMode(t)
 	r := startRoom(t, browserOptions{})
 	r.transport, r.inject = byBroadcast, withoutSTUN

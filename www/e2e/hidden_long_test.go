@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/chromedp"
 )
 
@@ -146,9 +148,7 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 // TestLongHidden keeps the leader and one follower of three tabs hidden for ten minutes. Afterwards commands must
 // commit nearly as fast as in visible tabs. It prints the figures.
 func TestLongHidden(t *testing.T) {
-	if !longForm() {
-		t.Skip("make e2e-long runs it")
-	}
+	tier.Nightly(t)
 	t.Run("Chromium", func(t *testing.T) { longHidden(t, inChromiumWindow(t)) })
 	t.Run("Firefox", func(t *testing.T) { longHidden(t, inFirefoxWindow(t)) })
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // hiddenFor is how long two of three tabs are hidden. Chromium slows their timers after 10 s.
@@ -36,10 +38,12 @@ const watchChanges = `window.changes = [], ["leader", "term", "role"].forEach((k
 
 // Of three tabs in one window of a headed browser only one is visible.
 func TestHiddenTabs(t *testing.T) {
+	tier.Browser(t)
 	window(startRoom(t, browserOptions{display: startDisplay(t)})).stayHidden(hiddenFor, "")
 }
 
 func TestFirefoxHidden(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	inFirefoxWindow(t).stayHidden(hiddenFor, "")
 }
@@ -48,6 +52,7 @@ func TestFirefoxHidden(t *testing.T) {
 // throttling. (Measured in Chromium 156: timers of these pages run once a second, and timers of a blank page
 // once a minute.)
 func TestHiddenInFlightMode(t *testing.T) {
+	tier.Nightly(t)
 	flightMode(t)
 	w := inChromiumWindow(t)
 	w.transport = byBroadcast

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/target"
@@ -73,6 +75,7 @@ func copyProfile(t *testing.T, from string) string {
 // Two browsers run at the same time on copies of one profile. The tabs of the copy become new
 // servers, and no server runs twice.
 func TestCopiedProfile(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -100,6 +103,7 @@ func TestCopiedProfile(t *testing.T) {
 // A tab is duplicated several times at once, as a restored session may do. Every copy is a new
 // server.
 func TestManyDuplicatesAtOnce(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)
@@ -120,6 +124,7 @@ func TestManyDuplicatesAtOnce(t *testing.T) {
 // its server over, so the tab becomes a new server. (Chromium does not keep this page in the
 // back-forward cache, since the other tabs send broadcasts.)
 func TestBackButtonAfterServerWasTaken(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -146,6 +151,7 @@ func TestBackButtonAfterServerWasTaken(t *testing.T) {
 // A browser with three tabs is killed, and then starts with ten tabs at once. Three of the tabs are
 // the old servers, and no server runs twice.
 func TestTenTabsAfterACrash(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -166,6 +172,7 @@ func TestTenTabsAfterACrash(t *testing.T) {
 // A renderer is killed and a new tab opened at once, several times. The new tab becomes the killed
 // server. The other servers do not take it for a copy.
 func TestCrashAndReopenAtOnce(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -186,6 +193,7 @@ func TestCrashAndReopenAtOnce(t *testing.T) {
 // A closed browser restores all its tabs at once when it starts again, with their sessionStorage.
 // The tabs are the same servers as before, and no server runs twice.
 func TestRestoredSession(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{display: startDisplay(t), flags: map[string]any{"restore-last-session": true}})
 	tabs := r.openTabs(3)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 const (
@@ -27,9 +28,7 @@ const (
 // TestLongIdle measures the processor time of idle clusters of three and five tabs in one window,
 // of which one is visible.
 func TestLongIdle(t *testing.T) {
-	if !longForm() {
-		t.Skip("make e2e-long runs it")
-	}
+	tier.Nightly(t)
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("a process's time is read from /proc")
 	}

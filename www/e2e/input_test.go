@@ -3,11 +3,14 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // A link with a damaged, shortened or missing key opens no empty room, and some browsers lack something that the
 // page needs. The page says what is wrong, and other tabs are not disturbed.
 func TestPageSaysWhyItCannotBegin(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	good := r.openTabs(1)[0]

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // joinAs makes an empty page a server and a client of its cluster. The calls are in window.tabraft,
@@ -18,6 +19,7 @@ func (tb *tab) joinAs(storage string) {
 
 // A page with join() goes on after everything after which tabraft's own page goes on.
 func TestJoinedPageComesBack(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	site := plainFiles(t)
 	b := startBrowser(t, browserOptions{})
@@ -74,6 +76,7 @@ func TestJoinedPageComesBack(t *testing.T) {
 
 // If a page's policy forbids Workers, join() rejects with what the policy lacks.
 func TestJoinNamesMissingPolicy(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	folder, err := plainSite()
 	must.Succeed(t, err)

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // People press Ctrl-S, copy code from documents, and drop the course's raft.go on a lab with nine gaps.
 func TestHabitsInTheLab(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
 

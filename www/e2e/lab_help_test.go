@@ -17,6 +17,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // everySystemCall is a file of a Raft. Its function tryEverything uses what a page does not have.
@@ -25,6 +26,7 @@ const everySystemCall = "testdata/system.go.txt"
 // The lab's page adds a missing import, gives a Raft errors for all that the page lacks, names the
 // line of an endless loop, and shows a run that has passed.
 func TestLabPageHelps(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
 
@@ -106,6 +108,7 @@ func goOnWithDatabase(t *testing.T, tb *tab) {
 
 // everySystemCall uses all functions of the packages that tell a program about its computer.
 func TestEverySystemCallIsTried(t *testing.T) {
+	tier.Browser(t)
 	text, err := os.ReadFile(everySystemCall)
 	must.Succeed(t, err)
 	goroot, err := exec.Command("go", "env", "GOROOT").Output() // a test that was built with -trimpath does not know it

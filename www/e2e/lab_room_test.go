@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // labState is the part of a room's state that the tests use: see www/src/lab/room-api.ts.
@@ -146,6 +148,7 @@ func (tb *tab) startCommand(command string) {
 // A Raft from the editor runs in three tabs, with only a server for plain files. It works after a
 // cut link, after one tab or all tabs were closed and opened again, and after a change of the Raft.
 func TestRaftFromTheEditorInTabs(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
 	editor := b.open(plainFiles(t) + "lab/")
@@ -286,6 +289,7 @@ const deafAtFirst = `if (name !== "reload") {
 
 // Two browsers take the same seat at the same time. The second one gets another seat.
 func TestLabSeatTakenTwice(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	url := startServer(t).url
 	here, there := startBrowser(t, browserOptions{}), startBrowser(t, browserOptions{})
@@ -316,6 +320,7 @@ func TestLabSeatTakenTwice(t *testing.T) {
 // Two browsers share a room of five. The second browser gets the Raft through the room. There it
 // panics in one tab and loops for ever in another, and the other three tabs keep working.
 func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	s := newStudent(t)
 	start := "func (rf *Raft) Start(command any) (index int, term int, isLeader bool) {"

@@ -1,10 +1,15 @@
 package e2e
 
-import "testing"
+import (
+	"testing"
+
+	"tabraft/raft/tier"
+)
 
 // The plain service with shards opens by a link. Group 2 joins and gets half of the shards. When its tab is closed,
 // their keys wait and the others do not. In a room of two tabs, each is a group.
 func TestShardsInTabs(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
 	first := b.open(plainFiles(t) + "lab/room/#new&n=2&shards")

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/cdproto/storage"
 )
 
@@ -54,6 +56,7 @@ func (tb *tab) waitWord(word string) {
 // A student writes in two tabs, goes to other pages and back, loses the network, and clears the
 // site's data. No text is lost.
 func TestLabInTwoTabs(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})

@@ -5,11 +5,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // The lab's page compiles each change of a student's Raft and runs the tests. The Raft is correct
 // at first, then has several bugs, and then does not compile.
 func TestLabPage(t *testing.T) {
+	tier.Browser(t)
 	s := newStudent(t)
 	url, _ := startLab(t, s.folder)
 	b := startBrowser(t, browserOptions{})

@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // keptWithin is how soon typed text must be stored.
@@ -26,6 +27,7 @@ const keptWithin = 2 * time.Second
 // A student fills the first gap in the page of a plain file server: three conditions and Ctrl-Enter
 // make the first test pass. A crash of the tab loses no work.
 func TestFirstGapInThePage(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	site := plainFiles(t)
 	b := startBrowser(t, browserOptions{})
@@ -337,7 +339,18 @@ func try(attempt func() js.Value) (how string) {
 
 // A Raft from a link can reach neither storage nor the network, in both browsers.
 func TestLinkedRaftHasNoStorageOrNetwork(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
+	checkSandbox(t, startBrowser(t, browserOptions{}).open)
+}
+
+func TestFirefoxLinkedRaftHasNoStorageOrNetwork(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	checkSandbox(t, startFirefox(t).open)
+}
+
+func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 	var asked atomic.Int32
 	count := func(h http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -380,12 +393,5 @@ func TestLinkedRaftHasNoStorageOrNetwork(t *testing.T) {
 			t.Errorf("%d requests went out", n)
 		}
 	}
-	t.Run("Chromium", func(t *testing.T) {
-		tb := startBrowser(t, browserOptions{}).open(site + "lab/")
-		look(t, tb)
-	})
-	t.Run("Firefox", func(t *testing.T) {
-		tb := startFirefox(t).open(site + "lab/")
-		look(t, tb)
-	})
+	look(t, open(site+"lab/"))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // view is a size and a colour scheme in which pages are checked.
@@ -55,6 +56,7 @@ func wantReadable(t *testing.T, tb viewed, state string) {
 // founds the cluster anew without the two closed ones. It keeps every acknowledged command, and a
 // server that comes back joins as a new one.
 func TestLayout(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -119,6 +121,7 @@ const (
 
 // The other pages are readable at any width, too, at their beginning and in their fullest states.
 func TestPagesAreReadable(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
 )
@@ -60,6 +62,7 @@ func waitInSight(t *testing.T, tb *tab, selector string) {
 // A reader with only the link to the page does the first lesson, on a phone. Then the reader steps back and
 // forward, and sends a friend a link to the same moment.
 func TestLearnPage(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})

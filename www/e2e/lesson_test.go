@@ -3,12 +3,15 @@ package e2e
 import (
 	"fmt"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // The page leads a lesson on the real cluster. Its buttons cut off the leader, so that there are
 // two leaders of different terms. Every tab shows the sign, and the finished steps get ticks. Then
 // an election in slow motion is visible.
 func TestLessonInRealTabs(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	teacher := r.open(r.server.url + "?lesson=6")

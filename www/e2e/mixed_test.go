@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // A mixedRoom is a signaling server and a cluster of three: a tab of Chromium, a tab of Firefox,
@@ -142,6 +144,7 @@ func (m *mixedRoom) others(who int) []anyTab {
 // Chromium, Firefox and a native server form one cluster. Both tabs can write under each leader.
 // The cluster survives a kill of each leader, and cut links.
 func TestMixedCluster(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	m := startMixedRoom(t)
 	for who, name := range mixedNames {
@@ -226,6 +229,7 @@ func TestMixedCluster(t *testing.T) {
 // each link has several faults, and while the signaling server is down. The history is
 // linearizable, no acknowledged command is lost, and each server keeps its id.
 func TestMixedClusterUnderFaults(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	m := startMixedRoom(t)
 	l := startLoad(t, "", 7, clientPause)

@@ -75,9 +75,10 @@ func mustFarIP(t testing.TB, arguments string) {
 
 // roleEnv is the environment variable with the role of this copy of the test binary.
 const (
-	roleEnv  = "TABRAFT_E2E_ROLE"
-	roleNear = "near" // runs the tests inside the private network
-	roleFar  = "far"  // keeps the far end of the veth pair
+	roleEnv   = "TABRAFT_E2E_ROLE"
+	roleNear  = "near"  // runs the tests inside the private network
+	roleFar   = "far"   // keeps the far end of the veth pair
+	roleProbe = "probe" // ends at once, which shows that a namespace can be made
 )
 
 // farTimeout bounds the creation of the private network.
@@ -87,6 +88,8 @@ const farTimeout = 30 * time.Second
 // whyHostNetwork gives a reason not to. It writes one line to w that names the network.
 func inNetwork(w io.Writer, tests func() int) int {
 	switch os.Getenv(roleEnv) {
+	case roleProbe:
+		return 0
 	case roleFar:
 		if err := holdFarEnd(); err != nil {
 			fmt.Fprintln(os.Stderr, "e2e: the far end of the private network:", err)
@@ -125,6 +128,9 @@ func whyHostNetwork() string {
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
 		return "a private one needs iproute2"
+	}
+	if err := reexec(roleProbe).Run(); err != nil { // as in a container without CAP_SYS_ADMIN
+		return "a private one was refused: " + err.Error()
 	}
 	return ""
 }

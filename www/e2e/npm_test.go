@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // A project is a page of somebody who has installed tabraft by npm. It is outside this repository.
@@ -27,7 +28,7 @@ const viteTimeout = time.Minute
 func newProject(t *testing.T, address string) project {
 	t.Helper()
 	if _, err := exec.LookPath("npm"); err != nil {
-		t.Skip("this needs npm")
+		tier.Missing(t, "npm")
 	}
 	p := project{t, t.TempDir()}
 	must.Succeed(t, os.CopyFS(p.folder, os.DirFS("../../build/project")))
@@ -105,6 +106,7 @@ func threeTabs(t *testing.T, address, transport string) []*tab {
 }
 
 func TestPackageInVite(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	p := newProject(t, archive(t))
 	p.page("./react.js")
@@ -166,6 +168,7 @@ func archive(t *testing.T) string {
 }
 
 func TestPackageInOtherBundlers(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	p := newProject(t, archive(t))
 	t.Run("webpack", func(t *testing.T) {

@@ -3,10 +3,13 @@ package e2e
 import (
 	"fmt"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // TestBrowserPackages runs those tests of GOOS=js packages that need a browser, in a tab.
 func TestBrowserPackages(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	t.Run("wasm/tab", func(t *testing.T) { runGoTest(t, "page", "./wasm/tab", 0) })
 	t.Run("wasm/mesh, connections at work", func(t *testing.T) {

@@ -5,11 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/chromedp/kb"
 )
 
 // What one tab can do alone.
 func TestOneTab(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tb := r.openTabs(1)[0]

@@ -3,6 +3,8 @@ package e2e
 import (
 	"fmt"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // An isolated leader stops leading and commits nothing, and the other servers elect a new leader.
@@ -45,6 +47,7 @@ func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 // A leader keeps leading if it hears only one of two followers. If it hears none of its followers,
 // it stops leading, although they hear it.
 func TestLinkOneWay(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

@@ -2,10 +2,13 @@ package e2e
 
 import (
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // A native server joins a cluster of tabs as a voter, and keeps its state in files.
 func TestNativePeer(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)

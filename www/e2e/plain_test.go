@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // A page from another computer's address by plain http is not a secure context. It has no Web
@@ -40,6 +42,7 @@ func lacks(t *testing.T, tb *tab) {
 }
 
 func TestPlainHTTP(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startPlainRoom(t)
 	tabs := r.openTabs(3)
@@ -85,6 +88,7 @@ func TestPlainHTTP(t *testing.T) {
 
 // Ten tabs open at once without Web Locks. After a crash of the browser they are the same servers again.
 func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startPlainRoom(t)
 	before := r.openTen()
@@ -98,6 +102,7 @@ func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 // Without Web Locks, another tab can take over the server of a stopped tab. When the stopped tab
 // continues, it notices this before it can do any harm, and joins as another server.
 func TestPlainHTTPStoppedTab(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startPlainRoom(t)
 	tabs := r.openTabs(3)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // blankPage serves an empty page at a localhost address, which is a secure context like https.
@@ -41,6 +43,7 @@ const rawLink = `window.link = (offerer, name = "e2e") => new Promise((resolve) 
 // TestPreflightWebRTC fails if the network does not let two tabs connect. Then the other tests fail
 // for the same reason.
 func TestPreflightWebRTC(t *testing.T) {
+	tier.Browser(t)
 	b := startBrowser(t, browserOptions{})
 	url := blankPage(t)
 	answerer, offerer := b.open(url), b.open(url)
@@ -58,6 +61,7 @@ func TestPreflightWebRTC(t *testing.T) {
 // TestPreflightTabs checks the harness: hiding, closing, duplicating and killing tabs, and
 // restarting a browser.
 func TestPreflightTabs(t *testing.T) {
+	tier.Browser(t)
 	b := startBrowser(t, browserOptions{})
 	url := blankPage(t)
 	first, second := b.open(url), b.open(url)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // withoutGo hides Go from the programs that the test starts.
@@ -23,10 +24,9 @@ func makeRelease(t *testing.T, repository string) string {
 	t.Helper()
 	folder := filepath.Join(t.TempDir(), "tabraft")
 	output(t, "../..", "git", "clone", "--quiet", repository, folder)
-	// What is built already seems to be newer than the sources, and packed well.
-	output(t, "../..", "sh", "-c", `find "$0" -type f -exec touch -t 200001010000 {} + && mkdir "$0/build" &&
-		cp -pR build/*.* build/go-version build/www build/pack build/npm build/packages "$0/build" &&
-		cp -pR www/dist "$0/www" && touch "$0/build/www/packed"`, folder)
+	// What is built already is up to date in the clone, too.
+	output(t, "../..", "sh", "-c", `mkdir "$0/build" && cp -pR www/dist "$0/www" &&
+		cp -pR build/*.* build/stamps build/pack build/npm build/packages "$0/build"`, folder)
 	t.Setenv("MAKEFLAGS", "")
 	output(t, folder, "make", "release", "TAG=v1.0.0", "MODULE="+onGitHub+"/tabraft",
 		"PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH, "PACK=-fast")
@@ -36,6 +36,7 @@ func makeRelease(t *testing.T, repository string) string {
 
 // What the documents say of releases, with the pages at work in three tabs.
 func TestRelease(t *testing.T) {
+	tier.Nightly(t)
 	repository := host(t)
 	files := makeRelease(t, repository)
 	output(t, files, "sha256sum", "--check", "checksums.txt")

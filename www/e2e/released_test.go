@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // People open a room again that they last used with a released version: tabs of the browser that
 // made it, and `tabraft peer` in its folder. The room has its link and every key, and goes on as
 // the same cluster.
 func TestReleasedRooms(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	for release, keys := range map[release]int{"8f2d2fd": 300, "eb58020": 320} {
 		t.Run(string(release), func(t *testing.T) {
@@ -48,6 +50,7 @@ func TestReleasedRooms(t *testing.T) {
 // browser, in a link and in a saved file, and compile. Links to lessons, stories and puzzles open
 // what they opened.
 func TestReleasedLab(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	const r release = "eb58020"
 	s, b := startServer(t), startBrowser(t, browserOptions{})

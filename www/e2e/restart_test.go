@@ -3,12 +3,15 @@ package e2e
 import (
 	"slices"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // The browser and the signaling server are killed and restarted. One tab alone has every
 // acknowledged command, and commits, since it runs the other servers, too. The next tabs become
 // these servers.
 func TestBrowserAndServerKilled(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

@@ -8,9 +8,9 @@ import (
 const (
 	// gatherTimeout bounds the time until tabs are one cluster, on a busy machine.
 	gatherTimeout = time.Minute
-	// leadTimeout bounds the time from the loss of a leader to the next one, on a busy machine. The
-	// course has the same limit. make bench measures the usual time.
-	leadTimeout = 5 * time.Second
+	// leadTimeout bounds the time from the loss of a leader to the next one. It only detects a hang:
+	// make bench measures the failover time, and raft/node's tests bound it in virtual time.
+	leadTimeout = 30 * time.Second
 	// spreadTimeout bounds the time until every server has applied a committed command, and until a
 	// page shows something, on a busy machine.
 	spreadTimeout = 20 * time.Second

@@ -10,15 +10,14 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // TestScreenshot makes the README's picture: three servers, a leader, commands. It also makes the pictures
 // that chats show for a link to a page, www/src/cards.
 func TestScreenshot(t *testing.T) {
+	tier.Manual(t, os.Getenv("TABRAFT_SHOT") != "", "make screenshot")
 	path := os.Getenv("TABRAFT_SHOT")
-	if path == "" {
-		t.Skip("make screenshot makes the pictures")
-	}
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)

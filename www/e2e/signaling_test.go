@@ -3,6 +3,8 @@ package e2e
 import (
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // rejoinTimeout bounds how long tabs take to connect to a restarted signaling server. Their
@@ -12,6 +14,7 @@ const rejoinTimeout = 40 * time.Second
 // Without its signaling server a cluster elects leaders and commits commands. After a restart of
 // the signaling server, the tabs connect to it and new tabs can join.
 func TestSignalingKilled(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(4)

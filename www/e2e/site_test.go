@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // making is locked while make site runs, since its runs share a cache.
@@ -75,6 +76,7 @@ func below(t *testing.T, path string, h http.Handler) string {
 // Without a signaling server the tabs of one browser are a cluster. Their pages say so without an
 // alarm.
 func TestStaticSiteBelowAPath(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	site := plainFiles(t)
 	b := startBrowser(t, browserOptions{})
@@ -145,6 +147,7 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 // A page of plain files and a page of a server behind a proxy join one room. The server allows the
 // origin of the files. Both are below a path that they do not know.
 func TestStaticSiteAndProxiedServerShareRoom(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	server := startServer(t)
 	to, err := url.Parse(server.url)
@@ -191,6 +194,7 @@ func TestStaticSiteAndProxiedServerShareRoom(t *testing.T) {
 // A site of plain files goes away, and so does one of two tabs. The other tab goes on alone, with a
 // new server for which it can load nothing.
 func TestGoOnWithoutTheSite(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	to, err := url.Parse(plainFiles(t))
 	must.Succeed(t, err)
@@ -225,6 +229,7 @@ func TestGoOnWithoutTheSite(t *testing.T) {
 
 // Learning platforms show pages in frames with a sandbox. The stage cannot run there, and says why.
 func TestStageInASandbox(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	site, err := url.Parse(startServer(t).url)
 	must.Succeed(t, err)

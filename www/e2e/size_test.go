@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // maxTabProgram is the largest allowed size of tab.wasm, in MB with the fast brotli of a quick build. In a release,
@@ -15,6 +16,7 @@ import (
 const maxTabProgram = 1.45
 
 func TestTabProgramIsSmall(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	if _, _, brotli := tabProgram(t, startServer(t)); brotli > maxTabProgram {
 		t.Errorf("tab.wasm has %.2f MB with brotli, at most %.2f are allowed: which package did the last change "+

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // A snapshot replaces the log. A new tab gets the snapshot, and a reloaded tab starts from it.
 func TestLateTabGetsSnapshot(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)

@@ -6,20 +6,9 @@ import (
 	"strconv"
 	"testing"
 	"time"
-)
 
-// seed returns the seed of the run: SEED in the environment, otherwise a seed from the clock.
-func seed(t testing.TB) uint64 {
-	value := uint64(time.Now().UnixNano()) % 1e6
-	if text := os.Getenv("SEED"); text != "" {
-		var err error
-		if value, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatalf("SEED: %v", err)
-		}
-	}
-	t.Logf("SEED=%d", value)
-	return value
-}
+	"tabraft/raft/tier"
+)
 
 // soakTime returns how long the faults last: MINUTES in the environment, or half a minute.
 func soakTime(t testing.TB) time.Duration {
@@ -37,8 +26,9 @@ func soakTime(t testing.TB) time.Duration {
 // tabs are one cluster again with equal maps. The history is linearizable, no acknowledged command
 // is lost, no term had two leaders, and no server ran twice.
 func TestSoak(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
-	n, d := seed(t), soakTime(t)
+	n, d := tier.Seed(t), soakTime(t)
 	browsers := 2
 	if d > 5*time.Minute {
 		browsers = 3

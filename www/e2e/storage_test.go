@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/tier"
+
 	"github.com/chromedp/cdproto/storage"
 )
 
@@ -66,6 +68,7 @@ func (b *browser) quota(origin string, bytes float64) {
 // The storage of the only server of a cluster fails while commands are in flight. Afterwards the
 // server still has every acknowledged command. It needs a reload, except after a full disk.
 func TestOnlyServerSurvivesStorageFailure(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	for _, f := range failures {
 		t.Run(f.name, func(t *testing.T) {
@@ -94,6 +97,7 @@ func TestOnlyServerSurvivesStorageFailure(t *testing.T) {
 // The data of one of three tabs is deleted while commands are in flight. The tab's server stops, and the page
 // gives the reason. The other tabs have every acknowledged command. After a reload the tab is a new server.
 func TestDataDeleted(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)
@@ -167,6 +171,7 @@ const holdServers = `new Promise((resolve, reject) => {
 // A tab blocks the storage. A new tab then says that it waits for the storage, and starts by itself
 // when the blocking tab is closed. A restart of an open tab is not delayed.
 func TestStorageIsBusy(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 const (
@@ -82,6 +84,7 @@ const mostElections = 5
 // Strangers with the room's key attack every tab in all ways except floods. The cluster keeps
 // committing.
 func TestStrangerAttacks(t *testing.T) {
+	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	before := r.waitCluster(3, tabs...).state()
@@ -115,6 +118,7 @@ func TestStrangerAttacks(t *testing.T) {
 // A stranger sends to every tab as fast as it can. That slows down everything on the same machine
 // and network. But each tab disconnects the stranger, and clients get answers meanwhile.
 func TestStrangerFloods(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // napTimes returns how long tabs are suspended. The long form adds a minute.
@@ -23,6 +25,7 @@ func longForm() bool { return os.Getenv("TABRAFT_LONG") != "" }
 // acknowledged command is lost, and no term has two leaders. A woken server does not depose the
 // leader, and it answers the command that it got before its sleep.
 func TestSuspended(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	for _, way := range suspensions {
 		for _, nap := range napTimes() {
@@ -129,6 +132,7 @@ func (l *load) answeredBy(tabs []*tab) int {
 // elect a new leader and commit. One stop in a hundred interrupts a save, which must not block the
 // other tabs of the browser.
 func TestStoppedLeaders(t *testing.T) {
+	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	rounds := 5

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // These tests type what the documents tell people to type, in empty folders. They install the last
@@ -121,6 +122,7 @@ func main() { println(new(kv.Map).Len()) }
 }
 
 func TestLinesForGoPrograms(t *testing.T) {
+	tier.Browser(t)
 	host(t)
 	useOwnGo(t)
 	for _, line := range typed(t, "go mod edit") {
@@ -178,6 +180,7 @@ func installs(t *testing.T) (release, newest []string) {
 }
 
 func TestPackageFromGit(t *testing.T) {
+	tier.Nightly(t)
 	host(t)
 	_, newest := installs(t)
 	for _, line := range newest {

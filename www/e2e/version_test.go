@@ -4,10 +4,13 @@ import (
 	"os/exec"
 	"regexp"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // People who report a problem say which build they have.
 func TestVersionNamesTheCommit(t *testing.T) {
+	tier.Browser(t)
 	if exec.Command("git", "rev-parse", "HEAD").Run() != nil {
 		t.Skip("these files are no checkout of git")
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 const (
@@ -59,7 +60,7 @@ func webkitPath(t testing.TB) string {
 	found, _ := filepath.Glob("/usr/lib*/*/webkit*gtk-*/MiniBrowser") // the pattern is valid
 	path := cmp.Or(os.Getenv("TABRAFT_WEBKIT"), append(found, "")[0])
 	if _, err := exec.LookPath("WebKitWebDriver"); err != nil || path == "" {
-		t.Skip("no WebKit: install Debian's package webkit2gtk-driver, or name a MiniBrowser in TABRAFT_WEBKIT; make e2e as root installs it")
+		tier.Missing(t, "WebKit: run make install-test-deps, or name a MiniBrowser in TABRAFT_WEBKIT")
 	}
 	return path
 }

@@ -3,12 +3,15 @@ package e2e
 import (
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 // WebKit is the engine of Safari. The first lesson works there, a student fills the first gap in the
 // lab's page, and three tabs are a cluster, although Debian's WebKit has no WebRTC. The long form also
 // compiles the Raft and passes the first test, which can take two minutes on a busy machine.
 func TestWebKit(t *testing.T) {
+	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
 	w := startWebKit(t)

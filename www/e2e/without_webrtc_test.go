@@ -1,6 +1,10 @@
 package e2e
 
-import "testing"
+import (
+	"testing"
+
+	"tabraft/raft/tier"
+)
 
 // withoutWebRTC does what privacy extensions do.
 const withoutWebRTC = `window.RTCPeerConnection = function () {}`
@@ -8,6 +12,7 @@ const withoutWebRTC = `window.RTCPeerConnection = function () {}`
 // In a Chromium without WebRTC, tabs are a cluster, and the page says calmly that others cannot
 // join. A guest from another browser without WebRTC learns why it cannot join.
 func TestWithoutWebRTC(t *testing.T) {
+	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	r.transport = byBroadcast

@@ -3,10 +3,13 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // The witness's rules find each kind of violation, and accept correct reports.
 func TestWitnessRules(t *testing.T) {
+	tier.Browser(t)
 	at := func(ms int64, page, id, role string, term uint64) testimony {
 		return testimony{Page: page, At: ms, ID: id, Role: role, Term: term, Cluster: "c"}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // More of WebAssembly, for the programs of this test.
@@ -198,9 +199,10 @@ func TestPartsOfRandomFunctions(t *testing.T) {
 
 // The core does the same with plain branches and in parts: its transcripts have every message and every entry.
 func TestCoreInParts(t *testing.T) {
+	tier.Lab(t)
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Skip("this needs Node")
+		tier.Missing(t, "Node")
 	}
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "raft.wasm")
 	build := golang.Command(ctx, "../../raft", "test", "-c", "-vet=off", "-trimpath",

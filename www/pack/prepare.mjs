@@ -4,14 +4,16 @@
 
 import { spawnSync } from "node:child_process";
 
-const missing = [["go", "version"], ["make", "--version"]].filter((command) => spawnSync(command[0], command.slice(1)).status !== 0).map(([tool]) => tool);
-if (missing.length > 0) {
+if (spawnSync("go", ["version"]).status !== 0) {
   console.error(`
-tabraft has to be built here, and this computer lacks ${missing.join(" and ")}.
-Without them, install a release: its tag behind the address, as in
+tabraft has to be built here, and this computer lacks go.
+Without it, install a release: its tag behind the address, as in
 npm install --allow-git=root git+https://HOST/tabraft.git#v1.0.0,
-or the file tabraft-1.0.0.tgz of a release. To build it, install Go (https://go.dev/dl) and make.
+or the file tabraft-1.0.0.tgz of a release. To build it, install Go (https://go.dev/dl).
 `);
   process.exit(1);
 }
-process.exit(spawnSync("make", ["npm-files"], { stdio: "inherit" }).status ?? 1);
+// Settings for other projects, such as GOOS, must not apply to the build tool.
+const host = spawnSync("go", ["env", "GOHOSTOS", "GOHOSTARCH"], { encoding: "utf8" }).stdout.split(/\s+/);
+const env = { ...process.env, GO111MODULE: "on", GOWORK: "off", GOOS: host[0], GOARCH: host[1], GOFLAGS: "-buildvcs=false" };
+process.exit(spawnSync("go", ["run", "./www/dev", "npm-files"], { stdio: "inherit", env }).status ?? 1);

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 func write(t *testing.T, folder string, files map[string]string) {
@@ -32,11 +33,12 @@ func line(t *testing.T, folder, text string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// A release of a small repository is installed from its tag, with nothing to build. `make test-packages` does the same
+// A release of a small repository is installed from its tag, with nothing to build. TestRelease in www/e2e does the same
 // with all of tabraft.
 func TestSmallRelease(t *testing.T) {
+	tier.Lab(t)
 	if _, err := exec.LookPath("npm"); err != nil {
-		t.Skip("this needs npm")
+		tier.Missing(t, "npm")
 	}
 	host := t.TempDir()
 	for name, value := range map[string]string{

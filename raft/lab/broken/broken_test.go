@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"flag"
 	"os"
-	"os/exec"
 	"regexp"
 	"runtime"
 	"slices"
@@ -15,16 +14,15 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 var (
-	allFlag     = flag.Bool("all", false, "run every broken Raft with all its seeds and compare with table.md")
-	updateFlag  = flag.Bool("update", false, "with -all, write table.md")
+	updateFlag  = flag.Bool("update", false, "let TestAll write table.md")
 	bugFlag     = flag.String("bug", "", "run these only, a pattern, and print what the reports say")
-	inFlag      = flag.String("in", "", "with -bug or -correct, in these tests of the lab instead, a pattern as for its -run")
+	inFlag      = flag.String("in", "", "with -bug or TestCorrect, in these tests of the lab instead, a pattern as for its -run")
 	seedsFlag   = flag.Int("seeds", 0, "with how many seeds, instead of as many as the bug needs")
-	oneFlag     = flag.Bool("one", false, "run every broken Raft once in all tests")
-	correctFlag = flag.Int("correct", 0, "run the correct Rafts of variants.go, with so many seeds")
+	correctFlag = flag.Int("correct", 5, "with how many seeds TestCorrect runs the correct Rafts of variants.go")
 )
 
 const (
@@ -60,12 +58,9 @@ func build(t *testing.T) map[string]string {
 	return buildThese(t, append(All(), Variants()...))
 }
 
-// buildThese compiles some Rafts. It skips the test if there is no go command.
+// buildThese compiles some Rafts.
 func buildThese(t *testing.T, bugs []Bug) map[string]string {
 	t.Helper()
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("there is no go command")
-	}
 	programs, err := Build(t.Context(), "../../..", t.TempDir(), bugs)
 	must.Succeed(t, err)
 	return programs
@@ -144,9 +139,7 @@ func TestPatchesFitOnce(t *testing.T) {
 // All Rafts compile. The suite catches and names the bugs of a sample with a few seeds. With the
 // same tests and seeds, it finds nothing in the textbook.
 func TestSample(t *testing.T) {
-	if *allFlag || *oneFlag || *bugFlag != "" || *correctFlag > 0 {
-		t.Skip("the other tests have it")
-	}
+	tier.Lab(t)
 	bugs := append(All(), Variants()...)
 	for _, b := range All() {
 		if slices.Contains(sample, b.Name) {
@@ -188,9 +181,7 @@ func TestSample(t *testing.T) {
 // No rule accuses a correct Raft, in all tests except the slow one, and in the scenes for short stories. With half of
 // the seeds, goroutines run in any order.
 func TestCorrect(t *testing.T) {
-	if *correctFlag == 0 {
-		t.Skip("it needs -correct")
-	}
+	tier.Nightly(t)
 	programs := build(t)
 	tests := allTests()
 	if *inFlag != "" {
@@ -237,9 +228,7 @@ func pass(t *testing.T, name string, results []kit.Result) {
 
 // Every broken Raft is caught with its seeds, as table.md says.
 func TestAll(t *testing.T) {
-	if !*allFlag || *bugFlag != "" {
-		t.Skip("it takes a quarter of an hour: -all")
-	}
+	tier.Nightly(t)
 	programs, textbook := build(t), sources(t)
 	var rows []row
 	for _, b := range All() {
@@ -287,9 +276,7 @@ func TestAll(t *testing.T) {
 
 // TestSome prints the reports about some Rafts, for work on the table.
 func TestSome(t *testing.T) {
-	if *bugFlag == "" {
-		t.Skip("it needs -bug")
-	}
+	tier.Manual(t, *bugFlag != "", "-bug NAME")
 	pattern, err := regexp.Compile(*bugFlag)
 	must.Succeed(t, err)
 	some := slices.DeleteFunc(append(All(), Variants()...), func(b Bug) bool { return !pattern.MatchString(b.Name) })

@@ -9,6 +9,7 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/tier"
 )
 
 // maxUnnoticed is the maximum number of broken Rafts that pass all tests with one seed.
@@ -30,9 +31,7 @@ const livesOnSuffix = "-and-lives-on"
 // nothing. Nearly each Raft fails somewhere, and the report names the right rule or no rule. The page
 // does not say that a Raft keeps what it breaks.
 func TestOneSeed(t *testing.T) {
-	if !*oneFlag {
-		t.Skip("it takes some minutes: -one")
-	}
+	tier.Nightly(t)
 	var bugs []Bug
 	for _, b := range All() {
 		bugs = append(bugs, b.livesOn())

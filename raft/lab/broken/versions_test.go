@@ -9,6 +9,7 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/tier"
 )
 
 // reports are what the lab says of five bugs, with every version of Go. Most of it comes from Go's traces.
@@ -22,9 +23,7 @@ var reports = map[string]*regexp.Regexp{
 
 // Each Go that the lab knows gives the same results and reports. Those that are not here are fetched.
 func TestOtherVersionsOfGo(t *testing.T) {
-	if *allFlag || *oneFlag || *bugFlag != "" || *correctFlag > 0 {
-		t.Skip("this is no test of Rafts")
-	}
+	tier.Lab(t)
 	for _, release := range golang.Known {
 		if version.Lang(release) == version.Lang(runtime.Version()) {
 			continue
@@ -32,7 +31,7 @@ func TestOtherVersionsOfGo(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			t.Setenv("GOTOOLCHAIN", release)
 			if _, err := golang.Output(t.Context(), golang.Command(t.Context(), ".", "version")); err != nil {
-				t.Skip("without a network, only the Go that is here is tested: ", err)
+				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
 			bugs := slices.DeleteFunc(All(), func(b Bug) bool { return reports[b.Name] == nil })
 			programs := buildThese(t, bugs)

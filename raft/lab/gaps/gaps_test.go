@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -17,12 +16,17 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
-var (
-	seeds   = flag.Int("seeds", 1, "with how many seeds each test runs")
-	allFlag = flag.Bool("all", false, "try the wrong answers to the gaps of the service, too")
-)
+var seeds = flag.Int("seeds", defaultSeeds(), "with how many seeds each test runs")
+
+func defaultSeeds() int {
+	if tier.Enabled("nightly") {
+		return 2
+	}
+	return 1
+}
 
 // folder has the programs.
 var folder string
@@ -63,9 +67,6 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 // run runs a Raft in the tests that a pattern matches.
 func run(t *testing.T, raft, in string, seeds int) []kit.Result {
 	t.Helper()
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("there is no go command")
-	}
 	built, err := programs()
 	must.Succeed(t, err)
 	report, err := kit.Run(t.Context(), built[raft], kit.Options{Run: in, Seed: 1, Count: seeds, Parallel: 2})
@@ -77,9 +78,6 @@ func run(t *testing.T, raft, in string, seeds int) []kit.Result {
 // pattern matches, with some seeds from the first one on.
 func runServices(t *testing.T, all []services.Service) func(name, in string, first uint64, seeds int) []kit.Result {
 	t.Helper()
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("there is no go command")
-	}
 	built, err := services.Build(t.Context(), "../../..", t.TempDir(), all)
 	must.Succeed(t, err)
 	return func(name, in string, first uint64, seeds int) []kit.Result {
@@ -96,6 +94,7 @@ func only(test string) string { return "^Test" + test + "$" }
 // Before a gap is filled, its test fails and names its rule. After it is filled, the test passes.
 // This must hold if the gaps are filled in order.
 func TestEachFilledGapMakesItsTestPass(t *testing.T) {
+	tier.Lab(t)
 	for i, g := range All() {
 		for _, r := range run(t, filled(i), only(g.Test), *seeds) {
 			if r.Verdict != suite.Failed || r.Failure.Finding == nil || r.Failure.Finding.Rule != g.Rules[0] {
@@ -115,6 +114,7 @@ func TestEachFilledGapMakesItsTestPass(t *testing.T) {
 
 // The same holds for the gaps of the service. Its tests are also those of the page's part E.
 func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
+	tier.Lab(t)
 	gaps := Service()
 	var all []services.Service
 	for n := range len(gaps) + 1 {
@@ -150,9 +150,7 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 // Each wrong answer to a gap of the service fails a test within a few seeds. The report names the rule, or says
 // what is wrong in a way that is the gap's. The right answers pass.
 func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
-	if !*allFlag {
-		t.Skip("it needs -all")
-	}
+	tier.Nightly(t)
 	const few = 4
 	var all []services.Service
 	for i, g := range Service() {
@@ -207,6 +205,7 @@ func passes(t *testing.T, raft, in string, seeds int) {
 // Each wrong answer fails a test of its gap's part with every seed, and the report names the rule.
 // The right ones pass the tests of the part.
 func TestNoWrongAnswerPasses(t *testing.T) {
+	tier.Lab(t)
 	for i, g := range All() {
 		for _, a := range answers[i] {
 			if a.rules == nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/broken"
+	"tabraft/raft/tier"
 )
 
 // rightAnswers has answers in other words than the textbook's, by gap.
@@ -215,6 +216,7 @@ func answered(name string, answers map[int]string) broken.Bug {
 
 // An answer in other words than the textbook's is right in all rows, also beside others like it.
 func TestRightAnswersAreRightInAllRows(t *testing.T) {
+	tier.Lab(t)
 	tried := 0
 	for folder, gaps := range inFolder {
 		var variants []broken.Bug
@@ -304,6 +306,7 @@ var mistakes = []map[int]string{
 
 // A wrong answer is found, also beside another one, and no other gap is blamed for it.
 func TestOnlyWrongGapsAreBlamed(t *testing.T) {
+	tier.Lab(t)
 	for folder, gaps := range inFolder {
 		var variants []broken.Bug
 		for i, pair := range mistakes {

@@ -20,6 +20,7 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // aRaft is a package below which a variant of the service can be. It has the textbook's Raft.
@@ -51,9 +52,6 @@ func filesOf(t *testing.T, folder string) map[string]string {
 // functions to the rows.
 func compiled(t *testing.T, folder string, variants []broken.Bug) map[string]string {
 	t.Helper()
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("there is no go command")
-	}
 	source, names := map[string]string{}, []string{}
 	var imports, makes strings.Builder
 	for i, v := range variants {
@@ -148,6 +146,7 @@ var inFolder = map[string][]int{
 
 // The textbook is right in all rows.
 func TestTextbookIsRightInAllRows(t *testing.T) {
+	tier.Lab(t)
 	for folder, gaps := range inFolder {
 		program := compiled(t, folder, []broken.Bug{{Name: "right"}})["right"]
 		answers := ask(t, program, gaps...)
@@ -161,6 +160,7 @@ func TestTextbookIsRightInAllRows(t *testing.T) {
 
 // A panic in a goroutine of the student's ends the program. The answers before it remain.
 func TestPanicLeavesEarlierRows(t *testing.T) {
+	tier.Lab(t)
 	program := compiled(t, "", []broken.Bug{answered("panics", map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
 	said, err := exec.Command(program, "-rows", "7,8,9").Output()
 	if lines := strings.Count(string(said), "\n"); err == nil || lines != 2 {
@@ -178,9 +178,7 @@ var together = []struct {
 // No wrong answer that a machine can make from the textbook's is right in all rows, and none is refused that is as
 // right as the textbook's.
 func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
-	if !*allFlag {
-		t.Skip("it compiles hundreds of Rafts: -all")
-	}
+	tier.Nightly(t)
 	tried, equal := 0, 0
 	for _, group := range together {
 		wrong := map[int][]string{}
@@ -312,9 +310,7 @@ func equivalent(gap int, change string) string {
 
 // tabraft lab run tells somebody with an own Go which gap is not right, too.
 func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("there is no go command")
-	}
+	tier.Lab(t)
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, kit.New(folder))
 	files, err := Files("../../..")

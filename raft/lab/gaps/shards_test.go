@@ -6,11 +6,13 @@ import (
 
 	"tabraft/raft/lab/broken/services"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/tier"
 )
 
 // Before a gap of the service with shards is filled, its test fails in the gap's way. After it is filled, the test
 // passes: that takes a minute, and needs -all.
 func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
+	tier.Lab(t)
 	gaps := Shards()
 	var all []services.Service
 	for n := range len(gaps) + 1 {
@@ -23,7 +25,7 @@ func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
 				t.Errorf("with gap %d open, %s does not say %q:\n%s", firstOfShards+i, g.Test, g.Kinds, r.Text(""))
 			}
 		}
-		if !*allFlag {
+		if !tier.Enabled("nightly") {
 			continue
 		}
 		for _, r := range run(filled(i+1), only(g.Test), 1, *seeds) {

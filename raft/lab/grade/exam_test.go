@@ -10,10 +10,12 @@ import (
 	"tabraft/raft/lab/exam"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // Each person gets questions about the own Raft, or about another one if there is no Raft.
 func TestExams(t *testing.T) {
+	tier.Lab(t)
 	sources, err := broken.Sources("../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()

@@ -20,6 +20,7 @@ import (
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // The tests run hand-ins in processes of this program.
@@ -249,6 +250,7 @@ func TestComputerThatCannotBuild(t *testing.T) {
 
 // People, in all forms in which platforms and people hand in, get the marks that they deserve.
 func TestHandIns(t *testing.T) {
+	tier.Lab(t)
 	dir := t.TempDir()
 	want := handIns(t, dir)
 	hands, err := Find(dir)

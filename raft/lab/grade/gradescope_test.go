@@ -11,11 +11,13 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // Gradescope shows nothing of a program that takes too long. So when the time is up, the tests that
 // have run count, and the others say that they did not run.
 func TestGradescopeTimeIsUp(t *testing.T) {
+	tier.Lab(t)
 	sources, err := broken.Sources("../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()

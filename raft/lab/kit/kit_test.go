@@ -17,6 +17,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // write puts a file into a folder.
@@ -31,6 +32,7 @@ const shared = "-trimpath -gcflags=all=-dwarf=false"
 // A new module compiles without this repository's go.sum and without a network. Its tests fail in
 // the same way as for an empty Raft.
 func TestNewModuleBuildsAndRuns(t *testing.T) {
+	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GOFLAGS", "-mod=mod "+shared)
 	dir := filepath.Join(t.TempDir(), "My Raft")
@@ -77,6 +79,7 @@ func TestNewRefusesFolderWithFiles(t *testing.T) {
 
 // An error of the compiler is shown as the compiler's lines only.
 func TestBuildError(t *testing.T) {
+	tier.Lab(t)
 	dir := filepath.Join(t.TempDir(), "r")
 	must.Succeed(t, New(dir))
 	write(t, dir, "mistake.go", "package raft\n\nfunc mistake() int { return \"x\" }\n")
@@ -143,6 +146,7 @@ func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 // If the go command cannot test a folder as it is, a copy is tested. Without the go command, the error
 // says so.
 func TestOpenFoldersAsTheyAre(t *testing.T) {
+	tier.Lab(t)
 	t.Setenv("GOFLAGS", "-mod=mod "+shared)
 	for name, c := range map[string]struct {
 		file, text string
@@ -190,6 +194,7 @@ func TestOpenFoldersAsTheyAre(t *testing.T) {
 }
 
 func TestFindRefuses(t *testing.T) {
+	tier.Lab(t)
 	empty, program, foreign := t.TempDir(), t.TempDir(), t.TempDir()
 	write(t, foreign, "go.mod", "module p\n")
 	write(t, foreign, "raft.go", "package raft\n\nfunc Make() {}\n")
@@ -208,6 +213,7 @@ func TestFindRefuses(t *testing.T) {
 // `lab new -from` says what `lab run` would say: whether the Raft compiles, and whether the lab
 // takes its Make.
 func TestNewFromAdvises(t *testing.T) {
+	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GOFLAGS", shared)
 	textbook, err := Files("../textbook")

@@ -11,6 +11,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // publish adds a module with one file to a proxy in a folder.
@@ -37,6 +38,7 @@ func publish(t *testing.T, proxy, name, requires, text string) {
 // Until Go 1.16, go.mod did not name the modules that other modules need. Checkouts of 2020 and
 // before have no go.mod at all. Nobody can run go mod tidy in the copy that is tested.
 func TestModulesOfOthers(t *testing.T) {
+	tier.Lab(t)
 	home := t.TempDir()
 	publish(t, home, "example.com/zone", "", "package zone\n\nconst Unit = 1000000\n")
 	publish(t, home, "example.com/clock", "\nrequire example.com/zone v1.0.0\n", "package clock\n\nimport \"example.com/zone\"\n\nconst Beat = 100 * zone.Unit\n")

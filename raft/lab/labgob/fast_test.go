@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"encoding/gob"
 	"math"
+	randv1 "math/rand"
 	"math/rand/v2"
 	"reflect"
 	"testing"
 	"testing/quick"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // entry and state are like the saved state of a Raft.
@@ -133,7 +135,7 @@ func TestRandomBytesAsGob(t *testing.T) {
 		theirs, ours, err1, err2 := streams(s, s.Log, &s)
 		return err1 == nil && err2 == nil && bytes.Equal(theirs, ours)
 	}
-	if err := quick.Check(check, nil); err != nil {
+	if err := quick.Check(check, &quick.Config{Rand: randv1.New(randv1.NewSource(int64(tier.Seed(t))))}); err != nil {
 		t.Error(err)
 	}
 }
@@ -185,6 +187,7 @@ func TestCommandsAreStructs(t *testing.T) {
 
 // A log is written again after each change, whatever has changed.
 func TestChangedLog(t *testing.T) {
+	tier.Once(t)
 	type logEntry struct {
 		Term    int
 		Command any

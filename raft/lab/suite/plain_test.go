@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -17,14 +16,12 @@ import (
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // plain builds testdata/plain once for each platform. This program is not a test.
 func plain(t *testing.T, goos string) string {
 	t.Helper()
-	if runtime.GOOS == "js" {
-		t.Skip("starts programs")
-	}
 	path, err := map[string]func() (string, error){"native": plainNative, "js": plainJS}[goos]()
 	must.Succeed(t, err)
 	return path
@@ -84,6 +81,7 @@ func play(t *testing.T, cmd *exec.Cmd) (suite.Report, string, bool) {
 
 // The suite also runs in a program that is not a test.
 func TestPlainProgram(t *testing.T) {
+	tier.Lab(t)
 	r, stderr, ok := play(t, exec.Command(plain(t, "native"), "2A|BasicAgree", "11"))
 	if !ok || len(r.Results) != 4 || !r.Passed() || r.Seed != 11 {
 		t.Errorf("%v %+v\n%s", ok, r, stderr)
@@ -93,6 +91,7 @@ func TestPlainProgram(t *testing.T) {
 // A panic in a student's own goroutine ends the program. Its output shows which server the
 // goroutine belongs to.
 func TestPanicInAGoroutine(t *testing.T) {
+	tier.Lab(t)
 	_, stderr, ok := play(t, exec.Command(plain(t, "native"), "InitialElection", "7", "panics"))
 	if ok {
 		t.Fatal("the program ended well")
@@ -108,6 +107,7 @@ func TestPanicInAGoroutine(t *testing.T) {
 
 // A test with a goroutine that never waits is stopped, and the program can report it.
 func TestEndlessLoop(t *testing.T) {
+	tier.Lab(t)
 	r, stderr, ok := play(t, exec.Command(plain(t, "native"), "2A", "7", "spins"))
 	if ok || len(r.Results) != 1 || r.Aborted == "" {
 		t.Fatalf("%v %+v\n%s", ok, r, stderr)
@@ -125,9 +125,7 @@ func TestEndlessLoop(t *testing.T) {
 
 // `go test` repeats a test in which virtual time stood still, in a program whose clock goes on.
 func TestWaitingUntilATimeHasPassed(t *testing.T) {
-	if runtime.GOOS == "js" {
-		t.Skip("starts programs")
-	}
+	tier.Lab(t)
 	out, err := exec.Command("go", "test", "-v", "-count=1", "./testdata/waits", "-seed", "7").CombinedOutput()
 	if err != nil || strings.Count(string(out), "once more") != 1 || strings.Count(string(out), "... Passed") != 2 {
 		t.Errorf("%v\n%s", err, out)
@@ -136,6 +134,7 @@ func TestWaitingUntilATimeHasPassed(t *testing.T) {
 
 // Goroutines that still run after Kill cause a warning, not a failure.
 func TestGoroutinesThatOutliveKill(t *testing.T) {
+	tier.Lab(t)
 	for how, state := range map[string]string{"lives on": "sleeps", "waits on": "waits: select (no cases)"} {
 		r, stderr, ok := play(t, exec.Command(plain(t, "native"), "InitialElection", "7", how))
 		if !ok || len(r.Results[0].Warnings) != 1 {
@@ -153,7 +152,7 @@ func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, std
 	t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Skip("no node")
+		tier.Missing(t, "Node")
 	}
 	wasm := plain(t, "js")
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
@@ -173,6 +172,7 @@ func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, std
 
 // The same seed gives the same run, byte for byte.
 func TestSameSeedSameRunJS(t *testing.T) {
+	tier.Lab(t)
 	const run = "2A|Agree|Persist3|SnapshotInit"
 	r1, out1 := playJS(t, run, "5")
 	r2, out2 := playJS(t, run, "5")
@@ -192,6 +192,7 @@ func TestSameSeedSameRunJS(t *testing.T) {
 
 // In a page, too, a loop may wait until a time has passed, and a lock may be held during a Sleep.
 func TestClockGoesOnJS(t *testing.T) {
+	tier.Lab(t)
 	if r, stderr := playJS(t, "InitialElection", "7", "waits for the clock"); !r.Passed() {
 		t.Errorf("%+v\n%s", r, stderr)
 	}
@@ -199,6 +200,7 @@ func TestClockGoesOnJS(t *testing.T) {
 
 // A Raft may print while its test runs, as much as it likes: that takes no virtual time.
 func TestRaftThatPrintsPassesJS(t *testing.T) {
+	tier.Lab(t)
 	silent, _ := playJS(t, "InitialElection", "7")
 	prints, stderr := playJS(t, "InitialElection", "7", "prints")
 	if prints.Results[0].Digest != silent.Results[0].Digest {

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"runtime"
+	"strconv"
 	"testing"
 	"time"
 
@@ -88,8 +90,14 @@ func (r Report) Passed() bool {
 	return r.Aborted == ""
 }
 
-// RandomSeed returns a seed that is short enough to type.
-func RandomSeed() uint64 { return 1 + rand.Uint64N(999_999_999) }
+// RandomSeed returns a seed that is short enough to type. The environment variable TABRAFT_TEST_SEED replaces it, which
+// makes tabraft's own tests of the lab repeatable.
+func RandomSeed() uint64 {
+	if seed, err := strconv.ParseUint(os.Getenv("TABRAFT_TEST_SEED"), 10, 64); err == nil && seed != 0 {
+		return seed
+	}
+	return 1 + rand.Uint64N(999_999_999)
+}
 
 // Run runs tests one after another. It works in any program, natively and under GOOS=js. It must
 // not be called from several goroutines at the same time. If it returns an error, no test ran.

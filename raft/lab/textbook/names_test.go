@@ -8,11 +8,14 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+
+	"tabraft/raft/tier"
 )
 
 // `go test -run` finds the tests by their names from every year: the parts are 2A to 2D until 2023
 // and 3A to 3D since then. In COS-418 the names have no part.
 func TestRunTakesNamesOfEveryYear(t *testing.T) {
+	tier.Once(t)
 	passed := regexp.MustCompile(`--- PASS: (Test\w+)`)
 	for pattern, want := range map[string][]string{
 		"3A":                {"TestInitialElection2A", "TestReElection2A", "TestManyElections2A"},

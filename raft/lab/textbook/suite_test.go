@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/tier"
 )
 
 // Part A: leader election.
@@ -33,8 +34,11 @@ func TestPersist32C(t *testing.T)          { suite.Test(t, Make) }
 func TestFigure82C(t *testing.T)           { suite.Test(t, Make) }
 func TestUnreliableAgree2C(t *testing.T)   { suite.Test(t, Make) }
 func TestFigure8Unreliable2C(t *testing.T) { suite.Test(t, Make) }
-func TestReliableChurn2C(t *testing.T)     { suite.Test(t, Make) }
-func TestUnreliableChurn2C(t *testing.T)   { suite.Test(t, Make) }
+func TestReliableChurn2C(t *testing.T) {
+	tier.Once(t)
+	suite.Test(t, Make)
+}
+func TestUnreliableChurn2C(t *testing.T) { suite.Test(t, Make) }
 
 // Part D: snapshots.
 

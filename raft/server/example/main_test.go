@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // patience is how long the cluster may take for what it does within a second.
@@ -128,6 +129,7 @@ func (c *cluster) leader() int {
 }
 
 func TestClusterOutlivesItsLeader(t *testing.T) {
+	tier.Lab(t)
 	c := newCluster(t, 4)
 	for id := 1; id <= 3; id++ {
 		c.start(id, 3)

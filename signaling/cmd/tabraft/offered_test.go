@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 	"tabraft/www/command"
 )
 
@@ -36,6 +37,7 @@ var addOffered = flag.Bool("add", false, "add to "+offeredList+" what is new")
 // What others have written against an earlier version works with this one. So a line of the list
 // never vanishes or changes. New lines come with -add.
 func TestOfferedNamesStay(t *testing.T) {
+	tier.Lab(t)
 	now := make(map[string]bool)
 	for _, dir := range offeredPackages {
 		for _, line := range exported(t, dir) {
@@ -67,7 +69,7 @@ func TestOfferedNamesStay(t *testing.T) {
 		return
 	}
 	if !*addOffered {
-		t.Fatalf("this is offered from now on:\n%s\nIf that is right: go test ./signaling/cmd/tabraft -run TestOfferedNamesStay -add", strings.Join(fresh, "\n"))
+		t.Fatalf("this is offered from now on:\n%s\nIf that is right: TABRAFT_TIERS=lab go test ./signaling/cmd/tabraft -run TestOfferedNamesStay -add", strings.Join(fresh, "\n"))
 	}
 	all := slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(listed)), fresh...)))
 	must.Succeed(t, os.WriteFile(offeredList, []byte(strings.Join(all, "\n")+"\n"), 0o644))

@@ -3,7 +3,7 @@
 // In a browser, pion/webrtc calls the browser's WebRTC. Then it needs only some types and constants
 // of these packages. But ice and dtls import TLS and most of Go's cryptography, and Go's linker cannot
 // leave all of that out: a tab would load a quarter more. The others prepare random numbers when a tab
-// starts, and are compiled at the first `make run`. So the Makefile compiles programs for
+// starts, and are compiled at the first `make run`. So www/dev compiles programs for
 // browsers with build/browser.work, a workspace that names these replacements. They have the names that
 // pion/webrtc uses, and nothing else.
 //

@@ -3,7 +3,6 @@ package services
 import (
 	"flag"
 	"fmt"
-	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
@@ -12,11 +11,11 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 var (
-	allFlag   = flag.Bool("all", false, "run every service, not only a sample")
-	seedsFlag = flag.Int("seeds", 3, "with -all: run each test with this many seeds")
+	seedsFlag = flag.Int("seeds", 5, "with -only or in the nightly tier, run each test with this many seeds")
 	firstFlag = flag.Uint64("first", 1, "the first seed")
 	onlyFlag  = flag.String("only", "", "run only the services with these names")
 	inFlag    = flag.String("in", variantTests, "run correct services in these tests, a pattern")
@@ -34,9 +33,7 @@ var sample = []string{"leader-reads-at-once", "every-request-counts", "refused-w
 
 // The courses' tests catch the broken services, and accuse no correct one.
 func TestServices(t *testing.T) {
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("there is no go command")
-	}
+	tier.Lab(t)
 	bugs, variants, seeds := All(), Variants(), *seedsFlag
 	if len(bugs) < 30 {
 		t.Errorf("there are %d broken services", len(bugs))
@@ -45,7 +42,7 @@ func TestServices(t *testing.T) {
 		names := strings.Split(*onlyFlag, ",")
 		other := func(s Service) bool { return !slices.Contains(names, s.Name) }
 		bugs, variants = slices.DeleteFunc(bugs, other), slices.DeleteFunc(variants, other)
-	} else if !*allFlag {
+	} else if !tier.Enabled("nightly") {
 		bugs = slices.DeleteFunc(bugs, func(s Service) bool { return !slices.Contains(sample, s.Name) })
 		variants, seeds = variants[:1], 1
 	}

@@ -17,6 +17,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // A form is the layout of a year's checkout.
@@ -144,6 +145,7 @@ func (rf *Raft) CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int,
 
 // The lab can test the Raft of a checkout without changes by the student.
 func TestForms(t *testing.T) {
+	tier.Lab(t)
 	for year, f := range forms {
 		t.Run(year, func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // service2026 is a checkout with a Raft, a service with one server, and a replicated one. It has all
@@ -44,6 +45,7 @@ const newServer = `func NewServer(tc *tester.TesterClnt, ends []*labrpc.ClientEn
 // A service is taken over with its Raft, and passes tests. This Raft does not say how much it has saved,
 // so the service takes no snapshots. The Raft is blamed.
 func TestServiceWithItsRaft(t *testing.T) {
+	tier.Lab(t)
 	root := t.TempDir()
 	service2026.checkOut(t, root)
 	ofCourse := "package kvraft\n\nimport (\n\t\"testing\"\n\n\t\"6.5840/tester1\"\n)\n\nconst Gid = tester.GRP0\n\ntype Test struct{ t *testing.T }\n"

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 )
 
 // People's settings, such as those for another project, do not reach the go commands of the lab.
 func TestSettingsOfOtherProjects(t *testing.T) {
+	tier.Lab(t)
 	for name, value := range map[string]string{
 		"GO111MODULE": "off", "GOOS": "plan9", "GOARCH": "wasm", "GOWORK": "/nowhere/go.work",
 		"GOFLAGS": "-mod=vendor -race -tags=debug -gcflags=-N -trimpath " + noTables,
@@ -61,6 +63,7 @@ func TestGoThatIgnoresAddedPackages(t *testing.T) {
 
 // Goroutines that can run at the same virtual time run in any order if somebody wants that, and else as they were made.
 func TestAnyOrder(t *testing.T) {
+	tier.Lab(t)
 	dir := t.TempDir()
 	must.Succeed(t, WriteFiles(dir, map[string]string{
 		"go.mod": "module x\n\ngo 1.26\n",
@@ -110,6 +113,7 @@ func main() {
 
 // A Go that another Go has fetched lies in the cache of modules. The go command accepts no changes there.
 func TestChangedGoInTheCacheOfModules(t *testing.T) {
+	tier.Lab(t)
 	goroot, err := Output(t.Context(), Command(t.Context(), ".", "env", "GOROOT"))
 	must.Succeed(t, err)
 	cache := filepath.Join(t.TempDir(), "mod")

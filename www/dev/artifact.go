@@ -1,0 +1,118 @@
+package main
+
+import (
+	"fmt"
+	"hash/crc64"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// An artifact is a set of files that one step builds. A stamp in build/stamps records the digest of what they were
+// built from, so they are built again only if the content of an input, the settings or the version of Go has changed.
+type artifact struct {
+	name     string
+	doing    string      // printed before the step
+	needs    []*artifact // built first; their outputs are inputs
+	inputs   []string    // files and folders, without the tests in them
+	except   []string    // folders below the inputs that are none
+	settings []string    // anything else that the result depends on
+	outputs  []string
+	step     func(*shell) error
+}
+
+// build builds the artifacts that are not up to date, in order.
+func (sh *shell) build(artifacts ...*artifact) error {
+	for _, a := range artifacts {
+		if err := sh.build(a.needs...); err != nil {
+			return err
+		}
+		digest, err := sh.digest(a)
+		if err != nil {
+			return err
+		}
+		if a.builtFrom(digest) {
+			continue
+		}
+		// An interrupted step must not leave a stamp that describes other outputs.
+		if err := writeFile(a.stamp(), ""); err != nil {
+			return err
+		}
+		sh.say("%s", a.doing)
+		if err := a.step(sh); err != nil {
+			return err
+		}
+		if err := writeFile(a.stamp(), digest); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// upToDate reports whether build would do nothing.
+func (sh *shell) upToDate(a *artifact) bool {
+	if slices.ContainsFunc(a.needs, func(need *artifact) bool { return !sh.upToDate(need) }) {
+		return false
+	}
+	digest, err := sh.digest(a)
+	return err == nil && a.builtFrom(digest)
+}
+
+func (a *artifact) stamp() string { return filepath.Join("build", "stamps", a.name) }
+
+func (a *artifact) builtFrom(digest string) bool {
+	stamp, _ := os.ReadFile(a.stamp())
+	return string(stamp) == digest && !slices.ContainsFunc(a.outputs, func(file string) bool { return !exists(file) })
+}
+
+func (sh *shell) digest(a *artifact) (string, error) {
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	fmt.Fprintf(sum, "%q %q %q", sh.goVersion, goFlags, a.settings)
+	for _, input := range slices.Concat(a.inputs, outputsOf(a.needs)) {
+		err := filepath.WalkDir(input, func(path string, entry fs.DirEntry, err error) error {
+			path = filepath.ToSlash(path)
+			switch {
+			case err != nil:
+				return err
+			case slices.Contains(a.except, path):
+				return fs.SkipDir
+			case !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, ".test.ts"):
+				return nil
+			}
+			content, err := os.ReadFile(path)
+			fmt.Fprintf(sum, "%q %d", path, len(content))
+			sum.Write(content)
+			return err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("%x\n", sum.Sum(nil)), nil
+}
+
+func outputsOf(artifacts []*artifact) (files []string) {
+	for _, a := range artifacts {
+		files = append(files, a.outputs...)
+	}
+	return files
+}
+
+// npmInstall returns the artifact that installs packages into the folder build/NAME.
+func npmInstall(name string, packages ...string) *artifact {
+	folder := "build/" + name
+	return &artifact{
+		name: name, doing: "installing npm packages into " + folder,
+		settings: packages, outputs: []string{folder + "/package-lock.json"},
+		step: func(sh *shell) error {
+			err := writeFile(folder+"/package.json", `{"name": "`+name+`", "private": true, "type": "module"}`)
+			if err != nil {
+				return err
+			}
+			args := []string{"install", "--no-audit", "--no-fund", "--loglevel=error", "--save-exact"}
+			return sh.in(folder).run("npm", append(args, packages...)...)
+		},
+	}
+}

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/must"
+)
+
+func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
+	text, err := os.ReadFile("../../Makefile")
+	must.Succeed(t, err)
+	if !strings.Contains(string(text), "GOFLAGS='"+goFlags+" ") {
+		t.Errorf("the Makefile does not compile with %s", goFlags)
+	}
+	forwarded := []string{"npm-files"} // by www/pack/prepare.mjs
+	for _, match := range regexp.MustCompile(`(?m)^([a-z-]+):.*\n\t\$\(DEV\)`).FindAllStringSubmatch(string(text), -1) {
+		if forwarded = append(forwarded, match[1]); targets[match[1]] == nil {
+			t.Errorf("make %s has no target here", match[1])
+		}
+	}
+	for name := range targets {
+		if !slices.Contains(forwarded, name) {
+			t.Errorf("the Makefile lacks the target %s", name)
+		}
+	}
+}
+
+func TestArtifactIsBuiltAgainOnlyAfterAChange(t *testing.T) {
+	t.Chdir(t.TempDir())
+	sh, built := &shell{out: io.Discard}, ""
+	copies := func(name, from string, needs ...*artifact) *artifact {
+		return &artifact{name: name, needs: needs, outputs: []string{name}, step: func(*shell) error {
+			built += name
+			text, err := os.ReadFile(from)
+			must.Succeed(t, writeFile(name, string(text)))
+			return err
+		}}
+	}
+	a := copies("a", "src/main.go")
+	a.inputs, a.except = []string{"src"}, []string{"src/lab"}
+	b := copies("b", "a", a)
+	write := func(name, text string) func() { return func() { must.Succeed(t, writeFile(name, text)) } }
+	for _, step := range []struct {
+		what, want string
+		change     func()
+	}{
+		{"the first time", "ab", write("src/main.go", "1")},
+		{"no change", "", func() {}},
+		{"a test", "", write("src/main_test.go", "1")},
+		{"a folder that is left out", "", write("src/lab/lab.go", "1")},
+		{"a new file that leaves the output as it is", "a", write("src/more.go", "1")},
+		{"a deleted file", "a", func() { os.Remove("src/more.go") }},
+		{"a changed file", "ab", write("src/main.go", "2")},
+		{"a deleted output", "b", func() { os.Remove("b") }},
+		{"another Go", "ab", func() { sh.goVersion = "go2" }},
+	} {
+		step.change()
+		built = ""
+		upToDate := sh.upToDate(b)
+		must.Succeed(t, sh.build(b))
+		if built != step.want || upToDate != (step.want == "") {
+			t.Errorf("%s: built %q, want %q; up to date: %v", step.what, built, step.want, upToDate)
+		}
+	}
+}
+
+func TestReportPrintsFailuresAndCounts(t *testing.T) {
+	const events = `{"Action":"output","Package":"a","Test":"TestGood","Output":"chatter\n"}
+{"Action":"pass","Package":"a","Test":"TestGood"}
+{"Action":"output","Package":"a","Test":"TestBad/sub","Output":"got 1, want 2\n"}
+{"Action":"fail","Package":"a","Test":"TestBad/sub"}
+{"Action":"fail","Package":"a","Test":"TestBad"}
+{"Action":"output","Package":"a","Test":"TestLab","Output":"not in this tier: TABRAFT_TIERS=lab runs it\n"}
+{"Action":"skip","Package":"a","Test":"TestLab"}
+{"Action":"output","Package":"a","Test":"TestNode","Output":"this test needs Node\n"}
+{"Action":"output","Package":"a","Test":"TestNode","Output":"--- SKIP\n"}
+{"Action":"skip","Package":"a","Test":"TestNode"}
+{"Action":"fail","Package":"a"}
+{"Action":"output","Package":"b","Test":"TestHangs","Output":"panic: test timed out\n"}
+{"Action":"fail","Package":"b"}
+{"Action":"build-output","Output":"c.go:1: undefined: x\n"}
+{"Action":"fail","Package":"c"}
+{"Action":"output","Package":"d","Output":"ok d (cached)\n"}
+{"Action":"pass","Package":"d"}
+`
+	var out bytes.Buffer
+	r := &testRun{shell: &shell{out: &out}}
+	r.report(strings.NewReader(events), false)
+	const want = "got 1, want 2\nskip\ta TestNode\tthis test needs Node\npanic: test timed out\nc.go:1: undefined: x\n" +
+		"ok d (cached)\n"
+	if out.String() != want || r.passed != 1 || r.skipped != 1 || !slices.Equal(r.failed, []string{"a TestBad", "b", "c"}) {
+		t.Errorf("%d passed, %d skipped, failed: %q\n%s", r.passed, r.skipped, r.failed, &out)
+	}
+}
+
+func TestChromeIsFoundOnLinuxAndMacOS(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the browser tests do not run on Windows")
+	}
+	bin, applications := t.TempDir(), t.TempDir()
+	t.Setenv("PATH", bin)
+	if got := findChromium("", applications); got != "" {
+		t.Errorf("without a browser: %q", got)
+	}
+	onMac := filepath.Join(applications, "Google Chrome.app/Contents/MacOS/Google Chrome")
+	for _, c := range [][2]string{{onMac, onMac}, {filepath.Join(bin, "google-chrome"), "google-chrome"}} {
+		must.Succeed(t, writeFile(c[0], ""))
+		must.Succeed(t, os.Chmod(c[0], 0o755))
+		if got := findChromium("", applications); got != c[1] {
+			t.Errorf("found %q, want %q", got, c[1])
+		}
+	}
+}
+
+func TestMissingProgramIsAnErrorOnlyInCI(t *testing.T) {
+	for strict, failed := range map[string]int{"": 0, "1": 1} {
+		t.Setenv("TABRAFT_STRICT", strict)
+		t.Setenv("TABRAFT_CHROMIUM", "")
+		t.Setenv("PATH", t.TempDir())
+		r := &testRun{shell: &shell{out: io.Discard}}
+		must.Succeed(t, testJS(r))
+		if len(r.failed) != failed || r.skipped != 1-failed {
+			t.Errorf("TABRAFT_STRICT=%s: failed %q, %d skipped", strict, r.failed, r.skipped)
+		}
+	}
+}

@@ -1,0 +1,208 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A testRun runs the tests of a tier and counts their results.
+type testRun struct {
+	*shell
+	all []test
+	// pattern and folder are the settings RUN and PKG, which narrow the tests down.
+	pattern, folder string
+	seed            string
+	verbose         bool // print all output, not only that of failures
+
+	passed, skipped int
+	failed          []string
+}
+
+// tier returns the target that runs some tests and ends with a summary.
+func tier(name string, tests func(*testRun) error) func(*shell) error {
+	return func(sh *shell) error {
+		began := time.Now()
+		all, err := inventory(os.DirFS("."))
+		if err != nil {
+			return err
+		}
+		r := &testRun{shell: sh, all: all, pattern: os.Getenv("RUN"), folder: os.Getenv("PKG"),
+			seed: setting("SEED", "1"), verbose: os.Getenv("VERBOSE") != ""}
+		if _, err := strconv.ParseUint(r.seed, 10, 64); err != nil {
+			return fmt.Errorf("SEED=%s is not a number", r.seed)
+		}
+		if _, err := regexp.Compile(r.pattern); err != nil {
+			return fmt.Errorf("RUN is a regular expression: %w", err)
+		}
+		if err := cmp.Or(tests(r), sh.ctx.Err()); err != nil {
+			return err
+		}
+		if r.passed+r.skipped+len(r.failed) == 0 && r.pattern+r.folder != "" {
+			return r.noMatch(name)
+		}
+		sh.say("")
+		for _, what := range r.failed {
+			sh.say("failed: %s", what)
+		}
+		sh.say("%v, with SEED=%s", time.Since(began).Round(time.Second), r.seed)
+		sh.say("%s: %d passed, %d failed, %d skipped", name, r.passed, len(r.failed), r.skipped)
+		if len(r.failed) > 0 {
+			return errReported
+		}
+		return nil
+	}
+}
+
+// noMatch returns the error for a selection without tests, which names the tiers that have some.
+func (r *testRun) noMatch(name string) error {
+	text := "no test of the " + name + " tier matches RUN and PKG"
+	for _, t := range r.choose(func(test) bool { return true }) {
+		if hint := "; the " + t.tier + " tier has one"; !strings.Contains(text, hint) {
+			text += hint
+		}
+	}
+	return errors.New(text)
+}
+
+// choose returns the tests for which such is true, among those that RUN and PKG leave.
+func (r *testRun) choose(such func(test) bool) []test {
+	top, _, _ := strings.Cut(r.pattern, "/")
+	names, err := regexp.Compile(top)
+	folder := path.Clean(strings.TrimSuffix(r.folder, "..."))
+	return slices.DeleteFunc(slices.Clone(r.all), func(t test) bool {
+		inFolder := folder == "." || path.Dir(t.file) == folder ||
+			strings.HasSuffix(r.folder, "...") && strings.HasPrefix(t.file, folder+"/")
+		return err != nil || !inFolder || !names.MatchString(t.name) || !such(t)
+	})
+}
+
+// goTest runs tests, module by module. A failure is counted, and is no error.
+func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
+	modules := map[string][]test{}
+	for _, t := range tests {
+		modules[t.module] = append(modules[t.module], t)
+	}
+	for _, module := range slices.Sorted(maps.Keys(modules)) {
+		tiers, args := r.arguments(modules[module])
+		// Many tests wait for timers and sockets, so more packages run at a time than there are processors.
+		common := []string{"test", "-json", "-vet=off", "-timeout=40m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
+		if module != "." { // these tests depend on programs and browsers, which Go's cache of results does not see
+			common = append(common, "-count=1", "-parallel=2")
+		}
+		c := sh.in(module).with("TABRAFT_TIERS="+tiers, "TABRAFT_TEST_SEED="+r.seed).
+			command("go", slices.Concat(common, args, flags)...)
+		c.Stdout = nil
+		events, err := c.StdoutPipe()
+		if err := cmp.Or(err, c.Start()); err != nil {
+			return err
+		}
+		before := len(r.failed)
+		r.report(events, module != ".")
+		if err := c.Wait(); err != nil && len(r.failed) == before {
+			r.failed = append(r.failed, fmt.Sprintf("go test in %s: %v", module, err))
+		}
+	}
+	return sh.ctx.Err()
+}
+
+// arguments returns the tiers to enable and the arguments of go test that select some tests of one module.
+func (r *testRun) arguments(tests []test) (tiers string, args []string) {
+	enabled, packages, names := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, t := range tests {
+		enabled[t.tier], packages[t.pkg()], names[t.name] = true, true, true
+	}
+	// The names of the whole fast tier are too long for a command line, and it runs by default.
+	if !enabled["fast"] || r.pattern != "" {
+		pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(names)), "|") + ")$"
+		if _, subtests, ok := strings.Cut(r.pattern, "/"); ok {
+			pattern += "/" + subtests
+		}
+		args = []string{"-run", pattern}
+	}
+	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), append(args, slices.Sorted(maps.Keys(packages))...)
+}
+
+// otherTier is in the message with which package tier skips a test that another tier runs.
+const otherTier = "not in this tier"
+
+// report prints the events of go test -json as they come: a line for each package or, if eachTest is set, for each
+// test, and the output of what fails.
+func (r *testRun) report(events io.Reader, eachTest bool) {
+	type key struct{ pkg, test string }
+	output := map[key][]string{} // of the packages and the top-level tests that have not ended
+	failedTests := map[string]bool{}
+	lines := bufio.NewReader(events)
+	for {
+		line, err := lines.ReadBytes('\n')
+		if err != nil {
+			return
+		}
+		var e struct {
+			Action, Package, Test, Output string
+			Elapsed                       float64
+		}
+		if json.Unmarshal(line, &e) != nil {
+			e.Action, e.Output = "build-output", string(line)
+		}
+		top, _, subtest := strings.Cut(e.Test, "/")
+		at := key{e.Package, top}
+		switch {
+		case e.Action == "build-output", e.Action == "output" && r.verbose:
+			fmt.Fprint(r.out, e.Output)
+			if strings.Contains(e.Output, otherTier) {
+				output[at] = append(output[at], e.Output)
+			}
+		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
+			output[at] = append(output[at], e.Output)
+		case subtest || e.Action != "pass" && e.Action != "fail" && e.Action != "skip":
+		case e.Test != "":
+			failedTests[e.Package] = failedTests[e.Package] || e.Action == "fail"
+			r.testEnded(e.Action, e.Package+" "+e.Test, e.Elapsed, output[at], eachTest)
+			delete(output, at)
+		case e.Action == "pass" && !r.verbose && len(output[at]) > 0:
+			fmt.Fprint(r.out, output[at][len(output[at])-1]) // Go's own line, which says if the result is cached
+		case e.Action == "fail":
+			for unfinished, text := range output { // a panic or a timeout ends a package in the middle of a test
+				if unfinished.pkg == e.Package && unfinished.test != "" {
+					fmt.Fprint(r.out, strings.Join(text, ""))
+				}
+			}
+			fmt.Fprint(r.out, strings.Join(output[at], ""))
+			if !failedTests[e.Package] {
+				r.failed = append(r.failed, e.Package)
+			}
+		}
+	}
+}
+
+func (r *testRun) testEnded(action, name string, seconds float64, output []string, printPass bool) {
+	text := strings.Join(output, "")
+	switch {
+	case action == "fail":
+		r.failed = append(r.failed, name)
+		fmt.Fprint(r.out, text)
+	case action == "pass":
+		r.passed++
+		if printPass && !r.verbose {
+			r.say("ok  \t%s\t%.1fs", name, seconds)
+		}
+	case !strings.Contains(text, otherTier):
+		r.skipped++
+		if n := len(output); n >= 2 { // the reason stands above "--- SKIP"
+			r.say("skip\t%s\t%s", name, strings.TrimSpace(output[n-2]))
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"strings"
+)
+
+// A test is a test, an example or a fuzz target of the repository.
+type test struct {
+	module, file, name string // the module is named by its folder
+	tier               string
+}
+
+// pkg returns the test's package as the go command takes it in the module's folder.
+func (t test) pkg() string {
+	return strings.TrimSuffix("./"+path.Dir(strings.TrimPrefix(t.file, t.module+"/")), "/.")
+}
+
+const (
+	browserModule = "www/e2e"
+	deployModule  = "signaling/e2e"
+)
+
+// defaultTier returns the tier of a module's tests that declare none, or "" for a module that no tier runs.
+func defaultTier(module string) string {
+	switch {
+	case module == "." || module == browserModule:
+		return "fast"
+	case module == deployModule || strings.HasPrefix(module, "raft/bench"):
+		return "nightly"
+	}
+	return ""
+}
+
+// declaration matches a test function and the call of package tier that may be its first statement. A pattern is
+// enough for formatted code, and TestEveryTestHasATier compares the result with the syntax trees.
+var declaration = regexp.MustCompile(`(?m)^func ((?:Test|Example|Fuzz)\w*)\((?:\w+ \*testing\.[TF])?\) +\{` +
+	`(?:\s+tier\.(Lab|Long|Browser|Nightly|Manual)\()?`)
+
+// inventory returns all tests of a repository.
+func inventory(repository fs.FS) (tests []test, err error) {
+	err = fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		top, _, _ := strings.Cut(name, "/")
+		source := name == "." || top == "raft" || top == "signaling" || top == "wasm" || top == "www"
+		if entry.IsDir() && (!source || entry.Name() == "testdata" || entry.Name() == "node_modules") {
+			return fs.SkipDir
+		}
+		if !strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+		text, err := fs.ReadFile(repository, name)
+		module := moduleOf(repository, name)
+		for _, match := range declaration.FindAllStringSubmatch(string(text), -1) {
+			tests = append(tests, test{module, name, match[1], cmp.Or(strings.ToLower(match[2]), defaultTier(module))})
+		}
+		return err
+	})
+	return tests, err
+}
+
+func moduleOf(repository fs.FS, file string) string {
+	dir := path.Dir(file)
+	if _, err := fs.Stat(repository, path.Join(dir, "go.mod")); err == nil || dir == "." {
+		return dir
+	}
+	return moduleOf(repository, dir)
+}
+
+// pageTests returns the files with the unit tests of the pages.
+func pageTests() (files []string, err error) {
+	err = fs.WalkDir(os.DirFS("."), "www", func(name string, entry fs.DirEntry, err error) error {
+		if strings.HasSuffix(name, ".test.ts") {
+			files = append(files, name)
+		}
+		return err
+	})
+	return files, err
+}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+)
+
+var (
+	pageLinters = npmInstall("lint", "typescript@5.9.3", "eslint@10.17.0", "typescript-eslint@8.76.0")
+
+	// staticcheck is built for this computer, because `go tool` under GOOS=js would build it for js.
+	staticcheck = &artifact{
+		name: "staticcheck", doing: "building staticcheck", inputs: []string{"go.mod"},
+		outputs: []string{tool("staticcheck")},
+		step: func(sh *shell) error {
+			return sh.run("go", "build", "-o", tool("staticcheck"), "honnef.co/go/tools/cmd/staticcheck")
+		},
+	}
+	// actionlint is not in go.mod, so that its dependencies are not those of the programs that import tabraft.
+	actionlint = &artifact{
+		name: "actionlint", doing: "building actionlint", settings: []string{actionlintPackage},
+		outputs: []string{tool("actionlint")},
+		step: func(sh *shell) error {
+			return sh.with("GOBIN="+sh.abs("build/tools")).run("go", "install", actionlintPackage)
+		},
+	}
+)
+
+const actionlintPackage = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12"
+
+func tool(name string) string { return executable("build/tools/"+name, runtime.GOOS) }
+
+func lint(sh *shell) error {
+	return together(func() error { return lintGo(sh) }, func() error { return errors.Join(lintPages(sh), lintWorkflows(sh)) })
+}
+
+// check prints a command and runs it.
+func (sh *shell) check(name string, args ...string) error {
+	where := ""
+	if sh.dir != "" {
+		where = "cd " + sh.dir + " && "
+	}
+	sh.say("%s%s %s", where, filepath.Base(name), strings.Join(args, " "))
+	return sh.run(name, args...)
+}
+
+func lintGo(sh *shell) error {
+	js, err := sh.forBrowser()
+	if err := errors.Join(err, sh.build(staticcheck)); err != nil {
+		return err
+	}
+	unformatted, err := sh.output(filepath.Join(sh.goroot, "bin", "gofmt"), "-l", "raft", "signaling", "wasm", "www")
+	if unformatted != "" {
+		err = errors.New("gofmt would change:\n" + unformatted)
+	}
+	both := func(sh *shell, packages ...string) error {
+		return errors.Join(sh.check("go", append([]string{"vet"}, packages...)...),
+			sh.check(sh.abs(tool("staticcheck")), packages...))
+	}
+	return errors.Join(err,
+		both(sh, "./..."),
+		sh.check("go", "vet", "-tags", "live", "./www", "./www/pack"),
+		both(js, "./raft/lab/runner", "./signaling/client", "./wasm/..."),
+		both(sh.in(browserModule), "./..."),
+		both(sh.in(deployModule), "./..."),
+		// The rivals' modules of the benchmark are left out: linting them would compile all that they need.
+		sh.in("raft/bench").check("go", "vet", "./..."),
+		sh.in("raft/bench/load").check("go", "vet", "./..."))
+}
+
+func lintPages(sh *shell) error {
+	if !has("npm") {
+		if os.Getenv("TABRAFT_STRICT") != "" {
+			return errors.New("linting the pages needs npm")
+		}
+		sh.say("skip\tthe pages' linters: they need Node (https://nodejs.org)")
+		return nil
+	}
+	if err := sh.build(pageLinters); err != nil {
+		return err
+	}
+	modules := sh.abs("build/lint/node_modules")
+	return errors.Join(
+		sh.check("node", "build/lint/node_modules/typescript/bin/tsc", "--project", "www/tsconfig.json"),
+		sh.in("www").with("NODE_PATH="+modules).check("node", "../build/lint/node_modules/eslint/bin/eslint.js", "src"))
+}
+
+func lintWorkflows(sh *shell) error {
+	workflows, err := filepath.Glob(".github/workflows/*.yml")
+	if err := errors.Join(err, sh.build(actionlint)); err != nil {
+		return err
+	}
+	return sh.check(tool("actionlint"), workflows...)
+}

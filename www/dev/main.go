@@ -1,0 +1,108 @@
+// Command dev builds, serves, tests and lints tabraft. The Makefile forwards its targets to this program, and where
+// there is no make, as on Windows, it can be run directly from the top of the repository:
+//
+//	go run ./www/dev run ADDR=:8081
+//	go run ./www/dev test RUN=TestTranscripts
+//
+// `make help` describes the targets. A setting such as ADDR is an argument or an environment variable.
+//
+//	shell.go      runs commands, all with one set of Go flags
+//	artifact.go   builds a file again when the content of its inputs has changed
+//	programs.go   the WebAssembly programs and the lab's files
+//	site.go       the site, the program tabraft, the npm package and releases
+//	run.go        serves the first page while the rest is built
+//	inventory.go  finds the tests and the tiers that they declare
+//	tiers.go      what each tier runs and needs
+//	studies.go    long searches and measurements
+//	gotest.go     runs go test and prints its results
+//	lint.go       the linters
+//
+// The first page of a fresh clone waits for this program to compile, so it imports only a few standard packages.
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+var targets = map[string]func(*shell) error{
+	"run":         run,
+	"lab":         serveLab,
+	"build":       buildProgram,
+	"build-linux": buildForLinux,
+	"wasm":        func(sh *shell) error { return sh.build(tabProgram) },
+	"site":        writeSite,
+	"npm-files":   func(sh *shell) error { return sh.build(npmFiles) },
+	"packages":    func(sh *shell) error { return sh.build(npmPackage) },
+	"release":     release,
+	"clean":       clean,
+
+	"lint":       lint,
+	"lint-pages": lintPages,
+
+	"test":         tier("fast", testFast),
+	"test-pages":   tier("pages", testPages),
+	"test-long":    tier("long", testLong),
+	"test-lab":     tier("lab", testLab),
+	"test-race":    tier("race", testRace),
+	"test-js":      tier("js", testJS),
+	"test-browser": tier("browser", testBrowser),
+	"test-nightly": tier("nightly", testNightly),
+	"test-deploy":  tier("deploy", testDeploy),
+	"lab-broken":   tier("mutants", testMutants),
+	"model":        tier("model", testModels),
+	"soak":         tier("soak", soak),
+
+	"bench":         tier("bench", bench),
+	"bench-weak":    tier("bench", benchWeak),
+	"bench-network": tier("bench", benchNetwork),
+	"screenshot":    tier("screenshot", screenshot),
+}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop) // a second signal ends the program at once
+	if err := dev(ctx, os.Args[1:]); err != nil {
+		if ctx.Err() == nil && !errors.Is(err, errReported) {
+			fmt.Fprintln(os.Stderr, err)
+		}
+		os.Exit(1)
+	}
+}
+
+// errReported ends the program without a message, because the output already says what failed.
+var errReported = errors.New("failed")
+
+func dev(ctx context.Context, args []string) error {
+	var names []string
+	for _, arg := range args {
+		if name, value, ok := strings.Cut(arg, "="); ok {
+			os.Setenv(name, value)
+		} else {
+			names = append(names, arg)
+		}
+	}
+	if len(names) != 1 || targets[names[0]] == nil {
+		return fmt.Errorf("usage: go run ./www/dev TARGET [SETTING=value ...]\ntargets: %s",
+			strings.Join(slices.Sorted(maps.Keys(targets)), " "))
+	}
+	if !exists("www/dev") {
+		return errors.New("run this from the top folder of the repository")
+	}
+	sh, err := newShell(ctx)
+	if err != nil {
+		return err
+	}
+	return targets[names[0]](sh)
+}
+
+// setting returns a setting of the command line or the environment, or its default.
+func setting(name, byDefault string) string { return cmp.Or(os.Getenv(name), byDefault) }

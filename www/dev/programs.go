@@ -1,0 +1,99 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+// The files that pages load, besides those that www/pack bundles. A new one also needs its place in pageFiles.
+var (
+	tabProgram   = wasmProgram("tab", "./wasm", "raft/lab", "raft/stage", "raft/testdata")
+	stageProgram = wasmProgram("stage", "./wasm/stage", "raft/lab")
+
+	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
+	labCompiler = &artifact{
+		name: "compiler", doing: "compiling Go's compiler for the lab's page (about a minute, once)",
+		inputs:  []string{"www/compiler", "raft/lab/suite/golang"},
+		outputs: []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
+	}
+	labPackages = &artifact{
+		name: "lab", doing: "compiling the lab's packages", inputs: labSources,
+		outputs: []string{"build/packages.wasm", "build/base.wasm", "build/first.wasm", "build/lab.json",
+			"build/shards.wasm", "build/shardkv1.wasm"},
+		step: compilerStep("packages", "build"),
+	}
+	labBugs = &artifact{
+		name: "bugs", doing: "recording runs of Rafts with bugs", inputs: labSources,
+		outputs: []string{"build/bugs.json"}, step: compilerStep("bugs", "build/bugs.json"),
+	}
+	labExam = &artifact{
+		name: "exam", doing: "writing the lab's questions", inputs: labSources,
+		outputs: []string{"build/exam.json"}, step: compilerStep("exam", "build/exam.json"),
+	}
+	labSources = []string{"raft/lab", "www/compiler"}
+
+	// pageFiles are in the order in which `make run` builds them.
+	pageFiles = []*artifact{
+		tabProgram, stageProgram, wasmProgram("labroom", "./wasm/labroom"), wasmProgram("labfiles", "./wasm/labfiles"),
+		labCompiler, labPackages, labBugs, labExam,
+	}
+)
+
+// wasmProgram returns the artifact build/NAME.wasm. It does not depend on the folders in except.
+func wasmProgram(name, pkg string, except ...string) *artifact {
+	out := "build/" + name + ".wasm"
+	return &artifact{
+		name: name, doing: "compiling " + pkg + " for the browser", outputs: []string{out},
+		inputs: []string{"go.mod", "raft", "signaling", "wasm"},
+		except: slices.Concat(except, []string{"raft/bench", "raft/mutation", "raft/server", "raft/sim"}),
+		step: func(sh *shell) error {
+			js, err := sh.forBrowser()
+			if err != nil {
+				return err
+			}
+			return js.run("go", "build", "-ldflags=-s -w", "-o", out, pkg)
+		},
+	}
+}
+
+func compilerStep(step, out string) func(*shell) error {
+	return func(sh *shell) error { return sh.run("go", "run", "./www/compiler", step, out) }
+}
+
+// forBrowser returns a shell that compiles for GOOS=js, with the stand-ins of wasm/pion in place of large parts of
+// pion: wasm/pion/ice says why. The newer encoding/json of Go 1.27 would add a sixth to what a tab loads.
+func (sh *shell) forBrowser() (*shell, error) {
+	modules, err := filepath.Glob("wasm/pion/*/go.mod")
+	if err != nil {
+		return nil, err
+	}
+	replace := ""
+	for _, file := range modules {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		module := regexp.MustCompile(`module \S+`).FindString(string(text))[len("module "):]
+		replace += fmt.Sprintf("replace %s => ../%s\n", module, filepath.ToSlash(filepath.Dir(file)))
+	}
+	return sh.with("GOOS=js", "GOARCH=wasm", "GOEXPERIMENT=nojsonv2").inWorkspace("build/browser.work", replace)
+}
+
+// inWorkspace writes a workspace file with some replace directives, and returns a shell that uses it.
+func (sh *shell) inWorkspace(file, replace string) (*shell, error) {
+	text, err := os.ReadFile("go.mod")
+	if err != nil {
+		return nil, err
+	}
+	versions := ""
+	for _, line := range regexp.MustCompile(`(?m)^(go|toolchain) \S+`).FindAllString(string(text), -1) {
+		versions += line + "\n"
+	}
+	return sh.with("GOWORK=" + sh.abs(file)), writeFile(file, versions+"use ..\n"+replace)
+}
+
+// wasmExec returns the path of Go's script that loads a WebAssembly program.
+func (sh *shell) wasmExec() string { return filepath.Join(sh.goroot, "lib", "wasm", "wasm_exec.js") }

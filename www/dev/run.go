@@ -1,0 +1,127 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// run serves the first page as soon as it can, and builds the other pages meanwhile. The server is built with the tag
+// live, so it reads www/dist again whenever that has been packed.
+func run(sh *shell) error {
+	first := !exists(quickSite.stamp())
+	programs := []string{"./signaling/cmd/tabraft"}
+	if first { // a small build of www/pack, without brotli and the manual, compiles sooner
+		programs = append(programs, "./www/pack")
+	}
+	if err := sh.buildLive("build/run/", programs...); err != nil {
+		return err
+	}
+	later := slices.DeleteFunc(slices.Clone(pageFiles), sh.upToDate)
+	var err error
+	switch {
+	case first:
+		err = sh.run(executable("build/run/pack", runtime.GOOS), sh.packArguments(later, "-fast")...)
+	case len(later) > 0:
+		err = sh.packWithout(later)
+	default:
+		err = sh.build(sh.anySite())
+	}
+	if err != nil {
+		return err
+	}
+
+	background := *sh
+	var stop context.CancelFunc
+	background.ctx, stop = context.WithCancel(sh.ctx)
+	return together(func() error {
+		defer stop()
+		return sh.serve(executable("build/run/tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
+	}, func() error {
+		background.buildRest(later)
+		return nil
+	})
+}
+
+// buildLive builds what the first page needs: tab.wasm, and programs with the tag live, which go into a folder.
+func (sh *shell) buildLive(folder string, programs ...string) error {
+	tags := "live"
+	if os.Getenv("TABRAFT_BUS") != "" {
+		tags += ",bus"
+	}
+	sh.say("building the server (about a minute the first time)")
+	return together(func() error { return sh.build(tabProgram) }, func() error {
+		return sh.run("go", append([]string{"build", "-tags", tags, "-ldflags=-s -w", "-o", folder}, programs...)...)
+	})
+}
+
+// packWithout packs the site with the pages that do not need the artifacts in later.
+func (sh *shell) packWithout(later []*artifact) error {
+	if err := writeFile(quickSite.stamp(), "incomplete\n"); err != nil {
+		return err
+	}
+	return sh.run("go", append([]string{"run", "./www/pack"}, sh.packArguments(later, "-fast")...)...)
+}
+
+// buildRest builds the artifacts in later with a low priority, packs the site after each, and says what is ready.
+func (sh *shell) buildRest(later []*artifact) {
+	var log bytes.Buffer
+	quiet := *sh
+	quiet.out, quiet.err, quiet.nice = &log, &log, true
+	if len(later) > 0 {
+		sh.say("tabraft: the other pages are being built; the first time, the lab takes some minutes")
+	}
+	var err error
+	for i, a := range later {
+		if err = quiet.build(a); err == nil && i+1 < len(later) {
+			err = quiet.packWithout(later[i+1:])
+		}
+		if err != nil {
+			break
+		}
+		if a == stageProgram {
+			sh.say("tabraft: the lessons and the manual are ready")
+		}
+	}
+	if err == nil {
+		err = quiet.build(sh.anySite())
+	}
+	// With a Go that the lab does not know, www/compiler writes the reason in place of the lab's files.
+	lab, _ := os.ReadFile("build/lab.json")
+	switch {
+	case sh.ctx.Err() != nil:
+	case err != nil:
+		sh.say("%s%v\ntabraft: some pages could not be built", log.String(), err)
+	case !strings.HasPrefix(string(lab), "{"):
+		sh.say("%s", lab)
+	case len(later) > 0:
+		sh.say("tabraft: the lab is ready, and so are all other pages")
+	}
+}
+
+// serve runs a server until it ends or this program is interrupted.
+func (sh *shell) serve(server string, args ...string) error {
+	c := sh.command(server, args...)
+	// Ctrl-C reaches the server directly, and a second signal would cut its graceful shutdown short. Only a SIGTERM,
+	// which was sent to this program alone, is passed on.
+	c.Cancel = func() error {
+		if strings.Contains(context.Cause(sh.ctx).Error(), os.Interrupt.String()) {
+			return nil
+		}
+		return c.Process.Signal(syscall.SIGTERM)
+	}
+	err := c.Run()
+	switch exit := (*exec.ExitError)(nil); {
+	case sh.ctx.Err() != nil:
+		return nil
+	case errors.As(err, &exit):
+		return errReported
+	}
+	return err
+}

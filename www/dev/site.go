@@ -1,0 +1,186 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+const seededScript = "raft/lab/suite/seeded/seeded.js"
+
+var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/pack", "www/site"}
+
+// The site in www/dist, which the program embeds. Both have one stamp, because they write the same files.
+var (
+	bestSite  = site("packing the site (compressing well takes a minute the first time)")
+	quickSite = site("packing the site", "-fast")
+)
+
+func site(doing string, flags ...string) *artifact {
+	return &artifact{
+		name: "site", doing: doing, needs: pageFiles, inputs: append([]string{seededScript}, siteSources...),
+		settings: flags, outputs: []string{"www/dist/index.html.gz"},
+		step: func(sh *shell) error { return sh.pack(flags...) },
+	}
+}
+
+// anySite returns the site that is cheapest to have, where its compression does not matter.
+func (sh *shell) anySite() *artifact {
+	if sh.upToDate(bestSite) {
+		return bestSite
+	}
+	return quickSite
+}
+
+// packArguments returns the arguments of www/pack. The pages that need the artifacts in later say that they are still
+// being built.
+func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
+	return slices.Concat(flags, []string{"-later", strings.Join(outputsOf(later), " ")},
+		outputsOf(pageFiles), []string{sh.wasmExec(), seededScript})
+}
+
+func (sh *shell) pack(flags ...string) error {
+	return sh.run("go", append([]string{"run", "./www/pack"}, sh.packArguments(nil, flags...)...)...)
+}
+
+// packPlain writes the site as plain files. PACK=-fast compresses quickly.
+func (sh *shell) packPlain(folder, signal string) error {
+	if err := sh.build(pageFiles...); err != nil {
+		return err
+	}
+	return sh.pack(append(strings.Fields(os.Getenv("PACK")), "-plain", "-signal", signal, "-out", folder)...)
+}
+
+func writeSite(sh *shell) error {
+	folder, signal := fromHome(setting("DIR", "public")), os.Getenv("SIGNAL")
+	if err := sh.packPlain(folder, signal); err != nil {
+		return err
+	}
+	sh.say("The site is in %s: copy it to any web server, below any path.", folder)
+	if signal == "" {
+		sh.say("Its clusters are made of the tabs of one browser. SIGNAL=https://host/ of a tabraft serve " +
+			"connects computers, and so does an MQTT broker.")
+	}
+	return nil
+}
+
+// fromHome expands ~/ in a path, which not every shell does after "NAME=".
+func fromHome(path string) string {
+	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(path, "~/") {
+		return filepath.Join(home, path[2:])
+	}
+	return path
+}
+
+// program is the path of tabraft for this computer.
+var program = executable("build/tabraft", runtime.GOOS)
+
+// buildProgram builds tabraft, for the system that GOOS and GOARCH name.
+func buildProgram(sh *shell) error {
+	goos, goarch := setting("GOOS", runtime.GOOS), setting("GOARCH", runtime.GOARCH)
+	return sh.link(bestSite, executable("build/tabraft", goos), "GOOS="+goos, "GOARCH="+goarch)
+}
+
+// buildForLinux builds the program that Gradescope's machines run.
+func buildForLinux(sh *shell) error {
+	return sh.link(sh.anySite(), "build/tabraft-linux-amd64", "GOOS=linux", "GOARCH=amd64")
+}
+
+// link builds tabraft with a site in it. `tabraft version` names the commit if git knows it.
+func (sh *shell) link(site *artifact, out string, env ...string) error {
+	if err := sh.build(site); err != nil {
+		return err
+	}
+	sh.say("building %s", out)
+	args := []string{"build", "-o", out}
+	git := sh.command("git", "rev-parse", "HEAD")
+	if git.Stdout, git.Stderr = nil, nil; git.Run() == nil {
+		args = append(args, "-buildvcs=true")
+	}
+	return sh.with(env...).run("go", append(args, "./signaling/cmd/tabraft")...)
+}
+
+// serveLab serves the lab with the Raft in the folder RAFT.
+func serveLab(sh *shell) error {
+	if err := sh.link(sh.anySite(), program); err != nil {
+		return err
+	}
+	args := []string{"lab", "serve"}
+	if address := os.Getenv("ADDR"); address != "" {
+		args = append(args, "-addr", address)
+	}
+	return sh.serve(program, append(args, setting("RAFT", "raft/lab/textbook"))...)
+}
+
+var npmFiles = &artifact{
+	name: "npm", doing: "packing the module for npm", needs: []*artifact{tabProgram}, inputs: siteSources,
+	outputs: []string{"build/npm"},
+	step: func(sh *shell) error {
+		return sh.run("go", "run", "./www/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec())
+	},
+}
+
+var npmPackageSources = []string{"package.json", "README.md", "LICENSE"}
+
+// npmPackage has built files and no scripts, because npm warns about packages that run something when installed.
+var npmPackage = &artifact{
+	name: "package", doing: "making build/packages/tabraft.tgz", needs: []*artifact{npmFiles},
+	inputs: npmPackageSources, outputs: []string{"build/packages/tabraft.tgz"},
+	step: func(sh *shell) error {
+		if !has("npm") {
+			return errors.New("npm makes the package: install Node")
+		}
+		const staged = "build/packages/staged"
+		err := cmp.Or(os.RemoveAll(staged), os.CopyFS(staged+"/build/npm", os.DirFS("build/npm")))
+		for _, name := range npmPackageSources {
+			text, unread := os.ReadFile(name)
+			err = cmp.Or(err, unread, writeFile(staged+"/"+name, string(text)))
+		}
+		if err := cmp.Or(err, sh.in(staged).run("npm", "pkg", "delete", "scripts")); err != nil {
+			return err
+		}
+		name, err := sh.in(staged).output("npm", "pack", "--silent")
+		if err != nil {
+			return err
+		}
+		return os.Rename(staged+"/"+name, "build/packages/tabraft.tgz")
+	},
+}
+
+func release(sh *shell) error {
+	args := []string{"run", "./www/release", "-tag", os.Getenv("TAG"), "-module", os.Getenv("MODULE")}
+	if err := sh.run("go", append(args, "-check")...); err != nil {
+		return err
+	}
+	embedded := bestSite
+	if os.Getenv("PACK") == "-fast" {
+		embedded = sh.anySite()
+	}
+	if err := cmp.Or(os.RemoveAll("build/release"), os.RemoveAll("build/site")); err != nil {
+		return err
+	}
+	if err := sh.build(embedded, npmPackage); err != nil {
+		return err
+	}
+	if err := sh.packPlain("build/site", ""); err != nil {
+		return err
+	}
+	if platforms := os.Getenv("PLATFORMS"); platforms != "" {
+		args = append(args, "-platforms", platforms)
+	}
+	return sh.run("go", append(args, "-site", "build/site")...)
+}
+
+func clean(*shell) error {
+	built, err := filepath.Glob("www/dist/*")
+	for _, path := range append(built, "build", "www/e2e/traces") {
+		if filepath.Base(path) != ".gitkeep" {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
+	}
+	return err
+}

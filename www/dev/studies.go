@@ -1,0 +1,63 @@
+package main
+
+// This file has the targets that run a part of the nightly tier, or a measurement, and print all output.
+
+import (
+	"os"
+	"path"
+	"strings"
+)
+
+// testMutants runs every Raft and service with a bug, the correct variants, and the wrong answers to the gaps.
+func testMutants(r *testRun) error {
+	r.verbose = true
+	for _, folder := range []string{"raft/lab/broken", "raft/lab/broken/services", "raft/lab/gaps"} {
+		flags := []string{"-count=1", "-timeout=3h"}
+		if folder == "raft/lab/broken" {
+			flags = append(flags, strings.Fields(os.Getenv("UPDATE"))...)
+		}
+		tests := r.choose(func(t test) bool { return path.Dir(t.file) == folder && native("lab", "nightly")(t) })
+		if err := r.goTest(r.shell, tests, flags...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// one returns the test with a name. RUN selects among its subtests, and parts is its default.
+func (r *testRun) one(name, parts string) []test {
+	r.verbose, r.pattern = true, "^"+name+"$/"+setting("RUN", parts)
+	return r.choose(func(test) bool { return true })
+}
+
+func testModels(r *testRun) error {
+	return r.goTest(r.shell, r.one("TestModelWide", ""), "-count=1", "-timeout=3h")
+}
+
+func soak(r *testRun) error {
+	r.freshSeed()
+	return r.inBrowsers(r.one("TestSoak", ""), r.anySite(), "TABRAFT_LONG=1", "MINUTES="+setting("MINUTES", "10"))
+}
+
+func bench(r *testRun) error {
+	return r.inBrowsers(r.one("TestBench", ""), bestSite, "TABRAFT_BENCH=1")
+}
+
+// benchWeak measures with Chromium held to a half and a quarter of a core.
+func benchWeak(r *testRun) error {
+	tests := r.one("TestBench", "^(start|join|lesson|lab|together)$")
+	for _, percent := range []string{"50", "25"} {
+		if err := r.inBrowsers(tests, bestSite, "TABRAFT_BENCH=1", "TABRAFT_PROCESSOR="+percent); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func benchNetwork(r *testRun) error {
+	return r.inBrowsers(r.one("TestBenchNetwork", ""), bestSite, "TABRAFT_BENCH=1")
+}
+
+func screenshot(r *testRun) error {
+	return r.inBrowsers(r.one("TestScreenshot", ""), r.anySite(), "TABRAFT_SHOT="+r.abs("www/screenshot.png"))
+}

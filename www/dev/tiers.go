@@ -1,0 +1,289 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+var (
+	// racePackages run again with the race detector. In the others one thing happens at a time, or they use these.
+	racePackages = []string{
+		"raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server",
+		"raft/lab/labrpc", "raft/lab/room", "raft/lab/textbook",
+		"signaling", "signaling/client", "signaling/relay",
+		"wasm/browser", "wasm/labroom", "wasm/mesh", "wasm/tab", "www/command",
+	}
+	// jsPackages run again under GOOS=js in Node, because they run in pages and need no browser.
+	jsPackages = []string{
+		"raft", "raft/kv", "raft/node", "raft/sim", "raft/stage", "raft/wire",
+		"raft/lab/labgob", "raft/lab/labrpc", "raft/lab/tester", "signaling/client",
+	}
+)
+
+// The projects in which the browser tests install the npm package, and the package managers that people have.
+var (
+	npmProject = npmInstall("project", "vite@8.4.4", "vite7@npm:vite@7.3.8", "webpack@5.114.1", "webpack-cli@7.3.3",
+		"react@19.3.1", "react-dom@19.3.1", "yjs@13.6.33")
+	npmManagers = npmInstall("managers", "npm10@npm:npm@10.9.11", "npm11@npm:npm@11.21.3", "npm12@npm:npm@12.2.3",
+		"pnpm@12.30.1")
+)
+
+// native returns a condition for the tests of the main module that are in one of the tiers.
+func native(tiers ...string) func(test) bool {
+	return func(t test) bool { return t.module == "." && slices.Contains(tiers, t.tier) }
+}
+
+// inBrowser is like native for the tests that drive browsers.
+func inBrowser(tiers ...string) func(test) bool {
+	return func(t test) bool { return t.module == browserModule && slices.Contains(tiers, t.tier) }
+}
+
+// missing skips a part that needs a program which is not installed. With TABRAFT_STRICT, as in CI, the part fails.
+func (r *testRun) missing(part, advice string) error {
+	if os.Getenv("TABRAFT_STRICT") != "" {
+		r.failed = append(r.failed, part+": "+advice)
+		return nil
+	}
+	r.skipped++
+	r.say("skip\t%s: %s", part, advice)
+	return nil
+}
+
+func testFast(r *testRun) error {
+	if err := r.goTest(r.shell, r.choose(native("fast"))); err != nil {
+		return err
+	}
+	if r.folder == "" {
+		if err := testPages(r); err != nil {
+			return err
+		}
+	}
+	return smoke(r)
+}
+
+func testLong(r *testRun) error { return r.goTest(r.shell, r.choose(native("long"))) }
+
+// testLab does not use Go's cache of results, which does not see the sources that these tests compile.
+func testLab(r *testRun) error { return r.goTest(r.shell, r.choose(native("lab")), "-count=1") }
+
+// testPages runs the pages' unit tests in Node. RUN selects files.
+func testPages(r *testRun) error {
+	files, err := pageTests()
+	selected := regexp.MustCompile(r.pattern)
+	files = slices.DeleteFunc(files, func(name string) bool { return !selected.MatchString(name) })
+	if err != nil || len(files) == 0 {
+		return err
+	}
+	if !has("node") {
+		return r.missing("the pages' unit tests", "they need Node (https://nodejs.org)")
+	}
+	const out = "build/www-test"
+	if err := os.RemoveAll(out); err != nil {
+		return err
+	}
+	// `go run` reuses the esbuild that was compiled for www/pack, while `go tool` ignores GOFLAGS and compiles it again.
+	if err := r.run("go", append([]string{"run", "github.com/evanw/esbuild/cmd/esbuild", "--bundle", "--charset=utf8",
+		"--target=es2022", "--log-level=warning", "--platform=node", "--format=esm", "--out-extension:.js=.mjs",
+		"--outbase=www", "--outdir=" + out}, files...)...); err != nil {
+		return err
+	}
+	args := []string{"--test", "--test-reporter=tap", "--test-concurrency=" + strconv.Itoa(runtime.NumCPU())}
+	for _, file := range files {
+		args = append(args, out+strings.TrimSuffix(strings.TrimPrefix(file, "www"), ".ts")+".mjs")
+	}
+	// These tests need no certificates, and Node would load the extra ones again for each file.
+	tap, err := r.with("NODE_EXTRA_CA_CERTS=").output("node", args...)
+	passed := len(regexp.MustCompile(`(?m)^ *ok \d+`).FindAllString(tap, -1))
+	failures := regexp.MustCompile(`(?ms)^ *not ok \d+ - ([^\n]*)\n.*?^ *\.\.\.$`).FindAllStringSubmatch(tap, -1)
+	r.passed += passed
+	for _, failure := range failures {
+		r.say("%s", failure[0])
+		r.failed = append(r.failed, "www: "+failure[1])
+	}
+	switch {
+	case len(failures) > 0:
+		r.say("FAIL\twww: the pages' unit tests")
+	case err != nil || passed == 0:
+		r.say("%s", tap)
+		r.failed = append(r.failed, "www: node --test")
+	default:
+		r.say("ok  \twww: %d unit tests of the pages", passed)
+	}
+	return nil
+}
+
+// smoke runs the fast tier's test in a browser. It needs only the first page, which is packed beside a server of its
+// own, so that a `make run` in another terminal keeps its site.
+func smoke(r *testRun) error {
+	const part, folder = "the smoke test in a browser", "build/smoke/"
+	tests := r.choose(inBrowser("fast"))
+	if len(tests) == 0 {
+		return nil
+	}
+	sh, advice := r.withChromium()
+	if advice != "" {
+		return r.missing(part, advice)
+	}
+	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", "./www/pack"); err != nil {
+		return err
+	}
+	arguments := sh.packArguments(pageFiles[1:], "-fast", "-out", folder+"www/dist", "-cache", folder+"cache")
+	if err := sh.run(folder+"pack", arguments...); err != nil {
+		return err
+	}
+	return r.goTest(sh.with("TABRAFT_BIN="+sh.abs(folder+"tabraft")), tests)
+}
+
+// withChromium returns a shell that names the browser for the tests, or else says what to do.
+func (r *testRun) withChromium() (_ *shell, advice string) {
+	if runtime.GOOS == "windows" {
+		return nil, "the browser tests run on Linux and macOS only"
+	}
+	home, _ := os.UserHomeDir()
+	browser := findChromium(os.Getenv("TABRAFT_CHROMIUM"), "/Applications", filepath.Join(home, "Applications"))
+	if browser == "" {
+		return nil, "no Chrome or Chromium was found; install one, or name it in TABRAFT_CHROMIUM"
+	}
+	return r.with("TABRAFT_CHROMIUM=" + browser), ""
+}
+
+// findChromium returns the browser that the user has named, or else one in PATH or in a folder of macOS applications.
+func findChromium(named string, applications ...string) string {
+	candidates := []string{"chromium", "google-chrome", "google-chrome-stable", "chromium-browser"}
+	for _, folder := range applications {
+		for _, name := range []string{"Google Chrome", "Chromium"} {
+			candidates = append(candidates, filepath.Join(folder, name+".app", "Contents", "MacOS", name))
+		}
+	}
+	if i := slices.IndexFunc(candidates, has); named == "" && i >= 0 {
+		return candidates[i]
+	}
+	return named
+}
+
+// inBrowsers builds a site, the program and what else the tests need, and runs them.
+func (r *testRun) inBrowsers(tests []test, site *artifact, env ...string) error {
+	if len(tests) == 0 {
+		return nil
+	}
+	sh, advice := r.withChromium()
+	if advice != "" {
+		return r.missing("the browser tests", advice)
+	}
+	_, err := sh.forBrowser() // some tests compile packages in this workspace
+	if err := cmp.Or(err, sh.link(site, program)); err != nil {
+		return err
+	}
+	if has("npm") {
+		needs := []*artifact{npmPackage, npmProject}
+		if slices.ContainsFunc(tests, inBrowser("nightly")) {
+			needs = append(needs, npmManagers)
+		}
+		if err := sh.build(needs...); err != nil {
+			return err
+		}
+	}
+	return r.goTest(sh.with(env...), tests, "-timeout=24h")
+}
+
+func testBrowser(r *testRun) error { return r.inBrowsers(r.choose(inBrowser("browser")), r.anySite()) }
+
+// again returns the gating tests of some packages, for a tier that repeats them in another configuration.
+func (r *testRun) again(packages []string, tiers ...string) []test {
+	return r.choose(func(t test) bool { return native(tiers...)(t) && slices.Contains(packages, path.Dir(t.file)) })
+}
+
+func testRace(r *testRun) error {
+	compiler, err := r.output("go", "env", "CC")
+	if err != nil {
+		return err
+	}
+	if compiler, _, _ = strings.Cut(compiler, " "); !has(compiler) {
+		return r.missing("the race detector", "it needs a C compiler")
+	}
+	if err := r.build(pionWithoutRace); err != nil {
+		return err
+	}
+	sh, err := r.with("CGO_ENABLED=1").inWorkspace("build/race.work", "replace "+pion+" => ./webrtc\n")
+	if err != nil {
+		return err
+	}
+	return r.goTest(sh, r.again(racePackages, "fast", "long", "lab"), "-race", "-short")
+}
+
+const pion = "github.com/pion/webrtc/v3"
+
+// pion/webrtc 3.3.6 reads ICETransport.mux without its lock while it closes. That is harmless, as
+// TestClosedWhileConnecting shows, but the race detector would report it once in some hundred runs. So the race tier
+// uses a copy in which that line takes the value that was read under the lock.
+var pionWithoutRace = &artifact{
+	name: "webrtc", doing: "copying pion/webrtc", inputs: []string{"go.mod"}, outputs: []string{"build/webrtc/go.mod"},
+	step: func(sh *shell) error {
+		if err := sh.run("go", "mod", "download", pion); err != nil {
+			return err
+		}
+		original, err := sh.output("go", "list", "-m", "-f", "{{.Dir}}", pion)
+		if err := cmp.Or(err, os.RemoveAll("build/webrtc")); err != nil {
+			return err
+		}
+		text, err := os.ReadFile(filepath.Join(original, "icetransport.go"))
+		if err := cmp.Or(err, os.CopyFS("build/webrtc", os.DirFS(original))); err != nil {
+			return err
+		}
+		return writeFile("build/webrtc/icetransport.go", strings.ReplaceAll(string(text), "if t.mux != nil", "if mux != nil"))
+	},
+}
+
+func testJS(r *testRun) error {
+	if !has("node") {
+		return r.missing("the tests under GOOS=js", "they need Node (https://nodejs.org)")
+	}
+	js, err := r.forBrowser()
+	if err != nil {
+		return err
+	}
+	loader := filepath.Join(filepath.Dir(r.wasmExec()), "wasm_exec_node.js")
+	return r.goTest(js, r.again(jsPackages, "fast"), "-short", fmt.Sprintf(`-exec=node --stack-size=8192 "%s"`, loader))
+}
+
+// freshSeed replaces the fixed seed, unless SEED asks for one.
+func (r *testRun) freshSeed() {
+	r.seed = setting("SEED", strconv.Itoa(2+rand.N(1_000_000)))
+	r.say("SEED=%s repeats the random choices of this run", r.seed)
+}
+
+// testNightly runs all native tests with a fresh seed and in their long forms, and the nightly tests of all modules.
+func testNightly(r *testRun) error {
+	r.freshSeed()
+	tests := r.choose(func(t test) bool {
+		return native("fast", "long", "lab")(t) || t.tier == "nightly" && t.module != browserModule && t.module != deployModule
+	})
+	if err := r.goTest(r.shell, tests, "-count=1", "-timeout=5h"); err != nil {
+		return err
+	}
+	return errors.Join(r.inBrowsers(r.choose(inBrowser("nightly")), r.anySite()), testDeploy(r))
+}
+
+func testDeploy(r *testRun) error {
+	tests := r.choose(func(t test) bool { return t.module == deployModule })
+	if len(tests) == 0 {
+		return nil
+	}
+	if runtime.GOOS != "linux" {
+		return r.missing("the deployment tests", "they need Linux")
+	}
+	if err := r.link(r.anySite(), program); err != nil {
+		return err
+	}
+	return r.goTest(r.shell, tests)
+}
