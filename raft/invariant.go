@@ -19,7 +19,7 @@ func (c *Core) violated(format string, args ...any) {
 func (c *Core) CheckInvariants() {
 	last := c.log.lastIndex()
 	switch {
-	case c.log.base > c.SnapshotIndex() || c.SnapshotIndex() > c.commitIndex:
+	case c.log.base > c.SnapshotIndex() && !c.evicted || c.SnapshotIndex() > c.commitIndex:
 		c.violated("compacted up to %d, snapshot of %d, committed %d are out of order", c.log.base, c.SnapshotIndex(), c.commitIndex)
 	case c.lastApplied > c.commitIndex || c.commitIndex > last:
 		c.violated("applied %d, committed %d, last %d are out of order", c.lastApplied, c.commitIndex, last)

@@ -21,7 +21,7 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[Core](): "cfg broadcastTime now currentTerm votedFor log commitIndex lastApplied role leader " +
 		"leaderContact electionDeadline " +
 		"electionTimeout justWoke votes disconnected candidacy voteSeq peers heartbeatDeadline heartbeatAt termStart uncommittedBytes settledAt reads " +
-		"transfer configurations memberSince snapshot incoming saves out spare answered lastTicket",
+		"transfer configurations memberSince snapshot incoming evicted saves out spare answered lastTicket",
 	reflect.TypeFor[raftLog]():     "base baseTerm pieces",
 	reflect.TypeFor[saves]():       "issued durable durableIndex pending hard hardSeq index snapshot held",
 	reflect.TypeFor[pendingSave](): "lastIndex done",

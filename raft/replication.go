@@ -9,6 +9,8 @@ func (c *Core) replicate() {
 	news := false
 	for _, p := range c.peers {
 		switch {
+		case c.awaitsSnapshot(p):
+			continue
 		case p.snapshot != nil:
 			c.sendSnapshot(p)
 			continue
@@ -71,6 +73,8 @@ func (c *Core) sendAppend(p *progress) {
 // before p.next, as it checks every AppendEntries, so a lost message is noticed.
 func (c *Core) sendHeartbeat(p *progress) {
 	switch {
+	case c.awaitsSnapshot(p):
+		c.sendEvicted(p)
 	case p.snapshot != nil && p.snapshot != c.snapshot && (p.received == 0 || p.snapshot.Index < c.log.base):
 		c.beginSnapshot(p) // the old one has not begun to arrive, or the log starts after it
 	case p.snapshot != nil:

@@ -32,6 +32,7 @@ func mutants() []mutant {
 		{"quorum.go", quorumMutants},
 		{"membership.go", membershipMutants},
 		{"snapshot.go", snapshotMutants},
+		{"evict.go", evictMutants},
 		{"read.go", readMutants},
 		{"transfer.go", transferMutants},
 	} {

@@ -102,6 +102,9 @@ type worker struct {
 	goal         uint64        // followers should have this entry before the next snapshot
 	goalAt       time.Duration // when goal was the last applied entry
 	pruned       uint64        // files of snapshots before this index are removed
+	takeAgain    time.Duration // not before, after an error
+	steps        []uint64      // applied indexes that are not evicted yet: see evict.go
+	stepBytes    int           // applied since the last of them
 	fetch        *fetch        // of the leader's snapshot
 	fetchAgain   time.Duration // not before, after an error
 }
@@ -259,6 +262,7 @@ func (w *worker) collect(now time.Duration) {
 		w.endFetch()
 	}
 	w.snapshotIfDue(now)
+	w.evict(now)
 	if w.pruned < n.snapshots.durable {
 		w.prune()
 	}
@@ -289,7 +293,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 		case o.restored != nil:
 			emit()
 			n.restored(o.restored.Index, int(o.restored.size))
-			w.plan(int(o.restored.size))
+			n.planSnapshot(int(o.restored.size))
 			continue
 		case o.entry.Kind == raft.EntrySession:
 			w.settle(o)
@@ -298,6 +302,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 		}
 		n.applied, w.applied = o.entry.Index, append(w.applied, *o.entry)
 		n.snapshots.applied += entrySize(o.entry)
+		w.noteStep(o.entry.Index, entrySize(o.entry))
 	}
 	emit()
 	n.busy = len(outcomes) > 1

@@ -14,9 +14,8 @@ import (
 // between two entries, another goroutine writes the file (snapshot_file.go), and then the loop compacts the log.
 
 const (
-	// streamShare: a Streamer's next snapshot is due after entries of this fraction of its size. The entries are in
-	// memory until then, and a stream costs only background work.
-	streamShare = 4
+	// retryPause is the least time between a failed snapshot and the next one that a follower causes.
+	retryPause = 10 * time.Second
 	// leastPostponed is how many bytes of entries a leader keeps at least for a follower that is catching up.
 	leastPostponed = 64 << 20
 )
@@ -32,15 +31,7 @@ type Streamer interface {
 	RestoreStream(r io.Reader) error
 }
 
-// plan decides when to take the next snapshot, after one of size bytes.
-func (w *worker) plan(size int) {
-	if _, ok := w.machine.(Streamer); ok && w.sessionsSeen {
-		size /= streamShare
-	}
-	w.n.planSnapshot(size)
-}
-
-// snapshotIfDue begins a snapshot if a caller of Snapshot waits for one, or if enough was applied.
+// snapshotIfDue begins a snapshot if a caller of Snapshot or a follower waits for one, or if enough was applied.
 func (w *worker) snapshotIfDue(now time.Duration) {
 	s := &w.n.snapshots
 	if len(s.waiting) > 0 {
@@ -49,6 +40,7 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 	switch {
 	case w.taking:
 	case slices.ContainsFunc(s.waiting, func(q snapshotWaiter) bool { return q.index > s.index }),
+		now >= w.takeAgain && w.n.core.NeedsSnapshot(),
 		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postpones(now):
 		w.snapshot()
 	}
@@ -115,14 +107,15 @@ func (w *worker) compact(index uint64, data []byte, external bool, size, covered
 	switch {
 	case errors.Is(err, raft.ErrCompacted): // the leader's snapshot came meanwhile
 		s.index, w.pruned = n.core.SnapshotIndex(), 0
-		w.plan(size)
+		n.planSnapshot(size)
 	case err != nil:
 		n.snapshotFailed(fmt.Errorf("taking a snapshot up to entry %d: %w", index, err))
-		n.planSnapshot(max(min(2*s.due, maxBacklog), size/streamShare))
+		n.planSnapshot(max(min(2*s.due, maxBacklog), size/4))
+		w.takeAgain = n.now() + retryPause
 	default:
 		since := max(0, s.applied-covered)
 		n.compacted(index, size)
-		w.plan(size)
+		n.planSnapshot(size)
 		s.applied = since
 	}
 }

@@ -191,6 +191,40 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 	})
 }
 
+func TestStreamersLogLeavesMemory(t *testing.T) {
+	tier.Long(t)
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.stream = true
+		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
+		c.three()
+		const size = 150_000
+		write := func(name string, count int) {
+			for i := range count {
+				c.propose(c.leader(), fmt.Sprint(name, i, strings.Repeat("x", size)))
+			}
+		}
+		away := c.aFollower()
+		away.crash()
+		write("while away", 80)
+		c.start(away.id)
+		if c.agreed(); away.machine.restores() > 0 {
+			t.Error("the leader has not kept the log for a follower that was away")
+		}
+		write("together", 10)
+		for _, s := range c.running() {
+			if st := s.Status(); (st.LastIndex-st.FirstIndex)*size > leastKept+2*evictStep || st.SnapshotIndex > 0 {
+				t.Errorf("server %d has the entries %d to %d", s.id, st.FirstIndex, st.LastIndex)
+			}
+		}
+		away.crash()
+		c.start(away.id) // its storage has all entries
+		joiner := c.start(4)
+		if all := c.agreed(); len(all) != 90 || joiner.machine.restores() != 1 || away.machine.restores() > 0 {
+			t.Errorf("%d commands, %d and %d restores", len(all), joiner.machine.restores(), away.machine.restores())
+		}
+	})
+}
+
 func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 	for name, damage := range map[string]func(files map[string][]byte, name string){
 		"a flipped bit":   func(files map[string][]byte, name string) { files[name][3*blockSize] ^= 1 },

@@ -1,0 +1,37 @@
+package raft
+
+// evict.go: keeps the log out of memory between two snapshots. Snapshots of a large state must be rare, because each
+// writes the whole state, so the log between them is large, too. A driver may evict applied entries, which only
+// storage has afterwards. A follower that needs one of them waits until the driver has taken a new snapshot.
+
+// Evict deletes the entries up to index from memory, as far as they are applied and durable. The driver must then
+// take a snapshot of a later index whenever NeedsSnapshot says so.
+func (c *Core) Evict(index uint64) {
+	index = min(index, c.lastApplied, c.saves.durableIndex)
+	if index > c.log.base && c.saves.snapshot == nil { // the save of a snapshot has all entries after it
+		c.log.compact(index)
+		c.evicted = true
+	}
+}
+
+// NeedsSnapshot reports whether a follower that answers this leader needs evicted entries.
+func (c *Core) NeedsSnapshot() bool {
+	for _, p := range c.peers {
+		if c.awaitsSnapshot(p) && !c.silent(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitsSnapshot reports whether neither the log nor the latest snapshot can bring a follower up to date.
+func (c *Core) awaitsSnapshot(p *progress) bool {
+	return p.next <= c.log.base && c.SnapshotIndex() < c.log.base
+}
+
+// sendEvicted is the heartbeat for a follower that awaits a snapshot. It asks about the oldest entry that we know.
+func (c *Core) sendEvicted(p *progress) {
+	p.probe()
+	c.send(Message{Type: AppendEntries, To: p.id, Term: c.currentTerm, Round: c.reads.round,
+		LogIndex: c.log.base, LogTerm: c.log.baseTerm, Commit: c.commitIndex})
+}

@@ -1,0 +1,51 @@
+package raft
+
+import (
+	"testing"
+
+	"tabraft/raft/must"
+)
+
+func TestFollowerThatNeedsEvictedEntriesWaitsForASnapshot(t *testing.T) {
+	c := lead(t, testConfig(), 3)
+	for range 3 {
+		commitOne(t, c)
+	}
+	evicted := c.lastApplied - 1
+	c.Evict(evicted)
+	if c.CheckInvariants(); c.FirstIndex() != evicted+1 || c.NeedsSnapshot() && c.peer(3).next > evicted {
+		t.Fatalf("the log begins at %d", c.FirstIndex())
+	}
+	refuse := Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: c.peer(3).next - 1, Reject: true}
+	if ms := step(t, c, refuse); len(ms) > 0 || !c.NeedsSnapshot() {
+		t.Fatalf("it sends %v, and needs a snapshot: %t", ms, c.NeedsSnapshot())
+	}
+	if m := only(t, timeout(t, c), AppendEntries, 3); m.LogIndex != evicted || m.LogTerm != 2 {
+		t.Errorf("the heartbeat is %+v", m)
+	}
+	refuse.LogIndex = evicted
+	if ms := step(t, c, refuse); len(ms) > 0 {
+		t.Errorf("it answers the refusal with %v", ms)
+	}
+	must.Succeed(t, c.Compact(c.lastApplied, []byte("state")))
+	if m := only(t, drain(t, c), InstallSnapshot, 3); m.LogIndex != c.lastApplied || c.NeedsSnapshot() {
+		t.Errorf("it sends %+v", m)
+	}
+}
+
+func TestEvictKeepsWhatIsNotAppliedOrNotSaved(t *testing.T) {
+	c := lead(t, testConfig(), 3)
+	commitOne(t, c)
+	snapshot := c.lastApplied
+	commitOne(t, c)
+	propose(t, c, []byte("not committed"))
+	must.Succeed(t, c.Compact(snapshot, nil))
+	c.Evict(maxIndex)
+	if rd, _ := c.Ready(); len(rd.Save.Entries) != 2 {
+		t.Fatalf("the snapshot is saved with %v", rd.Save.Entries)
+	}
+	c.Evict(maxIndex)
+	if c.CheckInvariants(); c.FirstIndex() != c.log.lastIndex() {
+		t.Errorf("the log has the entries %d to %d", c.FirstIndex(), c.log.lastIndex())
+	}
+}

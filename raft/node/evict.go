@@ -1,0 +1,55 @@
+package node
+
+import (
+	"slices"
+	"time"
+)
+
+// evict.go: a Streamer's log is evicted from memory soon after it is applied (raft.Core.Evict), so that a server
+// needs little more memory than its state. A server keeps the newest entries, for followers that are a little behind
+// when it becomes the leader. A leader also keeps what its followers still lack: all of it for one that answers, and
+// a share of the state's size for one that is away.
+
+const (
+	// evictStep is how many bytes of entries are evicted together.
+	evictStep = 1 << 20
+	// A server keeps leastKept bytes of entries, or the state's size divided by keptShare if that is more. For a
+	// follower that is away these are leastPostponed and awayShare.
+	leastKept = 8 << 20
+	keptShare = 32
+	awayShare = 4
+)
+
+// streams reports whether snapshots are streamed, and so can be taken at any time and size.
+func (w *worker) streams() bool {
+	_, ok := w.machine.(Streamer)
+	return ok && w.sessionsSeen
+}
+
+// noteStep records the index of an applied entry after each evictStep.
+func (w *worker) noteStep(index uint64, size int) {
+	if w.stepBytes += size; w.stepBytes >= evictStep && w.streams() {
+		w.steps, w.stepBytes = append(w.steps, index), 0
+	}
+}
+
+func (w *worker) evict(now time.Duration) {
+	n, size := w.n, w.n.snapshots.size
+	last := len(w.steps) - 1 - max(leastKept, size/keptShare)/evictStep
+	if last < 0 || w.taking || n.snapshots.err != nil {
+		return
+	}
+	forAway := len(w.steps) - 1 - max(leastPostponed, size/awayShare)/evictStep
+	for _, p := range n.core.Status().Progress {
+		lacking, _ := slices.BinarySearch(w.steps, p.Match+1)
+		if now-p.LastHeard < n.electionTimeout() {
+			last = min(last, lacking-1)
+		} else {
+			last = min(last, max(lacking-1, forAway))
+		}
+	}
+	if last >= 0 {
+		n.core.Evict(w.steps[last])
+		w.steps = w.steps[last+1:]
+	}
+}
