@@ -40,6 +40,8 @@ type Package struct {
 	// Target is the GOOS and the GOARCH for which Build compiles, such as wasip1/wasm. Empty stands
 	// for those of this computer.
 	Target string
+	// Offline keeps Build from the network: it uses only modules that are already in Go's module cache.
+	Offline bool
 
 	copied bool // Open made a copy in Root
 }
@@ -217,6 +219,9 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 	}
 	if system, processor, ok := strings.Cut(p.Target, "/"); ok {
 		build.Env = append(build.Env, "GOOS="+system, "GOARCH="+processor)
+	}
+	if p.Offline { // modules that match GONOPROXY or GOPRIVATE would be fetched despite GOPROXY=off
+		build.Env = append(build.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
 	_, err = golang.Output(ctx, build)
 	return refused(err, file)
