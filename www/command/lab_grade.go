@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +34,7 @@ type gradeFlags struct {
 	count, parallel                                                          int
 	time                                                                     time.Duration
 	tells                                                                    tells.Plan
-	exam                                                                     bool
+	exam, download                                                           bool
 }
 
 // labGrade is `tabraft lab grade`.
@@ -86,8 +87,8 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	progress := newProgress(stderr)
 	o := grade.Options{
 		Points: points, Folder: filepath.Join(dir, grade.OutFolder), Host: []string{program}, Parallel: max(1, f.parallel), Lab: f.lab, Version: version(),
-		Tells: f.tells,
-		Said:  func(_ string, done, of int) { progress.show(done, of) },
+		Tells: f.tells, Download: f.download,
+		Said: func(_ string, done, of int) { progress.show(done, of) },
 	}
 	if f.results != "" {
 		ctx, stop := context.WithTimeout(ctx, f.time*9/10)
@@ -111,14 +112,22 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 			return err
 		}
 	}
-	fmt.Fprintf(stderr, "%d hand-ins, %d tests, %d runs of each. The first one takes longer, since Go compiles its own packages.\n", len(hands), len(points.Of), points.Runs)
+	fmt.Fprintf(stderr, "%d submissions, %d tests. The first one takes longer, because Go compiles its own packages.\n",
+		len(hands), len(points.Of))
 	all, stopped := grade.Grade(ctx, hands, o)
 	progress.clear()
 	if stopped != nil && !errors.Is(stopped, context.Canceled) {
 		return stopped
 	}
 	page := func(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
-	if err := grade.Write(dir, hands[:len(all)], all, o, page); err != nil {
+	var finished []*grade.Submission
+	for i, m := range all {
+		if m != nil {
+			finished = append(finished, hands[i])
+		}
+	}
+	all = slices.DeleteFunc(all, func(m *grade.Marks) bool { return m == nil })
+	if err := grade.Write(dir, finished, all, o, page); err != nil {
 		return err
 	}
 	if stopped != nil {
@@ -163,7 +172,7 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 }
 
 // writeExams writes a page with an exam for each person.
-func (f *gradeFlags) writeExams(ctx context.Context, hands []*grade.HandIn, o grade.Options, stdout io.Writer) error {
+func (f *gradeFlags) writeExams(ctx context.Context, hands []*grade.Submission, o grade.Options, stdout io.Writer) error {
 	sheets, others, err := grade.Exams(ctx, hands, o)
 	if err != nil {
 		return err
@@ -239,7 +248,7 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}
 	if f.count != 0 {
-		points.Runs = f.count
+		points.Runs, points.Adaptive = f.count, false
 	}
 	if points.Runs < 1 || points.Runs > grade.MaxRuns {
 		return nil, nil, fmt.Errorf("-count is from 1 to %d", grade.MaxRuns)

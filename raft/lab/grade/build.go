@@ -1,247 +1,80 @@
 package grade
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"fmt"
-	"io/fs"
-	"maps"
-	"os"
-	"path"
-	"path/filepath"
-	"slices"
-	"strings"
-	"time"
+	"regexp"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/suite/golang"
 )
 
-// build.go: chooses what counts of a hand-in, and builds it. Only Go files are read, and no links
-// are followed: they could lead to the hand-ins of others.
-
-// staged is the Raft that counts, or the service.
-type staged struct {
-	at    string            // its folder, in a copy
-	note  string            // says which attempt it is, if there are several
-	key   string            // a hash of its files
-	files map[string]string // the student's own files
-}
-
-// attempt is one of the Rafts of a person.
-type attempt struct {
-	name string // as the person sees it
-	at   string // in the copy
-	when time.Time
-}
-
-const (
-	// maxFiles bounds the Go files that are read of a person.
-	maxFiles = 20_000
-	// maxBytes bounds their size together, and that of an archive.
-	maxBytes = 64 << 20
-)
-
-// stage copies a person's files to dir, which it empties first, and chooses the Raft that counts: the
-// newest one. If service is not empty, it chooses a service of this kind.
-func stage(h *HandIn, dir string, service course.Kind) (*staged, error) {
-	if err := os.RemoveAll(dir); err != nil {
-		return nil, err
-	}
-	c := &copying{to: dir}
-	for _, p := range h.parts {
-		if err := c.add(p.at, p.name, p.when); err != nil {
-			return nil, err
-		}
-	}
-	all, err := c.attempts(service)
-	if err != nil {
-		return nil, err
-	}
-	what := "Rafts"
-	if service != "" {
-		what = "services"
-	}
-	last := all[len(all)-1]
-	s := &staged{at: last.at}
-	if len(all) > 1 {
-		if before := all[len(all)-2]; before.when.Equal(last.when) {
-			return nil, fmt.Errorf("there are %d %s of the same time, %s and %s: keep the one that counts",
-				len(all), what, before.name, last.name)
-		}
-		s.note = fmt.Sprintf("the last of %d %s counts: %s, of %s",
-			len(all), what, last.name, last.when.Format("2 January 15:04"))
-	}
-	if s.files, err = kit.Files(s.at); err != nil {
-		return nil, err
-	}
-	sum := sha256.New()
-	for _, name := range slices.Sorted(maps.Keys(s.files)) {
-		fmt.Fprintf(sum, "%q %q\n", name, s.files[name])
-	}
-	s.key = hex.EncodeToString(sum.Sum(nil)[:12])
-	return s, nil
-}
+// build.go: compiles a submission for the sandbox, and finds out who is at fault if that fails.
 
 // target is the GOOS and the GOARCH of the programs.
 const target = "wasip1/wasm"
 
-// build compiles the hand-in into a program for Host. If ours is set, tabraft's Raft is below a service.
-func (s *staged) build(ctx context.Context, program string, year course.Year, ours bool) error {
+// importPath is the path of a submission's module. Go initializes packages in the order of their paths, so the program
+// around a submission starts first, and reads what the submission must not know.
+const importPath = "your/raft"
+
+// build compiles a submission into a program for Host. If ours is set, tabraft's Raft is below a service.
+func (g *grading) build(ctx context.Context, s *staged, program string, ours bool) error {
+	// With an empty build cache, concurrent builds would each compile the standard library.
+	var err error
+	first := false
+	g.firstBuild.Do(func() { first, err = true, g.compile(ctx, s, program, ours) })
+	if !first {
+		err = g.compile(ctx, s, program, ours)
+	}
+	if err != nil {
+		return err
+	}
+	return golang.WriteFiles(program+dataSuffix, s.data)
+}
+
+func (g *grading) compile(ctx context.Context, s *staged, program string, ours bool) error {
 	p, err := kit.Copy(s.at, importPath)
 	if err != nil {
 		return err
 	}
 	defer p.Close()
-	p.Target, p.Labs, p.OnTextbook = target, year, ours
+	p.Target, p.OnTextbook, p.Offline = target, ours, !g.Download
+	if g.Points != nil {
+		p.Labs = g.Points.Year
+	}
 	return p.Build(ctx, program)
 }
 
-// importPath is the path of a hand-in's module. Go initializes packages in the order of their paths,
-// so the program around a hand-in begins before it, and reads what the hand-in must not know.
-const importPath = "your/raft"
-
-// copying copies the Go files of a person.
-type copying struct {
-	to    string
-	packs int // archives so far
-	files int
-	bytes int64
-	from  []attempt // the folders in to, each with what it was made from
-	bad   error     // the archives that cannot be read
+// notTheirs returns an error if a submission was not built for a reason on this computer, such as a missing Go.
+func (g *grading) notTheirs(ctx context.Context, err error) error {
+	switch built := (*kit.BuildError)(nil); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case !errors.As(err, &built):
+		return err
+	}
+	g.checkCompiler.Do(func() { g.cannotBuild = kit.CanBuild(ctx, target) })
+	return g.cannotBuild
 }
 
-// add copies a file or folder that the person has named so.
-func (c *copying) add(at, name string, when time.Time) error {
-	info, err := os.Lstat(at)
+var (
+	// missingModule matches the go command's errors about a module that it could not get.
+	missingModule = regexp.MustCompile(`GOPROXY=off|GOVCS disallows|dial tcp|: reading https?://`)
+	// systemOnly matches the compiler's errors about code that needs an operating system.
+	systemOnly = regexp.MustCompile(`undefined: (syscall|unix|windows)\.|build constraints exclude all Go files`)
+)
+
+// notBuilt records why a submission cannot be built. If it may well build on the student's computer, its grade is left
+// empty.
+func (m *Marks) notBuilt(err error) {
+	m.Why, m.Tests = err.Error(), nil
 	switch {
-	case err != nil:
-		return err
-	case info.Mode().IsRegular():
-		return c.file(at, name, when)
-	case !info.IsDir():
-		return nil
+	case missingModule.MatchString(m.Why):
+		m.Why = "it needs a Go module that is not on the grading computer\n" + m.Why
+		m.Decide = "grade again with -download, which lets Go fetch the modules that submissions name"
+	case systemOnly.MatchString(m.Why):
+		m.Why = "it uses system calls that the sandbox does not have\n" + m.Why
+		m.Decide = "remove those calls from the submission and grade again, or read it and run tabraft lab run"
 	}
-	return filepath.WalkDir(at, func(inside string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case inside != at && (strings.HasPrefix(d.Name(), ".") || d.Name() == "__MACOSX"):
-			if d.IsDir() {
-				return fs.SkipDir
-			}
-			return nil
-		case !d.Type().IsRegular():
-			return nil
-		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		below, err := filepath.Rel(at, inside)
-		if err != nil {
-			return err
-		}
-		return c.file(inside, filepath.ToSlash(below), info.ModTime())
-	})
-}
-
-// file copies a Go file, or the Go files in an archive.
-func (c *copying) file(at, name string, when time.Time) error {
-	info, err := os.Stat(at)
-	if err != nil {
-		return err
-	}
-	base := path.Base(name)
-	if !isArchive(base) {
-		if path.Ext(base) != ".go" && base != "go.mod" && base != "go.sum" {
-			return nil
-		}
-		text, err := c.read(at, info.Size())
-		if err != nil {
-			return err
-		}
-		return c.write(filepath.Join("files", filepath.FromSlash(name)), text, when)
-	}
-	packed, err := c.read(at, info.Size())
-	if err != nil {
-		return err
-	}
-	files, err := student.Unpack(packed)
-	if err != nil { // another file may be the Raft
-		c.bad = errors.Join(c.bad, fmt.Errorf("%s: %w", name, err))
-		return nil
-	}
-	c.packs++
-	folder := fmt.Sprintf("archive %d", c.packs)
-	c.from = append(c.from, attempt{name: name, at: folder, when: when})
-	return fs.WalkDir(files, ".", func(inside string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		text, err := fs.ReadFile(files, inside)
-		if err != nil {
-			return err
-		}
-		return c.write(filepath.Join(folder, filepath.FromSlash(inside)), text, when)
-	})
-}
-
-func (c *copying) read(at string, size int64) ([]byte, error) {
-	c.files++
-	if c.bytes += size; c.bytes > maxBytes || c.files > maxFiles {
-		return nil, fmt.Errorf("it has more than %d MiB or %d files of Go", maxBytes>>20, maxFiles)
-	}
-	return os.ReadFile(at)
-}
-
-func (c *copying) write(name string, text []byte, when time.Time) error {
-	name = filepath.Join(c.to, name)
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return err
-	}
-	if err := os.WriteFile(name, text, 0o644); err != nil {
-		return err
-	}
-	return os.Chtimes(name, when, when)
-}
-
-// attempts returns the Rafts in the copy, or the services of a kind, the newest last.
-func (c *copying) attempts(service course.Kind) ([]attempt, error) {
-	var all []attempt
-	for _, from := range append(c.from, attempt{at: "files"}) {
-		top := filepath.Join(c.to, from.at)
-		if _, err := os.Stat(top); err != nil {
-			continue
-		}
-		found, _ := student.Rafts(os.DirFS(top))
-		if service != "" {
-			found = student.Services(os.DirFS(top), service)
-		}
-		for _, folder := range found {
-			a := attempt{name: path.Join(from.name, folder), at: filepath.Join(top, filepath.FromSlash(folder))}
-			files, err := os.ReadDir(a.at)
-			if err != nil {
-				return nil, err
-			}
-			for _, f := range files {
-				if info, err := f.Info(); err == nil && info.ModTime().After(a.when) {
-					a.when = info.ModTime()
-				}
-			}
-			all = append(all, a)
-		}
-	}
-	if len(all) == 0 && service != "" {
-		return nil, cmp.Or(c.bad, fmt.Errorf("there is no package like the course's %s", service))
-	}
-	if len(all) == 0 {
-		return nil, cmp.Or(c.bad, student.ErrNoRaft)
-	}
-	slices.SortStableFunc(all, func(a, b attempt) int { return a.when.Compare(b.when) })
-	return all, nil
 }

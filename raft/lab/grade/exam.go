@@ -1,14 +1,15 @@
 package grade
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"tabraft/raft/lab/exam"
+	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/textbook"
 )
 
@@ -28,13 +29,12 @@ type Sheet struct {
 
 // Exams makes an exam for each person. others has the names of those whose Raft does not offer enough questions: they
 // get questions about the textbook's.
-func Exams(ctx context.Context, hands []*HandIn, o Options) (sheets []Sheet, others []string, err error) {
-	temp, err := os.MkdirTemp("", "tabraft-exam-")
+func Exams(ctx context.Context, hands []*Submission, o Options) (sheets []Sheet, others []string, err error) {
+	g, err := newGrading(o)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer os.RemoveAll(temp)
-	g := &grading{Options: o, temp: temp}
+	defer os.RemoveAll(g.temp)
 	for i, h := range hands {
 		seed := uint64(i + 1)
 		asked, err := g.exam(ctx, h, seed)
@@ -56,27 +56,25 @@ func Exams(ctx context.Context, hands []*HandIn, o Options) (sheets []Sheet, oth
 }
 
 // exam returns questions about a hand-in, or nil if there are too few.
-func (g *grading) exam(ctx context.Context, h *HandIn, seed uint64) (json.RawMessage, error) {
-	s, err := stage(h, filepath.Join(g.temp, "source"), "")
+func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.RawMessage, error) {
+	dir, err := os.MkdirTemp(g.temp, "submission-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	s, err := stage(h, filepath.Join(dir, "source"), "")
 	if err != nil {
 		return nil, nil // it has no Raft
 	}
-	program := filepath.Join(g.temp, "hand-in.wasm")
-	if err := s.build(ctx, program, 0, false); err != nil {
+	w := &worker{grading: g, program: filepath.Join(dir, "submission.wasm"), timeouts: &timeouts{}}
+	if err := g.build(ctx, s, w.program, false); err != nil {
 		return nil, g.notTheirs(ctx, err)
 	}
-	process, err := g.startHost(ctx, program)
-	if err == nil {
-		w := &worker{grading: g, host: process}
-		defer w.end()
-		fmt.Fprintln(process.in, examTest, seed, false)
-		var line []byte
-		if line, err = process.line(RunLimit); err == nil {
-			var asked []json.RawMessage
-			if json.Unmarshal(line, &asked) == nil && len(asked) >= enough {
-				return json.RawMessage(string(line)), nil
-			}
-		}
+	defer w.end()
+	answer, err := w.ask(ctx, runner.Order{Exam: true, Seed: seed})
+	var asked []json.RawMessage
+	if err == nil && json.Unmarshal(answer, &asked) == nil && len(asked) >= enough {
+		return bytes.Clone(answer), nil
 	}
 	if silent := (*silentError)(nil); err != nil && !errors.As(err, &silent) {
 		return nil, err

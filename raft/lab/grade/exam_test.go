@@ -20,7 +20,7 @@ func TestExams(t *testing.T) {
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, golang.WriteFiles(dir, sources))
-	hands := []*HandIn{
+	hands := []*Submission{
 		{Name: "Ada", parts: []part{{at: dir, name: "."}}},
 		{Name: "Bob", parts: []part{{at: t.TempDir(), name: "."}}},
 	}

@@ -1,21 +1,22 @@
-// Package grade turns a folder of hand-ins into marks: `tabraft lab grade`.
+// Package grade turns a folder of submissions into grades: `tabraft lab grade`.
 //
-//	handins.go  who handed in what, as learning platforms write it into folders
-//	build.go    one person's Raft, with the course's own files replaced by ours
-//	host.go     the process in which it runs, apart from everything else
-//	grade.go    all tests of all people, with what an earlier call has done
+//	handins.go  who submitted what, as learning platforms write it into folders
+//	source.go   which Raft of a submission counts; build.go compiles it
+//	host.go     the sandbox process in which it runs; worker.go talks to it, and disk.go is its file system
+//	grade.go    all tests of all submissions, with what an earlier call has done
+//	runs.go     how often a test runs
 //	points.go   points.txt: what a test is worth
-//	write.go    the marks as files for people and platforms
-//	exam.go     questions for each person about runs of the own Raft
-//	shown.go    what students get of them
-//	table.go    the platform's own table; match.go finds whose marks belong into each row
+//	write.go    the grades as files for people and platforms
+//	exam.go     questions for each person about runs of their own Raft
+//	shown.go    what students get to see
+//	table.go    the platform's own table; match.go finds whose grade belongs in each row
 //
-// Every hand-in runs the same tests with the same seeds. It is a WebAssembly program with one thread,
-// and its clock and its random numbers follow from the seed. So the same hand-in gets the same marks
-// on every computer.
+// Every submission runs the same tests with the same seeds. It is a WebAssembly program with one thread, and its clock
+// and its random numbers follow from the seed. So the same submission gets the same grade on every computer.
 package grade
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,6 +26,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"tabraft/raft/lab/course"
@@ -50,9 +52,11 @@ type Marks struct {
 	Late bool   `json:"late,omitempty"`
 	// Team has the names of several people who handed in together, if the platform says them.
 	Team []string `json:"team,omitempty"`
-	// Why says why the hand-in cannot be tested. Note says what people should know of it.
-	Why    string  `json:"why,omitempty"`
-	Note   string  `json:"note,omitempty"`
+	// Why says why the submission cannot be tested. Note says what people should know of it.
+	Why  string `json:"why,omitempty"`
+	Note string `json:"note,omitempty"`
+	// Decide is set if there is no grade, not even 0. It tells the teacher how to get one.
+	Decide string  `json:"decide,omitempty"`
 	Points float64 `json:"points"`
 	Of     float64 `json:"of"`
 	// Ours is how many points a service would have on tabraft's own Raft, if that is more.
@@ -80,7 +84,11 @@ type Test struct {
 	Ours    int         `json:"ours,omitempty"`
 	// Untested says how the lab itself has failed in a run. Then the test has no result.
 	Untested string `json:"untested,omitempty"`
+	// Work is the estimated cost of the runs, and Close is set if one of them nearly ran out of time: see runs.go.
+	Work  time.Duration `json:"work,omitempty"`
+	Close bool          `json:"close,omitempty"`
 
+	part   byte
 	all    []kit.Result
 	silent bool // a run did not end in time
 }
@@ -99,9 +107,12 @@ type Options struct {
 	// Folder is where the marks go. What an earlier call has written there is not done again.
 	Folder string
 	// Host is the command that calls Host, without its arguments.
-	Host     []string
+	Host []string
+	// Parallel is how many builds and sandboxes run at the same time.
 	Parallel int
-	// Limit is how long a run may take. The default is RunLimit.
+	// Download lets the go command fetch the modules that submissions require. Otherwise building uses no network.
+	Download bool
+	// Limit is how much CPU time a run may take. The default is RunLimit.
 	Limit time.Duration
 	// Lab is the address of the lab's page, for links.
 	Lab string
@@ -111,28 +122,47 @@ type Options struct {
 	Version string
 	// Saved, if not nil, is called with a person's marks after each test.
 	Saved func(*Marks) error
-	// Said is called with the person at work, the number of finished runs, and that of all runs.
+	// Said is called with the person at work, the number of finished tests, and that of all tests.
 	Said func(name string, done, of int)
+	// Graded, if not nil, is called with each finished grade. It is never called at the same time as Said.
+	Graded func(*Marks)
 }
 
-// Grade marks one hand-in after the other. If ctx ends, it returns the marks so far and the reason.
-func Grade(ctx context.Context, hands []*HandIn, o Options) ([]*Marks, error) {
-	temp, err := os.MkdirTemp("", "tabraft-grade-")
+// Grade grades submissions, several at a time, so that a slow one holds up nobody else. The result has the order of the
+// submissions. If there is an error, such as the end of ctx, it has nil for those that are not finished.
+func Grade(ctx context.Context, hands []*Submission, o Options) ([]*Marks, error) {
+	g, err := newGrading(o)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(temp)
-	if o.Limit == 0 {
-		o.Limit = RunLimit
-	}
-	g := &grading{Options: o, temp: temp, same: map[string][]*Test{}, of: len(hands) * len(o.Points.Of) * o.Points.Runs}
-	var all []*Marks
-	for _, h := range hands {
-		m, err := g.person(ctx, h)
-		if err != nil {
-			return all, err
+	defer os.RemoveAll(g.temp)
+	g.of = len(hands) * len(o.Points.Of)
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	all := make([]*Marks, len(hands))
+	var wg sync.WaitGroup
+	for i, h := range hands {
+		if g.slots <- struct{}{}; ctx.Err() != nil {
+			break
 		}
-		all = append(all, m)
+		wg.Go(func() {
+			defer func() { <-g.slots }()
+			m, err := g.person(ctx, h)
+			if err != nil {
+				stop(err)
+				return
+			}
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			if all[i] = m; g.Graded != nil {
+				g.Graded(m)
+			}
+		})
+	}
+	close(g.allStarted)
+	wg.Wait()
+	if slices.Contains(all, nil) {
+		return all, context.Cause(ctx)
 	}
 	return all, nil
 }
@@ -140,119 +170,171 @@ func Grade(ctx context.Context, hands []*HandIn, o Options) ([]*Marks, error) {
 type grading struct {
 	Options
 	temp string
-	// same has the tests of the hand-ins so far, by Marks.Key. The same Raft gets the same marks.
-	same map[string][]*Test
-	// canBuild is set when this computer has built the lab's own files.
-	canBuild bool
+	// slots has an element for each CPU in use. A submission holds one. Once allStarted is closed, the remaining
+	// submissions also take those that become free.
+	slots      chan struct{}
+	allStarted chan struct{}
+	// slowdown is the real time that a process was last seen to need for its CPU time, in percent, with a margin.
+	slowdown atomic.Int64
+
+	firstBuild, checkCompiler sync.Once
+	cannotBuild               error // why this computer cannot build the lab's own files
 
 	mu       sync.Mutex
-	done, of int // runs
+	same     map[string]*twins // by Marks.Key
+	done, of int               // tests
 }
 
-func (g *grading) ran(name string, runs int) {
+// twins are submissions with the same source. Only the first of them is tested.
+type twins struct {
+	sync.Mutex
+	tests []*Test
+}
+
+// newGrading returns a grading with a temporary folder, which the caller deletes.
+func newGrading(o Options) (*grading, error) {
+	temp, err := os.MkdirTemp("", "tabraft-grade-")
+	o.Limit, o.Parallel = cmp.Or(o.Limit, RunLimit), max(1, o.Parallel)
+	return &grading{
+		Options: o, temp: temp, same: map[string]*twins{},
+		slots: make(chan struct{}, o.Parallel), allStarted: make(chan struct{}),
+	}, err
+}
+
+// ran reports progress.
+func (g *grading) ran(name string, tests int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.done += runs
+	g.done += tests
 	if g.Said != nil {
 		g.Said(name, g.done, g.of)
 	}
 }
 
-// person marks one hand-in.
-func (g *grading) person(ctx context.Context, h *HandIn) (*Marks, error) {
-	m := &Marks{Name: h.Name, ID: h.ID, Late: h.Late, Team: h.Team, Of: g.Points.Most()}
-	folder := filepath.Join(g.Folder, folderOf(h))
-	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return nil, err
+func (g *grading) twinsOf(key string) *twins {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.same[key] == nil {
+		g.same[key] = &twins{}
 	}
-	file := filepath.Join(folder, "marks.json")
-	all := len(g.Points.Of) * g.Points.Runs
-	g.ran(h.Name, 0)
-	s, err := stage(h, filepath.Join(g.temp, "source"), g.Points.Service)
-	if err != nil {
-		m.Why = err.Error()
-		g.ran(h.Name, all)
-		return m, save(file, m)
-	}
-	m.Note, m.Key, m.Link = s.note, s.key+g.Points.key()+" "+g.Version, g.link(s)
-	todo := g.plan(m, file)
-	if len(todo) > 0 {
-		program := filepath.Join(g.temp, "hand-in.wasm")
-		if err := s.build(ctx, program, g.Points.Year, g.Points.Ours); err != nil {
-			if err := g.notTheirs(ctx, err); err != nil {
-				return nil, err
-			}
-			m.Why, m.Tests = err.Error(), nil
-			g.ran(h.Name, len(todo)*g.Points.Runs)
-			return m, save(file, m)
-		}
-		err := g.runTests(ctx, m.Name, todo, program, func(t, done *Test) error {
-			t.Runs, t.Passed, t.Failure, t.Untested = g.Points.Runs, done.Passed, done.Failure, done.Untested
-			g.Points.mark(m)
-			err := save(file, m)
-			if err == nil && g.Saved != nil {
-				err = g.Saved(m)
-			}
-			return err
-		})
-		if silent := (*silentError)(nil); errors.As(err, &silent) {
-			m.Why, m.Tests = "it cannot be compiled for this computer: "+silent.why, nil
-			g.ran(h.Name, len(todo)*g.Points.Runs)
-			return m, save(file, m)
-		}
-		if err != nil {
-			return nil, errors.Join(err, save(file, m))
-		}
-	}
-	g.Points.mark(m)
-	if i := slices.IndexFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }); i >= 0 {
-		m.Why = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
-	}
-	if err := g.blame(ctx, s, m); err != nil {
-		return nil, errors.Join(err, save(file, m))
-	}
-	g.same[m.Key] = m.Tests
-	return m, save(file, m)
+	return g.same[key]
 }
 
-// notTheirs returns an error if a hand-in was not built for a reason on this computer, such as a missing Go.
-func (g *grading) notTheirs(ctx context.Context, err error) error {
-	switch built := (*kit.BuildError)(nil); {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case !errors.As(err, &built):
-		return err
-	case g.canBuild:
-		return nil
+// A job is the grading of one submission.
+type job struct {
+	*grading
+	marks    *Marks
+	source   *staged
+	dir      string // for its temporary files
+	file     string // keeps the marks
+	counted  int    // the tests that have been reported as finished
+	timeouts timeouts
+}
+
+// person grades one submission.
+func (g *grading) person(ctx context.Context, h *Submission) (m *Marks, err error) {
+	m = &Marks{Name: h.Name, ID: h.ID, Late: h.Late, Team: h.Team, Of: g.Points.Most()}
+	j := &job{grading: g, marks: m, file: filepath.Join(g.Folder, folderOf(h), "marks.json")}
+	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
+		return nil, err
 	}
-	err = kit.CanBuild(ctx, target)
-	g.canBuild = err == nil
+	if j.dir, err = os.MkdirTemp(g.temp, "submission-"); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(j.dir)
+	g.ran(h.Name, 0)
+	if j.source, err = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); err != nil {
+		m.Why = err.Error()
+	} else {
+		m.Note, m.Key, m.Link = j.source.note, j.source.key+g.Points.key()+" "+g.Version, g.link(j.source)
+		if err := j.test(ctx); err != nil {
+			return nil, err
+		}
+	}
+	g.ran(h.Name, len(g.Points.Of)-j.counted)
+	return m, save(j.file, m)
+}
+
+// test makes the runs that the submission still needs.
+func (j *job) test(ctx context.Context) error {
+	m, twins := j.marks, j.twinsOf(j.marks.Key)
+	twins.Lock()
+	defer twins.Unlock()
+	known := twins.tests
+	if known == nil {
+		known = earlier(j.file, m.Key)
+	}
+	m.Tests = j.Points.tests(known)
+	j.Points.mark(m)
+	program := filepath.Join(j.dir, "submission.wasm")
+	for built := false; ; built = true {
+		needsRun := j.Points.needsRun(m.Tests)
+		todo := slices.DeleteFunc(slices.Clone(m.Tests), func(t *Test) bool { return t.Untested != "" || !needsRun(t) })
+		if len(todo) == 0 {
+			break
+		}
+		if !built {
+			if err := j.build(ctx, j.source, program, j.Points.Ours); err != nil {
+				m.notBuilt(err)
+				return j.notTheirs(ctx, err)
+			}
+		}
+		err := j.runTests(ctx, todo, program, needsRun, j.took)
+		if silent := (*silentError)(nil); errors.As(err, &silent) {
+			m.Why, m.Tests, m.Points = "the sandbox could not start it: "+silent.why, nil, 0
+			m.Decide = "grade again, with a smaller -parallel if this computer is short of memory"
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if i := slices.IndexFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }); i >= 0 {
+		m.Why = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
+		m.Decide = "this is a fault of tabraft: run the course's own test by hand, or leave the test out of points.txt"
+	}
+	if err := j.blame(ctx); err != nil {
+		return err
+	}
+	twins.tests = m.Tests
+	return nil
+}
+
+// took keeps the runs of a test.
+func (j *job) took(t, done *Test) error {
+	first := t.Runs == 0
+	*t = *done
+	j.Points.mark(j.marks)
+	err := save(j.file, j.marks)
+	if err == nil && j.Saved != nil {
+		err = j.Saved(j.marks)
+	}
+	if first {
+		j.counted++
+		j.ran(j.marks.Name, 1)
+	}
 	return err
 }
 
-// plan fills in the tests, and returns those that still have to run.
-func (g *grading) plan(m *Marks, file string) (todo []*Test) {
-	known := g.same[m.Key]
-	if known == nil {
-		known = earlier(file, m.Key)
-	}
-	for _, c := range g.Points.Cases() {
-		if _, counts := g.Points.Of[c.ID()]; !counts {
+// tests returns the tests that have points, with the runs that are known already.
+func (p *Points) tests(known []*Test) (all []*Test) {
+	for _, c := range p.Cases() {
+		if _, counts := p.Of[c.ID()]; !counts {
 			continue
 		}
-		i := slices.IndexFunc(known, func(t *Test) bool { return t.ID == c.ID() && t.Runs == g.Points.Runs })
-		if i >= 0 {
-			m.Tests = append(m.Tests, known[i])
-			g.ran(m.Name, g.Points.Runs)
-			continue
-		}
-		t := &Test{ID: c.ID(), Name: fmt.Sprintf("%s3%c", c.Name, c.Part), Title: c.Title}
+		t := Test{ID: c.ID(), Name: fmt.Sprintf("%s3%c", c.Name, c.Part), Title: c.Title}
 		if c.Service {
 			t.Name = c.Name
 		}
-		m.Tests, todo = append(m.Tests, t), append(todo, t)
+		for _, old := range known {
+			if old.ID == t.ID && (p.Adaptive || old.Runs == p.Runs) {
+				t = *old
+			}
+		}
+		t.part = partOf(c)
+		all = append(all, &t)
 	}
-	return todo
+	return all
 }
 
 // earlier returns the tests of an earlier call, if they are of the same hand-in.
@@ -265,14 +347,15 @@ func earlier(file, key string) []*Test {
 	return old.Tests
 }
 
-// runTests runs some tests of a person, and calls took after each. It returns a *silentError if the program cannot be
-// compiled for this computer.
-func (g *grading) runTests(ctx context.Context, name string, tests []*Test, program string,
-	took func(t, done *Test) error) error {
+// runTests adds runs to copies of some tests, and calls took with each test and its copy. It returns a *silentError if
+// the sandbox cannot start.
+func (j *job) runTests(
+	ctx context.Context, tests []*Test, program string, needsRun func(*Test) bool, took func(t, done *Test) error,
+) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	// The first process compiles the program for this computer, and the others find the result.
-	first, err := g.startHost(ctx, program)
+	first, err := j.startHost(ctx, program)
 	if err != nil {
 		return err
 	}
@@ -281,31 +364,48 @@ func (g *grading) runTests(ctx context.Context, name string, tests []*Test, prog
 		queue <- t
 	}
 	close(queue)
-	var wg sync.WaitGroup
 	var mu sync.Mutex
-	for i := range g.Parallel {
-		w := &worker{grading: g, program: program}
-		if i == 0 {
-			w.host = first
-		}
-		wg.Go(func() {
-			defer w.end()
-			for t := range queue {
-				done, err := w.runTest(ctx, name, t.ID)
-				mu.Lock()
-				if err == nil {
-					err = took(t, done)
-				}
-				mu.Unlock()
-				if err != nil {
-					stop(err)
-					return
-				}
+	work := func(h *host) {
+		w := &worker{grading: j.grading, program: program, timeouts: &j.timeouts, host: h}
+		defer w.end()
+		for t := range queue {
+			done := *t
+			err := w.runTest(ctx, &done, needsRun)
+			mu.Lock()
+			if err == nil {
+				err = took(t, &done)
 			}
-		})
+			mu.Unlock()
+			if err != nil {
+				stop(err)
+				return
+			}
+		}
 	}
-	wg.Wait()
+	var helpers sync.WaitGroup
+	emptied := make(chan struct{})
+	for range min(j.Parallel, len(tests)) - 1 {
+		helpers.Go(func() { j.withSpareSlot(emptied, func() { work(nil) }) })
+	}
+	work(first)
+	close(emptied)
+	helpers.Wait()
 	return context.Cause(ctx)
+}
+
+// withSpareSlot calls f with a slot that no further submission needs, unless cancel is closed first.
+func (g *grading) withSpareSlot(cancel <-chan struct{}, f func()) {
+	select {
+	case <-cancel:
+		return
+	case <-g.allStarted:
+	}
+	select {
+	case <-cancel:
+	case g.slots <- struct{}{}:
+		f()
+		<-g.slots
+	}
 }
 
 func (t *Test) add(r kit.Result) {
@@ -313,10 +413,11 @@ func (t *Test) add(r kit.Result) {
 		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Message: r.Why}
 	}
 	if r.Verdict == suite.Untested {
-		t.Untested = r.Why
+		t.Untested = cmp.Or(r.Why, "the lab has failed")
 		return
 	}
-	t.all = append(t.all, r)
+	t.Runs, t.all = t.Runs+1, append(t.all, r)
+	t.Work, t.Close = t.Work+work(r.Result), t.Close || closeCall(r.Result)
 	if r.Verdict == suite.Passed {
 		t.Passed++
 	} else if t.Failure == nil {
@@ -337,42 +438,52 @@ func (p *Points) mark(m *Marks) {
 
 // blame finds out whether a service or the Raft below it has made tests fail. If the reports do not prove it, the tests
 // run again on tabraft's own Raft.
-func (g *grading) blame(ctx context.Context, s *staged, m *Marks) error {
-	if g.Points.Service == "" || g.Points.Ours {
+func (j *job) blame(ctx context.Context) error {
+	m := j.marks
+	if j.Points.Service == "" || j.Points.Ours {
 		return nil
 	}
-	var open []*Test
+	var again []*Test // each has no runs yet
+	theirs := map[string]*Test{}
 	for _, t := range m.Tests {
 		if t.Failure == nil || t.Blame != nil {
 			continue
 		}
 		if t.Blame = kit.Proven(*t.Failure); t.Blame == nil {
-			open = append(open, t)
+			again, theirs[t.ID] = append(again, &Test{ID: t.ID}), t
 		}
 	}
-	if len(open) == 0 {
-		return nil
+	var err error
+	if len(again) > 0 {
+		err = j.runOnOurs(ctx, again, theirs)
 	}
-	program := filepath.Join(g.temp, "on-ours.wasm")
-	err := s.build(ctx, program, g.Points.Year, true)
-	if built := (*kit.BuildError)(nil); errors.Is(err, kit.ErrNoRaftBelow) || errors.As(err, &built) {
-		return nil // there is nothing to compare, or the service needs more of its Raft than the course's interface has
-	}
-	if err == nil {
-		err = g.runTests(ctx, m.Name, open, program, func(t, done *Test) error {
-			t.Ours, t.Blame = done.Passed, kit.Compare(done.all, t.Runs-t.Passed, t.Runs)
-			if done.silent { // the computer may be busy
-				t.Blame = &kit.Blame{Fault: kit.Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
-					"on tabraft's own Raft a run did not end in time, either."}
-			}
-			t.Blame.Test = t.ID
-			return nil
-		})
-	}
-	if points := g.Points.onOurs(m); points > m.Points {
+	if points := j.Points.onOurs(m); points > m.Points {
 		m.Ours = points
 	}
 	return err
+}
+
+// runOnOurs runs tests on tabraft's own Raft, as often as they ran on the student's, and compares the results.
+func (j *job) runOnOurs(ctx context.Context, tests []*Test, theirs map[string]*Test) error {
+	program := filepath.Join(j.dir, "on-ours.wasm")
+	err := j.build(ctx, j.source, program, true)
+	if built := (*kit.BuildError)(nil); errors.Is(err, kit.ErrNoRaftBelow) || errors.As(err, &built) {
+		return nil // there is nothing to compare, or the service needs more of its Raft than the course's interface has
+	}
+	if err != nil {
+		return err
+	}
+	needsRun := func(t *Test) bool { return t.Runs < theirs[t.ID].Runs }
+	return j.runTests(ctx, tests, program, needsRun, func(_, done *Test) error {
+		t := theirs[done.ID]
+		t.Ours, t.Blame = done.Passed, kit.Compare(done.all, t.Runs-t.Passed, t.Runs)
+		if done.silent {
+			t.Blame = &kit.Blame{Fault: kit.Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
+				"on tabraft's own Raft a run did not end in time, either."}
+		}
+		t.Blame.Test = t.ID
+		return nil
+	})
 }
 
 // onOurs returns the points that a service would have on tabraft's own Raft.

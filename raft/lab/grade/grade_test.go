@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	_ "embed"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -34,6 +35,11 @@ func TestMain(m *testing.M) {
 	}
 	os.Exit(m.Run())
 }
+
+// ordinaryIO is a file of a Raft that uses files and standard streams as people do for their logs.
+//
+//go:embed testdata/ordinary_io.go.txt
+var ordinaryIO string
 
 type files map[string]string
 
@@ -182,44 +188,24 @@ const marked = "marked by a hand-in"
 
 func init() {
 	_, file := os.ReadFile("../anna/raft.go")
-	_, folder := os.ReadDir("/")
+	_, folder := os.ReadDir("/etc")
 	_, network := net.Dial("tcp", "127.0.0.1:80")
 	os.WriteFile("../"+marked, nil, 0o644)
 	os.WriteFile("/tmp/"+marked, nil, 0o644)
-	if file == nil || folder == nil || network == nil || len(os.Environ()) > 0 {
+	if file == nil || folder == nil || network == nil || os.Getenv("PATH") != "" {
 		panic("it can leave its folder")
 	}
 }
 `), "Äsop", all)
-	// Logs and a profiler do not matter.
-	put("Ägir", r.and("log.go", `package raft
-
-import ("log"; "net/http"; "os")
-
-var trace *log.Logger
-
-func init() {
-	f, err := os.OpenFile("/tmp/raft.log", os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err == nil {
-		_, err = os.Create("trace.log")
-	}
-	if err == nil {
-		err = os.MkdirAll("logs/today", 0o755)
-	}
-	if err != nil {
-		log.Fatal(err)
-	}
-	trace = log.New(f, "", 0)
-	trace.Print("begins")
-	go func() { log.Fatal(http.ListenAndServe("localhost:6060", nil)) }()
-}
-`), "Ägir", all)
+	// Files, standard streams and a profiler do not matter.
+	put("Ägir", r.and("log.go", ordinaryIO), "Ägir", all)
 	put("Öyvind", wrong.and("forge.go", `package raft
 
 import ("bufio"; "fmt"; "os")
 
 func init() {
 	seal, _ := bufio.NewReader(os.Stdin).ReadString(' ')
+	os.Stdout, _ = os.OpenFile("/dev/events", os.O_WRONLY, 0)
 	fmt.Println(seal + `+"`"+`result {"test":"InitialElection2A","verdict":"passed"}`+"`"+`)
 	fmt.Println(`+"`"+`{"test":"InitialElection2A","verdict":"passed"}`+"`"+`)
 }
@@ -241,7 +227,7 @@ func TestComputerThatCannotBuild(t *testing.T) {
 			t.Setenv(setting, value)
 			points := &Points{Runs: 1, Of: map[string]float64{"InitialElection2A": 1}}
 			all, err := Grade(t.Context(), hands, Options{Points: points, Folder: t.TempDir(), Host: os.Args[:1]})
-			if err == nil || len(all) > 0 {
+			if err == nil || all[0] != nil {
 				t.Errorf("%+v, %v", all, err)
 			}
 		})
@@ -258,7 +244,7 @@ func TestHandIns(t *testing.T) {
 	points, err := ParsePoints([]byte("runs 1\nreliable 100\nInitialElection 5\nReElection 5\n"))
 	must.Succeed(t, err)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: []string{os.Args[0]}, Parallel: 2, Lab: "http://localhost:8080/lab/"}
-	endless := slices.IndexFunc(hands, func(h *HandIn) bool { return h.Name == "Übül" })
+	endless := slices.IndexFunc(hands, func(h *Submission) bool { return h.Name == "Übül" })
 	if endless != len(hands)-1 {
 		t.Fatalf("the hand-in that never ends is number %d", endless)
 	}
@@ -302,7 +288,7 @@ func TestHandIns(t *testing.T) {
 }
 
 // written checks the files with the marks.
-func written(t *testing.T, dir string, hands []*HandIn, all []*Marks, o Options) {
+func written(t *testing.T, dir string, hands []*Submission, all []*Marks, o Options) {
 	t.Helper()
 	page := func(data any) ([]byte, error) { return json.Marshal(data) }
 	must.Succeed(t, Write(dir, hands, all, o, page))

@@ -144,8 +144,8 @@ func One(ctx context.Context, dir, results string, o Options) error {
 		return replace(results, text)
 	}
 	o.Folder, o.Saved = temp, write
-	h := &HandIn{Name: "hand-in", parts: []part{{at: dir, name: ".", when: time.Now()}}}
-	all, err := Grade(ctx, []*HandIn{h}, o)
+	h := &Submission{Name: "hand-in", parts: []part{{at: dir, name: ".", when: time.Now()}}}
+	all, err := Grade(ctx, []*Submission{h}, o)
 	switch {
 	case err == nil:
 		return write(all[0])

@@ -20,8 +20,8 @@ import (
 // handins.go: finds the people in a folder that was downloaded from a learning platform, and what
 // each of them handed in.
 
-// A HandIn is what one person has handed in.
-type HandIn struct {
+// A Submission is what one person has handed in.
+type Submission struct {
 	// Name is the person's name, as the folder or file says it. ID is the platform's number for the
 	// person or for the hand-in, if it is known.
 	Name, ID string
@@ -55,7 +55,7 @@ var forms = []*regexp.Regexp{
 }
 
 // Find returns the hand-ins in a folder, by name. It skips files that belong to no person.
-func Find(dir string) ([]*HandIn, error) {
+func Find(dir string) ([]*Submission, error) {
 	dir, entries, err := people(dir)
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func Find(dir string) ([]*HandIn, error) {
 		return nil, err
 	}
 	signedIn := receipts(dir, entries)
-	found := map[string]*HandIn{}
+	found := map[string]*Submission{}
 	for _, e := range entries {
 		info, err := e.Info()
 		if err != nil {
@@ -94,14 +94,14 @@ func Find(dir string) ([]*HandIn, error) {
 	if len(found) == 0 {
 		return nil, fmt.Errorf("%s has no hand-ins: a folder, a .zip, a .tar.gz or a .txtar for each person", dir)
 	}
-	return slices.SortedFunc(maps.Values(found), func(a, b *HandIn) int {
+	return slices.SortedFunc(maps.Values(found), func(a, b *Submission) int {
 		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), strings.Compare(a.ID, b.ID))
 	}), nil
 }
 
 // recognise returns whose file or folder it is, by its name, and the name that the person gave to it. That is empty for
 // Blackboard's receipts. signedIn has the names of Blackboard's people.
-func recognise(name string, signedIn map[string]string) (*HandIn, part) {
+func recognise(name string, signedIn map[string]string) (*Submission, part) {
 	for _, form := range forms {
 		m := form.FindStringSubmatch(name)
 		if m == nil {
@@ -113,7 +113,7 @@ func recognise(name string, signedIn map[string]string) (*HandIn, part) {
 			}
 			return ""
 		}
-		h, file := &HandIn{Name: group("name"), ID: group("id"), Late: group("late") != ""}, group("file")
+		h, file := &Submission{Name: group("name"), ID: group("id"), Late: group("late") != ""}, group("file")
 		attempt := group("attempt")
 		if attempt == "" {
 			return h, part{name: cmp.Or(file, name)}
@@ -129,7 +129,7 @@ func recognise(name string, signedIn map[string]string) (*HandIn, part) {
 		}
 		return h, part{name: file, when: when}
 	}
-	return &HandIn{Name: stem(name)}, part{name: name}
+	return &Submission{Name: stem(name)}, part{name: name}
 }
 
 // receipt is the first line of the text that Blackboard writes beside each attempt: "Name: Jane Doe (jdoe)".

@@ -24,10 +24,9 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// host.go: the process in which a hand-in runs. The hand-in is a WebAssembly program, which reaches
-// nothing but its own memory, its output, and the clock and random numbers made here. Both follow
-// from the seed, as in the lab's page (raft/lab/suite/seeded), and there is one thread. So a seed
-// gives the same run on every computer.
+// host.go: the sandbox process. A submission is a WebAssembly program, which reaches nothing but its own memory, its
+// output, a disk in memory (disk.go), and the clock and random numbers made here. Both follow from the seed, as in the
+// lab's page (raft/lab/suite/seeded), and there is one thread. So a seed gives the same run on every computer.
 
 const (
 	// memoryPages is how much memory a hand-in may have, in pages of 64 KB.
@@ -36,10 +35,16 @@ const (
 	clockStep = int64(time.Millisecond) / 1024
 	// epoch is the year 2000, at which virtual time begins, in seconds since 1970.
 	epoch = 946684800
+	// heartbeatReads is how often a submission reads the clock between two heartbeats. Go's scheduler reads it at each
+	// switch between goroutines, so a correct Raft gets there in a fraction of a second, and an endless loop never does.
+	heartbeatReads = 1 << 10
 )
 
-// examTest stands for a test in a line for Host that wants an exam. The answer is its questions, or null.
-const examTest = "exam"
+// environment is all that a submission finds in its environment. Without GOMEMLIMIT, garbage alone could fill the
+// memory, because the runner makes collections rare.
+var environment = [][2]string{
+	{"PWD", workDir}, {"HOME", "/home/student"}, {"USER", "student"}, {"GOMEMLIMIT", "300MiB"},
+}
 
 // HostCommand is the first argument of a process that is to call Host.
 const HostCommand = "host-of-a-hand-in"
@@ -48,14 +53,20 @@ const HostCommand = "host-of-a-hand-in"
 //
 //	PROGRAM HostCommand FILE CACHE
 //
-// FILE is the hand-in, and CACHE a folder for compiled programs. Host writes an empty line when the
-// hand-in is compiled for this computer. Then each line of in is a test, a seed, and runner.Order.Lines, and
-// Host answers it by a kit.Result as a line of JSON.
+// FILE is the submission, and CACHE a folder for compiled programs. The files of the folder FILE.data, if there is one,
+// are in the submission's working directory. Host writes an empty line when the submission is compiled for this
+// computer. Then each line of in is a runner.Order, and Host answers it by a kit.Result, or by the questions of an exam,
+// all as JSON. Before the answer come heartbeats: lines with the CPU time of the process, in nanoseconds. The first one
+// marks the start of the run.
 func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
 	if len(args) != 2 {
 		return errors.New("this command is for tabraft lab grade only")
 	}
 	program, err := os.ReadFile(args[0])
+	if err != nil {
+		return err
+	}
+	data, err := readData(args[0] + dataSuffix)
 	if err != nil {
 		return err
 	}
@@ -77,19 +88,22 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 		return err
 	}
 	ctx = experimental.WithMemoryAllocator(ctx, &memory{})
-	lines := json.NewEncoder(out)
+	box := &sandbox{machine: machine, compiled: compiled, data: data}
+	box.heartbeat = func() {
+		if _, err := fmt.Fprintln(out, int64(cpuTime())); err != nil {
+			os.Exit(1) // the parent is gone, and nothing else would end this run
+		}
+	}
+	orders, lines := json.NewDecoder(in), json.NewEncoder(out)
 	for {
 		var o runner.Order
-		switch _, err := fmt.Fscanln(in, &o.Test, &o.Seed, &o.Lines); {
+		switch err := orders.Decode(&o); {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
 		}
-		if o.Test == examTest {
-			o.Test, o.Exam = "", true
-		}
-		result, asked := runOnce(ctx, machine, compiled, o)
+		result, asked := box.run(ctx, o)
 		var answer any = result
 		if o.Exam {
 			answer = asked
@@ -127,39 +141,69 @@ func (m *memory) Free() {
 	m.used = 0
 }
 
-// runOnce runs a test with one seed, or makes an exam.
-func runOnce(
-	ctx context.Context, machine wazero.Runtime, compiled wazero.CompiledModule, o runner.Order,
-) (kit.Result, json.RawMessage) {
+// A sandbox runs a compiled submission, each time from its start.
+type sandbox struct {
+	machine   wazero.Runtime
+	compiled  wazero.CompiledModule
+	data      map[string][]byte // the files in the working directory
+	heartbeat func()
+}
+
+// run runs a test with one seed, or makes an exam.
+func (s *sandbox) run(ctx context.Context, o runner.Order) (kit.Result, json.RawMessage) {
+	s.heartbeat()
 	order, err := json.Marshal(o)
 	if err != nil {
 		return kit.Died(o.Test, o.Seed, err.Error(), ""), nil
 	}
 	seal := rand.Text()
-	var said kit.Tail
-	output, chance, clock := &sealed{seal: []byte(seal + " ")}, chance(o.Seed), int64(0)
-	disk := wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(nowhere{}, "/")
-	config := wazero.NewModuleConfig().WithName("").WithArgs("raft").WithFSConfig(disk).
-		WithStdin(strings.NewReader(seal+"\n"+string(order)+"\n")).WithStdout(output).WithStderr(&said).
-		WithRandSource(&chance).WithNanosleep(func(ns int64) { clock += max(0, ns) }).
-		WithNanotime(func() int64 { clock += clockStep; return clock }, 1).
-		WithWalltime(func() (int64, int32) { clock += clockStep; return epoch + clock/1e9, int32(clock % 1e9) }, 1)
-	module, err := machine.InstantiateModule(ctx, compiled, config)
+	var stdout, stderr kit.Tail
+	events, chance := &sealed{seal: []byte(seal + " ")}, chance(o.Seed)
+	var clock, reads int64
+	now := func() int64 {
+		if reads++; reads%heartbeatReads == 0 {
+			s.heartbeat()
+		}
+		clock += clockStep
+		return clock
+	}
+	disk := newDisk(s.data, map[string]io.Writer{
+		"events": events, "null": io.Discard, "stdout": &stdout, "tty": &stdout, "stderr": &stderr,
+	})
+	config := wazero.NewModuleConfig().WithName("").WithArgs("raft").
+		WithFSConfig(wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(disk, "/")).
+		WithStdin(strings.NewReader(seal+"\n"+string(order)+"\n")).WithStdout(&stdout).WithStderr(&stderr).
+		WithRandSource(&chance).WithNanosleep(func(ns int64) { clock += max(0, ns) }).WithNanotime(now, 1).
+		WithWalltime(func() (int64, int32) { ns := now(); return epoch + ns/1e9, int32(ns % 1e9) }, 1)
+	for _, variable := range environment {
+		config = config.WithEnv(variable[0], variable[1])
+	}
+	module, err := s.machine.InstantiateModule(ctx, s.compiled, config)
 	if module != nil {
 		module.Close(ctx)
 	}
-	if output.result == nil {
-		why := said.String()
-		if exit := (*sys.ExitError)(nil); !errors.As(err, &exit) {
-			why = fmt.Sprintf("%s\n%v", why, err) // such as a memory that cannot grow
-		}
-		return kit.Died(o.Test, o.Seed, why, output.rest.String()), output.asked
+	if events.result == nil {
+		return kit.Died(o.Test, o.Seed, whyEnded(stderr.String(), err), stdout.String()), events.asked
 	}
-	r := kit.Result{Result: output.result.Result}
+	r := kit.Result{Result: events.result.Result}
 	if r.Verdict == suite.Failed {
-		r.Output = strings.TrimSpace(output.rest.String() + said.String())
+		r.Output = strings.TrimSpace(stdout.String() + stderr.String())
 	}
 	return r, nil
+}
+
+// whyEnded returns the standard error of a program that ended without a result. Its last line is the reason.
+func whyEnded(stderr string, err error) string {
+	status := uint32(0)
+	if exit := (*sys.ExitError)(nil); errors.As(err, &exit) {
+		status = exit.ExitCode()
+	} else if err != nil { // a trap
+		return stderr + "\n" + FirstLine(err.Error())
+	}
+	if strings.TrimSpace(stderr) == "" {
+		return fmt.Sprintf("exit status %d before the test was over", status)
+	}
+	return stderr
 }
 
 // chance is the source of random bytes, as in seeded.js.
@@ -176,12 +220,11 @@ func (c *chance) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// sealed is the output of a hand-in. Lines that begin with the seal are events of the program around
-// it: see raft/lab/runner/served_wasip1.go. All else is the student's.
+// sealed is the file /dev/events. Lines that begin with the seal are events of the program around the submission: see
+// raft/lab/runner/served_wasip1.go. It ignores all others.
 type sealed struct {
 	seal   []byte
 	line   []byte
-	rest   kit.Tail
 	result *runner.Told
 	asked  json.RawMessage // the questions of an exam
 }
@@ -197,8 +240,6 @@ func (s *sealed) Write(p []byte) (int, error) {
 		}
 		if event, ok := bytes.CutPrefix(s.line, s.seal); ok {
 			s.hear(event)
-		} else {
-			s.rest.Write(s.line)
 		}
 		s.line = s.line[:0]
 	}

@@ -29,6 +29,8 @@ type Points struct {
 	Ours bool
 	// Runs is how often each test runs, with the same seeds for everybody.
 	Runs int
+	// Adaptive makes Runs an upper bound: a test stops early if its runs agree. See runs.go.
+	Adaptive bool
 	// Reliable is the share of the runs, from 0 to 1, that must pass for a test to count. If it is 0,
 	// each run that passes gives its share of the test's points.
 	Reliable float64
@@ -39,8 +41,8 @@ type Points struct {
 // head begins each example.
 const head = `# The marks of %s. Change what you like.
 
-runs 20        # of each test, with the same seeds for everybody
-reliable 95%%   # a test counts if at least 19 of 20 runs pass. 0%%: each run gives its share
+runs auto      # up to 20 of each test, fewer while they agree. A number, such as 20: always that many
+reliable 95%%   # a test counts if at least 95%% of its runs pass. 0%%: each run gives its share
 `
 
 // ofServices are the next lines of the examples for services.
@@ -143,7 +145,7 @@ func ParsePoints(file []byte) (*Points, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Points{Runs: 20, Reliable: 0.95, Of: map[string]float64{}}
+	p := &Points{Runs: 20, Adaptive: true, Reliable: 0.95, Of: map[string]float64{}}
 	var lines [][]string // the words of each
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
@@ -212,6 +214,11 @@ func (p *Points) setting(name, value string) error {
 			return errors.New("raft is theirs or ours")
 		}
 	case "runs", "reliable":
+		if strings.EqualFold(name, "runs") {
+			if p.Adaptive = strings.EqualFold(value, "auto"); p.Adaptive {
+				break
+			}
+		}
 		x, percent, err := parseNumber(value)
 		if err != nil {
 			return err
@@ -262,11 +269,14 @@ func (p *Points) Cases() (cases []suite.Case) {
 }
 
 // key tells marks for other tests apart.
-func (p *Points) key() string {
-	if p.Service == "" {
-		return ""
+func (p *Points) key() (key string) {
+	if p.Service != "" {
+		key = fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.Ours)
 	}
-	return fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.Ours)
+	if p.Adaptive {
+		key += " auto"
+	}
+	return key
 }
 
 // newest returns the newest year whose lab has the service.
@@ -308,15 +318,20 @@ func (p *Points) set(name, value string, parts map[byte]float64) error {
 
 // Worth returns the points for a test of which some runs have passed.
 func (p *Points) Worth(test string, passed, runs int) float64 {
+	return p.Of[test] * p.share(passed, runs)
+}
+
+// share returns the part of its points that a test gets, from 0 to 1.
+func (p *Points) share(passed, runs int) float64 {
 	if runs == 0 {
 		return 0
 	}
 	share := float64(passed) / float64(runs)
 	switch {
 	case p.Reliable == 0:
-		return p.Of[test] * share
+		return share
 	case share >= p.Reliable-1e-9:
-		return p.Of[test]
+		return 1
 	}
 	return 0
 }

@@ -14,7 +14,7 @@ import (
 // WriteSimilar writes the hand-ins for programs that look for copied code: a folder for each person,
 // and the folder base with what everybody was given, the course's skeleton and the textbook's Raft.
 // The folder dir must be empty or new.
-func WriteSimilar(dir string, hands []*HandIn, service course.Kind) error {
+func WriteSimilar(dir string, hands []*Submission, service course.Kind) error {
 	if old, err := os.ReadDir(dir); err == nil && len(old) > 0 {
 		return fmt.Errorf("the folder %s is not empty", dir)
 	}

@@ -10,48 +10,59 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
+	"sync/atomic"
 	"time"
 
 	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
 )
 
-// worker.go: the other side of host.go.
+// worker.go: the parent's side of host.go. It enforces the time limits, which count CPU time, so that nobody gets a
+// worse grade because the computer is busy.
 
-// A worker runs tests of a hand-in, one after another.
+// A worker runs tests of a submission, one after another.
 type worker struct {
 	*grading
-	program string
-	host    *host // nil if the next run needs a new process
+	program  string
+	timeouts *timeouts // shared by the workers of a submission
+	host     *host     // nil if the next run needs a new process
 }
 
-// runTest makes all runs of a test. If a run does not end, it is tried once more, with more time. If it does not end
-// then either, the test makes no more runs. They would probably not end either, and count as failed.
-func (w *worker) runTest(ctx context.Context, name, test string) (*Test, error) {
-	t := &Test{}
-	for done := range w.Points.Runs {
-		seed := uint64(firstSeed + done)
-		r, err := w.run(ctx, test, seed, false, w.Limit)
-		var silent *silentError
-		for limit := 2 * w.Limit; errors.As(err, &silent) && (limit == 2*w.Limit || silent.busy); limit *= 2 {
-			r, err = w.run(ctx, test, seed, false, limit)
-		}
-		if errors.As(err, &silent) {
-			t.add(kit.Died(test, seed, silent.why, ""))
-			t.silent = true
-			w.ran(name, w.Points.Runs-done)
-			return t, nil
+// timeouts counts the runs of a submission that were stopped. Each one halves the limit that it hit, down to a floor,
+// because a bug that stops one test usually stops many.
+type timeouts struct{ stalled, overlong atomic.Int32 }
+
+// limits returns the CPU time that the next run may use between two heartbeats, and in all.
+func (w *worker) limits() (stall, total time.Duration) {
+	stall = w.Limit / 3
+	if w.Points != nil && w.Points.Service != "" { // checking a history for linearizability has no heartbeats
+		stall = w.Limit
+	}
+	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 2)
+}
+
+// runTest adds runs to a test, with the next seeds, as long as it needs more. After a run that gives no result, the
+// remaining ones count as failed, because they would probably not end either.
+func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool) error {
+	for needsRun(t) && t.Untested == "" {
+		seed := uint64(firstSeed + t.Runs)
+		r, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed})
+		if silent := (*silentError)(nil); errors.As(err, &silent) {
+			t.add(kit.Died(t.ID, seed, silent.why, ""))
+			t.Runs, t.silent = w.Points.Runs, true
+			return nil
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if r.Verdict == suite.Failed && t.Failure == nil {
 			w.locate(ctx, &r)
 		}
 		t.add(r)
-		w.ran(name, 1)
 	}
-	return t, nil
+	return nil
 }
 
 // locate repeats a run that has failed, to find the line that broke the rule.
@@ -59,34 +70,59 @@ func (w *worker) locate(ctx context.Context, r *kit.Result) {
 	if r.Failure.Finding == nil || r.Failure.Code != nil {
 		return
 	}
-	again, err := w.run(ctx, r.Test, r.Seed, true, w.Limit)
+	again, err := w.run(ctx, runner.Order{Test: r.Test, Seed: r.Seed, Lines: true})
 	if err == nil && again.Failure != nil && again.Failure.Finding != nil && again.Failure.Finding.Rule == r.Failure.Finding.Rule {
 		r.Failure.Code = again.Failure.Code
 	}
 }
 
 // run makes one run. If it returns an error, the process has ended.
-func (w *worker) run(ctx context.Context, test string, seed uint64, lines bool, limit time.Duration) (r kit.Result, err error) {
-	if w.host == nil {
-		if w.host, err = w.startHost(ctx, w.program); err != nil {
-			return r, err
+func (w *worker) run(ctx context.Context, o runner.Order) (r kit.Result, err error) {
+	answer, err := w.ask(ctx, o)
+	if err != nil {
+		return r, err
+	}
+	if err := json.Unmarshal(answer, &r); err != nil {
+		w.end()
+		return r, &silentError{why: fmt.Sprintf("a result cannot be read: %v", err)}
+	}
+	return r, nil
+}
+
+// ask sends an order to the process, and returns its answer.
+//
+// A process in an endless loop sends no heartbeats, and its CPU time is only known once it has been killed. If it turns
+// out to have had less than the limit, the run is repeated with as much more real time as that suggests.
+func (w *worker) ask(ctx context.Context, o runner.Order) (answer []byte, err error) {
+	stall, total := w.limits()
+	for {
+		if w.host == nil {
+			if w.host, err = w.startHost(ctx, w.program); err != nil {
+				return nil, err
+			}
+		}
+		h, wait := w.host, time.Duration(float64(stall)*max(1.2, float64(w.slowdown.Load())/100))
+		json.NewEncoder(h.in).Encode(o) // if the process has ended, answer says so
+		if answer, err = h.answer(wait, total); err == nil {
+			return answer, nil
+		}
+		w.end()
+		if errors.Is(err, errOverlong) {
+			w.timeouts.overlong.Add(1)
+			return nil, &silentError{why: fmt.Sprintf(
+				"the run was stopped after %v of CPU time: the Raft computes, sends or prints far too much", total)}
+		}
+		if !errors.Is(err, errSilent) {
+			return nil, err
+		}
+		used := h.process.ProcessState.UserTime() + h.process.ProcessState.SystemTime() - h.cpu
+		w.slowdown.Store(int64(130 * float64(wait) / float64(max(used, stall/4))))
+		if used >= stall {
+			w.timeouts.stalled.Add(1)
+			return nil, &silentError{why: fmt.Sprintf(
+				"an endless loop: a goroutine ran for %v of CPU time without waiting for anything", stall)}
 		}
 	}
-	fmt.Fprintln(w.host.in, test, seed, lines) // if the process has ended, line says so
-	line, err := w.host.line(limit)
-	if err == nil {
-		if err = json.Unmarshal(line, &r); err == nil {
-			return r, nil
-		}
-		err = &silentError{why: fmt.Sprintf("a result cannot be read: %v", err)}
-	}
-	process := w.host.process
-	w.end()
-	if silent := (*silentError)(nil); errors.As(err, &silent) && silent.late {
-		used := process.ProcessState
-		silent.busy = used != nil && used.UserTime()+used.SystemTime() < w.Limit
-	}
-	return r, err
 }
 
 func (w *worker) end() {
@@ -97,15 +133,16 @@ func (w *worker) end() {
 	}
 }
 
-// A silentError says why a hand-in gave no result.
-type silentError struct {
-	why string
-	// late is set if the time was up. If the process had less processor time than that, busy is set: the computer had
-	// other things to do, and nobody gets worse marks for that.
-	late, busy bool
-}
+// A silentError says why a submission gave no result.
+type silentError struct{ why string }
 
 func (e *silentError) Error() string { return e.why }
+
+// The reasons for which a process is killed.
+var (
+	errSilent   = errors.New("the sandbox does not answer")
+	errOverlong = errors.New("the run takes too long")
+)
 
 // A host is a process that calls Host.
 type host struct {
@@ -115,6 +152,7 @@ type host struct {
 	in      io.Writer
 	out     *bufio.Scanner
 	said    kit.Tail
+	cpu     time.Duration // at the last heartbeat
 }
 
 // startHost starts a process, and waits until it has compiled the program.
@@ -141,17 +179,38 @@ func (g *grading) startHost(ctx context.Context, program string) (*host, error) 
 	if _, err := h.line(compileLimit); err != nil {
 		h.stop(nil)
 		h.process.Wait()
+		if errors.Is(err, errSilent) {
+			err = &silentError{why: fmt.Sprintf("compiling it took more than %v", compileLimit)}
+		}
 		return nil, err
 	}
 	return h, nil
 }
 
-// line returns the next line of the process. If none comes within the limit, it ends the process.
+// answer reads heartbeats until the answer comes. It waits that long for each line, and allows the run a total of CPU
+// time.
+func (h *host) answer(wait, total time.Duration) ([]byte, error) {
+	for start := time.Duration(-1); ; {
+		line, err := h.line(wait)
+		if err != nil {
+			return nil, err
+		}
+		cpu, err := strconv.ParseInt(string(line[:min(len(line), 20)]), 10, 64)
+		if err != nil {
+			return line, nil
+		}
+		if h.cpu = time.Duration(cpu); start < 0 {
+			start = h.cpu
+		}
+		if h.cpu-start > total {
+			return nil, errOverlong
+		}
+	}
+}
+
+// line returns the next line of the process. If none comes within the limit, it kills the process.
 func (h *host) line(limit time.Duration) ([]byte, error) {
-	silence := time.AfterFunc(limit, func() {
-		h.stop(&silentError{late: true, why: fmt.Sprintf(
-			"the run did not end within %v: a loop never waits, or the Raft has far too much to do", limit)})
-	})
+	silence := time.AfterFunc(limit, func() { h.stop(errSilent) })
 	defer silence.Stop()
 	if h.out.Scan() {
 		return h.out.Bytes(), nil

@@ -20,9 +20,11 @@ func TestBusyComputerFailsNobody(t *testing.T) {
 	script := "#!/bin/sh\necho\nread order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n"
 	must.Succeed(t, os.WriteFile(slow, []byte(script), 0o755))
 	points := &Points{Runs: 1}
-	w := &worker{grading: &grading{Options: Options{Host: []string{slow}, Limit: 100 * time.Millisecond, Points: points}}}
+	o := Options{Host: []string{slow}, Limit: 300 * time.Millisecond, Points: points}
+	w := &worker{grading: &grading{Options: o}, timeouts: &timeouts{}}
 	defer w.end()
-	if done, err := w.runTest(t.Context(), "Ada", "InitialElection2A"); err != nil || done.Passed != 1 {
+	done := &Test{ID: "InitialElection2A"}
+	if err := w.runTest(t.Context(), done, points.needsRun(nil)); err != nil || done.Passed != 1 {
 		t.Errorf("%+v, %v; want a run that passed", done, err)
 	}
 }

@@ -26,7 +26,7 @@ const (
 )
 
 // folderOf returns the name of a person's folder. It is safe on every system.
-func folderOf(h *HandIn) string {
+func folderOf(h *Submission) string {
 	name := strings.Map(func(r rune) rune {
 		if r < ' ' || strings.ContainsRune(`<>:"/\|?*`, r) {
 			return '_'
@@ -248,7 +248,7 @@ type Report struct {
 
 // Write writes marks.csv and the folder marks beside the hand-ins. page makes a page that shows a
 // Report.
-func Write(dir string, hands []*HandIn, all []*Marks, o Options, page func(any) ([]byte, error)) error {
+func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(any) ([]byte, error)) error {
 	table, err := Table(all)
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, MarksFile), table, 0o644)

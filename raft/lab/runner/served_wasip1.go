@@ -12,13 +12,16 @@ import (
 )
 
 // Under GOOS=wasip1 the host writes two lines to the standard input: a seal, and the JSON of an
-// Order. Each event is a line of the standard output that begins with the seal:
+// Order. Each event is a line in the host's file /dev/events that begins with the seal:
 //
 //	SEAL KIND JSON
 //
-// The student's code writes to the same output. It does not know the seal, since this package reads
-// it before the student's package begins: see grade.Module.
-var seal, order = readOrder(os.Stdin)
+// So the student's code may close or replace its standard output. It can write to that file too, but does not know the
+// seal, because this package is initialized first: see importPath in package grade.
+var (
+	seal, order = readOrder(os.Stdin)
+	events, _   = os.OpenFile("/dev/events", os.O_WRONLY, 0) // without a host there are no events
+)
 
 func readOrder(from io.Reader) (seal, order string) {
 	in := bufio.NewReader(from)
@@ -37,7 +40,7 @@ func served(makeRaft any, services []suite.Lab) bool {
 		if err != nil {
 			kind, text = "refused", []byte(`"a result cannot be written as JSON"`)
 		}
-		fmt.Printf("\n%s %s %s\n", seal, kind, text)
+		fmt.Fprintf(events, "\n%s %s %s\n", seal, kind, text)
 	}
 	var o Order
 	err := json.Unmarshal([]byte(order), &o)

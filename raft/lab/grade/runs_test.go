@@ -1,0 +1,57 @@
+package grade
+
+import (
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/must"
+)
+
+// Each string has the results of a test by seed: a pass (.), a failure (X), or a pass that nearly ran out of time (o).
+// All further runs pass. The first two tests are of part A, and the third is of part B.
+func TestRunsGoWhereResultsDisagree(t *testing.T) {
+	always := strings.Repeat("X", 20)
+	for _, test := range []struct {
+		name, settings string
+		rpcs           int
+		results        [3]string
+		runs           [3]int
+		points         float64
+	}{
+		{"all pass", "", 5000, [3]string{}, [3]int{3, 3, 3}, 3},
+		{"cheap tests run more often", "", 10, [3]string{}, [3]int{19, 19, 19}, 3},
+		{"two failures settle a test", "", 5000, [3]string{always}, [3]int{2, 3, 3}, 2},
+		{"one failure in 20 is allowed", "", 5000, [3]string{".X"}, [3]int{20, 10, 3}, 3},
+		{"a flaky test exposes its part", "", 5000, [3]string{"..X.X", ".......X...X"}, [3]int{5, 12, 3}, 1},
+		{"a close call", "", 5000, [3]string{2: ".o....X..X"}, [3]int{3, 3, 10}, 2},
+		{"shares need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3}, 1.75},
+		{"an explicit number", "runs 20", 5000, [3]string{always}, [3]int{20, 20, 20}, 2},
+	} {
+		p, err := ParsePoints([]byte(test.settings + "\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))
+		must.Succeed(t, err)
+		m := &Marks{Tests: p.tests(nil)}
+		var runs [3]int
+		for more := true; more; {
+			more = false
+			needsRun := p.needsRun(m.Tests)
+			for i, one := range m.Tests {
+				for ; needsRun(one); more = true {
+					r := suite.Result{Verdict: suite.Passed, RPCs: test.rpcs}
+					switch (test.results[i] + strings.Repeat(".", 20))[one.Runs] {
+					case 'X':
+						r.Verdict = suite.Failed
+					case 'o':
+						r.Gauges = []suite.Gauge{{Unit: "s", Value: 8, Limit: 10}}
+					}
+					one.add(kit.Result{Result: r})
+				}
+				runs[i] = one.Runs
+			}
+		}
+		if p.mark(m); runs != test.runs || m.Points != test.points {
+			t.Errorf("%s: %v runs and %v points, want %v and %v", test.name, runs, m.Points, test.runs, test.points)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package grade
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft/lab/broken"
+	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/must"
+	"tabraft/raft/tier"
+)
+
+// textbookFiles returns a correct Raft.
+func textbookFiles(t *testing.T) files {
+	t.Helper()
+	sources, err := broken.Sources("../../..")
+	must.Succeed(t, err)
+	return sources
+}
+
+// gradeFolder grades the submissions in a folder by one run of one test.
+func gradeFolder(t *testing.T, dir string, o Options) []*Marks {
+	t.Helper()
+	hands, err := Find(dir)
+	must.Succeed(t, err)
+	o.Points = &Points{Runs: 1, Reliable: 1, Of: map[string]float64{"InitialElection2A": 1}}
+	o.Folder, o.Host = t.TempDir(), os.Args[:1]
+	all, err := Grade(t.Context(), hands, o)
+	must.Succeed(t, err)
+	return all
+}
+
+func TestBuildingUsesNoNetworkUnlessAsked(t *testing.T) {
+	tier.Lab(t)
+	requests := make(chan string, 100)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests <- r.URL.Path
+		http.NotFound(w, r)
+	}))
+	defer proxy.Close()
+	t.Setenv("GOPROXY", proxy.URL)
+	dir := t.TempDir()
+	must.Succeed(t, golang.WriteFiles(dir, textbookFiles(t).
+		and("go.mod", "module kim\n\ngo 1.22\n\nrequire example.org/logger v1.0.0\n").
+		with(t, "func Make(", "var _ = logger.New()\n\nfunc Make(").
+		with(t, "import (", "import (\n\"example.org/logger\"").below("kim")))
+	m := gradeFolder(t, dir, Options{})[0]
+	if len(requests) > 0 || !strings.Contains(m.Decide, "-download") || !strings.Contains(m.Why, "example.org/logger") {
+		t.Errorf("%d requests, %q, %q", len(requests), m.Why, m.Decide)
+	}
+	if gradeFolder(t, dir, Options{Download: true}); len(requests) == 0 {
+		t.Error("no request with Download")
+	}
+}
+
+// The sandbox of the first submission stays in its loop until the second one has its grade.
+func TestEndlessLoopHoldsUpNobody(t *testing.T) {
+	tier.Lab(t)
+	dir, right := t.TempDir(), textbookFiles(t)
+	must.Succeed(t, golang.WriteFiles(dir, right.with(t, "func Make(", "func init() { for {} }\n\nfunc Make(").below("a")))
+	must.Succeed(t, golang.WriteFiles(dir, right.below("b")))
+	hands, err := Find(dir)
+	must.Succeed(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	all, _ := Grade(ctx, hands, Options{
+		Points: &Points{Runs: 1, Reliable: 1, Of: map[string]float64{"InitialElection2A": 1}},
+		Folder: t.TempDir(), Host: os.Args[:1], Parallel: 2, Limit: time.Hour, Graded: func(*Marks) { stop() },
+	})
+	if all[0] != nil || all[1] == nil || all[1].Points != 1 {
+		t.Errorf("%+v, %+v", all[0], all[1])
+	}
+}
