@@ -6,8 +6,8 @@
 //
 // # Whom it trusts
 //
-// Whoever has a certificate of the cluster's authority is one of its servers, and Raft trusts servers. So the
-// authority must sign nothing else: see Files. Everybody else can only try to connect. At most maxGuests do so at
+// Whoever has a certificate of the cluster's CA is one of its servers, and Raft trusts servers. So the
+// CA must sign nothing else: see Files. Everybody else can only try to connect. At most maxGuests do so at
 // the same time, for helloWithin.
 //
 // # Protocol

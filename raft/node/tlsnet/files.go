@@ -6,36 +6,72 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 )
 
 // Files returns the TLS configuration of a server. The files are in PEM: its certificate, its key, and the
-// certificate of the authority that signs those of all servers. A certificate names the host under which others
-// connect to the server. A renewed certificate is used from the next connection on.
+// certificates of one or more CAs that sign those of all servers. A certificate names the host under which others
+// connect to the server.
 //
-// The servers can also share one certificate with the names of all their hosts. Then it is its own authority.
+// A Transport reads all three files again for each connection. While they cannot be read or do not fit together, as
+// in the middle of a renewal, it uses what they had before.
+//
+// The servers can also share one certificate with the names of all their hosts. Then it is its own CA.
 func Files(certificate, key, authority string) (*tls.Config, error) {
-	load := func() (*tls.Certificate, error) {
+	var mu sync.Mutex
+	var pair *tls.Certificate
+	var cas *x509.CertPool
+	// load returns the latest good content of the files, and what is wrong with them now.
+	load := func() (*tls.Certificate, *x509.CertPool, error) {
+		mu.Lock()
+		defer mu.Unlock()
 		c, err := tls.LoadX509KeyPair(certificate, key)
-		return &c, err
+		if err != nil {
+			return pair, cas, fmt.Errorf("the server's certificate: %w", err)
+		}
+		text, err := os.ReadFile(authority)
+		if err != nil {
+			return pair, cas, fmt.Errorf("the CA's certificate: %w", err)
+		}
+		pool := x509.NewCertPool()
+		if !pool.AppendCertsFromPEM(text) {
+			return pair, cas, fmt.Errorf("%s has no certificate", authority)
+		}
+		pair, cas = &c, pool
+		return pair, cas, nil
 	}
-	if _, err := load(); err != nil {
-		return nil, fmt.Errorf("the server's certificate: %w", err)
+	if _, _, err := load(); err != nil {
+		return nil, err
 	}
-	text, err := os.ReadFile(authority)
-	if err != nil {
-		return nil, fmt.Errorf("the authority's certificate: %w", err)
-	}
-	servers := x509.NewCertPool()
-	if !servers.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s has no certificate", authority)
-	}
+	own := func() (*tls.Certificate, error) { c, _, _ := load(); return c, nil }
 	return &tls.Config{
-		RootCAs:              servers,
-		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return load() },
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return load() },
+		RootCAs:              cas,
+		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return own() },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own() },
 		ClientAuth:           tls.RequireAnyClientCert,
-		VerifyConnection:     func(s tls.ConnectionState) error { return signed(s.PeerCertificates, servers) },
+		VerifyConnection: func(s tls.ConnectionState) error {
+			_, cas, _ := load()
+			return signed(s.PeerCertificates, cas)
+		},
 	}, nil
+}
+
+// forDialing returns the configuration for a connection to a host. If VerifyConnection alone decides who may call this
+// server, it also decides whom this server may call, in place of RootCAs, which cannot change. The peer must still
+// have the host's name.
+func forDialing(base *tls.Config, host string) *tls.Config {
+	config := base.Clone()
+	config.ServerName = host
+	if base.VerifyConnection != nil && base.ClientAuth == tls.RequireAnyClientCert && !base.InsecureSkipVerify {
+		config.InsecureSkipVerify = true
+		config.VerifyConnection = func(s tls.ConnectionState) error {
+			if err := base.VerifyConnection(s); err != nil {
+				return err
+			}
+			return s.PeerCertificates[0].VerifyHostname(host)
+		}
+	}
+	return config
 }
 
 // signed checks who signed a certificate. It may be one for servers only, as most tools make them: here servers

@@ -34,6 +34,7 @@ type link struct {
 	ended  chan struct{} // closed when the node was told that the connection has ended
 
 	wake    chan struct{} // has a value if there is something to write
+	tell    chan struct{} // has a value if a ping is to be sent early
 	mu      sync.Mutex
 	frames  [][]byte
 	waiting int       // bytes of frames
@@ -43,7 +44,10 @@ type link struct {
 }
 
 func newLink(peer, caller raft.ID, conn *tls.Conn) *link {
-	return &link{peer: peer, caller: caller, conn: conn, ended: make(chan struct{}), wake: make(chan struct{}, 1)}
+	return &link{
+		peer: peer, caller: caller, conn: conn,
+		ended: make(chan struct{}), wake: make(chan struct{}, 1), tell: make(chan struct{}, 1),
+	}
 }
 
 // send queues a frame, or returns false.
@@ -72,16 +76,20 @@ func (l *link) write(ctx context.Context, traces func() string) {
 	ping := time.NewTimer(0)
 	defer ping.Stop()
 	var err error
-	for last := false; err == nil && !last; {
+	for last, due := false, false; err == nil && !last; {
 		select {
 		case <-ctx.Done():
 			last = true
 		case <-l.wake:
+		case <-l.tell:
+			due = true
 		case <-ping.C:
 			ping.Reset(pingInterval)
-			if l.ask() {
-				err = writeRecord(w, kindPing, []byte(traces()))
-			}
+			due = true
+		}
+		if due && l.ask() { // otherwise when the pong wakes this goroutine
+			due = false
+			err = writeRecord(w, kindPing, []byte(traces()))
 		}
 		frames, pong := l.take()
 		if pong && err == nil {
@@ -154,6 +162,7 @@ func (l *link) answered() {
 	}
 	l.trips = append(l.trips, max(time.Since(l.asked), 1))
 	l.asked = time.Time{}
+	l.nudge()
 }
 
 // roundTrip returns the fastest of the latest round trips, or 0.

@@ -1,6 +1,7 @@
 package tlsnet
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -32,6 +33,8 @@ type Config struct {
 	Servers map[raft.ID]string
 	TLS     *tls.Config // see Files
 	Logger  node.Logger
+	// Listen, if set, is the address at which this server listens, such as ":7001" behind a port mapping.
+	Listen string
 }
 
 // Transport is the connections of one server.
@@ -58,7 +61,7 @@ func Listen(cfg Config) (*Transport, error) {
 	if net.ParseIP(host) == nil && host != "localhost" {
 		host = "" // on many computers their own name stands for an address that others cannot reach
 	}
-	listener, err := net.Listen("tcp", net.JoinHostPort(host, port))
+	listener, err := net.Listen("tcp", cmp.Or(cfg.Listen, net.JoinHostPort(host, port)))
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +115,19 @@ func (t *Transport) Send(to raft.ID, frame []byte) bool {
 	return l != nil && l.send(frame)
 }
 
+// SendTraces sends the node's Traces to all peers now, and not with the next ping. Calling it after each
+// node.EventRecovery saves a bootstrap or a recovery up to a second.
+func (t *Transport) SendTraces() {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for _, l := range t.links {
+		select {
+		case l.tell <- struct{}{}:
+		default:
+		}
+	}
+}
+
 // RoundTrip implements node.Distant.
 func (t *Transport) RoundTrip(to raft.ID) time.Duration {
 	if l := t.link(to); l != nil {
@@ -160,7 +176,7 @@ func (t *Transport) accept() {
 // greater id is faster, so that they seldom connect to one another at the same time.
 func (t *Transport) keepConnected(id raft.ID, address string) {
 	said := ""
-	for t.ctx.Err() == nil {
+	for first := true; t.ctx.Err() == nil; first = false {
 		if l := t.link(id); l != nil {
 			said = ""
 			select {
@@ -171,6 +187,8 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 		wait := rand.N(retry / 4)
 		if t.cfg.ID < id {
 			wait += retry / 2
+		} else if first {
+			wait = 0
 		}
 		if t.pause(wait); t.ctx.Err() != nil || t.link(id) != nil {
 			continue
@@ -209,9 +227,8 @@ func (t *Transport) greet(raw net.Conn, to raft.ID) (_ *link, err error) {
 	var conn *tls.Conn
 	var is hello
 	if to != raft.None {
-		config := t.cfg.TLS.Clone()
-		config.ServerName, _, _ = net.SplitHostPort(t.cfg.Servers[to])
-		conn = tls.Client(patient{raw}, config)
+		host, _, _ := net.SplitHostPort(t.cfg.Servers[to])
+		conn = tls.Client(patient{raw}, forDialing(t.cfg.TLS, host))
 		err = t.hello(conn, to)
 	} else {
 		conn = tls.Server(patient{raw}, t.cfg.TLS)
