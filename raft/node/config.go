@@ -23,6 +23,13 @@ type Config struct {
 	// Admitted stores the id of the cluster that lets this server in. It is called once, only if
 	// Cluster is 0, in its own goroutine. After an error the server stops.
 	Admitted func(cluster uint64) error
+	// Bootstrap, if set, makes a server whose Cluster is 0 a founder: see bootstrap.go. Start calls it once for such
+	// a server, whose Storage must be empty. The servers must exchange their Traces.
+	Bootstrap func() (Bootstrap, error)
+	// Repair makes a server recover under its id when others show that its storage has gone back in time: see
+	// recovery.go. It needs a RecoveryStorage. Without Repair, a server that lacks what it has told a running server
+	// stops with ErrWentBack.
+	Repair bool
 	// MayJoin, if set, returns the reason why a server must not be let in, or nil. The loop calls it, so it
 	// must not wait.
 	MayJoin func(server raft.ID) error

@@ -25,7 +25,9 @@
 //   - Snapshots of the state machine replace old entries of the log (snapshot.go).
 //   - New servers ask to join (join.go). The leader makes them learners, then voters, and removes
 //     servers on request, or after they were away for a long time (members.go).
-//   - Storage that has gone back in time is noticed, if the servers exchange their Traces (trace.go).
+//   - Storage that has gone back in time is noticed, if the servers exchange their Traces (trace.go). Such a
+//     server does not vote until it has recovered (recovery.go).
+//   - Founders begin a cluster with a new id when all of them are empty (bootstrap.go).
 //   - The leader decides when newer commands may follow (upgrade.go).
 //   - Leadership is handed over on request, or when a server ends (transfer.go).
 //   - If the storage does not answer, the observer is told, and a leader lets another server lead

@@ -38,6 +38,8 @@ const (
 	// EventSnapshotFailed: a snapshot could not be taken, sent or received, for the reason Err. The
 	// server goes on, and tries again later.
 	EventSnapshotFailed
+	// EventRecovery: Status.Recovery changed.
+	EventRecovery
 )
 
 // Event is something that happened. Only the fields of its kind are set. Entries and Message are

@@ -78,6 +78,10 @@ func (n *Node) lookAtMembers(now time.Duration, v raft.View) bool {
 	} else if now < m.next {
 		return false
 	}
+	if n.recovery.Phase == PhaseBootstrap {
+		m.next = never
+		return false
+	}
 	if v.Role == raft.Leader {
 		m.lost = -1
 		return n.changeMembers(now, v)
@@ -87,7 +91,7 @@ func (n *Node) lookAtMembers(now time.Duration, v raft.View) bool {
 	m.next = next
 	if to != raft.None {
 		n.noteAsked(to)
-		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled}))
+		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled || n.wasFounder()}))
 	}
 	return false
 }
@@ -230,7 +234,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 		n.reject(f.From, fmt.Errorf("%w: this is cluster %016x, you belong to %016x", ErrOtherCluster, f.Cluster, n.cluster))
 		n.noteForeign(f.From, f.Cluster) // its greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
-		if n.cluster != 0 && (member || v.LeftOut) && (v.Leader == raft.None || v.Leader == f.From) {
+		if n.cluster != 0 && (member || v.LeftOut || n.wasFounder()) && (v.Leader == raft.None || v.Leader == f.From) {
 			n.end(n.removedWhen(member))
 		}
 	case member:
@@ -284,6 +288,9 @@ func (n *Node) enter(cluster uint64) {
 				return
 			}
 			n.cluster = cluster
+			if n.recovery.Phase != PhaseNormal {
+				n.emit(Event{Kind: EventRecovery}) // so that the others get new traces
+			}
 			n.membership.changes++
 		}})
 	}()

@@ -29,6 +29,10 @@ type Status struct {
 	SnapshotErr   error
 	// Outdated has the members that are too old for sessions and external snapshots: see StartConcurrent.
 	Outdated []raft.ID
+	// Recovery says whether this server recovers from a loss of storage, or waits to bootstrap.
+	Recovery RecoveryStatus
+	// Silent has the connected servers, this one included, that do not count for a majority until they have recovered.
+	Silent []raft.ID
 }
 
 // Status returns the server's state between two rounds of the loop, and waits for the end of a
@@ -39,6 +43,7 @@ func (n *Node) Status() Status {
 	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(), RemoveAfter: n.removeAfter, Removals: n.membership.due, Foreign: n.foreign}
 	st.LastApplied, st.Outdated = n.applied, n.outdated()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
+	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.silentServers()
 	if n.saving.slow {
 		st.StorageSilent = max(SlowSave, st.Now-n.saving.since)
 	}

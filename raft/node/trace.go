@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"tabraft/raft"
 )
@@ -13,10 +14,11 @@ import (
 // people restore backups and virtual machines, and school computers reset themselves at night. Such
 // a server has forgotten votes and entries that the others rely on.
 //
-// So connected servers tell one another their traces, and remember them while they run. There are
+// So connected servers tell one another their traces, and store the watermarks in those of the voters. There are
 // three rules. None of them changes anything unless storage has gone back:
 //
-//   - A server that has less than it once told ends. Its user can join as a new server.
+//   - A server that has less than it once told recovers (recovery.go). Without Config.Repair it ends instead
+//     if the other one has run since then, and its user can join as a new server.
 //   - While a voter is connected that has committed an entry, this server does not help to elect a
 //     server without that entry.
 //   - If two servers have committed different entries, they ignore each other. Status.Foreign has
@@ -28,32 +30,83 @@ var ErrWentBack = errors.New("what is stored here is older than what this server
 // maxTold is how many servers a node remembers.
 const maxTold = 2 * raft.MaxMembers
 
-// trace is what the others should remember of a server's storage.
-type trace struct {
+// watermark is what a server has stored, and can never take back.
+type watermark struct {
 	// Term and Vote are stored. So is the log up to Index, the last entry of this term; 0 if there
 	// is none. Within a term, a vote does not change, and entries of that term are not deleted.
 	Term  uint64  `json:"term"`
 	Vote  raft.ID `json:"vote"`
 	Index uint64  `json:"index"`
+}
+
+// trace is what the others should remember of a server's storage.
+type trace struct {
+	watermark
 	// Commit is the commitIndex, CommitTerm the term of that entry, and CommitSum its checksum; 0
 	// if only a snapshot has the entry.
 	Commit     uint64 `json:"commit"`
 	CommitTerm uint64 `json:"commitTerm"`
 	CommitSum  uint32 `json:"commitSum"`
+	// loaded: the watermark was told to an earlier run of this server.
+	loaded bool
 }
 
 // covers reports whether a server that has told earlier can have the storage that t describes.
 func (t *trace) covers(earlier *trace) bool {
-	return t.Term > earlier.Term ||
-		t.Term == earlier.Term && (earlier.Vote == raft.None || earlier.Vote == t.Vote) && t.Index >= earlier.Index
+	// Either vote may have been forgotten by a recovery. It is enough then that the server cannot vote again.
+	sameVote := earlier.Vote == raft.None || earlier.Vote == t.Vote ||
+		t.Vote == raft.Abstained || earlier.Vote == raft.Abstained && t.Vote != raft.None
+	return t.Term > earlier.Term || t.Term == earlier.Term && sameVote && t.Index >= earlier.Index
+}
+
+// position is the end of a log.
+type position struct{ Term, Index uint64 }
+
+// before reports whether a log is less up-to-date than another (section 5.4.1).
+func (p position) before(q position) bool {
+	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
+}
+
+// logState is a server's term, log and configuration in memory, for the survey of a server that recovers.
+type logState struct {
+	Term      uint64    `json:"term"`
+	LastTerm  uint64    `json:"lastTerm"`
+	LastIndex uint64    `json:"lastIndex"`
+	Leads     bool      `json:"leads,omitempty"`
+	Voters    []raft.ID `json:"voters,omitempty"`
+	Outgoing  []raft.ID `json:"outgoing,omitempty"`
+}
+
+func (n *Node) logState() *logState {
+	v, conf := n.view()
+	return &logState{v.Term, n.termAt(v.LastIndex), v.LastIndex, v.Role == raft.Leader, conf.Voters, conf.Outgoing}
+}
+
+// end returns the end of the sender's log. For an older program it is an estimate.
+func (t *traces) end() position {
+	if t.Log == nil {
+		return position{t.Mine.Term, t.Mine.Index}
+	}
+	return position{t.Log.LastTerm, t.Log.LastIndex}
 }
 
 // traces are what one server tells another one.
 type traces struct {
 	Cluster uint64 `json:"cluster"`
 	Mine    trace  `json:"mine"`
+	// Log is nil in the traces of older programs. Phase and Lost are of the sender's recovery.
+	Log   *logState `json:"log,omitempty"`
+	Phase Phase     `json:"phase,omitempty"`
+	Lost  bool      `json:"lost,omitempty"`
+	// Proposal and Digest are of the sender's Bootstrap, while it waits. Proposals has those of all founders, if the
+	// sender has bootstrapped in this run.
+	Proposal  uint64   `json:"proposal,omitempty"`
+	Digest    uint64   `json:"digest,omitempty"`
+	Proposals []uint64 `json:"proposals,omitempty"`
 	// Yours is what the receiver once told the sender; nil if that is nothing.
 	Yours *trace `json:"yours,omitempty"`
+	// Loaded replaces Yours if it was told to an earlier run of the sender.
+	Loaded *trace `json:"loaded,omitempty"`
 	// Apart: the two have committed different entries.
 	Apart bool `json:"apart,omitempty"`
 	// Protocol is what the sender understands: see protocol.go.
@@ -63,21 +116,31 @@ type traces struct {
 // Traces returns what to tell another server about what is stored, for its TakeTraces. It is to be told
 // to each server that connects, before any frame of this node: otherwise a server whose storage has gone
 // back could vote, and a higher term would hide what it has lost. With raft.None, Traces returns what to
-// tell all connected servers from time to time.
+// tell all connected servers from time to time, and soon after an EventRecovery.
 func (n *Node) Traces(to raft.ID) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	stored, commit, durable := n.saving.stored, n.core.View().CommitIndex, n.core.Status().DurableIndex
-	t := traces{Cluster: n.cluster, Apart: n.apart(to), Mine: trace{Term: stored.Term, Vote: stored.Vote,
-		Commit: commit, CommitTerm: n.termAt(commit), CommitSum: n.sum(commit)}}
-	t.Protocol = n.protocol
+	t := traces{Cluster: n.cluster, Apart: n.apart(to), Protocol: n.protocol, Mine: trace{
+		watermark: watermark{Term: stored.Term, Vote: stored.Vote},
+		Commit:    commit, CommitTerm: n.termAt(commit), CommitSum: n.sum(commit),
+	}}
 	if n.termAt(durable) == stored.Term {
 		t.Mine.Index = durable
 	}
-	if told := n.told[to]; told != nil {
+	if told := n.told[to]; told != nil && told.loaded {
+		t.Loaded = told
+	} else {
 		t.Yours = told
 	}
-	text, err := json.Marshal(t)
+	r := &n.recovery
+	t.Log, t.Phase, t.Lost = n.logState(), r.Phase, r.stored.Lost != ""
+	t.Proposal, t.Digest, t.Proposals = r.bootstrap.Cluster, r.bootstrap.Digest, r.proposals
+	return encodeJSON(t)
+}
+
+func encodeJSON(value any) string {
+	text, err := json.Marshal(value)
 	if err != nil {
 		panic(err) // our own type
 	}
@@ -92,15 +155,20 @@ func (n *Node) TakeTraces(from raft.ID, text string) error {
 	}
 	n.call(func() {
 		n.noteProtocol(from, t.Protocol)
-		if t.Yours != nil && !n.has().covers(t.Yours) {
-			n.end(ErrWentBack)
+		if reason := n.lossShownBy(&t); reason != "" {
+			n.noteLoss(reason, t.Loaded != nil)
+		}
+		if n.err != nil {
 			return
 		}
-		if n.cluster == 0 || t.Cluster != n.cluster {
+		if n.noteRecovering(from, &t); n.cluster == 0 || t.Cluster != n.cluster {
 			return
 		}
 		if told := n.toldBy(from); t.Mine.covers(told) {
 			*told = t.Mine
+		}
+		if now := n.now(); now-n.recovery.savedAt >= watermarkPause {
+			n.saveWatermarks(now)
 		}
 		if (t.Apart || n.contradicts(&t.Mine)) && !n.apart(from) {
 			n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
@@ -109,10 +177,23 @@ func (n *Node) TakeTraces(from raft.ID, text string) error {
 	return nil
 }
 
+// lossShownBy returns how another server's traces show that this server's storage has lost something, or "".
+func (n *Node) lossShownBy(t *traces) string {
+	switch {
+	case n.recovery.Phase == PhaseBootstrap, n.cluster != 0 && t.Cluster != 0 && t.Cluster != n.cluster:
+	case t.Yours != nil && !n.has().covers(t.Yours), t.Loaded != nil && !n.has().covers(t.Loaded):
+		return "the storage is older than what this server has told the others"
+	case n.cfg.Cluster == 0 && n.core.View().Term == 0 && t.Log != nil &&
+		(slices.Contains(t.Log.Voters, n.cfg.ID) || slices.Contains(t.Log.Outgoing, n.cfg.ID)):
+		return "the storage is empty, but this server is a voter" // a new one becomes a voter after it has stored a term
+	}
+	return ""
+}
+
 // has returns the trace of this server's memory, which is never behind its storage.
 func (n *Node) has() *trace {
 	v := n.core.View()
-	t := &trace{Term: v.Term, Vote: v.Vote}
+	t := &trace{watermark: watermark{Term: v.Term, Vote: v.Vote}}
 	if n.termAt(v.LastIndex) == v.Term {
 		t.Index = v.LastIndex
 	}
@@ -135,7 +216,7 @@ func (n *Node) toldBy(id raft.ID) *trace {
 // noteStored notes what a server has stored, as its answer says. This is earlier than its next
 // trace.
 func (n *Node) noteStored(m *raft.Message) {
-	t := trace{Term: m.Term}
+	t := watermark{Term: m.Term}
 	switch {
 	case m.Reject:
 		return
@@ -148,7 +229,7 @@ func (n *Node) noteStored(m *raft.Message) {
 	}
 	told := n.toldBy(m.From)
 	if told.Term < t.Term {
-		*told = trace{Term: t.Term, Commit: told.Commit, CommitTerm: told.CommitTerm, CommitSum: told.CommitSum}
+		told.watermark = watermark{Term: t.Term}
 	}
 	if told.Term == t.Term {
 		told.Vote, told.Index = max(told.Vote, t.Vote), max(told.Index, t.Index)
@@ -190,12 +271,16 @@ func (n *Node) apart(id raft.ID) bool { return n.cluster != 0 && n.foreign[id] =
 
 // wouldLose reports whether a message may help to elect a server that lacks an entry which a connected
 // voter has committed: a request for a vote or, if this server is the candidate, a vote. Without a
-// loss, no majority would vote for such a server.
+// loss, no majority would vote for such a server. While this server recovers, the same holds for the entries that it
+// may have lost, and for all messages until it knows which these are.
 func (n *Node) wouldLose(m *raft.Message) bool {
+	if n.recovery.Phase.silent() {
+		return true
+	}
 	index, term := m.LogIndex, m.LogTerm
 	switch m.Type {
 	case raft.RequestPreVote, raft.RequestVote:
-	case raft.RequestPreVoteReply, raft.RequestVoteReply:
+	case raft.RequestPreVoteReply, raft.RequestVoteReply, raft.TimeoutNow:
 		if m.Reject {
 			return false
 		}
@@ -203,6 +288,9 @@ func (n *Node) wouldLose(m *raft.Message) bool {
 		term = n.termAt(index)
 	default:
 		return false
+	}
+	if n.recovery.Phase == PhaseCatchUp && (position{term, index}).before(n.recovery.floor) {
+		return true
 	}
 	for id, t := range n.told {
 		if n.peers[id] && n.core.Configuration().IsVoter(id) && !n.apart(id) &&

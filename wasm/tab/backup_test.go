@@ -5,11 +5,14 @@ package tab
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"tabraft/raft"
 	"tabraft/raft/must"
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
 	"tabraft/wasm/tab/view"
 )
 
@@ -98,9 +101,8 @@ func TestServerFromOldBackupJoinsAnew(t *testing.T) {
 	})
 }
 
-// All tabs are closed in the evening, and one computer resets itself at night. In the morning no
-// server remembers what the others had. But one has stored which entries are committed, so no server
-// without them is elected.
+// All tabs are closed in the evening, and one computer resets itself at night. In the morning
+// another server has stored what that one had, so it recovers, and no server without the writes is elected.
 func TestComputerResetsItselfAtNight(t *testing.T) {
 	accidents(t, func(t *testing.T, w *world, a accident) {
 		shelves, tabs := a.happen(w)
@@ -109,6 +111,34 @@ func TestComputerResetsItselfAtNight(t *testing.T) {
 			tabs[2-i] = shelves[2-i].open()
 		}
 		w.awaitVoters(tabs...)
+		w.await("all writes everywhere", func() bool {
+			return !slices.ContainsFunc(tabs, func(s *testServer) bool { return !s.has("a", a.writes) })
+		})
+	})
+}
+
+// The end of a log is damaged, and may have had acknowledged writes. The server does not vote until the server that
+// has them is back, and both pages say so.
+func TestServerWithDamagedLogWaits(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		a := accident{writes: 21, running: true}
+		shelves, tabs := a.happen(w)
+		tabs[0].close()
+		log, err := wal.Open(shelves[1].drawers[0])
+		must.Succeed(t, err)
+		log.SaveRecovery(node.Recovery{Suspect: "the end of the log is damaged"})
+		must.Succeed(t, log.Close())
+		tabs[1], tabs[2] = shelves[1].open(), shelves[2].open()
+		time.Sleep(time.Minute)
+		for _, s := range tabs[1:] {
+			state := s.State()
+			checkWords(t, state.Problem, state.Reason)
+			if state.Leader != raft.None || state.Problem != view.NoQuorum || len(state.Gone) != 1 ||
+				!strings.Contains(state.Reason, view.Name(tabs[1].id)+" may have lost changes") {
+				t.Errorf("leader %v, gone %v, %s: %s", state.Leader, state.Gone, state.Problem, state.Reason)
+			}
+		}
+		tabs[0] = shelves[0].open()
 		w.await("all writes everywhere", func() bool {
 			return !slices.ContainsFunc(tabs, func(s *testServer) bool { return !s.has("a", a.writes) })
 		})

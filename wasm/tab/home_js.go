@@ -167,7 +167,7 @@ func (h *browserHome) Begin(failed func(error)) (node.Storage, error) {
 	storage, err := h.logHome.Begin(failed)
 	if err == nil {
 		h.disk.OnLost(failed)
-		storage = promptStorage{storage}
+		storage = promptStorage{storage.(*wal.Log)}
 	}
 	return storage, err
 }
@@ -183,10 +183,10 @@ func (h *browserHome) SetRoom(room client.Room) error {
 
 // promptStorage writes a save before Save returns, where the browser can do that. There is one
 // thread, so the node loses no time by it, and can acknowledge the save in the same round.
-type promptStorage struct{ node.Storage }
+type promptStorage struct{ *wal.Log }
 
 func (p promptStorage) Save(s *raft.Save, done func(error)) {
-	p.Storage.Save(s, done)
+	p.Log.Save(s, done)
 	runtime.Gosched() // to the goroutine that writes
 }
 

@@ -51,7 +51,9 @@ func files(t *testing.T, dir string) map[string]string {
 		all[f.Name()] = string(text)
 	}
 	must.Succeed(t, err)
-	delete(all, "lock")
+	for _, name := range []string{"lock", "length", "origin"} { // they hold no data
+		delete(all, name)
+	}
 	return all
 }
 

@@ -41,6 +41,7 @@ type peerOptions struct {
 	room     client.Room
 	page     string // that the link opens; empty if the link is only a fragment
 	makes    bool   // the directory gets a new room, unless it has one
+	lossy    bool   // -accept-loss
 }
 
 // peer is `tabraft peer`: a server without a page. It joins the room's cluster over WebRTC, keeps
@@ -59,6 +60,8 @@ func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.verbose, "v", false, "log more")
 	calls := flags.Bool("calls", false, "use the room's map: read calls such as [\"put\", \"colour\", \"green\"] from the standard input, one a line, and\nanswer each on the standard output; the server ends with the input")
 	flags.BoolVar(&o.loopback, "loopback", false, "use this computer's own addresses only")
+	flags.BoolVar(&o.lossy, "accept-loss", false, "if the log may have lost changes, go on as soon as a majority "+
+		"is connected,\nalthough changes that none of them has are lost")
 	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
 		return status
 	}
@@ -236,6 +239,9 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	})
 	if err != nil {
 		return nil, err
+	}
+	if o.lossy {
+		server.AcceptLoss()
 	}
 	if o.calls != nil {
 		o.calls.server.Store(server)

@@ -132,6 +132,9 @@ func FailedState(room client.Room, why Stopped) State {
 
 // StandingOf returns the Standing of a server by its own status.
 func StandingOf(st node.Status, tab Tab) Standing {
+	if st.Vote == raft.Abstained {
+		st.Vote = raft.None
+	}
 	return Standing{Role: roleIn(st), Hidden: tab.Hidden, Host: tab.Host, Term: st.Term, Leader: st.Leader, VotedFor: st.Vote, CommitIndex: st.CommitIndex,
 		LastApplied: st.LastApplied, LastIndex: st.LastIndex, DurableIndex: st.DurableIndex, SnapshotIndex: st.SnapshotIndex}
 }

@@ -115,9 +115,12 @@ func LinkTo(id raft.ID, links []mesh.Link) (to mesh.Link) {
 	return to
 }
 
-// quorum counts the voters that can be reached. During a change of members both the old and the new
-// voters must agree. It then returns the group that lacks more voters.
+// quorum counts the voters that can be reached, except those that are silent while they recover. During a change of
+// members both the old and the new voters must agree. It then returns the group that lacks more voters.
 func quorum(st node.Status, members []Member) Quorum {
+	if len(st.Silent) > 0 {
+		members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return slices.Contains(st.Silent, m.ID) })
+	}
 	q := majority(st.Configuration.Voters, members)
 	if old := majority(st.Configuration.Outgoing, members); old.Voters > 0 && old.Alive-old.Needed < q.Alive-q.Needed {
 		return old

@@ -50,6 +50,10 @@ func (f *Facts) problem(s *State) (Problem, string) {
 		return f.joiningProblem()
 	case otherVersion(r.Mesh.Refusal) != "":
 		return Outdated, "The signaling server does not let this server in: " + otherVersion(r.Mesh.Refusal) + "."
+	case len(st.Silent) > 0 && s.Quorum.Alive < s.Quorum.Needed:
+		return NoQuorum, f.recovering(s)
+	case slices.Contains(st.Silent, f.ID):
+		return NoLeader, f.recovering(s)
 	case s.Quorum.Alive < s.Quorum.Needed:
 		return f.noMajority(s)
 	case s.Leader == raft.None:
@@ -229,6 +233,26 @@ func refusal(refused error, code signaling.Code) string {
 		return said.Text
 	}
 	return ""
+}
+
+// recovering explains that servers do not vote after a loss of storage, and what people can do.
+func (f *Facts) recovering(s *State) string {
+	r := f.Node.Recovery
+	text := "The storage of " + Names(f.Node.Silent) + " may have lost changes. " +
+		"Such a server does not vote until it has heard from all other voters."
+	if r.Phase == node.PhaseMajorityLost {
+		text = "A majority of the servers has lost changes, so they do not vote."
+	}
+	if len(r.Waiting) > 0 {
+		text += " This server waits for " + Names(r.Waiting) + "."
+	}
+	switch {
+	case f.Kind == signaling.KindNative && r.Phase != node.PhaseNormal:
+		text += " To go on although acknowledged changes may be lost, start it once with -accept-loss."
+	case len(s.Gone) > 0:
+		text += " If the others are gone for good, go on without them."
+	}
+	return text
 }
 
 // twoClusters explains why a room has two clusters, and what people can do.

@@ -1,0 +1,154 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"tabraft/raft"
+)
+
+// bootstrap.go: several servers begin a cluster together. A server with empty storage cannot tell by itself whether
+// the cluster is new or its own disk was lost. So it stores nothing until the traces of the others show which:
+//
+//   - All founders are empty. The one with the lowest id begins the cluster, with a new random id. It lists the
+//     proposals of all founders, and the others follow when they find their own in the list.
+//   - A cluster exists, and does not list this run's proposal. This server may have been one of its voters, so it
+//     recovers (recovery.go).
+//
+// A majority of empty founders would not do: a server that has lost its disk and one that has never started would
+// begin a second history.
+
+// Bootstrap is how a founder would begin a new cluster.
+type Bootstrap struct {
+	// First is the save that all founders store, such as raft.Found. Its voters are the founders.
+	First *raft.Save
+	// Digest identifies First. Founders with different digests do not begin a cluster.
+	Digest uint64
+	// Cluster is this founder's proposal for the cluster's id. It must not be 0, and must be random for each start.
+	Cluster uint64
+}
+
+// founding belongs to the loop.
+type founding struct {
+	bootstrap Bootstrap
+	founders  []raft.ID
+	// proposals has the Bootstrap.Cluster of all founders, if this run was one of them.
+	proposals []uint64
+}
+
+// errHalfBootstrapped: see beginBootstrap.
+var errHalfBootstrapped = errors.New("the storage has entries, but not the id of their cluster: start with empty storage")
+
+func (n *Node) beginBootstrap() (err error) {
+	r := &n.recovery
+	if n.core.View().Term > 0 {
+		return errHalfBootstrapped
+	}
+	if r.bootstrap, err = n.cfg.Bootstrap(); err != nil {
+		return err
+	}
+	core, err := raft.New(n.cfg.Raft, storedAfter(r.bootstrap.First), 0)
+	if err != nil {
+		return err
+	}
+	if r.founders = core.Configuration().Voters; !slices.Contains(r.founders, n.cfg.ID) || r.bootstrap.Cluster == 0 {
+		return errors.New("a Bootstrap needs a Cluster, and this server among its voters")
+	}
+	r.stored = Recovery{}
+	clear(n.told)
+	n.setRecovery(PhaseBootstrap, without(slices.Clone(r.founders), n.cfg.ID), nil)
+	return nil
+}
+
+func storedAfter(first *raft.Save) raft.Stored {
+	return raft.Stored{HardState: first.HardState, Snapshot: first.Snapshot, Entries: slices.Clone(first.Entries)}
+}
+
+// advanceBootstrap begins or enters a cluster, if the traces so far allow it.
+func (n *Node) advanceBootstrap() {
+	r := &n.recovery
+	if n.membership.entering {
+		return
+	}
+	existing := uint64(0)
+	for _, id := range slices.Sorted(maps.Keys(r.heard)) {
+		switch t := r.heard[id]; {
+		case slices.Contains(t.Proposals, r.bootstrap.Cluster):
+			n.found(t.Cluster, t.Proposals)
+			return
+		case existing == 0 && (t.Log == nil || t.Log.LastIndex > 0):
+			existing = t.Cluster
+		}
+	}
+	if existing != 0 {
+		r.stored.Lost, r.bootstrap = "the storage is empty, but the cluster exists", Bootstrap{}
+		n.saveRecovery()
+		n.enter(existing)
+		n.membership.changes++
+		n.beginSurvey()
+		return
+	}
+	var waiting, mismatched []raft.ID
+	proposals := []uint64{r.bootstrap.Cluster}
+	for _, id := range r.founders {
+		switch t := r.heard[id]; {
+		case id == n.cfg.ID:
+		case t == nil || t.Proposal == 0:
+			waiting = append(waiting, id)
+		case t.Digest != r.bootstrap.Digest:
+			waiting, mismatched = append(waiting, id), append(mismatched, id)
+		default:
+			proposals = append(proposals, t.Proposal)
+		}
+	}
+	switch {
+	case len(waiting) > 0:
+		n.setRecovery(PhaseBootstrap, waiting, mismatched)
+	case r.founders[0] == n.cfg.ID:
+		n.found(r.bootstrap.Cluster, proposals)
+	default:
+		n.setRecovery(PhaseBootstrap, r.founders[:1], nil)
+	}
+}
+
+// found stores the cluster's id and the first save, and then runs the server with them. After a crash in between,
+// the log is still empty.
+func (n *Node) found(cluster uint64, proposals []uint64) {
+	n.membership.entering = true
+	n.saveRecovery()
+	first := n.recovery.bootstrap.First
+	st := storedAfter(first)
+	go func() {
+		var err error
+		if n.cfg.Admitted != nil {
+			err = n.cfg.Admitted(cluster)
+		}
+		begin := func(err error) {
+			n.call(func() {
+				if err == nil {
+					err = n.load(st)
+				}
+				if err != nil {
+					n.end(fmt.Errorf("bootstrapping the cluster: %w", err))
+					return
+				}
+				n.cluster, n.recovery.founding = cluster, founding{proposals: proposals}
+				n.recovery.accepted = false
+				clear(n.recovery.heard)
+				n.membership.changes++
+				n.setRecovery(PhaseNormal, nil, nil)
+			}, func(error) {})
+		}
+		if err != nil {
+			begin(err)
+			return
+		}
+		n.cfg.Storage.Save(first, begin)
+	}()
+}
+
+// wasFounder reports whether this server has lost its log, and was not started to join a cluster. If the cluster does
+// not have it as a member, it ends.
+func (n *Node) wasFounder() bool { return n.cfg.Bootstrap != nil && n.core.View().LastIndex == 0 }

@@ -1,0 +1,518 @@
+//go:build !js
+
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/must"
+	"tabraft/raft/tier"
+)
+
+// disk is a RecoveryStorage in memory that can lose what it has stored.
+type disk struct {
+	*MemoryStorage
+	mu       sync.Mutex
+	cluster  uint64
+	recovery Recovery
+}
+
+func newDisk() *disk { return &disk{MemoryStorage: NewMemoryStorage(saveDelay)} }
+
+func (d *disk) LoadRecovery() Recovery {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.recovery
+}
+
+func (d *disk) SaveRecovery(r Recovery) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.recovery = r
+}
+
+func (d *disk) admitted(cluster uint64) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.cluster = cluster
+	return nil
+}
+
+// clone returns a copy of what is durable.
+func (d *disk) clone() *disk {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	c := newDisk()
+	c.stored, _ = d.Load()
+	c.cluster, c.recovery = d.cluster, d.recovery
+	return c
+}
+
+// founders is a cluster that is run as package server runs one: with Bootstrap and Repair, and with traces before the
+// first frame and then at intervals.
+type founders struct {
+	*cluster
+	random *rand.Rand
+	size   int
+	disks  map[raft.ID]*disk
+	// mu guards the nodes of the servers, and cut.
+	mu  sync.Mutex
+	cut map[[2]raft.ID]bool
+}
+
+const traceInterval = 300 * time.Millisecond
+
+func withFounders(t *testing.T, size int, seed uint64, test func(t *testing.T, f *founders)) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &founders{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 59)), size: size,
+			disks: map[raft.ID]*disk{}, cut: map[[2]raft.ID]bool{}}
+		var teller sync.WaitGroup
+		ctx, cancel := context.WithCancel(t.Context())
+		defer teller.Wait()
+		defer cancel()
+		teller.Go(func() {
+			for ; ctx.Err() == nil; time.Sleep(traceInterval) {
+				f.tellAll()
+			}
+		})
+		test(t, f)
+	})
+}
+
+func (f *founders) ids() (ids []raft.ID) {
+	for id := range f.size {
+		ids = append(ids, raft.ID(id+1))
+	}
+	return ids
+}
+
+func (f *founders) tellAll() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, from := range f.running() {
+		for _, to := range f.running() {
+			if from != to && !f.cut[[2]raft.ID{from.id, to.id}] {
+				must.Succeed(f.t, to.TakeTraces(from.id, from.Traces(raft.None)))
+			}
+		}
+	}
+}
+
+// partition cuts or heals the link between two servers.
+func (f *founders) partition(a, b raft.ID, cut bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.cut[[2]raft.ID{a, b}], f.cut[[2]raft.ID{b, a}] = cut, cut
+	f.net.Cut(a, b, cut)
+	f.net.Cut(b, a, cut)
+}
+
+// up starts servers with what their disks have. Ids above the size join.
+func (f *founders) up(ids ...raft.ID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, id := range ids {
+		if s := f.servers[id]; s != nil && s.Node != nil {
+			continue
+		}
+		if f.disks[id] == nil {
+			f.disks[id] = newDisk()
+		}
+		d := f.disks[id]
+		s := &server{id: id, storage: d.MemoryStorage, port: f.net.Port(id), machine: &list{}}
+		cfg := Config{
+			ID: id, Storage: d, Transport: s.port, Machine: s.machine, Clock: f.clock, Repair: true, Admitted: d.admitted,
+			Rand: rand.New(rand.NewPCG(f.random.Uint64(), 0)), SnapshotBytes: 4000, Raft: raft.Config{RetainedBytes: 500},
+		}
+		if c := d.clone(); c.stored.HardState.Term > 0 {
+			cfg.Cluster = c.cluster
+		}
+		if int(id) <= f.size {
+			proposal := f.random.Uint64() | 1
+			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.Found(f.ids()...), 1, proposal}, nil }
+		}
+		if f.configure != nil {
+			f.configure(&cfg)
+		}
+		var err error
+		s.Node, err = Start(cfg)
+		must.Succeed(f.t, err)
+		for _, other := range f.running() {
+			if !f.cut[[2]raft.ID{id, other.id}] {
+				hello := other.Traces(id)
+				must.Succeed(f.t, other.TakeTraces(id, s.Traces(other.id)))
+				must.Succeed(f.t, s.TakeTraces(other.id, hello))
+			}
+		}
+		f.servers[id] = s
+		s.port.Attach(s.Node)
+	}
+}
+
+func (f *founders) down(ids ...raft.ID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, id := range ids {
+		if s := f.servers[id]; s != nil && s.Node != nil {
+			s.crash()
+		}
+	}
+}
+
+func (f *founders) phase(id raft.ID) Phase { return f.servers[id].Status().Recovery.Phase }
+
+// settle waits until the running servers have recovered, and have applied the same commands, these among them.
+func (f *founders) settle(commands ...string) {
+	f.t.Helper()
+	f.until("all have recovered and agree", time.Minute, func() bool {
+		leader := f.leader()
+		return leader != nil && !slices.ContainsFunc(f.running(), func(s *server) bool {
+			st := s.Status()
+			return st.Recovery.Phase != PhaseNormal || st.Leader != leader.id || st.LastApplied != leader.Status().LastIndex
+		})
+	})
+	first := f.running()[0].machine.applied()
+	for _, s := range f.running() {
+		if st := s.Status(); !slices.Equal(s.machine.applied(), first) || len(st.Foreign) > 0 || s.Err() != nil {
+			f.t.Fatalf("server %d has another history: foreign %v, error %v", s.id, st.Foreign, s.Err())
+		}
+	}
+	for _, command := range commands {
+		if !slices.Contains(first, command) {
+			f.t.Fatalf("the acknowledged command %q is lost", command)
+		}
+	}
+}
+
+// staysLeaderless checks that no server is elected for a long time.
+func (f *founders) staysLeaderless() {
+	f.t.Helper()
+	for range 200 {
+		if time.Sleep(100 * time.Millisecond); f.leader() != nil {
+			f.t.Fatalf("server %d was elected", f.leader().id)
+		}
+	}
+}
+
+// diskFaults turn a disk into a worse one, as package wal would report it. old is an earlier copy.
+var diskFaults = []struct {
+	name  string
+	apply func(now, old *disk) *disk
+}{
+	{"emptied", func(_, _ *disk) *disk { return newDisk() }},
+	{"truncated", func(_, old *disk) *disk { d := old.clone(); d.recovery.Lost = "shorter"; return d }},
+	{"restored from a copy", func(_, old *disk) *disk { d := old.clone(); d.recovery.Suspect = "copied"; return d }},
+	{"torn", func(now, _ *disk) *disk {
+		d := now.clone()
+		if st := &d.stored; len(st.Entries) > 1 {
+			st.Entries = st.Entries[:len(st.Entries)-1]
+			st.HardState.Commit = min(st.HardState.Commit, st.Entries[len(st.Entries)-1].Index)
+		}
+		d.recovery.Suspect = "torn"
+		return d
+	}},
+}
+
+func TestBootstrapWaitsForAllFounders(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2)
+		f.staysLeaderless()
+		if r := f.servers[2].Status().Recovery; r.Phase != PhaseBootstrap || !slices.Equal(r.Waiting, []raft.ID{3}) {
+			t.Errorf("%+v", r)
+		}
+		var phases []Phase
+		f.configure = func(cfg *Config) { cfg.Repair = false } // a normal bootstrap is no loss
+		f.up(3)
+		f.until("there is a leader", 5*time.Second, func() bool {
+			phases = append(phases, f.phase(1), f.phase(2), f.phase(3))
+			return f.leader() != nil
+		})
+		if f.settle(); slices.Max(phases) != PhaseBootstrap {
+			t.Errorf("a founder was in phase %d", slices.Max(phases))
+		}
+	})
+}
+
+func TestEachBootstrapHasItsOwnCluster(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3)
+		f.propose(f.servers[1], "first")
+		f.settle("first")
+		f.down(1, 2, 3)
+		old := f.disks[1]
+		clear(f.disks)
+		f.up(1, 2, 3)
+		f.propose(f.servers[1], "second")
+		f.settle("second")
+		f.down(1)
+		f.disks[1] = old
+		f.up(1)
+		time.Sleep(10 * time.Second)
+		f.propose(f.servers[2], "third")
+		if st := f.servers[1].Status(); len(st.Foreign) != 2 || slices.Contains(f.servers[1].machine.applied(), "third") {
+			t.Errorf("the server of the first cluster: %+v", st)
+		}
+	})
+}
+
+func TestFoundersWithDifferentFirstSavesWait(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2)
+		f.configure = func(cfg *Config) {
+			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.Found(1, 2, 3), 2, 5}, nil }
+		}
+		f.up(3)
+		f.staysLeaderless()
+		if r := f.servers[1].Status().Recovery; !slices.Equal(r.Mismatched, []raft.ID{3}) {
+			t.Errorf("%+v", r)
+		}
+	})
+}
+
+// Server 3 is away while 1 and 2 acknowledge a command. The power fails, server 2 loses the command, and server 1
+// starts last.
+func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
+	for _, fault := range diskFaults {
+		t.Run(fault.name, func(t *testing.T) {
+			withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+				f.up(1, 2, 3)
+				f.settle()
+				f.down(3)
+				old := f.disks[2].clone()
+				f.propose(f.servers[1], "acknowledged")
+				f.down(1, 2)
+				f.disks[2] = fault.apply(f.disks[2], old)
+				for range 2 { // it does not forget by a restart
+					f.down(2)
+					f.up(2, 3)
+					f.staysLeaderless()
+				}
+				if r := f.servers[2].Status().Recovery; r.Phase != PhaseSurvey || !slices.Equal(r.Waiting, []raft.ID{1}) {
+					t.Errorf("%+v", r)
+				}
+				f.up(1)
+				f.settle("acknowledged")
+				f.down(1) // server 2 is a full voter again
+				f.propose(f.servers[2], "later")
+			})
+		})
+	}
+}
+
+// The storage shows no sign of the rollback, and all servers have restarted. Server 3 has stored what 2 had told.
+func TestStoredWatermarkShowsARollback(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3)
+		f.settle()
+		old := f.disks[2].clone()
+		f.propose(f.servers[1], "seen by all")
+		time.Sleep(watermarkPause + 2*traceInterval)
+		f.down(3)
+		f.propose(f.servers[1], "acknowledged")
+		f.down(1, 2)
+		f.disks[2] = old
+		f.up(2, 3)
+		f.staysLeaderless()
+		f.up(1)
+		f.settle("seen by all", "acknowledged")
+	})
+}
+
+func TestFollowerRecoversWithoutAnElection(t *testing.T) {
+	for _, size := range []int{3, 5} {
+		withFounders(t, size, 1, func(t *testing.T, f *founders) {
+			f.up(f.ids()...)
+			f.settle()
+			leader := f.leader()
+			for i := range 100 { // enough for a snapshot
+				f.propose(leader, fmt.Sprint(i))
+			}
+			term, others := leader.Status().Term, f.others(leader)
+			if size == 5 {
+				f.down(others[1].id) // so it cannot hear all, and the leader is idle
+			}
+			f.down(others[0].id)
+			delete(f.disks, others[0].id)
+			f.up(others[0].id)
+			f.settle("0", "99")
+			if st := f.servers[others[0].id].Status(); st.Term != term || st.Vote != raft.Abstained {
+				t.Errorf("of %d servers: term %d became %d, with the vote %v", size, term, st.Term, st.Vote)
+			}
+		})
+	}
+}
+
+// The others remember that the server abstained, and the older copy has a vote of the same term.
+func TestSecondRecoveryInATermIsFinal(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3)
+		f.settle()
+		id := f.others(f.leader())[0].id
+		for _, d := range []*disk{newDisk(), f.disks[id].clone()} {
+			f.down(id)
+			f.disks[id] = d
+			f.up(id)
+			time.Sleep(3 * time.Second)
+			f.settle()
+		}
+		f.down(id)
+		f.configure = func(cfg *Config) { cfg.Repair = false } // so a further loss would end it
+		f.up(id)
+		f.settle()
+	})
+}
+
+func TestEmptyServerThatHadJoinedRecovers(t *testing.T) {
+	withFounders(t, 2, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2)
+		f.settle()
+		f.up(3)
+		f.untilVoters(3)
+		f.down(2)
+		f.propose(f.servers[1], "acknowledged")
+		f.down(1, 3)
+		delete(f.disks, 3)
+		f.disks[2].recovery.Watermarks = ""
+		f.up(2, 3)
+		if f.staysLeaderless(); f.phase(3) != PhaseSurvey {
+			t.Errorf("phase %d", f.phase(3))
+		}
+		f.up(1)
+		f.settle("acknowledged")
+	})
+}
+
+func TestEmptyFounderThatWasRemovedEnds(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3)
+		f.settle()
+		f.down(3)
+		must.Succeed(t, f.servers[1].Remove(t.Context(), 3))
+		delete(f.disks, 3)
+		f.up(3)
+		f.until("it ends", 10*time.Second, func() bool { return errors.Is(f.servers[3].Err(), ErrRemoved) })
+	})
+}
+
+func TestLostMajorityWaitsForAcceptLoss(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3)
+		f.propose(f.servers[1], "kept")
+		f.settle("kept")
+		f.down(1, 2, 3)
+		delete(f.disks, 2)
+		delete(f.disks, 3)
+		f.up(1, 2, 3)
+		if f.staysLeaderless(); f.phase(2) != PhaseMajorityLost {
+			t.Errorf("phase %d", f.phase(2))
+		}
+		f.servers[2].AcceptLoss()
+		f.settle("kept")
+	})
+}
+
+// A power cut can tear the last write of every server.
+func TestAllServersSuspectGoOn(t *testing.T) {
+	for size := 1; size <= 3; size++ {
+		withFounders(t, size, 1, func(t *testing.T, f *founders) {
+			f.up(f.ids()...)
+			f.propose(f.servers[1], "acknowledged")
+			f.down(f.ids()...)
+			for _, d := range f.disks {
+				d.recovery.Suspect = "torn"
+			}
+			f.up(f.ids()...)
+			f.settle("acknowledged")
+		})
+	}
+}
+
+func TestRandomDiskFaults(t *testing.T) { randomDiskFaults(t, *firstFlag, uint64(*seedsFlag)*2) }
+
+func TestRandomDiskFaultsWithFreshSeeds(t *testing.T) {
+	tier.Nightly(t)
+	randomDiskFaults(t, rand.Uint64N(1<<48), 500)
+}
+
+// randomDiskFaults runs clusters of three and five under crashes, power cuts and partitions, while the disks of a
+// minority at a time lose data. No acknowledged command may be missing in the end.
+func randomDiskFaults(t *testing.T, first, seeds uint64) {
+	for seed := first; seed < first+seeds; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			withFounders(t, 3+2*int(seed%2), seed, func(t *testing.T, f *founders) {
+				f.up(f.ids()...)
+				f.settle()
+				var mu sync.Mutex
+				var acknowledged []string
+				copies, damaged, faults := map[raft.ID]*disk{}, map[raft.ID]bool{}, 0
+				for _, id := range f.ids() {
+					copies[id] = f.disks[id].clone()
+				}
+				damage := func(id raft.ID) {
+					if damaged[id] || len(damaged) < f.size/2 {
+						f.down(id)
+						f.disks[id] = diskFaults[f.random.IntN(len(diskFaults))].apply(f.disks[id], copies[id])
+						damaged[id] = true
+						faults++
+					}
+				}
+				pick := func() raft.ID { return raft.ID(1 + f.random.IntN(f.size)) }
+				for step := range 600 {
+					switch id, dice := pick(), f.random.IntN(100); {
+					case dice < 3:
+						f.down(id)
+					case dice < 5:
+						damage(id)
+					case dice < 6:
+						f.down(f.ids()...)
+						damage(id)
+					case dice < 9:
+						copies[id] = f.disks[id].clone()
+					case dice < 12:
+						f.partition(id, pick(), true)
+					case dice < 30:
+						f.partition(id, pick(), false)
+					case dice < 55:
+						f.up(id)
+					}
+					for _, s := range f.running() {
+						if st := s.Status(); st.Cluster != 0 && st.Recovery.Phase == PhaseNormal {
+							delete(damaged, s.id)
+						}
+						command := fmt.Sprintf("%d at %d", step, s.id)
+						s.ProposeFunc([]byte(command), 0, func(_ Result, err error) {
+							mu.Lock()
+							defer mu.Unlock()
+							if err == nil {
+								acknowledged = append(acknowledged, command)
+							}
+						})
+					}
+					time.Sleep(time.Duration(f.random.IntN(200)) * time.Millisecond)
+				}
+				for _, a := range f.ids() {
+					for _, b := range f.ids() {
+						f.partition(a, b, false)
+					}
+				}
+				f.up(f.ids()...)
+				time.Sleep(2 * ProposeTimeout)
+				mu.Lock()
+				defer mu.Unlock()
+				f.settle(acknowledged...)
+				if t.Logf("%d disk faults, %d acknowledged commands", faults, len(acknowledged)); faults == 0 || acknowledged == nil {
+					t.Error("the run shows nothing")
+				}
+			})
+		})
+	}
+}
