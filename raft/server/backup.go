@@ -2,6 +2,7 @@ package server
 
 import (
 	"compress/gzip"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,7 +21,7 @@ import (
 // and the cluster goes on meanwhile.
 func (s *Server) Backup(w io.Writer) error {
 	var save raft.Save
-	err := s.view(func(at node.ReadResult) {
+	err := s.view(context.Background(), func(at node.ReadResult) {
 		save = raft.Save{
 			HardState: raft.HardState{Term: at.Term, Commit: at.Index},
 			Snapshot:  &raft.Snapshot{Index: at.Index, Term: at.Term, Data: s.machine.Snapshot()},
@@ -38,11 +39,28 @@ func (s *Server) Backup(w io.Writer) error {
 	return packed.Close()
 }
 
-// ServeBackup answers with a Backup.
+// ServeBackup answers with a Backup. If that fails, it answers with the status 503, or aborts an answer that has
+// begun, so that no client takes a part for the whole.
 func (s *Server) ServeBackup(w http.ResponseWriter, _ *http.Request) {
-	if err := s.Backup(w); err != nil {
+	body := &watchedWriter{Writer: w}
+	switch err := s.Backup(body); {
+	case err == nil:
+	case body.used:
+		panic(http.ErrAbortHandler)
+	default:
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	}
+}
+
+// watchedWriter notes whether it was used.
+type watchedWriter struct {
+	io.Writer
+	used bool
+}
+
+func (w *watchedWriter) Write(b []byte) (int, error) {
+	w.used = true
+	return w.Writer.Write(b)
 }
 
 // restored returns the first save of a cluster that begins with a backup.

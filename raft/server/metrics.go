@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node"
 )
 
 // ServeMetrics answers with the server's state in Prometheus's text format, for /metrics. www/docs/go.md lists the
@@ -34,6 +35,15 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_snapshot_index", "The last log entry in the latest snapshot.", st.SnapshotIndex)
 	write("tabraft_storage_silent_seconds", "How long the disk has not answered.", st.StorageSilent.Seconds())
 	snapshotMetrics(st, write)
+	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
+		number(st.Recovery.Phase != node.PhaseNormal))
+	own, ca, _ := s.certificates.read(time.Now()) // the log has the error
+	if own != nil {
+		write("tabraft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.", own.NotAfter.Unix())
+	}
+	if ca != nil {
+		write("tabraft_ca_expiry_timestamp_seconds", "When the certificate of its CA expires.", ca.NotAfter.Unix())
+	}
 	if len(st.Progress) > 0 {
 		fmt.Fprint(&out, "# HELP tabraft_silent_seconds How long the leader has heard nothing from a server.\n",
 			"# TYPE tabraft_silent_seconds gauge\n")

@@ -39,6 +39,7 @@ func main() {
 	clients := flag.String("http", "localhost:8001", "the `address` for clients")
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
+	acceptLoss := flag.Bool("accept-loss", false, "recover without the servers that are gone, and lose what only they had")
 	flag.Parse()
 	state := owners{}
 	s, err := server.Start(server.Config{
@@ -48,9 +49,12 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	if *acceptLoss {
+		s.AcceptLoss()
+	}
 	http.HandleFunc("/{name}", func(w http.ResponseWriter, r *http.Request) {
 		name, owner := r.PathValue("name"), ""
-		err := s.View(func() { owner = state[name] })
+		err := s.ViewContext(r.Context(), func() { owner = state[name] })
 		if r.Method == http.MethodPost && owner == "" && err == nil {
 			result, failed := s.Propose(r.Context(), []byte(name+" "+r.FormValue("for")))
 			owner, err = string(result.Value), failed

@@ -1,0 +1,106 @@
+package server
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
+)
+
+// bootstrap.go: decides whether a server goes on from its directory, bootstraps a cluster, or joins one.
+
+// A cluster's id is random, except for its lowest bits.
+const (
+	// idIsDigest is set in the ids that earlier versions made. Such an id is the digest of the cluster's first save.
+	idIsDigest = 1 << iota
+	// idRestored is set if the cluster began with a backup.
+	idRestored
+	// idNotZero is always set, since 0 stands for no cluster.
+	idNotZero
+)
+
+// identify sets the fields of a node.Config that say which cluster the server belongs to.
+func identify(c *node.Config, log *wal.Log, cfg *Config) error {
+	was, id := log.Meta(), raft.ID(cfg.ID)
+	switch {
+	case cfg.addresses()[id] == "":
+		return fmt.Errorf("the list has %d addresses, and none for this server", len(cfg.Servers))
+	case cfg.Join && cfg.Restore != "":
+		return errors.New("a server that joins gets the state of the others: leave out Restore")
+	case was.ID != raft.None && was.ID != id:
+		return fmt.Errorf("%s belongs to server %d", cfg.Dir, was.ID)
+	case log.IsNew():
+	case cfg.Restore != "" && !wasRestored(was.Cluster):
+		return fmt.Errorf("%s has a server already: restore into an empty directory, or leave out Restore", cfg.Dir)
+	default:
+		if cfg.Restore != "" {
+			cfg.Logger.Warn("not restoring, because the directory has the state of an earlier restore",
+				"directory", cfg.Dir, "backup", cfg.Restore)
+		}
+		if cfg.AssumeRollback {
+			r := log.LoadRecovery()
+			r.Suspect = "AssumeRollback is set"
+			log.SaveRecovery(r)
+		}
+		c.Cluster = was.Cluster
+	}
+	c.ID, c.Repair = id, true
+	c.Admitted = func(cluster uint64) error {
+		if cfg.Restore != "" && !wasRestored(cluster) {
+			return errors.New("the old cluster still runs: to restore, stop all servers and move their directories away")
+		}
+		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
+	}
+	if !cfg.Join {
+		c.Bootstrap = cfg.bootstrap
+	}
+	return nil
+}
+
+// bootstrap returns how this server would begin a cluster.
+func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
+	voters := slices.Sorted(maps.Keys(cfg.addresses()))
+	b = node.Bootstrap{First: raft.Found(voters...), Cluster: rand.Uint64()&^(idIsDigest|idRestored) | idNotZero}
+	if cfg.Restore != "" {
+		if b.First, err = restored(cfg.Restore, voters); err != nil {
+			return b, err
+		}
+		b.Cluster |= idRestored
+	}
+	b.Digest = digestOf(b.First)
+	return b, nil
+}
+
+// wasRestored reports whether the cluster with an id began with a backup.
+func wasRestored(cluster uint64) bool {
+	if cluster&idIsDigest == 0 {
+		return cluster&idRestored != 0
+	}
+	var voters []raft.ID
+	for id := range raft.ID(raft.MaxMembers) {
+		if voters = append(voters, id+1); digestOf(raft.Found(voters...)) == cluster {
+			return false
+		}
+	}
+	return true
+}
+
+// digestOf identifies the first save of a cluster.
+func digestOf(first *raft.Save) uint64 {
+	h := sha256.New()
+	if s := first.Snapshot; s != nil {
+		fmt.Fprintln(h, s.Index, s.Term)
+		h.Write(s.Configuration.Encode())
+		h.Write(s.Data)
+	} else {
+		h.Write(first.Entries[0].Data)
+	}
+	return binary.BigEndian.Uint64(h.Sum(nil)) | idIsDigest
+}

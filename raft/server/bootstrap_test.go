@@ -1,0 +1,227 @@
+package server
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft"
+	"tabraft/raft/must"
+	"tabraft/raft/node"
+	"tabraft/raft/tier"
+)
+
+func TestRestoredServerStartsFromItsDirectory(t *testing.T) {
+	source := startMembers(t, 1)[0]
+	m := newMembers(t, 1)[0]
+	m.cfg.Restore = source.backup()
+	start(m)
+	m.want("green")
+	m.write("red")
+	source.write("blue")
+	for name, change := range map[string]func(){
+		"the same file":  func() {},
+		"a newer backup": func() { m.cfg.Restore = source.backup() },
+		"no file":        func() { must.Succeed(t, os.RemoveAll(m.cfg.Restore)) },
+		"a longer list":  func() { m.cfg.Servers = append(m.cfg.Servers, freeAddresses(t, 1)...) },
+	} {
+		m.stop()
+		change()
+		if err := m.tryStart(); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		m.want("red")
+	}
+	m.awaitLog("not restoring")
+}
+
+// Nobody should believe that a backup was restored if it was not.
+func TestStartRefuses(t *testing.T) {
+	used := startMembers(t, 1)[0]
+	good := used.backup()
+	used.stop()
+	all, err := os.ReadFile(good)
+	must.Succeed(t, err)
+	damaged := filepath.Join(t.TempDir(), "damaged")
+	all[len(all)/2] ^= 1
+	must.Succeed(t, os.WriteFile(damaged, all, 0o600))
+	broken := t.TempDir()
+	must.Succeed(t, os.WriteFile(filepath.Join(broken, "log-a"), make([]byte, 100), 0o600))
+	for words, change := range map[string]func(*Config){
+		"has a server already":            func(c *Config) { c.Dir, c.Restore = used.cfg.Dir, good },
+		"belongs to server 1":             func(c *Config) { c.Dir, c.ID = used.cfg.Dir, 2 },
+		"is damaged":                      func(c *Config) { c.Restore = damaged },
+		damaged + "x":                     func(c *Config) { c.Restore = damaged + "x" },
+		"leave out Restore":               func(c *Config) { c.Join, c.Restore = true, good },
+		"server 3: the list has 2":        func(c *Config) { c.ID = 3 },
+		"server 0: the list has 2":        func(c *Config) { c.ID = 0 },
+		"needs a Machine and a Dir":       func(c *Config) { c.Dir = "" },
+		"do not keep an election timeout": func(c *Config) { c.HeartbeatInterval = c.ElectionTimeout },
+		"away and start again":            func(c *Config) { c.Dir = broken },
+	} {
+		m := newMembers(t, 2)[0]
+		change(&m.cfg)
+		if err := m.tryStart(); err == nil || !strings.Contains(err.Error(), words) {
+			t.Errorf("got %v, want an error with %q", err, words)
+		}
+	}
+}
+
+func TestEachBootstrapAndRestoreHasItsOwnCluster(t *testing.T) {
+	var ids []uint64
+	m := startMembers(t, 1)[0]
+	backup := m.backup()
+	for _, restore := range []string{"", "", backup, backup} {
+		m.wipe()
+		m.cfg.Restore = restore
+		start(m)
+		m.awaitPhase(node.PhaseNormal)
+		id := m.Status().Cluster
+		if id == 0 || slices.Contains(ids, id) || wasRestored(id) != (restore != "") {
+			t.Errorf("cluster %x after %x", id, ids)
+		}
+		ids = append(ids, id)
+	}
+}
+
+// Servers that were told to bootstrap different clusters do not.
+func TestFoundersMustAgree(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	all[1].cfg.Servers = append(slices.Clone(all[1].cfg.Servers), freeAddresses(t, 1)...)
+	start(all...)
+	all[0].awaitLog("cannot bootstrap")
+	all[1].stop()
+	all[1].cfg.Servers, all[1].cfg.Restore = all[0].cfg.Servers, startMembers(t, 1)[0].backup()
+	start(all[1])
+	eventually(t, "they differ in the backup", func() bool {
+		return slices.Equal(all[1].Status().Recovery.Mismatched, []raft.ID{1})
+	})
+}
+
+func TestRestoreBesideTheOldClusterStops(t *testing.T) {
+	tier.Long(t)
+	all := startMembers(t, 3)
+	all[2].cfg.Restore = all[0].backup()
+	all[2].wipe()
+	start(all[2])
+	eventually(t, "it stops", func() bool { return all[2].Err() != nil })
+	if err := all[2].Err(); !strings.Contains(err.Error(), "the old cluster still runs") {
+		t.Error(err)
+	}
+}
+
+func TestServerOfTheClusterBeforeARestoreIsIgnored(t *testing.T) {
+	tier.Long(t)
+	all := startMembers(t, 3)
+	backup, old := all[0].backup(), all[0].cfg.Dir+".old"
+	all[0].write("red")
+	stop(all...)
+	must.Succeed(t, os.Rename(all[0].cfg.Dir, old))
+	for _, m := range all {
+		m.wipe()
+		m.cfg.Restore = backup
+	}
+	start(all...)
+	all[0].want("green")
+	all[0].stop()
+	all[0].cfg.Dir, all[0].cfg.Restore = old, ""
+	start(all[0])
+	all[1].awaitLog("ignoring a server of another cluster")
+	all[1].want("green")
+}
+
+func TestNewServerWithoutJoinStops(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	all[0].cfg.Servers = all[0].cfg.Servers[:1]
+	start(all[0])
+	all[0].write("green")
+	start(all[1])
+	all[1].awaitLog("start it with Join")
+	eventually(t, "it stops", func() bool { return errors.Is(all[1].Err(), node.ErrRemoved) })
+	all[1].wipe()
+	all[1].cfg.Join = true
+	start(all[1])
+	all[1].want("green")
+}
+
+// brokenConnection fails after the first bytes.
+type brokenConnection struct{ *httptest.ResponseRecorder }
+
+func (c brokenConnection) Write(b []byte) (int, error) {
+	if c.Body.Len() > 0 {
+		return 0, errors.New("broken")
+	}
+	return c.ResponseRecorder.Write(b)
+}
+
+func TestFailedBackupIsNoSuccess(t *testing.T) {
+	m := startMembers(t, 1)[0]
+	func() {
+		defer func() {
+			if r := recover(); r != http.ErrAbortHandler {
+				t.Errorf("an answer that had begun ended with %v", r)
+			}
+		}()
+		m.ServeBackup(brokenConnection{httptest.NewRecorder()}, httptest.NewRequest("GET", "/", nil))
+	}()
+	m.Stop()
+	w := httptest.NewRecorder()
+	if m.ServeBackup(w, httptest.NewRequest("GET", "/", nil)); w.Code != http.StatusServiceUnavailable {
+		t.Errorf("status %d", w.Code)
+	}
+}
+
+// owners is the state machine of the example, which has written testdata/027124a at that commit.
+type owners map[string]string
+
+func (o owners) Apply(_ uint64, command []byte) []byte {
+	name, owner, _ := strings.Cut(string(command), " ")
+	if o[name] == "" {
+		o[name] = owner
+	}
+	return []byte(o[name])
+}
+
+func (o owners) Snapshot() []byte          { b, _ := json.Marshal(o); return b }
+func (o owners) Restore(data []byte) error { clear(o); return json.Unmarshal(data, &o) }
+
+func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
+	tier.Long(t)
+	for _, restore := range []string{"", "testdata/027124a/backup"} {
+		all := newMembers(t, 3)
+		for _, m := range all {
+			if m.cfg.Restore = restore; restore == "" {
+				must.Succeed(t, os.CopyFS(m.cfg.Dir, os.DirFS(fmt.Sprint("testdata/027124a/server-", m.cfg.ID))))
+			}
+		}
+		for run := range 2 {
+			for _, m := range all {
+				m.cfg.Machine = owners{}
+				start(m)
+			}
+			all[0].write("new Tom")
+			for _, m := range all {
+				state := m.cfg.Machine.(owners)
+				check := func() {
+					if len(state) != 52 || state["name1"] != "Mia" || state["name50"] != "Mia" || state["blue"] != "Zoë" {
+						t.Errorf("server %d, run %d, with the backup %q: %v", m.cfg.ID, run, restore, state)
+					}
+				}
+				eventually(t, "a read is answered", func() bool { return m.View(check) == nil })
+				if restore == "" && wasRestored(m.Status().Cluster) {
+					t.Error("the cluster counts as restored")
+				}
+			}
+			stop(all...)
+		}
+	}
+}

@@ -1,0 +1,315 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/must"
+	"tabraft/raft/node"
+	"tabraft/raft/tier"
+)
+
+func TestTimeouts(t *testing.T) {
+	m := newMembers(t, 2)[0]
+	m.cfg.ElectionTimeout = time.Hour
+	start(m)
+	if wait := m.Status().Timeout; wait < time.Hour || wait >= 2*time.Hour {
+		t.Errorf("it waits %v", wait)
+	}
+	for _, c := range []struct{ election, heartbeat, wantElection, wantHeartbeat time.Duration }{
+		{0, 0, 400 * time.Millisecond, 50 * time.Millisecond},
+		{8 * time.Second, 0, 8 * time.Second, time.Second},
+		{0, time.Millisecond, 400 * time.Millisecond, time.Millisecond},
+	} {
+		got := (&Config{ElectionTimeout: c.election, HeartbeatInterval: c.heartbeat}).timeouts().WithDefaults()
+		if got.ElectionTimeout != c.wantElection || got.HeartbeatInterval != c.wantHeartbeat {
+			t.Errorf("%+v gives %v and %v", c, got.ElectionTimeout, got.HeartbeatInterval)
+		}
+	}
+}
+
+// forward passes the connections of a listener on to an address, like a port mapping.
+func forward(l net.Listener, to string) {
+	for {
+		in, err := l.Accept()
+		if err != nil {
+			return
+		}
+		out, err := net.Dial("tcp", to)
+		if err != nil {
+			in.Close()
+			continue
+		}
+		go func() { io.Copy(in, out); in.Close() }()
+		go func() { io.Copy(out, in); out.Close() }()
+	}
+}
+
+func TestListenBehindAPortMapping(t *testing.T) {
+	tier.Long(t)
+	all, addresses := newMembers(t, 2), freeAddresses(t, 4)
+	inner := addresses[2:]
+	for i, m := range all {
+		m.cfg.Servers = addresses[:2]
+		public, err := net.Listen("tcp", addresses[i])
+		must.Succeed(t, err)
+		defer public.Close()
+		m.cfg.Listen = inner[i]
+		go forward(public, inner[i])
+	}
+	start(all...)
+	all[0].write("green")
+	all[1].want("green")
+}
+
+func TestLeaderChangesAreReportedAndLogged(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 3)
+	var mu sync.Mutex
+	seen := map[*member][]Leadership{}
+	for _, m := range all {
+		m.cfg.OnLeaderChange = func(l Leadership) {
+			mu.Lock()
+			defer mu.Unlock()
+			seen[m] = append(seen[m], l)
+		}
+	}
+	told := func(m *member, ok func(last Leadership, all []Leadership) bool) {
+		t.Helper()
+		eventually(t, "OnLeaderChange is called", func() bool {
+			mu.Lock()
+			defer mu.Unlock()
+			return len(seen[m]) > 0 && ok(seen[m][len(seen[m])-1], seen[m])
+		})
+	}
+	start(all...)
+	for range 2 {
+		leader, others := leaderOf(t, all...)
+		id := leader.cfg.ID
+		told(leader, func(_ Leadership, all []Leadership) bool {
+			return slices.ContainsFunc(all, func(l Leadership) bool { return l.Self && l.Leader == id && l.Term > 1 })
+		})
+		leader.awaitLog("starting an election")
+		leader.awaitLog("this server is the leader")
+		for _, m := range others {
+			told(m, func(l Leadership, _ []Leadership) bool {
+				return raft.ID(l.Leader) == m.Status().Leader && l.Leader != 0 && l.Self == (l.Leader == m.cfg.ID)
+			})
+		}
+		others[0].awaitLog("following a leader")
+		leader.stop()
+		told(leader, func(l Leadership, _ []Leadership) bool { return l.Leader == 0 && !l.Self })
+		all = others
+	}
+}
+
+func TestSlowLeaderCallbackGetsTheLatest(t *testing.T) {
+	q, done := make(leaderChanges, maxLeaderChanges), make(chan struct{})
+	for term := range uint64(1000) {
+		q.put(Leadership{Term: term})
+	}
+	close(done)
+	var terms []uint64
+	q.deliver(func(l Leadership) { terms = append(terms, l.Term) }, done)
+	if len(terms) != maxLeaderChanges || !slices.IsSorted(terms) || slices.Max(terms) != 999 {
+		t.Errorf("%v", terms)
+	}
+}
+
+func TestViewEndsWithItsContext(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	start(all[0])
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	err := all[0].ViewContext(ctx, func() { t.Error("look is called after ViewContext has returned") })
+	if !errors.Is(err, context.DeadlineExceeded) {
+		t.Error(err)
+	}
+	start(all[1])
+	all[0].want("") // this read is answered after the abandoned one
+}
+
+func configOf(own, ca *credential) *tls.Config {
+	roots := x509.NewCertPool()
+	roots.AddCert(ca.cert)
+	return &tls.Config{
+		Certificates: []tls.Certificate{{Certificate: [][]byte{own.cert.Raw}, PrivateKey: own.key}}, RootCAs: roots,
+	}
+}
+
+func TestTLSConfigIsMutual(t *testing.T) {
+	tier.Long(t)
+	all, ca := newMembers(t, 3), issue(t, nil, year)
+	for _, m := range all {
+		m.cfg.Certificate, m.cfg.Key, m.cfg.TLS = "", "", configOf(issue(t, ca, year), ca)
+	}
+	all[1].cfg.TLS.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return ownOf(all[0].cfg.TLS) }
+	all[1].cfg.TLS.Certificates = nil
+	all[0].cfg.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		return configOf(issue(t, ca, year), ca), nil
+	}
+	good := all[2].cfg.TLS
+	all[2].cfg.TLS = configOf(issue(t, nil, year), ca) // it trusts the others, but its certificate is of another CA
+	start(all...)
+	for _, m := range all[:2] {
+		m.awaitLog(`refused a connection`)
+		m.awaitLog(`unknown authority`)
+		if st := m.Status(); st.Recovery.Phase != node.PhaseBootstrap || !slices.Contains(st.Recovery.Waiting, 3) {
+			t.Errorf("%+v", st.Recovery)
+		}
+	}
+	all[2].stop()
+	all[2].cfg.TLS = good
+	start(all[2])
+	all[2].write("green")
+}
+
+func TestUnsafeTLSConfigIsRefused(t *testing.T) {
+	own := issue(t, nil, year)
+	for words, change := range map[string]func(*Config){
+		"set either":            func(c *Config) { c.Key = "key.pem" },
+		"needs RootCAs":         func(c *Config) { c.TLS.RootCAs = nil },
+		"no InsecureSkipVerify": func(c *Config) { c.TLS.InsecureSkipVerify = true },
+		"needs Certificates":    func(c *Config) { c.TLS.Certificates = nil },
+	} {
+		cfg := Config{TLS: configOf(own, own)}
+		change(&cfg)
+		if _, err := cfg.tlsConfig(); err == nil || !strings.Contains(err.Error(), words) {
+			t.Errorf("got %v, want an error with %q", err, words)
+		}
+	}
+}
+
+// reconnect restarts a server, which makes new connections with the others, and checks that both take it. The others
+// run on with the files that they have now.
+func reconnect(t *testing.T, all []*member, state string) {
+	t.Helper()
+	m := all[2]
+	m.stop()
+	m.out.mu.Lock()
+	m.out.text.Reset()
+	m.out.mu.Unlock()
+	start(m)
+	m.awaitLog(`"tlsnet: connected" server=1`)
+	m.awaitLog(`"tlsnet: connected" server=2`)
+	m.write(state)
+}
+
+// The steps are those of the manual. After each step on each server, new connections succeed.
+func TestCertificatesAndCAsRotateWithoutARestart(t *testing.T) {
+	tier.Long(t)
+	t.Run("a shared certificate", func(t *testing.T) {
+		t.Parallel()
+		all, old, next := newMembers(t, 3), issue(t, nil, year), issue(t, nil, 2*year)
+		for _, m := range all {
+			m.install(old)
+		}
+		start(all...)
+		for step, files := range [][]*credential{{old, next}, {next, old}, {next}} {
+			for _, m := range all {
+				m.install(files[0], files[1:]...)
+				reconnect(t, all, fmt.Sprint("step ", step))
+			}
+		}
+		writeKey(t, all[0].cfg.Key, old) // in the middle of a renewal, the key does not fit
+		reconnect(t, all, "half")
+	})
+	t.Run("a CA", func(t *testing.T) {
+		t.Parallel()
+		all, old, next := newMembers(t, 3), issue(t, nil, year), issue(t, nil, 2*year)
+		for _, m := range all {
+			m.cfg.Authority = m.cfg.Certificate + ".ca"
+			writeCertificates(t, m.cfg.Authority, old)
+			m.install(issue(t, old, year))
+		}
+		start(all...)
+		for step, change := range []func(m *member){
+			func(m *member) { writeCertificates(t, m.cfg.Authority, old, next) },
+			func(m *member) { m.install(issue(t, next, year)) },
+			func(m *member) { writeCertificates(t, m.cfg.Authority, next) },
+		} {
+			for _, m := range all {
+				change(m)
+				reconnect(t, all, fmt.Sprint("step ", step))
+			}
+		}
+		all[2].stop()
+		all[2].install(issue(t, old, year))
+		start(all[2])
+		all[0].awaitLog("unknown authority") // the old CA counts no more
+	})
+}
+
+func TestCertificateMustNameTheHost(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	for _, m := range all {
+		m.cfg.Listen = m.cfg.Servers[m.cfg.ID-1]
+		m.cfg.Servers = slices.Clone(m.cfg.Servers)
+		for i, address := range m.cfg.Servers {
+			m.cfg.Servers[i] = strings.Replace(address, "127.0.0.1", "localhost", 1)
+		}
+	}
+	start(all...)
+	all[1].awaitLog("wanted to match localhost")
+}
+
+func TestExpiryIsAMetricAndAWarning(t *testing.T) {
+	const day = 24 * time.Hour
+	m := newMembers(t, 1)[0]
+	m.cfg.Authority = m.cfg.Certificate + ".ca"
+	for _, c := range []struct {
+		own, ca time.Duration
+		warning string
+	}{
+		{31 * day, year, ""},
+		{29 * day, year, "the server's certificate expires soon"},
+		{year, 29 * day, "the CA's certificate expires soon"},
+		{-day, year, "has expired"},
+		{year, -day, "has expired"},
+	} {
+		ca := issue(t, nil, c.ca)
+		own := issue(t, ca, c.own)
+		m.install(own)
+		writeCertificates(t, m.cfg.Authority, issue(t, nil, -day), ca) // an unused CA does not count
+		if m.Server != nil {
+			if got := m.metric("tabraft_certificate_expiry_timestamp_seconds"); got != fmt.Sprint(own.cert.NotAfter.Unix()) {
+				t.Errorf("%+v: without a restart, the certificate expires at %s", c, got)
+			}
+		}
+		m.stop()
+		before := len(m.out.String())
+		start(m)
+		logged := m.out.String()[before:]
+		if !strings.Contains(logged, c.warning) || strings.Contains(logged, "certificate") != (c.warning != "") {
+			t.Errorf("%+v: logged %s", c, logged)
+		}
+		if got := m.metric("tabraft_ca_expiry_timestamp_seconds"); got != fmt.Sprint(ca.cert.NotAfter.Unix()) {
+			t.Errorf("%+v: the CA expires at %s", c, got)
+		}
+	}
+}
+
+func TestExpiryWarningComesOnceADay(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	m.install(issue(t, nil, 31*24*time.Hour))
+	w := certificates{config: m.cfg.tlsConfig}
+	for hours := range 24 * 4 {
+		w.check(time.Now().Add(time.Duration(hours)*time.Hour), m.cfg.Logger)
+	}
+	if n := strings.Count(m.out.String(), "expires soon"); n != 3 {
+		t.Errorf("%d warnings in three days:\n%s", n, m.out)
+	}
+}

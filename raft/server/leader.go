@@ -1,0 +1,49 @@
+package server
+
+// leader.go: calls Config.OnLeaderChange.
+
+// Leadership is who leads, as far as a server knows. A leader that is cut off learns only after an election timeout
+// that it leads no more, so two servers can believe for a moment that they lead. The one with the higher Term is right.
+type Leadership struct {
+	// Leader is the leader's ID, or 0 if the server knows no leader.
+	Leader uint64
+	Term   uint64
+	// Self reports whether the leader is this server.
+	Self bool
+}
+
+// maxLeaderChanges is how many calls of Config.OnLeaderChange may wait.
+const maxLeaderChanges = 64
+
+// leaderChanges is a queue with one sender.
+type leaderChanges chan Leadership
+
+// put never blocks. If the queue is full, it drops the oldest change.
+func (q leaderChanges) put(l Leadership) {
+	for {
+		select {
+		case q <- l:
+			return
+		default:
+		}
+		select {
+		case <-q:
+		default:
+		}
+	}
+}
+
+// deliver calls f for each change, until done is closed and none is left.
+func (q leaderChanges) deliver(f func(Leadership), done <-chan struct{}) {
+	for {
+		select {
+		case l := <-q:
+			f(l)
+		case <-done:
+			for len(q) > 0 {
+				f(<-q)
+			}
+			return
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package server
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+)
+
+// log.go: tells the operator what happens, and what to do about it.
+
+// remindInterval is the time between two checks of the certificates, and between two messages about a recovery that
+// does not end.
+const remindInterval = time.Minute
+
+// note takes the node's events.
+func (s *Server) note(e node.Event) {
+	s.noteSnapshot(e)
+	switch e.Kind {
+	case node.EventRole:
+		if e.Role == raft.Candidate {
+			s.log.Info("starting an election", "term", e.Term)
+		}
+		s.noteLeader(Leadership{uint64(e.Peer), e.Term, e.Role == raft.Leader})
+	case node.EventMembers:
+		if conf := s.Status().Configuration; !conf.Joint() && conf.String() != s.members && len(conf.Voters) > 0 {
+			s.members = conf.String()
+			s.log.Info("members", "voters", numbers(conf.Voters), "learners", numbers(conf.Learners))
+		}
+	case node.EventRecovery:
+		s.network.SendTraces()
+		r := s.Status().Recovery
+		if r.Phase == node.PhaseNormal && s.phase > node.PhaseBootstrap {
+			s.log.Info("recovered: this server votes again")
+		}
+		s.phase = r.Phase
+		s.logRecovery(r)
+	case node.EventStorage:
+		if e.Err != nil {
+			s.log.Warn("the disk is slow", "error", e.Err)
+		}
+	case node.EventExpired:
+		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
+	case node.EventForeign:
+		s.logForeign(s.Status())
+	case node.EventRejected, node.EventNotYet:
+		if e.Kind == node.EventRejected || s.phase == node.PhaseNormal {
+			s.refused.Do(func() { s.log.Warn("refused", "server", uint64(e.Peer), "reason", e.Err) })
+		}
+	case node.EventStopped:
+		s.noteLeader(Leadership{Term: s.leadership.Term})
+		if errors.Is(e.Err, node.ErrRemoved) {
+			s.log.Warn("this server is not a member of the cluster: to add one, start it with Join and an empty directory")
+		}
+	}
+}
+
+func (s *Server) noteLeader(l Leadership) {
+	switch was := s.leadership; {
+	case l == was || l.Leader == 0 && was.Leader == 0:
+		return
+	case l.Self:
+		s.log.Info("this server is the leader", "term", l.Term)
+	case l.Leader != 0:
+		s.log.Info("following a leader", "leader", l.Leader, "term", l.Term)
+	default:
+		s.log.Info("lost the leader", "leader", was.Leader, "term", was.Term)
+	}
+	s.leadership = l
+	s.changes.put(l)
+}
+
+func (s *Server) logRecovery(r node.RecoveryStatus) {
+	switch {
+	case len(r.Mismatched) > 0:
+		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses and the same backup",
+			"differing", numbers(r.Mismatched))
+	case r.Phase == node.PhaseBootstrap:
+		s.log.Info("the directory is empty: waiting for all other servers to bootstrap a cluster, or for one that has it",
+			"waiting", numbers(r.Waiting))
+	case r.Phase == node.PhaseSurvey:
+		s.log.Warn("this server may have lost data, and does not vote until it has heard all voters, or a leader that "+
+			"commits without it: start the missing servers, or call AcceptLoss if they are gone for good",
+			"reason", r.Reason, "waiting", numbers(r.Waiting))
+	case r.Phase == node.PhaseMajorityLost:
+		s.log.Warn("a majority of the servers has lost data, so acknowledged commands may be gone: put their "+
+			"directories back, restore a backup, or call AcceptLoss to go on with the most complete log",
+			"reason", r.Reason, "waiting", numbers(r.Waiting))
+	case r.Phase == node.PhaseCatchUp:
+		s.log.Info("recovering: catching up with the leader", "reason", r.Reason)
+	}
+}
+
+func (s *Server) logForeign(st node.Status) {
+	for _, id := range slices.Sorted(maps.Keys(st.Foreign)) {
+		if st.Foreign[id] == st.Cluster {
+			s.log.Warn("ignoring a server that has committed other commands, because a disk was rolled back: "+
+				"move away the directories of the side to give up, and start those servers again", "server", uint64(id))
+		} else {
+			s.log.Warn("ignoring a server of another cluster, such as the one before a restore: "+
+				"move the directory of the outdated server away, and start it again", "server", uint64(id))
+		}
+	}
+}
+
+// remind repeats the warnings that last, until the server stops.
+func (s *Server) remind() {
+	tick := time.NewTicker(remindInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case now := <-tick.C:
+			s.certificates.check(now, s.log)
+			s.logRecovery(s.Status().Recovery)
+		case <-s.Done():
+			return
+		}
+	}
+}
+
+// numbers returns ids as the operator wrote them, in decimal.
+func numbers(ids []raft.ID) []uint64 {
+	all := make([]uint64, len(ids))
+	for i, id := range ids {
+		all[i] = uint64(id)
+	}
+	return all
+}

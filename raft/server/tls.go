@@ -1,0 +1,147 @@
+package server
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"time"
+
+	"tabraft/raft/node"
+	"tabraft/raft/node/tlsnet"
+)
+
+// tls.go: the server's TLS configuration, and the expiry of its certificates.
+
+const (
+	// warnBefore is how long before its expiry a certificate causes warnings. For a short-lived one it is the last
+	// fifth of its lifetime.
+	warnBefore = 30 * 24 * time.Hour
+	// warnInterval is the time between two equal warnings about certificates.
+	warnInterval = 24 * time.Hour
+)
+
+// tlsConfig returns the TLS configuration. It reads the files anew.
+func (cfg *Config) tlsConfig() (*tls.Config, error) {
+	switch {
+	case cfg.TLS == nil:
+		return tlsnet.Files(cfg.Certificate, cfg.Key, cmp.Or(cfg.Authority, cfg.Certificate))
+	case cfg.Certificate != "" || cfg.Key != "" || cfg.Authority != "":
+		return nil, errors.New("set either TLS, or Certificate, Key and Authority")
+	}
+	return mutual(cfg.TLS)
+}
+
+// mutual returns a copy of a user's configuration with which both ends show and check a certificate.
+func mutual(given *tls.Config) (*tls.Config, error) {
+	c := given.Clone()
+	if c.ClientCAs == nil {
+		c.ClientCAs = c.RootCAs
+	}
+	if c.VerifyConnection == nil || c.ClientAuth != tls.RequireAnyClientCert {
+		// With the system's CAs, anybody could become a server.
+		if c.RootCAs == nil || c.InsecureSkipVerify {
+			return nil, errors.New("TLS needs RootCAs and no InsecureSkipVerify, or VerifyConnection and RequireAnyClientCert")
+		}
+		c.ClientAuth = tls.RequireAndVerifyClientCert
+	}
+	if len(c.Certificates) == 0 && c.GetCertificate == nil {
+		return nil, errors.New("TLS needs Certificates or GetCertificate")
+	}
+	if c.GetClientCertificate == nil {
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return ownOf(given) }
+	}
+	if next := c.GetConfigForClient; next != nil {
+		c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			other, err := next(hello)
+			if other == nil || err != nil {
+				return nil, err
+			}
+			return mutual(other)
+		}
+	}
+	return c, nil
+}
+
+// ownOf returns the certificate that a configuration shows.
+func ownOf(c *tls.Config) (*tls.Certificate, error) {
+	switch {
+	case c.GetClientCertificate != nil:
+		return c.GetClientCertificate(&tls.CertificateRequestInfo{})
+	case len(c.Certificates) > 0:
+		return &c.Certificates[0], nil
+	}
+	return c.GetCertificate(&tls.ClientHelloInfo{})
+}
+
+// certificates watches the server's certificate and its CA.
+type certificates struct {
+	config func() (*tls.Config, error)
+	// warned is the last warning, at warnedAt. Only check uses them.
+	warned   string
+	warnedAt time.Time
+}
+
+// read returns the server's certificate and, of the CAs above it, the one that expires first. A certificate that is
+// its own CA is both. The CA is nil if the configuration has no RootCAs, or if none of them has signed the certificate.
+func (w *certificates) read(now time.Time) (own, ca *x509.Certificate, err error) {
+	c, err := w.config()
+	if err != nil {
+		return nil, nil, err
+	}
+	pair, err := ownOf(c)
+	if err != nil || pair == nil || len(pair.Certificate) == 0 {
+		return nil, nil, errors.Join(errors.New("the server has no certificate"), err)
+	}
+	if own, err = x509.ParseCertificate(pair.Certificate[0]); err != nil || c.RootCAs == nil {
+		return own, nil, err
+	}
+	options := x509.VerifyOptions{
+		Roots: c.RootCAs, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+		CurrentTime: now,
+	}
+	for _, der := range pair.Certificate[1:] {
+		if between, err := x509.ParseCertificate(der); err == nil {
+			options.Intermediates.AddCert(between)
+		}
+	}
+	chains, err := own.Verify(options)
+	if err != nil { // if something has expired, the chain shows what
+		options.CurrentTime = own.NotBefore
+		chains, _ = own.Verify(options)
+	}
+	for _, chain := range chains { // the chain that lasts longest counts
+		first := chain[len(chain)-1]
+		for _, issuer := range chain[1:] {
+			if issuer.NotAfter.Before(first.NotAfter) {
+				first = issuer
+			}
+		}
+		if ca == nil || first.NotAfter.After(ca.NotAfter) {
+			ca = first
+		}
+	}
+	return own, ca, err
+}
+
+// check warns if a certificate expires soon or cannot be used.
+func (w *certificates) check(now time.Time, log node.Logger) {
+	soon := func(c *x509.Certificate) bool {
+		return c != nil && c.NotAfter.Sub(now) < min(warnBefore, c.NotAfter.Sub(c.NotBefore)/5)
+	}
+	var warning string
+	var pairs []any
+	switch own, ca, err := w.read(now); {
+	case err != nil:
+		warning, pairs = "the certificate files or settings are not valid, so new connections may fail", []any{"error", err}
+	case soon(own):
+		warning, pairs = "the server's certificate expires soon: renew it", []any{"expires", own.NotAfter}
+	case soon(ca):
+		warning, pairs = "the CA's certificate expires soon: renew it", []any{"expires", ca.NotAfter}
+	}
+	if warning != "" && (warning != w.warned || now.Sub(w.warnedAt) >= warnInterval) {
+		log.Warn(warning, pairs...)
+		w.warnedAt = now
+	}
+	w.warned = warning
+}
