@@ -16,6 +16,9 @@ import (
 // does not end.
 const remindInterval = time.Minute
 
+// refusalInterval is the shortest time between two messages about refusals.
+const refusalInterval = 10 * time.Second
+
 // note takes the node's events.
 func (s *Server) note(e node.Event) {
 	s.noteSnapshot(e)
@@ -47,8 +50,9 @@ func (s *Server) note(e node.Event) {
 	case node.EventForeign:
 		s.logForeign(s.Status())
 	case node.EventRejected, node.EventNotYet:
-		if e.Kind == node.EventRejected || s.phase == node.PhaseNormal {
-			s.refused.Do(func() { s.log.Warn("refused", "server", uint64(e.Peer), "reason", e.Err) })
+		if (e.Kind == node.EventRejected || s.phase == node.PhaseNormal) && time.Since(s.refusedAt) >= refusalInterval {
+			s.refusedAt = time.Now()
+			s.log.Warn("refused", "server", uint64(e.Peer), "reason", e.Err)
 		}
 	case node.EventStopped:
 		s.noteLeader(Leadership{Term: s.leadership.Term})

@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"tabraft/raft/node"
 	"tabraft/raft/node/tlsnet"
 	"tabraft/raft/node/wal"
@@ -23,7 +21,6 @@ type Server struct {
 	network      *tlsnet.Transport
 	certificates certificates
 	log          node.Logger
-	refused      rate.Sometimes // limits what is logged of refusals
 	changes      leaderChanges
 	close        []func() error // what Close does after the node has ended, the last one first
 
@@ -31,6 +28,7 @@ type Server struct {
 	leadership Leadership
 	phase      node.Phase
 	members    string
+	refusedAt  time.Time
 }
 
 // Start starts a server, for the first time or again. It does not wait for other servers. If the server can never
@@ -41,7 +39,7 @@ func Start(cfg Config) (_ *Server, err error) {
 	}
 	s := &Server{
 		machine: cfg.Machine, certificates: certificates{config: cfg.tlsConfig}, log: cfg.Logger,
-		refused: rate.Sometimes{Interval: 10 * time.Second}, changes: make(leaderChanges, maxLeaderChanges),
+		changes: make(leaderChanges, maxLeaderChanges),
 	}
 	defer func() {
 		if errors.Is(err, wal.ErrCorrupt) {
