@@ -17,6 +17,7 @@
 //	read.go         reads without log entries (8; dissertation, 6.4)
 //	transfer.go     leadership transfer (dissertation, 3.10)
 //	quorum.go       majorities, of one configuration or two (6)
+//	recovery.go     for a server whose storage has lost something
 //	invariant.go    what must always be true (Figure 3)
 //
 // # In a program of your own

@@ -7,7 +7,7 @@ import "time"
 type progress struct {
 	id ID
 	// match is matchIndex: up to here, the follower's log is durable and equal to ours. It never falls
-	// while we lead.
+	// while we lead, except by Forget.
 	match uint64
 	// next is nextIndex, the index of the next entry to send; next > match.
 	next uint64

@@ -25,6 +25,7 @@ func mutants() []mutant {
 		{"core.go", coreMutants},
 		{"check.go", checkMutants},
 		{"election.go", electionMutants},
+		{"recovery.go", recoveryMutants},
 		{"replication.go", replicationMutants},
 		{"log.go", logMutants},
 		{"progress.go", progressMutants},
