@@ -24,11 +24,23 @@ const (
 	Update
 	// End removes all keys of an owner.
 	End
+	// Append adds a value to a log, and returns its number: see LogKey.
+	Append
 )
 
-var opNames = [...]string{"?", "open session", "put", "get", "cas", "delete", "update", "end"}
+var opNames = [...]string{"?", "open session", "put", "get", "cas", "delete", "update", "end", "append"}
 
 func (o Op) known() bool { return o > 0 && int(o) < len(opNames) }
+
+func (o Op) hasValue() bool { return o == Put || o == CAS || o == Append }
+
+// maxKey returns the length of the op's longest key.
+func (o Op) maxKey() int {
+	if o == Append {
+		return MaxKey - logDigits
+	}
+	return MaxKey
+}
 
 func (o Op) String() string {
 	if o.known() {
@@ -44,9 +56,9 @@ type Command struct {
 	Session, Seq uint64
 	// Done is the lowest number without an answer. The map forgets the results of lower numbers.
 	Done uint64
-	// Key is 1 to MaxKey bytes of UTF-8.
+	// Key is 1 to MaxKey bytes of UTF-8. That of an Append leaves room for 16 digits.
 	Key string
-	// Value, for Put and CAS, is at most MaxValue bytes of UTF-8.
+	// Value, for Put, CAS and Append, is at most MaxValue bytes of UTF-8.
 	Value string
 	// Old is the value that a CAS expects. If OldAbsent is set, Old is empty, and the CAS expects
 	// that the key has no value.
@@ -78,7 +90,7 @@ func (c *Command) Check() error {
 	if c.Key == "" {
 		return fmt.Errorf("kv: %w", ErrEmptyKey)
 	}
-	if err := checkText("key", c.Key, MaxKey, ErrKeyTooLarge); err != nil {
+	if err := checkText("key", c.Key, c.Op.maxKey(), ErrKeyTooLarge); err != nil {
 		return err
 	}
 	if c.Op == CAS && !c.OldAbsent {
@@ -86,7 +98,7 @@ func (c *Command) Check() error {
 			return err
 		}
 	}
-	if c.Op == Put || c.Op == CAS {
+	if c.Op.hasValue() {
 		return checkText("value", c.Value, MaxValue, ErrValueTooLarge)
 	}
 	return nil
@@ -120,7 +132,7 @@ func (c *Command) AppendTo(dst []byte) ([]byte, error) {
 			dst = appendText(append(dst, 1), c.Old)
 		}
 	}
-	if c.Op == Put || c.Op == CAS {
+	if c.Op.hasValue() {
 		dst = appendText(dst, c.Value)
 	}
 	return dst, nil
@@ -147,7 +159,7 @@ func DecodeCommand(b []byte) (Command, error) {
 			r.err = c.Check()
 		}
 	default:
-		c.Key = r.text("key", MaxKey, ErrKeyTooLarge)
+		c.Key = r.text("key", c.Op.maxKey(), ErrKeyTooLarge)
 		if r.err == nil && c.Key == "" {
 			r.err = ErrEmptyKey
 		}
@@ -157,7 +169,7 @@ func DecodeCommand(b []byte) (Command, error) {
 				c.Old = r.text("expected value", MaxValue, ErrValueTooLarge)
 			}
 		}
-		if c.Op == Put || c.Op == CAS {
+		if c.Op.hasValue() {
 			c.Value = r.text("value", MaxValue, ErrValueTooLarge)
 		}
 	}

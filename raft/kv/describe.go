@@ -18,6 +18,11 @@ func Describe(command []byte) string {
 	if err != nil {
 		return fmt.Sprintf("unreadable command of %d bytes", len(command))
 	}
+	if name, ok := machineOf(c.Key); ok && c.Op == Append {
+		// A page writes a header, a line break, and the actions: see www/src/machine/log.ts.
+		_, actions, _ := strings.Cut(c.Value, "\n")
+		return "dispatch " + word(name) + " " + printable(actions)
+	}
 	if text := describeHidden(c.Key, c.Op == Delete); text != "" {
 		return text
 	}
@@ -30,6 +35,8 @@ func Describe(command []byte) string {
 		return c.Batch.describe()
 	case Put:
 		return "put " + word(c.Key) + " = " + phrase(c.Value)
+	case Append:
+		return "append " + word(c.Key) + " + " + phrase(c.Value)
 	case CAS:
 		old := "nothing"
 		if !c.OldAbsent {
@@ -38,6 +45,26 @@ func Describe(command []byte) string {
 		return "cas " + word(c.Key) + ": " + old + " -> " + phrase(c.Value)
 	}
 	return c.Op.String() + " " + word(c.Key)
+}
+
+// machinePrefix begins the keys of the state machines that pages define.
+const machinePrefix = Hidden + "machine/"
+
+// machineOf returns the name of the state machine that a key belongs to.
+func machineOf(key string) (name string, ok bool) {
+	name, ok = strings.CutPrefix(key, machinePrefix)
+	name, _, _ = strings.Cut(name, "\x00")
+	return name, ok
+}
+
+// printable shortens a text, and replaces the characters that cannot be seen.
+func printable(s string) string {
+	return strings.Map(func(c rune) rune {
+		if !strconv.IsPrint(c) {
+			return ' '
+		}
+		return c
+	}, shorten(s))
 }
 
 // describeHidden describes the change of a Hidden key. It returns "" for other keys.
@@ -62,6 +89,9 @@ const describeWrites = 4
 func (b *Batch) describe() string {
 	var parts []string
 	for i, w := range b.Writes {
+		if name, ok := machineOf(w.Key); ok {
+			return "snapshot of " + word(name)
+		}
 		text := describeHidden(w.Key, w.Delete)
 		switch {
 		case i == describeWrites:

@@ -25,7 +25,9 @@
 // an owner, such as one open page. When the owner is gone for good, one End command removes its keys:
 // see update.go. Locks follow from both: see lock.go.
 //
-// Older programs do not know these two commands. So a cluster takes them only after an upgrade, at
+// An Append adds a value to a log within the map, in the order of the Raft log: see append.go.
+//
+// Older programs do not know these three commands. So a cluster takes them only after an upgrade, at
 // which older programs stop: see version.go.
 //
 // # Formats
@@ -36,7 +38,7 @@
 //	op  1
 //	    1 OpenSession  nothing more
 //	    the others:    session uv, seq uv, done uv
-//	    2 to 5:        key text, then
+//	    2 to 5, and 8: key text, then
 //	    2 Put          value text
 //	    3 Get          nothing more
 //	    4 CAS          expected 1 (0: no value, 1: the one following),
@@ -47,6 +49,7 @@
 //	                   writes uv, each: key text, kind 1 (0: delete, 1: set,
 //	                   2: set, and it ends with owner), value text unless 0
 //	    7 End          owner text
+//	    8 Append       value text
 //
 // A result:
 //

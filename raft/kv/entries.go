@@ -90,14 +90,22 @@ func (es *entries) join(piece int) {
 }
 
 // all returns the entries in order.
-func (es *entries) all() iter.Seq[*Entry] {
+func (es *entries) all() iter.Seq[*Entry] { return es.from("") }
+
+// from returns the entries in order, without those before a key.
+func (es *entries) from(key string) iter.Seq[*Entry] {
 	return func(yield func(*Entry) bool) {
-		for _, p := range es.pieces {
-			for _, e := range p {
+		if len(es.pieces) == 0 {
+			return
+		}
+		piece, place := es.find(key)
+		for _, p := range es.pieces[piece:] {
+			for _, e := range p[place:] {
 				if !yield(e) {
 					return
 				}
 			}
+			place = 0
 		}
 	}
 }

@@ -106,7 +106,7 @@ func TestLimits(t *testing.T) {
 		{Command{Op: Delete, Key: "a\xff"}, ErrNotUTF8, "key"},
 		{Command{Op: Put, Key: "k", Value: "a\xff"}, ErrNotUTF8, "value"},
 		{Command{Op: 0, Key: "k"}, ErrMalformed, "Op(0)"},
-		{Command{Op: 8, Key: "k"}, ErrMalformed, "Op(8)"},
+		{Command{Op: 9, Key: "k"}, ErrMalformed, "Op(9)"},
 		{Command{Op: End}, ErrMalformed, "without an owner"},
 		{Command{Op: End, Owner: strings.Repeat("o", MaxOwner+1)}, ErrMalformed, "owner of 33 bytes"},
 		{Command{Op: Update}, ErrMalformed, "without a batch"},
@@ -132,7 +132,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}{
 		"nothing":       {"", ErrMalformed},
 		"op 0":          {"\x00", ErrMalformed},
-		"op 8":          {"\x08\x01\x01\x01\x01k", ErrMalformed},
+		"op 9":          {"\x09\x01\x01\x01\x01k", ErrMalformed},
 		"no owner":      {"\x07\x01\x01\x01\x00", ErrMalformed},
 		"many writes":   {"\x06\x01\x01\x01\x00\x00\x09", ErrMalformed},
 		"write 3":       {"\x06\x01\x01\x01\x00\x00\x01\x01k\x03\x00", ErrMalformed},

@@ -67,7 +67,7 @@ func (m *Map) Apply(index uint64, command []byte) []byte {
 
 func (m *Map) apply(index uint64, command []byte) Result {
 	c, err := DecodeCommand(command)
-	if err != nil || c.Op.since() > m.version {
+	if err != nil || c.Op.Version() > m.version {
 		return refused("the command cannot be read")
 	}
 	if c.Op == OpenSession {
@@ -123,6 +123,8 @@ func (m *Map) run(index uint64, c *Command) Result {
 		return m.update(index, c)
 	case End:
 		return m.end(c.Owner)
+	case Append:
+		return m.append(c.Key, c.Value)
 	case Get:
 		return Result{Found: found, Value: value}
 	case Delete:
@@ -182,6 +184,22 @@ func (m *Map) Len() int {
 // the keys' bytes.
 func (m *Map) Entries() []Entry {
 	entries, _ := m.First(math.MaxInt)
+	return entries
+}
+
+// Prefixed returns the entries whose keys begin with prefix, in order. Its cost does not depend on the other
+// keys. It returns Hidden keys only for a prefix that is Hidden.
+func (m *Map) Prefixed(prefix string) (entries []Entry) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	for e := range m.values.from(prefix) {
+		if !strings.HasPrefix(e.Key, prefix) {
+			break
+		}
+		if prefix != "" || !strings.HasPrefix(e.Key, Hidden) {
+			entries = append(entries, *e)
+		}
+	}
 	return entries
 }
 

@@ -31,8 +31,8 @@ func (c Code) String() string {
 type Result struct {
 	Code Code
 	// Found is set if Value has a value of the key: after a Get or a Mismatch the present value,
-	// after a Delete the deleted one. A successful Put or CAS returns no value, since the client
-	// knows it.
+	// after a Delete the deleted one, after an Append the number of its value. A successful Put or
+	// CAS returns no value, since the client knows it.
 	Found bool
 	// Value is the value of the key. After a Refused, it is the reason, as a text for people.
 	Value string

@@ -14,8 +14,8 @@ import (
 // entry, and so never applies what follows. Until then, snapshots can be read by old servers, too.
 
 // Version is the newest version of the commands. Version 1 is the first one. Version 2 adds Update and
-// End.
-const Version = 2
+// End, and version 3 adds Append.
+const Version = 3
 
 // ErrVersion: this code does not know the version of the commands.
 var ErrVersion = errors.New("written by a newer tabraft: update this program")
@@ -38,9 +38,12 @@ func (m *Map) Upgrade(version uint8) error {
 	return nil
 }
 
-// since returns the version in which the op appeared.
-func (o Op) since() uint8 {
-	if o >= Update {
+// Version returns the version in which the op appeared. A cluster needs no newer one to run the op.
+func (o Op) Version() uint8 {
+	switch {
+	case o >= Append:
+		return 3
+	case o >= Update:
 		return 2
 	}
 	return 1
