@@ -40,7 +40,8 @@ type arguments struct {
 	Kind     string   // of events
 	Name     string   // of a lock, or for this server
 	WaitMs   *float64 // for a lock; nil for as long as it takes
-	Prefixes []string // of keys
+	Watch    uint64   // the page's id of a watch
+	Prefix   string   // of keys
 	// Change is an object. Fields that are not in it keep their values.
 	Change json.RawMessage
 }
@@ -83,8 +84,15 @@ var looking = map[string]call{
 	// watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void
 	//
 	// Calls `fn` with all keys that begin with `prefix` and their values: as soon as this server has the
-	// room's map, and after each change of them. The function that it returns ends this.
-	"watch": {own: func(p *page, a arguments) { p.watch(a.Prefixes) }},
+	// room's map, and after each change of them. It never shows a part of an updateAll(). The function
+	// that it returns ends this.
+
+	// watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void
+	//
+	// Does the same, but after the first call `fn` gets only the keys that have changed, with `null` for a
+	// deleted one. The cost of a change does not depend on the number of keys.
+	"watch":   {own: func(p *page, a arguments) { p.watches.add(a.Watch, a.Prefix) }},
+	"unwatch": {own: func(p *page, a arguments) { p.watches.remove(a.Watch) }},
 	// on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void
 	//
 	// Calls `fn` at each event of the kind. The function that it returns ends this.
@@ -152,8 +160,15 @@ var commands = map[string]kv.Command{
 
 	// lead(name: string, fn: (held: Held) => unknown): () => void
 	//
-	// Calls `fn` in one of all pages that call it. If that page is closed, or its `fn` fails, the next
-	// one's `fn` is called. A page whose `fn` is done keeps its turn. The function that it returns ends this.
+	// Calls `fn` in one of all pages that call it. If that page is closed or blocked for 10 s, or its `fn`
+	// fails, the next one's `fn` is called. A page whose `fn` is done keeps its turn. The function that it
+	// returns ends this.
+
+	// machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A>
+	//
+	// Runs a state machine of your own in every page that calls it: each applies the same actions in the
+	// same order.
+	"append": {Op: kv.Append},
 }
 
 // changing has the other calls. A new picture of the state goes with their answers.
@@ -282,11 +297,14 @@ var changing = map[string]call{
 	}},
 
 	// lock() queues for a lock, and waits until the page has it. It ends with unlock. The name of a lock in
-	// the queue is what the call "lock" returned.
+	// the queue is what the call "lock" returned. With On, the page has to renew the lock.
 	"lock": {waits: true, do: func(s *tab.Server, a arguments) (any, error) {
 		l, err := s.Lock(a.Name)
 		if err != nil {
 			return nil, err
+		}
+		if a.On {
+			l.Lease()
 		}
 		return l.Key(), nil
 	}},
@@ -296,6 +314,9 @@ var changing = map[string]call{
 	"lost": {waits: true, do: func(s *tab.Server, a arguments) (any, error) {
 		s.WaitForLoss(a.Name)
 		return nil, nil
+	}},
+	"renew": {waits: true, do: func(s *tab.Server, a arguments) (any, error) {
+		return s.Renew(a.Name), nil
 	}},
 	"unlock": {do: func(s *tab.Server, a arguments) (any, error) {
 		s.Unlock(a.Name)

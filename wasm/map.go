@@ -1,8 +1,6 @@
 package main
 
 import (
-	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -10,8 +8,7 @@ import (
 	"tabraft/wasm/tab"
 )
 
-// map.go: what the page gets of the replicated map: all entries, the first ones, or those that it
-// watches.
+// map.go: what the page gets of the replicated map: all entries, or the first ones.
 
 // partBytes is how much of the map a message to the page has. It takes seconds to write a large map as
 // JSON, and the server could not answer its leader meanwhile. So it works for partPause between two
@@ -78,76 +75,4 @@ func cutText(s string) string {
 		n--
 	}
 	return s[:n] + "…"
-}
-
-// changes has the changed values of watched keys.
-type changes struct {
-	All    bool               `json:"all"`            // Values has all of them
-	Values map[string]*string `json:"values"`         // nil if the key was deleted
-	More   bool               `json:"more,omitempty"` // others belong to the same change
-}
-
-// watch notes the beginnings of the keys whose values the page wants.
-func (p *page) watch(prefixes []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.watched, p.anew = prefixes, true
-}
-
-// touch notes the watched keys among those that were written.
-func (p *page) touch(written []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.watched == nil || p.anew {
-		return
-	}
-	for _, key := range written {
-		if p.watches(key) {
-			p.touched[key] = true
-		}
-	}
-}
-
-func (p *page) watches(key string) bool {
-	return !strings.HasPrefix(key, kv.Hidden) && slices.ContainsFunc(p.watched, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
-}
-
-// changes returns the changes since its last call, or nil.
-func (p *page) changes() *changes {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.server == nil || !p.anew && len(p.rest) == 0 && len(p.touched) == 0 {
-		return nil
-	}
-	if !p.joined {
-		return nil // the page would take the room's values for absent ones
-	}
-	c := &changes{All: p.anew, Values: map[string]*string{}}
-	if p.anew {
-		p.rest = slices.DeleteFunc(p.server.Map().Entries(), func(e kv.Entry) bool { return !p.watches(e.Key) })
-		p.anew, p.touched = false, map[string]bool{}
-	}
-	var part []kv.Entry
-	part, p.rest = takePart(p.rest)
-	for _, e := range part {
-		c.Values[e.Key] = &e.Value
-	}
-	if c.More = len(p.rest) > 0; c.More {
-		time.AfterFunc(partPause, p.poke)
-		return c
-	}
-	values, bytes := p.server.Map(), 0
-	for key := range p.touched {
-		if bytes >= partBytes {
-			time.AfterFunc(partPause, p.poke) // for the others
-			break
-		}
-		delete(p.touched, key)
-		c.Values[key] = nil
-		if value, found := values.Get(key); found {
-			c.Values[key] = &value
-			bytes += len(value)
-		}
-	}
-	return c
 }

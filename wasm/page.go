@@ -21,9 +21,10 @@ type page struct {
 	// server is nil if tab.Open returned no server. Then failed has the reason.
 	server *tab.Server
 	failed view.State
-	joined bool // the server has the room's map; only run uses this
 	// isExtra is set if the server runs beside the page's own one. Then the page wants no pictures.
 	isExtra bool
+	watches watches
+	parted  bool // the last message had an incomplete round of watches; only run uses this
 
 	mu      sync.Mutex
 	out     batch
@@ -32,10 +33,6 @@ type page struct {
 	wanted  map[string]bool // frequent events that the page listens to
 	term    uint64
 	leader  raft.ID
-	watched []string        // the page has the values of all keys that begin with one of them
-	touched map[string]bool // watched keys that were written
-	anew    bool            // the page needs all watched values
-	rest    []kv.Entry      // of all watched values; the page does not have them yet
 	hidden  bool
 	changed bool        // since the last picture of the state
 	hurry   bool        // the next message has a picture
@@ -97,7 +94,8 @@ const (
 )
 
 func newPage(tell func(string)) *page {
-	return &page{tell: tell, flush: make(chan struct{}, 1), wanted: map[string]bool{}, touched: map[string]bool{}, changed: true, hurry: true}
+	return &page{tell: tell, flush: make(chan struct{}, 1), wanted: map[string]bool{}, changed: true, hurry: true,
+		watches: watches{byID: map[uint64]*watch{}}}
 }
 
 // open sets the server or, if there is none, the state that explains why.
@@ -127,9 +125,6 @@ func (p *page) poke() {
 func (p *page) run() {
 	p.timer = time.AfterFunc(pictureIdle, p.poke)
 	for range p.flush {
-		if !p.joined && p.server != nil {
-			p.joined = p.server.HasMap() // without the lock, for which the node's loop may wait
-		}
 		p.mu.Lock()
 		out, hurry := p.out, p.hurry
 		picture := p.picture() // resets hurry
@@ -150,6 +145,20 @@ func (p *page) run() {
 		}
 		p.say(out)
 	}
+}
+
+// changes returns what the next message says of the watched keys, or nil.
+func (p *page) changes() *changes {
+	var values *kv.Map
+	if p.server != nil && p.watches.needMap() && p.server.HasMap() { // otherwise the room's keys would seem absent
+		values = p.server.Map()
+	}
+	part := p.watches.next(values)
+	if part != nil && (part.More || p.parted) { // after a long round, there may be another one
+		time.AfterFunc(partPause, p.poke)
+	}
+	p.parted = part != nil && part.More
+	return part
 }
 
 // log returns the newest entries of the log if it has changed since the last call.
@@ -220,11 +229,11 @@ func (p *page) observe(e view.Event) {
 		p.later(event{e.Kind, data})
 		return
 	case view.AppliedEvent:
-		p.touch(data.Keys)
+		p.watches.written(data.Index, data.Keys, data.Map)
 	case view.SnapshotEvent:
-		p.mu.Lock()
-		p.anew = p.anew || data.Restored && p.watched != nil
-		p.mu.Unlock()
+		if data.Restored {
+			p.watches.restored(data.Index)
+		}
 	case view.RoleEvent:
 		p.role(e, data)
 		return

@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -143,18 +141,5 @@ func TestParts(t *testing.T) {
 	}
 	if is, want := cutText(strings.Repeat("ä", 300)), strings.Repeat("ä", 200)+"…"; is != want {
 		t.Errorf("%d bytes", len(is))
-	}
-}
-
-// Of the keys that are written, a page gets those that it watches.
-func TestWatchedKeys(t *testing.T) {
-	p := newPage(func(string) {})
-	write := func(keys ...string) { p.observe(view.Event{Kind: "apply", Data: view.AppliedEvent{Keys: keys}}) }
-	write("a/0")
-	p.watch([]string{"a/", "b"})
-	p.anew = false // the page has all values
-	write("a/1", "c", kv.Hidden+"link", "b")
-	if got := slices.Sorted(maps.Keys(p.touched)); !slices.Equal(got, []string{"a/1", "b"}) {
-		t.Errorf("the page gets %q", got)
 	}
 }

@@ -26,11 +26,17 @@ const (
 	CodeTaken = "taken"
 	// This page has lost the lock. Not executed.
 	CodeLost = "lost"
-	// An open page is too old for the command. The message names it. Not executed.
+	// An open page is too old for the command. The message names it. Or the room has a newer
+	// `version` of this page's state machine. Not executed.
 	CodeOutdated = "outdated"
 	// This server does not run. Perhaps executed, if the command waited when the server stopped.
 	// Otherwise not.
 	CodeStopped = "stopped"
+	// The reducer of a state machine has thrown this error. Nothing changed.
+	CodeRejected = "rejected"
+	// The reducer of a state machine is not deterministic: this page has computed another state than
+	// another page. Not executed, unless the action was under way.
+	CodeDiverged = "diverged"
 	// Something else than a command did not work, such as the removal of an unknown server.
 	CodeFailed = "failed"
 )

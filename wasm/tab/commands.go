@@ -44,7 +44,7 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 		s.presence.forget(c.Key)
 		r.commands.do(r.node, c, done)
 	default:
-		r.upgrade(func(err *node.Failure) {
+		r.upgrade(c.Op.Version(), func(err *node.Failure) {
 			if err != nil {
 				done(Result{}, err)
 				return

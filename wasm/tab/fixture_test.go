@@ -61,6 +61,8 @@ type world struct {
 	limits signaling.Limits
 	// isOld is Config.isOld of the servers that are started next.
 	isOld bool
+	// version is their Config.version.
+	version uint8
 	// smallRoom is their Config.smallRoom.
 	smallRoom int
 
@@ -187,6 +189,7 @@ func (w *world) start(kind signaling.Kind, home Home) *testServer {
 		Kind: kind, Home: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true },
 		Settings:      w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
+		version: w.version,
 	})
 	s.Server = server
 	w.mu.Lock()

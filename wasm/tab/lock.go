@@ -25,7 +25,8 @@ type Lock struct {
 	// in the queue.
 	held, lost chan struct{}
 	fence      uint64
-	over       bool // lost is closed
+	over       bool        // lost is closed
+	lease      *time.Timer // unlocks a lock that is not renewed; nil without a lease
 }
 
 // Lock asks for a lock. It waits until the server is in the queue, which takes a majority.
@@ -55,6 +56,34 @@ func (s *Server) Lock(name string) (*Lock, *node.Failure) {
 	}
 	r.pages.add(l)
 	return l, nil
+}
+
+// A lease ends a lock whose page is blocked, by a dialog or an endless loop, while its server runs.
+const (
+	// leaseTime is how long the page may be blocked.
+	leaseTime = 10 * time.Second
+	// renewEvery is how often the page shows that it is not.
+	renewEvery = 2 * time.Second
+)
+
+// Lease unlocks l unless Server.Renew is called for it continually. Call it before anybody knows l.Key.
+func (l *Lock) Lease() { l.lease = time.AfterFunc(renewEvery+leaseTime, l.Unlock) }
+
+// Renew extends the lease of the lock with a key. It waits until the next renewal is due, so that the page
+// needs no timer, which browsers slow down in hidden tabs. It returns false when the lock has ended.
+func (s *Server) Renew(key string) bool {
+	l := s.findLock(key)
+	if l == nil || l.lease == nil {
+		return false
+	}
+	l.lease.Reset(renewEvery + leaseTime)
+	select {
+	case <-l.lost:
+		l.lease.Stop()
+		return false
+	case <-time.After(renewEvery):
+		return true
+	}
 }
 
 // Held returns a channel that is closed when this server holds the lock.

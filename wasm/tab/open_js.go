@@ -28,6 +28,8 @@ type Page struct {
 	// Extra is the server that this program runs as an extra, for the page of the server Host: see
 	// extras.go. Both are raft.None if the program runs the page's own server.
 	Extra, Host raft.ID
+	// Volatile is set for a server of tabraft/testing, which stores nothing: see memory_js.go.
+	Volatile bool
 	// Memory has the values that earlier servers asked this tab to remember.
 	Memory map[string]string
 	// Ask asks the page to "remember" a value of Memory, to begin "again" with a new server, or to
@@ -47,6 +49,9 @@ type Remembered struct {
 // browser's storage. If the storage does not answer, or another tab took the server first, Open
 // returns no server, and asks the page to begin again after retryPause.
 func (p *Page) Open(observer func(view.Event)) (*Server, client.Room, error) {
+	if p.Volatile {
+		return p.openInMemory(observer)
+	}
 	d, c, err := p.openRoom()
 	if err == nil {
 		var s *Server

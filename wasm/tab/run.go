@@ -146,7 +146,8 @@ func (r *run) observe(e node.Event) {
 		first, last := e.Entries[0], e.Entries[len(e.Entries)-1]
 		r.followLink()
 		r.pages.applied()
-		r.s.emit("apply", view.AppliedEvent{From: first.Index, Index: last.Index, Term: last.Term, Keys: r.written})
+		r.s.emit("apply", view.AppliedEvent{From: first.Index, Index: last.Index, Term: last.Term, Keys: r.written,
+			Map: r.machine})
 		r.written = r.written[:0]
 	case node.EventSent:
 		r.noteMessage("sent", e.Peer, e.Message)
@@ -244,5 +245,6 @@ func (r *run) digest() digest {
 	if r.s.cfg.isOld {
 		d.Version, d.Connected = 0, 0
 	}
+	d.Version = cmp.Or(r.s.cfg.version, d.Version)
 	return d
 }

@@ -47,6 +47,8 @@ type Config struct {
 	Ended func(why error)
 	// isOld makes the server look like one whose program knows the first commands only: for tests.
 	isOld bool
+	// version, if set, is the version of the commands that the server claims to know: for tests.
+	version uint8
 	// smallRoom, if set, takes the place of the constant: for tests.
 	smallRoom int
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -62,5 +63,28 @@ func runPackage(o options) error {
 		}
 		pieces = append(pieces, &piece{source: name, target: name, raw: text})
 	}
-	return write(o.out, pieces, true)
+	testing, err := a.testingModule(o.src)
+	if err != nil {
+		return err
+	}
+	return write(o.out, append(pieces, testing...), true)
+}
+
+// testingModule returns the files of tabraft/testing, which runs the program in Node.
+func (a *assets) testingModule(src string) ([]*piece, error) {
+	const source = "testing.ts"
+	runtime, err := json.Marshal(string(a.pieces["wasm_exec.js"].raw))
+	if err != nil {
+		return nil, err
+	}
+	options := api.BuildOptions{Format: api.FormatESModule, Platform: api.PlatformNode, Define: map[string]string{"RUNTIME": string(runtime)}}
+	if err := a.bundle(src, []string{source}, options); err != nil {
+		return nil, err
+	}
+	types, err := os.ReadFile(filepath.Join(src, "testing-api.ts"))
+	types = bytes.Replace(types, []byte(`"./api"`), []byte(`"./tabraft.js"`), 1)
+	return []*piece{
+		{source: source, target: "testing.js", raw: a.pieces[source].raw},
+		{source: "testing.d.ts", target: "testing.d.ts", raw: types},
+	}, err
 }

@@ -66,6 +66,8 @@ func sources(t *testing.T) options {
 	writeFile(t, o.src, "answer.ts", `export const answer: number = 42;`)
 	writeFile(t, o.src, moduleSource, `declare const PROGRAM: string, WORKER: string; export const parts = [new URL(PROGRAM, import.meta.url), WORKER];`)
 	writeFile(t, o.src, "api.ts", `export declare const parts: unknown[];`)
+	writeFile(t, o.src, "testing.ts", `declare const RUNTIME: string; export const runtime = RUNTIME;`)
+	writeFile(t, o.src, "testing-api.ts", `export declare const runtime: string;`)
 	writeFile(t, o.src, "server.worker.ts", `console.log("worker" as string);`)
 	o.built = []string{writeFile(t, dir, "build/tab.wasm", strings.Repeat("wasm", 1000)), writeFile(t, dir, "build/wasm_exec.js", "exec();")}
 	return o
@@ -101,7 +103,7 @@ func TestModuleNamesItsProgram(t *testing.T) {
 	must.Succeed(t, runPackage(o))
 	files = tree(t, o.out)
 	if !strings.Contains(files["tabraft.js"], `new URL("./tab.wasm",import.meta.url)`) || files["tab.wasm"] == "" ||
-		files["tabraft.d.ts"] == "" || len(files) != 6 {
+		files["tabraft.d.ts"] == "" || files["testing.js"] == "" || len(files) != 8 {
 		t.Errorf("the package has %d files, and its module is %q", len(files), files["tabraft.js"])
 	}
 }

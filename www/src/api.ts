@@ -235,6 +235,50 @@ export interface Held {
   updateAll(keys: string[], fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>): Promise<Updated>;
 }
 
+/** The rules of a state machine. States and actions are JSON. */
+export interface Definition<S, A> {
+  /** The state before the first action. The room stores that of the first page. */
+  initial: S;
+  /** Returns the state after an action, or throws to reject the action. It runs in every page, so its result must
+   * depend on its arguments only. The state is frozen. */
+  reduce: (state: S, action: A, context: ActionContext) => S;
+  /** Raise it when the rules change. Pages with a lower version then stop with "outdated". The default is 1. */
+  version?: number;
+  /** Converts the state of an older version. Without it the state stays as it is. */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- older states have types that are gone
+  migrate?: (state: any, fromVersion: number) => S;
+}
+
+/** What every page knows of an action. */
+export interface ActionContext {
+  /** The state().id of the page that has dispatched it. */
+  by: string;
+  /** Its number among the accepted actions, from 1. */
+  seq: number;
+  /** Works like Math.random, but returns the same numbers in every page. */
+  random: () => number;
+  /** The version of the page that has dispatched it. */
+  version: number;
+}
+
+/** A page's replica of a state machine. */
+export interface Machine<S, A> {
+  /** The latest state that this page knows: `initial` until `ready`. */
+  readonly state: S;
+  /** Resolves when this page has the room's state. */
+  readonly ready: Promise<void>;
+  /** Why this replica has stopped, if it has. Its code is "outdated", "diverged", "stopped" or "failed". */
+  readonly error: Error | undefined;
+  /** Applies an action once, in all pages. Resolves to the state after it, when a majority has stored the action.
+   * Rejects with the error of `reduce` if that throws. */
+  dispatch(action: A): Promise<S>;
+  /** Calls `fn` with the room's state, and after each change; actions that arrive together cause one call. `onError`
+   * is called if the replica stops. The function that it returns ends this. */
+  subscribe(fn: (state: S) => void, onError?: (error: Error) => void): () => void;
+  /** Ends this replica, after the actions that were dispatched. The room keeps the state. */
+  close(): void;
+}
+
 /** LinkFault is a change of the fault on the link to one server. Absent fields stay as they are. */
 export interface LinkFault {
   block?: boolean;
@@ -347,8 +391,12 @@ export interface Tabraft {
    * What another tab wrote can come some milliseconds later: get() waits for it. */
   entries(): Promise<Record<string, string>>;
   /** Calls `fn` with all keys that begin with `prefix` and their values: as soon as this server has the
-   * room's map, and after each change of them. The function that it returns ends this. */
+   * room's map, and after each change of them. It never shows a part of an updateAll(). The function
+   * that it returns ends this. */
   watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void;
+  /** Does the same, but after the first call `fn` gets only the keys that have changed, with `null` for a
+   * deleted one. The cost of a change does not depend on the number of keys. */
+  watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void;
   /** Calls `fn` at each event of the kind. The function that it returns ends this. */
   on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void;
   /** Sets a key. */
@@ -381,9 +429,13 @@ export interface Tabraft {
   /** Waits in the queue for at most `waitMs` milliseconds, or not at all with 0. If another page has the lock
    * then, it fails with `taken`. */
   lock<T>(name: string, fn: (held: Held) => T | Promise<T>, options: { waitMs: number }): Promise<T>;
-  /** Calls `fn` in one of all pages that call it. If that page is closed, or its `fn` fails, the next
-   * one's `fn` is called. A page whose `fn` is done keeps its turn. The function that it returns ends this. */
+  /** Calls `fn` in one of all pages that call it. If that page is closed or blocked for 10 s, or its `fn`
+   * fails, the next one's `fn` is called. A page whose `fn` is done keeps its turn. The function that it
+   * returns ends this. */
   lead(name: string, fn: (held: Held) => unknown): () => void;
+  /** Runs a state machine of your own in every page that calls it: each applies the same actions in the
+   * same order. */
+  machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A>;
   /** Crashes this server. It loses its memory and keeps its storage, and the page stays open. */
   crash(): Promise<void>;
   /** Starts this server again from its storage. If the storage does not answer, the promise

@@ -71,17 +71,40 @@ test("a watch has the keys with its prefix, also when a new server takes over", 
   const seen: Record<string, string>[] = [];
   const end = client.watch("a/", (entries) => seen.push(entries));
   await Promise.resolve();
-  hear({ map: { all: true, values: { "a/2": "two", "a/1": "one" } }, answers: [{ id: 1 }] });
-  hear({ map: { all: false, values: { "a/1": null, "__proto__": "x" } } });
-  hear({ map: { all: false, values: { "b": "not watched" } } });
-  assert.deepEqual(seen, [{ "a/1": "one", "a/2": "two" }, { "a/2": "two" }]);
-  client.open((batch) => { batches.push(JSON.parse(batch)); });
-  await Promise.resolve();
-  hear({ map: { all: true, values: {} } });
-  assert.deepEqual(seen.at(-1), {});
+  hear({ map: { of: [{ id: 1, all: true, values: { "a/2": "two", "a/1": "one" } }] }, answers: [{ id: 1 }] });
+  hear({ map: { of: [{ id: 1, values: { "a/1": null } }] } });
+  hear({ map: { of: [{ id: 2, values: { b: "of a watch that has ended" } }] } });
+  assert.deepEqual(seen.map(Object.entries), [[["a/1", "one"], ["a/2", "two"]], [["a/2", "two"]]]);
+  for (const values of [{ "a/2": "two" }, {}]) {
+    client.open((batch) => { batches.push(JSON.parse(batch)); });
+    await Promise.resolve();
+    hear({ map: { of: [{ id: 1, all: true, values }] } });
+  }
+  assert.deepEqual(seen.slice(2), [{}]);
   end();
   await Promise.resolve();
-  assert.deepEqual(batches.flat().filter((text) => text === "watch").length, 3);
+  assert.deepEqual(batches.flat().filter((text) => text.endsWith("watch")), ["watch", "watch", "watch", "unwatch"]);
+});
+
+test("watches of one prefix share its keys, and one of them gets only the changes", async () => {
+  const { client, batches, hear } = setUp();
+  const whole: object[] = [], changes: object[] = [], first = JSON.parse(`{"__proto__": "x", "a": "1"}`) as object;
+  client.watch("", (entries) => whole.push(entries));
+  hear({ map: { of: [{ id: 1, all: true, values: first }] } });
+  client.watch("", (changed) => changes.push(changed), { changes: true });
+  client.watch("", () => assert.fail("it has ended"))();
+  await Promise.resolve();
+  hear({ map: { of: [{ id: 1, values: { a: null, b: "2", never: null } }] } });
+  assert.deepEqual(changes, [first, { a: null, b: "2" }]);
+  assert.deepEqual(whole.map(Object.keys), [["__proto__", "a"], ["__proto__", "b"]]);
+  assert.equal(batches.flat().filter((text) => text === "watch").length, 1);
+});
+
+test("calls work through a Proxy and when they are destructured", async () => {
+  const { client, hear } = setUp(), { get } = client;
+  const answers = [get("k"), new Proxy(client, {}).get("k")];
+  hear({ answers: [{ id: 1, value: "v" }, { id: 2, value: "v" }] });
+  assert.deepEqual((await Promise.all(answers)).map(({ value }) => value), ["v", "v"]);
 });
 
 test("calls are rejected once the server has ended, also earlier ones without an answer", async () => {
@@ -103,13 +126,13 @@ test("a large map comes in parts, and is told when it is complete", async () => 
   client.watch("", (entries) => seen.push(entries));
   const entries = client.entries();
   await Promise.resolve();
-  hear({ map: { all: true, values: { a: "1" }, more: true }, answers: [{ id: 2, result: { a: "1" }, more: true }] });
-  hear({ map: { all: false, values: { b: "2" }, more: true } });
+  hear({ map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true }, answers: [{ id: 2, result: { a: "1" }, more: true }] });
+  hear({ map: { of: [{ id: 1, all: true, values: { b: "2" } }], more: true } });
   assert.deepEqual(seen, []);
-  hear({ map: { all: false, values: { c: "3" } }, answers: [{ id: 2, result: { b: "2", c: "3" } }] });
+  hear({ map: { of: [{ id: 1, all: true, values: { c: "3" } }] }, answers: [{ id: 2, result: { b: "2", c: "3" } }] });
   assert.deepEqual(seen, [{ a: "1", b: "2", c: "3" }]);
   assert.deepEqual(await entries, { a: "1", b: "2", c: "3" });
-  hear({ map: { all: false, values: { a: null } } });
+  hear({ map: { of: [{ id: 1, values: { a: null } }] } });
   assert.deepEqual(seen[1], { b: "2", c: "3" });
 });
 

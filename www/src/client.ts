@@ -4,9 +4,11 @@
 // A message costs more than most of its contents. So all calls of one task of the page go in one
 // message, and so does everything that one round of the server changes.
 
-import type { Events, Failure, Held, LogEntry, Result, State, Tabraft } from "./api";
+import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
 import { Questions } from "./ask";
-import { failure, lead, lock, persist, sleep, text, update, updateAll, type Server, type Update } from "./store";
+import { machine, type Host } from "./machine/machine";
+import { failure, guarded, lead, lock, persist, text, update, updateAll, type Server, type Update } from "./store";
+import { sorted, Watches, type Changes } from "./watch";
 
 /** One message of the server. */
 interface Batch {
@@ -14,9 +16,7 @@ interface Batch {
   state?: State;
   /** The newest entries of the log, if it has changed. */
   log?: LogEntry[];
-  /** The watched keys: all of them, or those that have changed. null means that the key was
-   * deleted. If there is more, the next message has another part of the same change. */
-  map?: { all: boolean; values: Record<string, string | null>; more?: boolean };
+  map?: Changes;
   answers?: Answer[];
 }
 
@@ -53,6 +53,8 @@ interface Inner extends Events {
   "no extras": null;
   /** This page has stored its first value. */
   stored: null;
+  /** A new server has taken the place of the one before. */
+  replaced: null;
 }
 
 export class Client implements Tabraft {
@@ -67,12 +69,9 @@ export class Client implements Tabraft {
    * Commands come by the thousand, and Go reads a list of texts four times as fast as objects. */
   #queue: string[] = [];
   #listeners = new Map<string, Set<(data: never) => void>>();
-  #map = new Map<string, string>();
-  /** The keys in #map that the watches have not been told of yet; true for all. */
-  #untold: string[] | true = [];
   /** Parts of answers that are not complete. */
   #parts = new Map<number, object>();
-  #watches = new Set<{ prefix: string; call(): void }>();
+  #watches = new Watches((name, args) => this.#quietly(name, args));
   /** The keys that end with this page. A server that takes the place of another one sets them again. */
   #whileOpen = new Map<string, Kept>();
   #server: Server = {
@@ -80,18 +79,42 @@ export class Client implements Tabraft {
     call: (name, args) => this.#call(name, args),
     write: (writes) => this.#update(writes),
   };
+  #host: Host = {
+    id: () => this.state().id,
+    append: async (log, entry) => {
+      const { value } = await this.#send("append", log, entry, "");
+      this.#noteStored();
+      return Number(value);
+    },
+    write: (writes) => this.#update(writes),
+    watch: (prefix, listener) => this.#watches.add(prefix, listener),
+    follow: (replaced, ended) => {
+      const end = () => ended(failure("stopped", this.#over!));
+      const all = [this.on("replaced", replaced), this.on("end", end)];
+      if (this.#over !== undefined) queueMicrotask(end);
+      return () => { for (const off of all) off(); };
+    },
+  };
   /** The reason why there are no more answers. */
   #over: string | undefined;
 
   /** stop ends the server's Worker, and its connections. */
-  constructor(stop: () => void) { this.#stop = stop; }
+  constructor(stop: () => void) {
+    this.#stop = stop;
+    // Private fields need the real `this`, also if a call is destructured or made through a Proxy, as in Vue.
+    const methods = this as unknown as Record<string, () => unknown>;
+    for (const name of Object.getOwnPropertyNames(Client.prototype)) {
+      if (name !== "constructor") methods[name] = methods[name]!.bind(this);
+    }
+  }
 
   /** Connects to a new server. post sends it a batch of calls. */
   open(post: (calls: string) => void): void {
     this.#drop("a new server has taken the place of the one that was asked");
     this.#post = post;
     for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#quietly("listen", { kind, on: true });
-    if (this.#watches.size > 0) this.#ask();
+    this.#watches.reopen();
+    this.#emit("replaced", null);
     for (const [key, kept] of this.#whileOpen) if (kept.isSet) void this.#setAgain(key, kept);
   }
 
@@ -120,7 +143,7 @@ export class Client implements Tabraft {
       this.#state = batch.state;
       this.#emit("state", batch.state);
     }
-    if (batch.map) this.#follow(batch.map);
+    if (batch.map) this.#watches.hear(batch.map);
     for (const { kind, data } of batch.events ?? []) this.#emit(kind, data);
     for (const answer of batch.answers ?? []) {
       if (answer.more || this.#parts.has(answer.id)) {
@@ -221,17 +244,20 @@ export class Client implements Tabraft {
     };
   }
 
-  watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void {
-    const watch = { prefix, call: () => fn(Object.fromEntries([...this.#map].filter(([key]) => key.startsWith(prefix)).sort())) };
-    this.#watches.add(watch);
-    this.#ask();
-    return () => { if (this.#watches.delete(watch)) this.#ask(); };
+  watch(prefix: unknown, fn: (entries: never) => void, { changes = false } = {}): () => void {
+    if (typeof fn !== "function") throw failure("invalid", "write watch(prefix, fn), with a function");
+    return this.#watches.add(text(prefix), (values, changed) => fn(sorted(changes ? changed : values) as never));
   }
 
-  #ask(): void { this.#quietly("watch", { prefixes: [...this.#watches].map((w) => w.prefix) }); }
+  machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> { return machine(this.#host, name, definition); }
+
+  /** Reports whether the watches show all that the server has sent. */
+  isSettled(): boolean { return this.#watches.isSettled; }
 
   async leave(): Promise<void> {
-    await Promise.race([this.#call("leave"), sleep(longestLeave)]);
+    let timer = 0;
+    const late = new Promise((done) => { timer = setTimeout(done, longestLeave); });
+    await Promise.race([this.#call("leave"), late]).finally(() => clearTimeout(timer));
     this.#stop();
     this.end("this page has left the cluster", "");
   }
@@ -244,26 +270,6 @@ export class Client implements Tabraft {
 
   /** Calls without waiting for the answer. */
   #quietly(name: string, args?: object): void { this.#call(name, args).catch(() => {}); }
-
-  #follow({ all, values, more }: NonNullable<Batch["map"]>): void {
-    if (all) {
-      this.#map.clear();
-      this.#untold = true;
-    }
-    const keys = Object.keys(values);
-    for (const key of keys) {
-      const value = values[key]!;
-      if (value === null) this.#map.delete(key);
-      else this.#map.set(key, value);
-    }
-    if (this.#untold !== true) this.#untold.push(...keys);
-    if (more) return;
-    const untold = this.#untold;
-    this.#untold = [];
-    for (const { prefix, call } of this.#watches) {
-      if (untold === true || untold.some((key) => key.startsWith(prefix))) guarded(call);
-    }
-  }
 
   #emit(kind: string, data: unknown): void {
     for (const fn of this.#listeners.get(kind) ?? []) guarded(() => fn(data as never));
@@ -287,11 +293,14 @@ export class Client implements Tabraft {
   async #write(name: string, key: unknown, given: unknown, old?: unknown): Promise<Result> {
     const value = text(given);
     const result = await this.#command(name, key, value, old);
-    if (!this.#stored) {
-      this.#stored = true;
-      this.#emit("stored", null);
-    }
+    this.#noteStored();
     return { ...result, value };
+  }
+
+  #noteStored(): void {
+    if (this.#stored) return;
+    this.#stored = true;
+    this.#emit("stored", null);
   }
 
   async #call(name: string, args = {}): Promise<unknown> { return (await this.#send(name, JSON.stringify(args), "", "")).result; }
@@ -308,14 +317,5 @@ export class Client implements Tabraft {
     const calls = this.#queue;
     this.#queue = [];
     if (calls.length > 0) this.#post(JSON.stringify(calls));
-  }
-}
-
-/** Calls foreign code. Its errors must not disturb ours. */
-function guarded(call: () => void): void {
-  try {
-    call();
-  } catch (error) {
-    console.error(error);
   }
 }

@@ -42,6 +42,28 @@ export function scriptOf(text: string): string {
   return URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
 }
 
+interface Policy { createScriptURL(address: string): string }
+declare const trustedTypes: { createPolicy(name: string, rules: Policy): Policy };
+
+/** Our Trusted Types policy. No other code gets it, and all addresses come from scriptOf. */
+let policy: Policy | undefined;
+
+/** Starts a Worker, also in a page that requires Trusted Types. */
+export function newWorker(script: string): Worker {
+  const asItIs: Policy = { createScriptURL: (address) => address };
+  try {
+    policy ??= trustedTypes.createPolicy("tabraft", asItIs);
+  } catch {
+    policy = asItIs; // the browser has no Trusted Types, or the page allows only other policies
+  }
+  try {
+    return new Worker(policy.createScriptURL(script));
+  } catch (cause) {
+    const advice = "The page's Content-Security-Policy must allow worker-src blob: and, if it lists trusted-types, tabraft.";
+    throw Object.assign(new Error(`The browser did not start its Worker. ${advice} (${cause})`), { code: "failed" });
+  }
+}
+
 async function fetchFile(address: string): Promise<Response> {
   const response = await fetch(address);
   if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);

@@ -2,6 +2,7 @@
 // makes the program's connections, and passes on its messages.
 
 import { Connections, hasWebRTC } from "./connections";
+import { newWorker } from "./program";
 import type { Begin, Said } from "./server.worker";
 
 /** The parts of a server: the address of its Worker's script (loadScript), and the compiled
@@ -20,7 +21,7 @@ export class Server<Message extends string | unknown[]> {
   /** page is what the program learns about its page. hear gets its messages, end the reason why it
    * ended. If the program does not load, the owner of the parts learns it. */
   constructor(parts: Parts, page: object, hear: (message: Message) => void, end: (details: string) => void) {
-    this.#worker = new Worker(parts.script);
+    this.#worker = newWorker(parts.script);
     const ended = (details: string) => {
       this.stop();
       end(details);

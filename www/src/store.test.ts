@@ -33,7 +33,7 @@ class Cluster {
         if (name === "lock") return this.#wait(key);
         if (name === "held" && !place) throw failure("lost", key);
         if (name === "held") return place!.isHeld.then(() => Number(key.split(" ")[1]));
-        if (name === "lost") return place?.isLost;
+        if (name === "lost" || name === "renew") return place?.isLost;
         this.end(key);
         return undefined;
       },

@@ -43,6 +43,15 @@ export function text(v: unknown): string {
   return s;
 }
 
+/** Calls foreign code. Its errors must not disturb ours. */
+export function guarded(call: () => void): void {
+  try {
+    call();
+  } catch (error) {
+    console.error(error);
+  }
+}
+
 export const sleep = (ms: number): Promise<void> => new Promise((done) => { setTimeout(done, ms); });
 
 /** Asks until that works, as lead() does. If it cannot work, or is not wanted any more, this rejects with the
@@ -92,15 +101,17 @@ export async function update(server: Server, key: string, fn: (value: string | n
   return { value: values[key]!, index, term };
 }
 
-/** How long to wait for a lock: for some milliseconds, or until end is aborted. */
-interface Patience { waitMs?: number | undefined; end?: AbortSignal }
+/** How long to wait for a lock: for some milliseconds, or until end is aborted. A leased lock ends if the page
+ * is blocked for long: see wasm/tab/lock.go. */
+interface Patience { waitMs?: number | undefined; end?: AbortSignal; leased?: boolean }
 
 /** Gets a lock and calls fn with it. The lock is given back when what fn returns has settled. If it does not get
  * the lock in time, it rejects. */
 export async function lock<T>(
-  server: Server, name: string, fn: (held: Held) => T | Promise<T>, { waitMs, end }: Patience = {},
+  server: Server, name: string, fn: (held: Held) => T | Promise<T>, { waitMs, end, leased }: Patience = {},
 ): Promise<T> {
-  const key = await server.call("lock", { name }) as string;
+  const key = await server.call("lock", { name, on: leased }) as string;
+  if (leased) renew(server, key).catch(() => {});
   const unlock = () => server.call("unlock", { name: key }).catch(() => {}); // without a server it has ended
   end?.addEventListener("abort", unlock);
   if (end?.aborted) await unlock();
@@ -122,6 +133,10 @@ export async function lock<T>(
   }
 }
 
+async function renew(server: Server, key: string): Promise<void> {
+  while (await server.call("renew", { name: key }));
+}
+
 /** Calls fn each time this page gets a lock, which it keeps. If fn fails, the next page's turn comes. The
  * function that it returns ends this. */
 export function lead(server: Server, name: string, fn: (held: Held) => unknown): () => void {
@@ -140,7 +155,7 @@ export function lead(server: Server, name: string, fn: (held: Held) => unknown):
     while (!end.signal.aborted) {
       begun = false;
       try {
-        await lock(server, name, keep, { end: end.signal });
+        await lock(server, name, keep, { end: end.signal, leased: true });
       } catch (error) {
         const code = (error as { code?: string }).code;
         if (code === "invalid" && !begun) throw error; // no lock can have this name

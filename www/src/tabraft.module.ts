@@ -21,10 +21,13 @@ function programHere(): string {
   }
 }
 
-export async function join({ room, key = "", signal = SIGNAL && new URL(SIGNAL, import.meta.url).href, storage = "tabraft", program }: Options = {}): Promise<Tabraft> {
+export async function join(options: Options = {}): Promise<Tabraft> {
+  if (typeof document === "undefined" || typeof Worker === "undefined") throw failure("failed", needsPage);
+  const { room, key = "", signal = SIGNAL && new URL(SIGNAL, import.meta.url).href, storage = "tabraft", program } = options;
   const fragment = room === undefined ? "" : `room=${room}&key=${key}`;
   return share({ fragment, storage }, async () => {
     const loading = loadProgram(program?.toString() ?? programHere());
+    loading.catch(() => {}); // start may throw first
     const cluster = start({ program: loading, script: scriptOf(WORKER) }, {
       signal: signal.startsWith("mqtt") ? signal : signal && new URL("signal", signal).href.replace(/^http/, "ws"), storage, settings: {}, extrasAtStart: false,
       base: location.origin + location.pathname, fragment,
@@ -34,6 +37,10 @@ export async function join({ room, key = "", signal = SIGNAL && new URL(SIGNAL, 
     return runs;
   });
 }
+
+const needsPage = "join() needs a browser page, since only pages can make WebRTC connections. " +
+  "It does not work in Node, in a Worker or during server-side rendering. " +
+  'For tests in Node, import { createRoom } from "tabraft/testing". For a server without a page, run `tabraft peer`.';
 
 /** How long the program may take to come, and then the server to start, in milliseconds. */
 const longestLoad = 300_000;

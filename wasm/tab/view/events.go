@@ -1,6 +1,9 @@
 package view
 
-import "tabraft/raft"
+import (
+	"tabraft/raft"
+	"tabraft/raft/kv"
+)
 
 // Event is something that happened. Listeners of window.tabraft.on get its Data.
 type Event struct {
@@ -25,6 +28,8 @@ type (
 		Term  uint64 `json:"term"`
 		// Keys are those that the entries have written. They are valid during the Observer's call only.
 		Keys []string `json:"-"`
+		// Map has their values. It does not change during the Observer's call.
+		Map *kv.Map `json:"-"`
 	}
 	// MessageEvent is a message between this server and a peer.
 	MessageEvent struct {

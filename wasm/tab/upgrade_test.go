@@ -1,0 +1,35 @@
+//go:build !js
+
+package tab
+
+import (
+	"strings"
+	"testing"
+
+	"tabraft/raft/kv"
+	"tabraft/wasm/tab/view"
+)
+
+// Beside a page that knows version 2, locks work and only Append has to wait.
+func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		founder, second := w.found(), w.join()
+		w.version = 2
+		old := w.join()
+		w.awaitVoters(founder, second, old)
+		second.must(owned("here", "yes"))
+		if v := second.Map().Version(); v != 2 {
+			t.Errorf("an Update has upgraded the room to version %d", v)
+		}
+		action := kv.Command{Op: kv.Append, Key: "log", Value: "a"}
+		r := w.answered(second.ask(action))
+		if r.err == nil || r.err.Code != CodeOutdated || !strings.Contains(r.err.Message, view.Name(old.id)) {
+			t.Errorf("%+v", r)
+		}
+		old.must(owned("old", "yes"))
+		old.Leave()
+		if n := second.must(action).Value; n == nil || *n != "1" {
+			t.Errorf("the first value that is appended has the number %v", n)
+		}
+	})
+}

@@ -1,0 +1,153 @@
+package main
+
+import (
+	"strings"
+	"sync"
+
+	"tabraft/raft/kv"
+)
+
+// watch.go: the keys that the page watches. The page's end is www/src/watch.ts.
+//
+// The page gets changes in rounds. A round leads from the map after one command to the map after a later
+// one, so it never has a part of a command. A large round takes several messages, and the page shows it
+// when the last one has come.
+
+// watches are the prefixes that the page watches.
+type watches struct {
+	mu      sync.Mutex
+	byID    map[uint64]*watch // the page chooses the ids
+	applied uint64            // index of the last entry in the map
+	round   []change          // the part of the current round that the page does not have yet
+}
+
+type watch struct {
+	prefix string
+	// changed has the keys that were written since the last round. It is nil if the page needs all keys.
+	changed map[string]*string
+	// shown is the index up to which the page has seen the keys. A server that restarts applies its log
+	// again, and the page must not see older values meanwhile.
+	shown uint64
+}
+
+// changes is the part of a round that one message has.
+type changes struct {
+	Of   []change `json:"of"`
+	More bool     `json:"more,omitempty"` // the next message continues the round
+}
+
+// change is what has happened to the keys of one watch.
+type change struct {
+	ID     uint64             `json:"id"`
+	All    bool               `json:"all,omitempty"` // there are no other keys than those in this round
+	Values map[string]*string `json:"values"`        // nil if the key was deleted
+	rest   []keyValue         // of Values, for later messages
+}
+
+type keyValue struct {
+	key   string
+	value *string
+}
+
+func (ws *watches) add(id uint64, prefix string) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.byID[id] = &watch{prefix: prefix}
+}
+
+func (ws *watches) remove(id uint64) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	delete(ws.byID, id)
+}
+
+// written notes the values of keys after the entries up to index. It is called between two commands.
+func (ws *watches) written(index uint64, keys []string, values *kv.Map) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.applied = index
+	for _, w := range ws.byID {
+		for _, key := range keys {
+			if w.changed == nil || !strings.HasPrefix(key, w.prefix) || w.prefix == "" && strings.HasPrefix(key, kv.Hidden) {
+				continue
+			}
+			w.changed[key] = nil
+			if value, found := values.Get(key); found {
+				w.changed[key] = &value
+			}
+		}
+	}
+}
+
+// restored notes that a snapshot up to index has replaced the map.
+func (ws *watches) restored(index uint64) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.applied = index
+	for _, w := range ws.byID {
+		w.changed = nil
+	}
+}
+
+// needMap reports whether the page waits for all keys of a prefix.
+func (ws *watches) needMap() bool {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	for _, w := range ws.byID {
+		if w.changed == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// next returns the changes for the next message, or nil. values is the room's map. Without it, watches that
+// need all keys have to wait.
+func (ws *watches) next(values *kv.Map) *changes {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	if len(ws.round) == 0 {
+		ws.begin(values)
+	}
+	if len(ws.round) == 0 {
+		return nil
+	}
+	part := &changes{}
+	for bytes := 0; len(ws.round) > 0 && bytes < partBytes; {
+		c := &ws.round[0]
+		sent := change{ID: c.ID, All: c.All, Values: map[string]*string{}}
+		for ; len(c.rest) > 0 && bytes < partBytes; c.rest = c.rest[1:] {
+			e := c.rest[0]
+			sent.Values[e.key] = e.value
+			if bytes += len(e.key); e.value != nil {
+				bytes += len(*e.value)
+			}
+		}
+		if part.Of = append(part.Of, sent); len(c.rest) == 0 {
+			*c, ws.round = change{}, ws.round[1:]
+		}
+	}
+	part.More = len(ws.round) > 0
+	return part
+}
+
+// begin begins a round.
+func (ws *watches) begin(values *kv.Map) {
+	for id, w := range ws.byID {
+		c := change{ID: id, All: w.changed == nil}
+		if ws.applied < w.shown || c.All && values == nil || !c.All && len(w.changed) == 0 {
+			continue
+		}
+		if c.All {
+			entries := values.Prefixed(w.prefix)
+			for i := range entries {
+				c.rest = append(c.rest, keyValue{entries[i].Key, &entries[i].Value})
+			}
+		}
+		for key, value := range w.changed {
+			c.rest = append(c.rest, keyValue{key, value})
+		}
+		w.changed, w.shown = map[string]*string{}, ws.applied
+		ws.round = append(ws.round, c)
+	}
+}

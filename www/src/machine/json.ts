@@ -1,0 +1,57 @@
+// States and actions are JSON. A page that loads a snapshot must get exactly the state that the others have
+// computed, so a value that JSON would change is an error.
+
+import { failure } from "../store";
+
+/** Deeper values are taken for circular ones. */
+const maxDepth = 256;
+
+/** The objects that frozen has returned. */
+const known = new WeakSet<object>();
+
+/** Returns a deeply frozen copy of a JSON value, or throws an error that names what is wrong with it. Parts that
+ * are such copies already are shared, so a new state costs only as much as its changed parts. before is the
+ * previous state, which speeds this up. Properties that are undefined are left out, as in JSON. */
+export function frozen<T>(name: string, value: T, before?: unknown): T {
+  const path: (string | number)[] = [];
+  const refuse = (what: string) => {
+    const where = path.slice(0, 8).map((key) => typeof key === "number" ? `[${key}]` : `.${key}`).join("");
+    return failure("invalid", `${name}${where} is ${what}, which is not JSON; nothing was changed`);
+  };
+  const child = (key: string | number, value: unknown, before: unknown): unknown => {
+    if (value === before && value !== undefined && value !== 0) return value; // 0 === -0
+    path.push(key);
+    const result = copy(value, before);
+    path.pop();
+    return result;
+  };
+  const copy = (value: unknown, before: unknown): unknown => {
+    if (value === null || typeof value === "string" || typeof value === "boolean") return value;
+    if (typeof value === "number" && Number.isFinite(value)) return value + 0; // JSON has no -0
+    if (typeof value === "number" || value === undefined) throw refuse(String(value));
+    if (typeof value !== "object") throw refuse(`a ${typeof value}`);
+    if (known.has(value)) return value;
+    if (path.length > maxDepth) throw refuse(`circular, or more than ${maxDepth} levels deep`);
+    let result: object;
+    if (Array.isArray(value)) {
+      const old = Array.isArray(before) ? before : [], items: unknown[] = [];
+      for (let i = 0; i < value.length; i++) items.push(child(i, value[i], old[i]));
+      result = items;
+    } else if (isPlain(value)) {
+      const old = (before ?? {}) as Record<string, unknown>;
+      result = Object.fromEntries(Object.entries(value).filter(([, item]) => item !== undefined)
+        .map(([key, item]) => [key, child(key, item, Object.hasOwn(old, key) ? old[key] : undefined)]));
+    } else {
+      throw refuse(`an instance of ${value.constructor?.name || "a class"}`);
+    }
+    known.add(Object.freeze(result));
+    return result;
+  };
+  return copy(value, before) as T;
+}
+
+/** Reports whether an object is a literal, also one of another frame. */
+function isPlain(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}

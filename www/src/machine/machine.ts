@@ -1,0 +1,114 @@
+// cluster.machine(): a state machine of the application's own, on the Raft log.
+//
+//   dispatch -> outbox.ts -> Append -> Raft -> the watch of log.ts -> replica.ts -> rules.ts -> subscribers
+
+import type { Definition, Machine } from "../api";
+import { failure, guarded, type Update } from "../store";
+import type { Listener } from "../watch";
+import { encodeEntry, Log } from "./log";
+import { Outbox } from "./outbox";
+import { Replica } from "./replica";
+import { checked } from "./rules";
+
+/** What a machine needs of the page's server. */
+export interface Host {
+  id(): string;
+  /** Resolves to the number of the new entry. */
+  append(log: string, entry: string): Promise<number>;
+  write(update: Update): Promise<unknown>;
+  watch(prefix: string, listener: Listener): () => void;
+  /** Calls replaced when another server has taken this one's place, and ended when none will. */
+  follow(replaced: () => void, ended: (why: Error) => void): () => void;
+}
+
+interface Subscriber<S> { changed(state: S): void; failed: ((error: Error) => void) | undefined; called: boolean }
+
+/** The result has no methods that need `this`, so it works behind a Proxy and when it is destructured. */
+export function machine<S, A>(host: Host, name: string, definition: Definition<S, A>): Machine<S, A> {
+  const rules = checked(name, definition), subscribers = new Set<Subscriber<S>>(), log = new Log(name);
+  let state = rules.initial, isLoaded = false, error: Error | undefined;
+  let loaded = (): void => {}, notLoaded: (why: Error) => void = () => {};
+  const ready = new Promise<void>((resolve, reject) => { [loaded, notLoaded] = [resolve, reject]; });
+  ready.catch(() => {}); // nobody has to wait for it
+
+  const append = (token: string, actions: string[]) =>
+    host.append(log.key, encodeEntry({ version: rules.version, by: host.id(), token }, actions));
+  let isClosed = false;
+  const outbox = new Outbox<S>(append, () => { if (isClosed) release(); });
+
+  function notify(subscriber: Subscriber<S>): void {
+    if (!subscribers.has(subscriber)) return;
+    subscriber.called = true;
+    guarded(() => subscriber.changed(state));
+  }
+
+  function publish(next: S): void {
+    if (isLoaded && next === state) return;
+    [state, isLoaded] = [next, true];
+    loaded();
+    for (const subscriber of [...subscribers]) notify(subscriber);
+  }
+
+  function fail(why: Error, isExpected = false): void {
+    outbox.drop(why);
+    if (error) return;
+    error = why;
+    notLoaded(why);
+    const handlers = [...subscribers].flatMap(({ failed }) => failed ?? []);
+    if (handlers.length === 0 && !isExpected) console.error(why);
+    for (const failed of handlers) guarded(() => failed(why));
+  }
+
+  /** A new server may have another history, so its replica begins with the snapshot. */
+  function open(): () => void {
+    const replica = new Replica(name, rules, log, outbox, { write: host.write, announce: () => append("", []), publish, fail });
+    const unwatch = host.watch(log.prefix, (values) => {
+      log.values = values;
+      replica.follow();
+    });
+    return () => {
+      replica.close();
+      unwatch();
+    };
+  }
+
+  let end = open();
+  const unfollow = host.follow(() => {
+    end();
+    outbox.pass(0);
+    if (outbox.isStored) outbox.doubt();
+    if (!error) end = open();
+  }, (why) => {
+    fail(why, true);
+    release();
+  });
+
+  function release(): void {
+    end();
+    unfollow();
+  }
+
+  const closed = () => failure("stopped", `the machine "${name}" is closed`);
+  return {
+    get state() { return state; },
+    get error() { return error; },
+    ready,
+    dispatch: (action) => error || isClosed ? Promise.reject(error ?? closed()) : outbox.add(action),
+    subscribe(changed, failed) {
+      if (typeof changed !== "function") throw failure("invalid", "subscribe() needs a function");
+      const subscriber = { changed, failed, called: false }, earlier = error;
+      subscribers.add(subscriber);
+      queueMicrotask(() => {
+        if (isLoaded && !subscriber.called) notify(subscriber);
+        if (earlier && subscribers.has(subscriber)) guarded(() => failed?.(earlier));
+      });
+      return () => void subscribers.delete(subscriber);
+    },
+    close() {
+      isClosed = true;
+      subscribers.clear();
+      notLoaded(closed());
+      if (outbox.isIdle) release();
+    },
+  };
+}

@@ -1,0 +1,117 @@
+// The actions that a page has dispatched, until it knows their outcomes. One entry is in flight at a time, and the
+// actions that come meanwhile make the next one. So the log has a page's actions in the order of its calls, also
+// if messages are lost, and many actions cost little more than one.
+
+import type { Failure } from "../api";
+import { failure } from "../store";
+import { frozen } from "./json";
+import { byteLength, maxActions, newToken } from "./log";
+import type { Outcome } from "./rules";
+
+interface Pending<S> { text: string; bytes: number; resolve(state: S): void; reject(why: Error): void }
+
+/** An entry in flight. at is its number, once the log has it. */
+interface Sent<S> { token: string; actions: Pending<S>[]; at?: number }
+
+/** How many bytes of actions may wait. */
+const maxWaiting = 16 << 20;
+
+export class Outbox<S> {
+  #waiting: Pending<S>[] = [];
+  #bytes = 0;
+  #sent: Sent<S> | undefined;
+  #isFlushing = false;
+  #token = newToken();
+  #count = 0;
+  /** The page is past this entry. */
+  #passed = 0;
+
+  /** append adds an entry to the log, and resolves to its number. idle is called when no action is left. */
+  constructor(private append: (token: string, actions: string[]) => Promise<number>, private idle: () => void) {}
+
+  get isIdle(): boolean { return !this.#sent && this.#waiting.length === 0; }
+
+  add(action: unknown): Promise<S> {
+    return new Promise((resolve, reject) => {
+      const text = JSON.stringify(frozen("action", action)), bytes = byteLength(text) + 1;
+      if (bytes > maxActions + 1) {
+        throw failure("invalid", `the action has ${bytes - 1} bytes as JSON, at most ${maxActions}; nothing was changed`);
+      }
+      if (this.#bytes + bytes > maxWaiting) {
+        throw failure("overloaded", "too many actions are waiting; try again when some have been answered");
+      }
+      this.#bytes += bytes;
+      this.#waiting.push({ text, bytes, resolve, reject });
+      void this.#flush();
+    });
+  }
+
+  /** Reports whether an entry is the one in flight. */
+  owns(token: string): boolean { return this.#sent?.token === token; }
+
+  /** Settles the actions of the entry in flight. */
+  settle(outcomes: Outcome<S>[]): void {
+    this.#take().forEach(({ resolve, reject }, i) => {
+      const outcome = outcomes[i]!;
+      if ("error" in outcome) reject(outcome.error);
+      else resolve(outcome.state);
+    });
+  }
+
+  /** Notes that the page is past an entry. If a snapshot has replaced its own one, the outcomes are unknown. */
+  pass(at: number): void {
+    this.#passed = at;
+    if ((this.#sent?.at ?? Infinity) <= at) this.doubt();
+  }
+
+  /** Gives up waiting for the entry in flight. */
+  doubt(): void {
+    const why = failure("uncertain", "this page could not follow the log; the action may have been applied or not");
+    for (const { reject } of this.#take()) reject(why);
+  }
+
+  /** Reports whether the log has the entry in flight. */
+  get isStored(): boolean { return this.#sent?.at !== undefined; }
+
+  /** Rejects all actions. */
+  drop(why: Error): void {
+    this.#bytes = 0;
+    for (const { reject } of [...this.#take(), ...this.#waiting.splice(0)]) reject(why);
+  }
+
+  #take(): Pending<S>[] {
+    const actions = this.#sent?.actions ?? [];
+    this.#sent = undefined;
+    void this.#flush();
+    return actions;
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#isFlushing) return;
+    this.#isFlushing = true;
+    // Callers that have just been answered often dispatch again. Their actions should share this entry.
+    for (let turn = 0; turn < 8; turn++) await undefined;
+    this.#isFlushing = false;
+    if (this.isIdle) this.idle();
+    else if (!this.#sent) await this.#send();
+  }
+
+  async #send(): Promise<void> {
+    let count = 0, bytes = 0;
+    while (count < this.#waiting.length && bytes + this.#waiting[count]!.bytes <= maxActions + 1) {
+      bytes += this.#waiting[count++]!.bytes;
+    }
+    this.#bytes -= bytes;
+    const sent: Sent<S> = { token: this.#token + (++this.#count).toString(36), actions: this.#waiting.splice(0, count) };
+    this.#sent = sent;
+    try {
+      sent.at = await this.append(sent.token, sent.actions.map(({ text }) => text));
+      this.pass(this.#passed);
+    } catch (error) {
+      if (this.#sent !== sent) return;
+      // Otherwise each further entry would wait for its own timeout.
+      if (["no-leader", "outdated"].includes((error as Failure).code)) this.drop(error as Error);
+      else for (const { reject } of this.#take()) reject(error as Error);
+    }
+  }
+}

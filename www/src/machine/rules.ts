@@ -1,0 +1,69 @@
+// Calls the functions of a Definition. Everything here is deterministic if they are.
+
+import type { Definition } from "../api";
+import { failure } from "../store";
+import { frozen } from "./json";
+import type { Entry, Position } from "./log";
+
+/** What has become of an action: the state after it, or the reason why it was refused. */
+export type Outcome<S> = { state: S } | { error: Error };
+
+/** Checks the arguments of machine(), and returns the definition with its defaults. */
+export function checked<S, A>(name: unknown, definition: Definition<S, A>): Required<Definition<S, A>> {
+  if (typeof name !== "string" || !/^[^\0\p{Surrogate}]{1,100}$/u.test(name)) {
+    throw failure("invalid", "the name of a machine is a text of 1 to 100 characters");
+  }
+  const { initial, reduce, version = 1, migrate = (state: S) => state } = definition ?? {};
+  if (typeof reduce !== "function" || typeof migrate !== "function") {
+    throw failure("invalid", "write machine(name, { initial, reduce }); reduce and migrate are functions");
+  }
+  if (!Number.isSafeInteger(version) || version < 0) {
+    throw failure("invalid", "the version of a machine is a whole number, such as 1");
+  }
+  return { initial: frozen("initial", initial), reduce, version, migrate };
+}
+
+/** Applies the actions of the entry that follows a position. outcomes gets one item for each. */
+export function applyEntry<S, A>(
+  { reduce }: Definition<S, A>, seed: number, { at, seq, state }: Position<S>, { by, version, actions }: Entry,
+  outcomes?: Outcome<S>[],
+): Position<S> {
+  for (const action of actions) {
+    try {
+      const next = reduce(state, action as A, { by, seq: seq + 1, version, random: randomOf(seed, seq + 1) });
+      if (next === undefined) throw failure("invalid", "reduce returned undefined: it must return the next state");
+      state = frozen("state", next, state);
+      seq++;
+      outcomes?.push({ state });
+    } catch (error) {
+      outcomes?.push({ error: rejection(error) });
+    }
+  }
+  return { at: at + 1, seq, state };
+}
+
+/** How the engines say that an object is frozen. */
+const mutation = /read.?only|not extensible|non-configurable|(Cannot|Unable to) delete|non-writable/i;
+
+/** Returns what a reducer has thrown as an Error with a code. */
+function rejection(thrown: unknown): Error {
+  if (thrown instanceof TypeError && mutation.test(thrown.message)) {
+    const advice = "reduce must not change the state: return a new one, such as { ...state, n: state.n + 1 }";
+    return Object.assign(failure("invalid", `${advice} (${thrown.message})`), { cause: thrown });
+  }
+  if (thrown instanceof Error && ("code" in thrown || Reflect.set(thrown, "code", "rejected"))) return thrown;
+  return Object.assign(failure("rejected", (thrown as Error | null)?.message ?? String(thrown)), { cause: thrown });
+}
+
+/** Returns the random numbers of one action: a Weyl sequence, hashed. Stored logs depend on them. */
+function randomOf(seed: number, seq: number): () => number {
+  let counter = mix(seed ^ mix(seq));
+  return () => mix(counter = counter + 0x9e3779b9 | 0) / 2 ** 32;
+}
+
+/** The finalizer of MurmurHash3. */
+function mix(n: number): number {
+  n = Math.imul(n ^ n >>> 16, 0x85ebca6b);
+  n = Math.imul(n ^ n >>> 13, 0xc2b2ae35);
+  return (n ^ n >>> 16) >>> 0;
+}

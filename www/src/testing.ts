@@ -1,0 +1,187 @@
+// tabraft/testing: a room in memory, for unit tests in Node. Each member is the program of a tab (tab.wasm) with the
+// client of a page. Only the storage and the network are simulated. All members run in the thread of the test.
+
+import { readFile } from "node:fs/promises";
+import { clearTimeout, setImmediate, setTimeout } from "node:timers"; // fake timers replace only the global ones
+import type { Tabraft } from "./api";
+import { Client } from "./client";
+import { runGo, type GoRuntime } from "./go";
+import { failure } from "./store";
+import type { Room, RoomOptions } from "./testing-api";
+
+/** www/pack fills this in: the text of wasm_exec.js. */
+declare const RUNTIME: string;
+
+/** After this many milliseconds a wait is taken for a hang. */
+const patience = 30_000;
+const maxVoters = 5;
+const maxMembers = 64;
+
+let program: Promise<WebAssembly.Module> | undefined;
+
+export async function createRoom({ members: count = 3 }: RoomOptions = {}): Promise<Room> {
+  if (!Number.isInteger(count) || count < 1 || count > maxMembers) {
+    throw failure("invalid", `write createRoom({ members: 3 }), with 1 to ${maxMembers} members`);
+  }
+  const module = await (program ??= readFile(new URL("./tab.wasm", import.meta.url)).then(WebAssembly.compile));
+  const members: Tabraft[] = [], away = new Set<Tabraft>(), isolated = new Set<Tabraft>(), ends: (() => void)[] = [];
+  const network = new Network();
+  const connected = () => members.filter((member) => !away.has(member) && !isolated.has(member));
+  let fragment = "";
+
+  async function add(): Promise<Tabraft> {
+    const { client, end } = await startMember(module, network, fragment);
+    ends.push(end);
+    fragment ||= new URL(client.state().room.link).hash;
+    members.push(client);
+    client.on("end", () => away.add(client));
+    return client;
+  }
+
+  /** Waits until the connected members are in the cluster, and as many vote as will. */
+  const admitted = () => until("the members to join", async () => {
+    const states = await Promise.all(connected().map((member) => member.fresh()));
+    return states.every(({ leader, role, configuration: { voters, outgoing, committed } }) => leader !== "" &&
+      committed && outgoing.length === 0 && voters.length >= Math.min(maxVoters, states.length) &&
+      role !== "joining" && role !== "learner");
+  });
+
+  const known = (member: Tabraft) => {
+    if (!members.includes(member)) throw failure("invalid", "this is not one of room.members");
+    return member;
+  };
+
+  const room: Room = {
+    members,
+    async join() {
+      const member = await add();
+      await admitted();
+      return member;
+    },
+    async leader() {
+      let found: Tabraft | undefined;
+      await until("a leader", async () => {
+        const all = connected(), states = await Promise.all(all.map((member) => member.fresh()));
+        found = all.find((_, i) => states.every(({ leader }) => leader === states[i]!.id));
+        return found !== undefined;
+      });
+      return found!;
+    },
+    async stop(member) {
+      away.add(known(member));
+      await member.crash();
+    },
+    async start(member) {
+      await known(member).restart();
+      away.delete(member);
+      if (isolated.has(member)) await member.isolate(true); // faults end with a crash
+    },
+    async cutOff(member) {
+      isolated.add(known(member));
+      await member.isolate(true);
+    },
+    async heal() {
+      await Promise.all([...isolated].filter((member) => !away.has(member)).map((member) => member.isolate(false)));
+      isolated.clear();
+    },
+    async settled() {
+      // A read is answered when its member has applied all that was committed before. The watches may still be
+      // busy with an earlier change then, so it takes two reads.
+      const read = (member: Client) => member.get("settled").then(() => member.isSettled(), () => false);
+      const isSettled = async (member: Tabraft) => await read(member as Client) && read(member as Client);
+      await until("the members to settle", async () => (await Promise.all(connected().map(isSettled))).every(Boolean));
+    },
+    async close() {
+      for (const end of ends.splice(0)) end();
+    },
+  };
+  try {
+    for (let i = 0; i < count; i++) await add();
+    await admitted();
+  } catch (error) {
+    await room.close();
+    throw error;
+  }
+  return room;
+}
+
+async function until(what: string, done: () => Promise<boolean>): Promise<void> {
+  for (const began = now(); !await done(); await new Promise<void>((next) => { setTimeout(next, 5); })) {
+    if (now() - began > patience) throw failure("no-leader", `waited ${patience / 1000} s for ${what}: are most members connected?`);
+  }
+}
+
+const now = performance.now.bind(performance);
+
+/** Starts a server, with global variables of its own. */
+async function startMember(module: WebAssembly.Module, network: Network, fragment: string) {
+  let isOver = false, hear: (calls: string) => void = () => {};
+  const timers = new Set<unknown>(), channels = new Set<Channel>();
+  const later = (run: () => void) => { setImmediate(() => { if (!isOver) run(); }); };
+  const end = (why = "the room is closed") => {
+    if (isOver) return;
+    isOver = true;
+    for (const timer of timers) clearTimeout(timer);
+    for (const channel of channels) channel.close();
+    client.end(why, "");
+  };
+  const client = new Client(() => end("this member has left the cluster"));
+  const page = { signal: "", base: "memory:", fragment, volatile: true, settings: { removeAfterMs: 0 } };
+  const world = {
+    Object, Array, Uint8Array, JSON, Date, TextEncoder, TextDecoder, console, crypto, performance: { now },
+    BroadcastChannel: function (name: string) {
+      const channel = network.open(name, later);
+      channels.add(channel);
+      return channel;
+    },
+    tabraftRuns: { live: () => () => {}, onOver: () => () => {} },
+    tabraftHost: {
+      page: JSON.stringify(page),
+      tell: (batch: string) => later(() => client.hear(batch)),
+      up: (take: typeof hear) => { hear = take; },
+    },
+  } as object as { Go: new () => GoRuntime };
+  const set = (run: () => void, ms: number) => {
+    const timer = setTimeout(() => {
+      timers.delete(timer);
+      run();
+    }, ms);
+    timers.add(timer);
+    return timer;
+  };
+  const clear = (timer: unknown) => {
+    timers.delete(timer);
+    clearTimeout(timer);
+  };
+  new Function("globalThis", "setTimeout", "clearTimeout", `with (globalThis) { ${RUNTIME} }`)(world, set, clear);
+  const go = new world.Go(), instance = await WebAssembly.instantiate(module, go.importObject);
+  client.open((calls) => later(() => hear(calls)));
+  await new Promise<void>((resolve, reject) => {
+    client.on("state", () => resolve());
+    client.on("end", ({ message }) => reject(failure("failed", message)));
+    runGo(go, instance).then(() => end("the member's program has ended"), (error) => end(String(error)));
+  });
+  return { client, end };
+}
+
+/** What a server uses of a BroadcastChannel. */
+interface Channel { onmessage: ((event: { data: unknown }) => void) | null; postMessage(data: unknown): void; close(): void }
+
+/** The BroadcastChannels of a room. */
+class Network {
+  #byName = new Map<string, Set<(data: unknown) => void>>();
+
+  /** later runs a function in a later task of the channel's owner. */
+  open(name: string, later: (run: () => void) => void): Channel {
+    const all = this.#byName.get(name) ?? new Set();
+    this.#byName.set(name, all);
+    const receive = (data: unknown) => later(() => channel.onmessage?.({ data }));
+    const channel: Channel = {
+      onmessage: null,
+      postMessage: (data) => { for (const other of all) if (other !== receive) other(data); },
+      close: () => void all.delete(receive),
+    };
+    all.add(receive);
+    return channel;
+  }
+}
