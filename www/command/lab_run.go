@@ -155,9 +155,6 @@ func (o *labRunOptions) test(ctx context.Context, p *kit.Package, program string
 	if err != nil {
 		return nil, err
 	}
-	if p.Work != nil {
-		report.Changed = p.Work.Matters
-	}
 	failed := report.Shortest()
 	if failed == nil || o.Cases == nil || p.RaftBelow() == "" || o.onTextbook || ctx.Err() != nil {
 		return report, nil

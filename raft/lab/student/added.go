@@ -13,6 +13,10 @@ import (
 // added.go: what students have written into files of the course, such as persister.go. The lab has its own files in
 // their place, as graders do, but the additions belong to the Raft.
 
+// persisterMethods are the methods that the course's Persister has had over the years.
+var persisterMethods = strings.Fields(`Checkpoint Copy RaftLogSize RaftStateSize ReadRaftLog ReadRaftState ReadSnapshot
+	Save SaveRaftLog SaveRaftState SaveSnapshot SaveStateAndSnapshot SnapshotSize`)
+
 // A part is a declaration in a file of the course.
 type part struct {
 	file  *file
@@ -45,7 +49,7 @@ func (t *taking) added(own, left []*file) []*file {
 			wanted := p.of == "" && slices.ContainsFunc(p.names, func(name string) bool { return wants[name] && !has[name] })
 			switch {
 			case p.of == "Persister":
-				wanted = originalSums()["Persister."+p.names[0]] == nil && words[p.names[0]]
+				wanted = !slices.Contains(persisterMethods, p.names[0]) && words[p.names[0]]
 			case p.of != "":
 				wanted = has[p.of]
 			}

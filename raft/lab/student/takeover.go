@@ -35,9 +35,6 @@ type Work struct {
 	Left []string
 	// Advice tells the student what to change by hand, in a sentence or two each.
 	Advice []string
-	// Matters has the advice about changes in files of the course on which the Raft depends. If tests fail, this may
-	// be the reason.
-	Matters []string
 	// Requires has the modules that the checkout's go.mod requires, if the package needs any of
 	// them.
 	Requires []*modfile.Require
@@ -104,7 +101,6 @@ func (t *taking) takeOver() (*Work, error) {
 			return nil, err
 		}
 	}
-	t.changes(own, found)
 	slices.Sort(t.work.Left)
 	return t.work, nil
 }
@@ -311,11 +307,6 @@ func (t *taking) takePackage(folder string) error {
 	own = append(own, from.added(own, slices.DeleteFunc(slices.Clone(found), func(f *file) bool {
 		return f.test() || !left(f)
 	}))...)
-	for _, f := range found {
-		if left(f) && f.declares("Persister") { // below a service, it matters as much as its own files
-			from.compare(f, path.Join(path.Base(folder), f.name), own)
-		}
-	}
 	return from.add(t.placeOf(folder), own)
 }
 

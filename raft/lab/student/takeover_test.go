@@ -101,7 +101,7 @@ func TestTakeOverAdvisesManualChanges(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, advice)
 		}
 	}
-	if len(w.Advice) != 5 { // config.go differs from the course's, too
+	if len(w.Advice) != 4 {
 		t.Errorf("%d pieces of advice:\n%s", len(w.Advice), advice)
 	}
 }

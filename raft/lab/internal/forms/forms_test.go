@@ -156,7 +156,7 @@ func TestForms(t *testing.T) {
 			defer p.Close()
 			// What stands for the course's files in testdata is not the course's.
 			advice := slices.DeleteFunc(p.Work.Advice, func(text string) bool {
-				return strings.HasPrefix(text, "You have changed ") || strings.Contains(text, "persister.go in place of yours")
+				return strings.Contains(text, "persister.go in place of yours")
 			})
 			if !slices.Equal(p.Work.Left, f.left) || len(advice) > 0 {
 				t.Errorf("left out %v, want %v; advice %q", p.Work.Left, f.left, advice)
