@@ -3,6 +3,7 @@ package database
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ import (
 
 // The ways in which a test of a service fails, beside those of package rules.
 const (
-	Contradiction rules.Kind = "answers contradict one another"
+	Contradiction            = rules.Contradiction
 	WrongAnswer   rules.Kind = "wrong answer of the service"
 	NoAnswer      rules.Kind = "no answer"
 	Minority      rules.Kind = "an answer without a majority"
@@ -224,6 +225,9 @@ func (l *lab) Report(r *suite.Result) {
 	if f.Finding != nil && why == nil {
 		verdict = &history.Verdict{} // the story ends with what the Raft did
 	}
+	if l.shards != nil && (f.Finding == nil || why != nil) {
+		l.drawGroup(f, why)
+	}
 	if f.Story != nil {
 		if cause := f.Story.Clients(ops, *verdict, why); cause != "" {
 			f.Message += " " + cause
@@ -304,9 +308,43 @@ func (l *lab) await(clients *sync.WaitGroup) {
 	case <-done:
 	case <-l.Failed():
 	case <-time.After(answerLimit):
-		l.FailWaiting(NoAnswer, "%s, although all servers are up and connected", l.open())
+		l.FailWaiting(NoAnswer, "%s, although %s", l.open(), l.whoIsUp())
 	}
 	l.Sleep(0) // ends if the test has failed
+}
+
+// whoIsUp says which groups have a server that is down. The tests only wait for groups that can answer.
+func (l *lab) whoIsUp() string {
+	var down []int
+	for _, g := range l.all() {
+		if slices.ContainsFunc(g.servers, func(s *server) bool { return s.run.Load() == nil }) && l.groupOf(g.id) == g {
+			down = append(down, g.id)
+		}
+	}
+	switch {
+	case down == nil:
+		return "all servers are up and connected"
+	case l.shards == nil:
+		return "a majority of the servers is up and connected"
+	}
+	return fmt.Sprintf("only servers of the groups %v are down, which it does not need", down)
+}
+
+// groupNamed matches the first group in the text of a failure of shards.
+var groupNamed = regexp.MustCompile(`\bgroups? (\d+)`)
+
+// drawGroup replaces the diagram of the configuration's servers by that of the group that a failure names.
+func (l *lab) drawGroup(f *suite.Failure, why *rules.Finding) {
+	text := f.Message
+	if why != nil {
+		text = why.Text + " " + text
+	}
+	if named := groupNamed.FindStringSubmatch(text); named != nil && !l.HasSuspect() {
+		id, _ := strconv.Atoi(named[1])
+		if g := l.groupOf(id); g.id > 0 {
+			f.Trace, f.Story = g.watch.Trace(), g.watch.Story(nil)
+		}
+	}
 }
 
 // open describes the operation that has waited longest for its answer.

@@ -123,7 +123,8 @@ func (s *sharded) learn() {
 func (o *older) judge(ops []history.Op) {
 	if f := o.Served(ops); f != nil {
 		o.s.broken.Store(f)
-		o.s.Failf(rules.RuleBroken, "%s", f.Text)
+		o.s.Breach(f.Text)
+		o.s.Sleep(0) // ends if the test has failed
 	}
 }
 
@@ -191,7 +192,7 @@ var olderRows = []olderRow{
 		during: strings.Repeat(restartsAndMoves, 8) + "wait 2000"},
 	{name: "Challenge2Unaffected", title: "unaffected shard access (challenge 2)",
 		part: 'C', unreliable: true, maxState: 100,
-		before: "join 1; write; join 2; wait 1000; own 2; down 1; leave 1; wait 1000; append"},
+		before: "join 1; write; join 2; wait 1000; own 2; append; down 1; leave 1; wait 1000; append"},
 	{name: "Challenge2Partial", title: "partial migration shard access (challenge 2)",
 		part: 'C', unreliable: true, maxState: 100,
 		before: "join 1 2 3; wait 1000; write; own 3; down 1; leave 1 3; wait 1000; append"},

@@ -84,7 +84,7 @@ func (s *sharded) step(w way, e labrpc.Event) {
 	case s.older != nil && group > 0:
 		s.older.ByClient(s.Now(), w.client, w.server, e)
 	case s.older == nil && f != nil && s.broken.CompareAndSwap(nil, f):
-		s.Fail(rules.RuleBroken, "%s", f.Text)
+		s.Breach(f.Text)
 	}
 }
 
@@ -221,8 +221,8 @@ func (c *controller) call(what string, f func(ctrler)) {
 	var done sync.WaitGroup
 	c.l.Go(&done, func() { c.wait(what, f) })
 	if c.l.within(answerLimit, &done) < 0 {
-		c.l.FailWaiting(NoAnswer, "%s of %s has not returned for %v, although all groups are up and connected", what,
-			c.name(), answerLimit)
+		c.l.FailWaiting(NoAnswer, "%s of %s has not returned for %v, although %s", what, c.name(), answerLimit,
+			c.l.whoIsUp())
 	}
 }
 
@@ -275,7 +275,9 @@ func (s *sharded) judge() {
 
 // strangers ask each group for keys of the shards that other groups have, like clients with an old configuration. The
 // groups must refuse: see step.
-func (s *sharded) strangers(groups ...tester.Tgid) {
+func (s *sharded) strangers(groups ...tester.Tgid) { s.Added(func() { s.askAsStrangers(groups) }) }
+
+func (s *sharded) askAsStrangers(groups []tester.Tgid) {
 	cfg := s.sck.query()
 	for _, gid := range groups {
 		c := s.connect()

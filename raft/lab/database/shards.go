@@ -161,8 +161,8 @@ func (s *sharded) must(change func(*controller, tester.Tgid) bool, groups ...tes
 		changed := false
 		s.Go(&done, func() { changed = change(s.sck, gid) })
 		if s.within(answerLimit, &done) < 0 {
-			s.FailWaiting(NoAnswer, "a change of the configuration with group %d has not ended after %v, although all groups "+
-				"are up and connected", gid, answerLimit)
+			s.FailWaiting(NoAnswer, "a change of the configuration with group %d has not ended after %v, although %s", gid,
+				answerLimit, s.whoIsUp())
 		}
 		if !changed {
 			cfg := s.sck.query()

@@ -96,6 +96,8 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 // Proven returns who is at fault if the report of a failure proves it, and otherwise nil.
 func Proven(failed Result) *Blame {
 	switch f := failed.Failure.Finding; {
+	case (f == nil || !f.Service) && strings.Contains(failed.Failure.Message, " panicked in Raft."):
+		return &Blame{failed.Test, Raft, "It is your Raft: it has panicked in an RPC of another Raft server."}
 	case f == nil || !f.Certain:
 		return nil
 	case f.Rule.OfService():

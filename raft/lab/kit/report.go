@@ -21,8 +21,6 @@ type Report struct {
 	Stopped string `json:"stopped,omitempty"`
 	// Blame says whether a service or its Raft is at fault, if that was looked for.
 	Blame *Blame `json:"blame,omitempty"`
-	// Changed is student.Work.Matters.
-	Changed []string `json:"changed,omitempty"`
 
 	cases   []suite.Case // the tests to run
 	missing []suite.Case // the tests that the lab of the year did not have
@@ -100,13 +98,9 @@ func (r *Report) Summary() string {
 	if failed := r.failed(); len(failed) > 0 && len(failed) < len(r.cases) {
 		fmt.Fprintf(&b, "\nFailed: %s.", strings.Join(failed, ", "))
 	}
+	b.WriteString(r.beyond())
 	if lacked := suite.Lacked(r.Year, r.missing); lacked != "" {
 		fmt.Fprintf(&b, "\nSkipped: %s. To run them, name them by -run, or a later year by -year.", lacked)
-	}
-	if r.count(suite.Failed) > 0 {
-		for _, text := range r.Changed {
-			fmt.Fprintf(&b, "\nPerhaps this is the reason: %s", text)
-		}
 	}
 	if r.Blame != nil {
 		fmt.Fprintf(&b, "\n%s: %s", r.Blame.Test, r.Blame.Text)
@@ -115,6 +109,40 @@ func (r *Report) Summary() string {
 		fmt.Fprintf(&b, "\nStopped after %d of %d runs: %s.", len(r.Results), r.Of, r.Stopped)
 	}
 	return b.String()
+}
+
+// Found reports whether the lab has found anything beyond the course's tests.
+func (r *Report) Found() bool {
+	return slices.ContainsFunc(r.Results, func(x Result) bool { return x.Beyond != nil })
+}
+
+// beyond returns a line for each finding beyond the course's tests, with the tests in which it was seen.
+func (r *Report) beyond() string {
+	var order []string
+	tests := map[string][]string{}
+	for _, x := range r.Results {
+		if x.Beyond == nil {
+			continue
+		}
+		what := x.Beyond.Summary()
+		if x.Beyond.Finding == nil { // messages differ from seed to seed
+			what = fmt.Sprintf("%s: %s", x.Beyond.Label(), cmp.Or(string(x.Beyond.Kind), "the program ended"))
+		}
+		if tests[what] == nil {
+			order = append(order, what)
+		}
+		if !slices.Contains(tests[what], x.Test) {
+			tests[what] = append(tests[what], x.Test)
+		}
+	}
+	if len(order) == 0 {
+		return ""
+	}
+	text := "\nBeyond the course's tests, in runs that pass them, the lab found:"
+	for _, what := range order {
+		text += fmt.Sprintf("\n  %s\n    in %s", what, strings.Join(tests[what], ", "))
+	}
+	return text
 }
 
 // Table returns a table with a line for each test that ran: how often it passed, the longest time
@@ -126,10 +154,10 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 	for _, c := range r.cases {
 		width = max(width, len(c.ID()))
 	}
-	fmt.Fprintf(&b, "%-*s %13s  %12s  %s\n", width, "test", "passed", "slowest", "shortest failing run")
-	var shortest *Result
+	fmt.Fprintf(&b, "%-*s %13s  %8s  %12s  %s\n", width, "test", "passed", "findings", "slowest", "shortest failing run")
+	var shortest, found *Result
 	for _, c := range r.cases {
-		passed, runs, skipped, slowest := 0, 0, "", 0.0
+		passed, runs, findings, skipped, slowest := 0, 0, 0, "", 0.0
 		var worst, untested *Result
 		for i := range r.Results {
 			x := &r.Results[i]
@@ -137,6 +165,11 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 				continue
 			}
 			runs++
+			if x.Beyond != nil {
+				if findings++; found == nil || x.Beyond.At < found.Beyond.At {
+					found = x
+				}
+			}
 			slowest = max(slowest, x.RealSeconds)
 			switch {
 			case x.Verdict == suite.Passed:
@@ -153,10 +186,10 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 		case runs == 0:
 			continue
 		case skipped != "":
-			fmt.Fprintf(&b, "%-*s %13s  %12s  %s\n", width, c.ID(), "skipped", "", skipped)
+			fmt.Fprintf(&b, "%-*s %13s  %22s  %s\n", width, c.ID(), "skipped", "", skipped)
 			continue
 		}
-		fmt.Fprintf(&b, "%-*s %5d of %-5d %11.2fs", width, c.ID(), passed, runs, slowest)
+		fmt.Fprintf(&b, "%-*s %5d of %-5d %8d  %11.2fs", width, c.ID(), passed, runs, findings, slowest)
 		if worst != nil {
 			message, _, _ := strings.Cut(worst.Failure.Message, "\n")
 			fmt.Fprintf(&b, "  seed %d: %s", worst.Seed, message)
@@ -175,6 +208,8 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 		if shortest.Output != "" {
 			fmt.Fprintf(&b, "  Printed by the Raft:\n%s\n", shortest.Output)
 		}
+	} else if found != nil {
+		fmt.Fprintf(&b, "\nThe earliest finding, in %s:\n\n%s", found.Test, found.Beyond.BeyondText(replay(found.Result)))
 	}
 	return b.String()
 }

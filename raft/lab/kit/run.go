@@ -51,6 +51,10 @@ type Options struct {
 	Count    int
 	Real     bool
 	Parallel int
+	// Judge separates the course's verdict from what the lab finds beyond it: see suite.Judge.
+	Judge bool
+	// Once, if not nil, makes one run of a test in place of the program.
+	Once func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
 	// Done, if not nil, is called after each run of a test, for one run at a time and in no
 	// particular order. done is the number of runs so far, and of is the number of all requested
 	// runs.
@@ -75,6 +79,7 @@ type task struct {
 	test  suite.Case
 	seed  uint64
 	count int
+	mode  suite.Mode
 }
 
 // Run runs the tests in Options.Parallel programs at a time. If it stops early, the report has the
@@ -117,7 +122,7 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	for range o.Parallel {
 		wg.Go(func() {
 			for t := range queue {
-				if err := runTask(ctx, program, o.Real, t, done); err != nil {
+				if err := o.runTask(ctx, program, t, done); err != nil {
 					stop(err)
 				}
 			}
@@ -147,12 +152,12 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 // tasks returns the starts of the program that run some tests.
 func (o Options) tasks(cases []suite.Case) (all []task) {
 	size := chunk
-	if o.Real { // goroutines that go on after Kill would take time from the next run
+	if o.Real || o.Once != nil { // goroutines that go on after Kill would take time from the next run
 		size = 1
 	}
 	for at := 0; at < o.Count; at += size {
 		for _, c := range cases {
-			all = append(all, task{c, o.Seed + uint64(at), min(size, o.Count-at)})
+			all = append(all, task{c, o.Seed + uint64(at), min(size, o.Count-at), suite.Strict})
 		}
 	}
 	return all
@@ -195,16 +200,48 @@ func (o Options) nameLoop(f *suite.Failure) {
 }
 
 // runTask runs one test with some seeds. If a program dies, another one runs the remaining seeds.
-func runTask(ctx context.Context, program string, real bool, t task, done func(Result)) error {
+func (o Options) runTask(ctx context.Context, program string, t task, done func(Result)) error {
+	if o.Once != nil {
+		r, err := o.Once(ctx, t.test, t.seed)
+		if err == nil {
+			done(r)
+		}
+		return err
+	}
+	var failed error
+	each := func(r Result) {
+		if o.Judge && failed == nil {
+			r, failed = Judge(r, func(mode suite.Mode) (again Result, err error) {
+				_, err = runProgram(ctx, program, o.Real, task{t.test, r.Seed, 1, mode}, func(r Result) { again = r })
+				return again, err
+			})
+		}
+		if failed == nil {
+			done(r)
+		}
+	}
 	for t.count > 0 {
-		ran, err := runProgram(ctx, program, real, t, done)
-		if err != nil {
+		ran, err := runProgram(ctx, program, o.Real, t, each)
+		if err = cmp.Or(err, failed); err != nil {
 			return err
 		}
 		t.seed += uint64(ran)
 		t.count -= ran
 	}
 	return nil
+}
+
+// Judge is suite.Judge for results with output.
+func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err error) {
+	r = first
+	r.Result, err = suite.Judge(first.Result, func(mode suite.Mode) (suite.Result, error) {
+		other, err := again(mode)
+		if mode == suite.CourseOnly && other.Verdict != suite.Passed {
+			r.Output = other.Output
+		}
+		return other.Result, err
+	})
+	return r, err
 }
 
 // earlierRun matches the end of a program in which a package variable has a channel, a timer or a
@@ -225,6 +262,7 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 	if real {
 		c.Args = append(c.Args, "-real")
 	}
+	c.Env = append(c.Environ(), runner.ModeVariable+"="+string(t.mode))
 	var printed, said Tail
 	c.Stdout, c.Stderr = &printed, &said
 	if err := c.Start(); err != nil {
@@ -277,9 +315,12 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 // Died returns the result of a run in which the program died. said is what the program wrote to the
 // standard error, and printed what it wrote to the standard output.
 func Died(test string, seed uint64, said, printed string) Result {
-	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed}, Output: printed}
+	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed, Course: suite.Failed}, Output: printed}
 	if c, err := suite.Find(test); err == nil {
 		r.Title, r.Peers = c.Title, c.Servers
+		if c.HasAddedSteps() { // the program may have died in them
+			r.Course = ""
+		}
 	}
 	// A student's println writes to the standard error, too.
 	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
@@ -290,7 +331,7 @@ func Died(test string, seed uint64, said, printed string) Result {
 	}
 	r.Failure = &suite.Failure{}
 	if crash, ok := suite.ExplainCrash(said); ok && crash.OfLab() {
-		r.Verdict, r.Why, r.Failure = suite.Untested, suite.LabPanic(crash.Message), nil
+		r.Verdict, r.Why, r.Failure, r.Course = suite.Untested, suite.LabPanic(crash.Message), nil, ""
 	} else if ok {
 		r.Failure.Message, r.Failure.Stacks = crash.String(), crash.Stack
 	} else { // the last line says why, as after log.Fatal

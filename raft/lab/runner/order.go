@@ -29,6 +29,8 @@ type Order struct {
 	// Test names the test to run, Seed is its seed.
 	Test string `json:"test,omitempty"`
 	Seed uint64 `json:"seed,omitempty,string"`
+	// Mode says which checks end the run.
+	Mode suite.Mode `json:"mode,omitempty"`
 	// Changes are messages of that run that come later, or never. Calls have the numbers of the run.
 	Changes []labrpc.Change `json:"changes,omitempty"`
 	// Shorten, if not empty, is a broken rule. Short runs are looked for that break it, and no test is run.

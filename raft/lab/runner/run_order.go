@@ -30,6 +30,7 @@ func runOrder(o Order, makeRaft any, services []suite.Lab, clock func() time.Dur
 	test := "^Test" + regexp.QuoteMeta(strings.TrimPrefix(o.Test, "Test")) + "$"
 	_, err := suite.Run(suite.Options{
 		Make: tested(makeRaft, services, test), Run: test, Seed: o.Seed, Changes: o.Changes, Lines: o.Lines, Story: o.Story, Clock: clock,
+		Mode: o.Mode,
 		Before: func(c suite.Case, seed uint64) {
 			tell("begin", map[string]any{"test": c.ID(), "seed": seed})
 		},

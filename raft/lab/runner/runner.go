@@ -35,6 +35,10 @@ const (
 // MaxMemory is how many bytes the program may use.
 const MaxMemory = 2 << 30
 
+// ModeVariable is the environment variable with the suite.Mode of the runs. It is no flag, because folders of
+// `tabraft lab new` keep an older copy of this package, which would refuse an unknown flag.
+const ModeVariable = "TABRAFT_LAB_MODE"
+
 // memoryInterval is the time between checks of MaxMemory.
 const memoryInterval = 100 * time.Millisecond
 
@@ -58,7 +62,7 @@ func Main(makeRaft any, services ...suite.Lab) {
 	if served(makeRaft, services) {
 		os.Exit(Passed)
 	}
-	var o suite.Options
+	o := suite.Options{Mode: suite.Mode(os.Getenv(ModeVariable))}
 	flag.StringVar(&o.Run, "run", "", "which tests, as go test's -run")
 	flag.Uint64Var(&o.Seed, "seed", 0, "seed of the first run")
 	flag.IntVar(&o.Count, "count", 1, "runs of each test")

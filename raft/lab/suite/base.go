@@ -46,6 +46,7 @@ type Base struct {
 	id      string // marks the goroutines of this run
 	began   time.Time
 	past    time.Duration // see Options
+	mode    Mode          // see Options
 	lines   bool          // see Options
 	tells   bool          // see Options.Story
 	changes []labrpc.Change
@@ -64,6 +65,8 @@ type Base struct {
 	asServer []context.Context
 
 	opened atomic.Bool // all fields above are set
+	// through is set when the course's steps have passed, and added during a step that the lab adds among them.
+	through, added atomic.Bool
 
 	// The test's numbers: see measure.
 	measured bool
@@ -80,6 +83,7 @@ type Base struct {
 	whole    *rules.Story // see Options.Story
 	warnings []string
 	failure  *Failure
+	course   Verdict       // see Result.Course
 	failed   chan struct{} // closed with the failure
 	ended    bool
 }
@@ -174,7 +178,7 @@ func (l *Base) open() {
 	l.rules = rules.Config{
 		Servers: l.n, Began: l.began, Virtual: !l.real,
 		Persistence: l.Service || l.Part >= 'C',
-		Broken:      l.ruleBroken, Past: l.past > 0, Lines: l.lines,
+		Broken:      func(f rules.Finding) { l.ruleBroken(f) }, Past: l.past > 0, Lines: l.lines,
 	}
 	l.watch = rules.New(l.rules)
 }
@@ -250,21 +254,23 @@ func (l *Base) fail(kind rules.Kind, message string) {
 		return
 	}
 	l.failure = &Failure{Kind: kind, Message: message, At: l.now().Seconds()}
-	if l.measured {
-		l.warnings = append(l.warnings, "the course's own steps had passed; after them, requests came late or did not reach every server")
-	}
+	l.course = l.courseOf(kind)
 	l.look()
 	l.watch.Over()
 	close(l.failed)
 }
 
-// ruleBroken fails the test, at once or after Options.Past.
-func (l *Base) ruleBroken(f rules.Finding) {
-	if l.past == 0 {
+// ruleBroken ends the run, at once or after Options.Past, if its mode asks for that. It reports whether it does.
+func (l *Base) ruleBroken(f rules.Finding) bool {
+	switch {
+	case l.mode == CourseOnly, l.mode == Aimed && !f.IsHarm():
+		return false
+	case l.past == 0:
 		l.fail(rules.RuleBroken, f.Text)
-		return
+		return true
 	}
 	time.AfterFunc(l.past, func() { l.fail(rules.RuleBroken, f.Text) })
+	return true
 }
 
 // failf fails the test and ends the calling goroutine, which must belong to the test.

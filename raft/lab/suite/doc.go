@@ -49,8 +49,8 @@
 // # What a failure says
 //
 // rules.Watch sees every RPC, answer, save and crash, and finds the first event that breaks a rule
-// of the paper. If a correct Raft could not cause the event, the test fails at once, even if the
-// course's checks would pass.
+// of the paper. A Strict run ends there, even if the course's checks would pass. Judge then separates
+// the course's verdict from the lab's finding.
 //
 // Go ends the process if a student's own goroutine panics. ExplainCrash then finds the server in
 // the output of the process. Panics in methods that the tester or the network called are caught and
@@ -63,6 +63,7 @@
 //	election.go agreement.go persistence.go snapshots.go
 //	                the tests of parts A to D
 //	extra.go        what happens after the course's steps
+//	judge.go        the course's verdict, and findings beyond it
 //	scenes.go shortest.go
 //	                short runs in which one late message is enough to break a rule
 //	ask.go          checks that tests share: one leader, agreement

@@ -18,8 +18,9 @@ func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Watch) 
 	cfg := l.rules
 	cfg.Group, cfg.Name, cfg.Servers = group, name, servers
 	cfg.Broken = func(f rules.Finding) {
-		l.Suspect(w)
-		l.ruleBroken(f)
+		if l.ruleBroken(f) {
+			l.Suspect(w)
+		}
 	}
 	w = rules.New(cfg)
 	return w
@@ -33,6 +34,13 @@ func (l *Base) Suspect(w *rules.Watch) {
 	if l.suspect == nil {
 		l.suspect = w
 	}
+}
+
+// HasSuspect reports whether Suspect was called.
+func (l *Base) HasSuspect() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.suspect != nil
 }
 
 // AskAs is like Ask, for somebody who is no client.

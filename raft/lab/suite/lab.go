@@ -68,7 +68,7 @@ func (l *lab) Start() {
 // Steps implements Subject.
 func (l *lab) Steps() {
 	l.body(l)
-	if l.extra != nil {
+	if l.extra != nil && l.mode == Strict {
 		l.goOn(l.extra)
 	}
 }

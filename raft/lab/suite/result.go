@@ -47,6 +47,11 @@ type Result struct {
 	Gauges      []Gauge  `json:"gauges,omitempty"`
 	Warnings    []string `json:"warnings,omitempty"`
 	Failure     *Failure `json:"failure,omitempty"`
+	// Course is what the course's steps alone say of a failed run: Passed if a step after them has failed, and empty if
+	// the lab ended the run before they were through. See Judge.
+	Course Verdict `json:"course,omitempty"`
+	// Beyond is what the lab found in a run that passes the course's test.
+	Beyond *Failure `json:"beyond,omitempty"`
 	// Trials says what the run has put to the test, if it passed.
 	Trials []rules.Trial `json:"trials,omitempty"`
 	// Story has the whole run, if it passed and Options.Story was set.
@@ -75,6 +80,9 @@ type Failure struct {
 	Kind    rules.Kind `json:"kind"`
 	Message string     `json:"message"` // what the test found
 	At      float64    `json:"at"`      // seconds since the test began
+	// Harm describes the violation of safety that was observed, if there was one: two leaders in a term, different
+	// commands at an index, a lost or misordered command, or a history that is not linearizable.
+	Harm string `json:"harm,omitempty"`
 	// Finding is the rule that was broken first, as far as known. Also has the other findings.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
@@ -160,6 +168,9 @@ func (r Result) Text(replay string) string {
 	switch r.Verdict {
 	case Passed:
 		b.WriteString(r.Line() + "\n")
+		if r.Beyond != nil {
+			b.WriteString(r.Beyond.BeyondText(replay))
+		}
 	case Skipped:
 		b.WriteString("  ... skipped: " + r.Why + "\n")
 	case Untested:
@@ -182,11 +193,43 @@ func (f *Failure) write(b *strings.Builder, r Result) {
 		return
 	}
 	fmt.Fprintf(b, "  ... FAILED after %.3f s: %s\n", f.At, indent(f.Message))
+	switch {
+	case r.Course == Passed:
+		b.WriteString("  Course:   its own steps had passed; the lab found this in a step that it adds\n")
+	case r.Course == "" && f.Kind == rules.RuleBroken:
+		b.WriteString("  Course:   not known, as the lab ended the run at this finding; tabraft lab run gives both results\n")
+	}
+	f.explain(b)
+}
+
+// BeyondText returns the report of a finding in a run that has passed. replay is as for Result.Text.
+func (f *Failure) BeyondText(replay string) string {
+	var b strings.Builder
+	b.WriteString("  Beyond the course's test, the lab found")
+	if f.Message == "" { // package tells has cut it
+		return b.String() + " a problem\n"
+	}
+	fmt.Fprintf(&b, " after %.3f s: %s\n", f.At, indent(f.Message))
+	if f.Harm == "" {
+		b.WriteString("            No harm was observed, so this is a suspicion.\n")
+	}
+	f.explain(&b)
+	if replay != "" {
+		fmt.Fprintf(&b, "  Again:    %s\n", replay)
+	}
+	return b.String()
+}
+
+// explain writes the rule, the line and the diagram.
+func (f *Failure) explain(b *strings.Builder) {
 	if f.Finding != nil {
-		b.WriteString(f.Finding.Report())
+		b.WriteString(f.Finding.Report(f.Harm != ""))
 	}
 	if f.Code != nil && f.Stacks == "" {
 		fmt.Fprintf(b, "            Code: %s:%d, in %s\n", filepath.Base(f.Code.File), f.Code.Line, f.Code.Func)
+	}
+	if f.Harm != "" && !strings.HasPrefix(f.Message, f.Harm) {
+		fmt.Fprintf(b, "  Harm:     %s\n", f.Harm)
 	}
 	for _, a := range f.Also {
 		fmt.Fprintf(b, "  Also:     %s\n", indent(a.Line()))
@@ -220,7 +263,7 @@ func (l *Base) result(stuck *Failure) Result {
 	f := stuck
 	if stuck == nil {
 		l.mu.Lock()
-		f = l.failure
+		f, r.Course = l.failure, l.course
 		r.Seconds, r.RPCs, r.Bytes = l.seconds.Seconds(), l.rpcs, l.bytes
 		r.Commits, r.Agreed = l.commits, l.agreed
 		r.Gauges, r.Warnings = l.gauges, l.warnings
@@ -232,13 +275,16 @@ func (l *Base) result(stuck *Failure) Result {
 			}
 		}
 	} else {
-		r.Seconds = l.ticked().Seconds()
+		r.Seconds, r.Course = l.ticked().Seconds(), l.courseOf(stuck.Kind)
+		if r.Course == Passed {
+			r.Course = "" // Judge repeats the run, which has no numbers, and may have left a goroutine running
+		}
 	}
 	if l.opened.Load() {
 		r.Digest = l.watch.Digest()
 	}
 	if f != nil && f.Kind == labFailed {
-		r.Verdict, r.Why = Untested, f.Message
+		r.Verdict, r.Why, r.Course = Untested, f.Message, ""
 		return r
 	}
 	if f != nil {
@@ -262,6 +308,9 @@ func (l *Base) result(stuck *Failure) Result {
 	}
 	if l.opened.Load() {
 		l.subject.Report(&r)
+	}
+	if f != nil {
+		f.FindHarm()
 	}
 	return r
 }

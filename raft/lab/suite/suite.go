@@ -34,6 +34,8 @@ type Options struct {
 	Count int
 	// Real runs in real time. The default is virtual time.
 	Real bool
+	// Mode says which checks end a run.
+	Mode Mode
 	// Past is how long a run goes on after a rule was broken, so that its story shows the
 	// consequences.
 	Past time.Duration
@@ -163,9 +165,12 @@ func (o *Options) one(t *testing.T, c Case, lab Lab, seed uint64) Result {
 		io.WriteString(o.Out, r.Head())
 	}
 	if r.Why == "" {
+		if o.Mode == Aimed && !c.Service {
+			c.Servers, c.Unreliable, c.body = aimedServers, false, aim
+		}
 		l := newBase(c, seed, o.Real)
 		l.subject = lab.Subject(l)
-		l.changes, l.hears = o.Changes, o.hears
+		l.changes, l.hears, l.mode = o.Changes, o.hears, o.Mode
 		l.past, l.lines, l.tells = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story
 		if o.Clock != nil {
 			stop := watchTurns(l, o.Clock, func(f *Failure) { o.After(l.result(f)) })

@@ -54,7 +54,7 @@ func (s Step) Cut(r suite.Result) suite.Result {
 	cut := suite.Result{
 		Test: r.Test, Title: r.Title, Service: r.Service, Year: r.Year, Verdict: r.Verdict, Why: r.Why,
 		Seconds: r.Seconds, Peers: r.Peers, RPCs: r.RPCs, Bytes: r.Bytes, Commits: r.Commits, Agreed: r.Agreed,
-		RealSeconds: r.RealSeconds, Gauges: r.Gauges,
+		RealSeconds: r.RealSeconds, Gauges: r.Gauges, Course: r.Course,
 	}
 	if s.Has(Seed) {
 		cut.Seed, cut.Digest = r.Seed, r.Digest
@@ -67,6 +67,9 @@ func (s Step) Cut(r suite.Result) suite.Result {
 	}
 	if r.Failure != nil {
 		cut.Failure = s.failure(r.Failure)
+	}
+	if r.Beyond != nil {
+		cut.Beyond = s.failure(r.Beyond)
 	}
 	return cut
 }
@@ -85,7 +88,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 	if !s.Has(Rule) {
 		return cut
 	}
-	cut.Message = withoutLines(f.Message)
+	cut.Message, cut.Harm = withoutLines(f.Message), withoutLines(f.Harm)
 	if f.Finding != nil {
 		found := cutFinding(*f.Finding)
 		cut.Finding = &found

@@ -11,6 +11,8 @@ export interface Job { module: WebAssembly.Module; base?: WebAssembly.Module; or
 export interface Order {
   test?: string;
   seed?: string;
+  /** "course" runs the course's steps alone, without the lab's rules: suite.Mode. */
+  mode?: "course";
   replay?: string;
   lines?: boolean;
   story?: boolean;
@@ -68,6 +70,10 @@ export interface Outcome {
    * that prove it. */
   story?: Story;
   finding?: Finding;
+  /** What the course's own steps say of a failed run. It is missing while a finding has ended the run early. */
+  course?: "passed" | "failed";
+  /** The violation of safety that was observed. Without one, a finding is a suspicion. */
+  harm?: string;
   /** The way in which a test of a service failed, unless the Raft has certainly broken a rule. */
   kind?: string;
   /** Says whether the service or the Raft is at fault, if somebody has asked. */
@@ -124,7 +130,10 @@ interface Told {
   digest: string;
   story?: Story;
   trials?: string[];
-  failure?: { kind: string; message: string; finding?: Finding; story?: Story; code?: Code; stacks?: string };
+  course?: "passed" | "failed";
+  failure?: {
+    kind: string; message: string; harm?: string; finding?: Finding; story?: Story; code?: Code; stacks?: string;
+  };
 }
 interface Explained { found: boolean; text: string; code?: Code }
 
@@ -161,6 +170,8 @@ export class Program {
       outcome.verdict = result.verdict === "untested" ? "skipped" : result.verdict;
       outcome.digest = result.digest;
       outcome.loops = result.failure?.kind === "endless loop";
+      if (result.course) outcome.course = result.course;
+      if (result.failure?.harm) outcome.harm = result.failure.harm;
       if (result.trials) outcome.trials = result.trials;
       const story = result.failure?.story ?? result.story;
       if (story) outcome.story = story;
@@ -207,6 +218,12 @@ export class Program {
   /** Runs a test that has passed once more, and returns what happened. */
   async retell({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
     return read<Told>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
+  }
+
+  /** Runs the course's steps of a failed run to their end, and returns what they say. */
+  async judge({ test, seed }: Outcome, signal: AbortSignal): Promise<"passed" | "failed"> {
+    const end = await this.#start({ test, seed: String(seed), mode: "course" }, signal);
+    return read<Told>(end, "result")?.verdict === "passed" ? "passed" : "failed";
   }
 
   /** Finds the line that broke the rule in a failed run. The search changes the run. So the test

@@ -233,6 +233,15 @@ export class Runs {
     });
   }
 
+  /** Finds out whether the course's own test passes, when a finding of the lab has ended the shown run early. */
+  async judge(runs: TestRuns): Promise<void> {
+    const shown = runs.shown!;
+    await runs.ask(shown, async () => {
+      const course = await (await this.#builds.program())?.judge(shown, this.#queue.signal);
+      return course ? { course } : {};
+    });
+  }
+
   /** Finds out whether the service or the student's Raft has made the shown run fail: the test runs again, on a
    * Raft that is known to be right and on the student's. */
   async blame(runs: TestRuns): Promise<void> {

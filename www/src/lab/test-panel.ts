@@ -28,7 +28,10 @@ export class TestPanel extends HTMLElement {
   #hint = button("Hint", () => this.#runs.hint());
   #what = button("What happened?", () => void this.#model.runs.search(this.#runs));
   #blame = button("Service or Raft?", () => void this.#model.runs.blame(this.#runs), { title: "Runs the test on a Raft that is known to be right" });
-  #actions = h("div", { class: "actions" }, this.#code, this.#hint, this.#what, this.#blame);
+  #course = h("p", { class: "rest course", role: "status" });
+  #judge = button("Would the course fail it?", () => void this.#askCourse(),
+    { title: "Runs the course's own steps to their end, without the lab's rules" });
+  #actions = h("div", { class: "actions" }, this.#code, this.#hint, this.#what, this.#blame, this.#judge);
   #hints = h("ol", { class: "hints", "aria-live": "polite" });
   #picture = new RunPicture((message, never) => void this.#beside.ask(message, never, this.#runs.shown!));
   #beside!: Beside;
@@ -44,6 +47,7 @@ export class TestPanel extends HTMLElement {
   #details = h("details", { class: "more" }, h("summary", {}, "Details"), this.#rule, this.#line,
     h("div", { class: "actions" }, this.#again, this.#shorter, this.#link), this.#picture.variables, this.#report.element, this.#output.element);
   #gap: Gap | undefined;
+  #judging = false;
   /** The run that #beside belongs to. */
   #besides: Outcome | undefined;
 
@@ -61,7 +65,8 @@ export class TestPanel extends HTMLElement {
         h("div", { class: "actions" },
           button("Run", () => this.#run(), { "aria-label": `Run ${name}` }),
           button("Many seeds", () => void model.runs.many([runs]), { "aria-label": `Run ${name} with many seeds`, title: "Runs the test again and again, each time with other random delays and losses, and so finds rare bugs" }))),
-      this.#seeds.element, h("div", { class: "verdict" }, this.#headline, this.#votes), this.#rest, this.#actions, this.#hints,
+      this.#seeds.element, h("div", { class: "verdict" }, this.#headline, this.#votes), this.#rest, this.#course,
+      this.#actions, this.#hints,
       h("div", { class: "runs" }, this.#picture.element, other.element), this.#note, this.#details);
     runs.changed.on(() => this.draw());
     this.draw();
@@ -86,6 +91,7 @@ export class TestPanel extends HTMLElement {
     if (!this.hidden) this.#picture.draw(shown?.story, shown?.verdict === "failed", contradiction ? true : shown?.finding?.certain);
     this.#drawHeadline(shown);
     this.#drawWay(shown);
+    this.#drawCourse(shown?.verdict === "failed" && !this.#gap ? shown : undefined);
     if (shown) this.#drawDetails(shown);
     else say(this.#note, "");
   }
@@ -112,6 +118,16 @@ export class TestPanel extends HTMLElement {
     say(this.#rest, [service && finding?.certain && !finding.service ? "It is your Raft, not the service on it." : shown?.blame, rest, rule && `The rule: ${rule}`].filter((text) => text).join(" "));
   }
 
+  /** Keeps the course's verdict apart from what the lab has found beyond it. */
+  #drawCourse(failed: Outcome | undefined): void {
+    const { searching, earlier } = this.#runs, course = failed?.course;
+    const found = failed?.harm ? `Broken: ${failed.harm}` : "No harm was observed, so this is a suspicion.";
+    say(this.#course, course === "failed" ? "The course's own steps fail."
+      : course === "passed" ? `The course's own steps pass; the lab found this beyond them. ${found}` : "");
+    this.#course.hidden = !course;
+    this.#judge.hidden = !failed?.finding || course !== undefined || failed.seed === 0 || searching || earlier;
+  }
+
   /** Shows the way to the code, and the hints so far. */
   #drawWay(shown: Outcome | undefined): void {
     const { hints, searching } = this.#runs, finding = shown?.finding, passed = shown?.verdict === "passed";
@@ -126,7 +142,8 @@ export class TestPanel extends HTMLElement {
     // While a gap is open, it is the service.
     this.#blame.hidden = !shown?.kind || !isOpen("everything") || finding?.certain || shown.blame !== undefined ||
       searching || this.#runs.earlier || this.#gap !== undefined && this.#model.gaps.isOpen(this.#gap);
-    if (searching && shown?.kind) say(this.#note, "The test runs on a Raft that is known to be right, and then again on yours…");
+    if (this.#judging) say(this.#note, "The course's own steps run to their end…");
+    else if (searching && shown?.kind) say(this.#note, "The test runs on a Raft that is known to be right, and then again on yours…");
     else if (searching) say(this.#note, passed ? "The test runs once more, with the same seed, to record what happens…" : "Looking for the line that broke the rule…");
     else if (finding && !shown?.story) say(this.#note, "Run the test again to see what happened.");
     else say(this.#note, "");
@@ -155,6 +172,14 @@ export class TestPanel extends HTMLElement {
   #copy(more = ""): void {
     const detail = `test=${this.#runs.test.id}&seed=${this.#runs.shown!.seed}${more}&`;
     this.dispatchEvent(new CustomEvent("copylink", { bubbles: true, detail }));
+  }
+
+  async #askCourse(): Promise<void> {
+    this.#judging = true;
+    await this.#model.runs.judge(this.#runs);
+    this.#judging = false;
+    this.draw();
+    this.#headline.focus(); // the button is gone
   }
 
   async #shorten(): Promise<void> {

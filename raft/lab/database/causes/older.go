@@ -235,6 +235,10 @@ func (r *Older) Unanswered(ops []history.Op, now time.Duration) *rules.Finding {
 		switch {
 		case last.delivered > 0 && last.handled == 0:
 			return nil // perhaps it waits for its Raft
+		case len(asked) == 0 && now-since > long && last.delivered == 0:
+			return found(AsksGone, last.sent, -1, "", "%s gets no answer from group %d, and keeps asking it for shard %d, "+
+				"which group %d has since configuration %d (%s)", l.client(op), r.Group(last.server), shard, owner, num,
+				seconds(since))
 		case len(asked) == 0 && now-since > long:
 			return found(NotRead, last.sent, -1, "",
 				"%s asks group %d for shard %d, which group %d has since configuration %d (%s)",

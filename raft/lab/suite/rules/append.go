@@ -17,7 +17,7 @@ var OldAppendAccepted = rule("old-append-accepted", about{
 var LogNotChecked = rule("log-not-checked", about{
 	sentence: "AppendEntries is refused if the log has no entry at prevLogIndex whose term is prevLogTerm.",
 	where:    "Figure 2, AppendEntries 2 (5.3)",
-	proof:    "It was never given the entry at prevLogIndex, in any life. The leader took the yes for an acknowledgement, and went on.",
+	certain:  true,
 	question: "What does your log hold at prevLogIndex?",
 	look:     "There are two ways to differ: no entry at that index, or an entry of another term.",
 	explains: ranks{NoAgreement: 5, LostCommand: 2, ApplyDiffers: 2, Panicked: 2},
@@ -27,7 +27,7 @@ var LogNotChecked = rule("log-not-checked", about{
 var LogNotSaved = rule("log-not-saved", about{
 	sentence: "Entries are on stable storage before they are acknowledged.",
 	where:    "Figure 2, State: persistent, updated before responding to RPCs",
-	proof:    "Its own copy counts, and its saved state is the one from before these entries. Or its log ended earlier after a restart than it had acknowledged.",
+	certain:  true,
 	question: "The leader counts this server's copy. Would the copy survive a crash at this moment?",
 	look:     "Find every line that changes the log. Start is one of them.",
 	because: []reason{func(did, r *record) bool {

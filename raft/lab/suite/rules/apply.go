@@ -8,7 +8,7 @@ import (
 var StateMachineSafety = rule("committed-entry-changed", about{
 	sentence: "No two servers apply different commands at one index.",
 	where:    "Figure 3, State Machine Safety (5.4.3)",
-	proof:    "Both commands were applied.",
+	certain:  true,
 	question: "Two servers have different commands at one index. Which leader wrote each of them?",
 	look:     "Follow both entries back in the diagram, to the first step that should have been refused.",
 	did:      (*record).applies,
@@ -28,7 +28,7 @@ var ConflictKept = rule("conflict-kept", about{
 var AppliedTwice = rule("applied-twice", about{
 	sentence: "Each index is applied once between restarts.",
 	where:    "Figure 2, All servers: increment lastApplied (5.3)",
-	proof:    "Both were applied, without a restart in between.",
+	certain:  true,
 	question: "Which two goroutines can send the same entry on applyCh?",
 	look:     "Let one goroutine apply, and raise lastApplied where it takes the entry.",
 	did:      (*record).applies,
@@ -38,7 +38,7 @@ var AppliedTwice = rule("applied-twice", about{
 var AppliedGap = rule("applied-out-of-order", about{
 	sentence: "Entries are applied in the order of the log, none left out, by one sender.",
 	where:    "Figure 2, All servers: increment lastApplied, apply log[lastApplied] (5.3)",
-	proof:    "Both were applied, without a restart in between.",
+	certain:  true,
 	question: "In which order do the entries reach applyCh, and who sends them?",
 	look:     "Two goroutines that each send a few entries can overtake one another.",
 	did:      (*record).applies,
@@ -59,7 +59,7 @@ var NothingApplied = rule("committed-not-applied", about{
 var AppliedNotRestored = rule("lastapplied-not-restored", about{
 	sentence: "After a restart, applying goes on behind the saved snapshot.",
 	where:    "lastApplied and commitIndex begin at the snapshot's last included index (7)",
-	proof:    "The service began with the saved snapshot, which includes this entry.",
+	certain:  true,
 	question: "After a restart the service has what was in the snapshot. What do lastApplied and commitIndex say?",
 	look:     "Look at what Make does after it has read the saved state.",
 	did:      (*record).applies,
@@ -69,7 +69,7 @@ var AppliedNotRestored = rule("lastapplied-not-restored", about{
 var SnapshotRollback = rule("snapshot-rolls-back", about{
 	sentence: "A snapshot older than what was applied is ignored.",
 	where:    "Figure 13, InstallSnapshot (7)",
-	proof:    "Both were applied, without a restart in between.",
+	certain:  true,
 	question: "What has this server applied already when the snapshot arrives?",
 	look:     "Compare the snapshot's last index with your own indexes before you use it.",
 	did:      (*record).applies,
@@ -79,7 +79,7 @@ var SnapshotRollback = rule("snapshot-rolls-back", about{
 var SnapshotContent = rule("snapshot-content", about{
 	sentence: "A snapshot comes back as the service gave it, with its own index.",
 	where:    "Figure 13 (7)",
-	proof:    "The service compared it with the snapshots that it has given.",
+	certain:  true,
 	question: "Which bytes and which index did the service give to Snapshot?",
 	look:     "The snapshot belongs to the index that it was taken for, not to the newest one.",
 	did:      (*record).applies,

@@ -5,7 +5,7 @@ import "time"
 var AppliedUncommitted = rule("applied-uncommitted", about{
 	sentence: "Only committed entries are applied.",
 	where:    "Figure 2, All servers: if commitIndex > lastApplied (5.3)",
-	proof:    "Whatever the messages to it may have said, none of their senders can know that the entry is committed.",
+	certain:  true,
 	question: "Who told this server that the entry is committed?",
 	look:     "Look at what commitIndex is when the entry is sent on applyCh.",
 	because:  []reason{learnedCommit},
@@ -14,7 +14,7 @@ var AppliedUncommitted = rule("applied-uncommitted", about{
 var CommitUnchecked = rule("commit-not-limited", about{
 	sentence: "A follower's commitIndex goes no further than the last entry that the leader's request has checked.",
 	where:    "Figure 2, AppendEntries 5: min(leaderCommit, index of last new entry)",
-	proof:    "No leader has compared this entry with its own, so the server cannot know that it is the committed one.",
+	certain:  true,
 	question: "The leader has committed this index. Is your server's entry there the leader's?",
 	look:     "Only what this request has compared is known to be equal. What is its last index?",
 	because:  []reason{learnedCommit},
@@ -23,7 +23,7 @@ var CommitUnchecked = rule("commit-not-limited", about{
 var CommitWithoutMajority = rule("committed-without-majority", about{
 	sentence: "An entry is committed when a majority has acknowledged it in the leader's term.",
 	where:    "Figure 2, Leaders: a majority of matchIndex[i] >= N (5.3)",
-	proof:    "Whatever the replies may have told it, at most half of the servers can have the entry.",
+	certain:  true,
 	question: "Which servers have this entry? The diagram shows their answers.",
 	look:     "Check what matchIndex of each server is at this moment, and whether a refused request can raise it.",
 	because:  []reason{learnedCommit},
@@ -32,7 +32,7 @@ var CommitWithoutMajority = rule("committed-without-majority", about{
 var OldTermCommit = rule("old-term-committed-by-counting", about{
 	sentence: "A leader commits by counting replicas only entries of its own term.",
 	where:    "Figure 2, Leaders: log[N].term == currentTerm (5.3, 5.4.2, Figure 8)",
-	proof:    "Another server can still win an election without this entry, and replace it.",
+	certain:  true,
 	question: "Play Figure 8 with pencil and paper: what happens to the entry if this leader crashes now?",
 	look:     "Look at the condition under which commitIndex rises. What does it say about the entry's term?",
 	because:  []reason{learnedCommit},

@@ -8,11 +8,10 @@
 //
 // # Certain, and perhaps
 //
-// A breach is certain if the run shows two facts that no correct Raft brings about, however it is
-// written: for example two votes of one server in one term that could both make a leader. Each rule
-// says what these facts are (about.proof). Then Config.Broken is called and fails the test, even if
-// the test's own checks would pass. So a correct Raft must never cause a certain finding. The watch
-// ensures this in four ways:
+// A breach is certain if the run shows two facts that contradict the paper, such as two votes of one server in one
+// term that could both make a leader. Then Config.Broken is called. Such a finding is reported even if the course's
+// test passes, but it never decides the course's verdict, and it is only a suspicion until harm is observed
+// (suite.Judge). The watch keeps false findings rare in four ways:
 //
 //   - It asks what others can rely on. A candidate that has lost may give its own vote away, since
 //     nobody else counts it. A yes to entries counts when the leader has gone on behind them.

@@ -61,6 +61,13 @@ func (w *Watch) Explain(kind Kind) Explanation {
 	return e
 }
 
+// Trace returns the last events as text.
+func (w *Watch) Trace() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.draw(w.until(nil))
+}
+
 // shown reports whether a finding may be shown with "perhaps". The meaning of votes may be
 // unconfirmed, since no server was elected. But if entries were sent and the other guesses were not
 // confirmed, these guesses are wrong.
@@ -184,6 +191,9 @@ func (w *Watch) draw(records []record, title string) string {
 	flush()
 	if len(rows) == 0 {
 		return ""
+	}
+	if w.cfg.Name != "" {
+		title = strings.Replace(title, "What happened", "What happened in "+w.cfg.Name, 1)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "  %s\n%12s", title, "")

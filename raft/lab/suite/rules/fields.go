@@ -162,7 +162,52 @@ func structOf(v any) (reflect.Value, *shape) {
 	if rv.Kind() != reflect.Struct {
 		return reflect.Value{}, nil
 	}
+	rv = flatten(rv)
 	return rv, shapeOf(rv.Type())
+}
+
+// A flat is a struct type in which the fields of embedded structs are direct fields.
+type flat struct {
+	typ   reflect.Type // nil if the original embeds no struct
+	paths [][]int      // of each field in the original
+}
+
+var flats sync.Map // reflect.Type -> flat
+
+// flatten returns a struct with the fields of its embedded structs, such as a header with the term.
+func flatten(v reflect.Value) reflect.Value {
+	cached, ok := flats.Load(v.Type())
+	if !ok {
+		cached = flatOf(v.Type())
+		flats.Store(v.Type(), cached)
+	}
+	f := cached.(flat)
+	if f.typ == nil {
+		return v
+	}
+	copied := reflect.New(f.typ).Elem()
+	for i, path := range f.paths {
+		if field, err := v.FieldByIndexErr(path); err == nil && field.CanInterface() {
+			copied.Field(i).Set(field)
+		}
+	}
+	return copied
+}
+
+func flatOf(t reflect.Type) (f flat) {
+	var fields []reflect.StructField
+	for _, field := range reflect.VisibleFields(t) {
+		embeds := field.Anonymous && (field.Type.Kind() == reflect.Struct ||
+			field.Type.Kind() == reflect.Pointer && field.Type.Elem().Kind() == reflect.Struct)
+		if field.IsExported() && !embeds {
+			fields = append(fields, reflect.StructField{Name: field.Name, Type: field.Type})
+			f.paths = append(f.paths, field.Index)
+		}
+	}
+	if slices.ContainsFunc(f.paths, func(path []int) bool { return len(path) > 1 }) {
+		f.typ = reflect.StructOf(fields)
+	}
+	return f
 }
 
 func intAt(v reflect.Value, field int) int {

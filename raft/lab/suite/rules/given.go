@@ -5,7 +5,7 @@ import "time"
 var LogMisstated = rule("log-misstated", about{
 	sentence: "What an RPC says about the sender's log is so: prevLogTerm is the term at prevLogIndex, lastLogTerm that at lastLogIndex.",
 	where:    "Figure 2, arguments of AppendEntries and RequestVote; after a snapshot, indexes begin behind it (7)",
-	proof:    "With this entry its log would be more up-to-date than any log that it can have, and others would vote for it.",
+	certain:  true,
 	question: "Which entry stands at the index that this request names?",
 	look:     "After a snapshot the first entry of your slice is no longer index 0. Have one function translate.",
 	explains: ranks{NoAgreement: 6, LostCommand: 3, ApplyDiffers: 3},

@@ -5,7 +5,7 @@ import "time"
 var TwoLeadersInTerm = rule("two-leaders-in-a-term", about{
 	sentence: "At most one leader is elected in a term.",
 	where:    "Figure 3, Election Safety (5.2)",
-	proof:    "GetState or Start said of both servers that they lead in this term.",
+	certain:  true,
 	question: "Both had a majority of votes. Which server voted for both?",
 	look:     "Look at what resets votedFor, and at what a vote counts for after the candidate's term has changed.",
 	elects:   true,
@@ -15,7 +15,7 @@ var TwoLeadersInTerm = rule("two-leaders-in-a-term", about{
 var ElectedWithoutMajority = rule("elected-without-majority", about{
 	sentence: "A candidate becomes leader when it has votes of a majority, its own included.",
 	where:    "Figure 2, Candidates (5.2)",
-	proof:    "It says that it leads. At most half of the servers, itself included, have answered yes to its requests in this term.",
+	certain:  true,
 	explains: ranks{NoAgreement: 1},
 	causes:   []Rule{TwoLeadersInTerm},
 	question: "How many votes does a majority of these servers need? Count on your fingers.",
@@ -27,7 +27,7 @@ var ElectedWithoutMajority = rule("elected-without-majority", about{
 var VotesOfOtherTerms = rule("votes-of-other-terms", about{
 	sentence: "Votes count for the term they were asked in only.",
 	where:    "Figure 2, Candidates (5.2); compare the term after each RPC",
-	proof:    "It says that it leads. At most half of the servers, itself included, have answered yes to its requests in this term.",
+	certain:  true,
 	question: "The reply took a while. What may have happened to your server since it asked?",
 	look:     "Keep the term in which you asked, and compare it when the reply is there.",
 	elects:   true,
@@ -37,7 +37,7 @@ var VotesOfOtherTerms = rule("votes-of-other-terms", about{
 var VoteCountedTwice = rule("vote-counted-twice", about{
 	sentence: "A server's vote counts once.",
 	where:    "Figure 2, Candidates (5.2)",
-	proof:    "It says that it leads. At most half of the servers, itself included, have answered yes to its requests in this term.",
+	certain:  true,
 	question: "Can one server's yes reach the candidate twice?",
 	look:     "Is your count a number, or does it remember who has voted?",
 	elects:   true,
@@ -47,7 +47,7 @@ var VoteCountedTwice = rule("vote-counted-twice", about{
 var StaysLeader = rule("leader-of-a-term-without-election", about{
 	sentence: "A leader that sees a higher term becomes a follower: it leads the term that it was elected in, and no other.",
 	where:    "Figure 2, All servers (5.1)",
-	proof:    "It says that it leads in a term in which it has asked nobody for a vote.",
+	certain:  true,
 	question: "The server learned of a higher term. Which of its variables changed, and which did not?",
 	look:     "Do everything that belongs to a new term in one function, and call it from all places.",
 	causes:   []Rule{StateMachineSafety, LogWentBack, OldAppendTruncates, AcknowledgedLost},

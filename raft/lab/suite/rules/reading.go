@@ -71,7 +71,7 @@ func (w *report) giveUp(g guess) {
 // Config.Broken.
 func (w *report) settle(f *Finding) {
 	if !f.Certain && f.breach && f.rests&^w.confirmed == 0 {
-		f.Certain, f.Proof = true, rulebook[f.Rule].proof
+		f.Certain = true
 		w.certain = append(w.certain, *f)
 	}
 }
@@ -84,7 +84,7 @@ func (w *report) certainly(rule Rule, rests guess, now time.Duration, server int
 
 func (w *report) breachOf(rule Rule, rests guess, now time.Duration, server int, format string, args ...any) Finding {
 	f := makeFinding(rule, now, server, w.say(format, args...))
-	f.breach, f.rests = rulebook[rule].proof != "", rests
+	f.breach, f.rests = rulebook[rule].certain, rests
 	return f
 }
 

@@ -32,6 +32,8 @@ const (
 	Spin             Kind = "endless loop"
 	Panicked         Kind = "panic"
 	RuleBroken       Kind = "a rule was broken"
+	// Contradiction: the history of a service's clients is not linearizable.
+	Contradiction Kind = "answers contradict one another"
 	// StandsStill: a service waits for its Raft. Only the Raft's own messages can explain it.
 	StandsStill Kind = "the Raft below stands still"
 )
@@ -44,9 +46,8 @@ type Rule string
 type about struct {
 	sentence string // states the rule
 	where    string // the place in the paper
-	// proof says why no correct Raft, however it is written, can cause what the report of a certain
-	// breach says. Without a proof, a breach is never certain.
-	proof string
+	// certain is set if a breach is worth a report even if the course's test passes.
+	certain bool
 	// Two hints help to find the bug: a question to think about, then where to look. They do not give
 	// the solution.
 	question, look string
@@ -101,13 +102,14 @@ type Finding struct {
 	At     time.Duration `json:"at"`     // nanoseconds since the test began
 	Server int           `json:"server"` // -1 if it is not known
 	Text   string        `json:"text"`
-	// Certain is set if a correct Raft cannot do this.
+	// Certain is set if the run confirms how the watch reads the messages, and no Raft that follows the paper does
+	// this. It is still a suspicion until harm is observed.
 	Certain bool `json:"certain"`
 	// Service is set for a rule of a service, not of the Raft below it.
 	Service  bool   `json:"service,omitempty"`
 	Sentence string `json:"sentence"`
 	Where    string `json:"where"`
-	// Proof says why the breach is certain. It is empty if the breach is not.
+	// Proof has more evidence, for some rules of services.
 	Proof string `json:"proof,omitempty"`
 	// Hints help to find the bug, step by step.
 	Hints []string `json:"hints"`
@@ -143,14 +145,21 @@ func (f Finding) Line() string {
 	return fmt.Sprintf("%.3f s: %s [%s]", f.At.Seconds(), f.Text, f.Rule)
 }
 
-// Report returns the finding in a few lines, for a report.
-func (f Finding) Report() string {
+// IsHarm reports whether the finding is itself a violation of safety, which needs no reading of messages.
+func (f Finding) IsHarm() bool {
+	return f.Certain && (f.Rule == TwoLeadersInTerm || f.Rule == StateMachineSafety)
+}
+
+// Report returns the finding in a few lines, for a report. harmed says whether harm was observed.
+func (f Finding) Report(harmed bool) string {
 	var b strings.Builder
 	title := "Perhaps: "
-	if f.Certain {
+	if f.Certain && harmed {
 		title = "Broken:  "
+	} else if f.Certain {
+		title = "Suspected:"
 	}
-	fmt.Fprintf(&b, "  %s %s [%s]\n", title, f.Sentence, f.Rule)
+	fmt.Fprintf(&b, "  %-9s %s [%s]\n", title, f.Sentence, f.Rule)
 	when := ""
 	if f.At > 0 {
 		when = fmt.Sprintf("at %.3f s ", f.At.Seconds())

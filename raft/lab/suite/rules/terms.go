@@ -5,7 +5,7 @@ import "time"
 var TermNotAdopted = rule("term-not-adopted", about{
 	sentence: "A server that sees a higher term takes it over at once, and becomes a follower.",
 	where:    "Figure 2, All servers (5.1)",
-	proof:    "It has promised its vote in a term, and later it is in an earlier one. Or it said yes to two candidates of one term, and each time that it is in an earlier term.",
+	certain:  true,
 	question: "The message has a higher term than this server. What does Figure 2 say for all servers?",
 	look:     "It holds for requests and for replies, and before you look at anything else in them.",
 	explains: ranks{NoLeader: 2, TwoLeaders: 1, UnexpectedLeader: 1, NoAgreement: 3, LostCommand: 5, ApplyDiffers: 5, BadState: 1, Timeout: 9},
@@ -15,7 +15,7 @@ var TermNotAdopted = rule("term-not-adopted", about{
 var TermWentBack = rule("term-went-back", about{
 	sentence: "A server's term never decreases.",
 	where:    "Figure 2, State: currentTerm increases monotonically",
-	proof:    "It has told others, or the test, of a later term before, without a restart in between.",
+	certain:  true,
 	question: "Which line can make currentTerm smaller?",
 	look:     "A reply or a request may be old when it arrives. Compare before you take its term over.",
 	explains: ranks{LostCommand: 4, ApplyDiffers: 4},
@@ -26,7 +26,7 @@ var TermWentBack = rule("term-went-back", about{
 var TermNotSaved = rule("term-not-saved", about{
 	sentence: "The current term is on stable storage before anybody hears of it.",
 	where:    "Figure 2, State: persistent, updated before responding to RPCs",
-	proof:    "It leads by its own vote, or has promised it to another server, and its saved state is the one from an earlier term. After a crash at this moment it could vote again.",
+	certain:  true,
 	question: "The server crashes right after it has learned of a new term. Which term does it begin with?",
 	look:     "Find every line that sets currentTerm. Is the state saved before anything is sent or answered?",
 	causes:   []Rule{StateMachineSafety},

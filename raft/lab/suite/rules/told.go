@@ -20,7 +20,7 @@ var StartWaits = rule("start-waits", about{
 var StartUnwritten = rule("start-not-written", about{
 	sentence: "Start is still as the course gave it. With part B it has to be written: only the leader takes a command.",
 	where:    "the lab's rule",
-	proof:    "It returns the skeleton's index, which no entry has.",
+	certain:  true,
 	question: "Part A can be done without Start, part B cannot.",
 	look:     "What must Start do on a leader, and what on all others?",
 })
@@ -28,7 +28,7 @@ var StartUnwritten = rule("start-not-written", about{
 var SnapshotLost = rule("snapshot-lost", about{
 	sentence: "The snapshot stays on stable storage: each save has it, too.",
 	where:    "section 7; Persister.Save replaces both",
-	proof:    "The service began with nothing, and entries are missing before the first one that was applied.",
+	certain:  true,
 	question: "Save replaces both the state and the snapshot. What do you give it as the snapshot?",
 	look:     "Look at every call of Save, also those that have nothing to do with snapshots.",
 	because:  []reason{same(func(r *record) bool { return r.kind == saved && !r.yes })},

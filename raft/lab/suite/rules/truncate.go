@@ -5,7 +5,7 @@ import "time"
 var HeartbeatTruncates = rule("heartbeat-truncates", about{
 	sentence: "Entries are deleted only if they conflict with new ones; a heartbeat conflicts with nothing.",
 	where:    "Figure 2, AppendEntries 3 (5.3)",
-	proof:    "The leader counted on these entries, and no later leader has replaced them. Now they are gone.",
+	certain:  true,
 	question: "The request carries no entries. What can it contradict?",
 	look:     "Cut the log at the first entry that differs, not behind prevLogIndex.",
 	because:  []reason{endedBefore, acknowledged},
@@ -14,7 +14,7 @@ var HeartbeatTruncates = rule("heartbeat-truncates", about{
 var OldAppendTruncates = rule("old-append-truncates", about{
 	sentence: "Entries are deleted only if they conflict with new ones; an older AppendEntries that matches deletes nothing.",
 	where:    "Figure 2, AppendEntries 3 and 4 (5.3)",
-	proof:    "The leader counted on these entries, and no later leader has replaced them. Now they are gone.",
+	certain:  true,
 	question: "This request was sent earlier than another one that has arrived already. What is in the log by now?",
 	look:     "Compare each entry of the request with yours before you cut anything.",
 	because:  []reason{endedBefore, acknowledged},
@@ -23,7 +23,7 @@ var OldAppendTruncates = rule("old-append-truncates", about{
 var AcknowledgedLost = rule("acknowledged-entries-lost", about{
 	sentence: "What a server has acknowledged stays in its log, unless a leader's entries conflict with it.",
 	where:    "Figure 2, AppendEntries 3 (5.3)",
-	proof:    "It said yes to these entries, and no to the next ones, in one term and without a restart.",
+	certain:  true,
 	question: "The leader relies on what was acknowledged. Which line dropped it?",
 	look:     "Find every line that replaces the log or a part of it, also when state is read after a restart.",
 	because:  []reason{acknowledged},
@@ -32,7 +32,7 @@ var AcknowledgedLost = rule("acknowledged-entries-lost", about{
 var LogWentBack = rule("log-went-back", about{
 	sentence: "What a server has acknowledged stays in its log, unless a leader's entries conflict with it.",
 	where:    "Figure 2, AppendEntries 3 (5.3)",
-	proof:    "The leader counted on these entries, and no later leader has replaced them. The server itself says where its log ends.",
+	certain:  true,
 	question: "The server had acknowledged more than it has now. Which message made its log shorter?",
 	look:     "Find every line that cuts the log, and ask of each: do the new entries really conflict?",
 	because:  []reason{acknowledged},

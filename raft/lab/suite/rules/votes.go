@@ -8,7 +8,7 @@ import (
 var DoubleVote = rule("double-vote", about{
 	sentence: "A server votes for at most one candidate in a term: only a new term clears votedFor.",
 	where:    "Figure 2, RequestVote 2: votedFor is null or candidateId (5.2)",
-	proof:    "It said yes to two candidates, and each of them could become the leader with that vote. Or it leads by its own vote, and said yes to another candidate.",
+	certain:  true,
 	question: "Does RequestVote look at votedFor before it says yes? If it does: which lines change votedFor?",
 	look:     "A candidate or leader that becomes a follower in the same term has still voted in that term.",
 	because:  []reason{votedToo},
@@ -17,7 +17,7 @@ var DoubleVote = rule("double-vote", about{
 var VoteNotSaved = rule("vote-not-saved", about{
 	sentence: "A vote is on stable storage before the reply leaves.",
 	where:    "Figure 2, State: persistent, updated before responding to RPCs",
-	proof:    "Its saved state is the one from before the request. After a crash at this moment it could vote for another candidate.",
+	certain:  true,
 	question: "The server crashes right after its reply has left. What does it know after the restart?",
 	look:     "Look for your persist function between the line that sets votedFor and the return.",
 	because:  []reason{votedToo},
@@ -26,7 +26,7 @@ var VoteNotSaved = rule("vote-not-saved", about{
 var OldTermVote = rule("vote-in-old-term", about{
 	sentence: "A request with an older term is refused.",
 	where:    "Figure 2, RequestVote 1 (5.1)",
-	proof:    "Before the request came, it had told others that it is in a later term.",
+	certain:  true,
 	question: "What does the candidate learn from your reply, and in which term is your server?",
 	look:     "This check comes before all others in RequestVote.",
 	because:  []reason{knewLaterTerm},
@@ -35,7 +35,7 @@ var OldTermVote = rule("vote-in-old-term", about{
 var StaleLogVote = rule("vote-for-stale-log", about{
 	sentence: "A vote goes only to a candidate whose log is at least as up-to-date: a later last term, or the same last term and at least the same last index.",
 	where:    "Figure 2, RequestVote 2; section 5.4.1",
-	proof:    "The leader of these entries counts on the copy of this server. The candidate itself says that its log ends before them.",
+	certain:  true,
 	question: "Which of the two logs would lose entries if this candidate led?",
 	look:     "Compare the terms of the last entries first. The lengths decide only if those terms are equal.",
 	because:  []reason{same(func(r *record) bool { return r.tookEntries() })},
