@@ -25,6 +25,7 @@ type testRun struct {
 	// pattern and folder are the settings RUN and PKG, which narrow the tests down.
 	pattern, folder string
 	seed            string
+	nightly         bool // tests take their nightly forms
 	verbose         bool // print all output, not only that of failures
 
 	passed, skipped int
@@ -123,6 +124,9 @@ func (r *testRun) arguments(tests []test) (tiers string, args []string) {
 	enabled, packages, names := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, t := range tests {
 		enabled[t.tier], packages[t.pkg()], names[t.name] = true, true, true
+	}
+	if r.nightly {
+		enabled["nightly"] = true
 	}
 	// The names of the whole fast tier are too long for a command line, and it runs by default.
 	if !enabled["fast"] || r.pattern != "" {

@@ -10,7 +10,7 @@ import (
 
 // testMutants runs every Raft and service with a bug, the correct variants, and the wrong answers to the gaps.
 func testMutants(r *testRun) error {
-	r.verbose = true
+	r.verbose, r.nightly = true, true
 	for _, folder := range []string{"raft/lab/broken", "raft/lab/broken/services", "raft/lab/gaps"} {
 		flags := []string{"-count=1", "-timeout=3h"}
 		if folder == "raft/lab/broken" {

@@ -262,16 +262,17 @@ func (r *testRun) freshSeed() {
 	r.say("SEED=%s repeats the random choices of this run", r.seed)
 }
 
-// testNightly runs all native tests with a fresh seed and in their long forms, and the nightly tests of all modules.
+// testNightly runs the tests of all tiers and modules, with a fresh seed and in their long forms.
 func testNightly(r *testRun) error {
 	r.freshSeed()
+	r.nightly = true
 	tests := r.choose(func(t test) bool {
 		return native("fast", "long", "lab")(t) || t.tier == "nightly" && t.module != browserModule && t.module != deployModule
 	})
 	if err := r.goTest(r.shell, tests, "-count=1", "-timeout=5h"); err != nil {
 		return err
 	}
-	return errors.Join(r.inBrowsers(r.choose(inBrowser("nightly")), r.anySite()), testDeploy(r))
+	return errors.Join(r.inBrowsers(r.choose(inBrowser("browser", "nightly")), r.anySite()), testDeploy(r))
 }
 
 func testDeploy(r *testRun) error {

@@ -19,26 +19,12 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	for _, id := range c.ids(tabs...) {
 		ids[id] = true
 	}
-	for _, tb := range tabs {
-		tb.eval(`window.asked = [], tabraft.on("message", (e) => { if (e.type === "TimeoutNow") asked.push(e.dir); })`, nil)
-	}
 
 	leader := c.waitCluster(3, tabs...)
 	left := except(tabs, leader)
 	leader.startClose()
 	leader, took := c.waitLeader(leadTimeout, 3, left...)
 	t.Logf("a new leader %v after the old one's tab was closed", took.Round(time.Millisecond))
-	// The old leader asked one server to take over, so no server had to wait for an election timeout. Firefox
-	// delivers the last message of a closing page only about every other time.
-	asked := 0
-	for _, tb := range left {
-		var got []string
-		tb.eval("asked", &got)
-		asked += len(got)
-	}
-	if _, firefox := any(leader).(*foxTab); asked != 1 && !(firefox && asked == 0) {
-		t.Errorf("%d servers were asked to take over", asked)
-	}
 	c.waitAcked(left...)
 	c.put(left[0], "after", "yes")
 	c.put(left[1], "after too", "yes")
@@ -214,4 +200,37 @@ func crashAndRestart[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	}
 	c.waitAcked(tabs...)
 	sameLogs(t, tabs)
+}
+
+// A leader whose tab is closed asks one server to take over, so that no server waits for an election timeout.
+func TestClosingLeaderHandsOver(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(3)
+	undisturbed(t, func() error {
+		leader := r.waitCluster(3, tabs...)
+		left := except(tabs, leader)
+		for _, tb := range left {
+			tb.eval(`window.asked ?? tabraft.on("message", (e) => { if (e.type === "TimeoutNow") asked++; }), window.asked = 0`, nil)
+		}
+		r.put(leader, "color", "green")
+		r.waitAcked(tabs...)
+		leader.close()
+		r.waitLeader(leadTimeout, 3, left...)
+		asked := 0
+		for _, tb := range left {
+			var n int
+			tb.eval("asked", &n)
+			asked += n
+		}
+		if asked > 1 {
+			t.Errorf("%d servers were asked to take over", asked)
+		}
+		if asked > 0 {
+			return nil
+		}
+		tabs = append(left, r.openTab())
+		return errors.New("no server was asked to take over")
+	})
 }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -23,6 +24,11 @@ new MutationObserver(() => {
 // the content security policy.
 func TestNewTabShowsNoAlarm(t *testing.T) {
 	tier.Browser(t)
+	undisturbed(t, func() error { return alarmsOfNewTabs(t) })
+}
+
+// alarmsOfNewTabs returns the passing alarms and warnings of a normal run. Errors on the console fail the test.
+func alarmsOfNewTabs(t *testing.T) (alarms error) {
 	r := startRoom(t, browserOptions{})
 	var tabs []*tab
 	for _, how := range []string{"the founder", "a tab that joins", "an invited tab"} {
@@ -49,10 +55,11 @@ func TestNewTabShowsNoAlarm(t *testing.T) {
 		t.Logf("%s: %+v", how, noted)
 		for _, n := range noted {
 			if n.Mood != "busy" && n.Mood != "well" {
-				t.Errorf("%s sees an alarm: %s", how, n.Text)
+				alarms = errors.Join(alarms, fmt.Errorf("%s sees an alarm: %s", how, n.Text))
 			}
 			if n.Top != noted[0].Top {
-				t.Errorf("%s sees the page jump from %d to %d with %q", how, noted[0].Top, n.Top, n.Text)
+				alarms = errors.Join(alarms,
+					fmt.Errorf("%s sees the page jump from %d to %d with %q", how, noted[0].Top, n.Top, n.Text))
 			}
 		}
 	}
@@ -68,13 +75,16 @@ func TestNewTabShowsNoAlarm(t *testing.T) {
 	for _, tb := range tabs {
 		for _, m := range tb.messages() {
 			switch {
-			case m.IsException(), m.Type == "error", m.Type == "warning", m.Type == "assert":
+			case m.IsException(), m.Type == "error", m.Type == "assert":
 				t.Errorf("%v, %s: %s", tb, m.Type, m.Text)
+			case m.Type == "warning":
+				alarms = errors.Join(alarms, fmt.Errorf("%v warns: %s", tb, m.Text))
 			default:
 				t.Logf("%v, %s: %s", tb, m.Type, m.Text)
 			}
 		}
 	}
+	return alarms
 }
 
 // The invite link of a page on localhost names an address that other computers reach. To the

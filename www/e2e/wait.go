@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tabraft/raft/tier"
 )
 
 const (
@@ -94,4 +96,22 @@ func waitTrue(t testing.TB, tb evaluator, what string, limit time.Duration, cond
 // contains is strings.Contains without regard to case.
 func contains(text, part string) bool {
 	return strings.Contains(strings.ToLower(text), strings.ToLower(part))
+}
+
+// undisturbed checks something that holds unless the machine stalls or the browser drops a closing page's last message.
+// A fault of the product makes every attempt fail, so the gate allows several. The nightly tier allows one.
+func undisturbed(t *testing.T, attempt func() error) {
+	t.Helper()
+	attempts := 4
+	if tier.Enabled("nightly") {
+		attempts = 1
+	}
+	for i := range attempts {
+		err := attempt()
+		if err == nil {
+			return
+		}
+		t.Logf("attempt %d: %v", i+1, err)
+	}
+	t.Errorf("none of %d attempts succeeded", attempts)
 }
