@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"syscall/js"
@@ -83,7 +84,8 @@ func (t *tab) open() error {
 	d.OnLost(func(err error) { t.tell("broken", err.Error()) })
 	t.tell("remember", memory, t.ids[t.seat].String())
 	t.mesh = mesh.Open(mesh.Config{
-		Self: mesh.Peer{ID: t.ids[t.seat], Incarnation: mesh.NewIncarnation(), Kind: signaling.KindTab},
+		Self: mesh.Peer{ID: t.ids[t.seat], Incarnation: mesh.NewIncarnation(rand.Uint64()), Kind: signaling.KindTab},
+		Rand: rand.New(rand.NewPCG(rand.Uint64(), 0)),
 		Room: r, Signal: t.page.Signal, Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Clock: browser.NewClock(), Logger: browser.Log{},
 	})
 	t.room = NewRoom(t.roomConfig())

@@ -19,7 +19,8 @@ func present(signal string, room client.Room) []signaling.Peer {
 	l := make(look, 1)
 	c := client.Start(client.Config{
 		URL: signal, Room: room, Handler: l,
-		Peer: signaling.Peer{ID: raft.ID(rand.Uint64() | 1<<63).String(), Incarnation: mesh.NewIncarnation(), Kind: signaling.KindTab},
+		Peer: signaling.Peer{ID: raft.ID(rand.Uint64() | 1<<63).String(),
+			Incarnation: mesh.NewIncarnation(rand.Uint64()), Kind: signaling.KindTab},
 	})
 	defer c.Close()
 	select {

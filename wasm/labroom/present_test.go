@@ -25,7 +25,7 @@ func TestPresent(t *testing.T) {
 	address, room := strings.Replace(web.URL, "http", "ws", 1)+signaling.Path, client.RandomRoom()
 	joined := make(look, 1)
 	other := client.Start(client.Config{URL: address, Room: room, Handler: joined,
-		Peer: signaling.Peer{ID: "000000000000000a", Incarnation: mesh.NewIncarnation(), Kind: signaling.KindTab}})
+		Peer: signaling.Peer{ID: "000000000000000a", Incarnation: mesh.NewIncarnation(1), Kind: signaling.KindTab}})
 	defer other.Close()
 	<-joined
 	if peers := present(address, room); len(peers) != 1 || peers[0].ID != "000000000000000a" {

@@ -27,13 +27,14 @@ import (
 const beginWithin = 2 * time.Second
 
 // NewIncarnation returns the name of a run that begins now. Later runs have higher names: 12 hex
-// digits are the time in milliseconds, 4 are random.
-func NewIncarnation() string {
-	return fmt.Sprintf("%012x", time.Now().UnixMilli()) + random(2)
+// digits are the time in milliseconds, 4 are from the random number.
+func NewIncarnation(random uint64) string {
+	return fmt.Sprintf("%012x%04x", time.Now().UnixMilli(), uint16(random))
 }
 
-func random(bytes int) string {
-	b := make([]byte, bytes)
+// newChallenge returns a value that nobody can predict, so it does not come from Config.Rand.
+func newChallenge() string {
+	b := make([]byte, 16)
 	crand.Read(b) // never fails
 	return hex.EncodeToString(b)
 }
@@ -66,7 +67,7 @@ func (m *Mesh) begin(now time.Duration) {
 // questionRun asks another run of this server for a proof, if the other run is older.
 func (m *Mesh) questionRun(q Peer) {
 	if q.Incarnation < m.cfg.Self.Incarnation && len(m.olderRuns) < maxPeers {
-		m.olderRuns[q.Incarnation] = random(16)
+		m.olderRuns[q.Incarnation] = newChallenge()
 		m.signal(q, signal{Kind: signalProve, Text: m.olderRuns[q.Incarnation]})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	"tabraft/signaling"
@@ -133,7 +132,7 @@ func (m *Mesh) backOff(now time.Duration, l *line) {
 	if l.isOpen && now-l.since >= stableAfter {
 		p.failures = 0
 	}
-	p.dialAt = now + time.Duration(rand.Float64()*float64(min(firstRetry<<min(p.failures, 10), maxRetry)))
+	p.dialAt = now + time.Duration(m.cfg.Rand.Float64()*float64(min(firstRetry<<min(p.failures, 10), maxRetry)))
 	if !m.offers(p) {
 		p.dialAt += requestAfter
 	}

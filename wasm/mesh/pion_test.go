@@ -32,7 +32,7 @@ func (g *guest) isUp(id raft.ID) bool {
 func TestConnectionCarriesFrames(t *testing.T) {
 	w := newWorld(t)
 	w.real = true
-	a, b := w.join(1, alone), w.joinAs(Peer{2, NewIncarnation(), signaling.KindNative}, alone)
+	a, b := w.join(1, alone), w.joinAs(Peer{2, NewIncarnation(w.draw()), signaling.KindNative}, alone)
 	soon(t, "a connection", func() bool { return a.isUp(2) && b.isUp(1) })
 	for way, pair := range [][2]*guest{{a, b}, {b, a}} {
 		from, to := pair[0], pair[1]

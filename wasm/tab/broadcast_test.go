@@ -162,7 +162,7 @@ func TestTabsAndANativeServer(t *testing.T) {
 	w := newWorld(t)
 	w.air = mesh.NewMemoryBrowser()
 	servers := []*testServer{w.found(), w.join()}
-	native := w.start(signaling.KindNative, newMemoryHome())
+	native := w.start(signaling.KindNative, w.newHome())
 	w.awaitVia("webrtc", append(servers, native)...)
 	if native.radio != nil {
 		t.Error("a native server has a Broadcaster")
@@ -176,7 +176,7 @@ func TestBrowserWithoutWebRTC(t *testing.T) {
 	w := newWorld(t)
 	w.air, w.noWebRTC, w.problem = mesh.NewMemoryBrowser(), true, "broadcast"
 	servers := w.tabs(3, "broadcast")
-	guest := w.start(signaling.KindNative, newMemoryHome())
+	guest := w.start(signaling.KindNative, w.newHome())
 	servers[2].must(put("k", "v"))
 	w.awaitSame(servers...)
 	w.await("all know the reason", func() bool {

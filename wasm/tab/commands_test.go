@@ -222,7 +222,7 @@ func TestCommandWithoutALeaderFails(t *testing.T) {
 		if r.err == nil || r.err.Code != CodeNoLeader || !strings.Contains(r.err.Message, "not executed") {
 			t.Errorf("%+v, %+v", r.Result, r.err)
 		}
-		w.start("tab", founderHome())
+		w.start("tab", w.founderHome())
 		w.await("it is let in", func() bool { return s.State().Leader != raft.None })
 		if a := s.must(get("k")); a.Value != nil {
 			t.Errorf("the command was executed after it had failed: %q", *a.Value)

@@ -37,7 +37,7 @@ func (s *Server) Faults() *node.Faults {
 	if r, _ := s.current(); r != nil {
 		return r.faults
 	}
-	return node.NewFaults(s.slowClock, newRand()) // of no link
+	return node.NewFaults(s.slowClock, nil) // of no link, so it draws nothing
 }
 
 // Remove takes a server out of the cluster and waits until that is committed.

@@ -321,7 +321,7 @@ func TestNewServerNeedsExtras(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""
 		house := w.closeAll(w.tabs(2, "broadcast")...)
-		house.homes = append(house.homes, newMemoryHome())
+		house.homes = append(house.homes, w.newHome())
 		page := house.open(2, false)
 		page.commitsWithin(3*time.Second, "let in")
 		w.await("a cluster of three", func() bool { return page.State().Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })

@@ -4,12 +4,11 @@ package tab
 
 import (
 	"context"
-	crand "crypto/rand"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"flag"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"net/http/httptest"
 	"os"
@@ -25,6 +24,7 @@ import (
 	"tabraft/raft/kv"
 	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/tier"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/mesh"
@@ -67,6 +67,7 @@ type world struct {
 	smallRoom int
 
 	mu      sync.Mutex
+	random  *rand.Rand
 	servers []*testServer
 	changed chan struct{} // closed at the next event of any server
 }
@@ -115,7 +116,8 @@ func virtualWorld(t *testing.T, test func(t *testing.T, w *world)) {
 
 // newDarkWorld opens a room without a signaling server.
 func newDarkWorld(t *testing.T) *world {
-	w := &world{t: t, room: client.RandomRoom(), settings: view.DefaultSettings, clock: node.NewSystemClock(), changed: make(chan struct{})}
+	w := &world{t: t, random: tier.Rand(t), room: client.RandomRoom(), settings: view.DefaultSettings,
+		clock: node.NewSystemClock(), changed: make(chan struct{})}
 	w.addr = "127.0.0.1:1" // no program listens on this reserved port
 	t.Cleanup(func() {
 		for _, s := range w.all() {
@@ -187,8 +189,8 @@ func (w *world) start(kind signaling.Kind, home Home) *testServer {
 		Broadcaster: radio, NoWebRTC: w.noWebRTC && kind == signaling.KindTab,
 		Room: room, Signal: signal, Page: "http://" + w.addr + "/",
 		Kind: kind, Home: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
-		WantsMessages: func() bool { return true },
-		Settings:      w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
+		WantsMessages: func() bool { return true }, Seed: w.draw(),
+		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
 		version: w.version,
 	})
 	s.Server = server
@@ -202,13 +204,13 @@ func (w *world) start(kind signaling.Kind, home Home) *testServer {
 // found starts a server that founds the room's cluster.
 func (w *world) found() *testServer {
 	w.t.Helper()
-	return w.start(signaling.KindTab, founderHome())
+	return w.start(signaling.KindTab, w.founderHome())
 }
 
 // join starts a server that asks the cluster to let it in.
 func (w *world) join() *testServer {
 	w.t.Helper()
-	return w.start(signaling.KindTab, newMemoryHome())
+	return w.start(signaling.KindTab, w.newHome())
 }
 
 // cluster starts n servers, the last of them native, and waits until all are voters and have a
@@ -221,7 +223,7 @@ func cluster(t *testing.T, n int) (*world, []*testServer) {
 		servers = append(servers, w.join())
 	}
 	if n > 1 {
-		servers = append(servers, w.start(signaling.KindNative, newMemoryHome()))
+		servers = append(servers, w.start(signaling.KindNative, w.newHome()))
 	}
 	w.awaitVoters(servers...)
 	return w, servers
@@ -431,15 +433,20 @@ type memoryHome struct {
 	outdated atomic.Bool
 }
 
-func newMemoryHome() *memoryHome {
-	var b [8]byte
-	crand.Read(b[:])
-	return &memoryHome{id: raft.ID(binary.BigEndian.Uint64(b[:]) | 1), storage: node.NewMemoryStorage(0)}
+// draw returns the next random number of the test's seed, which is never 0.
+func (w *world) draw() uint64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.random.Uint64() | 1
+}
+
+func (w *world) newHome() *memoryHome {
+	return &memoryHome{id: raft.ID(w.draw()), storage: node.NewMemoryStorage(0)}
 }
 
 // founderHome returns the Home of a cluster's founder.
-func founderHome() *memoryHome {
-	h := newMemoryHome()
+func (w *world) founderHome() *memoryHome {
+	h := w.newHome()
 	h.cluster = uint64(h.id)>>16 ^ 0xc1
 	h.storage.Put(raft.Bootstrap(h.id))
 	return h

@@ -125,7 +125,7 @@ func (h *drawerHome) SetAside(problem view.Problem, _ uint64) error {
 func (h *drawerHome) FoundAnew(f Foundation, _ uint64) error {
 	h.log.Close()
 	s := h.drawer.shelf
-	to := s.draft(newID())
+	to := s.draft(raft.ID(s.w.draw()))
 	i := slices.IndexFunc(s.drawers, func(d *drawer) bool { return d.id == f.From })
 	if err := writeFounder(to, s.drawers[i], to.id, f.After); err != nil {
 		return err
@@ -163,7 +163,7 @@ func (s *shelf) open() *testServer {
 	}
 	fresh := d == nil
 	if fresh {
-		d = s.draft(newID())
+		d = s.draft(raft.ID(s.w.draw()))
 		d.draft = false
 	}
 	d.taken = true
@@ -178,7 +178,7 @@ func (s *shelf) open() *testServer {
 		s.w.t.Fatal(err)
 	}
 	log.store.aside = func(uint64) (wal.Store, func() error, error) {
-		copied := s.draft(newID())
+		copied := s.draft(raft.ID(s.w.draw()))
 		return copied, func() error { return s.replace(copied, nil, "snapshot") }, nil
 	}
 	return s.w.start(signaling.KindTab, &drawerHome{log, d})

@@ -26,9 +26,9 @@ type Foundation struct {
 	After uint64
 }
 
-// newCluster makes a cluster's id.
-func newCluster(generation uint64) uint64 {
-	return min(generation, maxGeneration)<<generationShift | uint64(newID())>>(64-generationShift)
+// newCluster makes a cluster's id from an id that no other cluster was made from.
+func newCluster(generation uint64, unique raft.ID) uint64 {
+	return min(generation, maxGeneration)<<generationShift | uint64(unique)>>(64-generationShift)
 }
 
 // replaces reports whether the servers of cluster old have to join cluster other.
@@ -59,7 +59,7 @@ func writeFounder(to, from wal.Store, id raft.ID, after uint64) error {
 	}
 	defer log.Close()
 	meta := old.Meta()
-	meta.ID, meta.Cluster = id, newCluster(max(after, meta.Cluster)>>generationShift+1)
+	meta.ID, meta.Cluster = id, newCluster(max(after, meta.Cluster)>>generationShift+1, id)
 	crand.Read(meta.Secret[:]) // never fails
 	if err := log.SetMeta(meta); err != nil {
 		return err

@@ -190,7 +190,7 @@ func (h *logHome) foundCluster() error {
 			return err
 		}
 	}
-	return h.SetCluster(newCluster(0))
+	return h.SetCluster(newCluster(0, newID()))
 }
 
 func (h *logHome) Close() {

@@ -170,7 +170,7 @@ func TestFoundationInADirectory(t *testing.T) {
 	h := mustOpenDir(t, dir+"/old", room)
 	must.Succeed(t, h.foundCluster())
 	h.Close()
-	f := &Foundation{From: h.ID(), After: newCluster(4)}
+	f := &Foundation{From: h.ID(), After: newCluster(4, 1)}
 	for range 2 { // a crash may have left files there
 		must.Succeed(t, f.Dir(dir+"/new", dir+"/old", quiet))
 	}

@@ -239,7 +239,7 @@ func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 func TestServerOfAnotherCluster(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(2, "broadcast")
-		home := newMemoryHome()
+		home := w.newHome()
 		home.cluster = servers[0].home.cluster + 1
 		s := w.start(signaling.KindTab, home)
 		w.await("it is refused", func() bool { return s.State().Problem == "other-cluster" })

@@ -49,14 +49,16 @@ func (s *Server) begin(number int) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	self := mesh.Peer{ID: s.id, Incarnation: mesh.NewIncarnation(), Kind: s.cfg.Kind}
+	random := rand.New(rand.NewPCG(s.cfg.Seed, uint64(s.id)+uint64(number)))
+	newRand := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), random.Uint64())) } // one for each user
+	self := mesh.Peer{ID: s.id, Incarnation: mesh.NewIncarnation(random.Uint64()), Kind: s.cfg.Kind}
 	r := &run{s: s, number: number, self: self, began: s.cfg.Clock.Now(), storage: storage, faults: node.NewFaults(s.slowClock, newRand()),
 		machine: kv.NewMap(), changed: make(chan struct{}, 1), commands: commands{clock: s.slowClock},
 		notes: notes{leaderless: s.cfg.Clock.Now()}}
 	r.mesh = mesh.Open(mesh.Config{
 		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster, NoWebRTC: s.cfg.NoWebRTC,
 		Clock: s.cfg.Clock, Logger: s.cfg.Logger, Loopback: s.cfg.Loopback, Prove: s.cfg.Home.Prove, Greet: r.greeting,
-		MayOvertake: wire.MayOvertake, SmallRoom: cmp.Or(s.cfg.smallRoom, smallRoom),
+		MayOvertake: wire.MayOvertake, SmallRoom: cmp.Or(s.cfg.smallRoom, smallRoom), Rand: newRand(),
 	})
 	r.machine.OnWrite(func(key string) { r.written = append(r.written, key) })
 	r.search.run = r
@@ -107,8 +109,6 @@ func (r *run) whyEnded() error {
 	}
 	return why
 }
-
-func newRand() *rand.Rand { return rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())) }
 
 // end closes everything. It closes the connections first, so that peers notice at once.
 func (r *run) end() {

@@ -1,8 +1,10 @@
 package tab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"tabraft/raft/node"
@@ -13,6 +15,7 @@ import (
 
 // NewServer returns a server, and begins its first run. It waits for storage.
 func NewServer(cfg Config) (*Server, error) {
+	cfg.Seed = cmp.Or(cfg.Seed, rand.Uint64())
 	s := &Server{cfg: cfg, phase: stopped, id: cfg.Home.ID(), room: cfg.Room, settings: cfg.Settings, slowClock: newSlowClock(cfg.Clock), lesson: &lesson{Teaching: view.DefaultTeaching}}
 	if cfg.Name != "" {
 		view.GiveName(s.id, cfg.Name)

@@ -212,7 +212,7 @@ func TestLeaveAfterCrash(t *testing.T) {
 // A tab that is closed while its server starts leaves no server behind.
 func TestLeaveWhileStarting(t *testing.T) {
 	w := newWorld(t)
-	home := founderHome()
+	home := w.founderHome()
 	s := w.start(signaling.KindTab, home)
 	s.Crash()
 	home.slow = make(chan struct{})
@@ -371,7 +371,7 @@ func TestRemoveIsCancelled(t *testing.T) {
 func TestServerWithoutObserver(t *testing.T) {
 	w := newWorld(t)
 	founder := w.found()
-	s := &testServer{world: w, home: newMemoryHome()}
+	s := &testServer{world: w, home: w.newHome()}
 	cfg := founder.cfg
 	cfg.Home, cfg.Observer = s.home, nil
 	var err error

@@ -23,6 +23,9 @@ type Config struct {
 	Kind   signaling.Kind
 	Home   Home
 	Clock  node.Clock // the real time, also in slow motion
+	// Seed determines the server's random choices: election timeouts, retries, injected faults and incarnations. With
+	// 0 the server draws one. Identities and keys are not among them: they come from the Home and the Room.
+	Seed   uint64
 	Logger node.Logger
 	// Observer is called for each event, in order, from goroutines of the server. It must not block
 	// or call the Server. AppliedEvent.Keys are valid during the call only.

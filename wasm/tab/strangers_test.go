@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/tier"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
@@ -33,7 +34,8 @@ type stranger struct {
 func (w *world) stranger(room client.Room, id raft.ID) *stranger {
 	w.t.Helper()
 	h := &stranger{w: w, id: id, up: map[raft.ID]bool{}}
-	h.Mesh = mesh.Open(mesh.Config{Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(), Kind: signaling.KindTab},
+	h.Mesh = mesh.Open(mesh.Config{Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.draw()), Kind: signaling.KindTab},
+		Rand: tier.Rand(w.t),
 		Room: room, Broadcaster: w.air.Tab(), Clock: w.clock})
 	go h.Run(func(e mesh.Event) {
 		h.mu.Lock()

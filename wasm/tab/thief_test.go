@@ -24,7 +24,7 @@ type tokenThief struct {
 // join enters the room, and returns the peers in it.
 func (f *tokenThief) join(t *testing.T) []signaling.Peer {
 	t.Helper()
-	f.self = signaling.Peer{ID: strangerID.String(), Incarnation: mesh.NewIncarnation(), Kind: signaling.KindTab}
+	f.self = signaling.Peer{ID: strangerID.String(), Incarnation: mesh.NewIncarnation(1), Kind: signaling.KindTab}
 	dialer := websocket.Dialer{Subprotocols: []string{signaling.Hello(f.token, f.self)}}
 	ws, _, err := dialer.Dial("ws://"+f.addr+signaling.Path, nil)
 	must.Succeed(t, err)
