@@ -18,9 +18,11 @@ var logNames = [2]string{"log-a", "log-b"}
 // Dir is a Store in a directory of a disk.
 type Dir struct {
 	*Files
-	lock        *dirLock
-	length      *os.File // see length.go
-	fingerprint uint64
+	lock         *dirLock
+	length       *os.File // see length.go
+	fingerprint  uint64
+	reserved     int64 // where the padding ends: see reserve.go
+	smallRecords int
 }
 
 // OpenDir opens a server's directory, and creates it if necessary. It fails with ErrLocked if the
@@ -63,11 +65,14 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 		return nil, err
 	}
 	// A crash must not lose the names of the files either.
-	return &Dir{NewFiles(files[0], files[1], logger), lock, length, fingerprint}, syncDir(path)
+	return &Dir{Files: NewFiles(files[0], files[1], logger), lock: lock, length: length, fingerprint: fingerprint},
+		syncDir(path)
 }
 
 // Close closes the files, and unlocks the directory.
-func (d *Dir) Close() error { return errors.Join(d.Files.Close(), d.length.Close(), d.lock.Close()) }
+func (d *Dir) Close() error {
+	return errors.Join(d.release(), d.Files.Close(), d.length.Close(), d.lock.Close())
+}
 
 type diskFile struct{ *os.File }
 

@@ -25,6 +25,8 @@
 // generation grows with each log. whole is the length of the file when it became the log, which is
 // when its header was written.
 //
+// A Dir's log may be followed by padding (reserve.go). Snapshots keeps external snapshots in files beside it.
+//
 // # Versions
 //
 // Each version reads what released versions have written, from version 3 on. If anything in a log

@@ -68,9 +68,12 @@ func (s *Files) Load(f func(record []byte) error) error {
 		if s.intact = s.size; err != nil || s.size == size {
 			return err
 		}
-		s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(), "offset", s.size, "bytes", size-s.size)
+		torn := !s.endsWithPadding()
+		if torn {
+			s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(), "offset", s.size, "bytes", size-s.size)
+		}
 		// Without a record, nothing is left of the server, not even its id.
-		if s.size > headerSize && !s.endsWithPadding() {
+		if s.size > headerSize && torn {
 			if err := s.noteDamage(fieldSuspect, "the end of the log is damaged", f); err != nil {
 				return err
 			}
@@ -198,11 +201,11 @@ func (s *Files) HasSpace() error {
 
 const padding = "padding\n"
 
-// endsWithPadding reports whether HasSpace has written what follows the records.
+// endsWithPadding reports whether padding follows the records. A record may have overwritten a part of a word.
 func (s *Files) endsWithPadding() bool {
 	var b [len(padding)]byte
 	n, _ := s.log().ReadAt(b[:], s.size)
-	return string(b[:n]) == padding
+	return n == len(b) && bytes.Contains([]byte(padding+padding), b[:])
 }
 
 // Close closes both files.

@@ -107,6 +107,7 @@ func (d *Dir) Load(f func(record []byte) error) error {
 
 // Append implements Store.
 func (d *Dir) Append(record []byte) error {
+	d.reserve(len(record))
 	if err := d.Files.Append(record); err != nil {
 		return err
 	}
@@ -118,5 +119,6 @@ func (d *Dir) Replace(record []byte) error {
 	if err := d.Files.Replace(record); err != nil {
 		return err
 	}
+	d.reserved = 0
 	return d.writeLength()
 }

@@ -1,0 +1,47 @@
+package wal
+
+import (
+	"bytes"
+	"errors"
+)
+
+// reserve.go: a busy Dir writes padding ahead of its log. A record that overwrites padding changes neither the
+// file's size nor its blocks, so its sync needs no commit of the file system's journal, and takes about half as long.
+// Close cuts the padding off, and after a crash Load does.
+
+const (
+	// reserveAfter is how many small records make a log busy. A quiet one is not worth the space.
+	reserveAfter = 256
+	// reserveBytes is how much padding is written at once. It doubles what is written, so only records of at most
+	// smallRecord bytes cause it.
+	reserveBytes = 256 << 10
+	smallRecord  = reserveBytes / 16
+)
+
+// reserve makes sure that padding follows a record of a size, if that is worthwhile. The record's sync covers it.
+func (d *Dir) reserve(size int) {
+	end := d.size + int64(size)
+	if size > smallRecord && end >= d.reserved || end+int64(len(padding)) <= d.reserved {
+		return
+	}
+	if d.smallRecords++; d.smallRecords < reserveAfter {
+		return
+	}
+	// It begins where the record will, so that a crash in between leaves no hole.
+	d.reserved = end + reserveBytes
+	fill := bytes.Repeat([]byte(padding), (size+reserveBytes)/len(padding)+1)[:size+reserveBytes]
+	if _, err := d.log().WriteAt(fill, d.size); err != nil {
+		// The disk may have room for the record alone. If this fails, too, Load cuts the rest off.
+		_ = d.log().Truncate(d.size)
+		d.reserved, d.smallRecords = 0, 0
+	}
+}
+
+// release cuts the padding off.
+func (d *Dir) release() error {
+	if d.reserved <= d.size {
+		return nil
+	}
+	d.reserved = 0
+	return about(d.log(), errors.Join(d.log().Truncate(d.size), d.log().Sync()))
+}

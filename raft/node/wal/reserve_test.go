@@ -1,0 +1,68 @@
+package wal
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"tabraft/raft/must"
+	"tabraft/raft/node"
+)
+
+// complaints is a Logger that fails the test at a warning.
+type complaints struct {
+	node.NoLog
+	t *testing.T
+}
+
+func (c complaints) Warn(message string, pairs ...any) { c.t.Error(message, pairs) }
+
+// The process ends after records of several sizes, so that they end at each letter of the padding, at its end, and
+// beyond it.
+func TestPaddingIsNoDamage(t *testing.T) {
+	path := t.TempDir()
+	file := filepath.Join(path, logNames[0])
+	var records [][]byte
+	open := func() *Dir {
+		d, err := OpenDir(path, complaints{t: t})
+		must.Succeed(t, err)
+		count := 0
+		must.Succeed(t, d.Load(func(record []byte) error {
+			if count++; count > len(records) || !bytes.Equal(record, records[count-1]) {
+				t.Fatalf("record %d is %.20q", count, record)
+			}
+			return nil
+		}))
+		if count != len(records) {
+			t.Fatalf("%d of %d records", count, len(records))
+		}
+		d.smallRecords = reserveAfter
+		return d
+	}
+	add := func(d *Dir, size int) {
+		records = append(records, bytes.Repeat([]byte{byte(len(records))}, size))
+		must.Succeed(t, d.Append(append(make([]byte, RecordHeader), records[len(records)-1]...)))
+	}
+	size := func() int64 {
+		info, err := os.Stat(file)
+		must.Succeed(t, err)
+		return info.Size()
+	}
+	const rest = reserveBytes - RecordHeader
+	for _, last := range []int{1, 2, 3, 4, 5, 6, 7, 8, rest - 8, rest - 7, rest - 1, rest, rest + 1} {
+		d := open()
+		if add(d, 100); size() != d.size+reserveBytes {
+			t.Fatalf("the file has %d bytes, the log %d", size(), d.size)
+		}
+		add(d, last)
+		d.reserved = 0 // as if the process were killed
+		must.Succeed(t, d.Close())
+	}
+	d := open()
+	add(d, 100)
+	if must.Succeed(t, d.Close()); size() != d.size {
+		t.Errorf("after Close the file has %d bytes, the log %d", size(), d.size)
+	}
+	must.Succeed(t, open().Close())
+}
