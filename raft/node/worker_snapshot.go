@@ -199,5 +199,5 @@ func (w *worker) loadFile(r *blockReader) (err error) {
 }
 
 func unreadable(ref reference, err error) error {
-	return fmt.Errorf("cannot read %s, so replace this server by a new one that joins the cluster: %w", ref.name(), err)
+	return fmt.Errorf("cannot read %s, so move the directory away and start again: %w", ref.name(), err)
 }

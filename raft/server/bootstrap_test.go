@@ -11,10 +11,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft"
 	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/tier"
 )
 
@@ -30,7 +32,7 @@ func TestRestoredServerStartsFromItsDirectory(t *testing.T) {
 		"the same file":  func() {},
 		"a newer backup": func() { m.cfg.Restore = source.backup() },
 		"no file":        func() { must.Succeed(t, os.RemoveAll(m.cfg.Restore)) },
-		"a longer list":  func() { m.cfg.Servers = append(m.cfg.Servers, freeAddresses(t, 1)...) },
+		"a longer list":  func() { m.cfg.Servers = append(m.cfg.Servers, fixture.Addresses(t, 1)...) },
 	} {
 		m.stop()
 		change()
@@ -95,13 +97,13 @@ func TestEachBootstrapAndRestoreHasItsOwnCluster(t *testing.T) {
 func TestFoundersMustAgree(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 2)
-	all[1].cfg.Servers = append(slices.Clone(all[1].cfg.Servers), freeAddresses(t, 1)...)
+	all[1].cfg.Servers = append(slices.Clone(all[1].cfg.Servers), fixture.Addresses(t, 1)...)
 	start(all...)
 	all[0].awaitLog("cannot bootstrap")
 	all[1].stop()
 	all[1].cfg.Servers, all[1].cfg.Restore = all[0].cfg.Servers, startMembers(t, 1)[0].backup()
 	start(all[1])
-	eventually(t, "they differ in the backup", func() bool {
+	fixture.Eventually(t, "they differ in the backup", func() bool {
 		return slices.Equal(all[1].Status().Recovery.Mismatched, []raft.ID{1})
 	})
 }
@@ -112,7 +114,7 @@ func TestRestoreBesideTheOldClusterStops(t *testing.T) {
 	all[2].cfg.Restore = all[0].backup()
 	all[2].wipe()
 	start(all[2])
-	eventually(t, "it stops", func() bool { return all[2].Err() != nil })
+	fixture.Eventually(t, "it stops", func() bool { return all[2].Err() != nil })
 	if err := all[2].Err(); !strings.Contains(err.Error(), "the old cluster still runs") {
 		t.Error(err)
 	}
@@ -146,7 +148,7 @@ func TestNewServerWithoutJoinStops(t *testing.T) {
 	all[0].write("green")
 	start(all[1])
 	all[1].awaitLog("start it with Join")
-	eventually(t, "it stops", func() bool { return errors.Is(all[1].Err(), node.ErrRemoved) })
+	fixture.Eventually(t, "it stops", func() bool { return errors.Is(all[1].Err(), node.ErrRemoved) })
 	all[1].wipe()
 	all[1].cfg.Join = true
 	start(all[1])
@@ -216,12 +218,34 @@ func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 						t.Errorf("server %d, run %d, with the backup %q: %v", m.cfg.ID, run, restore, state)
 					}
 				}
-				eventually(t, "a read is answered", func() bool { return m.View(check) == nil })
+				fixture.Eventually(t, "a read is answered", func() bool { return m.View(check) == nil })
 				if restore == "" && wasRestored(m.Status().Cluster) {
 					t.Error("the cluster counts as restored")
 				}
 			}
 			stop(all...)
 		}
+	}
+}
+
+func TestLostServerIsRemoved(t *testing.T) {
+	tier.Long(t)
+	for name, remove := range map[string]func(all []*member){
+		"at once": func(all []*member) { must.Succeed(t, all[0].Remove(t.Context(), 4)) },
+		"after a time": func(all []*member) {
+			for _, m := range all {
+				if after := m.Status().RemoveAfter; after != time.Hour {
+					t.Errorf("the default is %v", after)
+				}
+				m.SetRemoveAfter(node.MinRemoveAfter)
+			}
+		},
+	} {
+		all := startMembers(t, 4)
+		all[3].stop()
+		remove(all[:3])
+		fixture.Eventually(t, name, func() bool { return all[1].metric("tabraft_voters") == "3" })
+		start(all[3])
+		fixture.Eventually(t, "it stops", func() bool { return errors.Is(all[3].Err(), node.ErrRemoved) })
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/tier"
 )
 
@@ -58,7 +59,7 @@ func forward(l net.Listener, to string) {
 
 func TestListenBehindAPortMapping(t *testing.T) {
 	tier.Long(t)
-	all, addresses := newMembers(t, 2), freeAddresses(t, 4)
+	all, addresses := newMembers(t, 2), fixture.Addresses(t, 4)
 	inner := addresses[2:]
 	for i, m := range all {
 		m.cfg.Servers = addresses[:2]
@@ -87,7 +88,7 @@ func TestLeaderChangesAreReportedAndLogged(t *testing.T) {
 	}
 	told := func(m *member, ok func(last Leadership, all []Leadership) bool) {
 		t.Helper()
-		eventually(t, "OnLeaderChange is called", func() bool {
+		fixture.Eventually(t, "OnLeaderChange is called", func() bool {
 			mu.Lock()
 			defer mu.Unlock()
 			return len(seen[m]) > 0 && ok(seen[m][len(seen[m])-1], seen[m])
@@ -141,27 +142,27 @@ func TestViewEndsWithItsContext(t *testing.T) {
 	all[0].want("") // this read is answered after the abandoned one
 }
 
-func configOf(own, ca *credential) *tls.Config {
+func configOf(own, ca *fixture.Credential) *tls.Config {
 	roots := x509.NewCertPool()
-	roots.AddCert(ca.cert)
+	roots.AddCert(ca.Cert)
 	return &tls.Config{
-		Certificates: []tls.Certificate{{Certificate: [][]byte{own.cert.Raw}, PrivateKey: own.key}}, RootCAs: roots,
+		Certificates: []tls.Certificate{{Certificate: [][]byte{own.Cert.Raw}, PrivateKey: own.Key}}, RootCAs: roots,
 	}
 }
 
 func TestTLSConfigIsMutual(t *testing.T) {
 	tier.Long(t)
-	all, ca := newMembers(t, 3), issue(t, nil, year)
+	all, ca := newMembers(t, 3), fixture.Issue(t, nil, fixture.Year)
 	for _, m := range all {
-		m.cfg.Certificate, m.cfg.Key, m.cfg.TLS = "", "", configOf(issue(t, ca, year), ca)
+		m.cfg.Certificate, m.cfg.Key, m.cfg.TLS = "", "", configOf(fixture.Issue(t, ca, fixture.Year), ca)
 	}
 	all[1].cfg.TLS.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return ownOf(all[0].cfg.TLS) }
 	all[1].cfg.TLS.Certificates = nil
 	all[0].cfg.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return configOf(issue(t, ca, year), ca), nil
+		return configOf(fixture.Issue(t, ca, fixture.Year), ca), nil
 	}
 	good := all[2].cfg.TLS
-	all[2].cfg.TLS = configOf(issue(t, nil, year), ca) // it trusts the others, but its certificate is of another CA
+	all[2].cfg.TLS = configOf(fixture.Issue(t, nil, fixture.Year), ca) // it trusts the others, but its certificate is of another CA
 	start(all...)
 	for _, m := range all[:2] {
 		m.awaitLog(`refused a connection`)
@@ -177,7 +178,7 @@ func TestTLSConfigIsMutual(t *testing.T) {
 }
 
 func TestUnsafeTLSConfigIsRefused(t *testing.T) {
-	own := issue(t, nil, year)
+	own := fixture.Issue(t, nil, fixture.Year)
 	for words, change := range map[string]func(*Config){
 		"set either":            func(c *Config) { c.Key = "key.pem" },
 		"needs RootCAs":         func(c *Config) { c.TLS.RootCAs = nil },
@@ -212,33 +213,33 @@ func TestCertificatesAndCAsRotateWithoutARestart(t *testing.T) {
 	tier.Long(t)
 	t.Run("a shared certificate", func(t *testing.T) {
 		t.Parallel()
-		all, old, next := newMembers(t, 3), issue(t, nil, year), issue(t, nil, 2*year)
+		all, old, next := newMembers(t, 3), fixture.Issue(t, nil, fixture.Year), fixture.Issue(t, nil, 2*fixture.Year)
 		for _, m := range all {
 			m.install(old)
 		}
 		start(all...)
-		for step, files := range [][]*credential{{old, next}, {next, old}, {next}} {
+		for step, files := range [][]*fixture.Credential{{old, next}, {next, old}, {next}} {
 			for _, m := range all {
 				m.install(files[0], files[1:]...)
 				reconnect(t, all, fmt.Sprint("step ", step))
 			}
 		}
-		writeKey(t, all[0].cfg.Key, old) // in the middle of a renewal, the key does not fit
+		fixture.WriteKey(t, all[0].cfg.Key, old) // in the middle of a renewal, the key does not fit
 		reconnect(t, all, "half")
 	})
 	t.Run("a CA", func(t *testing.T) {
 		t.Parallel()
-		all, old, next := newMembers(t, 3), issue(t, nil, year), issue(t, nil, 2*year)
+		all, old, next := newMembers(t, 3), fixture.Issue(t, nil, fixture.Year), fixture.Issue(t, nil, 2*fixture.Year)
 		for _, m := range all {
 			m.cfg.Authority = m.cfg.Certificate + ".ca"
-			writeCertificates(t, m.cfg.Authority, old)
-			m.install(issue(t, old, year))
+			fixture.WriteCertificates(t, m.cfg.Authority, old)
+			m.install(fixture.Issue(t, old, fixture.Year))
 		}
 		start(all...)
 		for step, change := range []func(m *member){
-			func(m *member) { writeCertificates(t, m.cfg.Authority, old, next) },
-			func(m *member) { m.install(issue(t, next, year)) },
-			func(m *member) { writeCertificates(t, m.cfg.Authority, next) },
+			func(m *member) { fixture.WriteCertificates(t, m.cfg.Authority, old, next) },
+			func(m *member) { m.install(fixture.Issue(t, next, fixture.Year)) },
+			func(m *member) { fixture.WriteCertificates(t, m.cfg.Authority, next) },
 		} {
 			for _, m := range all {
 				change(m)
@@ -246,7 +247,7 @@ func TestCertificatesAndCAsRotateWithoutARestart(t *testing.T) {
 			}
 		}
 		all[2].stop()
-		all[2].install(issue(t, old, year))
+		all[2].install(fixture.Issue(t, old, fixture.Year))
 		start(all[2])
 		all[0].awaitLog("unknown authority") // the old CA counts no more
 	})
@@ -274,18 +275,18 @@ func TestExpiryIsAMetricAndAWarning(t *testing.T) {
 		own, ca time.Duration
 		warning string
 	}{
-		{31 * day, year, ""},
-		{29 * day, year, "the server's certificate expires soon"},
-		{year, 29 * day, "the CA's certificate expires soon"},
-		{-day, year, "has expired"},
-		{year, -day, "has expired"},
+		{31 * day, fixture.Year, ""},
+		{29 * day, fixture.Year, "the server's certificate expires soon"},
+		{fixture.Year, 29 * day, "the CA's certificate expires soon"},
+		{-day, fixture.Year, "has expired"},
+		{fixture.Year, -day, "has expired"},
 	} {
-		ca := issue(t, nil, c.ca)
-		own := issue(t, ca, c.own)
+		ca := fixture.Issue(t, nil, c.ca)
+		own := fixture.Issue(t, ca, c.own)
 		m.install(own)
-		writeCertificates(t, m.cfg.Authority, issue(t, nil, -day), ca) // an unused CA does not count
+		fixture.WriteCertificates(t, m.cfg.Authority, fixture.Issue(t, nil, -day), ca) // an unused CA does not count
 		if m.Server != nil {
-			if got := m.metric("tabraft_certificate_expiry_timestamp_seconds"); got != fmt.Sprint(own.cert.NotAfter.Unix()) {
+			if got := m.metric("tabraft_certificate_expiry_timestamp_seconds"); got != fmt.Sprint(own.Cert.NotAfter.Unix()) {
 				t.Errorf("%+v: without a restart, the certificate expires at %s", c, got)
 			}
 		}
@@ -296,7 +297,7 @@ func TestExpiryIsAMetricAndAWarning(t *testing.T) {
 		if !strings.Contains(logged, c.warning) || strings.Contains(logged, "certificate") != (c.warning != "") {
 			t.Errorf("%+v: logged %s", c, logged)
 		}
-		if got := m.metric("tabraft_ca_expiry_timestamp_seconds"); got != fmt.Sprint(ca.cert.NotAfter.Unix()) {
+		if got := m.metric("tabraft_ca_expiry_timestamp_seconds"); got != fmt.Sprint(ca.Cert.NotAfter.Unix()) {
 			t.Errorf("%+v: the CA expires at %s", c, got)
 		}
 	}
@@ -304,7 +305,7 @@ func TestExpiryIsAMetricAndAWarning(t *testing.T) {
 
 func TestExpiryWarningComesOnceADay(t *testing.T) {
 	m := newMembers(t, 1)[0]
-	m.install(issue(t, nil, 31*24*time.Hour))
+	m.install(fixture.Issue(t, nil, 31*24*time.Hour))
 	w := certificates{config: m.cfg.tlsConfig}
 	for hours := range 24 * 4 {
 		w.check(time.Now().Add(time.Duration(hours)*time.Hour), m.cfg.Logger)

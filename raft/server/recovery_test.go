@@ -11,46 +11,9 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/tier"
 )
-
-// logOf returns the name and the size of the file that has a directory's log.
-func logOf(t *testing.T, dir string) (name string, size int64) {
-	t.Helper()
-	for _, file := range []string{"log-a", "log-b"} {
-		info, err := os.Stat(filepath.Join(dir, file))
-		must.Succeed(t, err)
-		if info.Size() >= size {
-			name, size = filepath.Join(dir, file), info.Size()
-		}
-	}
-	return name, size
-}
-
-// diskFaults damage the directory of a stopped server. old is an earlier copy of it.
-var diskFaults = []struct {
-	name  string
-	apply func(t *testing.T, dir, old string)
-}{
-	{"lost", func(t *testing.T, dir, _ string) { must.Succeed(t, os.RemoveAll(dir)) }},
-	{"emptied", func(t *testing.T, dir, _ string) {
-		name, _ := logOf(t, dir)
-		must.Succeed(t, os.Truncate(name, 0))
-	}},
-	{"halved", func(t *testing.T, dir, _ string) {
-		name, size := logOf(t, dir)
-		must.Succeed(t, os.Truncate(name, size/2))
-	}},
-	{"truncated to an earlier length", func(t *testing.T, dir, old string) {
-		name, size := logOf(t, dir)
-		_, earlier := logOf(t, old)
-		must.Succeed(t, os.Truncate(name, min(earlier, size-1)))
-	}},
-	{"replaced by a copy", func(t *testing.T, dir, old string) {
-		must.Succeed(t, os.RemoveAll(dir))
-		must.Succeed(t, os.CopyFS(dir, os.DirFS(old)))
-	}},
-}
 
 // rollBackInPlace restores files as the snapshot of a disk does: nothing shows that they were changed.
 func rollBackInPlace(t *testing.T, dir, old string) {
@@ -78,7 +41,7 @@ func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member
 // awaitWaiting checks that server 2 waits for server 1, and does not elect a leader with server 3.
 func awaitWaiting(t *testing.T, all []*member) {
 	t.Helper()
-	eventually(t, "server 3 knows that 2 waits for 1", func() bool {
+	fixture.Eventually(t, "server 3 knows that 2 waits for 1", func() bool {
 		r := all[1].Status().Recovery
 		return r.Phase == node.PhaseSurvey && slices.Equal(r.Waiting, []raft.ID{1}) &&
 			slices.Equal(all[2].Status().Silent, []raft.ID{2})
@@ -101,10 +64,10 @@ func TestDiskFaultOnAMinorityLosesNothing(t *testing.T) {
 		all[0].stop()
 		all[1].want("red")
 	}
-	for _, fault := range diskFaults {
-		t.Run(fault.name, func(t *testing.T) {
+	for _, fault := range fixture.DiskFaults {
+		t.Run(fault.Name, func(t *testing.T) {
 			t.Parallel()
-			recovers(t, powerCut(t, fault.apply))
+			recovers(t, powerCut(t, fault.Apply))
 		})
 	}
 	t.Run("rolled back without a trace, with AssumeRollback", func(t *testing.T) {
@@ -125,7 +88,7 @@ func TestRollbackWithoutATraceOrAWitnessIsNotNoticed(t *testing.T) {
 
 func TestAcceptLossGoesOnWithoutTheMissingServer(t *testing.T) {
 	tier.Long(t)
-	all := powerCut(t, diskFaults[0].apply)
+	all := powerCut(t, fixture.DiskFaults[0].Apply)
 	start(all[1], all[2])
 	awaitWaiting(t, all)
 	all[1].AcceptLoss()
