@@ -1,0 +1,275 @@
+//go:build unix
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/must"
+	"tabraft/raft/server/internal/fixture"
+	"tabraft/raft/tier"
+)
+
+// manual_test.go: runs the commands of www/docs/go.md in a shell, in their order. Only the addresses are replaced.
+
+// manual is a folder in which a reader follows the manual.
+type manual struct {
+	t        *testing.T
+	dir      string
+	text     string
+	commands []string // that have not run yet
+	local    *strings.Replacer
+	clients  []string // the HTTP address of each server
+	running  map[int]*exec.Cmd
+}
+
+var (
+	commandLine = regexp.MustCompile(`(?m)^    ((?:go|cat|curl|mkdir|cp|mv|rm|kill|\./names) .*)$`)
+	idFlag      = regexp.MustCompile(`-id \d`)
+	metricName  = regexp.MustCompile(`tabraft_[a-z_]+`)
+)
+
+func readManual(t *testing.T, name string) *manual {
+	root, err := filepath.Abs("../../..")
+	must.Succeed(t, err)
+	text, err := os.ReadFile(filepath.Join(root, name))
+	must.Succeed(t, err)
+	addresses := fixture.Addresses(t, 8)
+	m := &manual{t: t, dir: t.TempDir(), text: string(text), clients: addresses[4:], running: map[int]*exec.Cmd{}}
+	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1"}
+	for i, host := range []string{"one", "two", "three", "four"} {
+		pairs = append(pairs, host+".example.org:7001", addresses[i], host+".example.org", "127.0.0.1",
+			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i])
+	}
+	m.local = strings.NewReplacer(pairs...)
+	for _, match := range commandLine.FindAllStringSubmatch(m.text, -1) {
+		m.commands = append(m.commands, match[1])
+	}
+	t.Cleanup(func() { m.kill(slices.Collect(maps.Keys(m.running))...) })
+	return m
+}
+
+// next returns the next command, which must have some words.
+func (m *manual) next(words string) string {
+	m.t.Helper()
+	if len(m.commands) == 0 || !strings.Contains(m.commands[0], words) {
+		m.t.Fatalf("the next command of the manual should have %q: %q", words, m.commands)
+	}
+	line := m.commands[0]
+	m.commands = m.commands[1:]
+	return line
+}
+
+func (m *manual) shell(line string) *exec.Cmd {
+	cmd := exec.Command("sh", "-c", m.local.Replace(line))
+	cmd.Dir, cmd.Stderr = m.dir, m.t.Output()
+	cmd.Env = append(cmd.Environ(), "GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "no_proxy=*")
+	return cmd
+}
+
+// run runs a command, which must succeed.
+func (m *manual) run(line string) string {
+	m.t.Helper()
+	out, err := m.shell(line).Output()
+	if err != nil {
+		m.t.Fatalf("%s: %v", line, err)
+	}
+	return string(out)
+}
+
+// start starts servers by a command of the manual, each with its own id and port.
+func (m *manual) start(line string, ids ...int) {
+	m.t.Helper()
+	for _, id := range ids {
+		own := idFlag.ReplaceAllString(strings.TrimSuffix(line, " &"), fmt.Sprint("-id ", id))
+		m.running[id] = m.shell("exec " + strings.Replace(own, "-http :8001", "-http "+m.clients[id-1], 1))
+		must.Succeed(m.t, m.running[id].Start())
+	}
+}
+
+func (m *manual) kill(ids ...int) {
+	for _, id := range ids {
+		m.running[id].Process.Kill()
+		m.running[id].Wait()
+		delete(m.running, id)
+	}
+}
+
+// await returns a server's first answer that has some words.
+func (m *manual) await(id int, path, words string) (text string) {
+	m.t.Helper()
+	fixture.Eventually(m.t, fmt.Sprintf("%s of server %d has %q", path, id, words), func() bool {
+		answer, err := http.Get("http://" + m.clients[id-1] + path)
+		if err != nil {
+			return false
+		}
+		defer answer.Body.Close()
+		body, err := io.ReadAll(answer.Body)
+		text = string(body)
+		return err == nil && answer.StatusCode == http.StatusOK && strings.Contains(text, words)
+	})
+	return text
+}
+
+// want checks who has a name, on some servers.
+func (m *manual) want(name, owner string, ids ...int) {
+	m.t.Helper()
+	for _, id := range ids {
+		if got := m.await(id, "/"+name, ""); got != owner+"\n" {
+			m.t.Fatalf("server %d says that %s belongs to %q, not to %q", id, name, got, owner)
+		}
+	}
+}
+
+// give asks for a name until it is given.
+func (m *manual) give(id int, name, owner string) {
+	m.t.Helper()
+	fixture.Eventually(m.t, name+" is given", func() bool {
+		out, _ := m.shell(fmt.Sprintf("curl -s -d for=%s %s/%s", owner, m.clients[id-1], name)).Output()
+		return string(out) == owner+"\n"
+	})
+}
+
+func (m *manual) file(name string) []byte {
+	m.t.Helper()
+	b, err := os.ReadFile(filepath.Join(m.dir, name))
+	must.Succeed(m.t, err)
+	return b
+}
+
+// copyExample makes the module of the manual's first lines.
+func (m *manual) copyExample(line string) {
+	m.run(line)
+	must.Succeed(m.t, os.WriteFile(filepath.Join(m.dir, "main.go"), []byte(m.local.Replace(string(m.file("main.go")))), 0o600))
+}
+
+func TestREADMEsGoGetLineBuilds(t *testing.T) {
+	tier.Lab(t)
+	m := readManual(t, "README.md")
+	m.commands = slices.DeleteFunc(m.commands, func(line string) bool { return !strings.Contains(line, "go get") })
+	m.run("go mod init names")
+	m.run(m.next("go get"))
+	m.copyExample(`cat "$(go list -m -f '{{.Dir}}' tabraft)/raft/server/example/main.go" >main.go`)
+	m.run("go build")
+}
+
+func TestEveryCommandOfTheManual(t *testing.T) {
+	tier.Lab(t)
+	m := readManual(t, "www/docs/go.md")
+
+	// Start
+	m.run(m.next("go mod init"))
+	m.run(m.next("go get"))
+	m.copyExample(m.next("main.go"))
+	m.run(m.next("generate_cert.go"))
+	m.run(m.next("go build"))
+	var first []string
+	for id := 1; id <= 3; id++ {
+		first = append(first, m.next(fmt.Sprint("./names -id ", id)))
+		m.start(first[id-1], id)
+	}
+	m.want("blue", "", 1, 2, 3)
+	for range 2 {
+		line := m.next("curl -d")
+		if out := strings.TrimSpace(m.run(line)); out == "" || !strings.Contains(line, "# "+out) {
+			t.Fatalf("%s gives %q", line, out)
+		}
+	}
+	for id := 1; id <= 3; id++ {
+		m.kill(id)
+		m.want("blue", "Mia", id%3+1)
+		m.start(first[id-1], id)
+		m.want("blue", "Mia", id)
+	}
+	m.kill(1, 2, 3)
+	m.run("rm -r server-*")
+
+	// On three computers
+	m.run(m.next("generate_cert.go"))
+	usual := m.next("./names -id 1 -servers")
+	m.start(usual, 1, 2)
+	m.await(1, "/metrics", "\ntabraft_recovering 1\n")
+	m.start(usual, 3)
+	m.give(1, "blue", "Mia")
+	m.want("blue", "Mia", 1, 2, 3)
+
+	// Certificates
+	before := m.file("cert.pem")
+	for _, words := range []string{"mkdir new", "# trust both", "# show the new one", "# trust only the new one"} {
+		m.run(m.next(words))
+		m.kill(3)
+		m.start(usual, 3)
+		m.want("blue", "Mia", 3)
+	}
+	if bytes.Contains(m.file("cert.pem"), before) {
+		t.Error("the old certificate is still trusted")
+	}
+
+	// When a disk loses data
+	m.kill(2)
+	m.run("rm -r server-2")
+	m.start(usual, 2)
+	m.want("blue", "Mia", 2)
+	m.kill(1, 2, 3)
+	m.run("rm -r server-2")
+	m.start(usual, 3)
+	m.start(m.next("-accept-loss"), 2)
+	m.want("blue", "Mia", 2, 3)
+
+	// When a computer is lost
+	m.start(m.next("-id 4 -join"), 4)
+	m.want("blue", "Mia", 4)
+	m.await(4, "/metrics", "\ntabraft_voters 4\n")
+	m.start(usual, 1)
+	m.want("blue", "Mia", 1)
+
+	// Watch it
+	var served []string
+	fixture.Eventually(t, "the leader is found", func() bool {
+		return slices.ContainsFunc([]int{1, 2, 3, 4}, func(id int) bool {
+			text := m.await(id, "/metrics", "")
+			served = metricName.FindAllString(text, -1)
+			return strings.Contains(text, "\ntabraft_leader 1\n")
+		})
+	})
+	_, table, _ := strings.Cut(m.text, "## Watch it")
+	sorted := func(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+	if listed := sorted(metricName.FindAllString(table, -1)); !slices.Equal(listed, sorted(served)) {
+		t.Errorf("the manual lists\n%v\nand the leader has\n%v", listed, sorted(served))
+	}
+
+	// Backup
+	backup := m.next("backup")
+	m.run(backup)
+	good := m.file("backup")
+	m.give(1, "red", "Tom")
+	m.kill(2, 3, 4)
+	if err := m.shell(backup).Run(); err == nil || !bytes.Equal(m.file("backup"), good) {
+		t.Fatalf("without a majority, the backup ends with %v, and the file has %d bytes", err, len(m.file("backup")))
+	}
+	m.kill(1)
+	m.run("rm -r server-*")
+	restore := m.next("-restore backup")
+	m.start(restore, 1, 2, 3)
+	m.want("blue", "Mia", 1, 2, 3)
+	m.want("red", "", 1)
+	m.kill(1)
+	m.run("rm backup")
+	m.start(restore, 1)
+	m.want("blue", "Mia", 1)
+
+	if len(m.commands) > 0 {
+		t.Errorf("no test runs %q", m.commands)
+	}
+}
