@@ -1,10 +1,7 @@
 package tab
 
 import (
-	"errors"
 	"fmt"
-	"sync"
-	"time"
 
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
@@ -42,7 +39,7 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 		r.get(c.Key, done)
 	case c.Op < kv.Update:
 		s.presence.forget(c.Key)
-		r.commands.do(r.node, c, done)
+		r.commands.do(c, done)
 	default:
 		r.upgrade(c.Op.Version(), func(err *node.Failure) {
 			if err != nil {
@@ -70,7 +67,7 @@ func (r *run) update(c kv.Command, done func(Result, *node.Failure)) {
 	if c.Op == kv.Update {
 		r.s.presence.written(&c, false)
 	}
-	r.commands.do(r.node, c, func(a Result, err *node.Failure) {
+	r.commands.do(c, func(a Result, err *node.Failure) {
 		if err == nil && c.Op == kv.Update {
 			r.s.presence.written(&c, true)
 		}
@@ -93,141 +90,36 @@ func (r *run) get(key string, done func(Result, *node.Failure)) {
 	})
 }
 
-// maxWaiting is how many commands may wait for the session. Further ones fail with CodeOverloaded.
-const maxWaiting = kv.MaxOutstanding
-
 // commands is the client's session in one run.
-type commands struct {
-	clock   node.Clock
-	mu      sync.Mutex
-	session *kv.Session // nil until it is open
-	opening bool
-	waiting []waiting // for the session
+type commands struct{ client *node.Client }
+
+func newCommands(n *node.Node) commands {
+	return commands{node.NewClient(n, encode(&kv.Command{Op: kv.OpenSession}), kv.MaxOutstanding)}
 }
 
-type waiting struct {
-	command  kv.Command
-	deadline time.Duration // 0 for node.ProposeTimeout from now
-	done     func(Result, *node.Failure)
-}
-
-func (q *commands) do(n *node.Node, c kv.Command, done func(Result, *node.Failure)) {
-	q.mu.Lock()
-	if session := q.session; session != nil {
-		q.mu.Unlock()
-		q.send(n, session, waiting{c, 0, done})
-		return
-	}
-	if len(q.waiting) >= maxWaiting {
-		q.mu.Unlock()
-		done(Result{}, refusal(node.ErrOverloaded))
-		return
-	}
-	deadline := q.clock.Now() + node.ProposeTimeout
-	q.waiting = append(q.waiting, waiting{c, deadline, done})
-	open := !q.opening
-	q.opening = true
-	q.mu.Unlock()
-	if open {
-		q.open(n, deadline)
-	}
-}
-
-// send gives a command its number in the session, and proposes it.
-func (q *commands) send(n *node.Node, session *kv.Session, w waiting) {
-	c, done := &w.command, w.done
-	q.mu.Lock()
-	err := session.Stamp(c)
-	q.mu.Unlock()
-	if err != nil {
-		done(Result{}, refusal(node.ErrOverloaded))
-		return
-	}
-	encoded, err := c.AppendTo(nil)
-	if err != nil {
-		panic(err) // Do has checked the command
-	}
-	n.ProposeFunc(encoded, w.deadline, func(r node.Result, err error) {
-		q.answered(session, c.Seq)
+func (q *commands) do(c kv.Command, done func(Result, *node.Failure)) {
+	q.client.Propose(func(s node.Stamp) []byte {
+		c.Session, c.Seq, c.Done = s.Session, s.Seq, s.Done
+		return encode(&c)
+	}, func(r node.Result, err error) {
 		if err != nil {
 			done(Result{}, refusal(err))
 			return
 		}
-		done(q.result(session, r))
+		done(q.result(c.Session, r))
 	})
 }
 
-func (q *commands) answered(session *kv.Session, seq uint64) {
-	q.mu.Lock()
-	session.Answered(seq)
-	q.mu.Unlock()
-}
-
-// open opens a session. It then sends the commands that wait, in order, before any later command.
-func (q *commands) open(n *node.Node, deadline time.Duration) {
-	c := kv.Command{Op: kv.OpenSession}
+func encode(c *kv.Command) []byte {
 	encoded, err := c.AppendTo(nil)
 	if err != nil {
-		panic(err) // the command has no other field
+		panic(err) // Do has checked the command
 	}
-	n.ProposeFunc(encoded, deadline, func(r node.Result, err error) {
-		if err != nil {
-			q.notOpened(n, err)
-			return
-		}
-		session := kv.NewSession(r.Index)
-		for late := q.opened(session); len(late) > 0; late = q.opened(session) {
-			for _, w := range late {
-				q.send(n, session, w)
-			}
-		}
-	})
-}
-
-// notOpened fails the commands whose deadline has passed, or all of them if the node has stopped.
-// For the others it tries again to open a session.
-func (q *commands) notOpened(n *node.Node, err error) {
-	late := func(waiting) bool { return true }
-	if errors.Is(err, node.ErrNoLeader) || errors.Is(err, node.ErrUncertain) {
-		// The session may have been opened, but no command was sent.
-		err = n.NoLeader()
-		now := q.clock.Now()
-		late = func(w waiting) bool { return w.deadline <= now }
-	}
-	q.mu.Lock()
-	var failed, rest []waiting
-	for _, w := range q.waiting {
-		if late(w) {
-			failed = append(failed, w)
-		} else {
-			rest = append(rest, w)
-		}
-	}
-	q.waiting, q.opening = rest, len(rest) > 0
-	q.mu.Unlock()
-	for _, w := range failed {
-		w.done(Result{}, refusal(err))
-	}
-	if len(rest) > 0 {
-		q.open(n, rest[0].deadline)
-	}
-}
-
-// opened returns the commands that wait for the session. If no command waits, later ones use the
-// session directly.
-func (q *commands) opened(session *kv.Session) []waiting {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	late := q.waiting
-	q.waiting = nil
-	if len(late) == 0 {
-		q.session, q.opening = session, false
-	}
-	return late
+	return encoded
 }
 
 // result reads the result of a command.
-func (q *commands) result(session *kv.Session, r node.Result) (Result, *node.Failure) {
+func (q *commands) result(session uint64, r node.Result) (Result, *node.Failure) {
 	is, err := kv.DecodeResult(r.Value)
 	if err != nil {
 		return Result{}, newFailure(CodeRefused, err.Error())
@@ -246,11 +138,7 @@ func (q *commands) result(session *kv.Session, r node.Result) (Result, *node.Fai
 		}
 		return Result{}, newFailure(CodeMismatch, present+", not the expected one; nothing was changed")
 	case kv.SessionExpired:
-		q.mu.Lock()
-		if q.session == session {
-			q.session = nil // the next command opens another
-		}
-		q.mu.Unlock()
+		q.client.Expire(session)
 		return Result{}, newFailure(CodeUncertain, "this server's session expired; the command may have been executed or not")
 	}
 	why := is.Value

@@ -236,9 +236,11 @@ func TestSessionExpires(t *testing.T) {
 	s := w.found()
 	s.must(put("k", "1"))
 	l, _ := s.current()
-	l.commands.mu.Lock()
-	l.commands.session = kv.NewSession(1 << 40)
-	l.commands.mu.Unlock()
+	opened := make(chan error, kv.MaxSessions)
+	for range kv.MaxSessions { // they displace the server's session
+		l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) { opened <- err })
+	}
+	w.await("the sessions are open", func() bool { return len(opened) == kv.MaxSessions })
 	r := w.answered(s.ask(put("k", "2")))
 	if r.err == nil || r.err.Code != CodeUncertain || !strings.Contains(r.err.Message, "session expired") {
 		t.Errorf("%+v, %+v", r.Result, r.err)
@@ -255,10 +257,10 @@ func TestRefusedAnswers(t *testing.T) {
 	var q commands
 	refused := kv.Result{Code: kv.Refused, Value: kv.Full}.AppendTo(nil)
 	full := node.Failure{Code: CodeRefused, Message: "the map is full: it holds 64 MiB. Delete some keys first"}
-	if _, err := q.result(nil, node.Result{Index: 5, Value: refused}); err == nil || *err != full {
+	if _, err := q.result(0, node.Result{Index: 5, Value: refused}); err == nil || *err != full {
 		t.Errorf("%+v", err)
 	}
-	if _, err := q.result(nil, node.Result{Index: 5, Value: []byte{99}}); err == nil || err.Code != CodeRefused || err.Message == "" {
+	if _, err := q.result(0, node.Result{Index: 5, Value: []byte{99}}); err == nil || err.Code != CodeRefused || err.Message == "" {
 		t.Errorf("%+v", err)
 	}
 }

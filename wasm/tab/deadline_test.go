@@ -24,11 +24,11 @@ func TestEachCommandHasItsOwnDeadline(t *testing.T) {
 		})
 		must.Succeed(t, err)
 		defer n.Stop()
-		q := commands{clock: clock}
+		q := newCommands(n)
 		waited := make(chan time.Duration, 3)
 		for range 3 {
 			asked := clock.Now()
-			q.do(n, kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ Result, err *node.Failure) {
+			q.do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ Result, err *node.Failure) {
 				if err == nil || err.Code != CodeNoLeader {
 					t.Errorf("it ended with %v", err)
 				}

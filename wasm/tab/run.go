@@ -53,7 +53,7 @@ func (s *Server) begin(number int) (*run, error) {
 	newRand := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), random.Uint64())) } // one for each user
 	self := mesh.Peer{ID: s.id, Incarnation: mesh.NewIncarnation(random.Uint64()), Kind: s.cfg.Kind}
 	r := &run{s: s, number: number, self: self, began: s.cfg.Clock.Now(), storage: storage, faults: node.NewFaults(s.slowClock, newRand()),
-		machine: kv.NewMap(), changed: make(chan struct{}, 1), commands: commands{clock: s.slowClock},
+		machine: kv.NewMap(), changed: make(chan struct{}, 1),
 		notes: notes{leaderless: s.cfg.Clock.Now()}}
 	r.mesh = mesh.Open(mesh.Config{
 		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster, NoWebRTC: s.cfg.NoWebRTC,
@@ -74,6 +74,7 @@ func (s *Server) begin(number int) (*run, error) {
 		storage.Close()
 		return nil, err
 	}
+	r.commands = newCommands(r.node)
 	return r, nil
 }
 
