@@ -1,10 +1,16 @@
 package server
 
 import (
+	"bufio"
+	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"net"
 	"net/http"
 	"os"
 
@@ -14,29 +20,52 @@ import (
 	"tabraft/raft/wire"
 )
 
-// backup.go: the state of a cluster as a file. It is a save with a snapshot, as in the log of a server, and
-// compressed. gzip's checksum shows damage.
+// backup.go: the state of a cluster as a file, compressed by gzip, whose checksum shows damage. The content is a save
+// with a snapshot (package wire), which every version reads, or, for a state that is streamed or too large for that:
+//
+//	streamMagic, index 8, term 8, the state
+//
+// No save begins like streamMagic, so older versions refuse such a file.
+
+const streamMagic = "tabraft stream\n"
 
 // Backup writes the state with everything that was committed before, for Config.Restore. Any server can write it,
-// and the cluster goes on meanwhile.
+// and the cluster goes on meanwhile. The state of a node.Streamer is not held in memory.
 func (s *Server) Backup(w io.Writer) error {
-	var save raft.Save
-	err := s.view(context.Background(), func(at node.ReadResult) {
-		save = raft.Save{
-			HardState: raft.HardState{Term: at.Term, Commit: at.Index},
-			Snapshot:  &raft.Snapshot{Index: at.Index, Term: at.Term, Data: s.machine.Snapshot()},
-		}
-	})
-	if err != nil {
+	var write func(io.Writer) error
+	if err := s.view(context.Background(), func(at node.ReadResult) { write = s.capture(at) }); err != nil {
 		return err
 	}
-	save.Snapshot.Configuration.Voters = []raft.ID{1} // the founders replace it
-	save.Snapshot.ConfigurationIndex = save.Snapshot.Index
-	packed := gzip.NewWriter(w)
-	if _, err := packed.Write(wire.AppendSave(nil, &save)); err != nil {
+	packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	if err := write(packed); err != nil {
 		return err
 	}
 	return packed.Close()
+}
+
+// capture returns a function that writes the content of a backup of the present state.
+func (s *Server) capture(at node.ReadResult) func(io.Writer) error {
+	head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(streamMagic), at.Index), at.Term)
+	if streamer, ok := s.machine.(node.Streamer); ok {
+		state := streamer.SnapshotStream()
+		return func(w io.Writer) error {
+			_, _ = w.Write(head) // gzip repeats an error, and state must be called in any case
+			return state(w)
+		}
+	}
+	data, tail := s.machine.Snapshot(), []byte(nil)
+	if len(data) <= (raft.Config{}).WithDefaults().MaxSnapshotBytes {
+		save := &raft.Save{
+			HardState: raft.HardState{Term: at.Term, Commit: at.Index},
+			Snapshot: &raft.Snapshot{Index: at.Index, Term: at.Term, Data: data, ConfigurationIndex: at.Index,
+				Configuration: raft.Configuration{Voters: []raft.ID{1}}}, // the founders replace it
+		}
+		head, tail = wire.AppendSaveHead(nil, save), wire.AppendSaveTail(nil, save)
+	}
+	return func(w io.Writer) error {
+		_, err := (&net.Buffers{head, data, tail}).WriteTo(w)
+		return err
+	}
 }
 
 // ServeBackup answers with a Backup. If that fails, it answers with the status 503, or aborts an answer that has
@@ -63,28 +92,62 @@ func (w *watchedWriter) Write(b []byte) (int, error) {
 	return w.Writer.Write(b)
 }
 
-// restored returns the first save of a cluster that begins with a backup.
-func restored(name string, voters []raft.ID) (*raft.Save, error) {
+// restored copies the state of a backup into a server's directory, and returns the first save of a cluster that
+// begins with it.
+func restored(name, dir string, voters []raft.ID) (*raft.Save, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	var stored raft.Stored
-	packed, err := gzip.NewReader(f)
-	if err == nil {
-		var b []byte
-		if b, err = io.ReadAll(io.LimitReader(packed, wal.MaxSnapshot)); err == nil {
-			err = wire.ReplaySave(&stored, b)
-		}
+	damaged := func(err error) error { return fmt.Errorf("%s is not a backup, or is damaged: %w", name, err) }
+	at, state, err := openBackup(f)
+	if err != nil {
+		return nil, damaged(err)
 	}
-	if err == nil && stored.Snapshot == nil {
+	store, err := wal.OpenSnapshots(dir)
+	if err != nil {
+		return nil, err
+	}
+	snapshot, err := node.StoreSnapshot(store, at.Index, func(w io.Writer) error {
+		_, err := io.Copy(w, state)
+		if _, ofFile := errors.AsType[*fs.PathError](err); err != nil && !ofFile {
+			return damaged(err)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	snapshot.Term, snapshot.ConfigurationIndex = at.Term, at.Index
+	snapshot.Configuration = raft.Configuration{Voters: voters}
+	return &raft.Save{HardState: raft.HardState{Term: at.Term, Commit: at.Index}, Snapshot: snapshot}, nil
+}
+
+// openBackup returns the last entry of a backup, and its state.
+func openBackup(f io.Reader) (at node.ReadResult, state io.Reader, err error) {
+	packed, err := gzip.NewReader(f)
+	if err != nil {
+		return at, nil, err
+	}
+	r := bufio.NewReader(packed)
+	if magic, _ := r.Peek(len(streamMagic)); string(magic) == streamMagic {
+		_, _ = r.Discard(len(magic)) // they are buffered
+		var last [2]uint64
+		err := binary.Read(r, binary.BigEndian, &last)
+		return node.ReadResult{Index: last[0], Term: last[1]}, r, err
+	}
+	var stored raft.Stored
+	save, err := io.ReadAll(io.LimitReader(r, wal.MaxSnapshot))
+	if err == nil {
+		err = wire.ReplaySave(&stored, save)
+	}
+	if err == nil && (stored.Snapshot == nil || stored.Snapshot.External) {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is not a backup, or is damaged: %w", name, err)
+		return at, nil, err
 	}
-	snapshot := *stored.Snapshot
-	snapshot.Configuration = raft.Configuration{Voters: voters}
-	return &raft.Save{HardState: stored.HardState, Snapshot: &snapshot}, nil
+	s := stored.Snapshot
+	return node.ReadResult{Index: s.Index, Term: s.Term}, bytes.NewReader(s.Data), nil
 }

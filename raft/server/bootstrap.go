@@ -69,7 +69,7 @@ func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 	voters := slices.Sorted(maps.Keys(cfg.addresses()))
 	b = node.Bootstrap{First: raft.Found(voters...), Cluster: rand.Uint64()&^(idIsDigest|idRestored) | idNotZero}
 	if cfg.Restore != "" {
-		if b.First, err = restored(cfg.Restore, voters); err != nil {
+		if b.First, err = restored(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
 		}
 		b.Cluster |= idRestored
