@@ -14,6 +14,7 @@
 //	save.go         what is durable, and what waits for it
 //	membership.go   joint consensus (6)
 //	snapshot.go     log compaction (7)
+//	evict.go        keeps a long log out of memory
 //	read.go         reads without log entries (8; dissertation, 6.4)
 //	transfer.go     leadership transfer (dissertation, 3.10)
 //	quorum.go       majorities, of one configuration or two (6)

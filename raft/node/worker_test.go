@@ -304,3 +304,16 @@ func TestStopWaitsForTheStateMachine(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowStateMachineRefusesTooManyCommands(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.three()
+		leader := c.leader()
+		slow := c.proposeAll(leader, "sleep 1m", 1)
+		time.Sleep(time.Second)
+		errs := c.proposeAll(leader, "c", maxOutstanding+9)()
+		if len(errs) != 10 || !errors.Is(errs[0], ErrOverloaded) || len(slow()) > 0 || len(c.agreed()) != maxOutstanding {
+			t.Errorf("%d applied, %d refused", len(c.agreed()), len(errs))
+		}
+	})
+}
