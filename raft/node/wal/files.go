@@ -55,6 +55,11 @@ func about(f File, err error) error {
 // warning. A truncated file looks the same, so Load also sets node.Recovery.Suspect. Other damage is ErrCorrupt. The
 // log of a newer version is ErrVersion.
 func (s *Files) Load(f func(record []byte) error) error {
+	return s.load(f, func() bool { return false })
+}
+
+// load is Load. unacknowledged reports whether a torn record at s.size is known to have been unfinished.
+func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) error {
 	if err := s.choose(); err != nil {
 		return err
 	}
@@ -73,7 +78,7 @@ func (s *Files) Load(f func(record []byte) error) error {
 			s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(), "offset", s.size, "bytes", size-s.size)
 		}
 		// Without a record, nothing is left of the server, not even its id.
-		if s.size > headerSize && torn {
+		if s.size > headerSize && torn && !unacknowledged() {
 			if err := s.noteDamage(fieldSuspect, "the end of the log is damaged", f); err != nil {
 				return err
 			}

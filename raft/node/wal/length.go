@@ -15,7 +15,10 @@ import (
 // The file "length" says how long the log was after the last sync. It is written without a sync of its own, so it
 // may be behind after a power failure, but never ahead:
 //
-//	generation 8, size 8, fingerprint 8, crc of these 4
+//	generation 8, size 8, fingerprint 8, writing 1, crc of these 4
+//
+// writing is 1 while the next record is being written. If a process is killed then, the torn record was certainly not
+// acknowledged, and the server need not recover.
 //
 // The fingerprint is something that no program can copy: the time at which the inode of the file "origin" last
 // changed, which is when the file was created, and the inode number of "length". A snapshot of a whole file system
@@ -24,7 +27,7 @@ import (
 const (
 	lengthName = "length"
 	originName = "origin"
-	lengthSize = 28
+	lengthSize = 29
 )
 
 // length is the content of the file "length".
@@ -32,6 +35,7 @@ type length struct {
 	generation  uint64
 	size        int64
 	fingerprint uint64
+	writing     bool
 }
 
 // readLength returns false if the file is new or damaged.
@@ -42,14 +46,19 @@ func readLength(f *os.File) (length, bool, error) {
 	} else if err != nil {
 		return length{}, false, err
 	}
-	l := length{binary.BigEndian.Uint64(b[:]), int64(binary.BigEndian.Uint64(b[8:])), binary.BigEndian.Uint64(b[16:])}
-	return l, crc32.Checksum(b[:24], castagnoli) == binary.BigEndian.Uint32(b[24:]), nil
+	l := length{
+		generation: binary.BigEndian.Uint64(b[:]), size: int64(binary.BigEndian.Uint64(b[8:])),
+		fingerprint: binary.BigEndian.Uint64(b[16:]), writing: b[24] == 1,
+	}
+	return l, crc32.Checksum(b[:25], castagnoli) == binary.BigEndian.Uint32(b[25:]), nil
 }
 
-func (d *Dir) writeLength() error {
+func (d *Dir) writeLength(writing bool) error {
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, lengthSize), d.header.generation)
 	b = binary.BigEndian.AppendUint64(b, uint64(d.size))
-	b = binary.BigEndian.AppendUint64(b, d.fingerprint)
+	if b = append(binary.BigEndian.AppendUint64(b, d.fingerprint), 0); writing {
+		b[24] = 1
+	}
 	_, err := d.length.WriteAt(binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), 0)
 	return err
 }
@@ -81,7 +90,8 @@ func (d *Dir) Load(f func(record []byte) error) error {
 	if err != nil {
 		return err
 	}
-	if err := d.Files.Load(f); err != nil {
+	unacknowledged := func() bool { return known && was == length{d.header.generation, d.size, d.fingerprint, true} }
+	if err := d.load(f, unacknowledged); err != nil {
 		return err
 	}
 	switch {
@@ -97,7 +107,7 @@ func (d *Dir) Load(f func(record []byte) error) error {
 		err = d.noteDamage(fieldSuspect, reason, f)
 	}
 	if err == nil {
-		err = errors.Join(d.writeLength(), d.length.Sync())
+		err = errors.Join(d.writeLength(false), d.length.Sync())
 	}
 	if err != nil {
 		return fmt.Errorf("noting the log's length: %w", err)
@@ -107,11 +117,14 @@ func (d *Dir) Load(f func(record []byte) error) error {
 
 // Append implements Store.
 func (d *Dir) Append(record []byte) error {
+	if err := d.writeLength(true); err != nil {
+		return err
+	}
 	d.reserve(len(record))
 	if err := d.Files.Append(record); err != nil {
 		return err
 	}
-	return d.writeLength()
+	return d.writeLength(false)
 }
 
 // Replace implements Store.
@@ -120,5 +133,5 @@ func (d *Dir) Replace(record []byte) error {
 		return err
 	}
 	d.reserved = 0
-	return d.writeLength()
+	return d.writeLength(false)
 }

@@ -3,6 +3,8 @@ package wal
 import (
 	"os"
 	"path/filepath"
+	"runtime"
+	"sync"
 	"testing"
 
 	"tabraft/raft/must"
@@ -78,6 +80,35 @@ func TestDirNoticesTruncationBetweenRecords(t *testing.T) {
 		if r := recoveryOf(t, path); r.Lost == "" {
 			t.Errorf("a truncated log: %+v", r)
 		}
+	}
+}
+
+// killedFile writes only half of the bytes, and then ends its goroutine.
+type killedFile struct{ File }
+
+func (f killedFile) WriteAt(b []byte, offset int64) (int, error) {
+	f.File.WriteAt(b[:len(b)/2], offset)
+	runtime.Goexit()
+	return 0, nil
+}
+
+func TestKillDuringAWriteIsNoDamage(t *testing.T) {
+	path := t.TempDir()
+	ends := fillDir(t, path)
+	dir := openDir(t, path)
+	must.Succeed(t, dir.Load(func([]byte) error { return nil }))
+	dir.files[0] = killedFile{dir.files[0]}
+	var writer sync.WaitGroup
+	writer.Go(func() { dir.Append(make([]byte, 1000)) })
+	writer.Wait()
+	must.Succeed(t, dir.Close())
+	if r := recoveryOf(t, path); r != (node.Recovery{}) {
+		t.Errorf("a write that was cut short: %+v", r)
+	}
+	// The same bytes without that knowledge, as after a power cut.
+	must.Succeed(t, os.Truncate(filepath.Join(path, logNames[0]), ends[3]+500))
+	if r := recoveryOf(t, path); r.Suspect == "" {
+		t.Errorf("a damaged record of unknown origin: %+v", r)
 	}
 }
 
