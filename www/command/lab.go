@@ -23,7 +23,7 @@ var labCommands = []command{
 	{"new", "make a module for your own Raft", labNew},
 	{"run", "run the tests of the lab on your Raft", labRun},
 	{"serve", "serve a page that runs the tests, and your Raft across tabs", labServe},
-	{"grade", "mark a folder of hand-ins", labGrade},
+	{"grade", "grade a folder of submissions", labGrade},
 }
 
 // runLab is `tabraft lab`.

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,21 +19,22 @@ import (
 	"tabraft/www"
 )
 
-const labGradeAbout = `Grade a folder of hand-ins, as a learning platform gives it: a folder or an archive for each
-person. Everybody gets the same tests with the same seeds. marks.csv and marks/index.html in the
-folder have the result. The same command goes on after Ctrl-C. The manual has a page about it:
-docs/grade/ of tabraft serve.`
+const labGradeAbout = `Grade a folder of submissions, as a learning platform gives it: a folder or an archive for each
+person. It first prints its plan; -plan stops there. Everybody gets the same tests with the same
+seeds. marks.csv and marks/index.html in the folder have the result. The same command goes on
+after Ctrl-C. The manual has a page about it: docs/grade/ of tabraft serve.`
 
-// pointsFile is the name of the file with the points, beside the hand-ins.
+// pointsFile is the name of the file with the points, beside the submissions.
 const pointsFile = "points.txt"
 
 // gradeFlags are the flags of `tabraft lab grade`.
 type gradeFlags struct {
-	points, example, table, column, similar, gradescope, linux, results, lab string
-	count, parallel                                                          int
-	time                                                                     time.Duration
-	tells                                                                    tells.Plan
-	exam, download                                                           bool
+	points, example, table, similar, gradescope, linux, results, lab string
+	count, parallel                                                  int
+	time                                                             time.Duration
+	tells                                                            tells.Plan
+	exam, download, plan                                             bool
+	fill                                                             grade.TableOptions
 }
 
 // labGrade is `tabraft lab grade`.
@@ -46,19 +46,25 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.StringVar(&f.example, "example", "",
 		"write points.txt into the folder, and end: "+
 			"for a `course`, 6.5840 or COS-418, or for a service, such as kvraft1")
+	flags.BoolVar(&f.plan, "plan", false, "print what would be graded and written, and end")
 	flags.IntVar(&f.count, "count", 0, "how many times to run each test, instead of what points.txt says")
-	flags.StringVar(&f.table, "table", "", "`file` with the table of Moodle or Canvas; a copy of it gets the marks")
-	flags.StringVar(&f.column, "column", "", "`name` of its column for the marks, or the beginning of it")
+	flags.StringVar(&f.table, "table", "",
+		"`file` with the platform's table or your own list, as CSV or .xlsx; a copy of it gets the grades")
+	flags.StringVar(&f.fill.Column, "column", "", "`name` of its column for the grades, or the beginning of it")
+	flags.StringVar(&f.fill.Sheet, "sheet", "", "`name` of its sheet, if it has several with such a column")
+	flags.Float64Var(&f.fill.Max, "max", 0, "the `grade` in that column for full points, instead of what the table says")
+	flags.BoolVar(&f.fill.Overwrite, "overwrite", false, "replace the grades that are in that column already")
+	flags.BoolVar(&f.download, "download", false, "let Go download the modules that submissions require")
 	flags.StringVar(&f.similar, "similar", "",
-		"also write the hand-ins into this `folder`, in the form that MOSS and JPlag compare")
+		"also write the submissions into this `folder`, in the form that MOSS and JPlag compare")
 	flags.BoolVar(&f.exam, "exam", false,
 		"write an exam for each person, with questions about the person's own Raft, to print, and end")
 	flags.StringVar(&f.gradescope, "gradescope", "", "write what Gradescope needs into this `folder`, to zip and upload, and end")
 	flags.StringVar(&f.linux, "linux", "", "`file` with tabraft for linux/amd64, for -gradescope on another system")
 	flags.StringVar(&f.results, "results", "",
-		"the folder is one hand-in: write its marks into this `file`, in the form of "+
+		"the folder is one submission: write its grade into this `file`, in the form of "+
 			"Gradescope, or of Classroom 50 where that runs this")
-	flags.DurationVar(&f.time, "time", grade.GradescopeTime, "how much `time` a hand-in has, for -gradescope and -results")
+	flags.DurationVar(&f.time, "time", grade.GradescopeTime, "how much `time` a submission has, for -gradescope and -results")
 	tellsFlag(flags, &f.tells)
 	flags.StringVar(&f.lab, "lab", "http://localhost:8080/lab/", "`address` of the lab's page, for the links that repeat a run")
 	flags.IntVar(&f.parallel, "parallel", f.parallel, "how many programs to run at the same time")
@@ -70,6 +76,14 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 }
 
 func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writer) error {
+	switch {
+	case f.plan && f.example+f.gradescope+f.results != "":
+		return errors.New("-plan does not go together with -example, -gradescope or -results")
+	case f.table == "" && f.fill != grade.TableOptions{}:
+		return errors.New("-column, -sheet, -max and -overwrite are about a table: name it with -table")
+	case !(f.fill.Max >= 0 && f.fill.Max <= 1e6):
+		return errors.New("-max is a number above 0")
+	}
 	if f.example != "" {
 		return f.writeExample(dir, stdout)
 	}
@@ -84,71 +98,49 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	if f.gradescope != "" {
 		return f.writeGradescope(cmp.Or(f.linux, program), points, text, stdout)
 	}
-	progress := newProgress(stderr)
 	o := grade.Options{
-		Points: points, Folder: filepath.Join(dir, grade.OutFolder), Host: []string{program}, Parallel: max(1, f.parallel), Lab: f.lab, Version: version(),
-		Tells: f.tells, Download: f.download,
-		Said: func(_ string, done, of int) { progress.show(done, of) },
+		Points: points, Folder: filepath.Join(dir, grade.OutFolder), Host: []string{program}, Parallel: max(1, f.parallel),
+		Lab: f.lab, Version: version(), Tells: f.tells, Download: f.download,
 	}
 	if f.results != "" {
 		ctx, stop := context.WithTimeout(ctx, f.time*9/10)
 		defer stop()
 		return grade.One(ctx, dir, f.results, o)
 	}
-	hands, err := grade.Find(dir)
-	if err != nil {
+	c := &gradedClass{gradeFlags: f, dir: dir, options: o, out: printable{stdout}}
+	if err := c.makePlan(ctx); err != nil || f.plan {
 		return err
 	}
+	progress := newProgress(stderr)
+	c.options.Said = func(_ string, done, of int) { progress.show(done, of) }
 	if f.exam {
-		return f.writeExams(ctx, hands, o, stdout)
+		defer progress.clear()
+		return f.writeExams(ctx, c.hands, c.options, c.out)
 	}
-	if f.table != "" {
-		// Marking takes hours, so a wrong table is refused before it. If it is stopped, no older marks stay to
-		// be uploaded by mistake.
-		if _, err := f.fill(nil); err != nil {
-			return err
-		}
-		if err := os.Remove(f.filled(dir)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
+	done := 0
+	c.options.Graded = func(m *grade.Marks) {
+		if done++; !progress.tty {
+			fmt.Fprintf(printable{stderr}, "graded %d of %d: %s\n", done, len(c.hands), m.Name)
 		}
 	}
-	fmt.Fprintf(stderr, "%d submissions, %d tests. The first one takes longer, because Go compiles its own packages.\n",
-		len(hands), len(points.Of))
-	all, stopped := grade.Grade(ctx, hands, o)
+	if err := c.removeUploads(); err != nil {
+		return err
+	}
+	all, stopped := grade.Grade(ctx, c.hands, c.options)
 	progress.clear()
 	if stopped != nil && !errors.Is(stopped, context.Canceled) {
 		return stopped
 	}
-	page := func(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
-	var finished []*grade.Submission
-	for i, m := range all {
-		if m != nil {
-			finished = append(finished, hands[i])
-		}
-	}
-	all = slices.DeleteFunc(all, func(m *grade.Marks) bool { return m == nil })
-	if err := grade.Write(dir, finished, all, o, page); err != nil {
+	if err := grade.Write(dir, c.hands, all, c.options, reportPage); err != nil {
 		return err
 	}
 	if stopped != nil {
-		return fmt.Errorf("stopped after %d of %d hand-ins; the same command goes on from there", len(all), len(hands))
+		return fmt.Errorf("stopped after %d of %d submissions; the same command goes on from there", done, len(c.hands))
 	}
-	if f.similar != "" {
-		if err := grade.WriteSimilar(f.similar, hands, points.Service); err != nil {
-			return err
-		}
-		fmt.Fprintf(stdout, "%s has the hand-ins, and in base what everybody was given. People judge.\n", f.similar)
-	}
-	tell(stdout, dir, all)
-	if f.tells != nil {
-		fmt.Fprintf(stdout, "%s has a page for each student. There stands: %s\n",
-			filepath.Join(dir, grade.OutFolder, grade.StudentsFolder), cmp.Or(f.tells.Words(time.Now()), "everything."))
-	}
-	if f.table != "" {
-		return f.fillTable(dir, all, stdout)
-	}
-	return nil
+	return c.finish(all)
 }
+
+func reportPage(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
 
 func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
 	runs := f.count
@@ -157,14 +149,18 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 	}
 	if needs := grade.GradescopeNeeds(points, runs); needs > f.time {
 		return fmt.Errorf("%d runs of each test take about %v there, and what has not run by then gets no points: give "+
-			"hand-ins more time in Gradescope's settings, at most 40 minutes, and say so here: -time 40m", runs, needs)
+			"submissions more time in Gradescope's settings, at most 40 minutes, and say so here: -time 40m", runs, needs)
 	}
 	if err := grade.WriteGradescope(f.gradescope, program, text, runs, f.time, f.tells); err != nil {
 		return err
 	}
 	if runs != points.Runs {
-		fmt.Fprintf(stdout, "Each test runs %d times there, not %d, since a hand-in has %v and half a processor. "+
+		fmt.Fprintf(stdout, "Each test runs %d times there, not %d, since a submission has %v and half a processor. "+
 			"-count sets another number.\n", runs, points.Runs, f.time)
+	}
+	if now := time.Now(); f.tells.At(now) != f.tells.At(now.AddDate(100, 0, 0)) {
+		fmt.Fprintln(stdout, "Gradescope keeps the results that it got at submission. "+
+			"On each day of -tells, press Regrade All Submissions there, or nothing more opens.")
 	}
 	fmt.Fprintf(stdout, "Zip the files in %s, not the folder itself, and upload the zip as the autograder.\n",
 		f.gradescope)
@@ -197,17 +193,6 @@ func (f *gradeFlags) writeExams(ctx context.Context, hands []*grade.Submission, 
 	return nil
 }
 
-// tell prints the marks.
-func tell(w io.Writer, dir string, all []*grade.Marks) {
-	for _, m := range all {
-		fmt.Fprintf(w, "%8s of %v  %s%s\n", fmt.Sprint(m.Points), m.Of, m.Name, strings.TrimRight("  "+grade.FirstLine(m.Why), " "))
-	}
-	for _, mistake := range grade.Mistakes(all) {
-		fmt.Fprintf(w, "%d of %d: %q\n", mistake.People, len(all), mistake.Rule)
-	}
-	fmt.Fprintf(w, "%s is the table; open %s in a browser.\n", filepath.Join(dir, grade.MarksFile), filepath.Join(dir, grade.OutFolder, "index.html"))
-}
-
 func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	text, err := grade.Example(f.example)
 	if err != nil {
@@ -227,13 +212,10 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 
 // readPoints reads points.txt. Without one, it is that of 6.5840.
 func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []byte, error) {
-	name := f.points
-	if name == "" {
-		name = filepath.Join(dir, pointsFile)
-	}
+	name := cmp.Or(f.points, filepath.Join(dir, pointsFile))
 	text, err := os.ReadFile(name)
 	if f.points == "" && f.results != "" {
-		err = os.ErrNotExist // in a hand-in it would be the student's
+		err = os.ErrNotExist // in a submission it would be the student's
 	}
 	if f.points == "" && errors.Is(err, os.ErrNotExist) {
 		fmt.Fprintf(stderr, "there is no %s: the 4 parts of 6.5840 count 25 points each; -example writes the file\n", name)
@@ -254,55 +236,4 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 		return nil, nil, fmt.Errorf("-count is from 1 to %d", grade.MaxRuns)
 	}
 	return points, text, nil
-}
-
-// fill returns the platform's table with the marks.
-func (f *gradeFlags) fill(all []*grade.Marks) (*grade.Filled, error) {
-	table, err := os.ReadFile(f.table)
-	if err != nil {
-		return nil, err
-	}
-	filled, err := grade.FillTable(table, f.column, all)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.table, err)
-	}
-	return filled, nil
-}
-
-// filled returns the name of the table with the marks.
-func (f *gradeFlags) filled(dir string) string {
-	return filepath.Join(dir, grade.OutFolder, filepath.Base(f.table))
-}
-
-// fillTable writes a copy of the platform's table with the marks.
-func (f *gradeFlags) fillTable(dir string, all []*grade.Marks, stdout io.Writer) error {
-	filled, err := f.fill(all)
-	if err != nil {
-		return err
-	}
-	name := f.filled(dir)
-	if err := os.WriteFile(name, filled.Table, 0o644); err != nil {
-		return err
-	}
-	fmt.Fprintf(stdout, "%s is your table with the marks, to upload.\n", name)
-	var untested []string
-	for _, m := range all {
-		if m.Why != "" {
-			untested = append(untested, m.Name)
-		}
-	}
-	for _, list := range []struct {
-		says   string
-		people []string
-	}{
-		{"These have 0 points, because their Raft cannot be read or built", untested},
-		{"Without a hand-in, and left as they were", filled.Missing},
-		{"Look at these yourself. They got no marks, since it is not certain which hand-in is theirs", filled.Doubts},
-		{"Not in the table", filled.Unknown},
-	} {
-		if len(list.people) > 0 {
-			fmt.Fprintf(stdout, "%s: %s.\n", list.says, strings.Join(list.people, "; "))
-		}
-	}
-	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
 )
 
@@ -51,5 +52,43 @@ func TestPointsInAHandInDoNotCount(t *testing.T) {
 	points, _, err := (&gradeFlags{results: "result.json"}).readPoints(dir, t.Output())
 	if err != nil || points.Most() != 100 {
 		t.Errorf("%+v, %v", points, err)
+	}
+}
+
+// classFolder returns a folder with one submission from Moodle, and more files.
+func classFolder(t *testing.T, more map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	more["Jane Doe_7_assignsubmission_file/notes.pdf"] = ""
+	must.Succeed(t, golang.WriteFiles(dir, more))
+	return dir
+}
+
+const worksheet = "Identifier,Full name,Grade,Maximum Grade\nParticipant 7,Jane Doe,3,50.00\n"
+
+func TestPlanSaysWhatItFoundAndWritesNothing(t *testing.T) {
+	dir := classFolder(t, map[string]string{"table.csv": worksheet, "stray.docx": ""})
+	status, out, errs := lab(t, "grade", "-plan", "-table", filepath.Join(dir, "table.csv"), dir)
+	for _, want := range []string{
+		"Found 1 submission", "Moodle", "Jane Doe (7): 0 points", "not used: notes.pdf", "nobody: stray.docx.",
+		`column "Grade", 50 for the full 100 points`, "-overwrite replaces them): Participant 7 Jane Doe (3)",
+	} {
+		if status != exitOK || !strings.Contains(out, want) {
+			t.Fatalf("%s%s\nwant %s", out, errs, want)
+		}
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 3 {
+		t.Error(entries, err)
+	}
+}
+
+func TestGradingChangesNoInput(t *testing.T) {
+	for name, want := range map[string]string{"marks/worksheet.csv": "worksheet-graded.csv", "marks.csv": "would be replaced"} {
+		dir := classFolder(t, map[string]string{name: worksheet})
+		table := filepath.Join(dir, filepath.FromSlash(name))
+		_, out, errs := lab(t, "grade", "-table", table, dir)
+		if text, err := os.ReadFile(table); err != nil || string(text) != worksheet || !strings.Contains(out+errs, want) {
+			t.Errorf("%s: %q, %v\n%s%s", name, text, err, out, errs)
+		}
 	}
 }

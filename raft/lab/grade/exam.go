@@ -62,8 +62,8 @@ func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.Ra
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	s, err := stage(h, filepath.Join(dir, "source"), "")
-	if err != nil {
+	s, _ := stage(h, filepath.Join(dir, "source"), "")
+	if s == nil {
 		return nil, nil // it has no Raft
 	}
 	w := &worker{grading: g, program: filepath.Join(dir, "submission.wasm"), timeouts: &timeouts{}}

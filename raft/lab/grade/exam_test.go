@@ -21,8 +21,8 @@ func TestExams(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, golang.WriteFiles(dir, sources))
 	hands := []*Submission{
-		{Name: "Ada", parts: []part{{at: dir, name: "."}}},
-		{Name: "Bob", parts: []part{{at: t.TempDir(), name: "."}}},
+		{Identity: Identity{Name: "Ada"}, parts: []part{{at: dir, name: "."}}},
+		{Identity: Identity{Name: "Bob"}, parts: []part{{at: t.TempDir(), name: "."}}},
 	}
 	sheets, others, err := Exams(t.Context(), hands, Options{Folder: t.TempDir(), Host: []string{os.Args[0]}, Parallel: 1})
 	if err != nil || !slices.Equal(others, []string{"Bob"}) || len(sheets) != 2 {

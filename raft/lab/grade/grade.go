@@ -1,15 +1,15 @@
 // Package grade turns a folder of submissions into grades: `tabraft lab grade`.
 //
-//	handins.go  who submitted what, as learning platforms write it into folders
-//	source.go   which Raft of a submission counts; build.go compiles it
-//	host.go     the sandbox process in which it runs; worker.go talks to it, and disk.go is its file system
-//	grade.go    all tests of all submissions, with what an earlier call has done
-//	runs.go     how often a test runs
-//	points.go   points.txt: what a test is worth
-//	write.go    the grades as files for people and platforms
-//	exam.go     questions for each person about runs of their own Raft
-//	shown.go    what students get to see
-//	table.go    the platform's own table; match.go finds whose grade belongs in each row
+//	submissions.go  who submitted what; platforms.go knows how learning platforms name files and folders
+//	source.go       which Raft of a submission counts; contents.go reads its archives, and build.go compiles it
+//	host.go         the sandbox process in which it runs; worker.go talks to it, and disk.go is its file system
+//	grade.go        all tests of all submissions, with what an earlier call has done
+//	runs.go         how often a test runs
+//	points.go       points.txt: what a test is worth
+//	write.go        the grades as files for people and platforms
+//	exam.go         questions for each person about runs of their own Raft
+//	shown.go        what students get to see; feedback.go packs it for a platform
+//	table.go        the platform's table: grid.go and xlsx.go read it, layout.go finds columns, match.go people
 //
 // Every submission runs the same tests with the same seeds. It is a WebAssembly program with one thread, and its clock
 // and its random numbers follow from the seed. So the same submission gets the same grade on every computer.
@@ -47,21 +47,15 @@ const (
 
 // Marks are the marks of one person.
 type Marks struct {
-	Name string `json:"name"`
-	ID   string `json:"id,omitempty"`
-	Late bool   `json:"late,omitempty"`
-	// Team has the names of several people who handed in together, if the platform says them.
-	Team []string `json:"team,omitempty"`
-	// Why says why the submission cannot be tested. Note says what people should know of it.
-	Why  string `json:"why,omitempty"`
-	Note string `json:"note,omitempty"`
-	// Decide is set if there is no grade, not even 0. It tells the teacher how to get one.
-	Decide string  `json:"decide,omitempty"`
+	Identity
+	Selection
 	Points float64 `json:"points"`
 	Of     float64 `json:"of"`
 	// Ours is how many points a service would have on tabraft's own Raft, if that is more.
 	Ours  float64 `json:"ours,omitempty"`
 	Tests []*Test `json:"tests"`
+	// Lines has the text of the lines that failures point to, by file and number, such as "your/raft/raft.go:12".
+	Lines map[string]string `json:"lines,omitempty"`
 	// Key is the same as long as the hand-in, the seeds and this program are the same.
 	Key string `json:"key,omitempty"`
 	// Link opens the hand-in in the lab's page, without a test.
@@ -82,23 +76,39 @@ type Test struct {
 	Failure *kit.Result `json:"failure,omitempty"`
 	Blame   *kit.Blame  `json:"blame,omitempty"`
 	Ours    int         `json:"ours,omitempty"`
+	// Beyond is the first run in which the lab found something beyond the course's test.
+	Beyond *kit.Result `json:"beyond,omitempty"`
 	// Untested says how the lab itself has failed in a run. Then the test has no result.
 	Untested string `json:"untested,omitempty"`
 	// Work is the estimated cost of the runs, and Close is set if one of them nearly ran out of time: see runs.go.
 	Work  time.Duration `json:"work,omitempty"`
 	Close bool          `json:"close,omitempty"`
 
-	part   byte
-	all    []kit.Result
-	silent bool // a run did not end in time
+	part     byte
+	findings bool // Points.Findings
+	all      []kit.Result
+	silent   bool // a run did not end in time
+}
+
+// failures returns how the test has failed, and what the lab found beyond it.
+func (t *Test) failures() (all []*suite.Failure) {
+	if t.Failure != nil && t.Failure.Failure != nil {
+		all = append(all, t.Failure.Failure)
+	}
+	if t.Beyond != nil && t.Beyond.Beyond != nil {
+		all = append(all, t.Beyond.Beyond)
+	}
+	return all
 }
 
 // Rule returns the sentence of the rule that was broken, or "".
 func (t *Test) Rule() string {
-	if t.Failure == nil || t.Failure.Failure.Finding == nil {
-		return ""
+	for _, f := range t.failures() {
+		if f.Finding != nil {
+			return f.Finding.Sentence
+		}
 	}
-	return t.Failure.Failure.Finding.Sentence
+	return ""
 }
 
 // Options are the settings of Grade.
@@ -233,7 +243,7 @@ type job struct {
 
 // person grades one submission.
 func (g *grading) person(ctx context.Context, h *Submission) (m *Marks, err error) {
-	m = &Marks{Name: h.Name, ID: h.ID, Late: h.Late, Team: h.Team, Of: g.Points.Most()}
+	m = &Marks{Identity: h.Identity, Of: g.Points.Most()}
 	j := &job{grading: g, marks: m, file: filepath.Join(g.Folder, folderOf(h), "marks.json")}
 	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
 		return nil, err
@@ -243,10 +253,8 @@ func (g *grading) person(ctx context.Context, h *Submission) (m *Marks, err erro
 	}
 	defer os.RemoveAll(j.dir)
 	g.ran(h.Name, 0)
-	if j.source, err = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); err != nil {
-		m.Why = err.Error()
-	} else {
-		m.Note, m.Key, m.Link = j.source.note, j.source.key+g.Points.key()+" "+g.Version, g.link(j.source)
+	if j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); j.source != nil {
+		m.Key, m.Link = j.source.key+g.Points.key()+" "+g.Version, g.link(j.source)
 		if err := j.test(ctx); err != nil {
 			return nil, err
 		}
@@ -296,7 +304,7 @@ func (j *job) test(ctx context.Context) error {
 	if err := j.blame(ctx); err != nil {
 		return err
 	}
-	twins.tests = m.Tests
+	twins.tests, m.Lines = m.Tests, j.source.lines(m.Tests)
 	return nil
 }
 
@@ -331,7 +339,7 @@ func (p *Points) tests(known []*Test) (all []*Test) {
 				t = *old
 			}
 		}
-		t.part = partOf(c)
+		t.part, t.findings = partOf(c), p.Findings
 		all = append(all, &t)
 	}
 	return all
@@ -416,6 +424,12 @@ func (t *Test) add(r kit.Result) {
 		t.Untested = cmp.Or(r.Why, "the lab has failed")
 		return
 	}
+	if found := r; r.Beyond != nil {
+		t.Beyond = cmp.Or(t.Beyond, &found)
+		if t.findings && r.Verdict == suite.Passed {
+			r.Verdict, r.Failure, r.Beyond = suite.Failed, r.Beyond, nil
+		}
+	}
 	t.Runs, t.all = t.Runs+1, append(t.all, r)
 	t.Work, t.Close = t.Work+work(r.Result), t.Close || closeCall(r.Result)
 	if r.Verdict == suite.Passed {
@@ -450,7 +464,7 @@ func (j *job) blame(ctx context.Context) error {
 			continue
 		}
 		if t.Blame = kit.Proven(*t.Failure); t.Blame == nil {
-			again, theirs[t.ID] = append(again, &Test{ID: t.ID}), t
+			again, theirs[t.ID] = append(again, &Test{ID: t.ID, findings: t.findings}), t
 		}
 	}
 	var err error

@@ -43,6 +43,14 @@ var ordinaryIO string
 
 type files map[string]string
 
+// found returns the submissions in a folder.
+func found(t *testing.T, dir string) []*Submission {
+	t.Helper()
+	download, err := Find(dir)
+	must.Succeed(t, err)
+	return download.Submissions
+}
+
 // with returns the files with a text replaced.
 func (f files) with(t *testing.T, old, new string) files {
 	t.Helper()
@@ -165,11 +173,10 @@ func handIns(t *testing.T, dir string) map[string]string {
 	put("Lab 3_ja_doe_attempt_2026-03-01-23-10-05.txt", "Name: Jane Doe (ja_doe)\r\nAssignment: Lab 3\r\n",
 		"Jane Doe", all)
 	put("Lab 3_4711_attempt_2026-03-01-23-10-05_raft.zip", r.zip(t), "4711", all)
-	// Several attempts: the last one counts.
+	// Several versions: the times of files decide nothing.
 	put("sam", files{"first.zip": wrong.zip(t), "second.zip": r.zip(t)}, "sam", all)
+	put("tina", files{"first.zip": r.zip(t), "second.zip": wrong.zip(t)}, "tina", "2 versions")
 	old := time.Now().Add(-time.Hour)
-	must.Succeed(t, os.Chtimes(filepath.Join(dir, "sam", "first.zip"), old, old))
-	put("tina", files{"first.zip": r.zip(t), "second.zip": wrong.zip(t)}, "tina", "0")
 	must.Succeed(t, os.Chtimes(filepath.Join(dir, "tina", "first.zip"), old, old))
 	// The course's own files are ours, whatever was handed in.
 	put("ugo", r.and("labrpc/labrpc.go", "package labrpc // nothing is ever lost").and("raft_test.go", "package raft\nfunc TestNothing() {}"), "ugo", all)
@@ -197,6 +204,16 @@ func init() {
 	}
 }
 `), "Äsop", all)
+	put("Åsa", r.and("timeouts.json", "{}").and("timeouts.go", `package raft
+
+import "os"
+
+func init() {
+	if text, err := os.ReadFile("timeouts.json"); string(text) != "{}" {
+		panic(err)
+	}
+}
+`), "Åsa", all)
 	// Files, standard streams and a profiler do not matter.
 	put("Ägir", r.and("log.go", ordinaryIO), "Ägir", all)
 	put("Öyvind", wrong.and("forge.go", `package raft
@@ -220,8 +237,7 @@ func TestComputerThatCannotBuild(t *testing.T) {
 	must.Succeed(t, golang.WriteFiles(dir, files{
 		"kim/raft.go": "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n",
 	}))
-	hands, err := Find(dir)
-	must.Succeed(t, err)
+	hands := found(t, dir)
 	for setting, value := range map[string]string{"GOCACHE": "off", "PATH": ""} {
 		t.Run(setting, func(t *testing.T) {
 			t.Setenv(setting, value)
@@ -239,8 +255,8 @@ func TestHandIns(t *testing.T) {
 	tier.Lab(t)
 	dir := t.TempDir()
 	want := handIns(t, dir)
-	hands, err := Find(dir)
-	must.Succeed(t, err)
+	hands := found(t, dir)
+	must.Succeed(t, ReadChoices([]byte("sam: second.zip\n"), hands))
 	points, err := ParsePoints([]byte("runs 1\nreliable 100\nInitialElection 5\nReElection 5\n"))
 	must.Succeed(t, err)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: []string{os.Args[0]}, Parallel: 2, Lab: "http://localhost:8080/lab/"}
@@ -300,12 +316,15 @@ func written(t *testing.T, dir string, hands []*Submission, all []*Marks, o Opti
 	}
 	table, err := csv.NewReader(strings.NewReader(read(MarksFile))).ReadAll()
 	if err != nil || len(table) != len(hands)+1 ||
-		strings.Join(table[0], " ") != "name points of InitialElection3A ReElection3A note" {
+		strings.Join(table[0], " ") != "name points of InitialElection3A ReElection3A note id beyond the course" {
 		t.Errorf("%v\n%v", err, table)
 	}
 	for _, row := range table[1:] {
 		if strings.HasSuffix(row[0], "leo") && row[0] != "'=leo" {
 			t.Errorf("a spreadsheet would compute %s", row[0])
+		}
+		if note := row[5]; (row[1] == "0" || row[1] == "") && note == "" || (row[1] == "") != strings.HasPrefix(note, "no grade") {
+			t.Errorf("%s has %q points, and the note %q", row[0], row[1], note)
 		}
 	}
 	var gradescope struct {

@@ -144,7 +144,7 @@ func One(ctx context.Context, dir, results string, o Options) error {
 		return replace(results, text)
 	}
 	o.Folder, o.Saved = temp, write
-	h := &Submission{Name: "hand-in", parts: []part{{at: dir, name: ".", when: time.Now()}}}
+	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{at: dir, name: "."}}}
 	all, err := Grade(ctx, []*Submission{h}, o)
 	switch {
 	case err == nil:

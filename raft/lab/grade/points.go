@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/suite"
@@ -34,15 +35,18 @@ type Points struct {
 	// Reliable is the share of the runs, from 0 to 1, that must pass for a test to count. If it is 0,
 	// each run that passes gives its share of the test's points.
 	Reliable float64
+	// Findings makes a run fail if the lab finds something in it beyond the course's test.
+	Findings bool
 	// Of has the points of each test by its ID. Other tests do not run.
 	Of map[string]float64
 }
 
 // head begins each example.
-const head = `# The marks of %s. Change what you like.
+const head = `# The points of %s. Change what you like.
 
 runs auto      # up to 20 of each test, fewer while they agree. A number, such as 20: always that many
 reliable 95%%   # a test counts if at least 95%% of its runs pass. 0%%: each run gives its share
+findings shown # what the lab finds beyond the course's tests costs nothing. count: such a run fails
 `
 
 // ofServices are the next lines of the examples for services.
@@ -141,44 +145,50 @@ func Example(of string) (string, error) {
 
 // ParsePoints reads points.txt. Its errors name the line.
 func ParsePoints(file []byte) (*Points, error) {
-	text, err := input.Text(file)
+	lines, err := readPointsLines(file)
 	if err != nil {
 		return nil, err
 	}
 	p := &Points{Runs: 20, Adaptive: true, Reliable: 0.95, Of: map[string]float64{}}
-	var lines [][]string // the words of each
-	for line := range strings.Lines(text) {
-		line, _, _ = strings.Cut(line, "#")
-		lines = append(lines, strings.Fields(strings.ReplaceAll(strings.ReplaceAll(line, ":", " "), "=", " ")))
+	for len(lines) > 0 && lines[0].isTitle(p) {
+		lines = lines[1:]
 	}
-	parts := map[byte]float64{}
-	set := func(name, value string) error { return p.set(name, value, parts) }
-	// Which tests there are follows from the settings.
-	for _, take := range []func(name, value string) error{p.setting, set} {
-		for n, words := range lines {
-			if len(words) == 0 {
+	parts, seen := map[byte]float64{}, map[string]int{} // the line of each setting, part and test
+	for _, settings := range []bool{true, false} {      // which tests there are follows from the settings
+		for _, l := range lines {
+			if isSetting(l.name) != settings {
 				continue
 			}
-			err := errors.New("write a name and a number, such as: 3A 25")
-			if len(words) == 2 {
-				err = take(words[0], words[1])
+			key := strings.ToLower(l.name)
+			switch {
+			case l.value == "" || strings.Contains(l.value, " "):
+				err = errors.New("write a name and a number, such as: 3A 25. A comment begins with #")
+			case settings:
+				err = p.setting(key, l.value)
+			default:
+				key, err = p.set(l.name, l.value, parts)
 			}
-			if errors.Is(err, errTaken) {
-				lines[n] = nil
-			} else if err != nil {
-				return nil, fmt.Errorf("line %d, %q: %w", n+1, strings.Join(words, " "), err)
+			if err == nil && seen[key] > 0 {
+				err = fmt.Errorf("line %d has set this already; delete one of the two", seen[key])
+			}
+			if seen[key] = l.number; err != nil {
+				return nil, fmt.Errorf("line %d, %q: %w", l.number, l.text, err)
 			}
 		}
 	}
-	for part, points := range parts {
+	for _, part := range slices.Sorted(maps.Keys(parts)) {
 		var open []string // the tests of the part without a line of their own
 		for _, c := range p.Cases() {
 			if _, own := p.Of[c.ID()]; partOf(c) == part && !own {
 				open = append(open, c.ID())
 			}
 		}
+		if len(open) == 0 && parts[part] > 0 {
+			return nil, fmt.Errorf("line %d: each test of part %c has a line of its own, so none is left to share these points",
+				seen[string(part)], part)
+		}
 		for _, id := range open {
-			p.Of[id] = points / float64(len(open))
+			p.Of[id] = parts[part] / float64(len(open))
 		}
 	}
 	if p.Service != "" {
@@ -190,12 +200,14 @@ func ParsePoints(file []byte) (*Points, error) {
 	return p, nil
 }
 
-// errTaken means that a line is a setting, and no test.
-var errTaken = errors.New("a setting")
+func isSetting(name string) bool {
+	return slices.Contains([]string{"service", "year", "raft", "runs", "reliable", "findings"}, strings.ToLower(name))
+}
 
-// setting takes a line if it is a setting.
+// setting takes the line of a setting.
 func (p *Points) setting(name, value string) error {
-	switch strings.ToLower(name) {
+	value = strings.ToLower(value)
+	switch name {
 	case "service":
 		p.Service = course.Kind(value)
 		if len(p.Cases()) == 0 {
@@ -213,48 +225,42 @@ func (p *Points) setting(name, value string) error {
 		if p.Ours = value == "ours"; !p.Ours && value != "theirs" {
 			return errors.New("raft is theirs or ours")
 		}
-	case "runs", "reliable":
-		if strings.EqualFold(name, "runs") {
-			if p.Adaptive = strings.EqualFold(value, "auto"); p.Adaptive {
-				break
-			}
+	case "findings":
+		if p.Findings = value == "count"; !p.Findings && value != "shown" {
+			return errors.New("findings is shown or count")
 		}
+	case "runs":
+		if p.Adaptive = value == "auto"; p.Adaptive {
+			break
+		}
+		p.Runs, _ = strconv.Atoi(wholeNumber.ReplaceAllString(value, "$1"))
+		if p.Runs < 1 || p.Runs > MaxRuns {
+			return fmt.Errorf("runs is auto, or a whole number from 1 to %d", MaxRuns)
+		}
+	case "reliable":
 		x, percent, err := parseNumber(value)
 		if err != nil {
 			return err
 		}
-		if err := p.repeat(strings.ToLower(name), x, percent); err != nil {
-			return err
+		if percent || x > 1 {
+			x /= 100
 		}
-	default:
-		return nil
+		if p.Reliable = x; x > 1 {
+			return errors.New("reliable is at most 100%")
+		}
 	}
-	return errTaken
+	return nil
 }
+
+// wholeNumber matches one as spreadsheets may write it. With three zeros it could be a thousand.
+var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
 
 func parseNumber(value string) (x float64, percent bool, err error) {
 	number, percent := strings.CutSuffix(strings.ReplaceAll(value, ",", "."), "%")
-	if x, err = strconv.ParseFloat(number, 64); err != nil || x < 0 || x > 1e6 {
+	if x, err = strconv.ParseFloat(number, 64); err != nil || !(x >= 0 && x <= 1e6) {
 		return 0, percent, fmt.Errorf("%q is not a number from 0 on", value)
 	}
 	return x, percent, nil
-}
-
-// repeat sets how often a test runs, or how often it must pass.
-func (p *Points) repeat(name string, x float64, percent bool) error {
-	if name == "runs" {
-		if p.Runs = int(x); float64(p.Runs) != x || p.Runs < 1 || p.Runs > MaxRuns {
-			return fmt.Errorf("runs is a whole number from 1 to %d", MaxRuns)
-		}
-		return nil
-	}
-	if percent || x > 1 {
-		x /= 100
-	}
-	if p.Reliable = x; x > 1 {
-		return errors.New("reliable is at most 100%")
-	}
-	return nil
 }
 
 // Cases returns the tests that can have points.
@@ -275,6 +281,9 @@ func (p *Points) key() (key string) {
 	}
 	if p.Adaptive {
 		key += " auto"
+	}
+	if p.Findings {
+		key += " findings"
 	}
 	return key
 }
@@ -297,24 +306,26 @@ func partOf(c suite.Case) byte {
 	return c.Part
 }
 
-// set takes the line of a part or a test. parts gets the points of a part.
-func (p *Points) set(name, value string, parts map[byte]float64) error {
+// set takes the line of a part or a test, and returns the part's letter or the test's ID. parts gets the points of a part.
+func (p *Points) set(name, value string, parts map[byte]float64) (string, error) {
 	x, _, err := parseNumber(value)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if part := strings.ToUpper(strings.TrimLeft(name, "12345")); len(part) == 1 &&
 		slices.ContainsFunc(p.Cases(), func(c suite.Case) bool { return partOf(c) == part[0] }) {
 		parts[part[0]] = x
-		return nil
+		return part, nil
 	}
-	c, err := suite.FindIn(p.Cases(), name)
+	c, err := p.find(name)
 	if err != nil {
-		return fmt.Errorf("there is no test or part %q", name)
+		return "", fmt.Errorf("there is no test or part %q", name)
 	}
 	p.Of[c.ID()] = x
-	return nil
+	return c.ID(), nil
 }
+
+func (p *Points) find(name string) (suite.Case, error) { return suite.FindIn(p.Cases(), name) }
 
 // Worth returns the points for a test of which some runs have passed.
 func (p *Points) Worth(test string, passed, runs int) float64 {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/suite"
 	"tabraft/raft/must"
 )
 
@@ -38,9 +40,40 @@ func TestPoints(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "no test has points", "3A": `line 1, "3A"`, "3A 1\n3E 1": `line 2, "3E 1": there is no test or part`, "3A -1": "not a number",
 		"runs 0\n3A 1": "from 1 to", "reliable 101\n3A 1": "at most 100%", "3A ten": `"ten" is not a number`,
+		"TestReElection3A 10\nReElection 5": "line 1 has set this already", "3A 1\n2a 2": "line 1 has set", "3A NaN": "not a number",
+		"Test ReElection 10\n3B 1": "line 1", "ReElektion 10\n3B 1": "no test or part", "runs 1,000\n3A 1": "whole number",
+		"3A 5\nInitialElection 1\nReElection 1\nManyElections 1": "none is left",
 	} {
 		if _, err := ParsePoints([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestPointsAsPeopleSaveThem(t *testing.T) {
+	for _, file := range []string{
+		"reliable 90 %\nTestFigure8\u00a07.5 points # f\u00fcr alle\n",
+		"Points for the Raft lab\r\n\r\nTest;Points\r\nreliable;0,9\r\nTestFigure8;7,5;;\r\n# f\xfcr alle\r\n",
+		"sep=,\n\"reliable\",\"90%\"\nTestFigure8,7.5\n",
+		wide("90%\treliable\n7.5\tFigure8\n"),
+		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
+	} {
+		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.Of) != 1 || p.Of["Figure82C"] != 7.5 {
+			t.Errorf("%.80q: %+v, %v", file, p, err)
+		}
+	}
+}
+
+func TestFindingsCostPointsOnlyIfAsked(t *testing.T) {
+	for setting, want := range map[string]float64{"": 1, "findings count": 0} {
+		p, err := ParsePoints([]byte(setting + "\nReElection 1"))
+		must.Succeed(t, err)
+		m := &Marks{Tests: p.tests(nil)}
+		m.Tests[0].add(kit.Result{Result: suite.Result{Verdict: suite.Passed, Beyond: &suite.Failure{Message: "odd"}}})
+		p.mark(m)
+		table, err := Table([]*Marks{m})
+		if err != nil || m.Points != want || !strings.HasSuffix(string(table), ",Suspected: odd\n") {
+			t.Errorf("%q: %s, %v", setting, table, err)
 		}
 	}
 }

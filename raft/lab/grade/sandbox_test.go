@@ -26,8 +26,7 @@ func textbookFiles(t *testing.T) files {
 // gradeFolder grades the submissions in a folder by one run of one test.
 func gradeFolder(t *testing.T, dir string, o Options) []*Marks {
 	t.Helper()
-	hands, err := Find(dir)
-	must.Succeed(t, err)
+	hands := found(t, dir)
 	o.Points = &Points{Runs: 1, Reliable: 1, Of: map[string]float64{"InitialElection2A": 1}}
 	o.Folder, o.Host = t.TempDir(), os.Args[:1]
 	all, err := Grade(t.Context(), hands, o)
@@ -64,8 +63,7 @@ func TestEndlessLoopHoldsUpNobody(t *testing.T) {
 	dir, right := t.TempDir(), textbookFiles(t)
 	must.Succeed(t, golang.WriteFiles(dir, right.with(t, "func Make(", "func init() { for {} }\n\nfunc Make(").below("a")))
 	must.Succeed(t, golang.WriteFiles(dir, right.below("b")))
-	hands, err := Find(dir)
-	must.Succeed(t, err)
+	hands := found(t, dir)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	all, _ := Grade(ctx, hands, Options{

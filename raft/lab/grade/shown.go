@@ -3,6 +3,7 @@ package grade
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"tabraft/raft/lab/kit"
@@ -16,22 +17,32 @@ const StudentsFolder = "for-students"
 
 // shown returns what a person gets at a step. Compilers' errors are always part of it: they are about no run.
 func (m *Marks) shown(step tells.Step) *Marks {
-	if step.Has(tells.Everything) {
-		return m
-	}
 	cut := *m
-	cut.Key, cut.Link, cut.Tests = "", "", nil // the page behind the link says everything
+	if m.Decide != "" {
+		cut.Decide = "your teacher will decide"
+	}
+	if step.Has(tells.Everything) {
+		return &cut
+	}
+	cut.Key, cut.Link, cut.Tests, cut.Lines = "", "", nil, nil // the page behind the link says everything
+	run := func(r *kit.Result) *kit.Result {
+		if r == nil || !step.Has(tells.Seed) {
+			return nil
+		}
+		return &kit.Result{Result: step.Cut(r.Result), Output: r.Output}
+	}
+	if slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }) { // the reason is about a run
+		cut.Why = "a test could not be run"
+	}
 	if !step.Has(tells.Rule) {
 		cut.Ours = 0
 	}
 	for _, t := range m.Tests {
-		own := *t
-		own.Failure = nil
-		if !step.Has(tells.Rule) {
-			own.Blame, own.Ours = nil, 0
-		}
-		if t.Failure != nil && step.Has(tells.Seed) {
-			own.Failure = &kit.Result{Result: step.Cut(t.Failure.Result), Output: t.Failure.Output}
+		// Only what is open is copied, so a new field of a test is closed at first.
+		own := Test{ID: t.ID, Name: t.Name, Title: t.Title, Runs: t.Runs, Passed: t.Passed, Points: t.Points, Of: t.Of}
+		own.Failure, own.Beyond = run(t.Failure), run(t.Beyond)
+		if step.Has(tells.Rule) {
+			own.Blame, own.Ours = t.Blame, t.Ours
 		}
 		cut.Tests = append(cut.Tests, &own)
 	}
@@ -44,10 +55,15 @@ func (o Options) forStudent(m *Marks) (shown *Marks, closed string) {
 	return m.shown(o.Tells.At(now)), o.Tells.Words(now)
 }
 
+// studentReport returns what the page for a student shows.
+func (o Options) studentReport(m *Marks) Report {
+	shown, closed := o.forStudent(m)
+	return Report{Title: m.Name, People: []*Marks{shown}, Closed: closed}
+}
+
 // writeForStudent writes a person's page for the person.
 func (o Options) writeForStudent(folder string, m *Marks, page func(any) ([]byte, error)) error {
-	shown, closed := o.forStudent(m)
-	text, err := page(Report{Title: m.Name, People: []*Marks{shown}, Closed: closed})
+	text, err := page(o.studentReport(m))
 	if err != nil {
 		return err
 	}

@@ -26,10 +26,10 @@ func TestClosedIsNotInFilesForStudents(t *testing.T) {
 	run := kit.Result{Output: "my own line", Result: suite.Result{
 		Test: "Backup2B", Seed: 7, Verdict: suite.Failed, Failure: &failure}}
 	o := Options{Folder: t.TempDir(), Tells: plan}
-	all := []*Marks{{Name: "Ada", Link: "http://localhost/lab/#work=secret", Tests: []*Test{
+	all := []*Marks{{Identity: Identity{Name: "Ada"}, Link: "http://localhost/lab/#work=secret", Tests: []*Test{
 		{ID: "Backup2B", Name: "Backup3B", Of: 5, Runs: 2, Passed: 1, Failure: &run}}}}
 	must.Succeed(t, os.Mkdir(filepath.Join(o.Folder, "Ada"), 0o755))
-	must.Succeed(t, Write(t.TempDir(), []*Submission{{Name: "Ada"}}, all, o, json.Marshal))
+	must.Succeed(t, Write(t.TempDir(), []*Submission{{Identity: Identity{Name: "Ada"}}}, all, o, json.Marshal))
 	students := 0
 	err = fs.WalkDir(os.DirFS(o.Folder), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasPrefix(name, StudentsFolder) && d.Name() != "results.json" {

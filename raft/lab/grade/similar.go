@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/course"
@@ -40,9 +41,9 @@ func WriteSimilar(dir string, hands []*Submission, service course.Kind) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	for _, h := range hands {
-		s, err := stage(h, filepath.Join(temp, "source"), service)
-		if err != nil {
+	for i, h := range hands {
+		s, _ := stage(h, filepath.Join(temp, strconv.Itoa(i)), service)
+		if s == nil {
 			continue // the marks say why
 		}
 		if err := golang.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), s.files); err != nil {

@@ -11,219 +11,443 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
+	"testing/fstest"
+	"unicode"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/suite/golang"
 )
 
-// source.go: chooses what counts of a submission. Only Go files are read, and no links
-// are followed: they could lead to the hand-ins of others.
+// source.go: chooses which Raft of a submission counts. The times of files say nothing, because Git and archivers set
+// them as they like. So if names and attempts leave a doubt, there is no grade until the teacher has chosen.
+
+// ChoicesFile is the file beside the submissions in which the teacher chooses: see ReadChoices.
+const ChoicesFile = "choices.txt"
+
+// A Selection says what counts of a submission.
+type Selection struct {
+	// Source is the path of the Raft or service in the submission, and Note says why it is that one.
+	Source string `json:"source,omitempty"`
+	Note   string `json:"note,omitempty"`
+	// Unused has the files and folders that were submitted and do not count.
+	Unused []string `json:"unused,omitempty"`
+	// Why says why the submission cannot be tested.
+	Why string `json:"why,omitempty"`
+	// Decide is set if there is no grade, not even 0. It tells the teacher how to get one.
+	Decide string `json:"decide,omitempty"`
+}
 
 // staged is the Raft that counts, or the service.
 type staged struct {
-	at    string            // its folder, in a copy
-	note  string            // says which attempt it is, if there are several
+	top   string            // a copy of the Go files that came together with it
+	at    string            // its folder, in that copy
 	key   string            // a hash of its files
-	files map[string]string // the student's own files
+	files map[string]string // the student's own Go files
 	data  map[string]string // other files that they name, for the working directory
 }
 
-// attempt is one of the Rafts of a person.
-type attempt struct {
-	name string // as the person sees it
-	at   string // in the copy
-	when time.Time
+// A candidate is one of the Rafts of a submission.
+type candidate struct {
+	*tree
+	folder string
+	// If several files of the folder have a Make, file is one of them, and rivals are the others.
+	file   string
+	rivals []string
 }
 
-const (
-	// maxFiles bounds the Go files that are read of a person.
-	maxFiles = 20_000
-	// maxBytes bounds their size together, and that of an archive.
-	maxBytes = 64 << 20
-)
+// name returns the path of the candidate in the submission.
+func (c candidate) name() string { return path.Join(c.prefix, c.folder, c.file) }
 
-// stage copies a person's files to dir, which it empties first, and chooses the Raft that counts: the
-// newest one. If service is not empty, it chooses a service of this kind.
-func stage(h *Submission, dir string, service course.Kind) (*staged, error) {
-	if err := os.RemoveAll(dir); err != nil {
-		return nil, err
-	}
-	c := &copying{to: dir}
-	for _, p := range h.parts {
-		if err := c.add(p.at, p.name, p.when); err != nil {
-			return nil, err
-		}
-	}
-	all, err := c.attempts(service)
+// maxCandidates bounds the Rafts of a submission that are compared and named.
+const maxCandidates = 12
+
+// Select says what would be graded of a submission.
+func Select(s *Submission, service course.Kind) (Selection, error) {
+	temp, err := os.MkdirTemp("", "tabraft-plan-")
 	if err != nil {
-		return nil, err
+		return Selection{}, err
 	}
-	what := "Rafts"
-	if service != "" {
-		what = "services"
+	defer os.RemoveAll(temp)
+	_, selection := stage(s, temp, service)
+	return selection, nil
+}
+
+// stage copies the Raft that counts to a folder below dir. If service is not empty, it chooses a service of this kind.
+// The first result is nil if nothing can be tested.
+func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) {
+	if len(s.parts) == 0 {
+		return nil, Selection{Why: "its folder is missing from the download", Decide: "download the submissions again"}
 	}
-	last := all[len(all)-1]
-	s := &staged{at: last.at}
-	if len(all) > 1 {
-		if before := all[len(all)-2]; before.when.Equal(last.when) {
-			return nil, fmt.Errorf("there are %d %s of the same time, %s and %s: keep the one that counts",
-				len(all), what, before.name, last.name)
+	c, err := readContents(s)
+	if err != nil {
+		return nil, Selection{Why: "it cannot be read: " + err.Error(), Decide: "repair the submission, and grade again"}
+	}
+	ch := &chooser{contents: c, submission: s, dir: dir, service: service, copies: map[string]*staged{}}
+	all := ch.candidates()
+	if len(all) == 0 {
+		return nil, ch.nothing()
+	}
+	chosen, selection := ch.choose(all)
+	if selection.Decide != "" {
+		return nil, selection
+	}
+	selection.Source = chosen.name()
+	copied, err := ch.copy(chosen)
+	if err != nil {
+		selection.Why = strings.ReplaceAll(err.Error(), copied.at+": ", "")
+		if errors.Is(err, errNotCopied) {
+			selection.Decide = "repair the names of its files, and grade again"
 		}
-		s.note = fmt.Sprintf("the last of %d %s counts: %s, of %s",
-			len(all), what, last.name, last.when.Format("2 January 15:04"))
+		return nil, selection
+	}
+	selection.Unused = ch.unused(chosen, copied, all)
+	return copied, selection
+}
+
+type chooser struct {
+	*contents
+	submission *Submission
+	dir        string
+	service    course.Kind
+	copies     map[string]*staged // by the name of the candidate
+}
+
+// candidates returns the Rafts of the submission, or its services.
+func (ch *chooser) candidates() (all []candidate) {
+	for _, t := range ch.trees {
+		if ch.service != "" {
+			for _, folder := range student.Services(t.files, ch.service) {
+				all = append(all, candidate{tree: t, folder: folder})
+			}
+			continue
+		}
+		folders := map[string]fstest.MapFS{}
+		for name, file := range t.files {
+			if folders[path.Dir(name)] == nil {
+				folders[path.Dir(name)] = fstest.MapFS{}
+			}
+			folders[path.Dir(name)][name] = file
+		}
+		for _, folder := range slices.Sorted(maps.Keys(folders)) {
+			all = append(all, raftsIn(t, folder, folders[folder])...)
+		}
+	}
+	return all
+}
+
+var ignoredByGo = regexp.MustCompile(`(?m)^//(go:build| \+build) `)
+
+// raftsIn returns the Rafts in a folder, given its files.
+func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
+	var makers []string
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		text, base := files[name].Data, path.Base(name)
+		if declaresMake.Match(text) && looksLikeRaft(text) && !ignoredByGo.Match(text) &&
+			!strings.HasSuffix(base, "_test.go") && !strings.HasPrefix(base, "_") {
+			makers = append(makers, base)
+		}
+	}
+	if len(makers) < 2 {
+		// A Raft that Rafts cannot read still counts, so that its note has the true reason.
+		if found, _ := student.Rafts(files); len(found)+len(makers) > 0 {
+			all = append(all, candidate{tree: t, folder: folder})
+		}
+		return all
+	}
+	for i, file := range makers {
+		all = append(all, candidate{t, folder, file, slices.Delete(slices.Clone(makers), i, i+1)})
+	}
+	return all
+}
+
+// nothing explains a submission without a Raft.
+func (ch *chooser) nothing() Selection {
+	s := Selection{Why: student.ErrNoRaft.Error(), Unused: collapse(ch.names, nil)}
+	if ch.service != "" {
+		s.Why = fmt.Sprintf("there is no package like the course's %s", ch.service)
+	}
+	only := func(file string) bool { return len(ch.names) == 1 && path.Base(ch.names[0]) == file }
+	switch {
+	case len(ch.misnamed) > 0:
+		s.Why = fmt.Sprintf("%s seems to hold the code, but is neither a Go file nor an archive", ch.misnamed[0])
+		s.Decide = "save its code as raft.go, or give an archive its extension, and grade again"
+	case len(ch.unreadable) > 0:
+		u := ch.unreadable[max(0, slices.IndexFunc(ch.unreadable, func(u unreadable) bool { return u.mayHoldCode }))]
+		s.Why = fmt.Sprintf("%s cannot be read: %v", u.name, u.why)
+		if u.mayHoldCode || u.why == errLink {
+			s.Decide = "put the files that it stands for in its place, and grade again"
+		}
+	case only("link.html"):
+		s.Why = "only a link was submitted, no files"
+	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.parts[0].receipt:
+		s.Why = "only a text was submitted, no files"
+	case len(ch.names) == 0:
+		s.Why = "the submission is empty"
+	}
+	return s
+}
+
+// choose returns the candidate that counts, or a Selection with Decide.
+func (ch *chooser) choose(all []candidate) (candidate, Selection) {
+	if choice := ch.submission.Choice; choice != "" {
+		i := slices.IndexFunc(all, func(c candidate) bool { return samePath(c.name(), choice) })
+		if i < 0 {
+			return ch.undecided(fmt.Sprintf("%s names %s, where there is nothing to grade", ChoicesFile, choice), all)
+		}
+		return all[i], Selection{Note: fmt.Sprintf("%s chooses %s", ChoicesFile, all[i].name())}
+	}
+	var notes []string
+	last := ch.attempts[len(ch.attempts)-1]
+	left := slices.DeleteFunc(slices.Clone(all), func(c candidate) bool { return c.attempt != last })
+	if len(left) == 0 {
+		return ch.undecided(fmt.Sprintf("the last attempt, %s, has nothing to grade, but an earlier one has", last), all)
+	}
+	if len(ch.attempts) > 1 {
+		notes = append(notes, fmt.Sprintf("the last of %d attempts counts, %s", len(ch.attempts), last))
+	}
+	for _, u := range ch.unreadable {
+		if u.attempt == last && u.mayHoldCode && !isBackup(u.name, nil) && !strings.Contains(u.name, "log") {
+			return ch.undecided(fmt.Sprintf("%s may hold another version, but cannot be read: %v", u.name, u.why), all)
+		}
+	}
+	if current := withoutBackups(left); len(current) < len(left) {
+		left = current
+		notes = append(notes, left[0].name()+" counts, because the others are named like backups")
+	}
+	if len(left) > maxCandidates || slices.ContainsFunc(left[1:], func(c candidate) bool { return !ch.same(c, left[0]) }) {
+		return ch.undecided(fmt.Sprintf("it has %d versions that could count", len(left)), all)
+	}
+	return left[0], Selection{Note: strings.Join(notes, "; ")}
+}
+
+func samePath(a, b string) bool { return entryName(a) == entryName(b) }
+
+func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection) {
+	advice := fmt.Sprintf("put one of these lines into %s beside the submissions:", ChoicesFile)
+	for _, c := range all[:min(len(all), maxCandidates)] {
+		advice += "\n" + folderOf(ch.submission) + ": " + c.name()
+	}
+	var names []string
+	for _, c := range all[:min(len(all), maxCandidates)] {
+		names = append(names, c.name())
+	}
+	return candidate{}, Selection{Why: why + " (found: " + strings.Join(names, ", ") + ")", Decide: advice}
+}
+
+// backupWords are the words with which people name what is not their final version.
+var backupWords = []string{"old", "bak", "backup", "backups", "copy", "kopie", "orig", "original", "skeleton", "vendor"}
+
+// pathWords returns the words of a path, in lower case and without "raft" around them.
+func pathWords(name string) (all []string) {
+	for word := range strings.FieldsFuncSeq(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
+		all = append(all, strings.TrimPrefix(strings.TrimSuffix(word, "raft"), "raft"))
+	}
+	return all
+}
+
+// isBackup reports whether a path has a word of backups that is not in common.
+func isBackup(name string, common []string) bool {
+	return slices.ContainsFunc(pathWords(name), func(word string) bool {
+		return slices.Contains(backupWords, word) && !slices.Contains(common, word)
+	})
+}
+
+// withoutBackups leaves out the candidates that are named like backups, unless all are.
+func withoutBackups(all []candidate) []candidate {
+	common := pathWords(all[0].name())
+	for _, c := range all {
+		own := pathWords(c.name())
+		common = slices.DeleteFunc(common, func(word string) bool { return !slices.Contains(own, word) })
+	}
+	current := slices.DeleteFunc(slices.Clone(all), func(c candidate) bool { return isBackup(c.name(), common) })
+	if len(current) == 0 {
+		return all
+	}
+	return current
+}
+
+// same reports whether two candidates have the same code.
+func (ch *chooser) same(a, b candidate) bool {
+	one, err := ch.copy(a)
+	other, otherErr := ch.copy(b)
+	return err == nil && otherErr == nil && one.key == other.key
+}
+
+var errNotCopied = errors.New("its files cannot be copied")
+
+// copy writes a candidate's tree into a new folder. Even with an error, the result has that folder.
+func (ch *chooser) copy(c candidate) (*staged, error) {
+	if s := ch.copies[c.name()]; s != nil && s.key != "" {
+		return s, nil
+	}
+	top := filepath.Join(ch.dir, strconv.Itoa(len(ch.copies)))
+	s := &staged{top: top, at: filepath.Join(top, filepath.FromSlash(c.folder)), data: map[string]string{}}
+	ch.copies[c.name()] = s
+	files := map[string]string{}
+	for name, file := range c.files {
+		if path.Dir(name) != c.folder || !slices.Contains(c.rivals, path.Base(name)) {
+			files[name] = string(file.Data)
+		}
+	}
+	err := golang.WriteFiles(top, files)
+	if err != nil {
+		return s, fmt.Errorf("%w: %w", errNotCopied, err)
 	}
 	if s.files, err = kit.Files(s.at); err != nil {
-		return nil, err
+		return s, err
+	}
+	code := strings.Join(slices.Collect(maps.Values(s.files)), "\n")
+	for name, file := range c.small {
+		inside, ok := strings.CutPrefix("./"+name, strings.TrimSuffix("./"+c.folder, "/.")+"/")
+		if ok && (strings.Contains(code, `"`+path.Base(name)+`"`) || strings.Contains(code, "/"+path.Base(name)+`"`)) {
+			s.data[inside] = string(file.Data)
+		}
 	}
 	sum := sha256.New()
-	for _, name := range slices.Sorted(maps.Keys(s.files)) {
-		fmt.Fprintf(sum, "%q %q\n", name, s.files[name])
+	for _, files := range []map[string]string{s.files, s.data} {
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			fmt.Fprintf(sum, "%q %q\n", name, files[name])
+		}
 	}
 	s.key = hex.EncodeToString(sum.Sum(nil)[:12])
 	return s, nil
 }
 
-// copying copies the Go files of a person.
-type copying struct {
-	to    string
-	packs int // archives so far
-	files int
-	bytes int64
-	from  []attempt // the folders in to, each with what it was made from
-	bad   error     // the archives that cannot be read
-}
-
-// add copies a file or folder that the person has named so.
-func (c *copying) add(at, name string, when time.Time) error {
-	info, err := os.Lstat(at)
-	switch {
-	case err != nil:
-		return err
-	case info.Mode().IsRegular():
-		return c.file(at, name, when)
-	case !info.IsDir():
-		return nil
-	}
-	return filepath.WalkDir(at, func(inside string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case inside != at && (strings.HasPrefix(d.Name(), ".") || d.Name() == "__MACOSX"):
-			if d.IsDir() {
-				return fs.SkipDir
+// lines returns Marks.Lines.
+func (s *staged) lines(tests []*Test) map[string]string {
+	found := map[string]string{}
+	for _, t := range tests {
+		for _, f := range t.failures() {
+			if f.Code == nil {
+				continue
 			}
-			return nil
-		case !d.Type().IsRegular():
-			return nil
+			// The submission has made the name, so it is looked up only in the submission's folder.
+			saved, _ := fs.ReadFile(os.DirFS(s.at), strings.TrimPrefix(f.Code.File, importPath+"/"))
+			text, _ := input.Text(saved)
+			if lines := strings.Split(text, "\n"); text != "" && f.Code.Line > 0 && f.Code.Line <= len(lines) {
+				found[fmt.Sprintf("%s:%d", f.Code.File, f.Code.Line)] = strings.TrimSpace(lines[f.Code.Line-1])
+			}
 		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		below, err := filepath.Rel(at, inside)
-		if err != nil {
-			return err
-		}
-		return c.file(inside, filepath.ToSlash(below), info.ModTime())
-	})
+	}
+	return found
 }
 
-// file copies a Go file, or the Go files in an archive.
-func (c *copying) file(at, name string, when time.Time) error {
-	info, err := os.Stat(at)
-	if err != nil {
-		return err
-	}
-	base := path.Base(name)
-	if !isArchive(base) {
-		if path.Ext(base) != ".go" && base != "go.mod" && base != "go.sum" {
-			return nil
+// coursesOwn stands in Selection.Unused for the files and folders that courseNames matches.
+const coursesOwn = "the course's own files and other labs"
+
+var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|test_test|raft_test|server|proxy)\.go|` +
+	`labrpc|labgob|raftapi|tester1?|tabraft|main|mr|mrapps|models1?|porcupine|linearizability|kvtest1|` +
+	`kvsrv1?|kvraft1?|shardkv1?|shardctrler|shardmaster)$`)
+
+// unused returns what a submission holds besides the chosen Raft. The other Rafts come first.
+func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names []string) {
+	used := map[string]bool{}
+	for name := range chosen.files {
+		base := path.Base(name)
+		_, own := s.files[base]
+		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder || base == "go.mod" || base == "go.sum"
+		for other := range s.files { // files of other packages have the end of their path
+			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
+				used[path.Join(chosen.prefix, name)] = true
+			}
 		}
-		text, err := c.read(at, info.Size())
-		if err != nil {
-			return err
-		}
-		return c.write(filepath.Join("files", filepath.FromSlash(name)), text, when)
 	}
-	packed, err := c.read(at, info.Size())
-	if err != nil {
-		return err
+	for name := range s.data {
+		used[path.Join(chosen.prefix, chosen.folder, name)] = true
 	}
-	files, err := student.Unpack(packed)
-	if err != nil { // another file may be the Raft
-		c.bad = errors.Join(c.bad, fmt.Errorf("%s: %w", name, err))
-		return nil
+	var first []string
+	ofCourse := false
+	for _, name := range collapse(ch.names, used) {
+		i := slices.IndexFunc(ch.unreadable, func(u unreadable) bool { return u.name == name })
+		switch {
+		case i >= 0:
+			first = append(first, fmt.Sprintf("%s (%v)", name, ch.unreadable[i].why))
+		case slices.ContainsFunc(all, func(c candidate) bool { return strings.HasPrefix(c.name()+"/", name+"/") }):
+			first = append(first, name)
+		case courseNames.MatchString(path.Base(name)):
+			ofCourse = true
+		default:
+			names = append(names, name)
+		}
 	}
-	c.packs++
-	folder := fmt.Sprintf("archive %d", c.packs)
-	c.from = append(c.from, attempt{name: name, at: folder, when: when})
-	return fs.WalkDir(files, ".", func(inside string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		text, err := fs.ReadFile(files, inside)
-		if err != nil {
-			return err
-		}
-		return c.write(filepath.Join(folder, filepath.FromSlash(inside)), text, when)
-	})
+	if ofCourse {
+		names = append(names, coursesOwn)
+	}
+	if names = append(first, names...); len(names) > maxUnused {
+		names = append(names[:maxUnused], fmt.Sprintf("%d more", len(names)-maxUnused))
+	}
+	return names
 }
 
-func (c *copying) read(at string, size int64) ([]byte, error) {
-	c.files++
-	if c.bytes += size; c.bytes > maxBytes || c.files > maxFiles {
-		return nil, fmt.Errorf("it has more than %d MiB or %d files of Go", maxBytes>>20, maxFiles)
-	}
-	return os.ReadFile(at)
-}
+// maxUnused bounds Selection.Unused.
+const maxUnused = 200
 
-func (c *copying) write(name string, text []byte, when time.Time) error {
-	name = filepath.Join(c.to, name)
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return err
+// collapse returns the files that are not used. A folder in which no file is used stands for all of them.
+func collapse(names []string, used map[string]bool) []string {
+	open := map[string]bool{}
+	for name, is := range used {
+		for dir := path.Dir(name); is && dir != "." && !strings.HasPrefix(path.Base(name), "go."); dir = path.Dir(dir) {
+			open[dir] = true
+		}
 	}
-	if err := os.WriteFile(name, text, 0o644); err != nil {
-		return err
-	}
-	return os.Chtimes(name, when, when)
-}
-
-// attempts returns the Rafts in the copy, or the services of a kind, the newest last.
-func (c *copying) attempts(service course.Kind) ([]attempt, error) {
-	var all []attempt
-	for _, from := range append(c.from, attempt{at: "files"}) {
-		top := filepath.Join(c.to, from.at)
-		if _, err := os.Stat(top); err != nil {
+	top := map[string]bool{}
+	for _, name := range names {
+		if used[name] {
 			continue
 		}
-		found, _ := student.Rafts(os.DirFS(top))
-		if service != "" {
-			found = student.Services(os.DirFS(top), service)
+		for dir := path.Dir(name); dir != "." && !open[dir] && used != nil; dir = path.Dir(dir) {
+			name = dir
 		}
-		for _, folder := range found {
-			a := attempt{name: path.Join(from.name, folder), at: filepath.Join(top, filepath.FromSlash(folder))}
-			files, err := os.ReadDir(a.at)
-			if err != nil {
-				return nil, err
-			}
-			for _, f := range files {
-				if info, err := f.Info(); err == nil && info.ModTime().After(a.when) {
-					a.when = info.ModTime()
-				}
-			}
-			all = append(all, a)
+		if len(top) < 10*maxUnused {
+			top[name] = true
 		}
 	}
-	if len(all) == 0 && service != "" {
-		return nil, cmp.Or(c.bad, fmt.Errorf("there is no package like the course's %s", service))
+	return slices.Sorted(maps.Keys(top))
+}
+
+// ReadChoices reads ChoicesFile, and sets the Choice of submissions. Each line has a person, a colon, and a path:
+//
+//	Jane Doe 1201: lab3.zip/src/raft
+func ReadChoices(file []byte, all []*Submission) error {
+	text, err := input.Text(file)
+	if err != nil {
+		return err
 	}
-	if len(all) == 0 {
-		return nil, cmp.Or(c.bad, student.ErrNoRaft)
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		who, choice, ok := strings.Cut(line, ":")
+		is := func(name string) bool { return slices.Equal(words(name), words(who)) }
+		var meant []*Submission
+		for _, s := range all {
+			if folderOf(s) == strings.TrimSpace(who) {
+				meant = []*Submission{s}
+				break
+			}
+			if is(folderOf(s)) || is(s.Name) {
+				meant = append(meant, s)
+			}
+		}
+		switch {
+		case !ok:
+			err = errors.New("write a person, a colon and a path, as -plan prints them")
+		case len(meant) != 1:
+			err = fmt.Errorf("%d submissions have this name; copy the line that -plan prints", len(meant))
+		case meant[0].Choice != "":
+			err = errors.New("an earlier line has chosen for this person")
+		}
+		if err != nil {
+			return fmt.Errorf("line %d, %q: %w", i+1, line, err)
+		}
+		meant[0].Choice = cmp.Or(strings.TrimSpace(choice), ".")
 	}
-	slices.SortStableFunc(all, func(a, b attempt) int { return a.when.Compare(b.when) })
-	return all, nil
+	return nil
 }

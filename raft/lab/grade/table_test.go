@@ -9,6 +9,9 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/xuri/excelize/v2"
+
+	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/must"
 )
 
@@ -29,7 +32,7 @@ func marks(t *testing.T, lines string) (all []*Marks) {
 		fields := strings.Split(strings.TrimSpace(line), ", ")
 		points, err := strconv.ParseFloat(fields[2], 64)
 		must.Succeed(t, err)
-		m := &Marks{Name: fields[0], ID: fields[1], Points: points, Of: 50}
+		m := &Marks{Identity: Identity{Name: fields[0], ID: fields[1]}, Points: points, Of: 50}
 		if team := strings.Split(m.Name, " and "); len(team) > 1 {
 			m.Team = team
 		}
@@ -94,6 +97,29 @@ Max,Moe,
 `}, {
 	name: "a list of one's own", marks: "Ju\u0308rgen Mu\u0308ller, , 12",
 	table: "name,grade\r\nMüller Jürgen,<12>\r\n",
+}, {
+	name: "logins that look like Moodle's identifiers", marks: "Jane Doe, , 20\nRita Roe, , 10",
+	table: "Login,Name,Lab 1,Lab 2,Year,Grade\ns1201,Jane Doe,17,20,2026,<20>\ns1202,Rita Roe,11,20,2026,<10>\n",
+}, {
+	name: "Moodle's columns in another order", marks: "Jane Doe, 1201, 25",
+	table: "Maximum Grade,Full name,Grade,Identifier\n100.00,Jane Doe,<50>,Participant 1201\n",
+}, {
+	name: "Canvas's columns in another order", column: "Lab 1", marks: "doejane, 55, 25",
+	table: "Lab 10 (4),Lab 1 (3),ID,Student\n20,100,,Points Possible\n,<50>,55,\"Doe, Jane\"\n",
+}, {
+	name: "titles, and names far apart", column: "Lab 3", marks: "Jane Doe, , 12.5\nRita Roe, , 50",
+	table: "Lab 3;Spring\n# the \"final\n\nLast name;Partner name;First name;Lab 3 (out of 10)\n" +
+		"Doe;Rita Roe;Jane;<2,5>\nRoe;Jane Doe;Rita;<10>\n",
+}, {
+	name: "Excel's Windows encoding", marks: "Jürgen Šťastný, , 12",
+	table: "name,grade\r\nJ\xfcrgen \x8a\x9dastn\xfd,<12>\r\n",
+}, {
+	name: "teams in a list", marks: "Team A, , 12", says: "missing Max",
+	table: "Name,Team,Grade\nJane,Team A,<12>\nRita,Team A,<12>\nMax,Team B,\n",
+}, {
+	name: "a comma without quotes", marks: "Jane, , 12\nRita, , 1",
+	says:  "doubts Rita (the row has more cells than the header)",
+	table: "Name,Town,Grade,Remark\nJane,Bonn,<12>,\nRita,Paris,,Texas,\n",
 }}
 
 var right = regexp.MustCompile("<([^>]*)>")
@@ -101,7 +127,7 @@ var right = regexp.MustCompile("<([^>]*)>")
 // Each platform gets its own table back, and only the marks differ.
 func TestFillTable(t *testing.T) {
 	for _, test := range tables {
-		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), test.column, marks(t, test.marks))
+		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), TableOptions{Column: test.column}, marks(t, test.marks))
 		if err != nil {
 			t.Errorf("%s: %v", test.name, err)
 			continue
@@ -130,9 +156,9 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 	const want = "Bezeichnung,Name,Bewertung,Bestwertung\nTeilnehmer/in101,\"García López, Ana\",87.5,\"100,00\"\n"
 	table := strings.Replace(saved, "%", "", 1)
 	for _, file := range []string{table, "\xef\xbb\xbf" + table, wide(table), strings.Replace(table, "sep=;\r\n", "", 1)} {
-		got, err := FillTable([]byte(file), "", []*Marks{{Name: "Ana García López", ID: "101", Points: 43.75, Of: 50}})
+		got, err := FillTable([]byte(file), TableOptions{}, []*Marks{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, Of: 50}})
 		if err != nil || string(got.Table) != want {
-			t.Errorf("%q, %v", got, err)
+			t.Errorf("%+v, %v", got, err)
 		}
 	}
 }
@@ -156,8 +182,8 @@ func TestChangedTables(t *testing.T) {
 		if strings.Contains(table, "4711") {
 			column = "lab 3"
 		}
-		got, err := FillTable([]byte(table), column, marks(t, "Jane Doe, 1, 25"))
-		if err != nil || !strings.Contains(string(got.Table), ",50") {
+		got, err := FillTable([]byte(table), TableOptions{Column: column}, marks(t, "Jane Doe, 1, 25"))
+		if must.Succeed(t, err); !strings.Contains(string(got.Table), ",50") {
 			t.Errorf("%s: %v\n%s", name, err, got.Table)
 		}
 	}
@@ -165,9 +191,11 @@ func TestChangedTables(t *testing.T) {
 
 func TestTablesThatCannotBeFilled(t *testing.T) {
 	for table, column := range map[string]string{
-		"": "", "name\nJane\n": "", "a,b\n1,2\n": "", "Lab 1,Lab 2\n1,2\n": "lab", "n,Grade\nJ\xfcrgen,\n": "", "sep=;\n": "",
+		"": "", "name\nJane\n": "", "a,b\n1,2\n": "", "Lab 1,Lab 2\n1,2\n": "lab", "Name,Note\nJane,\n": "",
+		"Identifier,Grade\nParticipant 1,\n": "", "Name,Lab 10\nJane,\n": "Lab 1",
+		"\xd0\xcf\x11\xe0": "", "sep=;\n": "",
 	} {
-		if _, err := FillTable([]byte(table), column, nil); !errors.Is(err, ErrTable) {
+		if _, err := FillTable([]byte(table), TableOptions{Column: column}, nil); !errors.Is(err, ErrTable) {
 			t.Errorf("%q: %v", table, err)
 		}
 	}
@@ -187,9 +215,93 @@ Participant 2,Rita Roe,,100.00
 		{"another number", worksheet, "Jane Doe, 3, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Jane Doe)"},
 		{"another name", worksheet, "Team A, 1, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Team A)"},
 	} {
-		got, err := FillTable([]byte(test.table), "", marks(t, test.marks))
+		got, err := FillTable([]byte(test.table), TableOptions{}, marks(t, test.marks))
 		if err != nil || strings.Contains(string(got.Table), "Jane Doe,0") || got.says() != "doubts "+test.says {
 			t.Errorf("%s: %v\n%s\nsays %q", test.name, err, got.Table, got.says())
+		}
+	}
+}
+
+func TestFilledCellsStayUnlessAsked(t *testing.T) {
+	const list = "name,grade\nJane,3\nRita,7.0\nMax,-\nTom\nSue,1\n"
+	all := marks(t, "Jane, , 7\nRita, , 7\nMax, , 7\nTom, , 7\nSue, , 0")
+	all[4].Decide = "choose"
+	got, err := FillTable([]byte(list), TableOptions{}, all)
+	must.Succeed(t, err)
+	if string(got.Table) != "name,grade\nJane,3\nRita,7.0\nMax,7\nTom,7\nSue,1\n" || !slices.Equal(got.Kept, []string{"Jane (3)"}) {
+		t.Errorf("%s, kept %q", got.Table, got.Kept)
+	}
+	got, err = FillTable([]byte(list), TableOptions{Overwrite: true, Max: 100}, all)
+	must.Succeed(t, err)
+	if string(got.Table) != "name,grade\nJane,14\nRita,14\nMax,14\nTom,14\nSue,1\n" || len(got.Replaced) != 2 {
+		t.Errorf("%s, replaced %q", got.Table, got.Replaced)
+	}
+}
+
+func TestRepositoriesAreFoundByLogin(t *testing.T) {
+	dir := t.TempDir()
+	must.Succeed(t, golang.WriteFiles(dir, files{"lab-3-jd-1/raft.go": "", "lab-3-jd-2/raft.go": ""}))
+	var all []*Marks
+	for i, h := range found(t, dir) {
+		all = append(all, &Marks{Identity: h.Identity, Points: float64(i)})
+	}
+	const roster = "name,github_username,grade\nJane Doe,JD-2,%\nJane Doe,jd-1,$\n"
+	got, err := FillTable([]byte(strings.NewReplacer("%", "", "$", "").Replace(roster)), TableOptions{}, all)
+	if must.Succeed(t, err); string(got.Table) != strings.NewReplacer("%", "1", "$", "0").Replace(roster) {
+		t.Errorf("%s", got.Table)
+	}
+}
+
+// workbook returns an .xlsx file with the same rows in each sheet. A text that begins with = is a formula.
+func workbook(t *testing.T, rows [][]any, sheets ...string) []byte {
+	t.Helper()
+	book := excelize.NewFile()
+	for _, sheet := range sheets {
+		_, err := book.NewSheet(sheet)
+		must.Succeed(t, err)
+		for i, row := range rows {
+			for k, value := range row {
+				if text, _ := value.(string); strings.HasPrefix(text, "=") {
+					must.Succeed(t, book.SetCellFormula(sheet, cellName(i, k), text[1:]))
+				} else {
+					must.Succeed(t, book.SetCellValue(sheet, cellName(i, k), value))
+				}
+			}
+		}
+	}
+	file, err := book.WriteToBuffer()
+	must.Succeed(t, err)
+	return file.Bytes()
+}
+
+func TestWorkbook(t *testing.T) {
+	file := workbook(t, [][]any{
+		{"Lab 3"}, {}, {"Identifier", "Full name", "Grade", "Maximum Grade"},
+		{"Participant 1", "Jane Doe", nil, 100}, {"Participant 2", "Rita Roe", "=D5/2", 100},
+	}, "Monday", "Friday")
+	all := marks(t, "Jane Doe, 1, 12.25\nRita Roe, 2, 50")
+	if _, err := FillTable(file, TableOptions{}, all); err == nil || !strings.Contains(err.Error(), "-sheet") {
+		t.Errorf("two sheets: %v", err)
+	}
+	got, err := FillTable(file, TableOptions{Sheet: "friday"}, all)
+	must.Succeed(t, err)
+	sheets, err := readWorkbook(got.Table)
+	must.Succeed(t, err)
+	if monday, friday := sheets[1], sheets[2]; monday.rows[3][2] != "" || friday.rows[3][2] != "24.5" ||
+		friday.rows[0][0] != "Lab 3" || !friday.hasFormula(4, 2) || len(got.Kept) != 1 {
+		t.Errorf("%q and %q, kept %q", monday.rows, friday.rows, got.Kept)
+	}
+	if !strings.HasPrefix(string(got.CSV), "Identifier,Full name,Grade,Maximum Grade\nParticipant 1,Jane Doe,24.5,100\n") {
+		t.Errorf("for Moodle: %s", got.CSV)
+	}
+}
+
+func TestPlatformGetsNoCommentsAndUTF8(t *testing.T) {
+	const table = "# Exported: 2026-03-01\nIdentifier,Full name,Grade,Maximum Grade\nParticipant 1,J\xf6rg,,100.00\n"
+	for _, file := range []string{table, strings.ReplaceAll(table, "\xf6", "ö")} {
+		got, err := FillTable([]byte(file), TableOptions{}, marks(t, "Jörg, 1, 25"))
+		if must.Succeed(t, err); string(got.Table) != "Identifier,Full name,Grade,Maximum Grade\nParticipant 1,Jörg,50,100.00\n" {
+			t.Errorf("%s", got.Table)
 		}
 	}
 }

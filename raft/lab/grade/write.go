@@ -16,30 +16,52 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// write.go: writes the marks for people and for the platforms that take them back.
+// write.go: writes the grades for people and for the platforms that take them back.
 
 const (
-	// OutFolder is the folder beside the hand-ins that gets a folder for each person, and MarksFile
-	// the table beside it.
+	// OutFolder is the folder beside the submissions that gets a folder for each person, and MarksFile the table beside it.
 	OutFolder = "marks"
 	MarksFile = "marks.csv"
 )
 
-// folderOf returns the name of a person's folder. It is safe on every system.
-func folderOf(h *Submission) string {
-	name := strings.Map(func(r rune) rune {
-		if r < ' ' || strings.ContainsRune(`<>:"/\|?*`, r) {
-			return '_'
-		}
-		return r
-	}, strings.Trim(h.Name+" "+h.ID, " ."))
-	if len(name) > 100 {
-		name = strings.ToValidUTF8(name[:100], "")
+// outFiles are the files in OutFolder.
+var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile}
+
+// tableStart begins MarksFile.
+const tableStart = "name,points,of,"
+
+// CheckOutputs returns an error if writing the grades into dir would change a file that tabraft has not written, or one
+// of the inputs.
+func CheckOutputs(dir string, inputs ...string) error {
+	table, folder := filepath.Join(dir, MarksFile), filepath.Join(dir, OutFolder)
+	if old, err := readFile(table, MaxTable); err == nil && len(old) > 0 && !bytes.HasPrefix(old, []byte(tableStart)) {
+		return fmt.Errorf("%s would be replaced, and is not as tabraft wrote it: move it, or give it another name", table)
 	}
-	return name
+	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		return filepath.Ext(e.Name()) == ".go" || e.Name() == ".git"
+	}) || isFolder(filepath.Join(folder, "src", "raft")) {
+		return fmt.Errorf("the grades go into %s, but that folder holds a submission: give it another name", folder)
+	}
+	outputs := []string{table}
+	for _, name := range outFiles {
+		outputs = append(outputs, filepath.Join(folder, name))
+	}
+	for _, input := range inputs {
+		if slices.ContainsFunc(outputs, func(output string) bool { return SameFile(input, output) }) {
+			return fmt.Errorf("%s would be replaced by the grades: move it, or give it another name", input)
+		}
+	}
+	return nil
 }
 
-// Table returns the marks as a CSV file: a row for each person, and a column for each test.
+// SameFile reports whether two paths lead to one file.
+func SameFile(a, b string) bool {
+	one, err := os.Stat(a)
+	other, otherErr := os.Stat(b)
+	return err == nil && otherErr == nil && os.SameFile(one, other)
+}
+
+// Table returns the grades as a CSV file: a row for each person, and a column for each test.
 func Table(all []*Marks) ([]byte, error) {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
@@ -52,41 +74,75 @@ func Table(all []*Marks) ([]byte, error) {
 			}
 		}
 	}
-	head := append([]string{"name", "points", "of"}, tests...)
-	if err := w.Write(append(head, "note")); err != nil {
-		return nil, err
-	}
+	w.Write(slices.Concat([]string{"name", "points", "of"}, tests, []string{"note", "id", "beyond the course"}))
 	for _, m := range all {
 		row := []string{plain(m.Name), number(m.Points), number(m.Of)}
+		if m.Decide != "" {
+			row[1] = ""
+		}
 		for i := range tests {
-			if i < len(m.Tests) {
+			switch {
+			case i >= len(m.Tests):
+				row = append(row, row[1]) // 0 or empty
+			case m.Tests[i].Untested != "":
+				row = append(row, "")
+			default:
 				row = append(row, number(m.Tests[i].Points))
-			} else {
-				row = append(row, "0")
 			}
 		}
-		if err := w.Write(append(row, plain(m.remark()))); err != nil {
-			return nil, err
-		}
+		w.Write(append(row, plain(m.Remark()), plain(m.ID), plain(m.beyond())))
 	}
 	w.Flush()
 	return out.Bytes(), w.Error()
 }
 
-// remark returns what a teacher should know of a hand-in.
-func (m *Marks) remark() string {
-	var all []string
+// Reason returns in one line why a grade is empty or 0, or else "".
+func (m *Marks) Reason() string {
+	switch {
+	case m.Decide != "":
+		return "no grade: " + FirstLine(m.Why)
+	case m.Why != "" || m.Points > 0:
+		return FirstLine(m.Why)
+	}
+	for _, t := range m.Tests {
+		if t.Failure != nil && t.Failure.Failure != nil {
+			return fmt.Sprintf("no test has earned points; %s: %s", t.Name, FirstLine(t.Failure.Failure.Message))
+		}
+	}
+	return "no test has earned points"
+}
+
+// maxNamed is how many of the unused files a remark names. The person's page has all.
+const maxNamed = 8
+
+// Remark returns what a teacher should know of a submission.
+func (m *Marks) Remark() string {
+	all := []string{m.Reason(), "", m.Note}
 	if m.Late {
-		all = append(all, "late")
+		all[1] = "late"
 	}
-	if m.Why != "" {
-		all = append(all, FirstLine(m.Why))
-	}
-	if m.Note != "" {
-		all = append(all, m.Note)
+	if m.Decide != "" {
+		all = append(all, strings.Replace(strings.ReplaceAll(m.Decide, "\n", " | "), ": | ", ": ", 1))
 	}
 	if m.Ours > 0 {
 		all = append(all, fmt.Sprintf("%v points on tabraft's own Raft", m.Ours))
+	}
+	if unused := m.Unused; len(unused) > 0 {
+		if len(unused) > maxNamed+1 {
+			unused = append(unused[:maxNamed:maxNamed], "and more on the person's page")
+		}
+		all = append(all, "not used: "+strings.Join(unused, ", "))
+	}
+	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
+}
+
+// beyond returns what the lab found beyond the course's tests, each finding once.
+func (m *Marks) beyond() string {
+	var all []string
+	for _, t := range m.Tests {
+		if t.Beyond != nil && !slices.Contains(all, t.Beyond.Beyond.Summary()) {
+			all = append(all, t.Beyond.Beyond.Summary())
+		}
 	}
 	return strings.Join(all, "; ")
 }
@@ -103,6 +159,9 @@ func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 // says returns the result of a test in words: 19 of 20 runs passed.
 func (t *Test) says() string {
+	if t.Untested != "" {
+		return "It could not be tested: " + t.Untested
+	}
 	if t.Runs == 0 {
 		return "It did not run."
 	}
@@ -112,6 +171,9 @@ func (t *Test) says() string {
 	}
 	if t.Blame != nil {
 		text += "\n" + t.Blame.Text
+	}
+	if t.Beyond != nil {
+		text += "\n" + t.Beyond.Beyond.BeyondText("")
 	}
 	return text
 }
@@ -133,6 +195,9 @@ func Gradescope(m *Marks, o Options) ([]byte, error) {
 		Output string  `json:"output,omitempty"`
 		Tests  []test  `json:"tests"`
 	}{m.Points, strings.TrimSpace(strings.Join([]string{m.Why, m.Note, closed}, "\n")), []test{}}
+	if len(m.Unused) > 0 {
+		results.Output = strings.TrimSpace(results.Output + "\nNot used: " + strings.Join(m.Unused, ", "))
+	}
 	for i, t := range m.Tests {
 		status, output := "passed", t.says()
 		if t.Points < t.Of {
@@ -237,8 +302,9 @@ type Report struct {
 	Title    string    `json:"title"`
 	Mistakes []Mistake `json:"mistakes,omitempty"`
 	People   []*Marks  `json:"people"`
-	// Pages has the address of each person's page, in the order of People. It is empty on such a
-	// page.
+	// Rows has the rest of each person's row, in the order of People. It is empty on a person's page.
+	Rows []Row `json:"rows,omitempty"`
+	// Pages has the address of each person's page, in the same order.
 	Pages []string `json:"pages,omitempty"`
 	// Closed says to a student what the teacher keeps closed.
 	Closed string `json:"closed,omitempty"`
@@ -246,9 +312,25 @@ type Report struct {
 	Students string `json:"students,omitempty"`
 }
 
-// Write writes marks.csv and the folder marks beside the hand-ins. page makes a page that shows a
-// Report.
+// A Row has the texts of a person in the overview.
+type Row struct {
+	Remark string `json:"remark"`
+	Beyond string `json:"beyond"`
+}
+
+// Write writes MarksFile and OutFolder beside the submissions. page makes a page that shows a Report. A nil in all stands
+// for a submission that has not been graded yet.
 func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(any) ([]byte, error)) error {
+	all = slices.Clone(all)
+	for i, h := range hands {
+		if all[i] == nil {
+			stopped := Selection{Why: "grading was stopped", Decide: "run the same command again"}
+			all[i] = &Marks{Identity: h.Identity, Selection: stopped, Of: o.Points.Most()}
+		}
+		if err := os.MkdirAll(filepath.Join(o.Folder, folderOf(h)), 0o755); err != nil {
+			return err
+		}
+	}
 	table, err := Table(all)
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, MarksFile), table, 0o644)
@@ -262,7 +344,7 @@ func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(a
 		}
 		return os.WriteFile(filepath.Join(o.Folder, name), content, 0o644)
 	}
-	everybody := Report{Title: "Marks", Mistakes: Mistakes(all)}
+	everybody := Report{Title: "Grades", Mistakes: Mistakes(all)}
 	for i, m := range all {
 		folder := folderOf(hands[i])
 		report := Report{Title: m.Name, People: []*Marks{m}}
@@ -279,13 +361,14 @@ func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(a
 			return err
 		}
 		brief := *m
-		brief.Tests = nil
+		brief.Tests, brief.Lines = nil, nil
 		for _, t := range m.Tests { // the table needs no stories
 			short := *t
-			short.Failure = nil
+			short.Failure, short.Beyond = nil, nil
 			brief.Tests = append(brief.Tests, &short)
 		}
 		everybody.People = append(everybody.People, &brief)
+		everybody.Rows = append(everybody.Rows, Row{m.Remark(), m.beyond()})
 		everybody.Pages = append(everybody.Pages, folder+"/index.html")
 	}
 	overview, err := page(everybody)

@@ -1,0 +1,390 @@
+package grade
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bufio"
+	"bytes"
+	"compress/bzip2"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing/fstest"
+
+	"tabraft/raft/lab/student"
+)
+
+// contents.go: reads what a submission holds, including archives inside archives. It follows no symbolic links, because
+// they could lead to the submissions of others.
+
+const (
+	// maxFiles bounds the number of a submission's Go files, and maxBytes their size together, and that of an archive
+	// inside another one. Beyond them, the grade is left empty.
+	maxFiles = 20_000
+	maxBytes = 64 << 20
+	// maxUnpacked bounds all that is decompressed of a submission.
+	maxUnpacked = 1 << 30
+	// maxDepth is how many archives can be inside one another.
+	maxDepth = 4
+	// maxSmallFile bounds the other files that are read, and maxSmallFiles their size together. Larger ones are only named.
+	maxSmallFile  = 1 << 20
+	maxSmallFiles = 16 << 20
+	// maxNames bounds the number of files that are named.
+	maxNames = 200_000
+)
+
+var errTooLarge = fmt.Errorf("it has more than %d MiB or %d files of Go", maxBytes>>20, maxFiles)
+
+// A tree is a set of files that can form a Raft: the loose files of an attempt, or those of one archive.
+type tree struct {
+	prefix  string // of its paths in the submission
+	attempt string
+	files   fstest.MapFS // Go's files
+	small   fstest.MapFS // some others
+}
+
+// An unreadable is a file whose contents are not known.
+type unreadable struct {
+	name, attempt string
+	why           error
+	// mayHoldCode is set if it is an archive or a link, and not just a file with the name of one.
+	mayHoldCode bool
+}
+
+// contents is what a submission holds. Paths have slashes, and archives count as folders.
+type contents struct {
+	trees      []*tree
+	names      []string // of all files
+	attempts   []string // sorted
+	unreadable []unreadable
+	misnamed   []string // other files with a Raft in them
+
+	goFiles                     int
+	goBytes, smallBytes, packed int64
+}
+
+// readContents reads a submission.
+func readContents(s *Submission) (*contents, error) {
+	c := &contents{}
+	for _, p := range s.parts {
+		c.attempts = append(c.attempts, p.attempt)
+	}
+	slices.Sort(c.attempts)
+	c.attempts = slices.Compact(c.attempts)
+	for _, attempt := range c.attempts {
+		loose := c.newTree("", attempt)
+		if len(c.attempts) > 1 {
+			loose.prefix = attempt
+		}
+		parts := slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return p.attempt != attempt })
+		for _, p := range parts {
+			if err := c.addPart(loose, p, parts); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c, nil
+}
+
+func (c *contents) newTree(prefix, attempt string) *tree {
+	t := &tree{prefix: prefix, attempt: attempt, files: fstest.MapFS{}, small: fstest.MapFS{}}
+	c.trees = append(c.trees, t)
+	return t
+}
+
+// addPart adds a file, or all files of a folder. all has the parts of the same attempt.
+func (c *contents) addPart(t *tree, p part, all []part) error {
+	if p.receipt {
+		if text, _ := readFile(p.at, maxSmallFile); looksLikeRaft(text) {
+			c.misnamed = append(c.misnamed, filepath.Base(p.at))
+		}
+		return nil
+	}
+	// The files of a folder keep their paths, and those of Canvas and Blackboard have only their names. If parts could
+	// overwrite one another's files, each gets a folder.
+	if slices.ContainsFunc(all, func(other part) bool {
+		return other.at != p.at && (other.name == p.name || isFolder(p.at) && isFolder(other.at) && p.fileID == "" &&
+			!strings.Contains(other.name, "_assignsubmission_"))
+	}) {
+		t = c.newTree(path.Join(t.prefix, filepath.Base(filepath.Dir(p.at)), filepath.Base(p.at)), t.attempt)
+	} else if isFolder(p.at) && (p.fileID != "" || p.attempt != "") { // the teacher has unpacked an archive
+		t = c.newTree(path.Join(t.prefix, p.name), t.attempt)
+	}
+	return filepath.WalkDir(p.at, func(at string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		name := p.name
+		if at != p.at {
+			name = filepath.ToSlash(strings.TrimPrefix(at, filepath.Clean(p.at)+string(filepath.Separator)))
+			if p.at == "." {
+				name = filepath.ToSlash(at)
+			}
+		}
+		switch hidden := at != p.at && clutter(d.Name()); {
+		case hidden && d.IsDir():
+			return fs.SkipDir
+		case hidden || d.IsDir():
+			return nil
+		case !d.Type().IsRegular():
+			c.addLink(t, name)
+			return nil
+		}
+		f, err := os.Open(at)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		info, err := f.Stat()
+		if err != nil {
+			return err
+		}
+		return c.addFile(t, name, info.Size(), func() (io.Reader, error) { return f, nil }, 0)
+	})
+}
+
+func (c *contents) addName(name string) {
+	if len(c.names) < maxNames {
+		c.names = append(c.names, name)
+	}
+}
+
+func (c *contents) addLink(t *tree, name string) {
+	name = path.Join(t.prefix, name)
+	c.addName(name)
+	if len(c.unreadable) < maxFiles {
+		c.unreadable = append(c.unreadable, unreadable{name: name, attempt: t.attempt, why: errLink})
+	}
+}
+
+var errLink = errors.New("it is a symbolic link, which is not followed")
+
+// addFile adds a file of a tree. depth is the number of archives around it.
+func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Reader, error), depth int) error {
+	whole, base := path.Join(t.prefix, name), path.Base(name)
+	isGo := path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum"
+	if !isArchive(base) {
+		c.addName(whole)
+		if !isGo && (size > maxSmallFile || c.smallBytes+size+1024 > maxSmallFiles) {
+			return nil
+		}
+	}
+	r, err := open()
+	if err != nil {
+		return err
+	}
+	if isArchive(base) {
+		return c.addArchive(whole, t.attempt, r, size, depth)
+	}
+	if isGo {
+		if c.goFiles, c.goBytes = c.goFiles+1, c.goBytes+size; c.goFiles > maxFiles || size < 0 || c.goBytes > maxBytes {
+			return errTooLarge
+		}
+	}
+	text, err := io.ReadAll(io.LimitReader(r, size))
+	switch {
+	case err != nil:
+		return err
+	case isGo:
+		t.files[name] = &fstest.MapFile{Data: text}
+	case looksLikeRaft(text) || path.Ext(base) == "" && bytes.HasPrefix(text, []byte(zipMagic)):
+		c.misnamed = append(c.misnamed, whole)
+	default:
+		t.small[name], c.smallBytes = &fstest.MapFile{Data: text}, c.smallBytes+size+1024
+	}
+	return nil
+}
+
+// addArchive adds the files of an archive. If it cannot be read, it adds none, because another file may be the Raft.
+func (c *contents) addArchive(name, attempt string, r io.Reader, size int64, depth int) error {
+	names, trees, goFiles, goBytes := len(c.names), len(c.trees), c.goFiles, c.goBytes
+	known, err := c.unpack(c.newTree(name, attempt), r, size, depth)
+	if err != nil {
+		c.names, c.trees, c.goFiles, c.goBytes = c.names[:names], c.trees[:trees], goFiles, goBytes
+		c.unreadable = append(c.unreadable, unreadable{name, attempt, err, known})
+	}
+	if len(c.names) == names {
+		c.addName(name)
+	}
+	return nil
+}
+
+const zipMagic = "PK\x03\x04"
+
+// foreignFormats has the first bytes of the archives that cannot be read here.
+var foreignFormats = map[string]string{
+	"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "\x28\xb5\x2f\xfd": ".zst", "# v2 git bundle": "a Git bundle",
+	"version https://git-lfs": "a pointer of Git LFS",
+}
+
+// unpack reads an archive into a tree. Its content decides the format. known reports whether it is an archive at all.
+func (c *contents) unpack(t *tree, r io.Reader, size int64, depth int) (known bool, err error) {
+	if depth >= maxDepth {
+		return true, fmt.Errorf("it is inside %d other archives", depth)
+	}
+	in := bufio.NewReader(&budgeted{r, &c.packed})
+	head, _ := in.Peek(512) // the next read returns the error
+	begins := func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }
+	for magic, format := range foreignFormats {
+		if begins(magic) {
+			return true, fmt.Errorf("it is %s", format)
+		}
+	}
+	switch {
+	case begins(zipMagic), begins("PK\x05\x06"): // the second one is empty
+		file, ok := r.(*os.File)
+		if ok {
+			return true, c.unzip(t, file, size, depth)
+		}
+		whole, err := readAll(in, maxBytes)
+		if err != nil {
+			return true, err
+		}
+		return true, c.unzip(t, bytes.NewReader(whole), int64(len(whole)), depth)
+	case begins("\x1f\x8b"):
+		z, err := gzip.NewReader(in)
+		if err == nil {
+			_, err = c.unpack(t, z, 0, depth+1)
+		}
+		return true, err
+	case begins("BZh"):
+		_, err := c.unpack(t, bzip2.NewReader(in), 0, depth+1)
+		return true, err
+	case len(head) == 512 && bytes.HasPrefix(head[257:], []byte("ustar")):
+		return true, c.untar(t, in, depth)
+	case len(head) == 0:
+		return false, errors.New("it is empty")
+	case bytes.Count(head, []byte{0}) == len(head):
+		return false, errors.New("it is no archive")
+	}
+	whole, err := readAll(in, maxBytes)
+	if err != nil {
+		return false, err
+	}
+	saved, err := student.Unpack(whole) // a file or a link of the lab's page
+	if err != nil {
+		return false, err
+	}
+	return true, fs.WalkDir(saved, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		text, err := fs.ReadFile(saved, name)
+		return c.addEntry(t, name, int64(len(text)), func() (io.Reader, error) { return bytes.NewReader(text), err }, depth)
+	})
+}
+
+func (c *contents) unzip(t *tree, r io.ReaderAt, size int64, depth int) error {
+	z, err := zip.NewReader(r, size)
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return fmt.Errorf("it is damaged or cut off (%w)", err)
+	}
+	for _, f := range z.File {
+		if f.Mode()&fs.ModeSymlink != 0 {
+			c.addLink(t, entryName(f.Name))
+		}
+		if !f.Mode().IsRegular() || strings.HasSuffix(f.Name, `\`) {
+			continue
+		}
+		open := func() (io.Reader, error) {
+			const encrypted = 1
+			if f.Flags&encrypted != 0 {
+				return nil, errors.New("it has a password")
+			}
+			return f.Open()
+		}
+		if err := c.addEntry(t, f.Name, int64(min(f.UncompressedSize64, maxUnpacked)), open, depth); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *contents) untar(t *tree, r io.Reader, depth int) error {
+	for archive := tar.NewReader(r); ; {
+		f, err := archive.Next()
+		switch {
+		case err == io.EOF:
+			return nil
+		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
+			return fmt.Errorf("it is damaged, cut off or too large (%w)", err)
+		case f.Typeflag == tar.TypeSymlink:
+			c.addLink(t, entryName(f.Name))
+		case f.Typeflag == tar.TypeReg:
+			if err := c.addEntry(t, f.Name, f.Size, func() (io.Reader, error) { return archive, nil }, depth); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// addEntry adds a file of an archive.
+func (c *contents) addEntry(t *tree, name string, size int64, open func() (io.Reader, error), depth int) error {
+	if name = entryName(name); name == "" || slices.ContainsFunc(strings.Split(name, "/"), clutter) {
+		return nil
+	}
+	return c.addFile(t, name, size, open, depth+1)
+}
+
+// entryName returns a name in an archive as a path that cannot leave its folder. Older programs write names in another
+// encoding than UTF-8; then each byte becomes a letter, so that different names stay different.
+func entryName(name string) string {
+	if strings.ToValidUTF8(name, "") != name {
+		letters := make([]rune, len(name))
+		for i := range len(name) {
+			letters[i] = rune(name[i])
+		}
+		name = string(letters)
+	}
+	return strings.TrimPrefix(path.Clean("/"+strings.NewReplacer(`\`, "/", ":", "_").Replace(name)), "/")
+}
+
+// budgeted reads until all readers that share used have read maxUnpacked bytes.
+type budgeted struct {
+	io.Reader
+	used *int64
+}
+
+func (b *budgeted) Read(p []byte) (int, error) {
+	if *b.used > maxUnpacked {
+		return 0, fmt.Errorf("unpacked, it has more than %d MiB", maxUnpacked>>20)
+	}
+	n, err := b.Reader.Read(p)
+	*b.used += int64(n)
+	return n, err
+}
+
+// readAll returns all that r has, or an error if that is more than limit bytes.
+func readAll(r io.Reader, limit int64) ([]byte, error) {
+	all, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if err == nil && int64(len(all)) > limit {
+		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
+	}
+	return all, err
+}
+
+// readFile is readAll for a file.
+func readFile(name string, limit int64) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return readAll(f, limit)
+}
+
+var declaresMake = regexp.MustCompile(`(?m)^func Make\(`)
+
+// looksLikeRaft reports whether a text has a Raft, or a link to one in the lab's page.
+func looksLikeRaft(text []byte) bool {
+	has := func(s string) bool { return bytes.Contains(text, []byte(s)) }
+	return has("func Make(") && has("package ") && has("labrpc") || has("/#") && has("work=")
+}

@@ -1,0 +1,119 @@
+package grade
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// feedback.go: packs the students' pages into one archive, in the form that their platform takes for a bulk upload.
+
+// FeedbackFile is that archive, in OutFolder.
+const FeedbackFile = "feedback.zip"
+
+// feedbackPage is the name under which a student gets the page.
+const feedbackPage = "feedback.html"
+
+// Feedback returns a .zip with the page of each student, as far as Options.Tells opens it, and the names of those whose
+// page the platform will not take. table is the filled table, or nil.
+func Feedback(
+	hands []*Submission, all []*Marks, table *Filled, o Options, page func(any) ([]byte, error),
+) (archive []byte, byHand []string, err error) {
+	var out bytes.Buffer
+	z := zip.NewWriter(&out)
+	for i, m := range all {
+		if m.Decide != "" {
+			continue
+		}
+		content, err := page(o.studentReport(m))
+		if err != nil {
+			return nil, nil, err
+		}
+		names := []string{folderOf(hands[i]) + ".html"}
+		switch m.platform {
+		case Moodle:
+			names = moodleFeedback(m, table)
+		case Canvas:
+			if names, content, err = canvasFeedback(hands[i], content); err != nil {
+				return nil, nil, err
+			}
+		}
+		if len(names) == 0 {
+			byHand = append(byHand, m.Name)
+		}
+		for _, name := range names {
+			if err := addToZip(z, name, content); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	err = z.Close()
+	return out.Bytes(), byHand, err
+}
+
+func addToZip(z *zip.Writer, name string, content []byte) error {
+	w, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: time.Now()})
+	if err == nil {
+		_, err = w.Write(content)
+	}
+	return err
+}
+
+// moodleFeedback returns the names under which Moodle gives a file to the people of a submission. It goes by the number
+// after the first underscore. A team's folder has the team's number, so the worksheet's numbers are better.
+func moodleFeedback(m *Marks, table *Filled) (names []string) {
+	numbers := []string{m.ID}
+	if table != nil && table.Platform == Moodle {
+		numbers = table.participants[m]
+	}
+	name := m.Name
+	if m.anonymous {
+		name = strings.TrimSuffix(name, " "+m.ID)
+	}
+	name = strings.TrimLeft(strings.ReplaceAll(fileName(name), "_", " "), "~")
+	for _, number := range numbers {
+		if number != "" {
+			names = append(names, fmt.Sprintf("%s_%s_assignsubmission_file_/%s", name, number, feedbackPage))
+		}
+	}
+	return names
+}
+
+// canvasFeedback returns the name under which Canvas attaches a file to a submission, and the file. Canvas goes by the
+// first two numbers, those of the person and of a submitted file, and shows the attachment under that file's name. So
+// if an archive was submitted, the page is put into one of the same kind.
+func canvasFeedback(s *Submission, page []byte) (names []string, content []byte, err error) {
+	parts := slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return p.fileID == "" })
+	if len(parts) == 0 || s.anonymous {
+		return nil, nil, nil
+	}
+	person := strings.Join(strings.FieldsFunc(fileName(s.Name), func(r rune) bool { return r == '_' }), "")
+	if isNumber(person) {
+		person = "student"
+	}
+	named := func(p part) []string { return []string{fmt.Sprintf("%s_%s_%s_%s", person, s.ID, p.fileID, p.name)} }
+	var out bytes.Buffer
+	for _, p := range parts {
+		switch name := strings.ToLower(p.name); {
+		case strings.HasSuffix(name, ".zip"):
+			z := zip.NewWriter(&out)
+			err := errors.Join(addToZip(z, feedbackPage, page), z.Close())
+			return named(p), out.Bytes(), err
+		case strings.HasSuffix(name, ".tar.gz"), strings.HasSuffix(name, ".tgz"):
+			z := gzip.NewWriter(&out)
+			w := tar.NewWriter(z)
+			err := w.WriteHeader(&tar.Header{Name: feedbackPage, Size: int64(len(page)), Mode: 0o644, ModTime: time.Now()})
+			_, writeErr := w.Write(page)
+			err = errors.Join(err, writeErr, w.Close(), z.Close())
+			return named(p), out.Bytes(), err
+		}
+	}
+	const advice = "<!-- This is the feedback on your submission. Rename the file to " + feedbackPage + ", and open it. -->\n"
+	return named(parts[0]), append([]byte(advice), page...), nil
+}

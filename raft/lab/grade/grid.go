@@ -1,0 +1,207 @@
+package grade
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+
+	"tabraft/raft/input"
+)
+
+// grid.go: reads the cells of a text table, and changes some of them without changing any other byte: neither the
+// separator, nor quotes, line ends and encoding. xlsx.go does the same for Excel's workbooks.
+
+// MaxTable bounds the size of a table's file, in bytes.
+const MaxTable = 32 << 20
+
+// A grid is one way to read a file as rows of cells: a text with one of the separators, or a sheet of a workbook.
+type grid struct {
+	rows [][]string
+	// format describes the file to the teacher.
+	format string
+	// sheet is the name of the sheet. It is empty for a text, which has a separator.
+	sheet     string
+	separator byte
+	utf8      bool
+	// hasFormula reports whether a cell is computed.
+	hasFormula func(row, column int) bool
+	// write returns the file with some cells changed, in the order of their rows. A text starts at the row first.
+	write func(first int, edits []edit) ([]byte, error)
+}
+
+// An edit puts a grade into a cell.
+type edit struct {
+	row, column int
+	points      float64
+}
+
+// readGrids returns the ways to read a file. names are those of people who may be in it.
+func readGrids(file []byte, names []string) ([]*grid, error) {
+	switch {
+	case len(file) > MaxTable:
+		return nil, fmt.Errorf("it is larger than %d MiB", MaxTable>>20)
+	case bytes.HasPrefix(file, []byte(zipMagic)):
+		return readWorkbook(file)
+	case bytes.HasPrefix(file, []byte("\xd0\xcf\x11\xe0")):
+		return nil, errors.New("it is in Excel's old .xls format, or has a password: save it as .xlsx or CSV without one")
+	}
+	t, err := readText(file, names)
+	if err != nil {
+		return nil, err
+	}
+	separators := ",;\t|"
+	first, _, _ := strings.Cut(strings.ReplaceAll(t.text[:min(len(t.text), 16)], "\r", "\n"), "\n")
+	if said, ok := strings.CutPrefix(strings.Trim(first, `"`), "sep="); ok && said != "" { // Excel's own first line
+		separators = said[:1]
+	}
+	var all []*grid
+	for _, separator := range []byte(separators) {
+		all = append(all, t.grid(separator))
+	}
+	return all, nil
+}
+
+// A textFile is a text in some encoding.
+type textFile struct {
+	bom  string
+	text string // in UTF-8 or in the code page, with its own line ends
+	// wide is set for UTF-16, and page for a code page, which is what Excel's plain "CSV" has.
+	wide encoding.Encoding
+	page *charmap.Charmap
+}
+
+// codePages are the most common ones. A file does not say which it has, so the names in it decide. A wrong one spoils no
+// grade: some people are not found in the table, and are reported.
+var codePages = []*charmap.Charmap{
+	charmap.Windows1252, charmap.Windows1250, charmap.Windows1251, charmap.Windows1254, charmap.Macintosh,
+}
+
+func readText(file []byte, names []string) (*textFile, error) {
+	if _, err := input.Text(file); err != nil && !errors.Is(err, input.ErrEncoding) {
+		return nil, fmt.Errorf("%w; save it as .xlsx or CSV", err)
+	}
+	t := &textFile{}
+	for _, bom := range []string{"\xff\xfe", "\xfe\xff", "\xef\xbb\xbf"} {
+		for bytes.HasPrefix(file, []byte(bom)) {
+			t.bom, file = t.bom+bom, file[len(bom):]
+		}
+	}
+	switch {
+	case strings.HasPrefix(t.bom, "\xfe") || t.bom == "" && len(file) > 1 && file[0] == 0:
+		t.wide = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	case strings.HasPrefix(t.bom, "\xff") || t.bom == "" && len(file) > 1 && file[1] == 0:
+		t.wide = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	}
+	t.text = string(file)
+	if t.wide != nil {
+		var err error
+		t.text, err = t.wide.NewDecoder().String(t.text)
+		return t, err
+	}
+	if utf8.Valid(file) {
+		return t, nil
+	}
+	most := -1
+	for _, page := range codePages {
+		text, _ := page.NewDecoder().String(t.text) // every byte has a meaning
+		text = strings.Join(words(text), "")
+		found := 0
+		for _, word := range words(strings.Join(names, " ")) {
+			if strings.Contains(text, word) {
+				found++
+			}
+		}
+		if found > most {
+			t.page, most = page, found
+		}
+	}
+	return t, nil
+}
+
+// A span is a cell of a text: text[from:to], with its quotes.
+type span struct{ from, to int }
+
+func (t *textFile) grid(separator byte) *grid {
+	spans := split(t.text, separator)
+	g := &grid{
+		format: "CSV", separator: separator, utf8: t.wide == nil && t.page == nil,
+		hasFormula: func(_, _ int) bool { return false },
+	}
+	if t.page != nil {
+		g.format = "CSV in " + t.page.String()
+	}
+	for _, row := range spans {
+		values := make([]string, len(row))
+		for i, cell := range row {
+			values[i] = t.value(cell)
+		}
+		g.rows = append(g.rows, values)
+	}
+	g.write = func(first int, edits []edit) ([]byte, error) {
+		var out strings.Builder
+		done := spans[first][0].from
+		for _, e := range edits {
+			row, text := spans[e.row], number(e.points)
+			if separator == ';' {
+				text = strings.ReplaceAll(text, ".", ",")
+			}
+			cell := span{row[len(row)-1].to, row[len(row)-1].to}
+			if missing := e.column + 1 - len(row); missing > 0 { // the row ends before the column
+				text = strings.Repeat(string(separator), missing) + text
+			} else if cell = row[e.column]; strings.HasPrefix(t.text[cell.from:cell.to], `"`) {
+				text = `"` + text + `"`
+			}
+			out.WriteString(t.text[done:cell.from] + text)
+			done = cell.to
+		}
+		out.WriteString(t.text[done:])
+		text, err := cmp.Or(t.wide, encoding.Nop).NewEncoder().String(out.String())
+		return []byte(t.bom + text), err
+	}
+	return g
+}
+
+func (t *textFile) value(cell span) string {
+	text := t.text[cell.from:cell.to]
+	if inner, ok := strings.CutPrefix(strings.TrimLeft(text, " "), `"`); ok {
+		text = strings.ReplaceAll(strings.TrimSuffix(strings.TrimRight(inner, " "), `"`), `""`, `"`)
+	}
+	if t.page != nil {
+		text, _ = t.page.NewDecoder().String(text)
+	}
+	return text
+}
+
+// split finds the cells of a text. A quote has a meaning only in a cell that begins with one.
+func split(text string, separator byte) (rows [][]span) {
+	var row []span
+	from, quoted, mayQuote := 0, false, true
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '"' && (quoted || mayQuote):
+			quoted, mayQuote = !quoted, true // two quotes stand for one
+		case quoted:
+		case c == separator:
+			row, from, mayQuote = append(row, span{from, i}), i+1, true
+		case c == '\n' || c == '\r': // Excel also writes \r alone
+			rows, row = append(rows, append(row, span{from, i})), nil
+			if strings.HasPrefix(text[i:], "\r\n") {
+				i++
+			}
+			from, mayQuote = i+1, true
+		case c != ' ':
+			mayQuote = false
+		}
+	}
+	if end := len(strings.TrimRight(text, "\x1a")); from < end || row != nil {
+		rows = append(rows, append(row, span{from, max(from, end)}))
+	}
+	return rows
+}

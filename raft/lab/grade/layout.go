@@ -1,0 +1,392 @@
+package grade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// layout.go: finds what is where in a table: the header, the platform, the column for the grades and its scale. Columns
+// are known by their names, never by their places, because people move them.
+
+// A table is a grid whose layout is known.
+type table struct {
+	*grid
+	header int      // the index of the row with the names of the columns
+	head   []string // that row
+	people []int    // the indexes of the rows of people
+	target int      // the column for the grades
+	most   float64  // the points that the column allows, or 0 if the table does not say
+
+	platform Platform // empty for a teacher's own list
+	// id is the column with the platform's number or login, and names are the columns that together have a person's name.
+	// Without them, id is -1 and names is empty.
+	id    int
+	names []int
+	// known has the columns that may say who a person is, and teams those that may have the name of a team.
+	known, teams []int
+}
+
+// headerRows is how far down the header may be, below titles and comments.
+const headerRows = 30
+
+// readTable finds the layout of a table.
+func readTable(file []byte, o TableOptions, all []*Marks) (*table, error) {
+	var names []string
+	for _, m := range all {
+		names = append(names, m.Name)
+	}
+	grids, err := readGrids(file, names)
+	if err != nil {
+		return nil, err
+	}
+	t, err := chooseGrid(grids, o)
+	if err != nil {
+		return nil, err
+	}
+	var mostRow []string
+	for i := t.header + 1; i < len(t.rows); i++ {
+		row := t.values(i)
+		if slices.ContainsFunc(row, mostLabel.MatchString) {
+			mostRow = row
+		} else if filled(row) > 0 && !slices.Equal(row, t.head) && !(filled(row) == 1 && strings.HasPrefix(row[0], "# ")) {
+			t.people = append(t.people, i)
+		}
+	}
+	t.findPlatform(all)
+	if t.target, err = t.findTarget(o.Column); err != nil {
+		return nil, err
+	}
+	t.findPeople()
+	if t.most = o.Max; t.most == 0 {
+		t.most, err = t.findScale(mostRow)
+	}
+	return t, err
+}
+
+// chooseGrid returns the separator or the sheet that has the most plausible header.
+func chooseGrid(grids []*grid, o TableOptions) (*table, error) {
+	var best *table
+	var bestRank int
+	var sheets, fitting []string
+	for _, g := range grids {
+		sheets = append(sheets, strconv.Quote(g.sheet))
+		if o.Sheet != "" && !strings.EqualFold(g.sheet, o.Sheet) {
+			continue
+		}
+		t, rank := findHeader(g, o.Column)
+		if rank > bestRank {
+			best, bestRank = t, rank
+		}
+		if rank >= namesTarget && g.sheet != "" {
+			fitting = append(fitting, strconv.Quote(g.sheet))
+		}
+	}
+	switch {
+	case len(fitting) > 1:
+		return nil, fmt.Errorf("say with -sheet which of these sheets gets the grades: %s", strings.Join(fitting, ", "))
+	case best == nil && o.Sheet != "" && grids[0].sheet == "":
+		return nil, errors.New("it is a text, which has no sheets: leave out -sheet")
+	case best == nil && o.Sheet != "":
+		return nil, fmt.Errorf("it has no table in a sheet %q; its sheets are %s", o.Sheet, strings.Join(sheets, ", "))
+	case best == nil:
+		return nil, errors.New("it has no header with several columns, and rows below it")
+	}
+	return best, nil
+}
+
+// namesTarget is added to the rank of a row that names the column for the grades.
+const namesTarget = 1 << 20
+
+// findHeader returns a table with its header, and how plausible that is: 0 if there is none. Titles and comments have
+// fewer cells than the header.
+func findHeader(g *grid, column string) (best *table, bestRank int) {
+	widest := 0
+	for _, row := range g.rows[:min(len(g.rows), headerRows)] {
+		widest = max(widest, filled(row))
+	}
+	for i := range min(len(g.rows)-1, headerRows) {
+		t := &table{grid: g, header: i, head: g.rows[i], id: -1}
+		t.head = t.values(i)
+		rank := filled(t.head)
+		if rank < 2 || 2*rank < widest {
+			continue
+		}
+		if column != "" && len(t.named(column)) > 0 || column == "" && slices.ContainsFunc(t.head, isGradeName) {
+			rank += namesTarget
+		}
+		if rank > bestRank || rank == bestRank && rank >= namesTarget && !slices.Equal(t.head, best.head) {
+			best, bestRank = t, rank
+		}
+	}
+	return best, bestRank
+}
+
+// values returns the cells of a row, one for each column. Spreadsheets and web pages write some spaces and digits in
+// another way.
+func (t *table) values(row int) []string {
+	all := make([]string, len(t.head))
+	for i := range min(len(t.rows[row]), len(all)) {
+		all[i] = tidy(t.rows[row][i])
+	}
+	return all
+}
+
+func tidy(text string) string {
+	text = strings.NewReplacer("\u200b", "", "\ufeff", "", "\u200e", "", "\u00ad", "").Replace(text)
+	return strings.Join(strings.Fields(norm.NFKC.String(text)), " ")
+}
+
+// filled returns the number of cells that are not empty.
+func filled(row []string) (n int) {
+	for _, cell := range row {
+		if strings.TrimSpace(cell) != "" {
+			n++
+		}
+	}
+	return n
+}
+
+// column returns the cells of people in a column that are not empty.
+func (t *table) column(at int) (cells []string) {
+	for _, i := range t.people {
+		if at < len(t.rows[i]) && tidy(t.rows[i][at]) != "" {
+			cells = append(cells, tidy(t.rows[i][at]))
+		}
+	}
+	return cells
+}
+
+// matching returns the columns whose names a pattern matches.
+func (t *table) matching(pattern *regexp.Regexp) (found []int) {
+	for i, name := range t.head {
+		if pattern.MatchString(strings.ReplaceAll(name, "_", " ")) {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+// The names of columns, in some languages.
+var (
+	gradeName = regexp.MustCompile(`(?i)^(grade|marks?|points|score|punkte|bewertung|calificación|valutazione|voto|` +
+		`avaliação|beoordeling|cijfer|ocena|známka|оценка|评分|成绩|成績|評定|評点)( ?[(\[/].*)?$`)
+	// In a teacher's own list, these may as well be for remarks.
+	moodleGradeName = regexp.MustCompile(`(?i)^(note|nota)$`)
+	mostName        = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|out of$)`)
+	personName      = regexp.MustCompile(`(?i)name|^(student|first|last|given|family)$|nom\b|nombre|apellido|nome|naam|` +
+		`jméno|имя|фамилия|姓|名`)
+	firstName = regexp.MustCompile(`(?i)^(first|given|fore|vor) ?(names?)?$|^(prénom|nombre|nome|voornaam|имя|名)$`)
+	lastName  = regexp.MustCompile(`(?i)^(last|family|sur|nach|familien) ?(name)?$|` +
+		`^(nom( de famille)?|apellidos?|apellido\(s\)|cognome|achternaam|фамилия|姓)$`)
+	loginName = regexp.MustCompile(`(?i)user|login|benutzer|account|mail|github|\b(net|s|uni)?id\b|identi|number|` +
+		`matr|kerb|repo`)
+	teamName      = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
+	someoneElse   = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor`)
+	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
+	canvasID      = regexp.MustCompile(`(?i)^id$`)
+	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|nombre de usuario|gebruikersnaam)$`)
+
+	// mostLabel is a cell in the row that has the points that each column allows, as in Canvas.
+	mostLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
+	// ofBlackboard finds those points in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
+	ofBlackboard = regexp.MustCompile(`\[[^][]*?(\d+(?:[.,]\d+)?)[^][]*\] ?\|\d+$`)
+	// ofOwnList finds them in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
+	ofOwnList = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)(\d+(?:[.,]\d+)?)|` +
+		`[(\[](\d+(?:[.,]\d+)?) ?(?:points|pts|punkte|marks)`)
+	// addition is what follows the title in a column's name.
+	addition = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
+	// participant is Moodle's identifier of a person: Participant 123
+	participant = regexp.MustCompile(`^(\D+?) ?(\d+)$`)
+)
+
+func isGradeName(name string) bool {
+	return gradeName.MatchString(name) || moodleGradeName.MatchString(name)
+}
+
+// findPlatform sets platform and id.
+func (t *table) findPlatform(all []*Marks) {
+	students, ids := t.matching(canvasStudent), t.matching(canvasID)
+	switch {
+	case len(students) == 1 && len(ids) == 1:
+		t.platform, t.id, t.names = Canvas, ids[0], students
+	case len(t.head) > 3 && len(t.matching(ofBlackboard)) > 0:
+		t.platform, t.id = Blackboard, append(t.matching(username), 2)[0] // in another language, it is where it was
+	default:
+		for at := range t.head {
+			if t.hasParticipants(at, all) {
+				t.platform, t.id = Moodle, at
+				return
+			}
+		}
+	}
+}
+
+// hasParticipants reports whether a column has Moodle's identifiers. In an unknown language they must also be the numbers
+// of submissions from Moodle.
+func (t *table) hasParticipants(at int, all []*Marks) bool {
+	labels, known := map[string]int{}, false
+	for _, cell := range t.column(at) {
+		if m := participant.FindStringSubmatch(cell); m != nil && !teamName.MatchString(t.head[at]) {
+			labels[m[1]]++
+			known = known || isParticipant(m[1]) || len(m[1]) > 3 && slices.ContainsFunc(all, func(one *Marks) bool {
+				return one.platform == Moodle && one.ID == m[2]
+			})
+		}
+	}
+	for _, rows := range labels {
+		if known && 2*rows >= len(t.people) { // people add rows with sums
+			return true
+		}
+	}
+	return false
+}
+
+// named returns the columns that -column names: those with exactly this title, or else those that begin with it.
+func (t *table) named(column string) []int {
+	var exact, begun []int
+	column = strings.ToLower(tidy(column))
+	for i, name := range t.head {
+		name = strings.ToLower(name)
+		rest, begins := strings.CutPrefix(name, column)
+		isDigit := func(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
+		switch {
+		case name == column || addition.ReplaceAllString(name, "") == column:
+			exact = append(exact, i)
+		case begins && column != "" && !(isDigit(column[len(column)-1:]) && isDigit(rest)): // Lab 1 is not Lab 10
+			begun = append(begun, i)
+		}
+	}
+	if len(exact) > 0 {
+		return exact
+	}
+	return begun
+}
+
+// findTarget returns the column for the grades.
+func (t *table) findTarget(column string) (int, error) {
+	found := t.matching(gradeName)
+	switch {
+	case column != "":
+		found = t.named(column)
+	case t.platform == Moodle && len(found) == 0:
+		found = t.matching(moodleGradeName)
+		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ { // an unknown language
+			if t.isMoodleMost(at) && len(t.column(at-1)) == 0 {
+				found = append(found, at-1)
+			}
+		}
+	}
+	if len(found) == 1 {
+		return found[0], nil
+	}
+	ask := "say with -column which of these columns gets the grades"
+	if column != "" {
+		ask = fmt.Sprintf("%d columns fit -column %q. The columns are", len(found), column)
+	}
+	return 0, fmt.Errorf("%s: %s", ask, strings.Join(t.head, " | "))
+}
+
+var twoDecimals = regexp.MustCompile(`^\d+[.,]\d\d$`)
+
+// isMoodleMost reports whether a column has the same number for everybody, written as Moodle writes its maximum grade.
+func (t *table) isMoodleMost(at int) bool {
+	cells := slices.Compact(t.column(at))
+	return len(cells) == 1 && twoDecimals.MatchString(cells[0])
+}
+
+// findPeople sets names, known and teams.
+func (t *table) findPeople() {
+	others := append(t.matching(someoneElse), t.target)
+	except := func(columns, without []int) []int {
+		return slices.DeleteFunc(columns, func(at int) bool { return slices.Contains(without, at) })
+	}
+	t.teams = except(t.matching(teamName), others)
+	logins := except(t.matching(loginName), others)
+	names := except(except(except(t.matching(personName), others), t.teams), logins)
+	first, last := t.matching(firstName), t.matching(lastName)
+	switch {
+	case t.names != nil:
+	case len(first) == 1 && len(last) == 1:
+		t.names = []int{min(first[0], last[0]), max(first[0], last[0])}
+	case t.platform == Blackboard:
+		t.names = []int{0, 1}
+	case len(names) == 1:
+		t.names = names
+	case t.platform == Moodle && t.id+1 < len(t.head) && !slices.Contains(t.teams, t.id+1):
+		t.names = []int{t.id + 1}
+	}
+	t.known = slices.Sorted(slices.Values(slices.Concat(names, logins)))
+	everything := make([]int, len(t.head))
+	for at := range everything {
+		everything[at] = at
+	}
+	if len(names) == 0 { // the names of the columns say too little
+		t.known = except(slices.Clone(everything), slices.Concat(others, t.teams))
+	}
+	if t.platform == Moodle && len(t.teams) == 0 {
+		t.teams = except(everything, slices.Concat(others, t.names, []int{t.id}))
+	}
+}
+
+// findScale returns the points that the target column allows, or 0 if the table does not say.
+func (t *table) findScale(mostRow []string) (float64, error) {
+	title := t.head[t.target]
+	if mostRow != nil && mostRow[t.target] != "" {
+		if most := decimal(mostRow[t.target]); most > 0 {
+			return most, nil
+		}
+		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, or give its maximum with -max",
+			title, mostRow[t.target])
+	}
+	for _, pattern := range []*regexp.Regexp{ofBlackboard, ofOwnList} {
+		if m := pattern.FindStringSubmatch(title); m != nil {
+			return decimal(cmp.Or(m[1:]...)), nil
+		}
+	}
+	if strings.HasSuffix(strings.TrimRight(title, ")]"), "%") && !strings.ContainsAny(title[max(0, len(title)-5):], digits) {
+		return 100, nil
+	}
+	columns := slices.DeleteFunc(t.matching(mostName), func(at int) bool {
+		return at == t.target || ofOwnList.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
+	})
+	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMost(next) {
+		columns = []int{next}
+	}
+	var maxima []float64
+	for _, at := range columns {
+		for _, cell := range t.column(at) {
+			if x := decimal(cell); x > 0 && !slices.Contains(maxima, x) {
+				maxima = append(maxima, x)
+			}
+		}
+	}
+	switch {
+	case len(maxima) == 1:
+		return maxima[0], nil
+	case len(maxima) > 1:
+		return 0, fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
+			maxima[0], maxima[1], title)
+	case t.platform == Moodle && isGradeName(title):
+		return 0, errors.New("this worksheet of Moodle has no maximum grade: give it with -max")
+	}
+	return 0, nil
+}
+
+const digits = "0123456789"
+
+// decimal returns a number with a point or a comma, or 0.
+func decimal(text string) float64 {
+	x, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", "."), 64)
+	if err != nil || math.IsNaN(x) || math.IsInf(x, 0) {
+		return 0
+	}
+	return x
+}

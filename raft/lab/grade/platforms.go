@@ -1,0 +1,254 @@
+package grade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"tabraft/raft/input"
+)
+
+// platforms.go: how learning platforms name the files and folders of a download.
+
+// A Platform is the origin of a submission or a table.
+type Platform string
+
+// The platforms. Folders stands for all others: each folder or archive has the name of a person.
+const (
+	Moodle     Platform = "Moodle"
+	Canvas     Platform = "Canvas"
+	Blackboard Platform = "Blackboard"
+	gradescope Platform = "Gradescope"
+	Folders    Platform = "folders and archives by name"
+)
+
+var (
+	// Full Name_123456_assignsubmission_file_ is a folder, or the beginning of a file's name. People without a team have
+	// no number.
+	moodleName = regexp.MustCompile(`^(.+?)(?:_(\d+))?_assignsubmission_[a-z]+_?(.*)$`)
+	// Lab 3_janedoe_attempt_2026-03-01-23-10-05_raft.zip, and a receipt that ends in .txt after the time
+	blackboardName = regexp.MustCompile(`^.*_([^_]+)_attempt_(\d{4}(?:-\d\d){5})(?:_(.+)|\.txt)$`)
+	// LATE_anon_aB3dE_456_raft.zip, if nobody shall see the names
+	canvasAnonymous = regexp.MustCompile(`^(LATE_)?(anon_([0-9A-Za-z]+))_(?:(\d+)_(.+)|((?:link|text)\.html))$`)
+	// doejane_LATE_123_link.html stands for a link, and likewise for a text
+	canvasOnline = regexp.MustCompile(`^(.*?)(_LATE|_late)?_(\d+)_((?:link|text)\.html)$`)
+	// doejane_LATE_123_456_raft.zip has these after the name: the person's number, and the file's
+	canvasNumbers = regexp.MustCompile(`^(_LATE|_late)?_([1-9]\d*)_([1-9]\d*)_(.+)$`)
+)
+
+// recognize returns a submission with one part for each entry of a folder whose name a platform has made.
+func recognize(dir string, entries []os.DirEntry) (map[string]*Submission, error) {
+	found, err := gradescopeSubmissions(dir)
+	if err != nil {
+		return nil, err
+	}
+	logins := receipts(dir, entries)
+	var others []string
+	for _, e := range entries {
+		name := e.Name()
+		if m := moodleName.FindStringSubmatch(name); m != nil {
+			found[name] = newSubmission(Moodle, m[1], m[2], part{name: cmp.Or(m[3], name)})
+		} else if m := blackboardName.FindStringSubmatch(name); m != nil {
+			login := m[1]
+			for longer := range logins { // a login may have underscores
+				if strings.Contains(name, "_"+longer+"_attempt_") && len(longer) > len(login) {
+					login = longer
+				}
+			}
+			p := part{name: cmp.Or(m[3], "the text of the submission"), attempt: m[2], receipt: m[3] == ""}
+			found[name] = newSubmission(Blackboard, cmp.Or(logins[login], login), login, p)
+			found[name].logins = [][]string{{login}}
+		} else if m := canvasAnonymous.FindStringSubmatch(name); m != nil {
+			found[name] = newSubmission(Canvas, m[2], m[3], part{name: m[5] + m[6], fileID: m[4]})
+			found[name].Late, found[name].anonymous = m[1] != "", true
+		} else if found[name] == nil {
+			others = append(others, name)
+		}
+	}
+	maps.Copy(found, canvasSubmissions(others))
+	return found, nil
+}
+
+func newSubmission(platform Platform, name, id string, p part) *Submission {
+	return &Submission{Identity: Identity{Name: cmp.Or(name, id), ID: id, platform: platform}, parts: []part{p}}
+}
+
+// canvasSubmissions returns a submission for each name that Canvas has made. The names of teams and of files can have
+// numbers between underscores too. Then it takes the reading whose file number is most like the others: Canvas counts
+// all files, so those of one assignment are close together, and larger than most other numbers.
+func canvasSubmissions(names []string) map[string]*Submission {
+	readings := map[string][]*Submission{}
+	var typical []float64
+	for _, name := range names {
+		if readings[name] = canvasReadings(name); len(readings[name]) == 1 && readings[name][0].parts[0].fileID != "" {
+			typical = append(typical, magnitude(readings[name][0].parts[0].fileID))
+		}
+	}
+	slices.Sort(typical)
+	unlikely := func(s *Submission) float64 {
+		file := magnitude(s.parts[0].fileID)
+		if len(typical) > 0 {
+			return math.Abs(file - typical[len(typical)/2])
+		}
+		return -min(magnitude(s.ID), file, 3) // a team's number is small; of the others, the first pair wins
+	}
+	found, byFile := map[string]*Submission{}, map[string][]string{}
+	for name, all := range readings {
+		if len(all) == 0 {
+			continue
+		}
+		best := slices.MinFunc(all, func(a, b *Submission) int { return cmp.Compare(unlikely(a), unlikely(b)) })
+		for _, other := range all {
+			if other != best {
+				best.otherIDs = append(best.otherIDs, other.ID)
+			}
+		}
+		found[name] = best
+		if id := best.parts[0].fileID; id != "" && (isArchive(name) || filepath.Ext(name) == "") {
+			byFile[best.ID+" "+id] = append(byFile[best.ID+" "+id], name)
+		}
+	}
+	for _, names := range byFile { // lab_3_2026_anna.zip and lab_3_2026_ben.zip: Canvas never repeats a file's number
+		if slices.ContainsFunc(names, func(name string) bool { return stem(name) != stem(names[0]) }) {
+			maps.DeleteFunc(found, func(name string, _ *Submission) bool { return slices.Contains(names, name) })
+		}
+	}
+	return found
+}
+
+// canvasReadings returns all ways in which Canvas could have made a name.
+func canvasReadings(name string) (all []*Submission) {
+	add := func(person, late, id string, p part) {
+		all = append(all, newSubmission(Canvas, person, id, p))
+		all[len(all)-1].Late = late != ""
+	}
+	for i := 0; i < len(name); i++ {
+		if m := canvasNumbers.FindStringSubmatch(name[i:]); m != nil {
+			add(name[:i], m[1], m[2], part{name: m[4], fileID: m[3]})
+			i += len(m[1])
+		}
+	}
+	if m := canvasOnline.FindStringSubmatch(name); m != nil && len(all) == 0 {
+		add(m[1], m[2], m[3], part{name: m[4]})
+	}
+	return all
+}
+
+// magnitude returns the decimal logarithm of a number.
+func magnitude(number string) float64 {
+	x, _ := strconv.ParseFloat(number, 64)
+	return math.Log10(x)
+}
+
+// receipt is the first line of the text that Blackboard writes beside each attempt: "Name: Jane Doe (jdoe)".
+var receipt = regexp.MustCompile(`^[^:]+:\s*(.+) \((.+)\)\s*(?:\n|$)`)
+
+// receipts returns the names of Blackboard's people by their logins.
+func receipts(dir string, entries []os.DirEntry) map[string]string {
+	names := map[string]string{}
+	for _, e := range entries {
+		if m := blackboardName.FindStringSubmatch(e.Name()); m == nil || m[3] != "" {
+			continue
+		}
+		file, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile) // without it, the login is the name
+		text, _ := input.Text(file)
+		if m := receipt.FindStringSubmatch(text); m != nil {
+			names[m[2]] = m[1]
+		}
+	}
+	return names
+}
+
+// gradescopeMetadata is the file in which Gradescope names the people of each folder.
+const gradescopeMetadata = "submission_metadata.yml"
+
+// gradescopeSubmissions returns the submissions by folder, if the folder is Gradescope's.
+func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
+	found := map[string]*Submission{}
+	text, err := readFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // it has the results of all earlier attempts
+	if errors.Is(err, fs.ErrNotExist) {
+		return found, nil
+	}
+	var all map[string]struct {
+		Submitters []struct {
+			Name  string `yaml:":name"`
+			SID   string `yaml:":sid"`
+			Email string `yaml:":email"`
+		} `yaml:":submitters"`
+	}
+	if err == nil {
+		err = yaml.Unmarshal(text, &all)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", gradescopeMetadata, err)
+	}
+	for folder, one := range all {
+		s := newSubmission(gradescope, "", folder, part{name: folder})
+		for _, who := range one.Submitters {
+			s.Team, s.logins = append(s.Team, who.Name), append(s.logins, []string{who.SID, who.Email})
+		}
+		if s.Name = cmp.Or(strings.Join(s.Team, ", "), folder); len(s.Team) < 2 {
+			s.Team = nil
+		}
+		found[folder] = s
+	}
+	return found, nil
+}
+
+// participants is what Moodle calls people in some languages, if their names are hidden.
+var participants = []string{
+	"participant", "teilnehmer", "teilnehmerin", "participante", "partecipante", "deelnemer", "uczestnik", "účastník",
+	"участник", "deltagare", "deltaker", "deltager", "osallistuja", "参加者", "参与者",
+}
+
+func isParticipant(word string) bool {
+	return slices.Contains(participants, strings.Join(words(word), ""))
+}
+
+// nameAnonymous adds the number to the names that Moodle has hidden.
+func nameAnonymous(all []*Submission) {
+	all = slices.DeleteFunc(slices.Clone(all), func(s *Submission) bool { return s.platform != Moodle || s.ID == "" })
+	same := len(all) > 2 && !slices.ContainsFunc(all, func(s *Submission) bool { return s.Name != all[0].Name })
+	for _, s := range all {
+		if same || isParticipant(s.Name) {
+			s.Name, s.anonymous = s.Name+" "+s.ID, true
+		}
+	}
+}
+
+// nameRepositories finds the logins in folders that all begin alike, such as lab3-anna and lab3-ben, as GitHub
+// Classroom and its successors name them.
+func nameRepositories(all []*Submission) {
+	all = slices.DeleteFunc(slices.Clone(all), func(s *Submission) bool { return s.platform != Folders })
+	if len(all) < 2 {
+		return
+	}
+	prefix := all[0].Name
+	for _, s := range all {
+		for !strings.HasPrefix(s.Name, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+	}
+	if prefix = prefix[:strings.LastIndexAny(prefix, "-_")+1]; prefix == "" {
+		return
+	}
+	for _, s := range all { // the logins may begin alike too, so each dash of the prefix may be the last
+		s.logins = [][]string{nil}
+		for i, r := range prefix {
+			if r == '-' || r == '_' {
+				s.logins[0] = append(s.logins[0], s.Name[i+1:])
+			}
+		}
+	}
+}

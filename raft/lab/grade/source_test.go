@@ -1,0 +1,152 @@
+package grade
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/must"
+)
+
+// smallRaft is enough of a Raft to be found. version makes it differ from others.
+func smallRaft(version int) string {
+	return fmt.Sprintf("package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) { _ = %d }\n", version)
+}
+
+// plan returns a line for each submission of a download, and one with the files that belong to nobody.
+func plan(t *testing.T, download files, choices string) string {
+	t.Helper()
+	dir := t.TempDir()
+	must.Succeed(t, golang.WriteFiles(dir, download))
+	d, err := Find(dir, filepath.Join(dir, "points.txt"))
+	must.Succeed(t, err)
+	must.Succeed(t, ReadChoices([]byte(choices), d.Submissions))
+	var lines []string
+	for _, s := range d.Submissions {
+		selection, err := Select(s, "")
+		must.Succeed(t, err)
+		line := folderOf(s) + ": " + selection.Source
+		if selection.Decide != "" {
+			line += "no grade, " + selection.Why
+		} else if selection.Why != "" {
+			line += "0, " + selection.Why
+		}
+		if len(selection.Unused) > 0 {
+			line += " without " + strings.Join(selection.Unused, ", ")
+		}
+		lines = append(lines, line)
+	}
+	if len(d.Skipped) > 0 {
+		lines = append(lines, "skipped "+strings.Join(d.Skipped, ", "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func TestEverybodyIsFoundOnce(t *testing.T) {
+	r := smallRaft(1)
+	packed := files{"raft.go": r}.zip(t)
+	for _, test := range []struct {
+		name     string
+		download files
+		want     string
+	}{
+		{"Gradescope's folder beside the points and its archive", files{
+			"points.txt": "", "export.zip": packed, "export/submission_1/raft.go": r,
+			"export/submission_metadata.yml": "submission_1:\n  :submitters:\n  - :name: Ann\n" +
+				"submission_2:\n  :submitters:\n  - :name: Bo\n",
+		}, "Ann submission_1: .\nBo submission_2: no grade, its folder is missing from the download\nskipped export.zip"},
+		{"repositories in a folder", files{
+			"points.txt": "", "roster.csv": "", "lab3/lab3-ann/src/raft/raft.go": r, "lab3/lab3-bo/src/raft/raft.go": r,
+		}, "lab3-ann: src/raft\nlab3-bo: src/raft\nskipped roster.csv"},
+		{"one person with a folder around the Raft", files{"ann/project/raft.go": r}, "ann: project"},
+		{"two sections of Moodle", files{
+			"a/Ann_1_assignsubmission_file/raft.go": r, "b/Bo_2_assignsubmission_file_/raft.go": r,
+			"b/Bo_2_assignsubmission_onlinetext_/onlinetext.html": "Hello",
+		}, "Ann 1: .\nBo 2: . without onlinetext.html"},
+		{"anonymous Moodle", files{
+			"Participant_101_assignsubmission_file/raft.go": r, "Participant_102_assignsubmission_file/raft.go": r,
+		}, "Participant 101: .\nParticipant 102: ."},
+		{"underscores and numbers in Canvas", files{
+			"team_a_506_9100_raft.go": r, "team_a_506_9100_log.go": "package raft\n\nvar log int\n",
+			"group_2_1235_9003_raft.zip": packed, "doe_LATE_55_9001_2026_03_01.zip": packed,
+		}, "doe 55: 2026_03_01.zip\ngroup_2 1235: raft.zip\nteam_a 506: ."},
+		{"names that only look like Canvas's", files{"lab_3_2026_ann.zip": packed, "lab_3_2026_bo.zip": packed},
+			"lab_3_2026_ann: lab_3_2026_ann.zip\nlab_3_2026_bo: lab_3_2026_bo.zip"},
+		{"only a link or a text", files{
+			"two_502_link.html": "<a href=x>", "Lab 3_s3_attempt_2026-03-01-10-00-00.txt": "Name: Three (s3)\n",
+		}, "Three s3: 0, only a text was submitted, no files\ntwo 502: 0, only a link was submitted, no files without link.html"},
+		{"names that differ only in case", files{"ann.zip": packed, "Ann.tgz": files{"raft.go": r}.tgz(t), "ann.pdf": ""},
+			"Ann: Ann.tgz\nann (2): ann.zip without ann.pdf"},
+	} {
+		if got := plan(t, test.download, ""); got != test.want {
+			t.Errorf("%s:\n%s\nwant\n%s", test.name, got, test.want)
+		}
+	}
+}
+
+func TestWhichRaftCounts(t *testing.T) {
+	one, two := smallRaft(1), smallRaft(2)
+	packed := files{"raft.go": one}.zip(t)
+	bomb := packed
+	for range maxDepth {
+		bomb = files{"a.zip": bomb}.zip(t)
+	}
+	for _, test := range []struct {
+		submission   files
+		choice, want string
+	}{
+		{files{"src/raft/raft.go": one, "src/raft_old/raft.go": two, "src/labrpc/labrpc.go": "package labrpc", "a.pdf": ""},
+			"", "src/raft without src/raft_old, a.pdf, " + coursesOwn},
+		{files{"old.zip": files{"raft/raft.go": one, "raft copy/raft.go": two}.zip(t)}, "", "old.zip/raft without old.zip/raft copy"},
+		{files{"raft.go": one, "raft_backup.go": two}, "", "raft.go without raft_backup.go"},
+		{files{"raft.go": one, "same.zip": packed}, "", ". without same.zip"},
+		{files{"raft.go": one, "final/raft.go": two}, "", "no grade, it has 2 versions that could count (found: ., final)"},
+		{files{"raft.go": one, "raft-1.go": two}, "", "no grade, it has 2 versions that could count (found: raft-1.go, raft.go)"},
+		{files{"v1/raft.go": one, "v2/raft.go": two}, `ann: v1\`, "v1 without v2"},
+		{files{"v1/raft.go": one}, "ann: v3", "no grade, choices.txt names v3, where there is nothing to grade (found: v1)"},
+		{files{"all.zip": files{"code.zip": packed, "report.pdf": ""}.zip(t)}, "", "all.zip/code.zip without all.zip/report.pdf"},
+		{files{"raft.go": one, "logs.zip": strings.Repeat("\x00", 600)}, "", ". without logs.zip (it is no archive)"},
+		{files{"raft.go": one, "final.rar": "Rar!"}, "",
+			"no grade, final.rar may hold another version, but cannot be read: it is .rar (found: .)"},
+		{files{"cut.zip": packed[:len(packed)-30]}, "",
+			"no grade, cut.zip cannot be read: it is damaged or cut off (zip: not a valid zip file) without cut.zip"},
+		{files{"a.zip": bomb}, "", "no grade, a.zip/a.zip/a.zip/a.zip/a.zip cannot be read: it is inside 4 other archives " +
+			"without a.zip/a.zip/a.zip/a.zip/a.zip"},
+		{files{"raft.go.txt": one}, "",
+			"no grade, raft.go.txt seems to hold the code, but is neither a Go file nor an archive without raft.go.txt"},
+		{files{"raft.go": one + "// caf\xe9\n"}, "", ".0, raft.go: its letters cannot be read for certain: " +
+			"line 6 is not UTF-8; save the file as UTF-8 in your editor"},
+	} {
+		got, _ := strings.CutSuffix(plan(t, test.submission.below("ann").and("bo/raft.go", one), test.choice), "\nbo: .")
+		if got != "ann: "+test.want {
+			t.Errorf("%s\nwant %s", got, test.want)
+		}
+	}
+}
+
+func TestLastAttemptCounts(t *testing.T) {
+	const first, second = "Lab 3_ann_attempt_2026-03-01-10-00-00_", "Lab 3_ann_attempt_2026-03-02-10-00-00_"
+	got := plan(t, files{first + "raft.go": smallRaft(1), second + "raft.go": smallRaft(2)}, "")
+	if want := "ann ann: 2026-03-02-10-00-00 without 2026-03-01-10-00-00"; got != want {
+		t.Errorf("%s\nwant %s", got, want)
+	}
+	got = plan(t, files{first + "raft.go": smallRaft(1), second + "report.pdf": ""}, "")
+	if !strings.Contains(got, "no grade, the last attempt") {
+		t.Error(got)
+	}
+}
+
+func TestChoicesAreChecked(t *testing.T) {
+	for text, want := range map[string]string{
+		"ann": "a colon", "cy: raft": "0 submissions", "Bo: raft": "2 submissions", "ann: a\nAnn: b": "line 2",
+	} {
+		all := []*Submission{
+			{Identity: Identity{Name: "ann"}}, {Identity: Identity{Name: "Bo", ID: "1"}}, {Identity: Identity{Name: "Bo", ID: "2"}},
+		}
+		if err := ReadChoices([]byte(text), all); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package grade
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// maxWorkbook bounds the unpacked size of a workbook, in bytes. All of it stays in memory, so there is nothing to close.
+const maxWorkbook = 128 << 20
+
+// maxCells bounds the cells that are read of a sheet, including the empty ones between others.
+const maxCells = 5_000_000
+
+func openWorkbook(file []byte) (*excelize.File, error) {
+	limits := excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook}
+	return excelize.OpenReader(bytes.NewReader(file), limits)
+}
+
+// readWorkbook returns a grid for each visible sheet of an .xlsx file.
+func readWorkbook(file []byte) (all []*grid, err error) {
+	const advice = "it is not a workbook that can be read: save it as .xlsx or CSV"
+	book, err := openWorkbook(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s (%w)", advice, err)
+	}
+	for _, sheet := range book.GetSheetList() {
+		if visible, _ := book.GetSheetVisible(sheet); !visible {
+			continue
+		}
+		rows, err := readSheet(book, sheet)
+		if err != nil {
+			return nil, fmt.Errorf("sheet %q: %w", sheet, err)
+		}
+		all = append(all, &grid{
+			rows: rows, format: fmt.Sprintf("sheet %q", sheet), sheet: sheet,
+			hasFormula: func(row, column int) bool {
+				formula, _ := book.GetCellFormula(sheet, cellName(row, column))
+				return formula != ""
+			},
+			write: func(_ int, edits []edit) ([]byte, error) { return writeWorkbook(book, sheet, edits) },
+		})
+	}
+	if len(all) == 0 {
+		return nil, errors.New(advice)
+	}
+	return all, nil
+}
+
+// readSheet returns the cells of a sheet as Excel shows them.
+func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
+	rows, err := book.Rows(sheet)
+	if err != nil {
+		return nil, nil // a chart has a sheet of its own, without cells
+	}
+	defer rows.Close()
+	for cells := 0; rows.Next(); {
+		row, err := rows.Columns()
+		if err != nil {
+			return nil, err
+		}
+		if cells += 1 + len(row); cells > maxCells {
+			return nil, fmt.Errorf("it has more than %d cells", maxCells)
+		}
+		all = append(all, row)
+	}
+	return all, rows.Error()
+}
+
+func writeWorkbook(book *excelize.File, sheet string, edits []edit) ([]byte, error) {
+	for _, e := range edits {
+		if err := book.SetCellFloat(sheet, cellName(e.row, e.column), e.points, -1, 64); err != nil {
+			return nil, err
+		}
+	}
+	recalculate := true // sums over the new grades would show their old values
+	if err := book.SetCalcProps(&excelize.CalcPropsOptions{FullCalcOnLoad: &recalculate}); err != nil {
+		return nil, err
+	}
+	out, err := book.WriteToBuffer()
+	if err != nil {
+		return nil, err
+	}
+	return out.Bytes(), nil
+}
+
+// cellName returns a name such as B3, from indexes that start at 0.
+func cellName(row, column int) string {
+	name, _ := excelize.CoordinatesToCellName(column+1, row+1) // a cell that was read has one
+	return name
+}
