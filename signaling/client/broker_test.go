@@ -222,3 +222,30 @@ func TestPacketsHaveLimits(t *testing.T) {
 		}
 	}
 }
+
+// A broker may put any number of packets into one message, as NATS does.
+func TestManyPacketsInOneMessage(t *testing.T) {
+	burst := strings.Repeat(string(packet(mqttPublish, strings.Repeat("x", 1000))), 1000)
+	upgrader := websocket.Upgrader{Subprotocols: []string{mqttProtocol}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if ws, err := upgrader.Upgrade(w, r, nil); err == nil {
+			defer ws.Close()
+			for _, message := range []string{burst, burst[:maxPacket], "end"} {
+				ws.WriteMessage(websocket.BinaryMessage, []byte(message))
+			}
+		}
+	}))
+	defer server.Close()
+	s, err := dial(t.Context(), "ws"+strings.TrimPrefix(server.URL, "http"), mqttProtocol)
+	must.Succeed(t, err)
+	defer s.close()
+	var stream []byte
+	for piece := range s.messages() {
+		if stream = append(stream, piece...); len(piece) > maxPacket {
+			t.Fatalf("a piece of %d bytes", len(piece))
+		}
+	}
+	if string(stream) != burst+burst[:maxPacket]+"end" {
+		t.Errorf("got %d bytes, then: %v", len(stream), s.err())
+	}
+}

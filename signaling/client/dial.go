@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"sync"
 	"time"
@@ -23,7 +24,8 @@ const (
 // nativeSocket is a socket over gorilla/websocket.
 type nativeSocket struct {
 	ws    *websocket.Conn
-	kind  int // of its messages
+	kind  int       // of its messages
+	rest  io.Reader // of the message that is being read
 	inbox chan []byte
 	end   error // set before inbox is closed
 
@@ -45,10 +47,10 @@ func dial(ctx context.Context, url, protocol string) (socket, error) {
 		return nil, fmt.Errorf("signaling: %w", err)
 	}
 	kind := websocket.TextMessage
-	ws.SetReadLimit(maxReceived)
 	if protocol == mqttProtocol {
 		kind = websocket.BinaryMessage
-		ws.SetReadLimit(maxPacket)
+	} else {
+		ws.SetReadLimit(maxReceived)
 	}
 	s := &nativeSocket{ws: ws, kind: kind, inbox: make(chan []byte, maxInbox), closed: make(chan struct{})}
 	go s.readLoop()
@@ -58,7 +60,7 @@ func dial(ctx context.Context, url, protocol string) (socket, error) {
 func (s *nativeSocket) readLoop() {
 	defer close(s.inbox)
 	for {
-		kind, b, err := s.ws.ReadMessage()
+		kind, b, err := s.read()
 		var closed *websocket.CloseError
 		switch {
 		case errors.As(err, &closed) && closed.Code != websocket.CloseAbnormalClosure:
@@ -79,6 +81,21 @@ func (s *nativeSocket) readLoop() {
 			return
 		}
 	}
+}
+
+// read returns the next message. A broker may put any number of packets into one [MQTT-6.0.0-2], and its
+// messages are a stream anyway. So a long one is returned in pieces.
+func (s *nativeSocket) read() (kind int, b []byte, err error) {
+	if s.rest == nil {
+		if kind, s.rest, err = s.ws.NextReader(); err != nil || kind != s.kind {
+			return kind, nil, err
+		}
+	}
+	b, err = io.ReadAll(io.LimitReader(s.rest, maxPacket))
+	if len(b) < maxPacket {
+		s.rest = nil
+	}
+	return s.kind, b, err
 }
 
 func (s *nativeSocket) messages() <-chan []byte { return s.inbox }

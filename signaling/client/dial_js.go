@@ -106,38 +106,32 @@ func (s *jsSocket) on(name string, handle func(event js.Value)) {
 }
 
 func (s *jsSocket) arrived(data js.Value) {
-	b, err := s.bytes(data)
-	if err != nil {
-		s.fail(fmt.Errorf("%w: %w", ErrProtocol, err))
-		return
+	switch t := data.Type(); {
+	case s.binary && t == js.TypeObject:
+		// A broker may put any number of packets into a message [MQTT-6.0.0-2], and its messages are a
+		// stream anyway. So a long one is passed on in pieces.
+		array := js.Global().Get("Uint8Array").New(data)
+		for at, n := 0, array.Length(); at < n && !s.ended; at += maxPacket {
+			b := make([]byte, min(maxPacket, n-at))
+			js.CopyBytesToGo(b, array.Call("subarray", at))
+			s.deliver(b)
+		}
+	case s.binary || t != js.TypeString:
+		s.fail(fmt.Errorf("%w: %w", ErrProtocol, errWrongKind))
+	case js.Global().Get("Object").New(data).Length() > maxReceived:
+		// Length needs a String object, and counts UTF-16 units. Messages are ASCII, so these are bytes.
+		s.fail(fmt.Errorf("%w: %w", ErrProtocol, errTooLong))
+	default:
+		s.deliver([]byte(data.String()))
 	}
+}
+
+func (s *jsSocket) deliver(b []byte) {
 	select {
 	case s.inbox <- b:
 	default:
 		s.fail(fmt.Errorf("signaling: %d messages wait and nobody handles them", maxInbox))
 	}
-}
-
-// bytes copies a message of the browser.
-func (s *jsSocket) bytes(data js.Value) ([]byte, error) {
-	if t := data.Type(); s.binary && t != js.TypeObject || !s.binary && t != js.TypeString {
-		return nil, errWrongKind
-	}
-	if s.binary {
-		array := js.Global().Get("Uint8Array").New(data)
-		if array.Length() > maxPacket {
-			return nil, errTooLong
-		}
-		b := make([]byte, array.Length())
-		js.CopyBytesToGo(b, array)
-		return b, nil
-	}
-	// Length counts UTF-16 units. Messages are ASCII, so this is the number of bytes.
-	// js.Value.Length needs a String object.
-	if js.Global().Get("Object").New(data).Length() > maxReceived {
-		return nil, errTooLong
-	}
-	return []byte(data.String()), nil
 }
 
 func (s *jsSocket) messages() <-chan []byte { return s.inbox }

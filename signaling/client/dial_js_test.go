@@ -120,6 +120,12 @@ func TestJSSocketOfBroker(t *testing.T) {
 	if got := <-s.messages(); string(got) != "\xd0\x00" {
 		t.Errorf("got % x", got)
 	}
+	fire(ws, "onmessage", map[string]any{"data": js.Global().Get("ArrayBuffer").New(2*maxPacket + 1)})
+	for _, want := range []int{maxPacket, maxPacket, 1} {
+		if got := len(<-s.messages()); got != want {
+			t.Errorf("a message of many packets has a piece of %d bytes, want %d", got, want)
+		}
+	}
 	if err := s.write([]byte{0xc0, 0}); err != nil || ws.Get("sent").Index(0).Index(0).Int() != 0xc0 {
 		t.Errorf("sent %v, %v", ws.Get("sent"), err)
 	}

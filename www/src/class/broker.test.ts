@@ -9,6 +9,9 @@ interface Told { type: string; peers?: Peer[]; peer?: Peer; payload?: string }
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
+/** The Worker with a connection's timer. These tests end before it would fire. */
+Object.assign(globalThis, { Worker: class { terminate(): void {} } });
+
 /** A small MQTT broker in place of the browser's WebSocket. */
 class Line {
   static all = new Set<Line>();

@@ -10,6 +10,7 @@
 //   signal  as with a signaling server
 
 import { joined } from "../bytes";
+import { newWorker, scriptOf } from "../program";
 import type { Peer } from "./peer";
 
 /** What Signaling uses of a WebSocket. */
@@ -58,6 +59,17 @@ export function cut(stream: Uint8Array): { first: number; body: Uint8Array; rest
 
 const isPeer = (peer: Peer | undefined, kind: string): peer is Peer =>
   peer?.kind === kind && [peer.id, peer.incarnation].every((name) => typeof name === "string" && /^[0-9a-f]{16}$/.test(name));
+
+/** Calls fn at an interval, until the returned function is called. The timer is in a Worker, because Chrome runs
+ * those of a hidden page only once a minute, and the broker would end the connection. */
+function every(ms: number, fn: () => void): () => void {
+  const script = scriptOf(`setInterval(() => postMessage(0), ${ms})`), worker = newWorker(script);
+  worker.onmessage = fn;
+  return () => {
+    worker.terminate();
+    URL.revokeObjectURL(script);
+  };
+}
 
 /** Connects to a broker. The result speaks the protocol of the signaling server. */
 export function openBroker(address: string, token: string, me: Peer): Socket {
@@ -134,14 +146,14 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       socket.close();
     }
   };
-  const alive = setInterval(() => {
+  const endAlive = every(announceEvery, () => {
     if (!asked) return;
     for (const { peer, heard } of peers.values()) if (performance.now() - heard > goneAfter) lose(peer);
     say(kind, "joined");
     socket.send(packet(ping, []));
-  }, announceEvery);
+  });
   socket.onclose = (event) => {
-    clearInterval(alive);
+    endAlive();
     clearTimeout(gather);
     broker.onclose?.call(socket, event);
   };
@@ -153,7 +165,7 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       else socket.send(packet(ping, []));
     },
     close: () => {
-      clearInterval(alive);
+      endAlive();
       socket.close();
     },
   };
