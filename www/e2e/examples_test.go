@@ -30,6 +30,10 @@ func TestExamples(t *testing.T) {
 			waitFor(t, "the dots", spreadTimeout, func() error { return countOf(other, "polyline", i+1) })
 		}
 	}
+	second.eval(quickStroke, nil)
+	for _, tb := range []*tab{first, second} {
+		waitTrue(t, tb, "the whole stroke", spreadTimeout, `document.querySelector("polyline:nth-child(3)")?.points.length === 22`)
+	}
 	second.click("button")
 	waitFor(t, "an empty board", spreadTimeout, func() error { return countOf(first, "polyline", 0) })
 	second.close()
@@ -77,6 +81,16 @@ func TestExamples(t *testing.T) {
 	waitFor(t, "the button that runs the first example", loadTimeout, func() error { return manual.tryEval(`document.querySelector("td button").click()`, nil) })
 	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
 }
+
+// quickStroke draws a line of 22 points on the whiteboard, and ends it while its beginning is being stored.
+const quickStroke = `(async () => {
+	const board = document.querySelector("svg"), at = (n) => ({ clientX: 200 + 5 * n, clientY: 200 });
+	board.setPointerCapture = () => {};
+	board.onpointerdown(at(0));
+	await undefined;
+	for (let n = 1; n <= 20; n++) board.onpointermove(at(n));
+	board.onpointerup();
+})()`
 
 // addInFrame adds an item to the to-do list in the first frame of a page. It throws until the second
 // frame shows the item.

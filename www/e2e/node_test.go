@@ -21,7 +21,8 @@ func inNode(t *testing.T, args ...string) string {
 func TestPackageInNode(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	inNode(t, "--test", "www/e2e/testdata/node/machine.test.js", "www/e2e/testdata/node/watch.test.js")
+	inNode(t, "--test", "www/e2e/testdata/node/machine.test.js", "www/e2e/testdata/node/watch.test.js",
+		"www/examples/snakes.test.js")
 }
 
 func TestPackageKeepsTheHistoryOfAMachineUnderFaults(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 var (
 	exampleStyle  = regexp.MustCompile(`(?s)<style>(.*?)</style>`)
 	exampleScript = regexp.MustCompile(`(?s)<script type="module">(.*?)</script>`)
+	exampleImport = regexp.MustCompile(`from "\./(\w+\.js)"`)
 )
 
 // examples returns the files of all examples in a folder.
@@ -28,6 +29,15 @@ func examples(folder string) ([]*piece, error) {
 			return nil, err
 		}
 		target := "examples/" + strings.TrimSuffix(filepath.Base(name), ".html")
+		for _, found := range exampleImport.FindAllSubmatch(text, -1) {
+			if module := string(found[1]); module != "tabraft.js" {
+				body, err := os.ReadFile(filepath.Join(folder, module))
+				if err != nil {
+					return nil, err
+				}
+				pieces = append(pieces, &piece{source: "examples/" + module, target: "examples/" + module, raw: body})
+			}
+		}
 		take := func(pattern *regexp.Regexp, ext, tag string) {
 			text = pattern.ReplaceAllFunc(text, func(found []byte) []byte {
 				body := pattern.FindSubmatch(found)[1]
