@@ -81,3 +81,16 @@ func TestPrefixedReturnsTheKeysWithAPrefix(t *testing.T) {
 		}
 	}
 }
+
+func TestDescribeShowsTheActionsOfAMachine(t *testing.T) {
+	const keys = machinePrefix + "game\x00"
+	for want, c := range map[string]Command{
+		"append chat + hello":      {Op: Append, Key: "chat", Value: "hello"},
+		`dispatch game {"bid": 1}`: {Op: Append, Key: keys + "log/", Value: "1 by token\n{\"bid\":\n1}"},
+		"save the state of game":   update(nil, Write{Key: keys + "snapshot"}),
+	} {
+		if got := Describe(encode(t, c)); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

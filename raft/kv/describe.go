@@ -90,7 +90,7 @@ func (b *Batch) describe() string {
 	var parts []string
 	for i, w := range b.Writes {
 		if name, ok := machineOf(w.Key); ok {
-			return "snapshot of " + word(name)
+			return "save the state of " + word(name)
 		}
 		text := describeHidden(w.Key, w.Delete)
 		switch {

@@ -32,17 +32,31 @@ func newProject(t *testing.T, address string) project {
 	}
 	p := project{t, t.TempDir()}
 	must.Succeed(t, os.CopyFS(p.folder, os.DirFS("../../build/project")))
-	p.write("react.js", `import { createElement, StrictMode } from "react";
+	p.write("react.js", `import { createElement, StrictMode, useEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { join } from "tabraft";
-import { useCluster } from "tabraft/react";
+import { useCluster, useMachine } from "tabraft/react";
 
 function App() {
   const [{ colour = "no colour" }, cluster] = useCluster("colour");
   window.tabraft = cluster;
   return createElement("h1", null, colour);
 }
-createRoot(document.querySelector("main")).render(createElement(StrictMode, null, createElement(App), createElement(App)));
+
+// The arguments of these hooks change. window.drawn has all that the component has ever shown.
+window.drawn = new Set();
+function Named() {
+  const [name, setName] = useState("colour");
+  const [items] = useCluster(name);
+  const [sum, add] = useMachine(name, { initial: 0, reduce: (sum, n) => sum + n });
+  useEffect(() => { if (name !== "colour") add(0); }, [add]);
+  Object.assign(window, { setName, add });
+  const text = [name, Object.keys(items), sum].join(":");
+  drawn.add(text);
+  return createElement("p", null, text);
+}
+const parts = [App, App, Named].map((part) => createElement(part));
+createRoot(document.querySelector("main")).render(createElement(StrictMode, null, ...parts));
 window.join = join;
 `)
 	p.write("main.js", `import { join } from "tabraft"; window.tabraft = await join();`)
@@ -116,7 +130,17 @@ func TestPackageInVite(t *testing.T) {
 	tabs := threeTabs(t, address, byBroadcast)
 	waitText(t, tabs[2], "main", "green", spreadTimeout)
 
+	tabs[0].eval("add(5)", nil)
+	waitText(t, tabs[2], "main", "colour:colour:5", spreadTimeout)
+	tabs[2].eval(`setName("other")`, nil)
+	waitText(t, tabs[2], "main", "other::0", spreadTimeout)
+	tabs[2].eval("add(2)", nil)
+	waitText(t, tabs[2], "main", "other::2", spreadTimeout)
 	var said string
+	if tabs[2].eval(`[...drawn].filter((text) => text.startsWith("other")).join(" ")`, &said); said != "other::0 other::2" {
+		t.Errorf("after their arguments changed, the hooks showed %s", said)
+	}
+
 	tabs[0].eval(`join({ storage: "other", program: "/gone.wasm" }).catch((error) => error.message)`, &said)
 	if !strings.Contains(said, address+"gone.wasm") || !strings.Contains(said, "a page instead of the program") {
 		t.Errorf("without the program join() says %q", said)

@@ -1,0 +1,126 @@
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft/must"
+	"tabraft/raft/tier"
+)
+
+// useList gives a tab window.list, a machine whose state has all its actions.
+func useList(tb *tab) {
+	tb.eval(`void (window.list = tabraft.machine("list", { initial: "", reduce: (all, letter) => all + letter }))`, nil)
+}
+
+func wantList(t *testing.T, want string, tabs ...*tab) {
+	t.Helper()
+	for _, tb := range tabs {
+		waitTrue(t, tb, "the state "+want, gatherTimeout, fmt.Sprintf("list.state === %q", want))
+	}
+}
+
+func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(3)
+	for i, tb := range tabs {
+		useList(tb)
+		tb.eval(fmt.Sprintf(`list.dispatch("%c")`, 'a'+i), nil)
+	}
+	leader := r.waitCluster(3, tabs...)
+	leader.close()
+	tabs = except(tabs, leader)
+	tabs[0].eval(`list.dispatch("d")`, nil)
+	wantList(t, "abcd", tabs...)
+	for _, tb := range tabs {
+		tb.close()
+	}
+	back := r.openTab()
+	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, back)
+	useList(back)
+	wantList(t, "abcd", back)
+
+	// The page's own machine: a tab that only looks on reports its result, too.
+	other := r.openTab()
+	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, other)
+	other.front()
+	other.click(`[aria-controls="panel-tabraft-machine"]`)
+	for _, button := range []string{"1", "2", "2"} {
+		other.click("tabraft-machine button:nth-child(" + button + ")")
+	}
+	waitTrue(t, other, "both tabs to have 4 after 3 actions", gatherTimeout,
+		`[...document.querySelectorAll("tabraft-machine td")].map((cell) => cell.textContent).join() === "3,4,3,4"`)
+}
+
+// Servers without a page keep a machine, although they do not know its rules.
+func TestPeersKeepAMachine(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	r := startRoom(t, browserOptions{})
+	first := r.openTabs(1)[0]
+	link := first.state().Room.Link
+	for range 2 {
+		startPeer(t, link).waitVoter()
+	}
+	waitVoters(t, 3, first)
+	useList(first)
+	first.eval(`Promise.all([..."abc"].map(list.dispatch))`, nil)
+	first.close()
+
+	guest := startBrowser(t, browserOptions{}).open(link)
+	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, guest)
+	useList(guest)
+	guest.eval(`list.dispatch("d")`, nil)
+	wantList(t, "abcd", guest)
+}
+
+func TestBlockedPageGivesUpItsLead(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	tabs := startRoom(t, browserOptions{}).openTabs(2)
+	const lead = `void tabraft.lead("job", ({ signal }) => { window.job = signal; window.since = Date.now(); })`
+	tabs[0].eval(lead, nil)
+	waitTrue(t, tabs[0], "the first tab to lead", gatherTimeout, `"job" in window`)
+	tabs[1].eval(lead, nil)
+	var freeAt float64
+	const block = `(() => { for (const until = Date.now() + 20000; Date.now() < until;); return Date.now(); })()`
+	if err := tabs[0].evalWithin(time.Minute, block, &freeAt); err != nil {
+		t.Fatal(err)
+	}
+	waitTrue(t, tabs[1], "the second tab to have led meanwhile", gatherTimeout, fmt.Sprintf("window.since < %.0f", freeAt))
+	waitTrue(t, tabs[0], "the first tab to know", gatherTimeout, "job.aborted")
+}
+
+func TestJoinUnderTrustedTypes(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	const policy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src blob:; connect-src 'self'; " +
+		"require-trusted-types-for 'script'; trusted-types "
+	server, err := url.Parse(startServer(t).url)
+	must.Succeed(t, err)
+	files := httputil.NewSingleHostReverseProxy(server)
+	site := below(t, "/mine", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if name, isPage := strings.CutSuffix(r.URL.Path[1:], ".html"); isPage {
+			w.Header().Set("Content-Security-Policy", policy+name)
+			fmt.Fprint(w, "<!doctype html><title>mine</title>")
+			return
+		}
+		files.ServeHTTP(w, r)
+	}))
+	b := startBrowser(t, browserOptions{})
+	for allowed, want := range map[string]string{"tabraft": "stored", "other": "if it lists trusted-types, tabraft"} {
+		var said string
+		b.open(site+allowed+".html").eval(`import("./tabraft.js").then(({ join }) => join({ signal: "" }))
+			.then(({ put }) => put("k", "stored")).then(({ value }) => value, ({ message }) => message)`, &said)
+		if !strings.Contains(said, want) {
+			t.Errorf("with the policy %s: %s", allowed, said)
+		}
+	}
+}
