@@ -57,6 +57,7 @@ func TestBench(t *testing.T) {
 		benchTwo(r, tabs, table)
 	})
 	t.Run("map", func(t *testing.T) { benchMap(t, table) })
+	t.Run("machine", func(t *testing.T) { benchMachine(t, table) })
 	t.Run("screen", func(t *testing.T) { benchScreen(t, table) })
 	t.Run("failover", func(t *testing.T) { benchFailovers(t, table) })
 	t.Run("phones", func(t *testing.T) { benchPhones(t, table) })
