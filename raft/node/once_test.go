@@ -11,6 +11,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/must"
+	"tabraft/raft/tier"
 	"tabraft/raft/wire"
 )
 
@@ -36,6 +37,7 @@ func TestCommandsAreAppliedOnceWhenTheLeaderEnds(t *testing.T) {
 
 // Servers crash, restart and lose messages while they take snapshots and catch up through them.
 func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(12) {
 		withWorkers(t, func(t *testing.T, c *workers) {
 			c.stream = seed%2 == 0

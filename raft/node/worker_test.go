@@ -31,6 +31,7 @@ func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {
 
 func TestSlowFollowersSlowTheLeaderDown(t *testing.T) {
 	tier.Long(t)
+	tier.Once(t)
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
 		c.delays = map[raft.ID]time.Duration{2: 100 * time.Millisecond, 3: 100 * time.Millisecond}
@@ -77,6 +78,7 @@ func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
 }
 
 func TestSlowSnapshotOfBytesCausesNoElection(t *testing.T) {
+	tier.Once(t)
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.pause = 8 * time.Second
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = 500 }
@@ -91,9 +93,9 @@ func TestSlowSnapshotOfBytesCausesNoElection(t *testing.T) {
 	})
 }
 
-// large fills the state with about 3 MB, and has all servers take a snapshot.
+// large fills the state with more than a fetchWindow of blocks, and has all servers take a snapshot.
 func (c *workers) large() {
-	c.mustProposeAll(c.leader(), strings.Repeat("x", 100_000), 30)
+	c.mustProposeAll(c.leader(), strings.Repeat("x", 50_000), 30)
 	c.agreed()
 	for _, s := range c.running() {
 		c.mustSnapshot(s)
@@ -122,6 +124,7 @@ func TestStreamIsNotLimitedAndReachesNewServers(t *testing.T) {
 }
 
 func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
+	tier.Long(t)
 	full := errors.New("the disk is full")
 	for name, fault := range map[string]func(c *workers, joiner *server){
 		"lost blocks": func(c *workers, joiner *server) {
@@ -193,6 +196,7 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 
 func TestStreamersLogLeavesMemory(t *testing.T) {
 	tier.Long(t)
+	tier.Once(t)
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.stream = true
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
@@ -226,6 +230,7 @@ func TestStreamersLogLeavesMemory(t *testing.T) {
 }
 
 func TestDamagedSnapshotStopsItsServer(t *testing.T) {
+	tier.Once(t)
 	for name, damage := range map[string]func(files map[string][]byte, name string){
 		"a flipped bit":   func(files map[string][]byte, name string) { files[name][3*blockSize] ^= 1 },
 		"cut in a block":  func(files map[string][]byte, name string) { files[name] = files[name][:blockSize+100] },
@@ -306,6 +311,8 @@ func TestStopWaitsForTheStateMachine(t *testing.T) {
 }
 
 func TestSlowStateMachineRefusesTooManyCommands(t *testing.T) {
+	tier.Long(t)
+	tier.Once(t)
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.three()
 		leader := c.leader()

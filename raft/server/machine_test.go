@@ -1,0 +1,204 @@
+package server
+
+import (
+	"bytes"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"tabraft/raft/must"
+	"tabraft/raft/node"
+	"tabraft/raft/server/internal/fixture"
+	"tabraft/raft/tier"
+)
+
+// store is a node.Streamer that counts how often it has applied each command. A result is its command twice.
+type store struct{ values map[string]int }
+
+func (s *store) Apply(_ uint64, command []byte) []byte {
+	if s.values == nil {
+		s.values = map[string]int{}
+	}
+	s.values[string(command)]++
+	return bytes.Repeat(command, 2)
+}
+
+func (s *store) SnapshotStream() func(io.Writer) error {
+	frozen := maps.Clone(s.values) // quick, because commands wait meanwhile
+	return func(w io.Writer) error {
+		out := gob.NewEncoder(w)
+		for key, value := range frozen {
+			if err := out.Encode(pair{key, value}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+func (s *store) RestoreStream(r io.Reader) error {
+	s.values = map[string]int{}
+	for in := gob.NewDecoder(r); ; {
+		var p pair
+		if err := in.Decode(&p); err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		s.values[p.Key] = p.Value
+	}
+}
+
+func (s *store) Snapshot() []byte       { var b bytes.Buffer; s.SnapshotStream()(&b); return b.Bytes() }
+func (s *store) Restore(b []byte) error { return s.RestoreStream(bytes.NewReader(b)) }
+
+type pair struct {
+	Key   string
+	Value int
+}
+
+func TestManualShowsTheTestedStreamer(t *testing.T) {
+	manual, err := os.ReadFile("../../www/docs/go.md")
+	must.Succeed(t, err)
+	source, err := os.ReadFile("machine_test.go")
+	must.Succeed(t, err)
+	_, code, found := strings.Cut(string(manual), "```go\nfunc (s *store)")
+	if code, _, _ = strings.Cut(code, "```"); !found || !strings.Contains(string(source), code) {
+		t.Errorf("the manual has other code:\n%s", code)
+	}
+}
+
+func startStores(all ...*member) {
+	for _, m := range all {
+		m.cfg.Machine = &store{}
+		start(m)
+	}
+}
+
+// proposeAll proposes count commands of about size bytes at once, and calls meanwhile after the first result.
+func (m *member) proposeAll(name string, count, size int, meanwhile func()) {
+	var all sync.WaitGroup
+	var first sync.Once
+	for i := range count {
+		all.Go(func() {
+			command := fmt.Append(nil, name, i, strings.Repeat(" ", size))
+			r, err := m.Propose(m.t.Context(), command)
+			if err != nil || !bytes.Equal(r.Value, bytes.Repeat(command, 2)) {
+				m.t.Errorf("%.20q has a result of %d bytes, %v", command, len(r.Value), err)
+			}
+			first.Do(meanwhile)
+		})
+	}
+	all.Wait()
+}
+
+// wantOnce checks that a number of commands were applied, each once.
+func (m *member) wantOnce(count int) {
+	m.t.Helper()
+	var values map[string]int
+	fixture.Eventually(m.t, "a read is answered", func() bool {
+		return m.View(func() { values = maps.Clone(m.cfg.Machine.(*store).values) }) == nil
+	})
+	total := 0
+	for _, times := range values {
+		total += times
+	}
+	if len(values) != count || total != count {
+		m.t.Errorf("server %d has applied %d commands %d times, want %d", m.cfg.ID, len(values), total, count)
+	}
+}
+
+func TestClosingTheLeaderRepeatsNoCommand(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 3)
+	startStores(all...)
+	const count = 1000
+	for round := range 3 {
+		leader, others := leaderOf(t, all...)
+		others[0].proposeAll(fmt.Sprint("round ", round, ": "), count, 1000, leader.stop)
+		startStores(leader)
+		for _, m := range all {
+			m.wantOnce((round + 1) * count)
+		}
+	}
+}
+
+// The results are larger than a frame, too.
+func TestStreamedStateIsRestartedJoinedAndRestored(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 4)
+	founders, joiner := all[:3], all[3]
+	for _, m := range founders {
+		m.cfg.Servers = m.cfg.Servers[:3]
+	}
+	startStores(founders...)
+	_, others := leaderOf(t, founders...)
+	const count = 20
+	others[0].proposeAll("large ", count, 150_000, func() {})
+	for _, m := range founders {
+		m.wantOnce(count)
+		_, err := m.Snapshot(t.Context())
+		must.Succeed(t, err)
+		if files, _ := filepath.Glob(filepath.Join(m.cfg.Dir, "snapshot-*")); len(files) != 1 ||
+			len(m.metric("tabraft_snapshot_bytes")) != len("3000000") {
+			t.Errorf("the files %v have %s bytes", files, m.metric("tabraft_snapshot_bytes"))
+		}
+	}
+	stop(founders...)
+	joiner.cfg.Join = true
+	startStores(all...)
+	for _, m := range all {
+		m.wantOnce(count)
+	}
+	joiner.awaitLog("restored a snapshot")
+
+	backup := joiner.backup()
+	again := newMembers(t, 1)[0]
+	again.cfg.Restore = backup
+	startStores(again)
+	again.wantOnce(count)
+
+	whole, err := os.ReadFile(backup)
+	must.Succeed(t, err)
+	must.Succeed(t, os.WriteFile(backup, whole[:len(whole)-4], 0o600))
+	again.wipe()
+	if err := again.tryStart(); err == nil || !strings.Contains(err.Error(), "is damaged") {
+		t.Errorf("a truncated backup: %v", err)
+	}
+	again.Server = nil
+}
+
+// huge is a state machine whose snapshot has a size.
+type huge struct {
+	text
+	size int
+}
+
+func (h *huge) Snapshot() []byte { return make([]byte, h.size) }
+
+func TestTooLargeStateShowsInLogAndMetrics(t *testing.T) {
+	m, machine := newMembers(t, 1)[0], &huge{size: 256<<20 + 1}
+	m.cfg.Machine = machine
+	start(m)
+	for range 40 { // enough for a snapshot
+		m.write(strings.Repeat("x", 190_000))
+	}
+	m.awaitLog("too large")
+	if _, err := m.Snapshot(t.Context()); !errors.Is(err, node.ErrSnapshotTooLarge) {
+		t.Errorf("Snapshot: %v", err)
+	}
+	if failed := m.metric("tabraft_snapshot_failed"); failed != "1" {
+		t.Errorf("tabraft_snapshot_failed is %q", failed)
+	}
+	must.Succeed(t, m.View(func() { machine.size = 10 }))
+	if _, err := m.Snapshot(t.Context()); err != nil || m.metric("tabraft_snapshot_failed") != "0" {
+		t.Errorf("after the state has shrunk: %v", err)
+	}
+}
