@@ -54,7 +54,13 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 			if err != nil {
 				return err
 			}
-			return js.run("go", "build", "-ldflags=-s -w", "-o", out, pkg)
+			args := []string{"build", "-ldflags=-s -w", "-o", out}
+			if name == "tab" {
+				// Every visitor loads this program. It is 3 % smaller if our packages are compiled without
+				// inlining. The core keeps it, since its small functions run for every entry.
+				args = append(args, "-gcflags=tabraft/...=-dwarf=false -l", "-gcflags=tabraft/raft=-dwarf=false")
+			}
+			return js.run("go", append(args, pkg)...)
 		},
 	}
 }
