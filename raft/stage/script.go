@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"tabraft/raft"
 )
@@ -51,7 +52,8 @@ var commands = map[string]func(*World, args){
 // error, and the command has done nothing or only a part of its work. If a rule breaks, the error
 // is a *Broken, and from then on the world stands still.
 func (w *World) Run(line string) (out string, err error) {
-	if comment, ok := strings.CutPrefix(line, "#"); ok {
+	line = strings.Map(plainSpace, line)
+	if comment, ok := strings.CutPrefix(strings.TrimSpace(line), "#"); ok {
 		w.note("test", nil, strings.TrimSpace(comment))
 		return "", nil
 	}
@@ -91,6 +93,14 @@ func (w *World) Run(line string) (out string, err error) {
 	}
 	w.judge(w)
 	return
+}
+
+// plainSpace replaces the other spaces that come with text pasted from slides and web pages.
+func plainSpace(r rune) rune {
+	if r == '\t' || unicode.Is(unicode.Zs, r) {
+		return ' '
+	}
+	return r
 }
 
 // args are a command's arguments: words, and names with values.
