@@ -400,6 +400,7 @@ test("the program keeps back what the teacher has closed, and the page forgets t
   const { model, runs } = begin(() => ({ verdict: "failed", failure: { kind: "", message: "" } }));
   const outcome = await model.runs.run(model.runs.find("First")!, 77);
   assert.equal(runs.at(-1)?.tells, "result");
+  assert.equal(runs.at(-1)?.replay, ""); // the program would put it into the report
   const known = JSON.stringify([outcome, model.runs.results], (key, value) => (key === "took" ? 0 : value) as unknown);
   assert.equal(known.includes("77"), false);
   assert.equal(outcome?.line, "it fails");

@@ -159,7 +159,7 @@ export class Program {
 
   /** Runs a test. If the signal stops it, the promise rejects. With changes, the outcome always has a story. */
   async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
-    const begun = performance.now(), replay = `press “Run again with seed ${seed}”`;
+    const begun = performance.now(), replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
     const end = await this.#start({ test, seed: String(seed), replay, ...(changes && { changes, story: true }) }, signal);
     const outcome: Outcome = {
       test, seed: isOpen("seed") ? seed : 0, verdict: "failed", line: "", report: "", digest: "", loops: end.loops,
