@@ -76,6 +76,47 @@ func me(t *testing.T, student *tab) (p pupil) {
 const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
 	"restart\nplay 100ms`).then(() => true)"
 
+// pressInClass presses the teacher's button with this text.
+func pressInClass(t *testing.T, teacher *tab, text string) {
+	t.Helper()
+	const click = `[...document.querySelectorAll("main button")].find((b) => b.textContent === %q).click()`
+	waitFor(t, "the button "+text, spreadTimeout, func() error { return teacher.tryEval(fmt.Sprintf(click, text), nil) })
+}
+
+// During a test the projector has the time and the count. A second test leaves the results of the first one.
+func TestClassHasTwoTests(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	b := startBrowser(t, browserOptions{})
+	teacher, link := b.openClass(s.url)
+	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
+	name := me(t, student).Name
+	teacher.front()
+	pressInClass(t, teacher, "A test of ten minutes")
+	waitText(t, projector, "main", "0 of 1 have handed in", spreadTimeout)
+	waitText(t, projector, ".clock", ":", spreadTimeout)
+	waitText(t, student, ".clock", "left", loadTimeout)
+	student.eval(`document.querySelector(".choices button").click(), document.querySelector(".steps li:last-child button").click(),
+		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)
+	waitText(t, projector, "main", "1 of 1 have handed in", spreadTimeout)
+	projector.front()
+	wantReadable(t, projector, "projector, test")
+
+	teacher.front()
+	pressInClass(t, teacher, "End the test")
+	pressInClass(t, teacher, "A test of ten minutes")
+	waitText(t, teacher, ".results", "0 of 1 have handed in", spreadTimeout)
+	teacher.eval(`((menu) => { menu.selectedIndex = 0; menu.dispatchEvent(new Event("change")); })(
+		document.querySelector(".results select"))`, nil)
+	waitText(t, teacher, ".results", "1 of 1 have handed in", spreadTimeout)
+	waitText(t, teacher, ".results table", name, spreadTimeout)
+	wantReadable(t, teacher, "class, results")
+	teacher.view(1366, 768, "light")
+	waitTrue(t, teacher, "the results to fit a laptop", spreadTimeout,
+		`(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth)(document.querySelector(".results"))`)
+}
+
 // A teacher and two students, each with a browser: one has scanned the code, one types it. Nobody is
 // lost when pages are reloaded, and the projector shows no name.
 func TestClass(t *testing.T) {
@@ -113,13 +154,7 @@ func TestClass(t *testing.T) {
 		waitText(t, student, ".which", "Lesson 3", spreadTimeout)
 	}
 
-	// press presses the teacher's button with this text.
-	press := func(text string) {
-		t.Helper()
-		waitFor(t, "the button "+text, spreadTimeout, func() error {
-			return teacher.tryEval(fmt.Sprintf(`[...document.querySelectorAll("main button")].find((b) => b.textContent === %q).click()`, text), nil)
-		})
-	}
+	press := func(text string) { t.Helper(); pressInClass(t, teacher, text) }
 	press("Who has an idea?")
 	waitText(t, types, ".class-ask", "I do not know", spreadTimeout)
 	wantReadable(t, types, "class, question")

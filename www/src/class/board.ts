@@ -1,10 +1,11 @@
 // All that the teacher's screens say of a class, as a function of what is known and of the time.
 
-import { readResult, type Result } from "../lab/exam/paper";
+import type { Result } from "../lab/exam/paper";
 import { merge, word, type Facts } from "./facts";
 import { inOneRaft } from "./member";
 import { isRude, madeUpName, tidyName } from "./names";
 import { rowOf, type KeptClass } from "./register";
+import { resultsOf, testTime } from "./results";
 
 /** A person as the board shows it. */
 export interface Person {
@@ -28,8 +29,8 @@ export interface Person {
   laptop: boolean;
   /** The browser has all that the lab needs. */
   lab: boolean;
-  /** The last test of the class that the person has taken. */
-  exam?: Result;
+  /** The results of the tests that the person has taken, by test. */
+  results: Record<string, Result>;
 }
 
 /** Who is gone for less than this many milliseconds is reloading a page, or changing it. */
@@ -53,7 +54,6 @@ export function peopleOf({ people }: Pick<KeptClass, "people">, present: Readonl
 }
 
 function person(id: string, facts: Facts, present: boolean, now: number, opened: number): Person {
-  const exam = readResult(word(facts, "exam"));
   const of = (kind: string) => Object.keys(facts).filter((subject) => subject.startsWith(`${kind} `) && word(facts, subject) === "done").map((subject) => subject.slice(kind.length + 1));
   const numbers = (kind: string) => of(kind).map(Number).sort((a, b) => a - b);
   const moves = Object.entries(facts).filter(([subject]) => /^(?:place|\.came|(?:lesson|gap|test) .*)$/.test(subject)).map(([, [at]]) => at);
@@ -64,7 +64,7 @@ function person(id: string, facts: Facts, present: boolean, now: number, opened:
     lessons: numbers("lesson"), gaps: numbers("gap"), tests: of("test").sort(), broken: of("broken").sort(),
     guesses: Object.fromEntries(Object.keys(facts).filter((subject) => subject.startsWith("guess ")).map((subject) => [subject.slice(6), Number(word(facts, subject))])),
     laptop: word(facts, "laptop") === "yes", lab: word(facts, "lab") === "ready",
-    ...(exam && { exam }),
+    results: resultsOf(facts),
   };
 }
 
@@ -179,6 +179,8 @@ export interface Picture {
   sums: Sum[];
   mistakes: Mistake[];
   question?: Asked;
+  /** While the class has a test: when it ends, and how many of how many people have handed in. */
+  test?: { ends: number; done: number; of: number };
 }
 
 /** A question with the answers so far. right is set when the class may see it. */
@@ -192,15 +194,19 @@ export function answers(people: readonly Person[], lesson: number, choices: numb
 /** Returns how many questions were answered rightly. */
 export function rightOf({ right }: Result): number { return Object.values(right).filter((is) => is).length; }
 
-/** Returns the table for the marks, as CSV. A name is never a formula. */
-export function marksTable(people: readonly Person[]): string {
+/** Returns the table for the grades, as CSV, with two columns for each of the class's tests. A name is never a formula. */
+export function marksTable(people: readonly Person[], classTests: readonly string[] = []): string {
+  const columns = classTests.length > 0 ? classTests : [""];
   const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text), cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;
-  const rows = people.map(({ name, lessons, gaps, tests, exam }) => [
+  const rows = people.map(({ name, lessons, gaps, tests, results }) => [
     plain(name), lessons.length, gaps.length, tests.length, lessons.join(" "), gaps.join(" "), tests.join(" "),
-    ...exam ? [rightOf(exam), Object.keys(exam.right).length] : ["", ""],
+    ...columns.map((test) => results[test])
+      .flatMap<string | number>((result) => (result ? [rightOf(result), Object.keys(result.right).length] : ["", ""])),
   ]);
   const titles = [
-    "Name", "Lessons", "Gaps", "Tests", "Lessons done", "Gaps filled", "Tests passed", "Questions right", "of",
+    "Name", "Lessons", "Gaps", "Tests", "Lessons done", "Gaps filled", "Tests passed",
+    ...columns.flatMap((test, i) =>
+      [columns.length > 1 ? `Questions right in test ${i + 1} (${testTime(test)})` : "Questions right", "of"]),
   ];
   return [titles, ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("");
 }

@@ -6,6 +6,7 @@ import type { Classroom } from "./classroom";
 import {
   codeOfClass, fileMost, forgetClass, keepClass, keptClass, keptClasses, newClass, readClass, writeClass,
 } from "./files";
+import { testsOf } from "./results";
 import { codeWords } from "./seal";
 
 const forgetWords = "Delete this class with all names and dots from this browser? Only a saved file brings it back.";
@@ -17,7 +18,7 @@ export function classMenu(room: Classroom, tell: (words: string) => void): { men
   const option = (value: string, text: string) => h("option", { value }, text);
   menu.replaceChildren(option("", "Class"),
     option("save", "Save the class as a file"), option("open", "Open a class from a file"),
-    option("marks", "Save a table for the marks"), option("new", "Begin a new class"),
+    option("marks", "Save a table for the grades"), option("new", "Begin a new class"),
     option("forget", "Delete this class from this browser"),
     ...keptClasses().filter(({ code }) => code !== room.code)
       .map(({ code, people }) => option(`code ${code}`, `Go to ${codeWords(code)}, ${people} people`)));
@@ -29,7 +30,7 @@ export function classMenu(room: Classroom, tell: (words: string) => void): { men
       tell("Saved. The file opens the class on any computer. It has the private key of the class, so give it to "
         + "nobody.");
     } else if (what === "open") pick.click();
-    else if (what === "marks") download(`${name}.csv`, `\ufeff${marksTable(room.people)}`, "text/csv");
+    else if (what === "marks") download(`${name}.csv`, `\ufeff${marksTable(room.people, testsOf(room.kept))}`, "text/csv");
     else if (what === "new") goTo(room);
     else if (what === "forget" && confirm(forgetWords)) {
       room.end();

@@ -15,6 +15,7 @@ import { inOneRaft, Member, newMembership, studentTells, type Shelf } from "./me
 import { isRude, madeUpName, tidyName } from "./names";
 import { readQuestion } from "./question";
 import { peopleMost, Register, rowOf } from "./register";
+import { testsOf } from "./results";
 import { codeOf, codeWords, idOf, keysOf, Letters, readCode, readKey, sender, signed } from "./seal";
 
 const minute = 60_000, noon = 1.8e12;
@@ -267,4 +268,38 @@ test("a name is no formula in the table of marks", () => {
   const register = classOf({ [ann]: told({ name: [0, '=HYPERLINK("x")'], "lesson 1": [1, "done"], "lesson 12": [1, "done"], "test Backup2B": [1, "done"] }) });
   assert.equal(marksTable(peopleOf(register, register.present, noon)).split("\r\n")[1],
     `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","",""`);
+});
+
+/** What a student's page tells of a test that began some minutes after noon. */
+const examOf = (minutes: number, right: boolean) => told({
+  exam: [minutes + 1, JSON.stringify({ test: String(noon + minutes * minute), done: true, right: { votes: right } })],
+});
+const beginTest = (register: Register, minutes: number) => {
+  const at = noon + minutes * minute;
+  register.say("exam", JSON.stringify({ at, ends: at + minute }), at);
+};
+/** Returns the cells of the tests in each row of the table. */
+const testCells = (register: Register) => marksTable(peopleOf(register, register.present, noon), testsOf(register))
+  .trim().split("\r\n").slice(1).map((row) => row.replaceAll('"', "").split(",").slice(7).join());
+
+test("each test of a class keeps its own results, also in a file", () => {
+  const register = classOf({ [ann]: told({ name: [0, "Ann"] }), [bob]: told({ name: [0, "Bob"] }) });
+  register.hear(page(cleo), { told: { ...told({ name: [0, "Cleo"] }), ...examOf(5, true) } }, noon); // of another class
+  beginTest(register, 10);
+  for (const id of [ann, bob]) register.hear(page(id), { told: examOf(10, true) }, noon);
+  beginTest(register, 20);
+  register.hear(page(ann), { told: examOf(20, false) }, noon);
+  const want = ["1,1,0,1", "1,1,,", ",,,"];
+  assert.deepEqual(testCells(register), want);
+  assert.deepEqual(testCells(new Register(readClass(writeClass({ ...register.kept, secret: newClass().secret })))), want);
+});
+
+test("a class of an earlier version keeps the results that it has", () => {
+  const register = new Register({
+    secret: "", said: told({ exam: [20, JSON.stringify({ at: noon + 20 * minute, ends: noon + 21 * minute })] }),
+    people: { [ann]: { ...told({ name: [0, "Ann"] }), ...examOf(20, false) }, [bob]: { ...told({ name: [0, "Bob"] }), ...examOf(10, true) } },
+  });
+  beginTest(register, 30);
+  for (const id of [ann, bob]) register.hear(page(id), { told: examOf(30, true) }, noon);
+  assert.deepEqual(testCells(register), [",,0,1,1,1", "1,1,,,1,1"]);
 });

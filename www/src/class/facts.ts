@@ -33,10 +33,10 @@ function isLater([at, word]: Fact, than: Fact | undefined): boolean {
 
 /** Reads facts that came from somebody else. It leaves out what is malformed, later than latest, or on
  * other subjects. */
-export function readFacts(given: unknown, subjects: RegExp, latest: number): Facts {
+export function readFacts(given: unknown, subjects: RegExp, latest: number, most = factsMost): Facts {
   if (typeof given !== "object" || given === null) return {};
   const facts: Record<string, Fact> = {};
-  for (const [subject, fact] of Object.entries(given).slice(0, factsMost)) {
+  for (const [subject, fact] of Object.entries(given).slice(0, most)) {
     if (!subjects.test(subject) || !Array.isArray(fact)) continue;
     const [at, word] = fact as unknown[];
     if (Number.isSafeInteger(at) && (at as number) > 0 && (at as number) <= latest && typeof word === "string" && word.length <= wordLongest) facts[subject] = [at as number, word];

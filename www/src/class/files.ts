@@ -2,9 +2,10 @@
 
 import { toLink } from "../bytes";
 import { remember, remembered } from "../memory";
-import { merge, readFacts, type Facts } from "./facts";
+import { factsMost, merge, readFacts, type Facts } from "./facts";
 import { studentTells, teacherSays } from "./member";
 import { peopleMost, type KeptClass } from "./register";
+import { testsMost } from "./results";
 import { codeOf, keysOf, readKey } from "./seal";
 
 /** Where the browser keeps the code of the last class. The classes are below it, by code. */
@@ -12,7 +13,7 @@ const key = "tabraft.teacher";
 /** The largest file that is read, in bytes. */
 export const fileMost = 8 << 20;
 
-const teacherKnows = new RegExp(`${studentTells.source}|^\\.(?:came|seen|same|out)$`);
+const teacherKnows = new RegExp(`${studentTells.source}|^\\.(?:came|seen|same|out|exam \\d{1,16})$`);
 
 /** Writes a class as text. It has the private key. */
 export function writeClass({ secret, said, people }: KeptClass): string { return JSON.stringify({ tabraft: "class", version: 1, secret, said, people }); }
@@ -30,7 +31,8 @@ export function readClass(text: string): KeptClass {
   const people = Object.entries(given.people ?? {}).filter(([id]) => /^[0-9a-f]{16}$/.test(id)).slice(0, peopleMost);
   return {
     secret: given.secret!, said: readFacts(given.said, teacherSays, Number.MAX_SAFE_INTEGER),
-    people: Object.fromEntries(people.map(([id, facts]) => [id, readFacts(facts, teacherKnows, Number.MAX_SAFE_INTEGER)])),
+    people: Object.fromEntries(people.map(([id, facts]) =>
+      [id, readFacts(facts, teacherKnows, Number.MAX_SAFE_INTEGER, factsMost + testsMost)])),
   };
 }
 

@@ -9,6 +9,7 @@ import { readPlan, type Plan } from "../tells";
 import { answers, common, mistakes, sums, type Asked, type LessonTitle, type Mistake, type Picture } from "./board";
 import type { Classroom } from "./classroom";
 import { readQuestion, type Question } from "./question";
+import { testsOf } from "./results";
 import { codeWords } from "./seal";
 
 /** The part of lab.json that this page needs. */
@@ -44,6 +45,9 @@ export class Lead {
 
   /** The test that the class has, or had last. */
   get test(): ClassTest | undefined { return readTest(this.room.said("exam")); }
+
+  /** All tests of the class, the first one first. */
+  get tests(): string[] { return testsOf(this.room.kept); }
 
   /** The milliseconds that the class still has for its test. */
   get timeLeft(): number { return Math.max(0, (this.test?.ends ?? 0) - Date.now()); }
@@ -95,11 +99,14 @@ export class Lead {
 
   /** Returns what the projector shows. link is for students, and address is what they can type. */
   picture(link: string, address: string): Picture {
-    const { room, question } = this, { people } = room;
+    const { room, question, test } = this, { people } = room;
+    const writing = people.filter((one) => one.here || one.results[String(test?.at)]);
+    const done = writing.filter((one) => one.results[String(test?.at)]?.done).length;
     return {
       code: codeWords(room.code), address, link, here: people.filter((one) => one.here).length, paused: this.paused,
       sums: sums(people, this.lessons, this.lab.tests.length), mistakes: common(this.mistakes),
       ...(question && { question }),
+      ...(test && this.timeLeft > 0 && { test: { ends: test.ends, done, of: writing.length } }),
     };
   }
 }

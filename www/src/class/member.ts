@@ -58,10 +58,11 @@ export const studentTells =
  *   pause   "on" while everybody looks up
  *   tells   how much the lab tells: a Plan as JSON (tells.ts), or "" for everything
  *   exam    the test that the class has: a ClassTest as JSON (lab/exam/paper.ts)
+ *   exams   when each of its tests began, separated by spaces: see results.ts
  *   ask     a Question as JSON, while the class answers it
  *   answer  the same Question with its answer, while the class sees it
  */
-export const teacherSays = /^(?:go|pause|tells|exam|ask|answer)$/;
+export const teacherSays = /^(?:go|pause|tells|exams?|ask|answer)$/;
 
 /** Where a person works whose page is in the Raft of all phones. */
 export const inOneRaft = "one Raft";

@@ -7,7 +7,7 @@ import { StoryDiagram } from "../pictures/diagram";
 import type { Story } from "../pictures/story";
 import { qrCode } from "../qr";
 import { applyTheme } from "../theme";
-import { mistakeWords, type Asked, type Picture } from "./board";
+import { mistakeWords, type Asked, type Picture, type Sum } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
 applyTheme();
@@ -18,7 +18,8 @@ const ask = (message: ToTeacher) => channel.postMessage(message);
 const code = h("div", { class: "code" }), address = h("strong", { class: "address", translate: "no" }), letters = h("strong", { class: "letters", translate: "no" });
 const here = h("p", { class: "here", role: "status" }), content = h("section", { class: "content", "aria-live": "polite" }), run = h("section", { class: "run", hidden: true });
 const waiting = h("p", { class: "waiting" }, "Open the class on this computer, and press “Open the projector” there.");
-let linked = "", drawn = "";
+const clock = h("p", { class: "clock", role: "timer", "aria-live": "off", "aria-label": "Time left" });
+let linked = "", drawn = "", testEnds = 0;
 
 document.body.append(h("main", { hidden: true }, h("section", { class: "join", "aria-label": "How to join" }, code, h("p", {}, address, letters), here), content, run), waiting);
 document.addEventListener("keydown", ({ key }) => {
@@ -31,6 +32,12 @@ channel.onmessage = ({ data }: MessageEvent<ToProjector>) => {
   else openRun(data.run.title, data.run.story);
 };
 ask({ opened: true });
+setInterval(drawClock, 250);
+
+function drawClock(): void {
+  const seconds = Math.max(0, Math.ceil((testEnds - Date.now()) / 1000));
+  say(clock, `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`);
+}
 
 function draw(picture: Picture): void {
   waiting.hidden = true;
@@ -42,17 +49,26 @@ function draw(picture: Picture): void {
   say(letters, picture.code);
   say(here, picture.here === 0 ? "Scan the code to join" : picture.here === 1 ? "1 is here" : `${picture.here} are here`);
   set(document.body, "data-paused", picture.paused);
-  const { sums, mistakes, question, paused } = picture, now = JSON.stringify([sums, mistakes, question, paused]);
+  const { sums, mistakes, question, paused, test } = picture;
+  const now = JSON.stringify([sums, mistakes, question, paused, test]);
   if (now === drawn) return;
   drawn = now;
+  testEnds = test?.ends ?? 0;
+  drawClock();
   if (paused) content.replaceChildren(h("h1", {}, "Look up, please"));
+  else if (test) content.replaceChildren(h("h1", {}, "Test: time left"), clock, sum({ ...test, text: "have handed in" }));
   else if (question) content.replaceChildren(...bars(question));
   else {
     // Each further mistake takes the place of two sums.
     content.replaceChildren(
-      ...sums.slice(0, 4 - 2 * Math.max(0, mistakes.length - 1)).map(({ text, done, of }) => h("p", { class: "sum" }, h("strong", {}, `${done} of ${of}`), ` ${text}`, h("progress", { max: Math.max(1, of), value: done, "aria-label": text }))),
+      ...sums.slice(0, 4 - 2 * Math.max(0, mistakes.length - 1)).map(sum),
       ...mistakes.map((one) => button(mistakeWords(one), () => ask({ show: one.rule }), { class: "mistake", title: "Shows such a run" })));
   }
+}
+
+function sum({ text, done, of }: Sum): HTMLElement {
+  return h("p", { class: "sum" }, h("strong", {}, `${done} of ${of}`), ` ${text}`,
+    h("progress", { max: Math.max(1, of), value: done, "aria-label": text }));
 }
 
 function bars({ about, text, choices, right, why }: Asked): HTMLElement[] {

@@ -5,6 +5,7 @@ import { factsMost, merge, put, readFacts, word, type Facts } from "./facts";
 import { studentTells, type TeacherLetter } from "./member";
 import { tidyName } from "./names";
 import type { Peer } from "./peer";
+import { isResult, testsMost, testsOf, withResultKept } from "./results";
 
 /** What the teacher's browser, or a file, keeps of a class. */
 export interface KeptClass {
@@ -19,6 +20,7 @@ export interface KeptClass {
 //   .came   when the first letter came
 //   .seen   when the person's last page was closed
 //   .same   the id under which the person is listed, after two rows were merged
+//   .exam N the result of the test that began at N: see results.ts
 //   .out    "yes" if the teacher has removed the person
 
 /** The largest number of people. */
@@ -55,8 +57,9 @@ export class Register {
     if (!given) return undefined;
     const told = readFacts(given, studentTells, now + day), before = this.people[id];
     if (!before && !this.#makeRoom()) return undefined;
-    const facts = merge(before ?? put({}, ".came", "", now), told);
-    if (Object.keys(facts).length <= factsMost) this.#know(id, facts);
+    const tests = testsOf(this);
+    const facts = merge(withResultKept(before ?? put({}, ".came", "", now), tests), withResultKept(told, tests));
+    if (Object.keys(facts).filter((subject) => !isResult(subject)).length <= factsMost) this.#know(id, facts);
     this.#pages.set(id, (this.#pages.get(id) ?? new Set()).add(incarnation));
     return this.answer(id, now, told);
   }
@@ -89,6 +92,7 @@ export class Register {
   /** Says something to everybody: see teacherSays in member.ts. */
   say(subject: string, what: string, now: number): void {
     if (subject === "go") this.#guests.clear();
+    if (subject === "exam") this.said = put(this.said, "exams", testsOf(this).join(" "), now); // before it is replaced
     // The same order counts again when it is given again.
     this.said = put(subject === "go" ? put(this.said, subject, "", now) : this.said, subject, what, now);
   }
@@ -109,7 +113,9 @@ export class Register {
 
   /** Adds what another page or a file knows of the same class. */
   add({ said, people }: KeptClass): void {
+    const tests = new Set([...testsOf(this), ...testsOf({ said, people })]);
     this.said = merge(this.said, said);
+    if (tests.size > testsOf(this).length) this.said = put(this.said, "exams", [...tests].slice(-testsMost).join(" "), 0);
     for (const [id, facts] of Object.entries(people)) this.#know(id, merge(this.people[id] ?? {}, facts));
   }
 

@@ -1,44 +1,52 @@
-// The results of the class's test: a row for each person, and a column for each kind of question.
+// The results of the class's tests: a row for each person, and a column for each kind of question.
 
 import { drawOnce, h, say } from "../dom";
-import { rightOf, type Person } from "./board";
+import type { Result } from "../lab/exam/paper";
+import { rightOf } from "./board";
 import type { Lead } from "./lead";
+import { testTime } from "./results";
 
 export class TestPanel {
   #title = h("h2", { role: "status" });
+  #which = h("select", { "aria-label": "Test" });
   #table = h("table");
   readonly element = h("section", { class: "results", "aria-label": "Results of the test", hidden: true },
-    this.#title, this.#table);
+    this.#title, this.#which, this.#table);
 
-  constructor(readonly lead: Lead) {}
+  constructor(readonly lead: Lead) { this.#which.addEventListener("change", () => this.draw()); }
 
   draw(): void {
-    const { test, timeLeft, room } = this.lead;
-    const people = room.people.filter(({ exam }) => exam?.test === String(test?.at));
-    this.element.hidden = !test;
-    if (!test) return;
-    const minutes = Math.ceil(timeLeft / 60_000), done = people.filter(({ exam }) => exam!.done).length;
-    say(this.#title, `${timeLeft > 0 ? `Test: ${minutes === 1 ? "1 minute" : `${minutes} minutes`} left` : "Test"}. `
+    const { tests, timeLeft, room } = this.lead;
+    this.element.hidden = tests.length === 0;
+    this.#which.hidden = tests.length < 2;
+    drawOnce(this.#which, tests, () => tests.map((test, i) =>
+      h("option", { value: test, selected: i === tests.length - 1 }, `Test ${i + 1}, ${testTime(test)}`)));
+    const test = this.#which.value, running = timeLeft > 0 && test === tests.at(-1);
+    const taken = room.people.flatMap(({ name, results }) => (results[test] ? [{ name, result: results[test] }] : []));
+    const minutes = Math.ceil(timeLeft / 60_000), done = taken.filter(({ result }) => result.done).length;
+    say(this.#title, `${running ? `Test: ${minutes === 1 ? "1 minute" : `${minutes} minutes`} left` : "Test"}. `
       + `${done} of ${room.people.length} have handed in.`);
-    drawOnce(this.#table, people.map(({ name, exam }) => [name, exam]), () => (people.length > 0 ? rows(people) : []));
+    drawOnce(this.#table, [taken, running], () => (taken.length > 0 ? rows(taken, running) : []));
   }
 }
 
-function rows(people: readonly Person[]): HTMLElement[] {
-  const kinds = [...new Set(people.flatMap(({ exam }) => Object.keys(exam!.right)))];
-  const mark = (right: boolean | undefined) => h("td", { "data-right": right === undefined ? "" : String(right) },
-    right === undefined ? "–" : right ? "✓" : "✗");
-  const count = (kind: string) => people.filter(({ exam }) => exam!.right[kind]).length;
+function rows(taken: readonly { name: string; result: Result }[], running: boolean): HTMLElement[] {
+  const kinds = [...new Set(taken.flatMap(({ result }) => Object.keys(result.right)))];
+  const mark = ({ right, open }: Result, kind: string) => {
+    const is = open?.includes(kind) ? undefined : right[kind];
+    return h("td", { "data-right": is === undefined ? "" : String(is) }, is === undefined ? "–" : is ? "✓" : "✗");
+  };
+  const count = (kind: string) => taken.filter(({ result }) => result.right[kind]).length;
   return [
     h("thead", {}, h("tr", {},
       h("th", { scope: "col" }, "Name"), h("th", { scope: "col" }, "Right"),
       ...kinds.map((kind) => h("th", { scope: "col" }, kind)))),
-    h("tbody", {}, ...people.map(({ name, exam }) => h("tr", {},
+    h("tbody", {}, ...taken.map(({ name, result }) => h("tr", {},
       h("th", { scope: "row" }, name),
-      h("td", {}, `${rightOf(exam!)} of ${Object.keys(exam!.right).length}${exam!.done ? "" : " so far"}`),
-      ...kinds.map((kind) => mark(exam!.right[kind]))))),
+      h("td", {}, `${rightOf(result)} of ${Object.keys(result.right).length}${running && !result.done ? " so far" : ""}`),
+      ...kinds.map((kind) => mark(result, kind))))),
     h("tfoot", {}, h("tr", {},
       h("th", { scope: "row" }, "Everybody"), h("td", {}),
-      ...kinds.map((kind) => h("td", {}, `${count(kind)} of ${people.length}`)))),
+      ...kinds.map((kind) => h("td", {}, `${count(kind)} of ${taken.length}`)))),
   ];
 }

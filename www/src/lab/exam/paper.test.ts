@@ -24,7 +24,7 @@ test("a student's program cannot break the page with its questions", () => {
 test("the teacher learns which kinds were answered rightly, and no more", () => {
   const questions = [question("votes", "?"), question("logs", "?")];
   const result = resultOf({ test: "5", own: true, done: true, questions, given: [1, null] });
-  assert.deepEqual(result, { test: "5", done: true, right: { votes: true, logs: false } });
+  assert.deepEqual(result, { test: "5", done: true, right: { votes: true, logs: false }, open: ["logs"] });
   assert.deepEqual(readResult(JSON.stringify(result)), result);
   assert.equal(readResult("damaged"), undefined);
   assert.deepEqual([readTest(`{"at":5,"ends":9}`), readTest("")], [{ at: 5, ends: 9 }, undefined]);

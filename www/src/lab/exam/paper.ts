@@ -24,8 +24,9 @@ export interface Paper {
 /** What the teacher says of a test of the class: when it began and when it ends, by the teacher's clock. */
 export interface ClassTest { at: number; ends: number }
 
-/** What the teacher learns of a person's test: which kinds of questions were answered rightly. */
-export interface Result { test: string; done: boolean; right: Record<string, boolean> }
+/** What the teacher learns of a person's test: which kinds of questions were answered rightly, and which not at
+ * all. */
+export interface Result { test: string; done: boolean; right: Record<string, boolean>; open?: string[] }
 
 const key = "tabraft.exam";
 const choicesMost = 8;
@@ -102,15 +103,17 @@ export function resultOf({ test, done, questions, given }: Paper): Result {
   // When the time is up, every paper is done, also that of somebody who has answered nothing.
   const isHandedIn = done && given.some((choice) => choice !== null);
   const right = Object.fromEntries(questions.map((question, i) => [question.kind, given[i] === question.right]));
-  return { test, done: isHandedIn, right };
+  const open = questions.filter((_, i) => given[i] === null).map(({ kind }) => kind);
+  return { test, done: isHandedIn, right, ...(open.length > 0 && { open }) };
 }
 
 export function readResult(text: string): Result | undefined {
   try {
-    const { test, done, right } = JSON.parse(text) as Result;
+    const { test, done, right, open } = JSON.parse(text) as Result;
     return {
       test: String(test), done: done === true,
       right: Object.fromEntries(Object.entries(right).map(([kind, is]) => [kind, is === true])),
+      ...(Array.isArray(open) && { open: open.map(String) }),
     };
   } catch {
     return undefined;
