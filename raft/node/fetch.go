@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"time"
 
 	"tabraft/raft"
@@ -17,12 +16,14 @@ import (
 // message without the reference: so it follows the leader, who repeats the message with each heartbeat.
 
 const (
-	// fetchWindow is how many blocks may be requested and not yet written.
-	fetchWindow = 8
+	// fetchWindow is how many blocks may be requested and not yet written. They fit into maxPeerBytes. A transfer begins
+	// with firstWindow, so that little is wasted if the leader has a newer snapshot soon.
+	fetchWindow = 24
+	firstWindow = 4
 	// fetchTimeout is the silence after which a follower requests blocks again.
 	fetchTimeout = time.Second
 	// maxBlockRequests bounds the requests that wait for the disk. Further ones are dropped.
-	maxBlockRequests = 8 * fetchWindow
+	maxBlockRequests = 4 * fetchWindow
 )
 
 // fetch is a file that is being received. It belongs to the loop.
@@ -37,7 +38,8 @@ type fetch struct {
 }
 
 type blockRequest struct {
-	from raft.ID
+	from   raft.ID
+	header wire.Header // of the answer
 	wire.Block
 }
 
@@ -122,7 +124,7 @@ func receiveBlocks(file io.Writer, want reference, blocks <-chan []byte, written
 }
 
 func (w *worker) requestBlocks(f *fetch) {
-	for ; f.requested < min(f.written+fetchWindow, f.blocks()); f.requested++ {
+	for ; f.requested < min(f.written+min(firstWindow+f.written, fetchWindow), f.blocks()); f.requested++ {
 		request := wire.Block{Index: f.index, Sum: f.sum, Number: f.requested}
 		if !w.n.cfg.Transport.Send(f.install.From, wire.AppendFetch(nil, w.n.header(), request)) {
 			return
@@ -158,7 +160,7 @@ func (w *worker) handleBlock(now time.Duration, frame *wire.Frame) {
 	switch {
 	case frame.Kind == wire.KindFetch && w.n.core.Configuration().IsMember(frame.From):
 		select {
-		case w.requests <- blockRequest{frame.From, b}:
+		case w.requests <- blockRequest{frame.From, w.n.header(), b}:
 		default:
 		}
 	case frame.Kind == wire.KindBlock && f != nil && b.Index == f.index && b.Sum == f.sum &&
@@ -188,10 +190,10 @@ func (w *worker) serveBlocks() {
 			q.Data, err = readBlock(file, q.Index, q.Number, buffer)
 			file.Close()
 		}
-		q.Data = slices.Clone(q.Data)
+		frame := wire.AppendBlock(nil, q.header, q.Block)
 		n.call(func() {
 			if err == nil {
-				n.cfg.Transport.Send(q.from, wire.AppendBlock(nil, n.header(), q.Block))
+				n.cfg.Transport.Send(q.from, frame)
 			} else if w.isCurrent(q.Block) { // an older file may have been pruned
 				w.blockFailed(ref, err)
 			}

@@ -93,7 +93,7 @@ func TestSlowSnapshotOfBytesCausesNoElection(t *testing.T) {
 	})
 }
 
-// large fills the state with more than a fetchWindow of blocks, and has all servers take a snapshot.
+// large fills the state with a dozen blocks, and has all servers take a snapshot.
 func (c *workers) large() {
 	c.mustProposeAll(c.leader(), strings.Repeat("x", 50_000), 30)
 	c.agreed()

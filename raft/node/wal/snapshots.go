@@ -14,8 +14,10 @@ const (
 	// snapshotPrefix begins the names that package node gives to snapshots, and partialPrefix those of unfinished ones.
 	snapshotPrefix = "snapshot-"
 	partialPrefix  = "partial-snapshot-"
-	// syncEvery is how many bytes of a snapshot are synced together. A sync of the log may have to wait for them.
-	syncEvery = 2 << 20
+	// A sync of a snapshot begins after syncEvery bytes if the last one has ended, and at the latest after maxUnsynced.
+	// A sync of the log may have to wait for so many bytes.
+	syncEvery   = 2 << 20
+	maxUnsynced = 32 << 20
 )
 
 // Snapshots is a node.SnapshotStore in a server's directory, beside its log.
@@ -86,6 +88,9 @@ func (w *syncingWriter) Write(b []byte) (int, error) {
 	n, err := w.file.Write(b)
 	if w.unsynced += n; err != nil || w.unsynced < syncEvery {
 		return n, err
+	}
+	if w.syncing != nil && len(w.syncing) == 0 && w.unsynced < maxUnsynced {
+		return n, nil
 	}
 	if err := w.wait(); err != nil {
 		return n, err
