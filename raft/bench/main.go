@@ -4,7 +4,8 @@
 // Each contender is a program in its own folder here. Rivals have their own modules, so the product
 // depends on none of them. The programs are built and started once. Then they take turns, round by round, for a fraction of a second each. So a
 // disturbance of the machine affects all of them alike. Package load describes what is measured and
-// checked.
+// checked. The parts commits, snapshots and large run each server in a process: see server.go. large runs
+// only if -only names it.
 //
 // The output is tables and, for other programs, lines `name ours theirs ratio`.
 package main
@@ -37,13 +38,17 @@ var parts = []part{
 	{"node", benchNode},
 	{"growth", benchGrowth},
 	{"wasm", benchWasm},
+	{"commits", benchCommits},
+	{"snapshots", benchSnapshots},
+	{"large", benchLarge},
 }
 
 func main() {
 	var o options
 	var only string
-	flag.BoolVar(&o.short, "short", false, "a rough run of about 20 seconds")
-	flag.StringVar(&only, "only", "", "only these parts: core, node, growth, wasm, separated by commas")
+	flag.BoolVar(&o.short, "short", false, "a rough run of about a minute")
+	flag.StringVar(&only, "only", "",
+		"only these parts, separated by commas: core, node, growth, wasm, commits, snapshots, large (needs 16 GB of memory)")
 	flag.StringVar(&o.cpuprofile, "cpuprofile", "", "also write CPU profiles of our part: `prefix` is continued with the case and .prof")
 	flag.StringVar(&o.allocprofile, "allocprofile", "", "the same for allocations")
 	flag.Parse()
@@ -68,7 +73,7 @@ func run(o options) error {
 	}
 	defer s.close()
 	for _, p := range parts {
-		if len(o.only) > 0 && !slices.Contains(o.only, p.name) {
+		if !slices.Contains(o.only, p.name) && (len(o.only) > 0 || p.name == "large") {
 			continue
 		}
 		if err := p.run(s); err != nil {

@@ -1,0 +1,135 @@
+// The program durable runs one server of hashicorp/raft with raft-wal, file snapshots, a log cache, and its network
+// transport over TLS. Batching is on, with its largest batches; all else has its default.
+package main
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+	wal "github.com/hashicorp/raft-wal"
+
+	"tabraft/raft/bench/load/replica"
+)
+
+const (
+	maxEntries    = 1024
+	cachedEntries = 2 * maxEntries
+	connections   = 3
+	rpcTimeout    = 10 * time.Second
+)
+
+func main() { replica.Serve(open) }
+
+func open(cfg replica.Config, state *replica.State) (replica.Server, error) {
+	quiet, logDir := hclog.NewNullLogger(), filepath.Join(cfg.Dir, "wal")
+	if err := os.MkdirAll(logDir, 0o700); err != nil {
+		return nil, err
+	}
+	log, err := wal.Open(logDir, wal.WithLogger(quiet))
+	if err != nil {
+		return nil, err
+	}
+	cache, err := raft.NewLogCache(cachedEntries, log)
+	if err != nil {
+		return nil, err
+	}
+	snapshots, err := raft.NewFileSnapshotStoreWithLogger(cfg.Dir, 1, quiet)
+	if err != nil {
+		return nil, err
+	}
+	layer, err := listen(cfg)
+	if err != nil {
+		return nil, err
+	}
+	transport := raft.NewNetworkTransportWithLogger(layer, connections, rpcTimeout, quiet)
+	settings := raft.DefaultConfig()
+	settings.LocalID, settings.Logger = serverID(cfg.ID), quiet
+	settings.BatchApplyCh, settings.MaxAppendEntries = true, maxEntries
+	if !cfg.Join {
+		var members raft.Configuration
+		for i, address := range cfg.Servers {
+			members.Servers = append(members.Servers, raft.Server{ID: serverID(i + 1), Address: raft.ServerAddress(address)})
+		}
+		err := raft.BootstrapCluster(settings, cache, log, snapshots, transport, members)
+		if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+			return nil, err
+		}
+	}
+	r, err := raft.NewRaft(settings, machine{state}, cache, log, snapshots, transport)
+	return contender{r}, err
+}
+
+func serverID(id int) raft.ServerID { return raft.ServerID(fmt.Sprint(id)) }
+
+type contender struct{ raft *raft.Raft }
+
+func (c contender) Propose(command []byte) error { return c.raft.Apply(command, 0).Error() }
+func (c contender) Snapshot() error              { return c.raft.Snapshot().Error() }
+
+func (c contender) Admit(id int, address string) error {
+	return c.raft.AddVoter(serverID(id), raft.ServerAddress(address), 0, 0).Error()
+}
+
+func (c contender) Status() (leads bool, term uint64) {
+	return c.raft.State() == raft.Leader, c.raft.CurrentTerm()
+}
+
+// streamLayer is a raft.StreamLayer with a certificate at both ends.
+type streamLayer struct {
+	net.Listener
+	tls *tls.Config
+}
+
+func listen(cfg replica.Config) (*streamLayer, error) {
+	pair, err := tls.LoadX509KeyPair(cfg.Certificate, cfg.Key)
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	pool.AddCert(pair.Leaf)
+	secure := &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool,
+		ClientAuth: tls.RequireAndVerifyClientCert, MinVersion: tls.VersionTLS13}
+	listener, err := tls.Listen("tcp", cfg.Servers[cfg.ID-1], secure)
+	return &streamLayer{listener, secure}, err
+}
+
+func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	return tls.DialWithDialer(&net.Dialer{Timeout: timeout}, "tcp", string(address), l.tls)
+}
+
+// machine is a raft.BatchingFSM.
+type machine struct{ state *replica.State }
+
+func (m machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
+
+func (m machine) ApplyBatch(logs []*raft.Log) []any {
+	for _, l := range logs {
+		if l.Type == raft.LogCommand {
+			m.state.Apply(l.Data)
+		}
+	}
+	return make([]any, len(logs))
+}
+
+func (m machine) Snapshot() (raft.FSMSnapshot, error) { return captured(m.state.Capture()), nil }
+func (m machine) Restore(r io.ReadCloser) error       { return m.state.Restore(r) }
+
+type captured func(io.Writer) error
+
+func (write captured) Persist(sink raft.SnapshotSink) error {
+	if err := write(sink); err != nil {
+		return errors.Join(err, sink.Cancel())
+	}
+	return sink.Close()
+}
+
+func (captured) Release() {}

@@ -1,0 +1,57 @@
+// The program durable runs one server of tabraft's package server, with its default settings.
+package main
+
+import (
+	"bytes"
+	"context"
+	"io"
+
+	"tabraft/raft"
+	"tabraft/raft/bench/load/replica"
+	"tabraft/raft/node"
+	"tabraft/raft/server"
+)
+
+func main() {
+	replica.Serve(func(cfg replica.Config, state *replica.State) (replica.Server, error) {
+		s, err := server.Start(server.Config{
+			ID: uint64(cfg.ID), Servers: cfg.Servers, Join: cfg.Join, Dir: cfg.Dir,
+			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{state}, Logger: node.NoLog{},
+		})
+		return contender{s}, err
+	})
+}
+
+type contender struct{ server *server.Server }
+
+func (c contender) Propose(command []byte) error {
+	_, err := c.server.Propose(context.Background(), command)
+	return err
+}
+
+func (c contender) Snapshot() error {
+	_, err := c.server.Snapshot(context.Background())
+	return err
+}
+
+// Admit does nothing, because a new server asks to join.
+func (contender) Admit(int, string) error { return nil }
+
+func (c contender) Status() (leads bool, term uint64) {
+	st := c.server.Status()
+	return st.Role == raft.Leader, st.Term
+}
+
+// machine is a node.Streamer.
+type machine struct{ state *replica.State }
+
+func (m machine) Apply(_ uint64, command []byte) []byte { m.state.Apply(command); return nil }
+func (m machine) SnapshotStream() func(io.Writer) error { return m.state.Capture() }
+func (m machine) RestoreStream(r io.Reader) error       { return m.state.Restore(r) }
+func (m machine) Restore(data []byte) error             { return m.state.Restore(bytes.NewReader(data)) }
+
+func (m machine) Snapshot() []byte {
+	var b bytes.Buffer
+	_ = m.state.Capture()(&b) // a buffer does not fail
+	return b.Bytes()
+}

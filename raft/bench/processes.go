@@ -1,0 +1,186 @@
+package main
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"tabraft/raft/bench/load/replica"
+)
+
+// processes.go: a cluster whose servers are processes on this computer, for server.go.
+
+// processTimeout detects a server that hangs.
+const processTimeout = 10 * time.Minute
+
+// buildServer builds the program of a contender's servers, and returns its path.
+func (s *session) buildServer(folder string) (string, error) {
+	out := filepath.Join(s.dir, folder+"-durable.exe")
+	build := exec.Command("go", "build", "-o", out, "./durable")
+	build.Dir = folder
+	if text, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building %s: %w\n%s", folder, err, text)
+	}
+	return out, nil
+}
+
+type process struct {
+	cmd     *exec.Cmd
+	in      *json.Encoder
+	out     *json.Decoder
+	config  replica.Config
+	cluster *processCluster
+}
+
+// processCluster keeps its first error. Requests after it return zero results.
+type processCluster struct {
+	program, dir string
+	addresses    []string
+	servers      []*process
+	leader       *process
+	err          error
+}
+
+// startCluster starts three servers, and waits until one leads.
+func (s *session) startCluster(program string) *processCluster {
+	c := &processCluster{program: program}
+	if c.dir, c.err = os.MkdirTemp(s.dir, "cluster-"); c.err == nil {
+		c.err = writeCertificate(c.dir)
+	}
+	for range 3 {
+		c.addAddress()
+	}
+	for id := 1; id <= 3; id++ {
+		p := c.launch(id, false)
+		p.ask(replica.Request{Op: replica.Start, Config: p.config})
+	}
+	for end := time.Now().Add(time.Minute); c.leader == nil && c.err == nil; time.Sleep(20 * time.Millisecond) {
+		for _, p := range c.servers {
+			if p.ask(replica.Request{Op: replica.Status}).Leads {
+				c.leader = p
+			}
+		}
+		if time.Now().After(end) {
+			c.fail(errors.New("there is no leader"))
+		}
+	}
+	if c.leader == nil {
+		c.leader = c.servers[0]
+	}
+	return c
+}
+
+func (c *processCluster) fail(err error) {
+	if c.err == nil {
+		c.err = err
+	}
+}
+
+func (c *processCluster) addAddress() {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if c.fail(err); err == nil {
+		c.addresses = append(c.addresses, l.Addr().String())
+		l.Close()
+	}
+}
+
+// launch starts a process, whose server waits for replica.Start.
+func (c *processCluster) launch(id int, join bool) *process {
+	p := &process{cluster: c, cmd: exec.Command(c.program), config: replica.Config{
+		ID: id, Servers: c.addresses, Join: join, Dir: filepath.Join(c.dir, fmt.Sprint(id)),
+		Certificate: filepath.Join(c.dir, "cert.pem"), Key: filepath.Join(c.dir, "key.pem"),
+	}}
+	p.cmd.Stderr = os.Stderr
+	in, err := p.cmd.StdinPipe()
+	c.fail(err)
+	out, err := p.cmd.StdoutPipe()
+	if c.fail(err); c.err == nil {
+		c.err = p.cmd.Start()
+	}
+	p.in, p.out = json.NewEncoder(in), json.NewDecoder(out)
+	c.servers = append(c.servers, p)
+	return p
+}
+
+func (p *process) ask(req replica.Request) (res replica.Result) {
+	if p.cluster.err != nil {
+		return res
+	}
+	hangs := time.AfterFunc(processTimeout, func() { p.cmd.Process.Kill() })
+	defer hangs.Stop()
+	err := p.in.Encode(req)
+	if err == nil {
+		err = p.out.Decode(&res)
+	}
+	if err == nil && res.Error != "" {
+		err = errors.New(res.Error)
+	}
+	if err != nil {
+		p.cluster.fail(fmt.Errorf("%s, server %d, %s: %w", filepath.Base(p.cmd.Path), p.config.ID, req.Op, err))
+	}
+	return res
+}
+
+// settle waits until all servers have the leader's state, and returns the request that waits for it.
+func (c *processCluster) settle() replica.Request {
+	state := c.leader.ask(replica.Request{Op: replica.Status})
+	await := replica.Request{Op: replica.Await, Bytes: state.Bytes, Sum: state.Sum}
+	for _, p := range c.servers {
+		p.ask(await)
+	}
+	return await
+}
+
+// join adds a fourth server, and returns how long it took until it had the state, and its peak memory.
+func (c *processCluster) join() (time.Duration, uint64) {
+	await := c.settle()
+	c.addAddress()
+	p := c.launch(4, true)
+	began := time.Now()
+	p.ask(replica.Request{Op: replica.Start, Config: p.config})
+	c.leader.ask(replica.Request{Op: replica.Admit, Config: p.config})
+	memory := p.ask(await).PeakMemory
+	return time.Since(began), memory
+}
+
+// close ends the processes, removes their files, and returns the first error.
+func (c *processCluster) close() error {
+	for _, p := range c.servers {
+		if p.cmd.Process != nil {
+			p.cmd.Process.Kill()
+			p.cmd.Wait()
+		}
+	}
+	return errors.Join(c.err, os.RemoveAll(c.dir))
+}
+
+// writeCertificate makes the certificate that all servers share.
+func writeCertificate(dir string) error {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return err
+	}
+	template := &x509.Certificate{
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0), IsCA: true,
+		BasicConstraintsValid: true, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	}
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return err
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	write := func(name, kind string, der []byte) error {
+		return os.WriteFile(filepath.Join(dir, name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600)
+	}
+	return errors.Join(err, write("cert.pem", "CERTIFICATE", certificate), write("key.pem", "PRIVATE KEY", private))
+}
