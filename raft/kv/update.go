@@ -106,7 +106,7 @@ func (m *Map) Owned(prefix string) []Owned {
 			out = append(out, Owned{key, o.name, o.since})
 		}
 	}
-	slices.SortFunc(out, func(a, b Owned) int {
+	slices.SortStableFunc(out, func(a, b Owned) int {
 		return cmp.Or(cmp.Compare(a.Since, b.Since), strings.Compare(a.Key, b.Key))
 	})
 	return out

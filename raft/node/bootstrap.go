@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 
 	"tabraft/raft"
@@ -37,6 +38,9 @@ type founding struct {
 	// proposals has the Bootstrap.Cluster of all founders, if this run was one of them.
 	proposals []uint64
 }
+
+// canBootstrap keeps this file out of the program of a tab, whose cluster begins with one server.
+const canBootstrap = runtime.GOOS != "js"
 
 // errHalfBootstrapped: see beginBootstrap.
 var errHalfBootstrapped = errors.New("the storage has entries, but not the id of their cluster: start with empty storage")

@@ -24,7 +24,7 @@ type Config struct {
 	// Cluster is 0, in its own goroutine. After an error the server stops.
 	Admitted func(cluster uint64) error
 	// Bootstrap, if set, makes a server whose Cluster is 0 a founder: see bootstrap.go. Start calls it once for such
-	// a server, whose Storage must be empty. The servers must exchange their Traces.
+	// a server, whose Storage must be empty. The servers must exchange their Traces. It is not available in browsers.
 	Bootstrap func() (Bootstrap, error)
 	// Repair makes a server recover under its id when others show that its storage has gone back in time: see
 	// recovery.go. It needs a RecoveryStorage. Without Repair, a server that lacks what it has told a running server

@@ -116,6 +116,9 @@ func (n *Node) initRecovery() error {
 		}
 	}
 	if n.cluster == 0 && n.cfg.Bootstrap != nil {
+		if !canBootstrap {
+			return errors.New("Config.Bootstrap is not available in browsers")
+		}
 		return n.beginBootstrap()
 	}
 	if r.stored.Suspect != "" || r.stored.Lost != "" {
@@ -222,7 +225,9 @@ func (n *Node) advanceRecovery(now time.Duration) {
 	r := &n.recovery
 	switch r.Phase {
 	case PhaseBootstrap:
-		n.advanceBootstrap()
+		if canBootstrap {
+			n.advanceBootstrap()
+		}
 	case PhaseSurvey, PhaseMajorityLost:
 		if n.cluster != 0 {
 			n.survey(now)

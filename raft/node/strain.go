@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -44,7 +43,8 @@ func (s *strain) note(now, late, times, timeout time.Duration) (added time.Durat
 	last := &s.wanted[len(s.wanted)-1]
 	if wants := times * late; late >= timeout/strainShare && wants >= *last && wants < strainFactor*timeout {
 		*last, s.at = wants, now
-		slices.SortFunc(s.wanted[:], func(a, b time.Duration) int { return cmp.Compare(b, a) })
+		slices.Sort(s.wanted[:])
+		slices.Reverse(s.wanted[:])
 	}
 	return *last
 }

@@ -57,7 +57,7 @@ func (d *Disk) Servers(room string) (own, aside []Server, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("servers of room %.80s: %w", room, err)
 	}
-	slices.SortFunc(all, func(a, b Server) int { return cmp.Compare(b.ChangedAt, a.ChangedAt) })
+	slices.SortStableFunc(all, func(a, b Server) int { return cmp.Compare(b.ChangedAt, a.ChangedAt) })
 	for _, s := range all {
 		age := time.Since(time.UnixMilli(int64(s.ChangedAt)))
 		switch {

@@ -1,11 +1,11 @@
 package wal
 
 import (
-	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"tabraft/raft/node"
 )
@@ -200,7 +200,7 @@ func (s *Files) Replace(record []byte) error {
 // HasSpace implements Store. It writes padding behind the log, and cuts it off again. After a crash
 // in between, Load cuts it off, like an unfinished record.
 func (s *Files) HasSpace() error {
-	err := write(s.log(), bytes.Repeat([]byte(padding), SpaceNeeded/len(padding)), s.size)
+	err := write(s.log(), []byte(strings.Repeat(padding, SpaceNeeded/len(padding))), s.size)
 	return errors.Join(err, about(s.log(), s.log().Truncate(s.size)))
 }
 
@@ -210,7 +210,7 @@ const padding = "padding\n"
 func (s *Files) endsWithPadding() bool {
 	var b [len(padding)]byte
 	n, _ := s.log().ReadAt(b[:], s.size)
-	return n == len(b) && bytes.Contains([]byte(padding+padding), b[:])
+	return n == len(b) && strings.Contains(padding+padding, string(b[:]))
 }
 
 // Close closes both files.
