@@ -43,7 +43,7 @@ type founding struct {
 const canBootstrap = runtime.GOOS != "js"
 
 // errHalfBootstrapped: see beginBootstrap.
-var errHalfBootstrapped = errors.New("the storage has entries, but not the id of their cluster: start with empty storage")
+var errHalfBootstrapped = errors.New("the storage has entries, but no cluster id: start with empty storage")
 
 func (n *Node) beginBootstrap() (err error) {
 	r := &n.recovery

@@ -509,7 +509,8 @@ func randomDiskFaults(t *testing.T, first, seeds uint64) {
 				mu.Lock()
 				defer mu.Unlock()
 				f.settle(acknowledged...)
-				if t.Logf("%d disk faults, %d acknowledged commands", faults, len(acknowledged)); faults == 0 || acknowledged == nil {
+				t.Logf("%d disk faults, %d acknowledged commands", faults, len(acknowledged))
+				if faults == 0 || acknowledged == nil {
 					t.Error("the run shows nothing")
 				}
 			})

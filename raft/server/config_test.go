@@ -156,13 +156,15 @@ func TestTLSConfigIsMutual(t *testing.T) {
 	for _, m := range all {
 		m.cfg.Certificate, m.cfg.Key, m.cfg.TLS = "", "", configOf(fixture.Issue(t, ca, fixture.Year), ca)
 	}
-	all[1].cfg.TLS.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return ownOf(all[0].cfg.TLS) }
+	all[1].cfg.TLS.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return ownOf(all[0].cfg.TLS)
+	}
 	all[1].cfg.TLS.Certificates = nil
 	all[0].cfg.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		return configOf(fixture.Issue(t, ca, fixture.Year), ca), nil
 	}
 	good := all[2].cfg.TLS
-	all[2].cfg.TLS = configOf(fixture.Issue(t, nil, fixture.Year), ca) // it trusts the others, but its certificate is of another CA
+	all[2].cfg.TLS = configOf(fixture.Issue(t, nil, fixture.Year), ca) // signed by another CA
 	start(all...)
 	for _, m := range all[:2] {
 		m.awaitLog(`refused a connection`)

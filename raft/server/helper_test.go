@@ -60,8 +60,9 @@ func newMembers(t *testing.T, n int) []*member {
 		dir := t.TempDir()
 		m := &member{t: t, out: &logBuffer{}}
 		m.cfg = Config{
-			ID: uint64(i + 1), Servers: addresses, Dir: filepath.Join(dir, "data"), ElectionTimeout: 150 * time.Millisecond,
-			Certificate: filepath.Join(dir, "cert.pem"), Key: filepath.Join(dir, "key.pem"),
+			ID: uint64(i + 1), Servers: addresses, Dir: filepath.Join(dir, "data"),
+			ElectionTimeout: 150 * time.Millisecond,
+			Certificate:     filepath.Join(dir, "cert.pem"), Key: filepath.Join(dir, "key.pem"),
 			Logger: slog.New(slog.NewTextHandler(m.out, nil)),
 		}
 		m.install(shared)

@@ -39,7 +39,8 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 		number(st.Recovery.Phase != node.PhaseNormal))
 	own, ca, _ := s.certificates.read(time.Now()) // the log has the error
 	if own != nil {
-		write("tabraft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.", own.NotAfter.Unix())
+		write("tabraft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.",
+			own.NotAfter.Unix())
 	}
 	if ca != nil {
 		write("tabraft_ca_expiry_timestamp_seconds", "When the certificate of its CA expires.", ca.NotAfter.Unix())

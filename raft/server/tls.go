@@ -41,7 +41,8 @@ func mutual(given *tls.Config) (*tls.Config, error) {
 	if c.VerifyConnection == nil || c.ClientAuth != tls.RequireAnyClientCert {
 		// With the system's CAs, anybody could become a server.
 		if c.RootCAs == nil || c.InsecureSkipVerify {
-			return nil, errors.New("TLS needs RootCAs and no InsecureSkipVerify, or VerifyConnection and RequireAnyClientCert")
+			return nil, errors.New("TLS needs RootCAs and no InsecureSkipVerify, " +
+				"or VerifyConnection and RequireAnyClientCert")
 		}
 		c.ClientAuth = tls.RequireAndVerifyClientCert
 	}
@@ -133,7 +134,7 @@ func (w *certificates) check(now time.Time, log node.Logger) {
 	var pairs []any
 	switch own, ca, err := w.read(now); {
 	case err != nil:
-		warning, pairs = "the certificate files or settings are not valid, so new connections may fail", []any{"error", err}
+		warning, pairs = "the certificates are not valid, so new connections may fail", []any{"error", err}
 	case soon(own):
 		warning, pairs = "the server's certificate expires soon: renew it", []any{"expires", own.NotAfter}
 	case soon(ca):

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -50,7 +51,19 @@ func readLength(f *os.File) (length, bool, error) {
 		generation: binary.BigEndian.Uint64(b[:]), size: int64(binary.BigEndian.Uint64(b[8:])),
 		fingerprint: binary.BigEndian.Uint64(b[16:]), writing: b[24] == 1,
 	}
-	return l, crc32.Checksum(b[:25], castagnoli) == binary.BigEndian.Uint32(b[25:]), nil
+	if crc32.Checksum(b[:25], castagnoli) != binary.BigEndian.Uint32(b[25:]) {
+		return length{}, false, nil
+	}
+	return l, true, nil
+}
+
+// hasRecovery reports whether a record has a node.Recovery.
+func hasRecovery(record []byte) (has bool) {
+	_ = eachItem(record, func(kind byte, item []byte) error { // Open reports a malformed record
+		has = has || kind == itemMeta && bytes.Contains(item, []byte(`"`+fieldSuspect+`":`))
+		return nil
+	})
+	return has
 }
 
 func (d *Dir) writeLength(writing bool) error {
@@ -91,17 +104,22 @@ func (d *Dir) Load(f func(record []byte) error) error {
 		return err
 	}
 	unacknowledged := func() bool { return known && was == length{d.header.generation, d.size, d.fingerprint, true} }
-	if err := d.load(f, unacknowledged); err != nil {
+	hadLength := false // a version that keeps the file has written the log
+	err = d.load(func(record []byte) error {
+		hadLength = hadLength || !known && hasRecovery(record)
+		return f(record)
+	}, unacknowledged)
+	if err != nil {
 		return err
 	}
 	switch {
-	case !known:
+	case !known && !hadLength:
 	case was.generation > d.header.generation || was.generation == d.header.generation && was.size > d.intact:
 		d.logger.Warn("the log is shorter than it was", "file", d.log().Name(), "bytes", d.intact, "before", was.size)
 		if d.intact > headerSize { // otherwise nothing is left of the server, not even its id
 			err = d.noteDamage(fieldLost, "the log is shorter than it was", f)
 		}
-	case was.fingerprint != d.fingerprint && d.intact > headerSize:
+	case (!known || was.fingerprint != d.fingerprint) && d.intact > headerSize:
 		const reason = "the directory was copied or restored, or its files got another owner or mode"
 		d.logger.Warn(reason, "file", d.log().Name())
 		err = d.noteDamage(fieldSuspect, reason, f)

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -122,6 +123,17 @@ func TestDirNoticesThatItIsACopy(t *testing.T) {
 	must.Succeed(t, os.Rename(path, moved))
 	if r := recoveryOf(t, moved); r != (node.Recovery{}) {
 		t.Errorf("a renamed directory: %+v", r)
+	}
+}
+
+func TestDirNoticesACopyOfTheLogAlone(t *testing.T) {
+	path := t.TempDir()
+	dir := openDir(t, path)
+	l := open(t, dir)
+	l.SaveRecovery(node.Recovery{Watermarks: "marks"})
+	must.Succeed(t, errors.Join(l.Close(), dir.Close(), os.Remove(filepath.Join(path, lengthName))))
+	if r := recoveryOf(t, path); r.Suspect == "" || r.Watermarks != "marks" {
+		t.Errorf("%+v", r)
 	}
 }
 

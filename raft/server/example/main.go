@@ -39,7 +39,7 @@ func main() {
 	clients := flag.String("http", "localhost:8001", "the `address` for clients")
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
-	acceptLoss := flag.Bool("accept-loss", false, "recover without the servers that are gone, and lose what only they had")
+	acceptLoss := flag.Bool("accept-loss", false, "recover with any majority, and lose what only others had")
 	flag.Parse()
 	state := owners{}
 	s, err := server.Start(server.Config{

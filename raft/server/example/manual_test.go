@@ -151,7 +151,8 @@ func (m *manual) file(name string) []byte {
 // copyExample makes the module of the manual's first lines.
 func (m *manual) copyExample(line string) {
 	m.run(line)
-	must.Succeed(m.t, os.WriteFile(filepath.Join(m.dir, "main.go"), []byte(m.local.Replace(string(m.file("main.go")))), 0o600))
+	source := m.local.Replace(string(m.file("main.go")))
+	must.Succeed(m.t, os.WriteFile(filepath.Join(m.dir, "main.go"), []byte(source), 0o600))
 }
 
 func TestREADMEsGoGetLineBuilds(t *testing.T) {

@@ -158,7 +158,8 @@ func (h *history) check(t *testing.T) {
 }
 
 func TestCheckRejectsLostAndRepeatedWrites(t *testing.T) {
-	for read, want := range map[string]bool{"1,": true, "1,2,": true, "": false, "2,": false, "1,1,": false, "1,3,": false} {
+	reads := map[string]bool{"1,": true, "1,2,": true, "": false, "2,": false, "1,1,": false, "1,3,": false}
+	for read, want := range reads {
 		all := []porcupine.Operation{
 			{Input: input{"append", "k", "1,"}, Call: 1, Output: "", Return: 2},
 			{Input: input{"append", "k", "2,"}, Call: 3, Return: unknown},
