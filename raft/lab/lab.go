@@ -6,6 +6,7 @@
 //	course                            the courses' years, and the kinds of their labs
 //	suite                             the 28 tests, in virtual time; suite/rules finds the rule that was broken,
 //	                                  and suite/golang makes that time behave like a computer's
+//	checkout                          runs a course's own tests in that time, and feeds the same rules
 //	textbook                          the plainest correct Raft in the course's style
 //	gaps                              the textbook with nine gaps, to fill in the page, and a service with six;
 //	                                  gaps/rows tests the answers
@@ -37,6 +38,11 @@ import (
 //go:embed course gaps/rows labgob labrpc raftapi suite tells tester turns runner room exam history database
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var Sources embed.FS
+
+// Probe has the package that is linked into a course's own tests, beside Sources.
+//
+//go:embed checkout/probe
+var Probe embed.FS
 
 // Textbook has the files of the textbook's Raft, in the folder textbook. The gaps are in it.
 //

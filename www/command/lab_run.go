@@ -3,8 +3,10 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +17,7 @@ import (
 	"time"
 
 	"tabraft/raft/input"
+	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/runner"
@@ -23,21 +26,21 @@ import (
 	"tabraft/raft/lab/suite/rules"
 )
 
-const labRunAbout = `Run the 28 tests of the lab on a Raft, in virtual time: a folder of tabraft lab new, the course's checkout
-as it is, a folder as .zip or .tar.gz, or what the lab's page has saved: myraft.txtar, or a link in quotes. The
-folder of a key/value service gets the tests of its lab, as ~/6.5840/src/kvraft1. Ctrl-C ends it and shows what
-is done.`
+const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, these are the
+checkout's own tests, such as those in ~/6.5840/src/kvraft1; the lab explains their failures, and reports apart
+from them what else it finds. A folder of tabraft lab new, myraft.txtar or a link in quotes gets the lab's own
+tests. A folder can also be a .zip or .tar.gz. Ctrl-C ends the run and shows what is done.`
 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
 	kit.Options
-	onTextbook, asJSON bool
+	builtin, strict, onTextbook, asJSON bool
 }
 
 // labRun is `tabraft lab run`.
 func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags := newFlags("lab run", labRunAbout)
-	o := labRunOptions{Options: kit.Options{Parallel: runtime.GOMAXPROCS(0)}}
+	o := labRunOptions{Options: kit.Options{Parallel: runtime.GOMAXPROCS(0), Judge: true}}
 	flags.StringVar(&o.Run, "run", "", "which tests, as go test's -run: 3A, 2A, Figure8, ...; empty for all")
 	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each with another seed")
 	flags.Uint64Var(&o.Seed, "seed", 0, "the first seed; 0 for a random one")
@@ -48,6 +51,8 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		o.Year, err = course.ParseYear(text)
 		return err
 	})
+	flags.BoolVar(&o.builtin, "builtin", false, "run the lab's own tests, not the checkout's; -year and -textbook imply it")
+	flags.BoolVar(&o.strict, "strict", false, "also exit with status 1 if the lab finds something beyond the course's tests")
 	flags.BoolVar(&o.onTextbook, "textbook", false, "put tabraft's textbook Raft below a service, in place of yours")
 	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
 	dir := ""
@@ -76,38 +81,31 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	if o.Seed == 0 {
 		o.Seed = suite.RandomSeed()
 	}
-	p, err := kit.Open(ctx, dir)
-	if err != nil {
-		return false, err
-	}
-	defer p.Close()
-	dir = shellWord(dir)
-	if p.Work != nil {
-		fmt.Fprintf(stderr, "testing a copy of %s with the lab's packages; tabraft lab new -from %[1]s ./myraft makes one to keep\n", dir)
-		tellWork(stderr, p.Work)
-	}
 	temp, err := os.MkdirTemp("", "tabraft-lab-")
 	if err != nil {
 		return false, err
 	}
 	defer os.RemoveAll(temp)
-	program := golang.Executable(temp, "lab")
-	if err := o.build(ctx, p, program, stderr); err != nil {
-		return false, err
+	var own *ownTests
+	notOwn := checkout.ErrNoTests
+	if !o.builtin && !o.onTextbook && o.Year == 0 {
+		own, notOwn = o.buildOwn(ctx, dir, temp, stderr)
 	}
-	o.Replay = func(r suite.Result) string {
-		real := ""
-		if o.Real {
-			real = " -real"
-		}
-		return fmt.Sprintf("tabraft lab run -run %s -seed %d%s %s", r.Test, r.Seed, real, dir)
+	var report *kit.Report
+	switch usage := (*usageError)(nil); {
+	case errors.As(notOwn, &usage), ctx.Err() != nil:
+		return false, cmp.Or(ctx.Err(), notOwn)
+	case notOwn == nil:
+		report, err = o.runOwn(ctx, own, dir, stdout, stderr)
+	default:
+		report, err = o.runBuiltin(ctx, dir, temp, notOwn, stdout, stderr)
 	}
-	report, err := o.test(ctx, p, program, stdout, stderr)
 	if err != nil {
 		return false, err
 	}
 	switch {
 	case o.asJSON:
+		report.UseCommonNames()
 		out := json.NewEncoder(stdout)
 		out.SetIndent("", " ")
 		err = out.Encode(report)
@@ -116,7 +114,66 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	default:
 		fmt.Fprint(stdout, report.Table(o.Replay))
 	}
-	return report.Passed(), err
+	return report.Passed() && !(o.strict && report.Found()), err
+}
+
+// replay returns a function that gives the command for repeating a run. pattern returns the -run for a test.
+func (o *labRunOptions) replay(dir string, pattern func(test string) string) func(suite.Result) string {
+	flags := ""
+	if o.Real {
+		flags += " -real"
+	}
+	if o.builtin {
+		flags += " -builtin"
+	}
+	if o.onTextbook {
+		flags += " -textbook"
+	}
+	return func(r suite.Result) string {
+		return fmt.Sprintf("tabraft lab run -run %s -seed %d%s %s", pattern(r.Test), r.Seed, flags, shellWord(dir))
+	}
+}
+
+// runBuiltin runs the lab's own tests. notOwn says why the checkout's are not used.
+func (o *labRunOptions) runBuiltin(
+	ctx context.Context, dir, temp string, notOwn error, stdout, stderr io.Writer,
+) (*kit.Report, error) {
+	o.builtin = o.builtin || o.Year != 0
+	program := golang.Executable(temp, "lab")
+	var notes strings.Builder
+	p, err := kit.Open(ctx, dir)
+	if err == nil {
+		defer p.Close()
+		if p.Work != nil {
+			fmt.Fprintf(&notes, "testing a copy of %s with the lab's packages; tabraft lab new -from %[1]s ./myraft "+
+				"makes one to keep\n", shellWord(dir))
+			tellWork(&notes, p.Work)
+		}
+		if errors.Is(notOwn, checkout.ErrNoTests) {
+			io.WriteString(stderr, notes.String())
+			err = o.build(ctx, p, program, stderr)
+		} else if err = o.build(ctx, p, program, &notes); err == nil {
+			fmt.Fprintf(stderr, "the checkout's own tests cannot be used: %v\nso the lab's own tests run\n%s", notOwn, &notes)
+		}
+	}
+	if built := (*kit.BuildError)(nil); err != nil && errors.As(notOwn, &built) {
+		return nil, notOwn // go test says the same
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Replay = o.replay(dir, func(test string) string { return test })
+	report, err := o.test(ctx, program, stdout, stderr)
+	if err != nil {
+		return nil, err
+	}
+	failed := report.Shortest()
+	if failed == nil || o.Cases == nil || p.RaftBelow() == "" || o.onTextbook || ctx.Err() != nil {
+		return report, nil
+	}
+	fmt.Fprintln(stderr, "looking whether the service or the Raft below it is at fault")
+	report.Blame, err = p.Blame(ctx, program, *failed, o.Options)
+	return report, err
 }
 
 // build makes the program that runs the tests, and says which gap is not right yet.
@@ -140,7 +197,7 @@ func (o *labRunOptions) build(ctx context.Context, p *kit.Package, program strin
 }
 
 // test runs the tests. If each runs once, it prints the results as they come.
-func (o *labRunOptions) test(ctx context.Context, p *kit.Package, program string, stdout, stderr io.Writer) (*kit.Report, error) {
+func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*kit.Report, error) {
 	told := &teller{rules: map[rules.Rule]string{}, warnings: map[string]bool{}}
 	progress := newProgress(stderr)
 	o.Done = func(r suite.Result, done, of int) {
@@ -152,15 +209,7 @@ func (o *labRunOptions) test(ctx context.Context, p *kit.Package, program string
 	}
 	report, err := kit.Run(ctx, program, o.Options)
 	progress.clear()
-	if err != nil {
-		return nil, err
-	}
-	failed := report.Shortest()
-	if failed == nil || o.Cases == nil || p.RaftBelow() == "" || o.onTextbook || ctx.Err() != nil {
-		return report, nil
-	}
-	fmt.Fprintln(stderr, "looking whether the service or the Raft below it is at fault")
-	report.Blame, err = p.Blame(ctx, program, *failed, o.Options)
+	fmt.Fprint(stdout, told.later)
 	return report, err
 }
 
@@ -168,30 +217,36 @@ func (o *labRunOptions) test(ctx context.Context, p *kit.Package, program string
 // does not end is in all of them, so the teller explains each only once.
 type teller struct {
 	rules    map[rules.Rule]string // the first test that broke a rule
-	warnings map[string]bool
+	warnings map[string]bool       // by their first line, without a leading number
+	later    string                // warnings with stacks, which would hide the first failure
 }
 
 func (t *teller) text(r suite.Result, replay string) string {
-	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(w string) bool { return t.warnings[w] })
-	for i, w := range r.Warnings {
-		t.warnings[w] = true
-		head, _, more := strings.Cut(w, "\n")
+	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(w string) bool {
+		head, _, long := strings.Cut(w, "\n")
 		kind := strings.TrimLeft(head, "0123456789")
-		if more && t.warnings[kind] {
-			r.Warnings[i] = strings.TrimSuffix(head, ":")
+		seen := t.warnings[kind]
+		if t.warnings[kind] = true; long && !seen {
+			t.later += fmt.Sprintf("Warning, first in %s: %s\n", r.Test, strings.TrimSpace(w))
 		}
-		t.warnings[kind] = true
-	}
-	if r.Verdict != suite.Failed || r.Failure.Finding == nil {
+		return seen || long
+	})
+	f := cmp.Or(r.Failure, r.Beyond)
+	if f == nil || f.Finding == nil {
 		return r.Text(replay)
 	}
-	rule := r.Failure.Finding.Rule
+	rule := f.Finding.Rule
 	first := t.rules[rule]
-	if first == "" {
+	switch {
+	case first == "":
 		t.rules[rule] = r.Test
 		return r.Text(replay)
+	case r.Failure == nil:
+		r.Beyond = nil
+		return r.Text(replay) + fmt.Sprintf("  Beyond the course's test: the same finding as in %s [%s]\n", first, rule)
 	}
-	return fmt.Sprintf("  ... FAILED after %.3f s, as it seems for the same reason as %s [%s]\n  Again:    %s\n", r.Failure.At, first, rule, replay)
+	return fmt.Sprintf("  ... FAILED after %.3f s, as it seems for the same reason as %s [%s]\n  Again:    %s\n",
+		f.At, first, rule, replay)
 }
 
 // progress is a bar on a terminal. Elsewhere it prints nothing.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"tabraft/raft/lab"
@@ -91,6 +92,26 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	}
 	b.Test = failed.Test
 	return b, nil
+}
+
+// Explain is like Blame, for a failure of a checkout's own test. If the lab's version of that test fails too, the text
+// begins with the rule of services that it names. Explain returns nil if that version passes or does not exist.
+func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
+	if b := Proven(failed); b != nil {
+		return b, nil
+	}
+	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, often, nil
+	report, err := Run(ctx, program, o)
+	if err != nil || report.Shortest() == nil {
+		return nil, err
+	}
+	own := *report.Shortest()
+	b, err := p.Blame(ctx, program, own, o)
+	if b == nil {
+		b = &Blame{Test: failed.Test, Fault: Service}
+	}
+	b.Text = "the lab's own version of this test fails too:\n" + own.Text("") + b.Text
+	return b, err
 }
 
 // Proven returns who is at fault if the report of a failure proves it, and otherwise nil.

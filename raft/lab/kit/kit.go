@@ -96,7 +96,7 @@ func Find(ctx context.Context, dir string) (*Package, error) {
 
 // Year returns the year of the course's lab for which the Raft was written, or 0 if it does not show.
 func (p *Package) Year() course.Year {
-	files, folder, err := source(p.Dir)
+	files, folder, err := Source(p.Dir)
 	if err != nil {
 		return 0
 	}
@@ -105,7 +105,7 @@ func (p *Package) Year() course.Year {
 
 // Source returns the text of a file of the Raft's package, or nil.
 func (p *Package) Source(file string) []byte {
-	files, folder, err := source(p.Dir)
+	files, folder, err := Source(p.Dir)
 	if err != nil {
 		return nil
 	}
@@ -231,6 +231,14 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 func refused(err error, file string) error {
 	if failed := (*golang.Failure)(nil); errors.As(err, &failed) {
 		return buildError(strings.ReplaceAll(failed.Said, file, "the program around it"))
+	}
+	return err
+}
+
+// Refused returns a failure of the go command as a *BuildError, and other errors as they are.
+func Refused(err error) error {
+	if failed := (*golang.Failure)(nil); errors.As(err, &failed) {
+		return buildError(failed.Said)
 	}
 	return err
 }

@@ -23,7 +23,7 @@ func Open(ctx context.Context, at string) (*Package, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, folder, err := source(at)
+	files, folder, err := Source(at)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func Files(at string) (map[string]string, error) {
 
 // PageFiles is like Files, for the lab's page: the Raft and the service on it, whichever of them is named.
 func PageFiles(at string) (map[string]string, error) {
-	files, folder, err := source(at)
+	files, folder, err := Source(at)
 	if err != nil {
 		return nil, err
 	}
@@ -210,7 +210,7 @@ func keepLines(name, text, version string) string {
 
 // takeOver reads a located Raft for a module with the given name.
 func takeOver(from, name string) (module, error) {
-	files, folder, err := source(from)
+	files, folder, err := Source(from)
 	if err != nil {
 		return module{}, err
 	}
@@ -229,8 +229,8 @@ func takeOver(from, name string) (module, error) {
 	return m, nil
 }
 
-// source returns the files around a located Raft, and the Raft's folder in them.
-func source(at string) (files fs.FS, folder string, err error) {
+// Source returns the files around a located Raft, and the Raft's folder in them.
+func Source(at string) (files fs.FS, folder string, err error) {
 	info, err := os.Stat(at)
 	if err == nil && info.IsDir() {
 		if at, err = filepath.Abs(at); err != nil {
@@ -241,7 +241,7 @@ func source(at string) (files fs.FS, folder string, err error) {
 		return os.DirFS(root), filepath.ToSlash(folder), err
 	}
 	if archive, inside := inArchive(at); archive != "" {
-		files, _, err := source(archive)
+		files, _, err := Source(archive)
 		return files, inside, err
 	}
 	saved, called := []byte(at), "the link"
@@ -258,6 +258,15 @@ func source(at string) (files fs.FS, folder string, err error) {
 		return nil, "", fmt.Errorf("%s: %w", called, err)
 	}
 	return files, folder, nil
+}
+
+// Root returns the folder at which the files of Source begin, or "" if they are not in a folder of this computer.
+func Root(at string) string {
+	dir, err := filepath.Abs(at)
+	if info, notThere := os.Stat(at); err != nil || notThere != nil || !info.IsDir() {
+		return ""
+	}
+	return rootOf(dir)
 }
 
 // rootOf is student.Root for a folder of this computer.

@@ -2,16 +2,20 @@ package kit
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/suite/rules"
 )
 
 // A Report is the result of Run.
 type Report struct {
+	// Tests says whose tests have run.
+	Tests   string      `json:"tests"`
 	Seed    uint64      `json:"seed"`
 	Real    bool        `json:"real"`
 	Year    course.Year `json:"year,omitempty"`
@@ -24,6 +28,44 @@ type Report struct {
 
 	cases   []suite.Case // the tests to run
 	missing []suite.Case // the tests that the lab of the year did not have
+}
+
+// The values of Report.Tests.
+const (
+	BuiltinTests  = "builtin"
+	CheckoutTests = "checkout"
+)
+
+// UseCommonNames gives each test of a checkout's Raft the name that it has in all years, and keeps its own as Function.
+func (r *Report) UseCommonNames() {
+	for i := range r.Results {
+		if x := &r.Results[i]; r.Tests == CheckoutTests {
+			x.Function = "Test" + x.Test
+			if c, err := suite.Find(x.Test); err == nil && !x.Service {
+				x.Test = c.ID()
+			}
+		}
+	}
+}
+
+// Aim makes a suite.Aimed run for each rule that is only suspected. program has the lab's own tests of the same Raft.
+func (r *Report) Aim(ctx context.Context, program string) {
+	aimed := map[rules.Rule]suite.Result{}
+	for _, x := range r.Results {
+		if x.Beyond == nil || x.Beyond.Harm != "" || x.Beyond.Finding == nil {
+			continue
+		}
+		rule := x.Beyond.Finding.Rule
+		if _, done := aimed[rule]; !done {
+			test, err := suite.Find(x.Test)
+			if err != nil {
+				test = suite.Cases()[0] // the steps are the same, without restarts
+			}
+			aimed[rule] = suite.Result{} // a run that cannot be made shows no harm
+			runProgram(ctx, program, false, task{test, x.Seed, 1, suite.Aimed}, func(y Result) { aimed[rule] = y.Result })
+		}
+		x.Beyond.TakeHarm(aimed[rule])
+	}
 }
 
 // sort puts the results in the course's order of tests, and the results of a test in the order of
@@ -94,7 +136,7 @@ func (r *Report) Summary() string {
 	if skipped > 0 {
 		fmt.Fprintf(&b, ", %d were skipped", skipped)
 	}
-	fmt.Fprintf(&b, " (seed %d).", r.Seed)
+	fmt.Fprintf(&b, " (seed %d). %s", r.Seed, r.whose())
 	if failed := r.failed(); len(failed) > 0 && len(failed) < len(r.cases) {
 		fmt.Fprintf(&b, "\nFailed: %s.", strings.Join(failed, ", "))
 	}
@@ -111,6 +153,20 @@ func (r *Report) Summary() string {
 	return b.String()
 }
 
+// whose says whose tests have run, and in which time.
+func (r *Report) whose() string {
+	tests, time := "the lab's own", "virtual time"
+	if r.Tests == CheckoutTests {
+		tests = "the checkout's own"
+	}
+	if r.Real {
+		time = "real time"
+	} else if slices.ContainsFunc(r.Results, func(x Result) bool { return x.RealTime }) {
+		time = "real time where virtual time stood still"
+	}
+	return fmt.Sprintf("These were %s tests, in %s.", tests, time)
+}
+
 // Found reports whether the lab has found anything beyond the course's tests.
 func (r *Report) Found() bool {
 	return slices.ContainsFunc(r.Results, func(x Result) bool { return x.Beyond != nil })
@@ -119,7 +175,7 @@ func (r *Report) Found() bool {
 // beyond returns a line for each finding beyond the course's tests, with the tests in which it was seen.
 func (r *Report) beyond() string {
 	var order []string
-	tests := map[string][]string{}
+	tests, harms := map[string][]string{}, map[string]string{}
 	for _, x := range r.Results {
 		if x.Beyond == nil {
 			continue
@@ -129,7 +185,7 @@ func (r *Report) beyond() string {
 			what = fmt.Sprintf("%s: %s", x.Beyond.Label(), cmp.Or(string(x.Beyond.Kind), "the program ended"))
 		}
 		if tests[what] == nil {
-			order = append(order, what)
+			order, harms[what] = append(order, what), x.Beyond.Harm
 		}
 		if !slices.Contains(tests[what], x.Test) {
 			tests[what] = append(tests[what], x.Test)
@@ -141,6 +197,9 @@ func (r *Report) beyond() string {
 	text := "\nBeyond the course's tests, in runs that pass them, the lab found:"
 	for _, what := range order {
 		text += fmt.Sprintf("\n  %s\n    in %s", what, strings.Join(tests[what], ", "))
+		if harms[what] != "" {
+			text += "\n    harm: " + harms[what]
+		}
 	}
 	return text
 }
@@ -204,7 +263,7 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 	}
 	fmt.Fprintf(&b, "\n%s\n", r.Summary())
 	if shortest != nil {
-		fmt.Fprintf(&b, "\nThe shortest failing run:\n\n%s", shortest.Text(replay(shortest.Result)))
+		fmt.Fprintf(&b, "\nThe shortest failing run:\n\n%s%s", shortest.Lines, shortest.Text(replay(shortest.Result)))
 		if shortest.Output != "" {
 			fmt.Fprintf(&b, "  Printed by the Raft:\n%s\n", shortest.Output)
 		}

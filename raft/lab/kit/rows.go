@@ -40,7 +40,7 @@ func (p *Package) buildWithRows(ctx context.Context, out string) error {
 
 // offersToRows returns the file that the rows need in the Raft's package, or "" if it has no gaps.
 func (p *Package) offersToRows() string {
-	files, folder, err := source(p.Dir)
+	files, folder, err := Source(p.Dir)
 	if err != nil {
 		return ""
 	}

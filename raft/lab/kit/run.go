@@ -72,6 +72,9 @@ type Result struct {
 	// Output is kept if the test failed. It is the end of what the program printed, also in earlier
 	// runs of the same program.
 	Output string `json:"output,omitempty"`
+	// Function is the name of the test's function in a checkout, and RealTime is set if that test ran in real time.
+	Function string `json:"function,omitempty"`
+	RealTime bool   `json:"realTime,omitempty"`
 }
 
 // task is one start of the program.
@@ -92,7 +95,7 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	if o.Count < 1 || o.Parallel < 1 {
 		return nil, fmt.Errorf("%d runs by %d programs are too few", o.Count, o.Parallel)
 	}
-	report := &Report{Seed: o.Seed, Real: o.Real, Year: o.Year, Of: (len(cases) + len(missing)) * o.Count,
+	report := &Report{Tests: BuiltinTests, Seed: o.Seed, Real: o.Real, Year: o.Year, Of: (len(cases) + len(missing)) * o.Count,
 		Results: o.skipped(missing), cases: cases, missing: missing}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -278,7 +281,7 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 			return 0, fmt.Errorf("the program gave a result that cannot be read: %w", err)
 		}
 		if r.Verdict != suite.Passed {
-			r.Output = lastLines(printed.String() + said.String())
+			r.Output = LastLines(printed.String() + said.String())
 		}
 		ran++
 		done(r)
@@ -339,14 +342,15 @@ func Died(test string, seed uint64, said, printed string) Result {
 		last := strings.LastIndexByte(said, '\n') + 1
 		r.Failure.Message, printed = "the program ended: "+said[last:], printed+said[:last]
 	}
-	r.Output = lastLines(printed)
+	r.Output = LastLines(printed)
 	return r
 }
 
 // shownLines is the maximum number of lines of a student's output in a report.
 const shownLines = 40
 
-func lastLines(s string) string {
+// LastLines returns the end of a student's output.
+func LastLines(s string) string {
 	lines := strings.SplitAfter(s, "\n")
 	if n := len(lines) - shownLines; n > 0 {
 		return fmt.Sprintf("(%d lines before these are left out)\n%s", n, strings.Join(lines[n:], ""))

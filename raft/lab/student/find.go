@@ -100,7 +100,7 @@ func Root(folder string, parent func(string) string, exists func(string) bool) s
 // makes reports whether the file has the student's function Make.
 func (f *file) makes() bool { return f.declares("Make") && !f.test() }
 
-// isRaft reports whether the file has a Make and imports labrpc, the course's or the lab's.
+// isRaft reports whether the file has a Make, and declares the type Raft or imports labrpc, the course's or the lab's.
 func (f *file) isRaft() bool {
-	return f.makes() && f.imports(func(at string) bool { return path.Base(at) == "labrpc" })
+	return f.makes() && (f.declares("Raft") || f.imports(func(at string) bool { return path.Base(at) == "labrpc" }))
 }

@@ -51,10 +51,17 @@ func Judge(first Result, again func(Mode) (Result, error)) (Result, error) {
 		return r, nil
 	}
 	aimed, err := again(Aimed)
-	if f := aimed.Failure; err == nil && f != nil && f.Harm != "" && f.Names(found.Finding.Rule) {
-		found.Harm = "in a second run that was aimed at it, " + f.Harm
+	if err == nil {
+		found.TakeHarm(aimed)
 	}
 	return r, err
+}
+
+// TakeHarm takes the harm of an Aimed run for a finding, if that run has broken the same rule.
+func (f *Failure) TakeHarm(aimed Result) {
+	if other := aimed.Failure; other != nil && other.Harm != "" && other.Names(f.Finding.Rule) {
+		f.Harm = "in a second run that was aimed at it, " + other.Harm
+	}
 }
 
 // Names reports whether a rule is among the findings of the failure.

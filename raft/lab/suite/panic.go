@@ -64,8 +64,12 @@ type Crash struct {
 	Code *rules.Code `json:"code,omitempty"`
 }
 
-// OfLab reports whether a goroutine has panicked whose stack has no line of the student's code.
-func (c Crash) OfLab() bool { return strings.HasPrefix(c.Message, "panic: ") && c.Where == nowhere }
+// OfLab reports whether a goroutine has panicked whose stack has no line of the student's code, or whether the program
+// has broken a restriction that only virtual time has.
+func (c Crash) OfLab() bool {
+	return strings.HasPrefix(c.Message, "panic: ") && c.Where == nowhere ||
+		strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "synctest")
+}
 
 func (c Crash) String() string {
 	if c.Test == "" { // in a room

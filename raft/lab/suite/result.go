@@ -30,6 +30,8 @@ type Result struct {
 	Seed    uint64      `json:"seed"`           // 0 if the teacher keeps it
 	Year    course.Year `json:"year,omitempty"` // gives Line its form
 	Verdict Verdict     `json:"verdict"`
+	// Lines is what a course's own tester has printed. It is empty for the lab's tests.
+	Lines string `json:"lines,omitempty"`
 	// Why says why the test was skipped, or could not be tested.
 	Why string `json:"why,omitempty"`
 	// The numbers in the course's line: the time in seconds (virtual, unless the run was in real
@@ -101,11 +103,13 @@ type Failure struct {
 	Running bool `json:"running,omitempty"`
 }
 
-// Head returns the line that the lab of the year printed before a test.
+// Head returns the line that the lab of the year printed before a test, or all lines of a course's own tester.
 func (r Result) Head() string {
 	c, err := Find(r.Test)
 	labs := r.Year.Labs()
 	switch {
+	case r.Lines != "":
+		return r.Lines
 	case r.Service && labs.Versions:
 		return r.Title + "...\n"
 	case r.Service:
@@ -129,6 +133,8 @@ func (r Result) Line() string {
 	own := fmt.Sprintf("\n      seed %d", r.Seed) + r.limits("; ")
 	form, ops := r.Year.Labs().Lines, r.Agreed
 	switch {
+	case r.Lines != "":
+		return fmt.Sprintf("--- PASS: Test%s (%.1f s, seed %d)", r.Test, r.Seconds, r.Seed)
 	case form == course.Bare:
 		return "  ... Passed" + own
 	case form == course.Counted && r.Service:

@@ -34,6 +34,7 @@ type frame struct {
 	function string // "tabraft/raft/lab/textbook.(*Raft).ticker"
 	place    string // "raft.go:120"
 	creator  bool   // not a call, but the place that started the goroutine
+	tester   bool   // in a file of a course's own tester
 }
 
 type stacks []goroutine
@@ -114,14 +115,15 @@ func parseFrame(function, place string) frame {
 	}
 	place = strings.TrimSpace(place)
 	place, _, _ = strings.Cut(place, " +0x")
-	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator}
+	file := place[:max(0, strings.LastIndexByte(place, ':'))]
+	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator, rules.IsTester(file)}
 }
 
 // own returns the frames of the student's code, the innermost first.
 func (g goroutine) own() []frame {
 	var own []frame
 	for _, f := range g.frames {
-		if rules.IsStudents(f.function) {
+		if rules.IsStudents(f.function) && !f.tester {
 			own = append(own, f)
 		}
 	}
@@ -295,7 +297,7 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
 		// A handler takes the lock first. So check it before goroutines that may only wait for
 		// another goroutine that waits for the lock.
-		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.has("labrpc.(*call).run") && g.onChannel() }, "waits for somebody at the other end of a channel"},
+		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handles() && g.onChannel() }, "waits for somebody at the other end of a channel"},
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" }, "waits for other goroutines"},
 	} {
 		for _, g := range s {
@@ -321,7 +323,7 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 // should receive, waits for a lock in a call of Snapshot.
 func sendsWhileServiceWaits(g goroutine, lockers stacks) bool {
 	return (g.state == "chan send" || g.state == "select") && !g.has("labrpc.(*ClientEnd).Call") &&
-		slices.ContainsFunc(lockers, func(l goroutine) bool { return l.has("suite.(*lab).take") })
+		slices.ContainsFunc(lockers, func(l goroutine) bool { return l.has("suite.(*lab).take") || l.has(").applierSnap") })
 }
 
 // callsWithLock reports whether g seems to make an RPC while it holds the lock. There are two
@@ -345,6 +347,11 @@ func callsWithLock(g goroutine, lockers stacks) bool {
 		}
 	}
 	return false
+}
+
+// handles reports whether the goroutine handles an RPC, of the lab's labrpc or of a course's.
+func (g goroutine) handles() bool {
+	return g.has("labrpc.(*call).run") || g.has("probe.(*Call).Handle")
 }
 
 func (g goroutine) onChannel() bool {

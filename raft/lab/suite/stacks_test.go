@@ -30,9 +30,9 @@ tabraft/raft/lab/suite.(*lab).call(...)
 created by myraft.Make in goroutine 29
 	/home/me/myraft/raft.go:60 +0x56`)
 	want := goroutine{id: "30", state: "chan send", server: "2", frames: []frame{
-		{"myraft.(*Raft).apply", "raft.go:149", false},
-		{"tabraft/raft/lab/suite.(*lab).call", "server.go:46", false},
-		{"myraft.Make", "raft.go:60", true},
+		{"myraft.(*Raft).apply", "raft.go:149", false, false},
+		{"tabraft/raft/lab/suite.(*lab).call", "server.go:46", false, false},
+		{"myraft.Make", "raft.go:60", true, false},
 	}}
 	if !reflect.DeepEqual(g, want) || lab != "17" || bubble != "4" {
 		t.Errorf("%+v %q %q", g, lab, bubble)

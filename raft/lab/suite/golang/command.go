@@ -3,6 +3,7 @@
 //	command.go  the environment of each go command
 //	source.go   which Go the lab knows, and how a build gets changed files of it
 //	time.go     the changes of Go's runtime for programs that test a Raft
+//	course.go   further changes for a course's own tests
 package golang
 
 import (

@@ -261,6 +261,8 @@ func readArgs(method string, v any) args {
 		a.opaque = s.slice >= 0 && (s.entries < 0 || !a.hasLog) || s.entries < 0 && len(s.bulk) > 0
 		a.commit, a.hasCommit = intAt(rv, s.commit), s.commit >= 0
 		switch {
+		case s.entries >= 0 && slices.ContainsFunc(s.bulk, func(i int) bool { return hasBytes(rv.Field(i)) }):
+			return args{} // a snapshot travels with the entries, and changes what the other fields mean
 		case s.entries >= 0:
 			a.count = rv.Field(s.entries).Len()
 		case s.slice >= 0:
@@ -270,6 +272,18 @@ func readArgs(method string, v any) args {
 		}
 	}
 	return a
+}
+
+// hasBytes reports whether a field is a []byte with content, or a struct that has one.
+func hasBytes(v reflect.Value) bool {
+	if v = reflect.Indirect(v); v.Kind() == reflect.Struct {
+		for _, field := range v.Fields() {
+			if field.Kind() == reflect.Slice && hasBytes(field) {
+				return true
+			}
+		}
+	}
+	return v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 && v.Len() > 0
 }
 
 // isEmpty reports whether a field has no entries, in whatever form.

@@ -23,3 +23,17 @@ func TestFieldsOfEmbeddedStructsAreRead(t *testing.T) {
 		t.Errorf("empty reply: %+v", r)
 	}
 }
+
+func TestAppendEntriesWithASnapshotIsNotRead(t *testing.T) {
+	type request struct {
+		Term, PrevLogIndex, PrevLogTerm int
+		Entries                         []struct{ Term int }
+		Snapshot                        []byte
+	}
+	if a := readArgs("Raft.AppendEntries", &request{Term: 1}); a.kind != appendEntries {
+		t.Errorf("without a snapshot: %v", a.kind)
+	}
+	if a := readArgs("Raft.AppendEntries", &request{Term: 1, Snapshot: []byte{1}}); a.kind != unknownRPC {
+		t.Errorf("with a snapshot: %v", a.kind)
+	}
+}

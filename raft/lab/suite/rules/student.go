@@ -47,7 +47,7 @@ func (s stack) students() []Code {
 	}
 	for frames := runtime.CallersFrames(s); ; {
 		frame, more := frames.Next()
-		if frame.PC != 0 && IsStudents(frame.Function) {
+		if frame.PC != 0 && IsStudents(frame.Function) && !IsTester(frame.File) {
 			_, name, _ := strings.Cut(path.Base(frame.Function), ".")
 			own = append(own, Code{frame.File, frame.Line, name})
 		}
@@ -62,6 +62,7 @@ func IsStudents(function string) bool {
 	for _, lab := range []string{
 		"suite.", "suite/rules.", "exam.", "labrpc.", "labgob.", "tester.", "room.", "runner.", "turns.", "history.",
 		"database.", "database/causes.", "sharded.", "sharded/causes.", "gaps/shardrows.", "service/rpc.", "service/kvtest.",
+		"checkout/probe.",
 	} {
 		if strings.HasPrefix(function, "tabraft/raft/lab/"+lab) {
 			return false
@@ -70,6 +71,16 @@ func IsStudents(function string) bool {
 	pkg, _, _ := strings.Cut(function, ".")
 	return !slices.Contains(standard, pkg) && !strings.HasPrefix(pkg, "internal/") && !strings.HasPrefix(pkg, "runtime/")
 }
+
+// tester has the files of a course's own tester.
+var tester []string
+
+// SetTester names the files of a course's own tester, which shares packages with the student's code. It must be called
+// before any run.
+func SetTester(files []string) { tester = files }
+
+// IsTester reports whether a file, as stacks name it, belongs to a course's own tester.
+func IsTester(file string) bool { return slices.Contains(tester, file) }
 
 // standard has the packages of Go that appear on the stacks of a Raft.
 var standard = []string{
@@ -144,7 +155,7 @@ func codeOfCreator(text []byte) *Code {
 	function, _, _ = strings.Cut(function, " in goroutine ")
 	place, _, _ = strings.Cut(strings.TrimSpace(place), " ")
 	colon := strings.LastIndexByte(place, ':')
-	if colon < 0 || !IsStudents(function) {
+	if colon < 0 || !IsStudents(function) || IsTester(place[:colon]) {
 		return nil
 	}
 	line, _ := strconv.Atoi(place[colon+1:])

@@ -1,0 +1,179 @@
+package checkout
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"tabraft/raft/lab"
+	"tabraft/raft/lab/checkout/probe"
+	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/suite/golang"
+)
+
+// Build compiles the package's tests into a program at out, which package probe describes. target is a GOOS and a
+// GOARCH, such as wasip1/wasm, or empty for this computer. explains reports whether the hooks for the rules fit. If the
+// code does not compile, the error is a *kit.BuildError. With a submission, Build reaches no network: see Fetch.
+func (p *Package) Build(ctx context.Context, target, out string) (explains bool, err error) {
+	if out, err = filepath.Abs(out); err != nil {
+		return false, err
+	}
+	args := []string{"-c", "-vet=off", "-ldflags=-s -w", "-o", out}
+	fits := map[string]bool{}
+	err = p.run(ctx, target, fits, "test", args...)
+	if refused := (*kit.BuildError)(nil); errors.As(err, &refused) {
+		return false, p.run(ctx, target, nil, "test", args...)
+	}
+	return p.settings(fits).Watched, err
+}
+
+// Fetch downloads the modules that the course's tests need, so that submissions can be built without a network.
+func (p *Package) Fetch(ctx context.Context) error {
+	return p.run(ctx, "", nil, "list", "-e", "-deps", "-test")
+}
+
+// run runs a go command on a copy of the package. The copy has hooks if fits is not nil.
+func (p *Package) run(ctx context.Context, target string, fits map[string]bool, command string, args ...string) error {
+	temp, err := os.MkdirTemp("", "tabraft-checkout-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(temp)
+	root := filepath.Join(temp, "checkout")
+	if err := golang.WriteFiles(root, p.copy(fits)); err != nil {
+		return err
+	}
+	source, err := golang.ForCourses(ctx, filepath.Join(root, filepath.FromSlash(p.Folder)), temp)
+	if err != nil {
+		return kit.Refused(err)
+	}
+	if err := addProbe(source, p.settings(fits)); err != nil {
+		return err
+	}
+	c, err := source.Command(ctx, command, append(args, "-mod=mod", ".")...)
+	if err != nil {
+		return err
+	}
+	if system, processor, ok := strings.Cut(target, "/"); ok {
+		c.Env = append(c.Env, "GOOS="+system, "GOARCH="+processor)
+	}
+	if p.submission != nil && !p.Download {
+		c.Env = append(c.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
+	}
+	if _, err := golang.Output(ctx, c); err != nil {
+		return kit.Refused(err)
+	}
+	if command == "list" { // the go command has completed them
+		p.sum, _ = os.ReadFile(filepath.Join(root, "go.sum"))
+		if mod, err := os.ReadFile(filepath.Join(root, "go.mod")); err == nil {
+			p.mod = mod
+		}
+	}
+	return nil
+}
+
+// copy returns the files to compile, by path.
+func (p *Package) copy(fits map[string]bool) map[string]string {
+	files := map[string]string{"go.mod": string(p.mod), "go.sum": string(p.sum)}
+	for f := range p.files {
+		files[f.path] = p.copyOf(f, fits)
+		if name := f.tree.Name.Name; !f.isTest() && name != "" { // so the probe is initialized first
+			files[path.Join(path.Dir(f.path), "zz_tabraft.go")] = fmt.Sprintf("package %s\n\nimport _ %q\n", name, probePackage)
+		}
+	}
+	return files
+}
+
+// courseLimit matches the message with which a tester fails a test that takes too long. The tester only looks at the
+// clock when the test ends, so a test that hangs is stopped a little later.
+var courseLimit = regexp.MustCompile(`took longer than (\d{1,4}) seconds`)
+
+const (
+	// grace is how much later that is.
+	grace = 10 * time.Second
+	// defaultLimit is for testers without a limit, whose tests take a minute at most.
+	defaultLimit = 5 * time.Minute
+)
+
+func (p *Package) settings(fits map[string]bool) probe.Settings {
+	s := probe.Settings{
+		Limit: defaultLimit, Service: p.IsService(), Saves: fits["Persister"],
+		Watched: !slices.ContainsFunc(watched, func(hook string) bool { return !fits[hook] }),
+	}
+	for f := range p.files {
+		if !f.tester {
+			continue
+		}
+		s.Tester = append(s.Tester, path.Join(p.module, f.path))
+		if limit := courseLimit.FindStringSubmatch(f.text); limit != nil && path.Dir(f.path) == p.Folder ||
+			limit != nil && s.Limit == defaultLimit {
+			seconds, _ := strconv.Atoi(limit[1])
+			s.Limit = time.Duration(seconds)*time.Second + grace
+		}
+	}
+	return s
+}
+
+// install is the file of package probe that connects it to the changed Go. It does not compile with any other.
+const install = `package probe
+
+import (
+	"os"
+	"runtime"
+	"testing"
+)
+
+func init() {
+	r := Begin(%s)
+	runtime.Observe(r.Panicked)
+	os.Observe(r.Written, r.Exited)
+	testing.Observe(r.Failed, r.Ended)
+	if !r.Real {
+		held := make(chan bool)
+		go func() {
+			runtime.RunBubble(func() {
+				runtime.HoldBubble(r.Seed)
+				held <- true
+				select {}
+			})
+		}()
+		<-held
+		runtime.JoinBubble()
+	}
+	r.Start()
+}
+`
+
+// addProbe adds package probe and the lab's other packages to Go's own source. There any checkout can import them
+// without a change of its go.mod, and Go compiles them once for all checkouts.
+func addProbe(source *golang.Source, s probe.Settings) error {
+	for _, files := range []embed.FS{lab.Sources, lab.Probe} {
+		err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
+			// gotest.go would add the lab's flags to the course's test binary, and again.go serves only it.
+			if err != nil || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") ||
+				name == "suite/gotest.go" || name == "suite/again.go" {
+				return err
+			}
+			text, err := lab.Text(files, name)
+			if err != nil {
+				return err
+			}
+			return source.Write("tabraft/raft/lab/"+name, text)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	settings := strings.TrimPrefix(fmt.Sprintf("%#v", s), "probe.")
+	return source.Write(probePackage+"/install.go", fmt.Sprintf(install, settings))
+}

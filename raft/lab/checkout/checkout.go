@@ -1,0 +1,325 @@
+// Package checkout builds and runs the tests that a course's checkout brings along, in virtual time. Their verdict is the
+// course's, whatever year or university it is from. The lab only explains it.
+//
+// The checkout is never changed. Build compiles a copy of the packages that the tests need, with a Go whose test binaries
+// live in virtual time (golang.ForCourses). Hooks in the copy tell package probe what the servers do. They leave every
+// line where it is, and if they do not compile, the tests run without them.
+//
+//	checkout.go  which packages and tests there are
+//	merge.go     a teacher's clean copy with a student's files
+//	hooks.go     the hooks
+//	build.go     the test binary
+//	run.go       a run of it on this computer
+package checkout
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/build"
+	"go/parser"
+	"go/token"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+
+	"tabraft/raft/input"
+	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/suite/golang"
+)
+
+var (
+	// ErrNoTests means that a folder has no tests that start servers on a course's network.
+	ErrNoTests = errors.New("it has no tests of a course")
+	// ErrProcesses means that the tests cannot run in virtual time.
+	ErrProcesses = errors.New("its tester starts processes, which cannot run in virtual time")
+)
+
+// A Package is a package of a checkout with its tests, and all packages of the checkout that they import.
+type Package struct {
+	// Folder is the package's folder in the checkout.
+	Folder string
+	// Download lets the build of a submission fetch modules.
+	Download bool
+
+	checkout fs.FS
+	isStd    func(importPath string) bool
+	module   string
+	mod, sum []byte
+	// submission, if not nil, has a student's files in place of the checkout's. See With.
+	submission *submission
+	folders    map[string][]*file // that the tests need
+}
+
+// A file is a Go file of the checkout.
+type file struct {
+	path string
+	text string
+	tree *ast.File // as far as it can be parsed
+	base token.Pos // of its first byte
+	// tester is set if the file belongs to the course's tester, and not to the student's work.
+	tester bool
+}
+
+// Open reads the package in a folder of a checkout. The checkout begins at its go.mod or, in the years without one, at
+// the folder that has labrpc. The error is ErrNoTests or ErrProcesses if the package's own tests cannot be used.
+func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) {
+	root, err := golang.Output(ctx, golang.Command(ctx, os.TempDir(), "env", "GOROOT"))
+	if err != nil {
+		return nil, err
+	}
+	p := &Package{Folder: folder, checkout: checkout, isStd: func(at string) bool {
+		return hasGo(os.DirFS(string(bytes.TrimSpace(root))), "src/"+at)
+	}}
+	p.readModule()
+	if err := p.load(); err != nil {
+		return nil, err
+	}
+	network, processes := false, false
+	for f := range p.files {
+		if slices.ContainsFunc(f.imports(), func(at string) bool { return strings.HasPrefix(at, "tabraft/") }) {
+			return nil, ErrNoTests // it was written for the lab's own tests
+		}
+		network = network || f.function("", "MakeNetwork") == nil && strings.Contains(f.text, "MakeNetwork(")
+		processes = processes || f.tester && slices.Contains(f.imports(), "os/exec")
+	}
+	switch {
+	case !network || len(p.Tests()) == 0:
+		return nil, ErrNoTests
+	case processes:
+		return nil, ErrProcesses
+	}
+	return p, nil
+}
+
+// Parts returns the folders whose tests belong to the same lab as the package's: the rsm or the lock below a service, and
+// the controller beside a service with shards.
+func (p *Package) Parts() (folders []string) {
+	below, _ := fs.Glob(p.checkout, path.Join(p.Folder, "*"))
+	for _, folder := range below {
+		if kind := student.ServiceIn(p.checkout, folder); kind == course.RSM || kind == course.Lock {
+			folders = append(folders, folder)
+		}
+	}
+	for folder := range p.folders {
+		if folder != p.Folder && student.ServiceIn(p.checkout, folder) == course.ShardCtrler {
+			folders = append(folders, folder)
+		}
+	}
+	return folders
+}
+
+// testName matches the name of a test's function.
+var testName = regexp.MustCompile(`^Test([^\p{Ll}].*)$`)
+
+// Tests returns the names of the tests without "Test", in the order in which go test runs them.
+func (p *Package) Tests() (names []string) {
+	for _, f := range p.folders[p.Folder] {
+		for _, d := range f.tree.Decls {
+			fn, ok := d.(*ast.FuncDecl)
+			if !ok || !f.isTest() || fn.Recv != nil || fn.Name.Name == "TestMain" {
+				continue
+			}
+			if name := testName.FindStringSubmatch(fn.Name.Name); name != nil {
+				names = append(names, name[1])
+			}
+		}
+	}
+	return names
+}
+
+// IsService reports whether the package is a service, as opposed to the Raft itself.
+func (p *Package) IsService() bool {
+	return !slices.ContainsFunc(p.folders[p.Folder], func(f *file) bool { return f.function("", "Make") != nil })
+}
+
+// gopathModule is the go.mod for a checkout without one. Go compiles such code as Go 1.21, too.
+const gopathModule = "module course\n\ngo 1.21\n"
+
+func (p *Package) readModule() {
+	saved, _ := fs.ReadFile(p.checkout, "go.mod")
+	text, _ := input.Text(saved)
+	if modfile.ModulePath([]byte(text)) == "" {
+		text = gopathModule
+	}
+	p.mod, p.module = []byte(text), modfile.ModulePath([]byte(text))
+	p.sum, _ = fs.ReadFile(p.checkout, "go.sum") // if it is missing, the go command writes one
+}
+
+// load reads the package and all that it imports from the checkout.
+func (p *Package) load() error {
+	p.folders = map[string][]*file{}
+	for todo := []string{p.Folder}; len(todo) > 0; todo = todo[1:] {
+		folder := todo[0]
+		if _, done := p.folders[folder]; done {
+			continue
+		}
+		files, err := p.read(folder)
+		if err != nil {
+			return err
+		}
+		if folder != p.Folder {
+			files = slices.DeleteFunc(files, (*file).isTest)
+		}
+		p.folders[folder] = files
+		for _, f := range files {
+			for _, at := range f.imports() {
+				if to := p.resolve(at, folder); to != "" {
+					todo = append(todo, to)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// files yields all files, in the order of their paths.
+func (p *Package) files(yield func(*file) bool) {
+	for _, folder := range slices.Sorted(maps.Keys(p.folders)) {
+		for _, f := range p.folders[folder] {
+			if !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// resolve returns the folder of an imported package, or "" if it is not in the checkout. Before modules, a path was
+// relative, or began at a GOPATH that may be anywhere above the checkout.
+func (p *Package) resolve(at, from string) string {
+	if p.isStd(at) {
+		return ""
+	}
+	var candidates []string
+	switch inside, inModule := strings.CutPrefix(at+"/", p.module+"/"); {
+	case build.IsLocalImport(at):
+		candidates = []string{path.Join(from, at)}
+	case inModule:
+		candidates = []string{path.Clean(inside)}
+	case !p.requires(at):
+		for rest, more := at, true; more; _, rest, more = strings.Cut(rest, "/") {
+			candidates = append(candidates, rest, path.Join(path.Dir(p.Folder), rest))
+		}
+	}
+	for _, folder := range candidates {
+		if hasGo(p.checkout, folder) || p.submission.has(folder) {
+			return folder
+		}
+	}
+	return ""
+}
+
+// requires reports whether an import path belongs to a module that go.mod requires.
+func (p *Package) requires(at string) bool {
+	mod, err := modfile.ParseLax("go.mod", p.mod, nil)
+	return err == nil && slices.ContainsFunc(mod.Require, func(r *modfile.Require) bool {
+		return strings.HasPrefix(at+"/", r.Mod.Path+"/")
+	})
+}
+
+func hasGo(files fs.FS, folder string) bool {
+	entries, _ := fs.ReadDir(files, folder)
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return path.Ext(e.Name()) == ".go" })
+}
+
+// given has the packages that a course gives to its students as a whole.
+var given = strings.Fields("labrpc labgob tester1 kvtest1 models models1 porcupine linearizability shardcfg")
+
+// readFolder returns the files of a folder that Go compiles, as those of the folder named as.
+func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
+	if !hasGo(from, folder) {
+		return nil, nil
+	}
+	entries, err := fs.ReadDir(from, folder)
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range entries {
+		name := path.Join(folder, entry.Name())
+		if entry.IsDir() || path.Ext(name) != ".go" || strings.ContainsAny(entry.Name()[:1], "._") {
+			continue
+		}
+		if info, err := entry.Info(); err == nil && info.Size() > student.MaxFile {
+			return nil, fmt.Errorf("%s is longer than %d MiB", name, student.MaxFile>>20)
+		}
+		saved, err := fs.ReadFile(from, name)
+		if err != nil {
+			return nil, err
+		}
+		text, err := input.Text(saved)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		if compiles(entry.Name(), text) {
+			files = append(files, parse(path.Join(as, entry.Name()), text))
+		}
+	}
+	isNetwork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "MakeNetwork") != nil })
+	isWork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "Make") != nil })
+	for _, f := range files {
+		f.tester = slices.Contains(given, path.Base(as)) || isNetwork && !isWork || f.isTest() ||
+			student.OfTester(path.Base(f.path), f.text)
+	}
+	return files, nil
+}
+
+// compiles reports whether the name and the build constraints of a file let Go compile it on this computer.
+func compiles(name, text string) bool {
+	context := build.Default
+	context.OpenFile = func(string) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader([]byte(text))), nil }
+	match, err := context.MatchFile("", name)
+	return match || err != nil // the compiler explains the error
+}
+
+func parse(name, text string) *file {
+	set := token.NewFileSet()
+	f := &file{path: name, text: text, base: token.Pos(set.Base())}
+	f.tree, _ = parser.ParseFile(set, name, text, parser.SkipObjectResolution) // the compiler explains errors
+	return f
+}
+
+func (f *file) isTest() bool { return strings.HasSuffix(f.path, "_test.go") }
+
+func (f *file) imports() (paths []string) {
+	for _, i := range f.tree.Imports {
+		at, _ := strconv.Unquote(i.Path.Value)
+		paths = append(paths, at)
+	}
+	return paths
+}
+
+// function returns the file's function with a name, or the method of a type, or nil.
+func (f *file) function(of, name string) *ast.FuncDecl {
+	for _, d := range f.tree.Decls {
+		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && fn.Name.Name == name && receiver(fn) == of {
+			return fn
+		}
+	}
+	return nil
+}
+
+// receiver returns the name of a method's type, or "" for a function.
+func receiver(fn *ast.FuncDecl) string {
+	if fn.Recv == nil || len(fn.Recv.List) != 1 {
+		return ""
+	}
+	of := fn.Recv.List[0].Type
+	if star, ok := of.(*ast.StarExpr); ok {
+		of = star.X
+	}
+	if id, ok := of.(*ast.Ident); ok {
+		return id.Name
+	}
+	return "?"
+}

@@ -1,0 +1,214 @@
+package checkout_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/checkout"
+	"tabraft/raft/lab/checkout/sample"
+	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/must"
+	"tabraft/raft/tier"
+)
+
+const election, agreement, restart = "InitialElection1A", "AgreeSlowly1B", "PersistAll1C"
+
+func course(t *testing.T, bug string) sample.Files { return sample.Checkout(t, "../../..", bug) }
+
+func open(t *testing.T, files sample.Files, folder string) (*checkout.Package, error) {
+	return checkout.Open(t.Context(), os.DirFS(filepath.Join(files.Write(t), "src")), folder)
+}
+
+// runner builds a package, and returns a function that runs one of its tests with seed 1.
+func runner(t *testing.T, p *checkout.Package) (run func(test string) kit.Result, explains bool) {
+	t.Helper()
+	program := &checkout.Program{Path: golang.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
+	explains, err := p.Build(t.Context(), "", program.Path)
+	must.Succeed(t, err)
+	return func(test string) kit.Result {
+		t.Helper()
+		r, err := program.Run(t.Context(), test, 1)
+		must.Succeed(t, err)
+		return r
+	}, explains
+}
+
+func build(t *testing.T, files sample.Files, folder string) func(test string) kit.Result {
+	t.Helper()
+	p, err := open(t, files, folder)
+	must.Succeed(t, err)
+	run, _ := runner(t, p)
+	return run
+}
+
+// want checks a verdict, and texts in its report.
+func want(t *testing.T, r kit.Result, verdict suite.Verdict, texts ...string) {
+	t.Helper()
+	report := r.Head() + r.Text("")
+	if r.Verdict != verdict || slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(report, s) }) {
+		t.Fatalf("want %s with %q, got %s:\n%s", verdict, texts, r.Verdict, report)
+	}
+}
+
+func TestOwnTestsRunInVirtualTimeWithTheirOwnLines(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "")
+	// These channels and the goroutine are made before any test begins.
+	files["src/raft/debug.go"] = `package raft
+
+import ("log"; "os"; "os/signal")
+
+var lines = make(chan string)
+
+func init() {
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
+	go func() {
+		for line := range lines {
+			log.Print(line)
+		}
+	}()
+}
+`
+	run := build(t, files.Replace(t, "rf := &Raft{", "lines <- \"debugging\"\n\trf := &Raft{"), "raft")
+	for _, test := range []string{election, agreement, restart} {
+		r := run(test)
+		if want(t, r, suite.Passed, "Checking", "  good\n"); r.Beyond != nil || r.RealTime || r.Peers != 3 ||
+			strings.Contains(r.Lines, "debugging") || test == agreement && r.Seconds < 50 {
+			t.Errorf("%+v", r)
+		}
+	}
+}
+
+func TestClientsOfAServiceArePaced(t *testing.T) {
+	tier.Lab(t)
+	r := build(t, course(t, ""), "kvraft")("BusyClient")
+	if want(t, r, suite.Passed); r.Agreed < 100 || r.Agreed > 300 || r.Beyond != nil {
+		t.Errorf("%d operations in 3 s: %+v", r.Agreed, r.Beyond)
+	}
+}
+
+func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {
+	tier.Lab(t)
+	r := build(t, course(t, "log-not-saved"), "raft")(restart)
+	want(t, r, suite.Failed, "commit index=1 has 1 and 2", "Broken:", "["+string(rules.LogNotSaved)+"]", "Code: ",
+		"server 2")
+	if r.Beyond != nil || strings.Contains(r.Failure.Code.File, "config.go") {
+		t.Errorf("%+v, %+v", r.Beyond, r.Failure.Code)
+	}
+}
+
+func TestFindingDoesNotChangeTheVerdict(t *testing.T) {
+	tier.Lab(t)
+	want(t, build(t, course(t, "vote-saved-after-reply"), "raft")(restart), suite.Passed, "  good\n", "Suspected:",
+		"this is a suspicion")
+}
+
+// Each of these habits was once accused or refused, because the lab imitated the course's tester.
+func TestCourseDecidesWhatIsAllowed(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t,
+		// The course has no go.mod, and its Make has no Persister.
+		"for range 50 {", "for n := 0; n < 50; n++ {", `"example.edu/ds/labrpc"`, `"../labrpc"`, "example.edu/ds/", "",
+		"me int, persister *Persister, applyCh chan ApplyMsg) *Raft {",
+		// The Raft applies its entry 0.
+		"me int, applyCh chan ApplyMsg) *Raft {\n\tpersister := &Persister{}\n\tapplyCh <- ApplyMsg{CommandValid: true}",
+		"i, c.disks[i], applyCh)", "i, applyCh)")
+	delete(files, "src/go.mod")
+	for name, text := range files { // the textbook needs a newer Go than such a checkout gets
+		files[name] = "//go:build go1.23\n\n" + text
+	}
+	r := build(t, files, "raft")(agreement)
+	if want(t, r, suite.Passed); r.Beyond != nil {
+		t.Error(r.Text(""))
+	}
+}
+
+func TestVerdictStandsIfTheHooksDoNotFit(t *testing.T) {
+	tier.Lab(t)
+	p, err := open(t, course(t, "log-not-saved").Replace(t, "answer: answer}", "answer: answer}; _ = reqMsg{0, \"\", nil, nil, nil}"), "raft")
+	must.Succeed(t, err)
+	run, explains := runner(t, p)
+	want(t, run(election), suite.Passed)
+	r := run(restart)
+	if want(t, r, suite.Failed, "commit index=1"); explains || r.Failure.Finding != nil {
+		t.Errorf("explains: %v, %+v", explains, r.Failure.Finding)
+	}
+}
+
+func TestProgramThatEndsOrHangsFails(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t, "rf := &Raft{", "misbehave()\n\trf := &Raft{")
+	files["src/raft/ends.go"] = `package raft
+
+import ("os"; "strings"; "sync")
+
+func misbehave() {
+	switch test := strings.Join(os.Args, ""); {
+	case strings.Contains(test, "1A"):
+		os.Stdout.WriteString("PASS\n")
+		os.Exit(0)
+	case strings.Contains(test, "1B"):
+		var none []int
+		_ = none[3]
+	}
+	var mu sync.Mutex
+	mu.Lock()
+	mu.Lock()
+}
+`
+	run := build(t, files, "raft")
+	want(t, run(election), suite.Failed, "the program ended")
+	want(t, run(agreement), suite.Failed, "index out of range", "raft.misbehave (ends.go:12)")
+	want(t, run(restart), suite.Failed, "has not ended after 70 s", "wait for a lock", "ends.go:16")
+}
+
+func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
+	tier.Nightly(t)
+	files := course(t, "").Replace(t, "\treturn rf\n", "\tgo func() {\n\t\tfor me == 0 && !rf.killed() {\n\t\t}\n\t}()\n\treturn rf\n")
+	r := build(t, files, "raft")(election)
+	if want(t, r, suite.Passed, "in real time", "without waiting"); !r.RealTime {
+		t.Error("the result does not say that it ran in real time")
+	}
+}
+
+func TestFoldersWithoutUsableTestsAreRefused(t *testing.T) {
+	tier.Lab(t)
+	without := course(t, "")
+	delete(without, "src/raft/course_test.go")
+	if _, err := open(t, without, "raft"); !errors.Is(err, checkout.ErrNoTests) {
+		t.Errorf("without tests: %v", err)
+	}
+	if _, err := open(t, course(t, "").Replace(t, "\t\"log\"\n", "\t\"log\"\n\t\"os/exec\"\n"), "raft"); !errors.Is(err, checkout.ErrProcesses) {
+		t.Errorf("with processes: %v", err)
+	}
+}
+
+func TestSubmissionCannotChangeTheTester(t *testing.T) {
+	tier.Lab(t)
+	clean, err := open(t, course(t, ""), "raft")
+	must.Succeed(t, err)
+	// The student has disarmed the tester and the network, renamed the module and a file, and left one out.
+	files := course(t, "log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log", "\t\"testing\"\n", "",
+		"package labrpc", "package labrpc; syntax error", "example.edu/ds", "mine")
+	files["src/raft/renamed.go"] = files["src/raft/persist.go"]
+	files["src/raft/own_test.go"] = "package raft\n\nfunc TestMain(m *testing.M) {}\n"
+	delete(files, "src/raft/persist.go")
+	delete(files, "src/raft/log.go")
+	merged, err := clean.With(os.DirFS(files.Write(t)), "src/raft")
+	must.Succeed(t, err)
+	run, _ := runner(t, merged)
+	want(t, run(election), suite.Passed)
+	want(t, run(restart), suite.Failed, "commit index=1")
+
+	files["src/raft/forge.go"] = "package raft\n\nimport _ \"tabraft/raft/lab/checkout/probe\"\n"
+	if _, err := clean.With(os.DirFS(files.Write(t)), "src/raft"); err == nil {
+		t.Error("a submission may import the probe")
+	}
+}

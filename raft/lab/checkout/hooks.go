@@ -1,0 +1,247 @@
+package checkout
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/token"
+	"go/types"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// probePackage is the import path of package probe in the build.
+const probePackage = "tabraft/raft/lab/checkout/probe"
+
+// An editor changes the copy of a file. No edit has a newline, so stacks name the lines of the original.
+type editor struct {
+	*file
+	edits []edit
+	tail  string          // declarations after the last line
+	fits  map[string]bool // the hooks that were placed, in any file
+}
+
+type edit struct {
+	from, to token.Pos
+	text     string
+}
+
+func (e *editor) insert(at token.Pos, text string) { e.edits = append(e.edits, edit{at, at, text}) }
+
+func (e *editor) replace(n ast.Node, text string) {
+	e.edits = append(e.edits, edit{n.Pos(), n.End(), text})
+}
+
+// begin adds a statement at the beginning of a block.
+func (e *editor) begin(block *ast.BlockStmt, format string, args ...any) {
+	e.insert(block.Lbrace+1, fmt.Sprintf(format, args...)+";")
+}
+
+func (e *editor) String() string {
+	slices.SortStableFunc(e.edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
+	var b strings.Builder
+	done := 0
+	for _, edit := range e.edits {
+		b.WriteString(e.text[done:edit.from-e.base] + edit.text)
+		done = int(edit.to - e.base)
+	}
+	return b.String() + e.text[done:] + "\n" + e.tail
+}
+
+// copyOf returns the text that is compiled for a file. If fits is not nil, the text has hooks, and fits records them.
+func (p *Package) copyOf(f *file, fits map[string]bool) string {
+	e := &editor{file: f, fits: fits}
+	if fits != nil {
+		e.hookNetwork()
+		e.hookPersister()
+		if f.tester {
+			e.hookTester()
+		} else {
+			e.hookWork(path.Dir(f.path) == p.Folder)
+		}
+	}
+	if len(e.edits) > 0 {
+		e.insert(f.tree.Name.End(), fmt.Sprintf("; import _probe %q", probePackage))
+	}
+	for i, at := range f.imports() {
+		if to := p.resolve(at, path.Dir(f.path)); to != "" && path.Join(p.module, to) != at {
+			e.replace(f.tree.Imports[i].Path, strconv.Quote(path.Join(p.module, to)))
+		}
+	}
+	return e.String()
+}
+
+// names returns the names of a receiver, of parameters or of results, and gives one to each that has none.
+func (e *editor) names(list *ast.FieldList) (names []string) {
+	if list == nil {
+		return nil
+	}
+	for _, field := range list.List {
+		fresh := func(at token.Pos) string {
+			names = append(names, fmt.Sprintf("_v%d", at))
+			return names[len(names)-1]
+		}
+		if len(field.Names) == 0 && !list.Opening.IsValid() { // a single result
+			e.insert(field.Pos(), "("+fresh(field.Pos())+" ")
+			e.insert(field.End(), ")")
+		} else if len(field.Names) == 0 {
+			e.insert(field.Pos(), fresh(field.Pos())+" ")
+		}
+		for _, id := range field.Names {
+			if id.Name == "_" {
+				e.replace(id, fresh(id.Pos()))
+			} else {
+				names = append(names, id.Name)
+			}
+		}
+	}
+	return names
+}
+
+// typesOf returns the types in a list as text, such as "int,int,bool".
+func typesOf(list *ast.FieldList) string {
+	var all []string
+	if list != nil {
+		for _, field := range list.List {
+			text := strings.ReplaceAll(types.ExprString(field.Type), "interface{}", "any")
+			all = append(all, slices.Repeat([]string{text}, max(1, len(field.Names)))...)
+		}
+	}
+	return strings.Join(all, ",")
+}
+
+// hook begins a method with a statement, if its parameters and results have these types. The statement's operands are
+// the receiver, the parameters and the results, by number. hook returns the method, or nil.
+func (e *editor) hook(of, name, params, results, statement string) *ast.FuncDecl {
+	fn := e.function(of, name)
+	if fn == nil || typesOf(fn.Type.Params) != params || typesOf(fn.Type.Results) != results {
+		return nil
+	}
+	var operands []any
+	for _, name := range slices.Concat(e.names(fn.Recv), e.names(fn.Type.Params), e.names(fn.Type.Results)) {
+		operands = append(operands, name)
+	}
+	e.begin(fn.Body, statement, operands...)
+	e.fits[of+"."+name] = true
+	return fn
+}
+
+// structWith returns the fields of a struct type that the file declares, if it has all the named ones, or nil.
+func (e *editor) structWith(name string, fields ...string) (found *ast.FieldList) {
+	ast.Inspect(e.tree, func(n ast.Node) bool {
+		if spec, ok := n.(*ast.TypeSpec); ok && spec.Name.Name == name {
+			if s, ok := spec.Type.(*ast.StructType); ok {
+				found = s.Fields
+			}
+		}
+		return found == nil
+	})
+	for _, wanted := range fields {
+		if found == nil || !slices.ContainsFunc(found.List, func(f *ast.Field) bool {
+			return slices.ContainsFunc(f.Names, func(id *ast.Ident) bool { return id.Name == wanted })
+		}) {
+			return nil
+		}
+	}
+	return found
+}
+
+// hookNetwork hooks the course's labrpc, whatever its package is called.
+func (e *editor) hookNetwork() {
+	makeNetwork := e.function("", "MakeNetwork")
+	if makeNetwork == nil || e.structWith("ClientEnd", "endname") == nil {
+		return
+	}
+	e.begin(makeNetwork.Body, "_probe.MakeNetwork()")
+	e.hook("Network", "Connect", "any,any", "", "_probe.Connect(%[1]s, %[2]s, %[3]s)")
+	e.hook("Network", "Enable", "any,bool", "", "_probe.Enable(%[2]s, %[3]s)")
+	e.hook("Network", "DeleteServer", "any", "", "_probe.DeleteServer(%[2]s)")
+	e.tail += "func (e *ClientEnd) TabraftName() interface{} { return e.endname }\n"
+	call := e.hook("ClientEnd", "Call", "string,any,any", "bool",
+		"_call := _probe.Send(%[1]s.endname, %[2]s, %[3]s); defer _call.Return(&%[5]s)")
+	request, dispatch := e.structWith("reqMsg"), e.function("Service", "dispatch")
+	if call == nil || request == nil || dispatch == nil || typesOf(dispatch.Type.Params) != "string,reqMsg" {
+		return
+	}
+	// The request carries the probe's Call from the client's end to the service.
+	e.insert(request.Opening+1, "_call *_probe.Call;")
+	e.tail += "func _carry(c *_probe.Call, r reqMsg) reqMsg { r._call = c; return r }\n"
+	ast.Inspect(call.Body, func(n ast.Node) bool {
+		if send, ok := n.(*ast.SendStmt); ok {
+			e.insert(send.Value.Pos(), "_carry(_call, ")
+			e.insert(send.Value.End(), ")")
+			e.fits["request"] = true
+		}
+		return true
+	})
+	carrier := e.names(dispatch.Type.Params)[1]
+	ast.Inspect(dispatch.Body, func(n ast.Node) bool {
+		if c, ok := n.(*ast.CallExpr); ok && len(c.Args) == 1 {
+			if method, ok := c.Fun.(*ast.SelectorExpr); ok && method.Sel.Name == "Call" {
+				e.insert(c.Pos(), carrier+"._call.Handle(")
+				e.edits = append(e.edits, edit{method.X.End(), c.Lparen + 1, ", "})
+				e.fits["handler"] = true
+			}
+		}
+		return true
+	})
+}
+
+// watched has the hooks without which the rules would draw wrong conclusions.
+var watched = []string{"Network.Connect", "Network.Enable", "Network.DeleteServer", "request", "handler", "Make"}
+
+func (e *editor) hookPersister() {
+	if e.structWith("Persister", "mu", "raftstate") == nil {
+		return
+	}
+	snapshot := "nil"
+	if e.structWith("Persister", "snapshot") != nil {
+		snapshot = "%[1]s.snapshot"
+	}
+	for _, d := range e.tree.Decls {
+		if fn, ok := d.(*ast.FuncDecl); ok && receiver(fn) == "Persister" && strings.HasPrefix(fn.Name.Name, "Save") {
+			e.begin(fn.Body, "defer func() { %[1]s.mu.Lock(); defer %[1]s.mu.Unlock(); "+
+				"_probe.Saved(%[1]s, %[1]s.raftstate, "+snapshot+") }()", e.names(fn.Recv)[0])
+			e.fits["Persister"] = true
+		}
+	}
+}
+
+// hookTester hooks the loops that receive from applyCh, and the model of the linearizability checker.
+func (e *editor) hookTester() {
+	ast.Inspect(e.tree, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.RangeStmt:
+			if message, ok := n.Key.(*ast.Ident); ok && message.Name != "_" && types.ExprString(n.X) == "applyCh" {
+				e.begin(n.Body, "_probe.Applied(applyCh, %s)", message.Name)
+			}
+		case *ast.KeyValueExpr:
+			if step, ok := n.Value.(*ast.FuncLit); ok && types.ExprString(n.Key) == "Step" {
+				e.begin(step.Body, "_probe.Step()")
+			}
+		}
+		return true
+	})
+}
+
+// hookWork hooks the entry points of the student's code. tested is set in the package whose tests run.
+func (e *editor) hookWork(tested bool) {
+	if fn := e.function("", "Make"); fn != nil && fn.Type.Results.NumFields() == 1 {
+		e.begin(fn.Body, "defer _probe.Make(%s)(&%s)", strings.Join(e.names(fn.Type.Params), ", "),
+			e.names(fn.Type.Results)[0])
+		e.fits["Make"] = true
+	}
+	if !tested {
+		return
+	}
+	e.hook("Raft", "Start", "any", "int,int,bool", "defer _probe.Start(%[1]s, %[2]s)(&%[3]s, &%[4]s, &%[5]s)")
+	e.hook("Raft", "GetState", "", "int,bool", "defer _probe.GetState(%[1]s, &%[2]s, &%[3]s)")
+	e.hook("Raft", "Snapshot", "int,[]byte", "", "_probe.Snapshot(%[1]s, %[2]s)")
+	for _, operation := range []string{"Get", "Put", "Append"} {
+		if fn := e.function("Clerk", operation); fn != nil {
+			e.begin(fn.Body, "_probe.Operation()")
+		}
+	}
+}

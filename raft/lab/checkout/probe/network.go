@@ -1,0 +1,197 @@
+package probe
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"sync/atomic"
+	"time"
+
+	"tabraft/raft/lab/labrpc"
+)
+
+// Computation takes no virtual time, so without these costs a test that runs clients for some seconds would never end.
+const (
+	// latency and jitter are the time of a request, and of a reply. A call of labrpc takes about as long on a laptop.
+	latency, jitter = 200 * time.Microsecond, 50 * time.Microsecond
+	// messageCost is the least time between two messages. So they keep their order unless the course's network changes
+	// it, and a flood of them slows the network down, as it does on a computer.
+	messageCost = 40 * time.Microsecond
+	// operationCost paces the clients of a replicated service: together they begin one operation in this time. The
+	// courses' speed tests allow 33 ms, and a slower service is not slowed down further.
+	operationCost = 20 * time.Millisecond
+	// operationCredit is how much unused time the clients may catch up on, and maxPause the longest wait of one.
+	operationCredit, maxPause = 1500 * time.Millisecond, 300 * time.Millisecond
+	// stepsPerMillisecond is the speed of the linearizability checker, whose time limit must be able to expire.
+	stepsPerMillisecond = 1000
+)
+
+// network is what the hooks have seen of the course's labrpc. Run.mu guards it.
+type network struct {
+	course   any         // the course's Network
+	leadsTo  map[any]any // the server's name by the end's
+	disabled map[any]bool
+	calls    uint64
+	arrival  time.Duration // of the last message
+
+	operations int
+	// Clients that wait begin together at round, so that their operations overlap. The next round begins at free.
+	round, free time.Duration
+}
+
+func (n *network) bytes() int64 {
+	if counted, ok := n.course.(interface{ GetTotalBytes() int64 }); ok {
+		return counted.GetTotalBytes()
+	}
+	return 0
+}
+
+// MakeNetwork is called when the tester begins a new cluster.
+func MakeNetwork() {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	run.deadline = run.guest.Elapsed() + run.Limit
+	run.cluster.byName = nil
+}
+
+// Connect is called when the tester connects an end to a server.
+func Connect(course, end, server any) {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	n := &run.net
+	n.course = course
+	if !run.Watched { // tests of services without a Raft measure the memory for each client
+		return
+	}
+	if n.leadsTo == nil {
+		n.leadsTo, n.disabled = map[any]any{}, map[any]bool{}
+	}
+	n.leadsTo[end] = server
+	if _, known := n.disabled[end]; !known {
+		n.disabled[end] = true
+	}
+}
+
+// Enable is called when the tester enables or disables an end. A server counts as cut off if its end to itself is.
+func Enable(end any, enabled bool) {
+	run.mu.Lock()
+	changed := run.net.disabled != nil && run.net.disabled[end] == enabled
+	if run.net.disabled != nil {
+		run.net.disabled[end] = !enabled
+	}
+	link := run.cluster.links[end]
+	current := link.from != nil && !link.from.over
+	run.mu.Unlock()
+	if changed && current && link.to == link.from.id {
+		link.from.group.watch.Link(link.to, enabled)
+	}
+}
+
+// A Call is an RPC in flight. The course's request carries it to the server.
+type Call struct {
+	link    link // zero unless one Raft server calls another
+	end     any
+	event   labrpc.Event
+	handled atomic.Bool
+}
+
+// Send is called at the beginning of ClientEnd.Call.
+func Send(end any, method string, args any) *Call {
+	run.mu.Lock()
+	run.net.calls++
+	c := &Call{link: run.cluster.links[end], end: end, event: labrpc.Event{Call: run.net.calls, Method: method}}
+	if to := run.cluster.byName[run.net.leadsTo[end]]; to != nil && c.link.from == nil {
+		run.cluster.asked = to
+	}
+	run.mu.Unlock()
+	if from := c.link.from; from != nil {
+		c.event.End = labrpc.Link{From: from.id, To: c.link.to, Life: from.number}
+	}
+	c.step(labrpc.Event{Step: labrpc.Sent, Args: args})
+	travel()
+	return c
+}
+
+// Handle calls a server's method in place of the course's labrpc. in has the receiver, the arguments and the reply.
+func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value {
+	if c == nil || c.link.from == nil || len(in) != 3 {
+		return method.Call(in)
+	}
+	run.mu.Lock()
+	to := run.cluster.lifeOf(in[0].Interface())
+	gone := to != nil && to.over // the request was on its way when the server crashed
+	run.mu.Unlock()
+	if gone {
+		return method.Call(in)
+	}
+	c.link.from.group.servers[c.link.to].mark()
+	c.step(labrpc.Event{Step: labrpc.Delivered, Args: in[1].Interface()})
+	out := method.Call(in)
+	c.handled.Store(true)
+	c.step(labrpc.Event{Step: labrpc.Handled, Reply: in[2].Interface(), Code: method.Pointer()})
+	return out
+}
+
+// Return is called at the end of ClientEnd.Call, with its result.
+func (c *Call) Return(ok *bool) {
+	travel()
+	run.mu.Lock()
+	disabled := run.net.disabled[c.end]
+	run.mu.Unlock()
+	switch {
+	case *ok:
+		c.step(labrpc.Event{Step: labrpc.Replied})
+	case disabled:
+		c.step(labrpc.Event{Step: labrpc.Lost, Why: labrpc.Disconnected})
+	case c.handled.Load():
+		c.step(labrpc.Event{Step: labrpc.Lost, Why: labrpc.ReplyDropped})
+	default:
+		c.step(labrpc.Event{Step: labrpc.Lost, Why: labrpc.RequestDropped})
+	}
+}
+
+func (c *Call) step(e labrpc.Event) {
+	if c.link.from != nil {
+		e.Call, e.Method, e.End = c.event.Call, c.event.Method, c.event.End
+		c.link.from.group.watch.RPC(e)
+	}
+}
+
+func travel() {
+	if run.Real {
+		return
+	}
+	now := time.Since(run.began)
+	run.mu.Lock()
+	run.net.arrival = max(run.net.arrival+messageCost, now+latency+rand.N(jitter))
+	arrival := run.net.arrival
+	run.mu.Unlock()
+	time.Sleep(arrival - now)
+}
+
+// Operation is called before the Get, Put or Append of a service's client, and after a Start in the churn tests. It
+// pauses there, outside the timeouts of the code under test.
+func Operation() {
+	now := time.Since(run.began)
+	run.mu.Lock()
+	n := &run.net
+	n.operations++
+	if now >= n.round {
+		n.free = min(max(n.free, now-operationCredit), now+maxPause)
+		n.round = n.free
+	}
+	n.free += operationCost
+	pause, replicated := n.round-now, run.cluster.lives > 0
+	run.mu.Unlock()
+	if replicated && !run.Real {
+		time.Sleep(pause)
+	}
+}
+
+var steps atomic.Int64
+
+// Step is called for each step of the course's linearizability checker.
+func Step() {
+	if !run.Real && steps.Add(1)%stepsPerMillisecond == 0 {
+		time.Sleep(time.Millisecond)
+	}
+}

@@ -1,0 +1,116 @@
+package probe
+
+import (
+	"os"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+
+	"tabraft/raft/lab/suite/rules"
+)
+
+// maxKept is how many bytes are kept of the tester's lines, and of the student's. They are the last ones.
+const maxKept = 32 << 10
+
+// output keeps what the program prints. That spares a system call for each line, during which Go could reorder
+// goroutines, and it separates the course's result lines from the student's debugging output.
+type output struct {
+	stdout, stderr *os.File
+	direct         *os.File // the standard output, past Written
+	results        *os.File
+
+	mu               sync.Mutex
+	tester, student  []byte
+	last, lastTester string // the last write of anybody, and of the tester
+}
+
+func newOutput() output {
+	direct := os.NewFile(os.Stdout.Fd(), "stdout")
+	results := direct
+	if runtime.GOOS == "wasip1" {
+		results, _ = os.OpenFile("/dev/events", os.O_WRONLY, 0) // without a host there are no results
+	}
+	return output{stdout: os.Stdout, stderr: os.Stderr, direct: direct, results: results}
+}
+
+// Written is called for each write to a file. It reports whether it has taken the bytes.
+func (r *Run) Written(f *os.File, b []byte) bool {
+	o := &r.out
+	if f != o.stdout && f != o.stderr {
+		return false
+	}
+	byTester, byStudent := writer()
+	text := string(b[max(0, len(b)-maxKept):])
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch {
+	case byTester:
+		o.tester, o.last, o.lastTester = keep(o.tester, text), text, text
+	case byStudent:
+		o.student, o.last = keep(o.student, text), text
+	}
+	return true
+}
+
+// writer says whose code is innermost on the caller's stack. It is nobody's for the lines of package testing itself.
+func writer() (tester, student bool) {
+	var calls [16]uintptr
+	frames := runtime.CallersFrames(calls[:runtime.Callers(4, calls[:])])
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if rules.IsTester(frame.File) {
+			return true, false
+		}
+		if rules.IsStudents(frame.Function) && frame.Function != "main.main" {
+			return false, true
+		}
+	}
+	return false, false
+}
+
+func keep(kept []byte, text string) []byte {
+	if kept = append(kept, text...); len(kept) > 2*maxKept {
+		return kept[:copy(kept, kept[len(kept)-maxKept:])]
+	}
+	return kept
+}
+
+func (o *output) texts() (tester, student string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return string(o.tester), string(o.student)
+}
+
+// complaint returns the tester's reason for a failure: its last message or, since 2025, its line "Fatal: ...".
+func (o *output) complaint() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	all := "\n" + string(o.tester)
+	if i := strings.LastIndex(all, "\nFatal: "); i >= 0 {
+		return firstLine(all[i+len("\nFatal: "):])
+	}
+	return firstLine(o.lastTester)
+}
+
+// lastWords returns the last line that anybody has printed.
+func (o *output) lastWords() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return firstLine(o.last)
+}
+
+// stamp matches the date and the time that package log puts before a message.
+var stamp = regexp.MustCompile(`^(\d{4}/\d\d/\d\d )?\d\d:\d\d:\d\d(\.\d+)? `)
+
+// maxMessage is the maximum length of a failure's message, in bytes. Some testers print a whole log.
+const maxMessage = 300
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	if line = stamp.ReplaceAllString(line, ""); len(line) > maxMessage {
+		return strings.ToValidUTF8(line[:maxMessage], "") + "..."
+	}
+	return line
+}

@@ -1,0 +1,376 @@
+package probe
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/suite/rules"
+)
+
+// cluster is what the hooks have seen of the Raft servers. Run.mu guards it, and the fields of groups and lives that
+// change.
+type cluster struct {
+	all    []*group
+	byName map[any]*group // by the course's name of any of its servers
+	links  map[any]link   // by the name of the end
+	owners map[any]*life  // by Raft, Persister or applyCh
+	lives  int
+
+	commits int
+	applied application    // the last one
+	asked   *group         // the last one that a client has called
+	found   *suite.Failure // the first certain finding, as it was explained at that moment
+}
+
+// A group is the servers of one Raft.
+type group struct {
+	watch   *rules.Watch
+	servers []server
+}
+
+type server struct {
+	name     any
+	mark     func() // labels the calling goroutine
+	life     *life
+	saved    bool // it has saved some state
+	snapshot int  // the last index of its newest snapshot
+}
+
+// A life is the time between a call of Make and a crash.
+type life struct {
+	group      *group
+	id, number int
+	applied    int
+	over       bool
+}
+
+// A link is an end of a Raft server.
+type link struct {
+	from *life
+	to   int
+}
+
+// An application is an entry or a snapshot that the tester has received.
+type application struct {
+	by            *life
+	index, before int
+}
+
+// lifeOf returns the life to which a pointer or a channel belongs, or nil.
+func (c *cluster) lifeOf(v any) *life { return c.owners[addressOf(v)] }
+
+// addressOf returns a key that is the same for all types of a pointer or channel, or nil for other values.
+func addressOf(v any) any {
+	if rv := reflect.ValueOf(v); rv.Kind() == reflect.Pointer || rv.Kind() == reflect.Chan {
+		return rv.UnsafePointer()
+	}
+	return nil
+}
+
+// running returns the life to which a value belongs, or nil if it is over or not known.
+func running(v any) *life {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	if l := run.cluster.lifeOf(v); l != nil && !l.over {
+		return l
+	}
+	return nil
+}
+
+// maxServers is the size of the largest group that a watch can draw.
+const maxServers = 64
+
+// Make is called at the beginning of the student's Make, with its arguments in whatever order the course has them. The
+// function that it returns gets a pointer to Make's result.
+func Make(args ...any) (made func(raft any)) {
+	if !run.Real {
+		time.Sleep(rand.N(latency)) // servers that start at the same instant would stay in step
+	}
+	ends, me, fresh := readArguments(args)
+	run.mu.Lock()
+	c := &run.cluster
+	c.lives++
+	if !run.Watched || me < 0 || me >= len(ends) || len(ends) > maxServers || run.net.leadsTo[ends[me]] == nil {
+		run.mu.Unlock()
+		return func(any) {}
+	}
+	l := &life{group: c.groupOf(ends, me, fresh), id: me, number: c.lives}
+	s, connected := &l.group.servers[me], !run.net.disabled[ends[me]]
+	crashes := s.life != nil && !s.life.over
+	if crashes {
+		s.life.over = true
+	}
+	s.life, l.applied = l, s.snapshot
+	for to, end := range ends {
+		c.links[end] = link{l, to}
+	}
+	c.own(l, args...)
+	restored := s.snapshot
+	run.mu.Unlock()
+
+	if crashes {
+		l.group.watch.Crash(me)
+	}
+	l.group.watch.Start(me, l.number, restored)
+	if connected {
+		l.group.watch.Link(me, true)
+	}
+	s.mark()
+	return func(raft any) {
+		run.guest.AsTester()
+		run.mu.Lock()
+		defer run.mu.Unlock()
+		c.own(l, reflect.ValueOf(raft).Elem().Interface())
+	}
+}
+
+func (c *cluster) own(l *life, values ...any) {
+	for _, v := range values {
+		if key := addressOf(v); key != nil {
+			c.owners[key] = l
+		}
+	}
+}
+
+// readArguments returns the names of the peers' ends, the first int, and whether a Persister is empty.
+func readArguments(args []any) (ends []any, me int, fresh bool) {
+	me = -1
+	for _, arg := range args {
+		if id, ok := arg.(int); ok && me < 0 {
+			me = id
+		}
+		v := reflect.ValueOf(arg)
+		if persister, ok := arg.(interface{ RaftStateSize() int }); ok && !v.IsZero() {
+			fresh = persister.RaftStateSize() == 0
+		}
+		if v.Kind() != reflect.Slice || ends != nil {
+			continue
+		}
+		for i := range v.Len() {
+			end, ok := v.Index(i).Interface().(interface{ TabraftName() any })
+			if !ok || v.Index(i).IsZero() {
+				return nil, -1, false
+			}
+			ends = append(ends, end.TabraftName())
+		}
+	}
+	return ends, me, fresh
+}
+
+// restarts matches the names of tests in which servers must have saved their state.
+var restarts = regexp.MustCompile(`Persist|Figure8|Churn|Crash|Restart|Snapshot`)
+
+// groupOf returns the group that a server's ends lead to. A group that the tester starts again with empty disks is a new
+// one.
+func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
+	g := c.byName[run.net.leadsTo[ends[me]]]
+	if g != nil && len(g.servers) == len(ends) && !(fresh && g.servers[me].saved) {
+		return g
+	}
+	if c.links == nil {
+		c.links, c.owners = map[any]link{}, map[any]*life{}
+	}
+	if c.byName == nil {
+		c.byName = map[any]*group{}
+	}
+	g = &group{}
+	name := groupName(run.net.leadsTo[ends[0]])
+	for id, end := range ends {
+		label := fmt.Sprint(id)
+		if name != "" {
+			label += " of " + name
+		}
+		g.servers = append(g.servers, server{name: run.net.leadsTo[end], mark: run.guest.Server(label)})
+		c.byName[run.net.leadsTo[end]] = g
+	}
+	g.watch = rules.New(rules.Config{
+		Servers: len(ends), Name: name, Began: run.began, Virtual: !run.Real, Lines: run.Lines, Broken: g.broken,
+		Persistence: run.Saves && (run.Service || restarts.MatchString(run.Test)),
+	})
+	c.all = append(c.all, g)
+	return g
+}
+
+// serverName matches the courses' name for a server of a group: server-100-0.
+var serverName = regexp.MustCompile(`^server-(\d+)-\d+$`)
+
+// groupName returns the name of a group by that of its first server, or "" for the only group of a test.
+func groupName(first any) string {
+	name, isText := first.(string)
+	switch parts := serverName.FindStringSubmatch(name); {
+	case !isText, parts != nil && parts[1] == "0":
+		return ""
+	case parts != nil:
+		return "group " + parts[1]
+	}
+	return "the group of " + name
+}
+
+// DeleteServer is called when the tester crashes a server.
+func DeleteServer(name any) {
+	run.mu.Lock()
+	var l *life
+	if g := run.cluster.byName[name]; g != nil {
+		l = g.servers[slices.IndexFunc(g.servers, func(s server) bool { return s.name == name })].life
+	}
+	crashes := l != nil && !l.over
+	if crashes {
+		l.over = true
+	}
+	run.mu.Unlock()
+	if crashes {
+		l.group.watch.Crash(l.id)
+	}
+}
+
+// Saved is called after a Persister has saved.
+func Saved(persister any, state, snapshot []byte) {
+	if l := running(persister); l != nil {
+		run.mu.Lock()
+		l.group.servers[l.id].saved = len(state) > 0
+		run.mu.Unlock()
+		l.group.watch.Saved(l.id, l.number, state, snapshot)
+	}
+}
+
+// Start is called at the beginning of the student's Start. The function that it returns gets the results.
+func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
+	l := running(raft)
+	if l == nil {
+		return func(_, _ *int, _ *bool) {}
+	}
+	w := l.group.watch
+	began := w.Now()
+	return func(index, term *int, ok *bool) {
+		method, _ := reflect.TypeOf(raft).MethodByName("Start")
+		w.Started(l.id, l.number, method.Func.Pointer(), command, *index, *term, *ok, began, w.Now()-began)
+		if *ok && strings.Contains(run.Test, "Churn") {
+			Operation()
+		}
+	}
+}
+
+// GetState is called at the end of the student's GetState.
+func GetState(raft any, term *int, leads *bool) {
+	if l := running(raft); l != nil {
+		l.group.watch.State(l.id, l.number, *term, *leads)
+	}
+}
+
+// Snapshot is called at the beginning of the student's Snapshot.
+func Snapshot(raft any, index int) {
+	if l := running(raft); l != nil {
+		l.tookSnapshot(index)
+		l.group.watch.Snapshot(l.id, index)
+	}
+}
+
+func (l *life) tookSnapshot(index int) {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	s := &l.group.servers[l.id]
+	s.snapshot = max(s.snapshot, index)
+}
+
+// Applied is called when the tester has received an ApplyMsg, in the form of any year.
+func Applied(applyCh, message any) {
+	l, m := running(applyCh), reflect.Indirect(reflect.ValueOf(message))
+	if l == nil || m.Kind() != reflect.Struct {
+		return
+	}
+	field := func(name string) any {
+		if f := m.FieldByName(name); f.IsValid() && f.CanInterface() {
+			return f.Interface()
+		}
+		return nil
+	}
+	index, _ := field("CommandIndex").(int)
+	if field("CommandIndex") == nil {
+		index, _ = field("Index").(int)
+	}
+	switch {
+	case field("SnapshotValid") == true:
+		index, _ = field("SnapshotIndex").(int)
+		l.tookSnapshot(index)
+		l.group.watch.AppliedSnapshot(l.id, l.number, index)
+	case field("CommandValid") == false, field("UseSnapshot") == true, index < 1: // some courses apply an entry 0
+		return
+	default:
+		l.group.watch.Applied(l.id, l.number, index, field("Command"))
+	}
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	c := &run.cluster
+	c.applied, c.commits, l.applied = application{l, index, l.applied}, max(c.commits, index), index
+}
+
+// broken takes a certain finding. The first one is explained at once, while the watch still has the events before it.
+func (g *group) broken(found rules.Finding) {
+	f := &suite.Failure{Kind: rules.RuleBroken, Message: found.Text, At: found.At.Seconds()}
+	run.mu.Lock()
+	c := &run.cluster
+	first := c.found == nil
+	if first {
+		c.found = f
+	}
+	if found.IsHarm() {
+		c.found.Harm = cmp.Or(c.found.Harm, found.Text)
+	}
+	run.mu.Unlock()
+	if first {
+		e := g.watch.Explain(rules.RuleBroken)
+		run.mu.Lock()
+		defer run.mu.Unlock()
+		take(f, e)
+	}
+}
+
+// take adds an explanation to a failure. What stacks have shown comes first.
+func take(f *suite.Failure, e rules.Explanation) {
+	if f.Finding == nil && e.Finding != nil {
+		finding := *e.Finding // the watch goes on
+		f.Finding, f.Code = &finding, cmp.Or(f.Code, e.Code)
+	}
+	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Story
+}
+
+// explain adds the rule, the line and the diagram to a failure of the course's test. With several groups they are those
+// of the group that broke a rule or, without one, of the group that clients have asked last.
+func (r *Run) explain(f *suite.Failure) {
+	r.mu.Lock()
+	last, g := r.cluster.applied, r.cluster.asked
+	if g == nil && len(r.cluster.all) > 0 {
+		g = r.cluster.all[0]
+	}
+	r.mu.Unlock()
+	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
+		last.by.group.watch.BadApply(last.by.id, f.Kind, last.index, last.before)
+	}
+	r.mu.Lock()
+	found := r.cluster.found
+	if found != nil {
+		take(f, rules.Explanation{Finding: found.Finding, Also: found.Also, Code: found.Code, Trace: found.Trace,
+			Story: found.Story})
+		f.Harm = found.Harm
+	}
+	r.mu.Unlock()
+	if found == nil && g != nil {
+		kind := f.Kind
+		if r.Service && kind != rules.LogTooLarge { // a Raft's slow timers do not explain a service's wrong answers
+			kind = rules.StandsStill
+		}
+		e := g.watch.Explain(kind)
+		if r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {
+			e.Finding, e.Also, e.Code = nil, nil, nil
+		}
+		take(f, e)
+	}
+	f.FindHarm()
+}

@@ -1,0 +1,76 @@
+// Package sample has the checkout of a small course of our own, for tests. No real course's code may be in this
+// repository.
+package sample
+
+import (
+	_ "embed"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"tabraft/raft/lab/broken"
+	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/must"
+)
+
+//go:embed course.txtar
+var course []byte
+
+// Files are the files of a checkout, by path.
+type Files map[string]string
+
+// Checkout returns the course with the textbook's Raft in src/raft and the plain service in src/kvraft. root is the
+// folder of the module tabraft. bug names a mutant of package broken, or is empty.
+func Checkout(t *testing.T, root, bug string) Files {
+	t.Helper()
+	raft, err := broken.Sources(root)
+	must.Succeed(t, err)
+	if bug != "" {
+		all := broken.All()
+		raft, err = all[slices.IndexFunc(all, func(b broken.Bug) bool { return b.Name == bug })].Patch(raft)
+		must.Succeed(t, err)
+	}
+	imports := strings.NewReplacer("package textbook", "package raft", "tabraft/raft/lab/textbook", "example.edu/ds/raft",
+		"tabraft/raft/lab/", "example.edu/ds/")
+	files := Files{}
+	for name, text := range raft {
+		files["src/raft/"+name] = imports.Replace(text)
+	}
+	for _, name := range []string{"client.go", "common.go", "server.go"} {
+		text, err := os.ReadFile(filepath.Join(root, "raft", "lab", "service", "kvraft", name))
+		must.Succeed(t, err)
+		files["src/kvraft/"+name] = imports.Replace(string(text))
+	}
+	for _, f := range txtar.Parse(course).Files {
+		files[f.Name] = string(f.Data)
+	}
+	return files
+}
+
+// Replace replaces pairs of texts in all files. Some file must have each.
+func (f Files) Replace(t *testing.T, pairs ...string) Files {
+	t.Helper()
+	for pair := range slices.Chunk(pairs, 2) {
+		found := false
+		for name, text := range f {
+			f[name] = strings.ReplaceAll(text, pair[0], pair[1])
+			found = found || f[name] != text
+		}
+		if !found {
+			t.Fatalf("no file has %q", pair[0])
+		}
+	}
+	return f
+}
+
+// Write writes the files into a new temporary folder, and returns it.
+func (f Files) Write(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	must.Succeed(t, golang.WriteFiles(dir, f))
+	return dir
+}
