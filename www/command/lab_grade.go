@@ -30,11 +30,13 @@ const pointsFile = "points.txt"
 // gradeFlags are the flags of `tabraft lab grade`.
 type gradeFlags struct {
 	points, example, table, similar, gradescope, linux, results, lab string
+	course                                                           string
 	count, parallel                                                  int
 	time                                                             time.Duration
 	tells                                                            tells.Plan
 	exam, download, plan                                             bool
 	fill                                                             grade.TableOptions
+	tests                                                            *grade.Course // of -course
 }
 
 // labGrade is `tabraft lab grade`.
@@ -43,9 +45,11 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags := newFlags("lab grade", labGradeAbout)
 	flags.StringVar(&f.points, "points", "",
 		"`file` that says what a test is worth (default points.txt in the folder, or that of 6.5840)")
+	flags.StringVar(&f.course, "course", "",
+		"`folder` with the tests in your clean copy of the course, such as src/raft, in place of the lab's own tests")
 	flags.StringVar(&f.example, "example", "",
 		"write points.txt into the folder, and end: "+
-			"for a `course`, 6.5840 or COS-418, or for a service, such as kvraft1")
+			"for a `course`, 6.5840 or COS-418, for a service, such as kvraft1, or the word course for the tests of -course")
 	flags.BoolVar(&f.plan, "plan", false, "print what would be graded and written, and end")
 	flags.IntVar(&f.count, "count", 0, "how many times to run each test, instead of what points.txt says")
 	flags.StringVar(&f.table, "table", "",
@@ -79,10 +83,18 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	switch {
 	case f.plan && f.example+f.gradescope+f.results != "":
 		return errors.New("-plan does not go together with -example, -gradescope or -results")
+	case f.course != "" && (f.exam || f.gradescope != ""):
+		return errors.New("-course does not go together with -exam or -gradescope")
 	case f.table == "" && f.fill != grade.TableOptions{}:
 		return errors.New("-column, -sheet, -max and -overwrite are about a table: name it with -table")
 	case !(f.fill.Max >= 0 && f.fill.Max <= 1e6):
 		return errors.New("-max is a number above 0")
+	}
+	if f.course != "" {
+		var err error
+		if f.tests, err = grade.OpenCourse(ctx, f.course); err != nil {
+			return err
+		}
 	}
 	if f.example != "" {
 		return f.writeExample(dir, stdout)
@@ -195,6 +207,9 @@ func (f *gradeFlags) writeExams(ctx context.Context, hands []*grade.Submission, 
 
 func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	text, err := grade.Example(f.example)
+	if f.tests != nil && f.example == "course" {
+		text, err = f.tests.Example(), nil
+	}
 	if err != nil {
 		return err
 	}
@@ -217,6 +232,10 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 	if f.points == "" && f.results != "" {
 		err = os.ErrNotExist // in a submission it would be the student's
 	}
+	if f.points == "" && errors.Is(err, os.ErrNotExist) && f.tests != nil {
+		fmt.Fprintf(stderr, "there is no %s: each test counts 1 point; -example course writes the file\n", name)
+		text, err = []byte(f.tests.Example()), nil
+	}
 	if f.points == "" && errors.Is(err, os.ErrNotExist) {
 		fmt.Fprintf(stderr, "there is no %s: the 4 parts of 6.5840 count 25 points each; -example writes the file\n", name)
 		example, _ := grade.Example("6.5840")
@@ -225,7 +244,7 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 	if err != nil {
 		return nil, nil, err
 	}
-	points, err := grade.ParsePoints(text)
+	points, err := grade.ParsePointsOf(f.tests, text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}

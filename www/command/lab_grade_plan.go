@@ -33,6 +33,9 @@ type gradedClass struct {
 func (c *gradedClass) makePlan(ctx context.Context) error {
 	choices := filepath.Join(c.dir, grade.ChoicesFile)
 	own := []string{c.points, c.table, c.similar, filepath.Join(c.dir, pointsFile), choices}
+	if course := c.options.Points.Course; course != nil {
+		own = append(own, course.Top(c.dir))
+	}
 	if err := grade.CheckOutputs(c.dir, own...); err != nil {
 		return err
 	}
@@ -126,6 +129,12 @@ func (c *gradedClass) printPoints() {
 		rule = "each run that passes gives its share"
 	}
 	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s; %s.\n", len(p.Of), p.Most(), runs, rule)
+	if p.Course == nil {
+		fmt.Fprintln(c.out, "They are the course's steps in the lab's own tests; -course uses your own test files.")
+		return
+	}
+	fmt.Fprintf(c.out, "They are those in %s. No submission can change: %s.\n", p.Course.Dir,
+		strings.Join(p.Course.TesterFiles(), ", "))
 }
 
 func (c *gradedClass) planTable(planned []*grade.Marks) error {

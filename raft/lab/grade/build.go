@@ -34,6 +34,14 @@ func (g *grading) build(ctx context.Context, s *staged, program string, ours boo
 }
 
 func (g *grading) compile(ctx context.Context, s *staged, program string, ours bool) error {
+	if g.Points != nil && g.Points.Course != nil {
+		p, err := g.Points.Course.with(s)
+		if err == nil {
+			p.Download = g.Download
+			_, err = p.Build(ctx, target, program)
+		}
+		return err
+	}
 	p, err := kit.Copy(s.at, importPath)
 	if err != nil {
 		return err

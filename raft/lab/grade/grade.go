@@ -4,6 +4,7 @@
 //	source.go       which Raft of a submission counts; contents.go reads its archives, and build.go compiles it
 //	host.go         the sandbox process in which it runs; worker.go talks to it, and disk.go is its file system
 //	grade.go        all tests of all submissions, with what an earlier call has done
+//	course.go   the teacher's own tests
 //	runs.go         how often a test runs
 //	points.go       points.txt: what a test is worth
 //	write.go        the grades as files for people and platforms
@@ -83,6 +84,11 @@ type Test struct {
 	// Work is the estimated cost of the runs, and Close is set if one of them nearly ran out of time: see runs.go.
 	Work  time.Duration `json:"work,omitempty"`
 	Close bool          `json:"close,omitempty"`
+
+	// Confirmed is set when a course's test has also failed in real time. Overturned counts the runs that failed in
+	// virtual time only, and so count as passed.
+	Confirmed  bool `json:"confirmed,omitempty"`
+	Overturned int  `json:"overturned,omitempty"`
 
 	part     byte
 	findings bool // Points.Findings
@@ -254,7 +260,10 @@ func (g *grading) person(ctx context.Context, h *Submission) (m *Marks, err erro
 	defer os.RemoveAll(j.dir)
 	g.ran(h.Name, 0)
 	if j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); j.source != nil {
-		m.Key, m.Link = j.source.key+g.Points.key()+" "+g.Version, g.link(j.source)
+		m.Key = j.source.key + g.Points.Course.keyOf(j.source) + g.Points.key() + " " + g.Version
+		if g.Points.Course == nil { // the page has only the lab's own tests
+			m.Link = g.link(j.source)
+		}
 		if err := j.test(ctx); err != nil {
 			return nil, err
 		}
@@ -454,7 +463,7 @@ func (p *Points) mark(m *Marks) {
 // run again on tabraft's own Raft.
 func (j *job) blame(ctx context.Context) error {
 	m := j.marks
-	if j.Points.Service == "" || j.Points.Ours {
+	if j.Points.Service == "" || j.Points.Ours || j.Points.Course != nil {
 		return nil
 	}
 	var again []*Test // each has no runs yet

@@ -26,7 +26,8 @@ import (
 
 // host.go: the sandbox process. A submission is a WebAssembly program, which reaches nothing but its own memory, its
 // output, a disk in memory (disk.go), and the clock and random numbers made here. Both follow from the seed, as in the
-// lab's page (raft/lab/suite/seeded), and there is one thread. So a seed gives the same run on every computer.
+// lab's page (raft/lab/suite/seeded), and there is one thread. So a seed gives the same run on every computer. Only
+// runner.Order.Real gives it this computer's clock.
 
 const (
 	// memoryPages is how much memory a hand-in may have, in pages of 64 KB.
@@ -160,11 +161,23 @@ func (s *sandbox) run(ctx context.Context, o runner.Order) (kit.Result, json.Raw
 	var stdout, stderr kit.Tail
 	events, chance := &sealed{seal: []byte(seal + " ")}, chance(o.Seed)
 	var clock, reads int64
+	began, lastBeat := time.Now(), time.Now()
+	sleep := func(ns int64) {
+		if clock += max(0, ns); o.Real {
+			time.Sleep(min(time.Duration(ns), time.Second)) // Go sleeps again if it wakes too early
+		}
+		if o.Real && time.Since(lastBeat) > time.Second/10 {
+			lastBeat = time.Now()
+			s.heartbeat()
+		}
+	}
 	now := func() int64 {
 		if reads++; reads%heartbeatReads == 0 {
 			s.heartbeat()
 		}
-		clock += clockStep
+		if clock += clockStep; o.Real {
+			clock = int64(time.Since(began)) + 1
+		}
 		return clock
 	}
 	disk := newDisk(s.data, map[string]io.Writer{
@@ -173,7 +186,7 @@ func (s *sandbox) run(ctx context.Context, o runner.Order) (kit.Result, json.Raw
 	config := wazero.NewModuleConfig().WithName("").WithArgs("raft").
 		WithFSConfig(wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(disk, "/")).
 		WithStdin(strings.NewReader(seal+"\n"+string(order)+"\n")).WithStdout(&stdout).WithStderr(&stderr).
-		WithRandSource(&chance).WithNanosleep(func(ns int64) { clock += max(0, ns) }).WithNanotime(now, 1).
+		WithRandSource(&chance).WithNanosleep(sleep).WithNanotime(now, 1).
 		WithWalltime(func() (int64, int32) { ns := now(); return epoch + ns/1e9, int32(ns % 1e9) }, 1)
 	for _, variable := range environment {
 		config = config.WithEnv(variable[0], variable[1])

@@ -26,6 +26,8 @@ type Points struct {
 	// is empty, Rafts are marked.
 	Service course.Kind
 	Year    course.Year
+	// Course, if not nil, has the tests in place of the lab's own.
+	Course *Course
 	// Ours says that tabraft's own Raft is below the service, in place of the student's.
 	Ours bool
 	// Runs is how often each test runs, with the same seeds for everybody.
@@ -144,12 +146,15 @@ func Example(of string) (string, error) {
 }
 
 // ParsePoints reads points.txt. Its errors name the line.
-func ParsePoints(file []byte) (*Points, error) {
+func ParsePoints(file []byte) (*Points, error) { return ParsePointsOf(nil, file) }
+
+// ParsePointsOf is like ParsePoints, for the tests of a course if it is not nil.
+func ParsePointsOf(c *Course, file []byte) (*Points, error) {
 	lines, err := readPointsLines(file)
 	if err != nil {
 		return nil, err
 	}
-	p := &Points{Runs: 20, Adaptive: true, Reliable: 0.95, Of: map[string]float64{}}
+	p := &Points{Course: c, Runs: 20, Adaptive: true, Reliable: 0.95, Of: map[string]float64{}}
 	for len(lines) > 0 && lines[0].isTitle(p) {
 		lines = lines[1:]
 	}
@@ -191,7 +196,11 @@ func ParsePoints(file []byte) (*Points, error) {
 			p.Of[id] = parts[part] / float64(len(open))
 		}
 	}
-	if p.Service != "" {
+	if c != nil {
+		if p.Service = c.kind; p.Ours {
+			return nil, errors.New("raft ours does not go together with -course; write raft theirs")
+		}
+	} else if p.Service != "" {
 		p.Year = cmp.Or(p.Year, p.newest())
 	}
 	if len(p.Of) == 0 {
@@ -265,6 +274,9 @@ func parseNumber(value string) (x float64, percent bool, err error) {
 
 // Cases returns the tests that can have points.
 func (p *Points) Cases() (cases []suite.Case) {
+	if p.Course != nil {
+		return p.Course.cases
+	}
 	if p.Service == "" {
 		return suite.Cases()
 	}
@@ -314,6 +326,9 @@ func (p *Points) set(name, value string, parts map[byte]float64) (string, error)
 	}
 	if part := strings.ToUpper(strings.TrimLeft(name, "12345")); len(part) == 1 &&
 		slices.ContainsFunc(p.Cases(), func(c suite.Case) bool { return partOf(c) == part[0] }) {
+		if p.Course != nil && len(p.Course.partsOf(part)) > 1 {
+			return "", fmt.Errorf("the course has the parts %v, so give each test a line of its own", p.Course.partsOf(part))
+		}
 		parts[part[0]] = x
 		return part, nil
 	}
@@ -325,7 +340,12 @@ func (p *Points) set(name, value string, parts map[byte]float64) (string, error)
 	return c.ID(), nil
 }
 
-func (p *Points) find(name string) (suite.Case, error) { return suite.FindIn(p.Cases(), name) }
+func (p *Points) find(name string) (suite.Case, error) {
+	if p.Course != nil {
+		return p.Course.find(name)
+	}
+	return suite.FindIn(p.Cases(), name)
+}
 
 // Worth returns the points for a test of which some runs have passed.
 func (p *Points) Worth(test string, passed, runs int) float64 {

@@ -2,6 +2,7 @@ package grade
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,31 +49,80 @@ func (w *worker) limits() (stall, total time.Duration) {
 func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool) error {
 	for needsRun(t) && t.Untested == "" {
 		seed := uint64(firstSeed + t.Runs)
-		r, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed})
-		if silent := (*silentError)(nil); errors.As(err, &silent) {
+		r, err := w.judge(ctx, t, seed)
+		switch silent := (*silentError)(nil); {
+		case errors.As(err, &silent) && w.Points.Course != nil:
+			// With several threads, the course's tests tolerate a loop that never waits.
+			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + silent.why
+		case errors.As(err, &silent):
 			t.add(kit.Died(t.ID, seed, silent.why, ""))
 			t.Runs, t.silent = w.Points.Runs, true
 			return nil
-		}
-		if err != nil {
+		case err != nil:
 			return err
+		default:
+			if r.Failure != nil && t.Failure == nil || r.Beyond != nil && t.Beyond == nil {
+				w.locate(ctx, r)
+			}
+			t.add(r)
 		}
-		if r.Verdict == suite.Failed && t.Failure == nil {
-			w.locate(ctx, &r)
-		}
-		t.add(r)
 	}
 	return nil
 }
 
-// locate repeats a run that has failed, to find the line that broke the rule.
-func (w *worker) locate(ctx context.Context, r *kit.Result) {
-	if r.Failure.Finding == nil || r.Failure.Code != nil {
-		return
+// judge returns the course's verdict for a seed, and apart from it what the lab has found.
+func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (kit.Result, error) {
+	r, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed})
+	if w.Points.Course != nil {
+		return w.confirm(ctx, t, seed, r, err)
 	}
-	again, err := w.run(ctx, runner.Order{Test: r.Test, Seed: r.Seed, Lines: true})
-	if err == nil && again.Failure != nil && again.Failure.Finding != nil && again.Failure.Finding.Rule == r.Failure.Finding.Rule {
-		r.Failure.Code = again.Failure.Code
+	if err != nil {
+		return r, err
+	}
+	return kit.Judge(r, func(mode suite.Mode) (kit.Result, error) {
+		if mode == suite.Aimed && t.Beyond != nil { // only the first finding is shown
+			return kit.Result{}, nil
+		}
+		again, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed, Mode: mode})
+		if silent := (*silentError)(nil); errors.As(err, &silent) && mode == suite.Aimed {
+			return kit.Result{}, nil
+		}
+		return again, err
+	})
+}
+
+// confirm repeats a failed run of a course's test in real time, until the test has failed there once. If it passes there,
+// that result counts, so virtual time alone costs no points. A violation of safety needs no confirmation.
+func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r kit.Result, err error) (kit.Result, error) {
+	silent := (*silentError)(nil)
+	overlong := errors.As(err, &silent) && silent.overlong
+	if !overlong && (err != nil || r.Verdict != suite.Failed || r.Failure.Harm != "" || t.Confirmed) {
+		return r, err
+	}
+	real, realErr := w.run(ctx, runner.Order{Test: t.ID, Seed: seed, Real: true})
+	switch {
+	case realErr == nil && real.Verdict == suite.Passed:
+		t.Overturned++
+		return real, nil
+	case realErr == nil && !overlong:
+		t.Confirmed = real.Verdict == suite.Failed
+		return r, nil
+	}
+	return real, realErr
+}
+
+// locate repeats a run with a failure or a finding, to find the line that broke the rule.
+func (w *worker) locate(ctx context.Context, r kit.Result) {
+	f := cmp.Or(r.Failure, r.Beyond)
+	if f.Finding != nil && f.Code == nil {
+		again, err := w.run(ctx, runner.Order{Test: r.Test, Seed: r.Seed, Lines: true})
+		other := cmp.Or(again.Failure, again.Beyond)
+		if err == nil && other != nil && other.Finding != nil && other.Finding.Rule == f.Finding.Rule {
+			f.Code = other.Code
+		}
+	}
+	if c := w.Points.Course; c != nil && f.Code != nil {
+		f.Code.File = c.Relative(f.Code.File)
 	}
 }
 
@@ -109,7 +159,7 @@ func (w *worker) ask(ctx context.Context, o runner.Order) (answer []byte, err er
 		w.end()
 		if errors.Is(err, errOverlong) {
 			w.timeouts.overlong.Add(1)
-			return nil, &silentError{why: fmt.Sprintf(
+			return nil, &silentError{overlong: true, why: fmt.Sprintf(
 				"the run was stopped after %v of CPU time: the Raft computes, sends or prints far too much", total)}
 		}
 		if !errors.Is(err, errSilent) {
@@ -134,7 +184,10 @@ func (w *worker) end() {
 }
 
 // A silentError says why a submission gave no result.
-type silentError struct{ why string }
+type silentError struct {
+	why      string
+	overlong bool // it made progress, but too slowly
+}
 
 func (e *silentError) Error() string { return e.why }
 

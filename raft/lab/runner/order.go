@@ -31,6 +31,8 @@ type Order struct {
 	Seed uint64 `json:"seed,omitempty,string"`
 	// Mode says which checks end the run.
 	Mode suite.Mode `json:"mode,omitempty"`
+	// Real runs a course's own test in real time: see package checkout/probe.
+	Real bool `json:"real,omitempty"`
 	// Changes are messages of that run that come later, or never. Calls have the numbers of the run.
 	Changes []labrpc.Change `json:"changes,omitempty"`
 	// Shorten, if not empty, is a broken rule. Short runs are looked for that break it, and no test is run.

@@ -1,0 +1,128 @@
+package grade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/checkout"
+	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/suite"
+)
+
+// A Course is the teacher's clean copy of a lab. Its tests decide the grades, whatever students did to theirs.
+type Course struct {
+	*checkout.Package
+	// Dir is the folder of the tests.
+	Dir   string
+	kind  course.Kind // empty for a Raft
+	cases []suite.Case
+}
+
+// partSuffix matches the part at the end of a test's name: 3A.
+var partSuffix = regexp.MustCompile(`\d[A-D]$`)
+
+// OpenCourse opens the folder with a lab's tests, or a checkout with one Raft. It downloads the modules that the tests
+// need.
+func OpenCourse(ctx context.Context, at string) (*Course, error) {
+	if located, err := kit.Locate(at); err != nil {
+		return nil, err
+	} else if student.ServiceIn(os.DirFS(at), ".") == "" { // Locate takes a lock for the service around it
+		at = located
+	}
+	files, folder, err := kit.Source(at)
+	if err != nil {
+		return nil, err
+	}
+	p, err := checkout.Open(ctx, files, folder)
+	if errors.Is(err, checkout.ErrProcesses) {
+		return nil, fmt.Errorf("%s: %w or in the sandbox; without -course, the lab's own tests have the same steps", at, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
+	}
+	c := &Course{Package: p, Dir: at, kind: student.ServiceIn(files, folder)}
+	if p.IsService() && c.kind == "" {
+		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a service that could be found in submissions", at)
+	}
+	for _, name := range p.Tests() {
+		common, _ := suite.Find(name) // COS-418's names have no part
+		if p.IsService() {
+			common = suite.Case{}
+		}
+		c.cases = append(c.cases, suite.Case{Name: name, Service: true, Part: common.Part, Title: common.Title})
+	}
+	return c, p.Fetch(ctx)
+}
+
+// Top returns the entry of a folder of submissions that holds the course, or Dir if the course is elsewhere.
+func (c *Course) Top(submissions string) string {
+	from, _ := filepath.Abs(submissions)
+	to, _ := filepath.Abs(c.Dir)
+	below, err := filepath.Rel(from, to)
+	if err != nil || !filepath.IsLocal(below) {
+		return c.Dir
+	}
+	first, _, _ := strings.Cut(filepath.ToSlash(below), "/")
+	return filepath.Join(submissions, first)
+}
+
+// Example returns a points.txt in which each test has one point.
+func (c *Course) Example() string {
+	return fmt.Sprintf(head, "the tests in "+filepath.Base(c.Dir)) + "\nTest" + strings.Join(c.Tests(), " 1\nTest") + " 1\n"
+}
+
+// find returns the test with a name, or with the name that another year gave it.
+func (c *Course) find(name string) (suite.Case, error) {
+	found, err := suite.FindIn(c.cases, name)
+	if common, unknown := suite.Find(name); err != nil && unknown == nil && c.kind == "" {
+		for _, own := range c.cases {
+			if _, other := suite.FindIn([]suite.Case{common}, own.Name); other == nil {
+				return own, nil
+			}
+		}
+	}
+	return found, err
+}
+
+// partsOf returns the parts with a letter, such as 3A and 4A.
+func (c *Course) partsOf(letter string) (parts []string) {
+	for _, test := range c.cases {
+		if part := partSuffix.FindString(test.Name); strings.HasSuffix(part, letter) && !slices.Contains(parts, part) {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// with returns the course's package with a submission's files.
+func (c *Course) with(s *staged) (*checkout.Package, error) {
+	folder, err := filepath.Rel(s.top, s.at)
+	if err != nil {
+		return nil, err
+	}
+	p, err := c.With(os.DirFS(s.top), filepath.ToSlash(folder))
+	if err != nil {
+		return nil, &kit.BuildError{Lines: err.Error()}
+	}
+	return p, nil
+}
+
+// keyOf returns a hash of the files that are compiled for a submission, or "" without a course.
+func (c *Course) keyOf(s *staged) string {
+	if c == nil {
+		return ""
+	}
+	p, err := c.with(s)
+	if err != nil {
+		return " " + c.Hash()
+	}
+	return " " + p.Hash()
+}

@@ -1,0 +1,64 @@
+package grade
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/checkout/sample"
+	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/must"
+	"tabraft/raft/tier"
+)
+
+func sampleCourse(t *testing.T) *Course {
+	t.Helper()
+	c, err := OpenCourse(t.Context(), sample.Checkout(t, "../../..", "").Write(t))
+	must.Succeed(t, err)
+	return c
+}
+
+func TestPointsNameTheCoursesTests(t *testing.T) {
+	tier.Lab(t)
+	c := sampleCourse(t)
+	for text, most := range map[string]float64{c.Example(): 3, "1A 10\nTestPersistAll1C 5\n": 15} {
+		if p, err := ParsePointsOf(c, []byte(text)); err != nil || p.Most() != most {
+			t.Errorf("%s: %+v, %v", text, p, err)
+		}
+	}
+	if _, err := ParsePointsOf(c, []byte("1A 1\nTestBackup3B 5\n")); err == nil {
+		t.Error("a test that the course does not have has points")
+	}
+}
+
+// It is nightly because it compiles Go's library a second time for the sandbox, and waits in real time.
+func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
+	tier.Nightly(t)
+	of := func(bug string) sample.Files { return sample.Checkout(t, "../../..", bug) }
+	// This Raft fails in virtual time only, where a sleep is never late.
+	punctual := of("").Replace(t, "rf := &Raft{", "began := time.Now()\n\ttime.Sleep(time.Millisecond)\n"+
+		"\tif time.Since(began) < time.Millisecond+time.Microsecond {\n\t\tpanic(\"too punctual\")\n\t}\n\trf := &Raft{")
+	dir := t.TempDir()
+	for name, files := range map[string]sample.Files{
+		"cheat":     of("log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log"),
+		"punctual":  punctual,
+		"suspected": of("vote-saved-after-reply"),
+	} {
+		must.Succeed(t, golang.WriteFiles(filepath.Join(dir, name), files))
+	}
+	points, err := ParsePointsOf(sampleCourse(t), []byte("runs 1\n1A 1\n1C 2\n"))
+	must.Succeed(t, err)
+	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: os.Args[:1], Parallel: 2}
+	all, err := Grade(t.Context(), found(t, dir), o)
+	must.Succeed(t, err)
+	if m := all[0]; m.Points != 1 || !strings.Contains(m.Tests[1].Rule(), "stable") || len(m.Lines) == 0 {
+		t.Errorf("%+v: %s", m, m.Tests[1].Rule())
+	}
+	if m := all[1]; m.Points != 3 || m.Tests[0].Overturned != 1 {
+		t.Errorf("%+v", m)
+	}
+	if m := all[2]; m.Points != 3 || m.Tests[1].Beyond == nil {
+		t.Errorf("%+v", m)
+	}
+}
