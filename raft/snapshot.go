@@ -47,6 +47,12 @@ func (c *Core) compact(index uint64, data []byte, external bool) error {
 	return nil
 }
 
+// ConfigurationAt returns the configuration that a snapshot up to index would have, and the index of its entry.
+func (c *Core) ConfigurationAt(index uint64) (Configuration, uint64) {
+	at := c.configurationUpTo(index)
+	return at.Configuration, at.index
+}
+
 // Snapshot returns the latest snapshot, which may not be stored yet, or nil.
 func (c *Core) Snapshot() *Snapshot { return c.snapshot }
 

@@ -39,7 +39,8 @@ func (f *figure) median(side int) float64 {
 }
 
 func (f *figure) text(side int) string {
-	return fmt.Sprintf("%.0f%s (%.0f to %.0f)", f.median(side), f.unit, slices.Min(f.rounds[side]), slices.Max(f.rounds[side]))
+	all := f.rounds[side]
+	return fmt.Sprintf("%.0f%s (%.0f to %.0f)", f.median(side), f.unit, slices.Min(all), slices.Max(all))
 }
 
 func millis(d time.Duration) float64 { return d.Seconds() * 1000 }
@@ -183,7 +184,7 @@ func benchLarge(s *session) error {
 	table("Large states in tabraft.", rows)
 	for i, name := range []string{"snapshot time", "leader's memory", "join time", "new member's memory"} {
 		growth := perByte[1][i] / perByte[0][i]
-		s.want(growth <= 1.5, "server/large: %s per byte grows %.2fx with 4 times the state, to be at most 1.5x", name, growth)
+		s.want(growth <= 1.5, "server/large: %s per byte is %.2fx at 4 times the state, to be at most 1.5x", name, growth)
 	}
 	return nil
 }

@@ -90,6 +90,9 @@ func (w *worker) snapshot() {
 		table := w.sessions.encode()
 		w.running.Go(func() {
 			ref, err := writeSnapshot(w.store, at.Index, table, state, w.quit)
+			if err == nil {
+				w.prepare(at, ref.encode())
+			}
 			finish(ref.encode(), true, int(ref.size), err)
 		})
 	})

@@ -288,8 +288,8 @@ func TestFailedSnapshotIsReportedAndLosesNothing(t *testing.T) {
 
 func TestSnapshotLimitHasItsDefault(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
-		limit := defaults.MaxSnapshotBytes
-		if n := c.leader(); n.checkSnapshotSize(limit) != nil || !errors.Is(n.checkSnapshotSize(limit+1), ErrSnapshotTooLarge) {
+		n, limit := c.leader(), defaults.MaxSnapshotBytes
+		if n.checkSnapshotSize(limit) != nil || !errors.Is(n.checkSnapshotSize(limit+1), ErrSnapshotTooLarge) {
 			t.Errorf("the limit is not %d bytes", limit)
 		}
 	})

@@ -175,6 +175,46 @@ func TestStreamedStateIsRestartedJoinedAndRestored(t *testing.T) {
 	again.Server = nil
 }
 
+// pausing is a store whose snapshots wait before they are written. They fail once resume is closed.
+type pausing struct {
+	store
+	captured, resume chan struct{}
+}
+
+func (p *pausing) SnapshotStream() func(io.Writer) error {
+	write := p.store.SnapshotStream()
+	p.captured <- struct{}{}
+	return func(w io.Writer) error {
+		if _, ok := <-p.resume; !ok {
+			return errors.New("no more snapshots")
+		}
+		return write(w)
+	}
+}
+
+func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	machine := &pausing{captured: make(chan struct{}, 100), resume: make(chan struct{})}
+	m.cfg.Machine = machine
+	start(m)
+	m.write("before")
+	taken := make(chan uint64)
+	go func() { index, _ := m.Snapshot(t.Context()); taken <- index }()
+	<-machine.captured
+	for round := range 2 { // more than is prepared at once
+		m.proposeAll(fmt.Sprint("during ", round, ": "), 40, 150_000, func() {})
+	}
+	machine.resume <- struct{}{}
+	if <-taken == 0 {
+		t.Error("there is no snapshot")
+	}
+	m.write("after")
+	close(machine.resume) // the next snapshot is due, and would replace the log again
+	m.stop()
+	startStores(m)
+	m.wantOnce(82)
+}
+
 // huge is a state machine whose snapshot has a size.
 type huge struct {
 	text

@@ -10,7 +10,7 @@
 // One file has the log, the other is empty. A save with a snapshot replaces everything that was
 // stored: it begins a new log in the empty file, and then the old file is emptied. So the log is
 // about as long as the latest snapshot and the saves after it. During the change, the disk needs
-// space for both logs.
+// space for both logs. Log.Prepare writes most of the new log beforehand.
 //
 // Integers are big-endian. crc is CRC-32C.
 //

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 
 	"tabraft/raft/node"
 )
@@ -31,6 +32,12 @@ type Files struct {
 	header header // of the log
 	size   int64  // where the next record goes
 	intact int64  // where the intact records ended at Load
+
+	// spareMu guards the file that does not have the log, and changes of at and header: see prepare.go.
+	spareMu   sync.Mutex
+	spareUsed bool    // it may not be empty
+	staged    *header // of the log that is being prepared in it
+	clearing  sync.WaitGroup
 }
 
 var _ Store = (*Files)(nil)
@@ -182,7 +189,12 @@ func (s *Files) Append(record []byte) error {
 // log. Then it empties the old file before it returns. So once a save is reported done, the log
 // before it cannot come back.
 func (s *Files) Replace(record []byte) error {
-	old, next := s.log(), s.files[1-s.at]
+	s.spareMu.Lock()
+	defer s.spareMu.Unlock()
+	if err := s.clearSpare(); err != nil {
+		return err
+	}
+	old, next := s.log(), s.spare()
 	h := newHeader(s.header.generation+1, headerSize+int64(len(record)))
 	sealRecord(record, h.salt[:], headerSize)
 	err := write(next, record, headerSize)
@@ -214,4 +226,7 @@ func (s *Files) endsWithPadding() bool {
 }
 
 // Close closes both files.
-func (s *Files) Close() error { return errors.Join(s.files[0].Close(), s.files[1].Close()) }
+func (s *Files) Close() error {
+	s.clearing.Wait()
+	return errors.Join(s.files[0].Close(), s.files[1].Close())
+}

@@ -84,6 +84,9 @@ type Log struct {
 	err      error         // the first error; nothing is written after it
 	closed   bool
 	recovery node.Recovery
+	// promote is set if pending follows staged records, and replacing while the writer replaces the log: see prepare.go.
+	promote, replacing bool
+	prepared           *preparation
 }
 
 var _ node.Storage = (*Log)(nil)
@@ -157,7 +160,11 @@ func (l *Log) Save(s *raft.Save, done func(error)) {
 			l.fail(err)
 		}
 	}
-	l.add(itemSave, wire.SaveSize(s), s.Snapshot != nil, func(b []byte) []byte {
+	replaces := s.Snapshot != nil
+	if replaces {
+		s, l.promote = l.unprepared(s)
+	}
+	l.add(itemSave, wire.SaveSize(s), replaces, func(b []byte) []byte {
 		if s.Snapshot == nil {
 			return wire.AppendSave(b, s)
 		}
@@ -235,11 +242,14 @@ func (l *Log) write() {
 		record, l.pending = l.pending, record[:0]
 		done, l.done = l.done, done[:0]
 		replace, snapshot, at := l.replace, l.snapshot, l.at
-		l.waiting, l.replace, l.snapshot = 0, false, nil
+		promote := l.promote
+		l.waiting, l.replace, l.snapshot, l.promote, l.replacing = 0, false, nil, false, replace
 		err := l.err
 		l.mu.Unlock()
 		switch {
 		case err != nil:
+		case promote:
+			err = l.store.(stager).promote(record)
 		case replace:
 			err = l.store.Replace(insert(record, at, snapshot))
 		default:
@@ -249,7 +259,7 @@ func (l *Log) write() {
 			record = nil
 		}
 		l.mu.Lock()
-		if err != nil {
+		if l.replacing = false; err != nil {
 			l.fail(err)
 			err = l.err
 		}

@@ -1,0 +1,54 @@
+package node
+
+import "tabraft/raft"
+
+// prepare.go: the save of a snapshot has all entries after it. Commands go on while a large snapshot is written, so
+// these may be gigabytes, and other saves would wait for them. So the worker first gives most of them to the storage.
+
+const (
+	// prepareBytes is how many bytes of entries are prepared together. Fewer than leastPrepared are left to the save.
+	prepareBytes  = 8 << 20
+	leastPrepared = 256 << 10
+	// prepareEntries bounds the entries that are looked at for that.
+	prepareEntries = 1 << 15
+	// maxShortPasses ends a preparation that has caught up with the log so often, without getting below leastPrepared.
+	maxShortPasses = 4
+)
+
+// Preparer is a Storage that can write a part of a save beforehand, while other saves go on.
+type Preparer interface {
+	// Prepare announces that a later Save will have a snapshot, and begin with some committed entries. Further calls,
+	// without a snapshot, announce the entries after these. It may take long, and changes nothing that Load returns.
+	// That Save may never come. After an error, it only takes longer.
+	Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error
+}
+
+// prepare prepares the save of an external snapshot. It runs on the goroutine that has written the snapshot.
+func (w *worker) prepare(at ReadResult, reference []byte) {
+	n := w.n
+	storage, ok := n.cfg.Storage.(Preparer)
+	if !ok {
+		return
+	}
+	snapshot := &raft.Snapshot{Index: at.Index, Term: at.Term, Data: reference, External: true}
+	for next, short := at.Index+1, 0; short < maxShortPasses && !closed(w.quit); snapshot = nil {
+		n.mu.Lock()
+		if snapshot != nil {
+			snapshot.Configuration, snapshot.ConfigurationIndex = n.core.ConfigurationAt(at.Index)
+		}
+		entries := n.core.Entries(next, min(next+prepareEntries, n.core.View().CommitIndex))
+		replaced := n.core.SnapshotIndex() >= at.Index // by the leader's
+		n.mu.Unlock()
+		count, bytes := 0, 0
+		for ; count < len(entries) && bytes < prepareBytes; count++ {
+			bytes += entrySize(&entries[count])
+		}
+		if count == len(entries) && count <= prepareEntries {
+			short++
+		}
+		if replaced || snapshot == nil && bytes < leastPrepared || storage.Prepare(snapshot, entries[:count]) != nil {
+			return
+		}
+		next += uint64(count)
+	}
+}
