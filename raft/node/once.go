@@ -53,6 +53,12 @@ func cutStamp(data []byte) (server raft.ID, s Stamp, command []byte) {
 	return server, s, r.rest
 }
 
+// opensSession reports whether the data of an EntrySession has the session 0.
+func opensSession(data []byte) bool {
+	_, n := binary.Uvarint(data)
+	return n > 0 && n < len(data) && data[n] == 0
+}
+
 type varints struct {
 	rest   []byte
 	failed bool
@@ -99,7 +105,10 @@ func (t sessionTable) admit(server raft.ID, stamp Stamp) verdict {
 		keep, _ := slices.BinarySearch(s.applied, stamp.Done)
 		s.done, s.applied = stamp.Done, s.applied[keep:]
 	}
-	at, found := slices.BinarySearch(s.applied, stamp.Seq)
+	at, found := len(s.applied), false
+	if at > 0 && stamp.Seq <= s.applied[at-1] {
+		at, found = slices.BinarySearch(s.applied, stamp.Seq)
+	}
 	if found || stamp.Seq < s.done {
 		return duplicate
 	}
@@ -142,7 +151,8 @@ func (w *worker) propose(command []byte, deadline time.Duration, done func(Resul
 		if s.Session == 0 {
 			return command
 		}
-		return append(appendStamp(make([]byte, 0, wire.MaxStamp+len(command)), w.n.cfg.ID, s), command...)
+		var stamp [wire.MaxStamp]byte
+		return slices.Concat(appendStamp(stamp[:0], w.n.cfg.ID, s), command)
 	}})
 }
 

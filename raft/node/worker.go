@@ -20,7 +20,7 @@ const (
 	// maxBacklog is how many bytes of committed entries a follower queues before it takes no more.
 	maxBacklog = 32 << 20
 	// reportInterval is how often the worker wakes the loop while it has more to apply.
-	reportInterval = time.Millisecond
+	reportInterval = 5 * time.Millisecond
 )
 
 // background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use
@@ -102,6 +102,7 @@ type worker struct {
 	goal         uint64        // followers should have this entry before the next snapshot
 	goalAt       time.Duration // when goal was the last applied entry
 	pruned       uint64        // files of snapshots before this index are removed
+	takenAt      time.Duration // when the last one ended
 	takeAgain    time.Duration // not before, after an error
 	steps        []uint64      // applied indexes that are not evicted yet: see evict.go
 	stepBytes    int           // applied since the last of them
@@ -135,7 +136,7 @@ func (w *worker) apply(entries []raft.Entry) {
 			w.plainSeen = true
 		case raft.EntrySession:
 			w.sessionsSeen = true
-			if _, stamp, _ := cutStamp(e.Data); stamp.Session == 0 {
+			if opensSession(e.Data) {
 				w.n.answer(e, nil, true) // opening a session need not wait for the state machine
 			}
 		}

@@ -14,6 +14,9 @@ import (
 // between two entries, another goroutine writes the file (snapshot_file.go), and then the loop compacts the log.
 
 const (
+	// snapshotPause is the least time between two automatic snapshots, unless leastPostponed bytes were applied. A busy
+	// server with a small state would otherwise take several each second, and each needs several syncs.
+	snapshotPause = 3 * time.Second
 	// retryPause is the least time between a failed snapshot and the next one that a follower causes.
 	retryPause = 10 * time.Second
 	// leastPostponed is how many bytes of entries a leader keeps at least for a follower that is catching up.
@@ -46,12 +49,15 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 	}
 }
 
-// postpones reports whether a leader keeps its log for a follower that is catching up. Otherwise each new snapshot
-// would restart a long transfer.
+// postpones reports whether a snapshot that is due waits. A leader keeps its log for a follower that is catching up,
+// because each new snapshot would restart a long transfer.
 func (w *worker) postpones(now time.Duration) bool {
 	n, s := w.n, &w.n.snapshots
 	if s.applied-s.due >= max(s.size, leastPostponed) {
 		return false
+	}
+	if w.takenAt > 0 && now-w.takenAt < snapshotPause {
+		return true
 	}
 	progress := n.core.Status().Progress
 	behind := func() bool {
@@ -101,7 +107,7 @@ func (w *worker) snapshot() {
 // compact replaces the log by a snapshot. covered is the part of snapshots.applied that it covers.
 func (w *worker) compact(index uint64, data []byte, external bool, size, covered int, err error) {
 	n, s := w.n, &w.n.snapshots
-	w.taking = false
+	w.taking, w.takenAt = false, n.now()
 	if err == nil && external {
 		err = n.core.CompactExternal(index, data)
 	} else if err == nil {

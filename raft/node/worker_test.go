@@ -174,6 +174,7 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 1000, -1 }
 		c.three()
 		c.large()
+		time.Sleep(snapshotPause)
 		c.net.mu.Lock()
 		c.net.extra = func(_, to raft.ID, frame []byte) time.Duration {
 			if to == 4 && len(frame) > blockSize {

@@ -9,15 +9,19 @@ import (
 
 // snapshots.go: starts the node with its snapshots in the server's directory, and tells operators about them.
 
-// maxInflightBytes is how much a leader sends before a follower has stored it. The core's default suits data channels.
-const maxInflightBytes = 1 << 20
+// A leader sends maxInflightBytes before a follower has stored them, in messages of maxAppendBytes. The defaults of the
+// core suit data channels.
+const (
+	maxInflightBytes = 1 << 20
+	maxAppendBytes   = 192 << 10
+)
 
 func startNode(dir string, cfg node.Config) (*node.Node, error) {
 	store, err := wal.OpenSnapshots(dir)
 	if err != nil {
 		return nil, err
 	}
-	cfg.Raft.MaxInflightBytes = maxInflightBytes
+	cfg.Raft.MaxInflightBytes, cfg.Raft.MaxAppendBytes = maxInflightBytes, maxAppendBytes
 	return node.StartConcurrent(cfg, store)
 }
 
