@@ -65,6 +65,19 @@ func readTable(file []byte, o TableOptions, all []*Marks) (*table, error) {
 		return nil, err
 	}
 	t.findPeople()
+	if t.isExport() && t.platform != Blackboard {
+		// Rows without a number are sums or, at the top of Canvas's table, the points possible in some language.
+		isOther := func(i int) bool { return !strings.ContainsAny(t.values(i)[t.id], digits) }
+		for _, i := range t.people {
+			if !isOther(i) {
+				break
+			}
+			if t.platform == Canvas && mostRow == nil && decimal(t.values(i)[t.target]) > 0 {
+				mostRow = t.values(i)
+			}
+		}
+		t.people = slices.DeleteFunc(t.people, isOther)
+	}
 	if t.most = o.Max; t.most == 0 {
 		t.most, err = t.findScale(mostRow)
 	}
@@ -227,6 +240,11 @@ func (t *table) findPlatform(all []*Marks) {
 			}
 		}
 	}
+}
+
+// isExport reports whether a platform has made the table. A teacher's own list may have the columns Student and ID too.
+func (t *table) isExport() bool {
+	return t.platform != "" && (t.platform != Canvas || slices.ContainsFunc(t.head, addition.MatchString))
 }
 
 // hasParticipants reports whether a column has Moodle's identifiers. In an unknown language they must also be the numbers

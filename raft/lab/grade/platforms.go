@@ -246,7 +246,8 @@ func nameRepositories(all []*Submission) {
 	for _, s := range all { // the logins may begin alike too, so each dash of the prefix may be the last
 		s.logins = [][]string{nil}
 		for i, r := range prefix {
-			if r == '-' || r == '_' {
+			isCount := isNumber(s.Name[i+1:]) && len(s.Name[i+1:]) < 5 // team-1 is not the student with ID 1
+			if (r == '-' || r == '_') && !isCount {
 				s.logins[0] = append(s.logins[0], s.Name[i+1:])
 			}
 		}

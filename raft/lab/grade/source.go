@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"maps"
 	"os"
@@ -65,6 +67,18 @@ type candidate struct {
 // name returns the path of the candidate in the submission.
 func (c candidate) name() string { return path.Join(c.prefix, c.folder, c.file) }
 
+// syntaxError returns the first one in the candidate's files, or nil.
+func (c candidate) syntaxError() error {
+	for _, name := range slices.Sorted(maps.Keys(c.files)) {
+		if path.Dir(name) == c.folder && path.Ext(name) == ".go" {
+			if _, err := parser.ParseFile(token.NewFileSet(), path.Base(name), c.files[name].Data, 0); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // maxCandidates bounds the Rafts of a submission that are compared and named.
 const maxCandidates = 12
 
@@ -102,6 +116,9 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 	copied, err := ch.copy(chosen)
 	if err != nil {
 		selection.Why = strings.ReplaceAll(err.Error(), copied.at+": ", "")
+		if syntax := chosen.syntaxError(); errors.Is(err, student.ErrNoRaft) && syntax != nil {
+			selection.Why = "the package does not compile: " + syntax.Error()
+		}
 		if errors.Is(err, errNotCopied) {
 			selection.Decide = "repair the names of its files, and grade again"
 		}
@@ -173,8 +190,22 @@ func (ch *chooser) nothing() Selection {
 	if ch.service != "" {
 		s.Why = fmt.Sprintf("there is no package like the course's %s", ch.service)
 	}
+	if len(s.Unused) > 2*maxNamed { // a checkout without a Raft
+		s.Unused = collapse(ch.names, map[string]bool{})
+	}
+	ignored := ""
+	for _, t := range ch.trees {
+		for _, name := range slices.Sorted(maps.Keys(t.files)) {
+			if text := t.files[name].Data; ch.service == "" && declaresMake.Match(text) && looksLikeRaft(text) {
+				ignored = path.Join(t.prefix, name)
+			}
+		}
+	}
 	only := func(file string) bool { return len(ch.names) == 1 && path.Base(ch.names[0]) == file }
 	switch {
+	case ignored != "":
+		s.Why = fmt.Sprintf("%s holds the code, but Go ignores it because of its name or its build constraint", ignored)
+		s.Decide = "change that, and grade again"
 	case len(ch.misnamed) > 0:
 		s.Why = fmt.Sprintf("%s seems to hold the code, but is neither a Go file nor an archive", ch.misnamed[0])
 		s.Decide = "save its code as raft.go, or give an archive its extension, and grade again"

@@ -114,6 +114,10 @@ func TestWhichRaftCounts(t *testing.T) {
 			"no grade, cut.zip cannot be read: it is damaged or cut off (zip: not a valid zip file) without cut.zip"},
 		{files{"a.zip": bomb}, "", "no grade, a.zip/a.zip/a.zip/a.zip/a.zip cannot be read: it is inside 4 other archives " +
 			"without a.zip/a.zip/a.zip/a.zip/a.zip"},
+		{files{"_raft.go": one}, "", "no grade, _raft.go holds the code, but Go ignores it because of its name or its " +
+			"build constraint without _raft.go"},
+		{files{"raft.go": strings.Replace(one, "func", "<<<<<<< HEAD\nfunc", 1)}, "",
+			".0, the package does not compile: raft.go:5:1: expected declaration, found '<<'"},
 		{files{"raft.go.txt": one}, "",
 			"no grade, raft.go.txt seems to hold the code, but is neither a Go file nor an archive without raft.go.txt"},
 		{files{"raft.go": one + "// caf\xe9\n"}, "", ".0, raft.go: its letters cannot be read for certain: " +

@@ -154,8 +154,7 @@ func (t *table) shifted(row int) bool {
 
 // write sets Table and CSV. A platform refuses titles and comments, and most of what a spreadsheet makes of its CSV.
 func (f *Filled) write(t *table, edits []edit) (err error) {
-	ofPlatform := t.platform == Moodle || t.platform == Blackboard ||
-		t.platform == Canvas && slices.ContainsFunc(t.head, addition.MatchString)
+	ofPlatform := t.isExport()
 	first := 0
 	if ofPlatform {
 		first = t.header

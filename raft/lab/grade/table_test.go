@@ -170,7 +170,8 @@ func TestChangedTables(t *testing.T) {
 	change := func(table, old, new string) string { return strings.ReplaceAll(table, old, new) }
 	for name, table := range map[string]string{
 		"an empty row":        moodle + ",,,\n\n",
-		"a sum":               moodle + "Average,,,100.00\n",
+		"a sum":               moodle + "Average,,,100.00\nTotal,,,200.00\n",
+		"another language":    change(canvas, "Points Possible", "Mögliche Punkte"),
 		"an empty cell":       moodle + "Participant 3,Max Moe,,\n",
 		"old line ends":       change(moodle, "\n", "\r"),
 		"wide digits":         change(moodle, " 1", " １"),
