@@ -16,8 +16,8 @@ import (
 
 // lab_grade_finish.go: what `tabraft lab grade` writes and says once everybody is graded.
 
-// removeUploads deletes what an earlier call has made for uploading, so that a call that is stopped leaves no old grades
-// to be uploaded by mistake.
+// removeUploads deletes what an earlier call has made for uploading, so that a call that is stopped leaves no old
+// grades to be uploaded by mistake.
 func (c *gradedClass) removeUploads() error {
 	names := []string{filepath.Join(c.options.Folder, grade.FeedbackFile)}
 	if c.table != "" {

@@ -83,7 +83,8 @@ func TestPlanSaysWhatItFoundAndWritesNothing(t *testing.T) {
 }
 
 func TestGradingChangesNoInput(t *testing.T) {
-	for name, want := range map[string]string{"marks/worksheet.csv": "worksheet-graded.csv", "marks.csv": "would be replaced"} {
+	tables := map[string]string{"marks/worksheet.csv": "worksheet-graded.csv", "marks.csv": "would be replaced"}
+	for name, want := range tables {
 		dir := classFolder(t, map[string]string{name: worksheet})
 		table := filepath.Join(dir, filepath.FromSlash(name))
 		_, out, errs := lab(t, "grade", "-table", table, dir)

@@ -34,7 +34,8 @@ const (
 	maxUnpacked = 1 << 30
 	// maxDepth is how many archives can be inside one another.
 	maxDepth = 4
-	// maxSmallFile bounds the other files that are read, and maxSmallFiles their size together. Larger ones are only named.
+	// maxSmallFile bounds the other files that are read, and maxSmallFiles their size together. Larger ones are only
+	// named.
 	maxSmallFile  = 1 << 20
 	maxSmallFiles = 16 << 20
 	// maxNames bounds the number of files that are named.

@@ -114,6 +114,7 @@ func canvasFeedback(s *Submission, page []byte) (names []string, content []byte,
 			return named(p), out.Bytes(), err
 		}
 	}
-	const advice = "<!-- This is the feedback on your submission. Rename the file to " + feedbackPage + ", and open it. -->\n"
+	const advice = "<!-- This is the feedback on your submission. Rename the file to " + feedbackPage +
+		", and open it. -->\n"
 	return named(parts[0]), append([]byte(advice), page...), nil
 }

@@ -75,7 +75,8 @@ func TestFeedbackForCanvasHasNothingClosed(t *testing.T) {
 	got, byHand := feedback(t, files{
 		"doe_LATE_55_9001_raft.zip": "", "group_2_1235_9003_raft.go": "", "roe_56_link.html": "",
 	}, "", "result")
-	for _, page := range []string{unzipped(t, got["doe_55_9001_raft.zip"])["feedback.html"], got["group2_1235_9003_raft.go"]} {
+	for _, page := range []string{unzipped(t, got["doe_55_9001_raft.zip"])["feedback.html"],
+		got["group2_1235_9003_raft.go"]} {
 		if !strings.Contains(page, `"runs":2`) || strings.Contains(page, "secret") || strings.Contains(page, "4711") {
 			t.Errorf("%q", page)
 		}

@@ -297,6 +297,11 @@ func TestHandIns(t *testing.T) {
 		t.Errorf("what people got wrong: %+v", mistakes)
 	}
 	written(t, dir, hands, all, o)
+	vera := all[slices.IndexFunc(all, func(m *Marks) bool { return m.Name == "vera" })]
+	if code := vera.Tests[0].Failure.Failure.Code; code == nil ||
+		!strings.Contains(vera.Lines[fmt.Sprintf("%s:%d", code.File, code.Line)], "RequestVote") {
+		t.Errorf("the failure is at %+v, and the page has the lines %q", code, vera.Lines)
+	}
 	i := slices.IndexFunc(all, func(m *Marks) bool { return m.Name == "sam" })
 	if i < 0 || !strings.Contains(all[i].Note, "second.zip") {
 		t.Errorf("the marks do not say which attempt counts: %+v", all[i])
@@ -323,7 +328,8 @@ func written(t *testing.T, dir string, hands []*Submission, all []*Marks, o Opti
 		if strings.HasSuffix(row[0], "leo") && row[0] != "'=leo" {
 			t.Errorf("a spreadsheet would compute %s", row[0])
 		}
-		if note := row[5]; (row[1] == "0" || row[1] == "") && note == "" || (row[1] == "") != strings.HasPrefix(note, "no grade") {
+		if note := row[5]; (row[1] == "0" || row[1] == "") && note == "" ||
+			(row[1] == "") != strings.HasPrefix(note, "no grade") {
 			t.Errorf("%s has %q points, and the note %q", row[0], row[1], note)
 		}
 	}

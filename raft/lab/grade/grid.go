@@ -77,8 +77,8 @@ type textFile struct {
 	page *charmap.Charmap
 }
 
-// codePages are the most common ones. A file does not say which it has, so the names in it decide. A wrong one spoils no
-// grade: some people are not found in the table, and are reported.
+// codePages are the most common ones. A file does not say which it has, so the names in it decide. A wrong one spoils
+// no grade: some people are not found in the table, and are reported.
 var codePages = []*charmap.Charmap{
 	charmap.Windows1252, charmap.Windows1250, charmap.Windows1251, charmap.Windows1254, charmap.Macintosh,
 }

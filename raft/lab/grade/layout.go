@@ -205,7 +205,8 @@ var (
 	someoneElse   = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor`)
 	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
 	canvasID      = regexp.MustCompile(`(?i)^id$`)
-	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|nombre de usuario|gebruikersnaam)$`)
+	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
+		`nombre de usuario|gebruikersnaam)$`)
 
 	// mostLabel is a cell in the row that has the points that each column allows, as in Canvas.
 	mostLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
@@ -247,8 +248,8 @@ func (t *table) isExport() bool {
 	return t.platform != "" && (t.platform != Canvas || slices.ContainsFunc(t.head, addition.MatchString))
 }
 
-// hasParticipants reports whether a column has Moodle's identifiers. In an unknown language they must also be the numbers
-// of submissions from Moodle.
+// hasParticipants reports whether a column has Moodle's identifiers. In an unknown language they must also be the
+// numbers of submissions from Moodle.
 func (t *table) hasParticipants(at int, all []*Marks) bool {
 	labels, known := map[string]int{}, false
 	for _, cell := range t.column(at) {
@@ -369,7 +370,8 @@ func (t *table) findScale(mostRow []string) (float64, error) {
 			return decimal(cmp.Or(m[1:]...)), nil
 		}
 	}
-	if strings.HasSuffix(strings.TrimRight(title, ")]"), "%") && !strings.ContainsAny(title[max(0, len(title)-5):], digits) {
+	if strings.HasSuffix(strings.TrimRight(title, ")]"), "%") &&
+		!strings.ContainsAny(title[max(0, len(title)-5):], digits) {
 		return 100, nil
 	}
 	columns := slices.DeleteFunc(t.matching(mostName), func(at int) bool {

@@ -139,8 +139,8 @@ func compare(number, name, hasNumber bool) fit {
 	return apart
 }
 
-// match returns the grade that belongs to each row of people, or nil. doubts has those that may belong to a row, if that
-// is not certain.
+// match returns the grade that belongs to each row of people, or nil. doubts has those that may belong to a row, if
+// that is not certain.
 func (t *table) match(all []*Marks) (found []*Marks, doubts [][]*Marks) {
 	people, ids := peopleOf(all), map[string]bool{}
 	var lines []line
@@ -209,7 +209,8 @@ func sameName(one, other []string) bool {
 	return false
 }
 
-// words returns the words of a name, in lower case. Platforms leave out signs, and some systems write ö as two characters.
+// words returns the words of a name, in lower case. Platforms leave out signs, and some systems write ö as two
+// characters.
 func words(name string) []string {
 	var all []string
 	between := func(r rune) bool { return strings.ContainsRune(" ,.-_\t", r) }

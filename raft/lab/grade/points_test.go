@@ -40,7 +40,8 @@ func TestPoints(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "no test has points", "3A": `line 1, "3A"`, "3A 1\n3E 1": `line 2, "3E 1": there is no test or part`, "3A -1": "not a number",
 		"runs 0\n3A 1": "from 1 to", "reliable 101\n3A 1": "at most 100%", "3A ten": `"ten" is not a number`,
-		"TestReElection3A 10\nReElection 5": "line 1 has set this already", "3A 1\n2a 2": "line 1 has set", "3A NaN": "not a number",
+		"TestReElection3A 10\nReElection 5": "line 1 has set this already", "3A 1\n2a 2": "line 1 has set",
+		"3A NaN":                   "not a number",
 		"Test ReElection 10\n3B 1": "line 1", "ReElektion 10\n3B 1": "no test or part", "runs 1,000\n3A 1": "whole number",
 		"3A 5\nInitialElection 1\nReElection 1\nManyElections 1": "none is left",
 	} {
@@ -58,7 +59,8 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 		wide("90%\treliable\n7.5\tFigure8\n"),
 		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
 	} {
-		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.Of) != 1 || p.Of["Figure82C"] != 7.5 {
+		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.Of) != 1 ||
+			p.Of["Figure82C"] != 7.5 {
 			t.Errorf("%.80q: %+v, %v", file, p, err)
 		}
 	}

@@ -33,8 +33,8 @@ func readPointsLines(file []byte) (lines []pointsLine, err error) {
 		if at := strings.IndexAny(text, separators); at >= 0 {
 			l.name, l.value = text[:at], strings.TrimLeft(text[at:], separators)
 		}
-		if isNumber(strings.TrimSuffix(strings.ReplaceAll(l.name, ".", ""), "%")) && l.value != "" { // the columns are swapped
-			l.name, l.value = l.value, l.name
+		if isNumber(strings.TrimSuffix(strings.ReplaceAll(l.name, ".", ""), "%")) && l.value != "" {
+			l.name, l.value = l.value, l.name // the columns are swapped
 		}
 		l.value = unit.ReplaceAllString(l.value, "$1$2")
 		lines = append(lines, l)
@@ -66,7 +66,8 @@ func textLines(file []byte) (lines []string, err error) {
 }
 
 // meant matches a word that is meant as a part, a test or a setting, even if it is misspelled.
-var meant = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|(?i:runs|reliable|service|findings))([ ,;]|$)`)
+var meant = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|` +
+	`(?i:runs|reliable|service|findings))([ ,;]|$)`)
 
 // isTitle reports whether a line can be a title or the header of a table. Otherwise it must be understood.
 func (l pointsLine) isTitle(p *Points) bool {

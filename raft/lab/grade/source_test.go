@@ -12,7 +12,8 @@ import (
 
 // smallRaft is enough of a Raft to be found. version makes it differ from others.
 func smallRaft(version int) string {
-	return fmt.Sprintf("package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) { _ = %d }\n", version)
+	const text = "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) { _ = %d }\n"
+	return fmt.Sprintf(text, version)
 }
 
 // plan returns a line for each submission of a download, and one with the files that belong to nobody.
@@ -76,7 +77,8 @@ func TestEverybodyIsFoundOnce(t *testing.T) {
 			"lab_3_2026_ann: lab_3_2026_ann.zip\nlab_3_2026_bo: lab_3_2026_bo.zip"},
 		{"only a link or a text", files{
 			"two_502_link.html": "<a href=x>", "Lab 3_s3_attempt_2026-03-01-10-00-00.txt": "Name: Three (s3)\n",
-		}, "Three s3: 0, only a text was submitted, no files\ntwo 502: 0, only a link was submitted, no files without link.html"},
+		}, "Three s3: 0, only a text was submitted, no files\n" +
+			"two 502: 0, only a link was submitted, no files without link.html"},
 		{"names that differ only in case", files{"ann.zip": packed, "Ann.tgz": files{"raft.go": r}.tgz(t), "ann.pdf": ""},
 			"Ann: Ann.tgz\nann (2): ann.zip without ann.pdf"},
 	} {
@@ -99,14 +101,17 @@ func TestWhichRaftCounts(t *testing.T) {
 	}{
 		{files{"src/raft/raft.go": one, "src/raft_old/raft.go": two, "src/labrpc/labrpc.go": "package labrpc", "a.pdf": ""},
 			"", "src/raft without src/raft_old, a.pdf, " + coursesOwn},
-		{files{"old.zip": files{"raft/raft.go": one, "raft copy/raft.go": two}.zip(t)}, "", "old.zip/raft without old.zip/raft copy"},
+		{files{"old.zip": files{"raft/raft.go": one, "raft copy/raft.go": two}.zip(t)}, "",
+			"old.zip/raft without old.zip/raft copy"},
 		{files{"raft.go": one, "raft_backup.go": two}, "", "raft.go without raft_backup.go"},
 		{files{"raft.go": one, "same.zip": packed}, "", ". without same.zip"},
 		{files{"raft.go": one, "final/raft.go": two}, "", "no grade, it has 2 versions that could count (found: ., final)"},
-		{files{"raft.go": one, "raft-1.go": two}, "", "no grade, it has 2 versions that could count (found: raft-1.go, raft.go)"},
+		{files{"raft.go": one, "raft-1.go": two}, "",
+			"no grade, it has 2 versions that could count (found: raft-1.go, raft.go)"},
 		{files{"v1/raft.go": one, "v2/raft.go": two}, `ann: v1\`, "v1 without v2"},
 		{files{"v1/raft.go": one}, "ann: v3", "no grade, choices.txt names v3, where there is nothing to grade (found: v1)"},
-		{files{"all.zip": files{"code.zip": packed, "report.pdf": ""}.zip(t)}, "", "all.zip/code.zip without all.zip/report.pdf"},
+		{files{"all.zip": files{"code.zip": packed, "report.pdf": ""}.zip(t)}, "",
+			"all.zip/code.zip without all.zip/report.pdf"},
 		{files{"raft.go": one, "logs.zip": strings.Repeat("\x00", 600)}, "", ". without logs.zip (it is no archive)"},
 		{files{"raft.go": one, "final.rar": "Rar!"}, "",
 			"no grade, final.rar may hold another version, but cannot be read: it is .rar (found: .)"},
@@ -147,7 +152,8 @@ func TestChoicesAreChecked(t *testing.T) {
 		"ann": "a colon", "cy: raft": "0 submissions", "Bo: raft": "2 submissions", "ann: a\nAnn: b": "line 2",
 	} {
 		all := []*Submission{
-			{Identity: Identity{Name: "ann"}}, {Identity: Identity{Name: "Bo", ID: "1"}}, {Identity: Identity{Name: "Bo", ID: "2"}},
+			{Identity: Identity{Name: "ann"}}, {Identity: Identity{Name: "Bo", ID: "1"}},
+			{Identity: Identity{Name: "Bo", ID: "2"}},
 		}
 		if err := ReadChoices([]byte(text), all); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)

@@ -70,7 +70,8 @@ func (d *Download) Platforms() (all []Platform) {
 	return all
 }
 
-// Find returns the submissions in a folder. own has the paths of the teacher's files and folders, which may be there too.
+// Find returns the submissions in a folder. own has the paths of the teacher's files and folders, which may be there
+// too.
 func Find(dir string, own ...string) (*Download, error) {
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return nil, fmt.Errorf("%s is a file: unpack the download, and name its folder", dir)

@@ -127,7 +127,8 @@ var right = regexp.MustCompile("<([^>]*)>")
 // Each platform gets its own table back, and only the marks differ.
 func TestFillTable(t *testing.T) {
 	for _, test := range tables {
-		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), TableOptions{Column: test.column}, marks(t, test.marks))
+		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), TableOptions{Column: test.column},
+			marks(t, test.marks))
 		if err != nil {
 			t.Errorf("%s: %v", test.name, err)
 			continue
@@ -156,7 +157,8 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 	const want = "Bezeichnung,Name,Bewertung,Bestwertung\nTeilnehmer/in101,\"García López, Ana\",87.5,\"100,00\"\n"
 	table := strings.Replace(saved, "%", "", 1)
 	for _, file := range []string{table, "\xef\xbb\xbf" + table, wide(table), strings.Replace(table, "sep=;\r\n", "", 1)} {
-		got, err := FillTable([]byte(file), TableOptions{}, []*Marks{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, Of: 50}})
+		got, err := FillTable([]byte(file), TableOptions{},
+			[]*Marks{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, Of: 50}})
 		if err != nil || string(got.Table) != want {
 			t.Errorf("%+v, %v", got, err)
 		}
@@ -229,7 +231,8 @@ func TestFilledCellsStayUnlessAsked(t *testing.T) {
 	all[4].Decide = "choose"
 	got, err := FillTable([]byte(list), TableOptions{}, all)
 	must.Succeed(t, err)
-	if string(got.Table) != "name,grade\nJane,3\nRita,7.0\nMax,7\nTom,7\nSue,1\n" || !slices.Equal(got.Kept, []string{"Jane (3)"}) {
+	if string(got.Table) != "name,grade\nJane,3\nRita,7.0\nMax,7\nTom,7\nSue,1\n" ||
+		!slices.Equal(got.Kept, []string{"Jane (3)"}) {
 		t.Errorf("%s, kept %q", got.Table, got.Kept)
 	}
 	got, err = FillTable([]byte(list), TableOptions{Overwrite: true, Max: 100}, all)
@@ -301,7 +304,8 @@ func TestPlatformGetsNoCommentsAndUTF8(t *testing.T) {
 	const table = "# Exported: 2026-03-01\nIdentifier,Full name,Grade,Maximum Grade\nParticipant 1,J\xf6rg,,100.00\n"
 	for _, file := range []string{table, strings.ReplaceAll(table, "\xf6", "ö")} {
 		got, err := FillTable([]byte(file), TableOptions{}, marks(t, "Jörg, 1, 25"))
-		if must.Succeed(t, err); string(got.Table) != "Identifier,Full name,Grade,Maximum Grade\nParticipant 1,Jörg,50,100.00\n" {
+		must.Succeed(t, err)
+		if string(got.Table) != "Identifier,Full name,Grade,Maximum Grade\nParticipant 1,Jörg,50,100.00\n" {
 			t.Errorf("%s", got.Table)
 		}
 	}

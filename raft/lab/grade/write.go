@@ -19,7 +19,8 @@ import (
 // write.go: writes the grades for people and for the platforms that take them back.
 
 const (
-	// OutFolder is the folder beside the submissions that gets a folder for each person, and MarksFile the table beside it.
+	// OutFolder is the folder beside the submissions that gets a folder for each person, and MarksFile the table
+	// beside it.
 	OutFolder = "marks"
 	MarksFile = "marks.csv"
 )
@@ -318,8 +319,8 @@ type Row struct {
 	Beyond string `json:"beyond"`
 }
 
-// Write writes MarksFile and OutFolder beside the submissions. page makes a page that shows a Report. A nil in all stands
-// for a submission that has not been graded yet.
+// Write writes MarksFile and OutFolder beside the submissions. page makes a page that shows a Report. A nil in all
+// stands for a submission that has not been graded yet.
 func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(any) ([]byte, error)) error {
 	all = slices.Clone(all)
 	for i, h := range hands {

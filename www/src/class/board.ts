@@ -194,7 +194,8 @@ export function answers(people: readonly Person[], lesson: number, choices: numb
 /** Returns how many questions were answered rightly. */
 export function rightOf({ right }: Result): number { return Object.values(right).filter((is) => is).length; }
 
-/** Returns the table for the grades, as CSV, with two columns for each of the class's tests. A name is never a formula. */
+/** Returns the table for the grades, as CSV, with two columns for each of the class's tests. A name is never a
+ * formula. */
 export function marksTable(people: readonly Person[], classTests: readonly string[] = []): string {
   const columns = classTests.length > 0 ? classTests : [""];
   const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text), cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;

@@ -291,13 +291,15 @@ test("each test of a class keeps its own results, also in a file", () => {
   register.hear(page(ann), { told: examOf(20, false) }, noon);
   const want = ["1,1,0,1", "1,1,,", ",,,"];
   assert.deepEqual(testCells(register), want);
-  assert.deepEqual(testCells(new Register(readClass(writeClass({ ...register.kept, secret: newClass().secret })))), want);
+  assert.deepEqual(testCells(new Register(readClass(writeClass({ ...register.kept, secret: newClass().secret })))),
+    want);
 });
 
 test("a class of an earlier version keeps the results that it has", () => {
   const register = new Register({
     secret: "", said: told({ exam: [20, JSON.stringify({ at: noon + 20 * minute, ends: noon + 21 * minute })] }),
-    people: { [ann]: { ...told({ name: [0, "Ann"] }), ...examOf(20, false) }, [bob]: { ...told({ name: [0, "Bob"] }), ...examOf(10, true) } },
+    people: { [ann]: { ...told({ name: [0, "Ann"] }), ...examOf(20, false) },
+      [bob]: { ...told({ name: [0, "Bob"] }), ...examOf(10, true) } },
   });
   beginTest(register, 30);
   for (const id of [ann, bob]) register.hear(page(id), { told: examOf(30, true) }, noon);

@@ -56,7 +56,8 @@ function draw(picture: Picture): void {
   testEnds = test?.ends ?? 0;
   drawClock();
   if (paused) content.replaceChildren(h("h1", {}, "Look up, please"));
-  else if (test) content.replaceChildren(h("h1", {}, "Test: time left"), clock, sum({ ...test, text: "have handed in" }));
+  else if (test) content.replaceChildren(h("h1", {}, "Test: time left"), clock,
+    sum({ ...test, text: "have handed in" }));
   else if (question) content.replaceChildren(...bars(question));
   else {
     // Each further mistake takes the place of two sums.

@@ -115,7 +115,9 @@ export class Register {
   add({ said, people }: KeptClass): void {
     const tests = new Set([...testsOf(this), ...testsOf({ said, people })]);
     this.said = merge(this.said, said);
-    if (tests.size > testsOf(this).length) this.said = put(this.said, "exams", [...tests].slice(-testsMost).join(" "), 0);
+    if (tests.size > testsOf(this).length) {
+      this.said = put(this.said, "exams", [...tests].slice(-testsMost).join(" "), 0);
+    }
     for (const [id, facts] of Object.entries(people)) this.#know(id, merge(this.people[id] ?? {}, facts));
   }
 

@@ -14,7 +14,8 @@ export function isResult(subject: string): boolean { return subject.startsWith(p
 
 /** Returns a person's results, by test. */
 export function resultsOf(facts: Facts): Record<string, Result> {
-  const told = [...Object.keys(facts).filter(isResult), "exam"].sort((a, b) => (facts[a]?.[0] ?? 0) - (facts[b]?.[0] ?? 0));
+  const told = [...Object.keys(facts).filter(isResult), "exam"]
+    .sort((a, b) => (facts[a]?.[0] ?? 0) - (facts[b]?.[0] ?? 0));
   const results = told.flatMap((subject) => readResult(word(facts, subject)) ?? []);
   return Object.fromEntries(results.map((result) => [result.test, result]));
 }
@@ -30,8 +31,8 @@ export function testsOf({ said, people }: { said: Facts; people: Readonly<Record
   return [...[...earlier].sort((a, b) => a - b), last].slice(-testsMost).map(String);
 }
 
-/** Returns the facts with a copy of their latest result, if it is of one of the tests. A browser also tells a result that
- * it has from another class. */
+/** Returns the facts with a copy of their latest result, if it is of one of the tests. A browser also tells a result
+ * that it has from another class. */
 export function withResultKept(facts: Facts, tests: readonly string[]): Facts {
   const latest = facts["exam"], test = readResult(word(facts, "exam"))?.test;
   return latest && test && tests.includes(test) ? merge(facts, { [prefix + test]: latest }) : facts;

@@ -48,7 +48,8 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
   const average = ` On average ${shown(mean)} of ${shown(people[0]?.of ?? 0)} points. Each test ran ${often}.`;
   return [
     h("h1", {}, title),
-    h("p", { class: "sum" }, `${count(people.length, "submission")}, ${tested.length} tested.${runs.length ? average : ""}`),
+    h("p", { class: "sum" },
+      `${count(people.length, "submission")}, ${tested.length} tested.${runs.length ? average : ""}`),
     ...(open === 0 ? [] : [h("p", { class: "note" }, `${open} without a grade. Their notes say what decides it.`)]),
     ...(mistakes.length === 0 ? [] : [
       h("h2", {}, "What people got wrong"),
@@ -85,8 +86,10 @@ function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
   const onOurs = ours && `On tabraft's own Raft, this service would have ${shown(ours)} points.`;
   const notes = [why, decide && `No grade yet: ${decide}`, onOurs, closed].filter((text) => text);
   const files = [source && source !== "." && `Graded: ${source}`, note, unused && `Not used: ${unused.join(", ")}`];
-  const failures = reports(marks, tests.flatMap((test) => (test.failure?.failure ? [[test, test.failure, test.failure.failure]] : [])));
-  const beyond = reports(marks, tests.flatMap((test) => (test.beyond?.beyond ? [[test, test.beyond, test.beyond.beyond]] : [])));
+  const failures = reports(marks, tests.flatMap((test) =>
+    (test.failure?.failure ? [[test, test.failure, test.failure.failure]] : [])));
+  const beyond = reports(marks, tests.flatMap((test) =>
+    (test.beyond?.beyond ? [[test, test.beyond, test.beyond.beyond]] : [])));
   ([...failures, ...beyond][0] ?? { open: false }).open = true;
   return [
     h("h1", {}, name),
@@ -101,7 +104,8 @@ function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
       h("h2", {}, "All tests"),
       h("div", { class: "wide" }, h("table", {},
         h("thead", {}, h("tr", {},
-          h("th", {}, "test"), h("th", { class: "number" }, "runs that passed"), h("th", { class: "number" }, "points"))),
+          h("th", {}, "test"), h("th", { class: "number" }, "runs that passed"),
+            h("th", { class: "number" }, "points"))),
         h("tbody", {}, ...tests.map(({ title, passed, runs, points, of }) => h("tr", {},
           h("td", {}, title), h("td", { class: "number" }, `${passed} of ${runs}`),
           h("td", { class: "number" }, `${shown(points)} of ${shown(of)}`)))))),
@@ -143,7 +147,9 @@ function explanation({ lines }: Marks, { message, harm, finding, code }: Failure
       h("code", {}, code.func)), ...(text ? [h("pre", {}, text)] : []));
   }
   const hints = finding?.hints ?? [];
-  if (hints.length > 0) parts.push(h("h3", {}, "Hints"), h("ol", { class: "hints" }, ...hints.map((hint) => h("li", {}, hint))));
+  if (hints.length > 0) {
+    parts.push(h("h3", {}, "Hints"), h("ol", { class: "hints" }, ...hints.map((hint) => h("li", {}, hint))));
+  }
   return parts;
 }
 
