@@ -68,7 +68,8 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.StringVar(&f.results, "results", "",
 		"the folder is one submission: write its grade into this `file`, in the form of "+
 			"Gradescope, or of Classroom 50 where that runs this")
-	flags.DurationVar(&f.time, "time", grade.GradescopeTime, "how much `time` a submission has, for -gradescope and -results")
+	flags.DurationVar(&f.time, "time", grade.GradescopeTime,
+		"how much `time` a submission has, for -gradescope and -results")
 	tellsFlag(flags, &f.tells)
 	flags.StringVar(&f.lab, "lab", "http://localhost:8080/lab/", "`address` of the lab's page, for the links that repeat a run")
 	flags.IntVar(&f.parallel, "parallel", f.parallel, "how many programs to run at the same time")
@@ -163,7 +164,7 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 		return fmt.Errorf("%d runs of each test take about %v there, and what has not run by then gets no points: give "+
 			"submissions more time in Gradescope's settings, at most 40 minutes, and say so here: -time 40m", runs, needs)
 	}
-	if err := grade.WriteGradescope(f.gradescope, program, text, runs, f.time, f.tells); err != nil {
+	if err := grade.WriteGradescope(f.gradescope, program, text, runs, f.time, f.tells, f.download); err != nil {
 		return err
 	}
 	if runs != points.Runs {
@@ -180,7 +181,8 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 }
 
 // writeExams writes a page with an exam for each person.
-func (f *gradeFlags) writeExams(ctx context.Context, hands []*grade.Submission, o grade.Options, stdout io.Writer) error {
+func (f *gradeFlags) writeExams(ctx context.Context, hands []*grade.Submission, o grade.Options,
+	stdout io.Writer) error {
 	sheets, others, err := grade.Exams(ctx, hands, o)
 	if err != nil {
 		return err

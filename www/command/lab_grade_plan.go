@@ -58,7 +58,8 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	for _, p := range download.Platforms() {
 		platforms = append(platforms, string(p))
 	}
-	fmt.Fprintf(c.out, "Found %s in %s: %s.\n\n", counted(len(c.hands), "submission"), c.dir, strings.Join(platforms, "; "))
+	fmt.Fprintf(c.out, "Found %s in %s: %s.\n\n", counted(len(c.hands), "submission"), c.dir,
+		strings.Join(platforms, "; "))
 	var planned []*grade.Marks
 	for _, h := range c.hands {
 		selection, err := grade.Select(h, c.options.Points.Service)

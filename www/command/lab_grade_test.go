@@ -20,11 +20,11 @@ func TestGradescopeHasMoreTime(t *testing.T) {
 	if status, _, errs := lab(t, args...); status != exitFailed || !strings.Contains(errs, "-time 40m") {
 		t.Error(status, errs)
 	}
-	if status, _, errs := lab(t, append(args, "-time", "40m")...); status != exitOK {
+	if status, _, errs := lab(t, append(args, "-time", "40m", "-download")...); status != exitOK {
 		t.Fatal(status, errs)
 	}
 	text, err := os.ReadFile(filepath.Join(to, "run_autograder"))
-	if err != nil || !strings.Contains(string(text), "-time 40m0s -count 50 ") {
+	if err != nil || !strings.Contains(string(text), "-time 40m0s -count 50 -download ") {
 		t.Errorf("%v\n%s", err, text)
 	}
 }
@@ -34,6 +34,10 @@ func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
 	needLinuxProgram(t)
 	to := filepath.Join(t.TempDir(), "autograder")
 	begins := time.Date(2027, 2, 10, 0, 0, 0, 0, time.Local).Format(time.RFC3339)
+	_, out, _ := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2099-02-10", t.TempDir())
+	if !strings.Contains(out, "Regrade All Submissions") {
+		t.Error(out)
+	}
 	status, _, errs := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2027-02-10", t.TempDir())
 	text, err := os.ReadFile(filepath.Join(to, "run_autograder"))
 	if status != exitOK || err != nil || !strings.Contains(string(text), " -tells result,diagram:"+begins+" ") {

@@ -4,7 +4,7 @@
 //	source.go       which Raft of a submission counts; contents.go reads its archives, and build.go compiles it
 //	host.go         the sandbox process in which it runs; worker.go talks to it, and disk.go is its file system
 //	grade.go        all tests of all submissions, with what an earlier call has done
-//	course.go   the teacher's own tests
+//	course.go       the teacher's own tests
 //	runs.go         how often a test runs
 //	points.go       points.txt: what a test is worth
 //	write.go        the grades as files for people and platforms
@@ -24,6 +24,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -308,7 +309,7 @@ func (j *job) test(ctx context.Context) error {
 	}
 	if i := slices.IndexFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }); i >= 0 {
 		m.Why = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
-		m.Decide = "this is a fault of tabraft: run the course's own test by hand, or leave the test out of points.txt"
+		m.Decide = "read the submission, run its tests outside the sandbox, and enter the grade yourself"
 	}
 	if err := j.blame(ctx); err != nil {
 		return err
@@ -425,9 +426,15 @@ func (g *grading) withSpareSlot(cancel <-chan struct{}, f func()) {
 	}
 }
 
+// unsupported matches the errors of Go's standard library for what WASI does not have, such as os.Pipe.
+var unsupported = regexp.MustCompile(`(?i)not implemented (on|for) wasip1|unknown time zone \w+/`)
+
 func (t *Test) add(r kit.Result) {
 	if r.Verdict == suite.Skipped { // for example, the Raft has no Snapshot
 		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Message: r.Why}
+	}
+	if r.Failure != nil && unsupported.MatchString(r.Failure.Message) {
+		r.Verdict, r.Why = suite.Untested, "it uses something that the sandbox lacks: "+FirstLine(r.Failure.Message)
 	}
 	if r.Verdict == suite.Untested {
 		t.Untested = cmp.Or(r.Why, "the lab has failed")

@@ -71,8 +71,10 @@ exec /autograder/source/tabraft lab grade -parallel 1 -time TIME -count COUNT TE
 
 // WriteGradescope writes the files that Gradescope wants in a zip: its two scripts, the points, and program,
 // which must be tabraft for linux/amd64. runs is how often each test runs, limit how long a submission may take, and
-// plan what students see.
-func WriteGradescope(dir, program string, points []byte, runs int, limit time.Duration, plan tells.Plan) error {
+// plan what students see. download is Options.Download.
+func WriteGradescope(
+	dir, program string, points []byte, runs int, limit time.Duration, plan tells.Plan, download bool,
+) error {
 	if err := checkLinuxProgram(program); err != nil {
 		return err
 	}
@@ -83,6 +85,9 @@ func WriteGradescope(dir, program string, points []byte, runs int, limit time.Du
 	told := ""
 	if plan != nil {
 		told = "-tells " + plan.String() + " "
+	}
+	if download {
+		told += "-download "
 	}
 	fill := strings.NewReplacer(
 		"GO.linux", newest+".linux", "COUNT", strconv.Itoa(runs), "TIME", limit.String(), "TELLS", told)

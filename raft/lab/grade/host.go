@@ -56,9 +56,9 @@ const HostCommand = "host-of-a-hand-in"
 //
 // FILE is the submission, and CACHE a folder for compiled programs. The files of the folder FILE.data, if there is one,
 // are in the submission's working directory. Host writes an empty line when the submission is compiled for this
-// computer. Then each line of in is a runner.Order, and Host answers it by a kit.Result, or by the questions of an exam,
-// all as JSON. Before the answer come heartbeats: lines with the CPU time of the process, in nanoseconds. The first one
-// marks the start of the run.
+// computer. Then each line of in is a runner.Order, and Host answers it by a kit.Result, or by the questions of an
+// exam, all as JSON. Before the answer come heartbeats: lines with the CPU time of the process, in nanoseconds. The
+// first one marks the start of the run.
 func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
 	if len(args) != 2 {
 		return errors.New("this command is for tabraft lab grade only")

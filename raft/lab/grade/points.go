@@ -318,7 +318,8 @@ func partOf(c suite.Case) byte {
 	return c.Part
 }
 
-// set takes the line of a part or a test, and returns the part's letter or the test's ID. parts gets the points of a part.
+// set takes the line of a part or a test, and returns the part's letter or the test's ID. parts gets the points of a
+// part.
 func (p *Points) set(name, value string, parts map[byte]float64) (string, error) {
 	x, _, err := parseNumber(value)
 	if err != nil {

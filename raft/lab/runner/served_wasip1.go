@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	_ "time/tzdata" // the sandbox has no time zones on its disk
 
 	"tabraft/raft/lab/suite"
 )
