@@ -39,8 +39,8 @@ import (
 )
 
 const (
-	// RunLimit is the default of Options.Limit. The slowest run of a correct Raft takes about 5 s.
-	RunLimit = time.Minute
+	// RunLimit is the default of Options.Limit. The slowest run of a correct Raft can take half a minute.
+	RunLimit = 3 * time.Minute
 	// compileLimit is how long it may take to compile a hand-in for this computer.
 	compileLimit = 10 * time.Minute
 	// firstSeed is the first seed of every test.

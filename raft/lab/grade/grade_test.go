@@ -267,7 +267,7 @@ func TestHandIns(t *testing.T) {
 	all, err := Grade(t.Context(), hands[:endless], o)
 	must.Succeed(t, err)
 	quick := o
-	quick.Limit = time.Second
+	quick.Limit = 3 * time.Second
 	last, err := Grade(t.Context(), hands[endless:], quick)
 	must.Succeed(t, err)
 	all = append(all, last...)

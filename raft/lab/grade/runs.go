@@ -18,11 +18,13 @@ import (
 // All of this depends only on results, never on real time, so the grade is the same on every computer.
 
 const (
-	// A sample has at least sampleRuns runs, and more until they have cost sampleWork, so cheap tests run more often.
-	sampleRuns = 3
-	sampleWork = 800 * time.Millisecond
-	// suspectRuns is the least size of a sample if there is a sign of flakiness.
+	// A sample has sampleRuns runs. It has more until they have cost leastWork, and fewer once they have cost mostWork,
+	// as one run of ReliableChurn does for a Raft that commits thousands of entries.
+	sampleRuns          = 3
+	leastWork, mostWork = 800 * time.Millisecond, 12 * time.Second
+	// These replace sampleRuns and mostWork if there is a sign of flakiness.
 	suspectRuns = 10
+	suspectWork = 40 * time.Second
 )
 
 // needsRun returns a function that reports whether a test needs another run, given the runs so far of all tests of the
@@ -40,10 +42,10 @@ func (p *Points) needsRun(all []*Test) func(*Test) bool {
 			return true
 		case p.settled(t):
 			return false
-		case t.mixed(), (flaky[t.part] || t.Close) && t.Runs < suspectRuns:
+		case t.mixed(), (flaky[t.part] || t.Close) && t.Runs < suspectRuns && t.Work < suspectWork:
 			return true
 		}
-		return t.Runs < sampleRuns || t.Work < sampleWork
+		return t.Runs < sampleRuns && t.Work < mostWork || t.Work < leastWork
 	}
 }
 
@@ -56,10 +58,12 @@ func (p *Points) settled(t *Test) bool {
 }
 
 // work estimates the CPU time of a run from figures that depend only on the seed. RealSeconds is one of them, because
-// the sandbox's clock counts switches between goroutines. The weights are fitted to the textbook's Raft.
+// the sandbox's clock counts switches between goroutines. A Raft saves its whole log for each entry, hence the square.
+// The weights are fitted to the textbook's Raft and a public one.
 func work(r suite.Result) time.Duration {
 	switches := time.Duration(r.RealSeconds * float64(time.Second))
-	return 25*time.Millisecond + 7*switches + time.Duration(r.RPCs)*400*time.Microsecond
+	rpcs, commits := time.Duration(r.RPCs), time.Duration(min(r.Commits, 10_000))
+	return 25*time.Millisecond + 7*switches + rpcs*400*time.Microsecond + commits*commits*2*time.Microsecond
 }
 
 // closeCall reports whether a run has used more than half of the time that the test allows for one of its steps.

@@ -22,6 +22,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 	}{
 		{"all pass", "", 5000, [3]string{}, [3]int{3, 3, 3}, 3},
 		{"cheap tests run more often", "", 10, [3]string{}, [3]int{19, 19, 19}, 3},
+		{"costly tests run less often", "", 30_000, [3]string{}, [3]int{1, 1, 1}, 3},
 		{"two failures settle a test", "", 5000, [3]string{always}, [3]int{2, 3, 3}, 2},
 		{"one failure in 20 is allowed", "", 5000, [3]string{".X"}, [3]int{20, 10, 3}, 3},
 		{"a flaky test exposes its part", "", 5000, [3]string{"..X.X", ".......X...X"}, [3]int{5, 12, 3}, 1},

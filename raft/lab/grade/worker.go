@@ -37,11 +37,11 @@ type timeouts struct{ stalled, overlong atomic.Int32 }
 
 // limits returns the CPU time that the next run may use between two heartbeats, and in all.
 func (w *worker) limits() (stall, total time.Duration) {
-	stall = w.Limit / 3
+	stall = w.Limit / 9
 	if w.Points != nil && w.Points.Service != "" { // checking a history for linearizability has no heartbeats
-		stall = w.Limit
+		stall = w.Limit / 3
 	}
-	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 2)
+	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 3)
 }
 
 // runTest adds runs to a test, with the next seeds, as long as it needs more. After a run that gives no result, the

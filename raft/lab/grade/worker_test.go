@@ -20,7 +20,7 @@ func TestBusyComputerFailsNobody(t *testing.T) {
 	script := "#!/bin/sh\necho\nread order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n"
 	must.Succeed(t, os.WriteFile(slow, []byte(script), 0o755))
 	points := &Points{Runs: 1}
-	o := Options{Host: []string{slow}, Limit: 300 * time.Millisecond, Points: points}
+	o := Options{Host: []string{slow}, Limit: 900 * time.Millisecond, Points: points}
 	w := &worker{grading: &grading{Options: o}, timeouts: &timeouts{}}
 	defer w.end()
 	done := &Test{ID: "InitialElection2A"}
