@@ -243,10 +243,9 @@ func (d *disk) Symlink(target, link string) sys.Errno {
 	if name == "" || folder.children[name] != nil {
 		return sys.EEXIST
 	}
-	n, errno := d.add(folder, name)
+	_, errno = d.add(folder, name)
 	if old := folder.children[target]; errno == 0 && old != nil && old.children == nil {
-		n = old
-		folder.children[name] = n
+		folder.children[name] = old
 	}
 	return errno
 }
