@@ -47,6 +47,7 @@ type Transport struct {
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 	guests   chan struct{}
+	refusals failures
 
 	mu    sync.RWMutex
 	links map[raft.ID]*link
@@ -164,7 +165,9 @@ func (t *Transport) accept() {
 			l, err := t.greet(conn, raft.None)
 			<-t.guests
 			if err != nil {
-				t.cfg.Logger.Warn("tlsnet: refused a connection", "from", conn.RemoteAddr(), "error", err)
+				if host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); t.refusals.due(host, err) {
+					t.cfg.Logger.Warn("tlsnet: refused a connection", "from", conn.RemoteAddr(), "error", err)
+				}
 				return
 			}
 			t.serve(l)
@@ -175,10 +178,10 @@ func (t *Transport) accept() {
 // keepConnected connects to a server whenever there is no connection with it. Of two servers the one with the
 // greater id is faster, so that they seldom connect to one another at the same time.
 func (t *Transport) keepConnected(id raft.ID, address string) {
-	said := ""
+	said := &failures{}
 	for first := true; t.ctx.Err() == nil; first = false {
 		if l := t.link(id); l != nil {
-			said = ""
+			said = &failures{}
 			select {
 			case <-l.ended:
 			case <-t.ctx.Done():
@@ -196,8 +199,7 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 		l, err := t.call(id, address)
 		if err == nil {
 			t.serve(l)
-		} else if text := err.Error(); text != said && t.ctx.Err() == nil {
-			said = text // once, and not each second
+		} else if t.ctx.Err() == nil && said.due(address, err) {
 			t.cfg.Logger.Warn("tlsnet: not connected", "server", uint64(id), "address", address, "error", err)
 		}
 	}
