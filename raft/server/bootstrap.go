@@ -29,6 +29,9 @@ const (
 // identify sets the fields of a node.Config that say which cluster the server belongs to.
 func identify(c *node.Config, log *wal.Log, cfg *Config) error {
 	was, id := log.Meta(), raft.ID(cfg.ID)
+	if err := cfg.validate(log.IsNew() && !cfg.Join); err != nil {
+		return err
+	}
 	switch {
 	case cfg.addresses()[id] == "":
 		return fmt.Errorf("the list has %d addresses, and none for this server", len(cfg.Servers))
