@@ -37,7 +37,7 @@ func (s *Server) note(e node.Event) {
 		s.network.SendTraces()
 		r := s.Status().Recovery
 		if r.Phase == node.PhaseNormal && s.phase > node.PhaseBootstrap {
-			s.log.Info("recovered: this server votes again")
+			s.log.Info("recovered: this server has caught up with the leader")
 		}
 		s.phase = r.Phase
 		s.logRecovery(r)
