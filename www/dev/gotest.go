@@ -97,14 +97,23 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 		modules[t.module] = append(modules[t.module], t)
 	}
 	for _, module := range slices.Sorted(maps.Keys(modules)) {
-		tiers, args := r.arguments(modules[module])
+		tiers, args, packages := r.arguments(modules[module])
+		// go test refuses a package whose files are all for other systems.
+		const withTests = "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}"
+		listed, err := sh.in(module).output("go", append([]string{"list", "-e", "-find", "-f", withTests}, packages...)...)
+		if err != nil {
+			return err
+		}
+		if packages = strings.Fields(listed); len(packages) == 0 {
+			continue
+		}
 		// Many tests wait for timers and sockets, so more packages run at a time than there are processors.
 		common := []string{"test", "-json", "-vet=off", "-timeout=40m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
 		if module != "." { // these tests depend on programs and browsers, which Go's cache of results does not see
 			common = append(common, "-count=1", "-parallel=2")
 		}
 		c := sh.in(module).with("TABRAFT_TIERS="+tiers, "TABRAFT_TEST_SEED="+r.seed).
-			command("go", slices.Concat(common, args, flags)...)
+			command("go", slices.Concat(common, args, packages, flags)...)
 		c.Stdout = nil
 		events, err := c.StdoutPipe()
 		if err := cmp.Or(err, c.Start()); err != nil {
@@ -119,11 +128,11 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 	return sh.ctx.Err()
 }
 
-// arguments returns the tiers to enable and the arguments of go test that select some tests of one module.
-func (r *testRun) arguments(tests []test) (tiers string, args []string) {
-	enabled, packages, names := map[string]bool{}, map[string]bool{}, map[string]bool{}
+// arguments returns the tiers to enable, and the flags and packages of go test that select some tests of one module.
+func (r *testRun) arguments(tests []test) (tiers string, args, packages []string) {
+	enabled, folders, names := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, t := range tests {
-		enabled[t.tier], packages[t.pkg()], names[t.name] = true, true, true
+		enabled[t.tier], folders[t.pkg()], names[t.name] = true, true, true
 	}
 	if r.nightly {
 		enabled["nightly"] = true
@@ -136,7 +145,7 @@ func (r *testRun) arguments(tests []test) (tiers string, args []string) {
 		}
 		args = []string{"-run", pattern}
 	}
-	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), append(args, slices.Sorted(maps.Keys(packages))...)
+	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), args, slices.Sorted(maps.Keys(folders))
 }
 
 // otherTier is in the message with which package tier skips a test that another tier runs.
