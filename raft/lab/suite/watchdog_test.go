@@ -49,9 +49,9 @@ func TestWaitingForProcessorIsNoLoop(t *testing.T) {
 		}
 	}
 	before := processorTime()
-	for end := time.Now().Add(50 * time.Millisecond); time.Now().Before(end); {
-	}
-	if used := processorTime() - before; used <= 0 {
-		t.Errorf("a loop took %v of processor time", used)
+	for hang := time.Now().Add(time.Minute); processorTime() <= before; { // Windows counts in steps of 16 ms
+		if time.Now().After(hang) {
+			t.Fatal("a loop takes no processor time")
+		}
 	}
 }
