@@ -18,7 +18,8 @@ runs:
       with:
         node-version: "22"
         package-manager-cache: false
-    # In a container the checkout belongs to another user. setup-go forbids other toolchains, which the lab's tests fetch.
+    # In a container the checkout belongs to another user.
+    # setup-go forbids other toolchains, which the lab's tests fetch.
     - shell: bash
       run: |
         git config --global --add safe.directory "$PWD"

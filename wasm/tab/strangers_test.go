@@ -34,7 +34,8 @@ type stranger struct {
 func (w *world) stranger(room client.Room, id raft.ID) *stranger {
 	w.t.Helper()
 	h := &stranger{w: w, id: id, up: map[raft.ID]bool{}}
-	h.Mesh = mesh.Open(mesh.Config{Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.draw()), Kind: signaling.KindTab},
+	h.Mesh = mesh.Open(mesh.Config{
+		Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.draw()), Kind: signaling.KindTab},
 		Rand: tier.Rand(w.t),
 		Room: room, Broadcaster: w.air.Tab(), Clock: w.clock})
 	go h.Run(func(e mesh.Event) {

@@ -101,7 +101,9 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		}
 	}
 	compile := func(out, path string, names ...string) {
-		run(golang.Executable(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion, "-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + student.Module, "-importcfg", "config"}, names...)...)
+		run(golang.Executable(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion,
+			"-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + student.Module,
+			"-importcfg", "config"}, names...)...)
 	}
 	var config, linked, program strings.Builder
 	program.WriteString("package main\n\nimport (\n\t\"unsafe\"\n")

@@ -96,7 +96,8 @@ func TestReportPrintsFailuresAndCounts(t *testing.T) {
 	r.report(strings.NewReader(events), false)
 	const want = "got 1, want 2\nskip\ta TestNode\tthis test needs Node\npanic: test timed out\nc.go:1: undefined: x\n" +
 		"ok d (cached)\n"
-	if out.String() != want || r.passed != 1 || r.skipped != 1 || !slices.Equal(r.failed, []string{"a TestBad", "b", "c"}) {
+	failed := []string{"a TestBad", "b", "c"}
+	if out.String() != want || r.passed != 1 || r.skipped != 1 || !slices.Equal(r.failed, failed) {
 		t.Errorf("%d passed, %d skipped, failed: %q\n%s", r.passed, r.skipped, r.failed, &out)
 	}
 }

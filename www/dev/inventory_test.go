@@ -32,16 +32,17 @@ func TestEveryTestHasATier(t *testing.T) {
 }
 
 func TestTestsOutsideTheTiersAreFound(t *testing.T) {
+	const begin = "package a\nfunc TestA(t *testing.T) {"
 	for want, c := range map[string]struct{ file, text string }{
-		"":                         {"raft/a_test.go", "package a\nfunc TestA(t *testing.T) {\n\ttier.Lab(t)\n}"},
-		"no tier runs its module":  {"raft/new/a_test.go", "package a\nfunc TestA(t *testing.T) {}"},
+		"":                         {"raft/a_test.go", begin + "\n\ttier.Lab(t)\n}"},
+		"no tier runs its module":  {"raft/new/a_test.go", begin + "}"},
 		"no tier compiles":         {"raft/a_test.go", "//go:build slow\n\npackage a\nfunc TestA(t *testing.T) {}"},
-		"no tier compiles raft/x/": {"raft/x/a_js_test.go", "package a\nfunc TestA(t *testing.T) {}"},
-		"first statement":          {"raft/a_test.go", "package a\nfunc TestA(t *testing.T) {\n\tt.Parallel()\n\ttier.Lab(t)\n}"},
+		"no tier compiles raft/x/": {"raft/x/a_js_test.go", begin + "}"},
+		"first statement":          {"raft/a_test.go", begin + "\n\tt.Parallel()\n\ttier.Lab(t)\n}"},
 		"does not find it":         {"raft/a_test.go", "package a\nfunc TestA(\n\tt *testing.T,\n) {}"},
-		"a switch of its own":      {"raft/a_test.go", "package a\nfunc TestA(t *testing.T) {\n\tif !*all {\n\t\tt.Skip()\n\t}\n}"},
-		"only the smoke test":      {"www/e2e/a_test.go", "package a\nfunc TestA(t *testing.T) {}"},
-		"is not run in the module": {"www/e2e/a_test.go", "package a\nfunc TestA(t *testing.T) {\n\ttier.Lab(t)\n}"},
+		"a switch of its own":      {"raft/a_test.go", begin + "\n\tif !*all {\n\t\tt.Skip()\n\t}\n}"},
+		"only the smoke test":      {"www/e2e/a_test.go", begin + "}"},
+		"is not run in the module": {"www/e2e/a_test.go", begin + "\n\ttier.Lab(t)\n}"},
 	} {
 		got := strings.Join(untiered(t, fstest.MapFS{"go.mod": {}, "raft/new/go.mod": {}, "www/e2e/go.mod": {},
 			c.file: {Data: []byte(c.text)}}), "\n")

@@ -34,7 +34,8 @@ const actionlintPackage = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12"
 func tool(name string) string { return executable("build/tools/"+name, runtime.GOOS) }
 
 func lint(sh *shell) error {
-	return together(func() error { return lintGo(sh) }, func() error { return errors.Join(lintPages(sh), lintWorkflows(sh)) })
+	return together(func() error { return lintGo(sh) },
+		func() error { return errors.Join(lintPages(sh), lintWorkflows(sh)) })
 }
 
 // check prints a command and runs it.

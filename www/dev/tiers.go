@@ -267,7 +267,8 @@ func testNightly(r *testRun) error {
 	r.freshSeed()
 	r.nightly = true
 	tests := r.choose(func(t test) bool {
-		return native("fast", "long", "lab")(t) || t.tier == "nightly" && t.module != browserModule && t.module != deployModule
+		return native("fast", "long", "lab")(t) ||
+			t.tier == "nightly" && t.module != browserModule && t.module != deployModule
 	})
 	if err := r.goTest(r.shell, tests, "-count=1", "-timeout=5h"); err != nil {
 		return err

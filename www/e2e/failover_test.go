@@ -212,7 +212,8 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 		leader := r.waitCluster(3, tabs...)
 		left := except(tabs, leader)
 		for _, tb := range left {
-			tb.eval(`window.asked ?? tabraft.on("message", (e) => { if (e.type === "TimeoutNow") asked++; }), window.asked = 0`, nil)
+			tb.eval(`window.asked ?? tabraft.on("message", (e) => { if (e.type === "TimeoutNow") asked++; }),
+				window.asked = 0`, nil)
 		}
 		r.put(leader, "color", "green")
 		r.waitAcked(tabs...)

@@ -15,5 +15,6 @@ or the file tabraft-1.0.0.tgz of a release. To build it, install Go (https://go.
 }
 // Settings for other projects, such as GOOS, must not apply to the build tool.
 const host = spawnSync("go", ["env", "GOHOSTOS", "GOHOSTARCH"], { encoding: "utf8" }).stdout.split(/\s+/);
-const env = { ...process.env, GO111MODULE: "on", GOWORK: "off", GOOS: host[0], GOARCH: host[1], GOFLAGS: "-buildvcs=false" };
+const settings = { GO111MODULE: "on", GOWORK: "off", GOOS: host[0], GOARCH: host[1], GOFLAGS: "-buildvcs=false" };
+const env = { ...process.env, ...settings };
 process.exit(spawnSync("go", ["run", "./www/dev", "npm-files"], { stdio: "inherit", env }).status ?? 1);

@@ -33,8 +33,8 @@ func line(t *testing.T, folder, text string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// A release of a small repository is installed from its tag, with nothing to build. TestRelease in www/e2e does the same
-// with all of tabraft.
+// A release of a small repository is installed from its tag, with nothing to build. TestRelease in www/e2e does
+// the same with all of tabraft.
 func TestSmallRelease(t *testing.T) {
 	tier.Lab(t)
 	if _, err := exec.LookPath("npm"); err != nil {

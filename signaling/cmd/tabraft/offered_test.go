@@ -69,7 +69,8 @@ func TestOfferedNamesStay(t *testing.T) {
 		return
 	}
 	if !*addOffered {
-		t.Fatalf("this is offered from now on:\n%s\nIf that is right: TABRAFT_TIERS=lab go test ./signaling/cmd/tabraft -run TestOfferedNamesStay -add", strings.Join(fresh, "\n"))
+		t.Fatalf("this is offered from now on:\n%s\nIf that is right: "+
+			"TABRAFT_TIERS=lab go test ./signaling/cmd/tabraft -run TestOfferedNamesStay -add", strings.Join(fresh, "\n"))
 	}
 	all := slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(listed)), fresh...)))
 	must.Succeed(t, os.WriteFile(offeredList, []byte(strings.Join(all, "\n")+"\n"), 0o644))
