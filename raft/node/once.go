@@ -147,13 +147,18 @@ func decodeSessionTable(b []byte) (sessionTable, error) {
 
 // propose proposes a command in this server's session.
 func (w *worker) propose(command []byte, deadline time.Duration, done func(Result, error)) {
-	w.client.propose(sessionCommand{deadline: deadline, done: done, encode: func(s Stamp) []byte {
+	w.client.propose(sessionCommand{command: command, encode: w.stamp, deadline: deadline, done: done})
+}
+
+// stamper returns the function that encodes the commands of a server.
+func stamper(server raft.ID) func([]byte, Stamp) []byte {
+	return func(command []byte, s Stamp) []byte {
 		if s.Session == 0 {
 			return command
 		}
 		var stamp [wire.MaxStamp]byte
-		return slices.Concat(appendStamp(stamp[:0], w.n.cfg.ID, s), command)
-	}})
+		return slices.Concat(appendStamp(stamp[:0], server, s), command)
+	}
 }
 
 // maySession reports whether this server may open a session, if that is known yet. It may if the log has sessions

@@ -35,12 +35,32 @@ type Client struct {
 }
 
 type session struct {
-	id         uint64
+	id uint64
+
+	mu         sync.Mutex
 	unanswered numbered[struct{}] // by Seq
 }
 
+// next stamps a command, unless its Seq would be window or more above its Done.
+func (s *session) next(window uint64) (stamp Stamp, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	stamp = Stamp{s.id, s.unanswered.end(), s.unanswered.first}
+	if ok = stamp.Seq-stamp.Done < window; ok {
+		s.unanswered.set(stamp.Seq, struct{}{})
+	}
+	return stamp, ok
+}
+
+func (s *session) answered(seq uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unanswered.remove(seq)
+}
+
 type sessionCommand struct {
-	encode   func(Stamp) []byte
+	command  []byte // for encode, so that it need not be a closure for each command
+	encode   func(command []byte, s Stamp) []byte
 	deadline time.Duration // 0 for ProposeTimeout from now
 	done     func(Result, error)
 }
@@ -54,7 +74,7 @@ func NewClient(n *Node, open []byte, window int) *Client {
 // Propose is Node.ProposeFunc for the command that encode returns for its Stamp. encode is called at most once,
 // before done.
 func (c *Client) Propose(encode func(Stamp) []byte, done func(Result, error)) {
-	c.propose(sessionCommand{encode: encode, done: done})
+	c.propose(sessionCommand{encode: func(_ []byte, s Stamp) []byte { return encode(s) }, done: done})
 }
 
 // Expire is to be called when the state machine has forgotten a session. The next command opens another one.
@@ -92,26 +112,17 @@ func (c *Client) propose(q sessionCommand) {
 
 // send stamps a command and proposes it. Without a session, the command gets the zero Stamp and is never repeated.
 func (c *Client) send(s *session, q sessionCommand) {
-	if s == nil {
-		c.node.submit(proposal{command: q.encode(Stamp{}), atMostOnce: true, deadline: q.deadline, done: q.done})
-		return
+	p := proposal{deadline: q.deadline, done: q.done, session: s, atMostOnce: s == nil}
+	if s != nil {
+		stamp, ok := s.next(c.window)
+		if !ok {
+			q.done(Result{}, ErrOverloaded)
+			return
+		}
+		p.kind, p.stamp = c.kind, stamp
 	}
-	c.mu.Lock()
-	stamp := Stamp{s.id, s.unanswered.end(), s.unanswered.first}
-	if stamp.Seq-stamp.Done >= c.window {
-		c.mu.Unlock()
-		q.done(Result{}, ErrOverloaded)
-		return
-	}
-	s.unanswered.set(stamp.Seq, struct{}{})
-	c.mu.Unlock()
-	done := func(r Result, err error) {
-		c.mu.Lock()
-		s.unanswered.remove(stamp.Seq)
-		c.mu.Unlock()
-		q.done(r, err)
-	}
-	c.node.submit(proposal{command: q.encode(stamp), kind: c.kind, stamp: stamp, deadline: q.deadline, done: done})
+	p.command = q.encode(q.command, p.stamp)
+	c.node.submit(p)
 }
 
 // openSession opens a session. It then sends the commands that wait, in order, before any later command.

@@ -59,7 +59,7 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 		requests: make(chan blockRequest, maxBlockRequests), quit: make(chan struct{})}
 	w.wake.L = &w.mu
 	w.client = NewClient(n, appendStamp(nil, cfg.ID, Stamp{}), sessionWindow)
-	w.client.kind = raft.EntrySession
+	w.client.kind, w.stamp = raft.EntrySession, stamper(cfg.ID)
 	n.worker, n.protocol = w, sessionProtocol
 	w.running.Go(w.run)
 	w.running.Go(w.serveBlocks)
@@ -71,6 +71,7 @@ type worker struct {
 	n        *Node
 	store    SnapshotStore
 	client   *Client
+	stamp    func([]byte, Stamp) []byte
 	requests chan blockRequest
 	quit     chan struct{} // closed when the server stops
 	running  sync.WaitGroup
@@ -306,7 +307,9 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 		w.noteStep(o.entry.Index, entrySize(o.entry))
 	}
 	emit()
-	n.busy = len(outcomes) > 1
+	if len(outcomes) > 0 { // a round without any must not end the batching of the commands that follow
+		n.busy = len(outcomes) > 1
+	}
 	clear(outcomes)
 	w.spare = outcomes[:0]
 	return busySince
