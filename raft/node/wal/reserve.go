@@ -29,12 +29,27 @@ func (d *Dir) reserve(size int) {
 	}
 	// It begins where the record will, so that a crash in between leaves no hole.
 	d.reserved = end + reserveBytes
-	fill := bytes.Repeat([]byte(padding), (size+reserveBytes)/len(padding)+1)[:size+reserveBytes]
-	if _, err := d.log().WriteAt(fill, d.size); err != nil {
+	if err := pad(d.log(), d.size, d.reserved); err != nil {
 		// The disk may have room for the record alone. If this fails, too, Load cuts the rest off.
 		_ = d.log().Truncate(d.size)
 		d.reserved, d.smallRecords = 0, 0
 	}
+}
+
+// pad writes padding from one offset to another, a page at a time. Linux caches a longer write in one large folio,
+// and each later write and sync of a part of it would go through all its blocks.
+func pad(f File, from, to int64) error {
+	const pageSize = 4 << 10
+	page := bytes.Repeat([]byte(padding), pageSize/len(padding))
+	for from < to {
+		part := page[from%pageSize:]
+		n, err := f.WriteAt(part[:min(int64(len(part)), to-from)], from)
+		if err != nil {
+			return err
+		}
+		from += int64(n)
+	}
+	return nil
 }
 
 // release cuts the padding off.
