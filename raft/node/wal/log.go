@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 
 	"tabraft/raft"
@@ -235,6 +236,11 @@ func (l *Log) write() {
 	for {
 		for len(l.done) == 0 && !l.closed {
 			l.wake.Wait()
+			// A sync keeps its thread from other goroutines for a while. Those that send the same entries to the
+			// followers go first, because a commit waits longer for the followers than for this disk.
+			l.mu.Unlock()
+			runtime.Gosched()
+			l.mu.Lock()
 		}
 		if len(l.done) == 0 {
 			return
