@@ -105,5 +105,7 @@ function notify(feed: Feed, changed: ReadonlyMap<string, string | null>): void {
 
 /** Returns entries as an object with sorted keys. */
 export function sorted<V>(entries: ReadonlyMap<string, V>): Record<string, V> {
-  return Object.fromEntries([...entries.keys()].sort().map((key) => [key, entries.get(key)!]));
+  const all = Object.create(null) as Record<string, V>; // so that "__proto__" is an ordinary key
+  for (const key of [...entries.keys()].sort()) all[key] = entries.get(key)!;
+  return Object.setPrototypeOf(all, Object.prototype) as typeof all;
 }

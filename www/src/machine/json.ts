@@ -3,6 +3,8 @@
 
 import { failure } from "../store";
 
+type Fields = Record<string, unknown>;
+
 /** Deeper values are taken for circular ones. */
 const maxDepth = 256;
 
@@ -10,7 +12,7 @@ const maxDepth = 256;
 const known = new WeakSet<object>();
 
 /** Returns a deeply frozen copy of a JSON value, or throws an error that names what is wrong with it. Parts that
- * are such copies already are shared, so a new state costs only as much as its changed parts. before is the
+ * are such copies already are shared, so only the changed parts of a new state are copied. before is the
  * previous state, which speeds this up. Properties that are undefined are left out, as in JSON. */
 export function frozen<T>(name: string, value: T, before?: unknown): T {
   const path: (string | number)[] = [];
@@ -19,7 +21,6 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
     return failure("invalid", `${name}${where} is ${what}, which is not JSON; nothing was changed`);
   };
   const child = (key: string | number, value: unknown, before: unknown): unknown => {
-    if (value === before && value !== undefined && value !== 0) return value; // 0 === -0
     path.push(key);
     const result = copy(value, before);
     path.pop();
@@ -34,13 +35,20 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
     if (path.length > maxDepth) throw refuse(`circular, or more than ${maxDepth} levels deep`);
     let result: object;
     if (Array.isArray(value)) {
-      const old = Array.isArray(before) ? before : [], items: unknown[] = [];
-      for (let i = 0; i < value.length; i++) items.push(child(i, value[i], old[i]));
+      // Copying is much faster than reading a frozen array item by item.
+      const items = [...value] as unknown[], old = Array.isArray(before) ? [...before] as unknown[] : [];
+      for (let i = sharedLength(items, old); i < items.length; i++) {
+        if (i >= old.length || !Object.is(items[i], old[i])) items[i] = child(i, items[i], old[i]);
+      }
       result = items;
     } else if (isPlain(value)) {
-      const old = (before ?? {}) as Record<string, unknown>;
-      result = Object.fromEntries(Object.entries(value).filter(([, item]) => item !== undefined)
-        .map(([key, item]) => [key, child(key, item, Object.hasOwn(old, key) ? old[key] : undefined)]));
+      const fields: Fields = { ...value }, old = (before ?? {}) as Fields;
+      for (const key of Object.keys(fields)) {
+        const item = fields[key], was = Object.hasOwn(old, key) ? old[key] : undefined;
+        if (item === undefined) delete fields[key];
+        else if (!Object.is(item, was)) fields[key] = child(key, item, was);
+      }
+      result = fields;
     } else {
       throw refuse(`an instance of ${value.constructor?.name || "a class"}`);
     }
@@ -48,6 +56,14 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
     return result;
   };
   return copy(value, before) as T;
+}
+
+/** Returns how many items two arrays begin with in common. */
+function sharedLength(a: unknown[], b: unknown[]): number {
+  const most = Math.min(a.length, b.length);
+  let n = 0;
+  while (n < most && Object.is(a[n], b[n])) n++;
+  return n;
 }
 
 /** Reports whether an object is a literal, also one of another frame. */
