@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"tabraft/raft"
@@ -24,7 +25,8 @@ type page struct {
 	// isExtra is set if the server runs beside the page's own one. Then the page wants no pictures.
 	isExtra bool
 	watches watches
-	parted  bool // the last message had an incomplete round of watches; only run uses this
+	parted  bool        // the last message had an incomplete round of watches; only run uses this
+	resting atomic.Bool // changesGap has not passed
 
 	mu      sync.Mutex
 	out     batch
@@ -93,6 +95,9 @@ const (
 	messagesGap  = 50 * time.Millisecond
 )
 
+// changesGap is the least time between two messages that have only changes of watched keys. It is less than a frame.
+const changesGap = 12 * time.Millisecond
+
 func newPage(tell func(string)) *page {
 	return &page{tell: tell, flush: make(chan struct{}, 1), wanted: map[string]bool{}, changed: true, hurry: true,
 		watches: watches{byID: map[uint64]*watch{}}}
@@ -134,7 +139,7 @@ func (p *page) run() {
 			roles, p.roles = p.roles, nil
 		}
 		p.mu.Unlock()
-		out.Map = p.changes()
+		out.Map = p.changes(picture || out.Answers != nil || out.Events != nil)
 		if picture && !hurry && out.Events == nil {
 			p.say(out)
 			out = batch{}
@@ -147,8 +152,12 @@ func (p *page) run() {
 	}
 }
 
-// changes returns what the next message says of the watched keys, or nil.
-func (p *page) changes() *changes {
+// changes returns what the next message says of the watched keys, or nil. Unless there is a message
+// anyway, changes wait for others until changesGap has passed since the last ones.
+func (p *page) changes(anyway bool) *changes {
+	if !anyway && !p.parted && p.resting.Load() {
+		return nil
+	}
 	var values *kv.Map
 	if p.server != nil && p.watches.needMap() && p.server.HasMap() { // otherwise the room's keys would seem absent
 		values = p.server.Map()
@@ -158,6 +167,12 @@ func (p *page) changes() *changes {
 		time.AfterFunc(partPause, p.poke)
 	}
 	p.parted = part != nil && part.More
+	if part != nil && p.resting.CompareAndSwap(false, true) {
+		time.AfterFunc(changesGap, func() {
+			p.resting.Store(false)
+			p.poke()
+		})
+	}
 	return part
 }
 
