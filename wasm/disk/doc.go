@@ -5,7 +5,7 @@
 //
 // If the page has a private file system, the records of a server are in two files (wal.Files). A
 // browser opens a file for one tab at a time, so the tab that has the files is the server. This
-// needs a Worker, and a page from https or localhost.
+// needs a Worker, and a page from https or localhost. Firefox is an exception: see filesCanCrash.
 //
 // Otherwise the records are in IndexedDB, with consecutive numbers. While the browser has servers,
 // this does not change. They are added, never replaced.

@@ -4,12 +4,20 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"syscall/js"
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
 	"tabraft/wasm/browser"
 )
+
+// filesCanCrash reports whether this is Firefox. If its Worker is terminated during a write, as by a reload, it
+// may close the FileSystemSyncAccessHandle before the write's callback runs, and that crashes the tab's process
+// (seen in ESR 153). A page cannot delay the end of its Worker, so new storage does not use files there.
+func filesCanCrash() bool {
+	return strings.Contains(js.Global().Get("navigator").Get("userAgent").String(), "Firefox/")
+}
 
 // openFolder opens a folder of the private file system. It returns undefined if the page has no
 // such file system, or outside of a Worker, where files cannot be written synchronously.

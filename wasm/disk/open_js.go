@@ -57,7 +57,7 @@ func (d *Disk) chooseKind(name string) error {
 		return err
 	}
 	inFiles := slices.ContainsFunc(servers, func(s Server) bool { return s.Files })
-	if inFiles || len(servers) == 0 {
+	if inFiles || len(servers) == 0 && !filesCanCrash() {
 		d.folder = openFolder(name)
 	}
 	if d.folder.IsUndefined() {

@@ -58,6 +58,7 @@ func TestFirefoxThreeTabs(t *testing.T) {
 	t.Parallel()
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)
+	waitTrue(t, tabs[0], "storage without files", spreadTimeout, `tabraft.state().storage.kind !== "file"`)
 	r.content()
 	takeSteps(t, &r.cluster, tabs)
 	r.quiet()
