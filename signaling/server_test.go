@@ -437,6 +437,7 @@ func TestSlowReceiver(t *testing.T) {
 	for receiver.over() == nil {
 		sender.raw(big)
 	}
+	slow.ws.SetReadDeadline(time.Now().Add(patience))
 	for { // now the slow receiver reads
 		_, b, err := slow.ws.ReadMessage()
 		if err != nil {

@@ -41,7 +41,7 @@ func readCode(t *testing.T) code {
 			}
 			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
 			must.Succeed(t, err)
-			c.files[name] = file
+			c.files[filepath.ToSlash(name)] = file
 		}
 	}
 	for _, file := range c.files {
