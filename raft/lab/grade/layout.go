@@ -187,22 +187,27 @@ func (t *table) matching(pattern *regexp.Regexp) (found []int) {
 	return found
 }
 
+// amount captures a number, which may have separators of thousands.
+const amount = `(\d+(?:[ '’]\d{3}\b)*(?:[.,]\d+)*)`
+
 // The names of columns, in some languages.
 var (
 	gradeName = regexp.MustCompile(`(?i)^(grade|marks?|points|score|punkte|bewertung|calificación|valutazione|voto|` +
 		`avaliação|beoordeling|cijfer|ocena|známka|оценка|评分|成绩|成績|評定|評点)( ?[(\[/].*)?$`)
 	// In a teacher's own list, these may as well be for remarks.
 	moodleGradeName = regexp.MustCompile(`(?i)^(note|nota)$`)
-	mostName        = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|out of$)`)
-	personName      = regexp.MustCompile(`(?i)name|^(student|first|last|given|family)$|nom\b|nombre|apellido|nome|naam|` +
+	mostName        = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|out of$|` +
+		`points (available|possible)$|possible points$)`)
+	personName = regexp.MustCompile(`(?i)name|^(student|first|last|given|family)$|nom\b|nombre|apellido|nome|naam|` +
 		`jméno|имя|фамилия|姓|名`)
 	firstName = regexp.MustCompile(`(?i)^(first|given|fore|vor) ?(names?)?$|^(prénom|nombre|nome|voornaam|имя|名)$`)
 	lastName  = regexp.MustCompile(`(?i)^(last|family|sur|nach|familien) ?(name)?$|` +
 		`^(nom( de famille)?|apellidos?|apellido\(s\)|cognome|achternaam|фамилия|姓)$`)
 	loginName = regexp.MustCompile(`(?i)user|login|benutzer|account|mail|github|\b(net|s|uni)?id\b|identi|number|` +
 		`matr|kerb|repo`)
-	teamName      = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
-	someoneElse   = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor`)
+	teamName    = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
+	someoneElse = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
+		`^(assignment|course) (name|id|url)$`)
 	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
 	canvasID      = regexp.MustCompile(`(?i)^id$`)
 	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
@@ -211,10 +216,10 @@ var (
 	// mostLabel is a cell in the row that has the points that each column allows, as in Canvas.
 	mostLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
 	// ofBlackboard finds those points in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
-	ofBlackboard = regexp.MustCompile(`\[[^][]*?(\d+(?:[.,]\d+)?)[^][]*\] ?\|\d+$`)
+	ofBlackboard = regexp.MustCompile(`\[[^][]*?` + amount + `[^][]*\] ?\|\d+$`)
 	// ofOwnList finds them in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
-	ofOwnList = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)(\d+(?:[.,]\d+)?)|` +
-		`[(\[](\d+(?:[.,]\d+)?) ?(?:points|pts|punkte|marks)`)
+	ofOwnList = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + amount + `|` +
+		`[(\[]` + amount + ` ?(?:points|pts|punkte|marks)`)
 	// addition is what follows the title in a column's name.
 	addition = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
 	// participant is Moodle's identifier of a person: Participant 123
@@ -359,15 +364,15 @@ func (t *table) findPeople() {
 func (t *table) findScale(mostRow []string) (float64, error) {
 	title := t.head[t.target]
 	if mostRow != nil && mostRow[t.target] != "" {
-		if most := decimal(mostRow[t.target]); most > 0 {
-			return most, nil
+		if most, err := maximum(mostRow[t.target]); most > 0 || err != nil {
+			return most, err
 		}
 		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, or give its maximum with -max",
 			title, mostRow[t.target])
 	}
 	for _, pattern := range []*regexp.Regexp{ofBlackboard, ofOwnList} {
 		if m := pattern.FindStringSubmatch(title); m != nil {
-			return decimal(cmp.Or(m[1:]...)), nil
+			return maximum(cmp.Or(m[1:]...))
 		}
 	}
 	if strings.HasSuffix(strings.TrimRight(title, ")]"), "%") &&
@@ -383,7 +388,11 @@ func (t *table) findScale(mostRow []string) (float64, error) {
 	var maxima []float64
 	for _, at := range columns {
 		for _, cell := range t.column(at) {
-			if x := decimal(cell); x > 0 && !slices.Contains(maxima, x) {
+			x, err := maximum(cell)
+			if err != nil {
+				return 0, err
+			}
+			if x > 0 && !slices.Contains(maxima, x) {
 				maxima = append(maxima, x)
 			}
 		}
@@ -402,8 +411,25 @@ func (t *table) findScale(mostRow []string) (float64, error) {
 
 const digits = "0123456789"
 
+var (
+	// thousandOrOne matches numbers such as 1,000, whose value depends on the language.
+	thousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
+	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator is certainly one of thousands.
+	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)
+)
+
+// maximum is decimal for the points that a column allows.
+func maximum(text string) (float64, error) {
+	if thousandOrOne.MatchString(text) {
+		return 0, fmt.Errorf("its maximum grade %s may mean %v or %v: give it with -max",
+			text, decimal(text), math.Round(1000*decimal(text)))
+	}
+	return decimal(text), nil
+}
+
 // decimal returns a number with a point or a comma, or 0.
 func decimal(text string) float64 {
+	text = grouped.ReplaceAllString(text, "$1$2$3$4")
 	x, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", "."), 64)
 	if err != nil || math.IsNaN(x) || math.IsInf(x, 0) {
 		return 0

@@ -64,7 +64,11 @@ func FillTable(file []byte, o TableOptions, all []*Marks) (*Filled, error) {
 		m, who := found[i], t.who(row)
 		var perhaps []string
 		for _, m := range doubts[i] {
-			used[m], perhaps = true, append(perhaps, m.Name)
+			name := m.Name
+			if m.ID != "" && slices.ContainsFunc(all, func(other *Marks) bool { return other != m && other.Name == name }) {
+				name += " " + m.ID
+			}
+			used[m], perhaps = true, append(perhaps, name)
 		}
 		switch {
 		case len(perhaps) > 0:

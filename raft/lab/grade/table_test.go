@@ -117,6 +117,9 @@ Max,Moe,
 	name: "teams in a list", marks: "Team A, , 12", says: "missing Max",
 	table: "Name,Team,Grade\nJane,Team A,<12>\nRita,Team A,<12>\nMax,Team B,\n",
 }, {
+	name: "GitHub Classroom", column: "points_awarded", marks: "ann, , 25", says: "missing lab-3 bo",
+	table: "assignment_name,github_username,points_awarded,points_available\nlab-3,ann,<15>,30\nlab-3,bo,,30\n",
+}, {
 	name: "a comma without quotes", marks: "Jane, , 12\nRita, , 1",
 	says:  "doubts Rita (the row has more cells than the header)",
 	table: "Name,Town,Grade,Remark\nJane,Bonn,<12>,\nRita,Paris,,Texas,\n",
@@ -192,6 +195,26 @@ func TestChangedTables(t *testing.T) {
 	}
 }
 
+func TestMaximumWithThousands(t *testing.T) {
+	for _, table := range []string{
+		"Last Name\tFirst Name\tUsername\tLab [Total Pts: % Score] |1\nDoe\tJane\tjd\t\n",
+		"Student\tID\tLab (1)\nPoints Possible\t\t%\nJane Doe\t1\t\n",
+		"Name\tLab (out of %)\nJane Doe\t\n", "Name\tLab\tMax Points\nJane Doe\t\t%\n",
+	} {
+		for text, want := range map[string]float64{ // 0 if it is refused
+			"1,000.00": 1000, "1.000,5": 1000.5, "1\u00a0000": 1000, "1'200.00": 1200, "10.00000": 10, "0.125": 0.125,
+			"1,000": 0, "1.500": 0,
+		} {
+			file := strings.Replace(table, "%", text, 1)
+			got, err := FillTable([]byte(file), TableOptions{Column: "Lab"}, nil)
+			refused := err != nil && strings.Contains(err.Error(), "-max")
+			if refused != (want == 0) || !refused && (err != nil || got.Max != want) {
+				t.Errorf("%q: %+v, %v", file, got, err)
+			}
+		}
+	}
+}
+
 func TestTablesThatCannotBeFilled(t *testing.T) {
 	for table, column := range map[string]string{
 		"": "", "name\nJane\n": "", "a,b\n1,2\n": "", "Lab 1,Lab 2\n1,2\n": "lab", "Name,Note\nJane,\n": "",
@@ -213,6 +236,7 @@ Participant 2,Rita Roe,,100.00
 `
 	for _, test := range []struct{ name, table, marks, says string }{
 		{"two of one name", list, "Jane Doe, 1, 0\nDoe Jane, 2, 0", "Jane Doe (perhaps Jane Doe or Doe Jane)"},
+		{"two of exactly one name", list, "Jane Doe, 1, 0\nJane Doe, 2, 0", "Jane Doe (perhaps Jane Doe 1 or Jane Doe 2)"},
 		{"two rows of one name", list + "Jane Doe,\n", "Jane Doe, , 0",
 			"Jane Doe (perhaps Jane Doe), Jane Doe (perhaps Jane Doe)"},
 		{"another number", worksheet, "Jane Doe, 3, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Jane Doe)"},
