@@ -176,9 +176,10 @@ func skeleton(name string) (map[string]string, error) {
 
 // A module has the files of a student's module, without the lab's packages.
 type module struct {
-	files map[string]string
-	sum   string        // go.sum, if the module needs packages from elsewhere
-	work  *student.Work // nil for the skeleton
+	embedded map[string]string // the files that go:embed lines name
+	files    map[string]string
+	sum      string        // go.sum, if the module needs packages from elsewhere
+	work     *student.Work // nil for the skeleton
 }
 
 // create writes the module that fill returns into an empty folder, together with the lab's
@@ -222,8 +223,10 @@ func (m module) write(dir, name string) error {
 	if m.sum != "" {
 		files["go.sum"] = m.sum
 	}
-	for name, text := range m.files {
-		files[name] = text
+	for _, more := range []map[string]string{m.embedded, m.files} {
+		for name, text := range more {
+			files[name] = text
+		}
 	}
 	return golang.WriteFiles(dir, files)
 }

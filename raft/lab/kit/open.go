@@ -221,7 +221,7 @@ func takeOver(from, name string) (module, error) {
 	if foreignModule(files) {
 		work.Advice = append(work.Advice, "The go command cannot read your go.mod, so go test fails there: save it as UTF-8 without a byte-order mark.")
 	}
-	m := module{files: work.Files, work: work}
+	m := module{files: work.Files, embedded: embeddedBy(work.Files, files, folder), work: work}
 	if len(work.Requires) > 0 {
 		sum, _ := fs.ReadFile(files, "go.sum") // if it is missing, the go command will say so
 		m.sum = string(sum)

@@ -1,0 +1,62 @@
+package kit
+
+import (
+	"io/fs"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+var (
+	embedLine    = regexp.MustCompile(`(?m)^[ \t]*//go:embed[ \t](.*)`)
+	embedPattern = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `|\S+`)
+)
+
+// Embedded returns the files that the go:embed lines of a source in a folder name, by their paths in
+// that folder. It leaves out what it cannot read, which the compiler then reports.
+func Embedded(files fs.FS, folder, source string) map[string]string {
+	found := map[string]string{}
+	inside, err := fs.Sub(files, folder)
+	if err != nil {
+		return found
+	}
+	add := func(name string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() && path.Ext(name) != ".go" {
+			if text, err := fs.ReadFile(inside, name); err == nil {
+				found[name] = string(text)
+			}
+		}
+		return nil
+	}
+	for _, line := range embedLine.FindAllStringSubmatch(source, -1) {
+		for _, pattern := range embedPattern.FindAllString(line[1], -1) {
+			if unquoted, err := strconv.Unquote(pattern); err == nil {
+				pattern = unquoted
+			}
+			if pattern = strings.TrimPrefix(pattern, "all:"); !fs.ValidPath(pattern) {
+				continue
+			}
+			names, _ := fs.Glob(inside, pattern)
+			for _, name := range names {
+				_ = fs.WalkDir(inside, name, add) // add returns no error
+			}
+		}
+	}
+	return found
+}
+
+// embeddedBy returns the files that the sources of a student.Work embed, by their paths in it.
+func embeddedBy(sources map[string]string, checkout fs.FS, folder string) map[string]string {
+	all := map[string]string{}
+	for name, source := range sources {
+		from := path.Dir(name)
+		if from == "." {
+			from = folder
+		}
+		for inside, text := range Embedded(checkout, from, source) {
+			all[path.Join(path.Dir(name), inside)] = text
+		}
+	}
+	return all
+}
