@@ -3,6 +3,7 @@ package grade
 import (
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -76,17 +77,20 @@ var (
 
 // notBuilt records why a submission cannot be built. If it may well build on the student's computer, its grade is left
 // empty.
-func (m *Marks) notBuilt(err error) {
+func (m *Marks) notBuilt(err error, s *staged) {
 	m.Why, m.Tests = err.Error(), nil
-	switch {
+	switch file, name := s.declarer(m.Why); {
 	case missingModule.MatchString(m.Why):
 		m.Why = "it needs a Go module that is not on the grading computer\n" + m.Why
 		m.Decide = "grade again with -download, which lets Go fetch the modules that submissions name"
 	case strings.Contains(m.Why, "no matching files found"):
-		m.Why = "it embeds a file, and only Go files are compiled\n" + m.Why
+		m.Why = "it embeds a file that is missing, hidden or too large\n" + m.Why
 		m.Decide = "put the file's content in place of the go:embed line, and grade again"
 	case systemOnly.MatchString(m.Why):
 		m.Why = "it uses system calls that the sandbox does not have\n" + m.Why
 		m.Decide = "remove those calls from the submission and grade again, or read it and run tabraft lab run"
+	case file != "":
+		m.Why = fmt.Sprintf("it needs %s from %s, which is not compiled\n%s", name, file, m.Why)
+		m.Decide = "if that file counts, put it beside the Raft as a .go file that is for every system, and grade again"
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/student"
 )
 
@@ -67,6 +68,7 @@ type contents struct {
 	attempts   []string // sorted
 	unreadable []unreadable
 	misnamed   []string // other files with a Raft in them
+	hasLink    bool     // a text has a web address
 
 	goFiles                     int
 	goBytes, smallBytes, packed int64
@@ -104,9 +106,11 @@ func (c *contents) newTree(prefix, attempt string) *tree {
 // addPart adds a file, or all files of a folder. all has the parts of the same attempt.
 func (c *contents) addPart(t *tree, p part, all []part) error {
 	if p.receipt {
-		if text, _ := readFile(p.at, maxSmallFile); looksLikeRaft(text) {
+		text, _ := readFile(p.at, maxSmallFile)
+		if looksLikeRaft(text) {
 			c.misnamed = append(c.misnamed, filepath.Base(p.at))
 		}
+		c.hasLink = c.hasLink || hasLink(text)
 		return nil
 	}
 	// The files of a folder keep their paths, and those of Canvas and Blackboard have only their names. If parts could
@@ -200,6 +204,7 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 		c.misnamed = append(c.misnamed, whole)
 	default:
 		t.small[name], c.smallBytes = &fstest.MapFile{Data: text}, c.smallBytes+size+1024
+		c.hasLink = c.hasLink || hasLink(text)
 	}
 	return nil
 }
@@ -380,6 +385,14 @@ func readFile(name string, limit int64) ([]byte, error) {
 	}
 	defer f.Close()
 	return readAll(f, limit)
+}
+
+var webAddress = regexp.MustCompile(`https?://|\bgit@|\bgit(hub|lab)\.`)
+
+// hasLink reports whether a file is a text with a web address. Every PDF has some, for its metadata.
+func hasLink(file []byte) bool {
+	text, _ := input.Text(file)
+	return !strings.HasPrefix(text, "%PDF") && webAddress.MatchString(text)
 }
 
 var declaresMake = regexp.MustCompile(`(?m)^func Make\(`)

@@ -293,7 +293,7 @@ func (j *job) test(ctx context.Context) error {
 		}
 		if !built {
 			if err := j.build(ctx, j.source, program, j.Points.Ours); err != nil {
-				m.notBuilt(err)
+				m.notBuilt(err, j.source)
 				return j.notTheirs(ctx, err)
 			}
 		}

@@ -173,6 +173,16 @@ func receipts(dir string, entries []os.DirEntry) map[string]string {
 // gradescopeMetadata is the file in which Gradescope names the people of each folder.
 const gradescopeMetadata = "submission_metadata.yml"
 
+// A rubyString is a string in Ruby's YAML, which may write one with other letters than ASCII in base64.
+type rubyString string
+
+func (s *rubyString) UnmarshalYAML(n *yaml.Node) error {
+	if n.Tag == "!binary" {
+		n.Tag = "!!binary"
+	}
+	return n.Decode((*string)(s))
+}
+
 // gradescopeSubmissions returns the submissions by folder, if the folder is Gradescope's.
 func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	found := map[string]*Submission{}
@@ -182,9 +192,9 @@ func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	}
 	var all map[string]struct {
 		Submitters []struct {
-			Name  string `yaml:":name"`
-			SID   string `yaml:":sid"`
-			Email string `yaml:":email"`
+			Name  rubyString `yaml:":name"`
+			SID   rubyString `yaml:":sid"`
+			Email rubyString `yaml:":email"`
 		} `yaml:":submitters"`
 	}
 	if err == nil {
@@ -196,7 +206,8 @@ func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	for folder, one := range all {
 		s := newSubmission(gradescope, "", folder, part{name: folder})
 		for _, who := range one.Submitters {
-			s.Team, s.logins = append(s.Team, who.Name), append(s.logins, []string{who.SID, who.Email})
+			s.Team = append(s.Team, string(who.Name))
+			s.logins = append(s.logins, []string{string(who.SID), string(who.Email)})
 		}
 		if s.Name = cmp.Or(strings.Join(s.Team, ", "), folder); len(s.Team) < 2 {
 			s.Team = nil

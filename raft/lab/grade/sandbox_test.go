@@ -57,6 +57,31 @@ func TestBuildingUsesNoNetworkUnlessAsked(t *testing.T) {
 	}
 }
 
+// The submissions differ only in an embedded file, so each must be tested.
+func TestEmbeddedFilesAreCompiled(t *testing.T) {
+	tier.Lab(t)
+	dir := t.TempDir()
+	raft := textbookFiles(t).and("settings.go", `package textbook
+
+import "embed"
+
+//go:embed "my settings"
+var settings embed.FS
+
+func init() {
+	if text, _ := settings.ReadFile("my settings/mode"); string(text) != "on" {
+		panic("off")
+	}
+}
+`).with(t, "package textbook", "package raft")
+	must.Succeed(t, golang.WriteFiles(dir, raft.and("my settings/mode", "on").below("a/src/raft")))
+	must.Succeed(t, golang.WriteFiles(dir, raft.and("my settings/mode", "off").below("b/src/raft")))
+	all := gradeFolder(t, dir, Options{})
+	if a, b := all[0], all[1]; a.Points != 1 || len(a.Unused) > 0 || b.Points != 0 || b.Decide != "" {
+		t.Errorf("%+v, %+v", a, b)
+	}
+}
+
 // The sandbox of the first submission stays in its loop until the second one has its grade.
 func TestEndlessLoopHoldsUpNobody(t *testing.T) {
 	tier.Lab(t)

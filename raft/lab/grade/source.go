@@ -53,6 +53,9 @@ type staged struct {
 	key   string            // a hash of its files
 	files map[string]string // the student's own Go files
 	data  map[string]string // other files that they name, for the working directory
+	// embedded has the files that go:embed lines name, and leftOut the Go code that is not compiled. Both are by their
+	// paths in the submission.
+	embedded, leftOut map[string]string
 }
 
 // A candidate is one of the Rafts of a submission.
@@ -122,9 +125,12 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		if errors.Is(err, errNotCopied) {
 			selection.Decide = "repair the names of its files, and grade again"
 		}
+		if errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) {
+			selection.Decide = "repair that file, and grade again"
+		}
 		return nil, selection
 	}
-	selection.Unused = ch.unused(chosen, copied, all)
+	selection.Unused, copied.leftOut = ch.unused(chosen, copied, all), ch.leftOut(chosen, copied)
 	return copied, selection
 }
 
@@ -215,8 +221,9 @@ func (ch *chooser) nothing() Selection {
 		if u.mayHoldCode || u.why == errLink {
 			s.Decide = "put the files that it stands for in its place, and grade again"
 		}
-	case only("link.html"):
-		s.Why = "only a link was submitted, no files"
+	case only("link.html"), ch.goFiles == 0 && ch.hasLink:
+		s.Why = "a link was submitted, but no code"
+		s.Decide = "if the link counts, put the files that it leads to in its place, and grade again"
 	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.parts[0].receipt:
 		s.Why = "only a text was submitted, no files"
 	case len(ch.names) == 0:
@@ -275,6 +282,9 @@ func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection)
 // backupWords are the words with which people name what is not their final version.
 var backupWords = []string{"old", "bak", "backup", "backups", "copy", "kopie", "orig", "original", "skeleton", "vendor"}
 
+// finalWords cast doubt on those, as in "final copy".
+var finalWords = []string{"final", "new", "newest", "latest", "fix", "fixed", "working", "submit", "submission"}
+
 // pathWords returns the words of a path, in lower case and without "raft" around them.
 func pathWords(name string) (all []string) {
 	for word := range strings.FieldsFuncSeq(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
@@ -283,11 +293,14 @@ func pathWords(name string) (all []string) {
 	return all
 }
 
-// isBackup reports whether a path has a word of backups that is not in common.
+// isBackup reports whether a path has a word of backups and none of final versions, apart from the words in common.
 func isBackup(name string, common []string) bool {
-	return slices.ContainsFunc(pathWords(name), func(word string) bool {
-		return slices.Contains(backupWords, word) && !slices.Contains(common, word)
-	})
+	has := func(words []string) bool {
+		return slices.ContainsFunc(pathWords(name), func(word string) bool {
+			return slices.Contains(words, word) && !slices.Contains(common, word)
+		})
+	}
+	return has(backupWords) && !has(finalWords)
 }
 
 // withoutBackups leaves out the candidates that are named like backups, unless all are.
@@ -322,9 +335,15 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	s := &staged{top: top, at: filepath.Join(top, filepath.FromSlash(c.folder)), data: map[string]string{}}
 	ch.copies[c.name()] = s
 	files := map[string]string{}
+	s.embedded = map[string]string{}
 	for name, file := range c.files {
-		if path.Dir(name) != c.folder || !slices.Contains(c.rivals, path.Base(name)) {
-			files[name] = string(file.Data)
+		if path.Dir(name) == c.folder && slices.Contains(c.rivals, path.Base(name)) {
+			continue
+		}
+		files[name] = string(file.Data)
+		for inside, text := range kit.Embedded(c.small, path.Dir(name), files[name]) {
+			at := path.Join(path.Dir(name), inside)
+			files[at], s.embedded[path.Join(c.prefix, at)] = text, text
 		}
 	}
 	err := golang.WriteFiles(top, files)
@@ -342,7 +361,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 		}
 	}
 	sum := sha256.New()
-	for _, files := range []map[string]string{s.files, s.data} {
+	for _, files := range []map[string]string{s.files, s.data, s.embedded} {
 		for _, name := range slices.Sorted(maps.Keys(files)) {
 			fmt.Fprintf(sum, "%q %q\n", name, files[name])
 		}
@@ -380,6 +399,9 @@ var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|test_tes
 // unused returns what a submission holds besides the chosen Raft. The other Rafts come first.
 func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names []string) {
 	used := map[string]bool{}
+	for name := range s.embedded {
+		used[name] = true
+	}
 	for name := range chosen.files {
 		base := path.Base(name)
 		_, own := s.files[base]

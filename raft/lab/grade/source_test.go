@@ -78,7 +78,18 @@ func TestEverybodyIsFoundOnce(t *testing.T) {
 		{"only a link or a text", files{
 			"two_502_link.html": "<a href=x>", "Lab 3_s3_attempt_2026-03-01-10-00-00.txt": "Name: Three (s3)\n",
 		}, "Three s3: 0, only a text was submitted, no files\n" +
-			"two 502: 0, only a link was submitted, no files without link.html"},
+			"two 502: no grade, a link was submitted, but no code without link.html"},
+		{"links in texts", files{
+			"Ann_1_assignsubmission_onlinetext/onlinetext.html": "<p>https://example.org/ann/raft</p>",
+			"Bo_2_assignsubmission_file/report.pdf":             "%PDF-1.7 http://example.org/metadata",
+			"Lab 3_s3_attempt_2026-03-01-10-00-00.txt":          "Name: Three (s3)\ngit@example.org:s3/raft\n",
+		}, "Ann 1: no grade, a link was submitted, but no code without onlinetext.html\n" +
+			"Bo 2: 0, there is no package with a function Make, which starts a server of Raft without report.pdf\n" +
+			"Three s3: no grade, a link was submitted, but no code"},
+		{"a name in base64", files{
+			"submission_1/raft.go":    r,
+			"submission_metadata.yml": "submission_1:\n  :submitters:\n  - :name: !binary |-\n      Wm/Dqw==\n    :sid: 7\n",
+		}, "Zoë submission_1: ."},
 		{"names that differ only in case", files{"ann.zip": packed, "Ann.tgz": files{"raft.go": r}.tgz(t), "ann.pdf": ""},
 			"Ann: Ann.tgz\nann (2): ann.zip without ann.pdf"},
 	} {
@@ -104,6 +115,8 @@ func TestWhichRaftCounts(t *testing.T) {
 		{files{"old.zip": files{"raft/raft.go": one, "raft copy/raft.go": two}.zip(t)}, "",
 			"old.zip/raft without old.zip/raft copy"},
 		{files{"raft.go": one, "raft_backup.go": two}, "", "raft.go without raft_backup.go"},
+		{files{"raft/raft.go": one, "raft_final_copy/raft.go": two}, "",
+			"no grade, it has 2 versions that could count (found: raft, raft_final_copy)"},
 		{files{"raft.go": one, "same.zip": packed}, "", ". without same.zip"},
 		{files{"raft.go": one, "final/raft.go": two}, "", "no grade, it has 2 versions that could count (found: ., final)"},
 		{files{"raft.go": one, "raft-1.go": two}, "",
@@ -125,7 +138,7 @@ func TestWhichRaftCounts(t *testing.T) {
 			".0, the package does not compile: raft.go:5:1: expected declaration, found '<<'"},
 		{files{"raft.go.txt": one}, "",
 			"no grade, raft.go.txt seems to hold the code, but is neither a Go file nor an archive without raft.go.txt"},
-		{files{"raft.go": one + "// caf\xe9\n"}, "", ".0, raft.go: its letters cannot be read for certain: " +
+		{files{"raft.go": one + "// caf\xe9\n"}, "", ".no grade, raft.go: its letters cannot be read for certain: " +
 			"line 6 is not UTF-8; save the file as UTF-8 in your editor"},
 	} {
 		got, _ := strings.CutSuffix(plan(t, test.submission.below("ann").and("bo/raft.go", one), test.choice), "\nbo: .")

@@ -1,0 +1,33 @@
+package grade
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/must"
+)
+
+func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
+	const log = "package raft\n\nconst (\n\tlimit = 1\n)\n\nfunc (rf *Raft) last() { var local int }\n"
+	for _, test := range []struct{ file, text, error, want string }{
+		{"log_linux.go", log, "undefined: limit", "limit from log_linux.go"},
+		{"log.go", "//go:build unix\n\n" + log, "undefined: limit", "limit from log.go"},
+		{"log.go.txt", log, "rf.last undefined (type *Raft has no field or method last)", "last from log.go.txt"},
+		{"more.zip", files{"log.go": log}.zip(t), "undefined: limit", "limit from more.zip/log.go"},
+		{"log_linux.go", log, "undefined: local", ""},
+		{"log.go", log, "e.last undefined (type Entry has no field or method last)", ""},
+		{"old/log.go", log, "undefined: limit", ""},
+		{"mr/log.go", strings.Replace(log, "raft", "mr", 1), "undefined: limit", ""},
+	} {
+		dir := t.TempDir()
+		must.Succeed(t, golang.WriteFiles(dir, files{"raft.go": smallRaft(1), test.file: test.text}.below("ann")))
+		s, _ := stage(found(t, dir)[0], t.TempDir(), "")
+		var m Marks
+		m.notBuilt(errors.New("./raft.go:5:1: "+test.error), s)
+		if (m.Decide == "") != (test.want == "") || !strings.Contains(m.Why, test.want) {
+			t.Errorf("%s, %s: %q, %q", test.file, test.error, m.Why, m.Decide)
+		}
+	}
+}
