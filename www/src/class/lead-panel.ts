@@ -13,7 +13,8 @@ export class LeadPanel {
     { title: "Asks the lesson's question. The answers appear as bars" });
   #exam = button("", () => this.#lead.exam(),
     { title: "Ten questions about a run of Raft: of the student's own, if there is one" });
-  #answered = h("ol", { class: "answers", "aria-label": "Answers" });
+  /** The bars. They stand above the board, since a laptop has no room for them below the buttons. */
+  readonly answers = h("ol", { class: "panel answers", "aria-label": "Answers", hidden: true });
   #readiness = h("p", { class: "summary", role: "status" });
   #wrong = h("ul", { class: "wrong", "aria-label": "What several people got wrong" });
   #tells: TellsPanel;
@@ -26,7 +27,7 @@ export class LeadPanel {
       h("div", { class: "actions" },
         button("Everybody to this lesson", () => lead.to(Number(this.#lesson.value))), this.#idea, this.#pause,
         this.#exam, button("One Raft of all phones", openRoom, { title: "Opens real tabs: each phone is a server" })),
-      this.#answered, this.#readiness, this.#wrong, this.#tells.element);
+      this.#readiness, this.#wrong, this.#tells.element);
   }
 
   /** Lists the lessons, and chooses that of most people. */
@@ -44,8 +45,8 @@ export class LeadPanel {
     say(this.#pause, paused ? "Go on" : "Pause");
     set(this.#pause, "aria-pressed", String(paused));
     say(this.#idea, room.said("ask") ? "Show the answer" : question ? "Close the question" : "Who has an idea?");
-    this.#answered.hidden = !question;
-    drawOnce(this.#answered, question, () => bars(question));
+    this.answers.hidden = !question;
+    drawOnce(this.answers, question, () => bars(question));
     const title = "Shows such a run on the projector, without its author";
     drawOnce(this.#wrong, mistakes, () => mistakes.map((one) =>
       h("li", {}, button(mistakeWords(one), () => this.showRun(one.rule), { class: "quiet", title }))));

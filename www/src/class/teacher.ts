@@ -49,7 +49,7 @@ document.body.append(
   trouble, notice,
   h("main", {},
     h("div", { class: "side" }, invitation.element, panel.element),
-    h("div", { class: "people" }, results.element, board)),
+    h("div", { class: "people" }, panel.answers, results.element, board)),
   pick);
 
 window.classroom = {
