@@ -14,8 +14,13 @@ func TestTURNSocketNoticesThatItsClientHasGone(t *testing.T) {
 	raw, err := d.places.All()[0].TCPConn.SyscallConn()
 	must.Succeed(t, err)
 	raw.Control(func(fd uintptr) {
-		if on, err := syscall.GetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_KEEPALIVE); err != nil || on == 0 {
+		if on, err := keepAlive(syscall.GetsockoptInt, fd); err != nil || on == 0 {
 			t.Errorf("keep-alive is %d, %v", on, err)
 		}
 	})
+}
+
+// keepAlive is generic because a socket is an int on Unix and a Handle on Windows.
+func keepAlive[Socket ~int | ~uintptr](getsockopt func(Socket, int, int) (int, error), fd uintptr) (int, error) {
+	return getsockopt(Socket(fd), syscall.SOL_SOCKET, syscall.SO_KEEPALIVE)
 }

@@ -118,5 +118,9 @@ func (c compressor) cached(cache string, p *piece) ([]byte, error) {
 	if err = errors.Join(err, partial.Close()); err != nil {
 		return nil, err
 	}
-	return body, os.Rename(partial.Name(), name)
+	err = os.Rename(partial.Name(), name)
+	if _, missing := os.Stat(name); err != nil && missing == nil { // Windows does not replace a file that is being read
+		err = os.Remove(partial.Name())
+	}
+	return body, err
 }
