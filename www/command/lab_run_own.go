@@ -120,7 +120,9 @@ func selectOwn(tests []string, pattern string) ([]string, error) {
 }
 
 // runOwn runs the checkout's own tests.
-func (o *labRunOptions) runOwn(ctx context.Context, own *ownTests, at string, stdout, stderr io.Writer) (*kit.Report, error) {
+func (o *labRunOptions) runOwn(
+	ctx context.Context, own *ownTests, at string, stdout, stderr io.Writer,
+) (*kit.Report, error) {
 	asked := *o
 	o.Cases, o.Run = own.cases, ""
 	o.Once = func(ctx context.Context, test suite.Case, seed uint64) (kit.Result, error) {

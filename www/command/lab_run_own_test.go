@@ -32,14 +32,17 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 		!strings.Contains(out, "the lab's own tests") {
 		t.Error(status, out, errs)
 	}
-	if status, _, errs = lab(t, "run", "-run", "Nothing", dir); status != exitFailed || !strings.Contains(errs, "PersistAll1C") {
+	if status, _, errs = lab(t, "run", "-run", "Nothing", dir); status != exitFailed ||
+		!strings.Contains(errs, "PersistAll1C") {
 		t.Error(status, errs)
 	}
 }
 
 func TestRunFindsTestsByTheNamesOfOtherYears(t *testing.T) {
 	tests := []string{"InitialElection2A", "BasicAgree2B", "Mine"}
-	for pattern, want := range map[string]string{"3A": "InitialElection2A", "TestBasicAgree$": "BasicAgree2B", "Mine": "Mine"} {
+	for pattern, want := range map[string]string{
+		"3A": "InitialElection2A", "TestBasicAgree$": "BasicAgree2B", "Mine": "Mine",
+	} {
 		if got, err := selectOwn(tests, pattern); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s: %v, %v", pattern, got, err)
 		}

@@ -1,9 +1,9 @@
-// Package checkout builds and runs the tests that a course's checkout brings along, in virtual time. Their verdict is the
-// course's, whatever year or university it is from. The lab only explains it.
+// Package checkout builds and runs the tests that a course's checkout brings along, in virtual time. Their verdict is
+// the course's, whatever year or university it is from. The lab only explains it.
 //
-// The checkout is never changed. Build compiles a copy of the packages that the tests need, with a Go whose test binaries
-// live in virtual time (golang.ForCourses). Hooks in the copy tell package probe what the servers do. They leave every
-// line where it is, and if they do not compile, the tests run without them.
+// The checkout is never changed. Build compiles a copy of the packages that the tests need, with a Go whose test
+// binaries live in virtual time (golang.ForCourses). Hooks in the copy tell package probe what the servers do. They
+// leave every line where it is, and if they do not compile, the tests run without them.
 //
 //	checkout.go  which packages and tests there are
 //	merge.go     a teacher's clean copy with a student's files
@@ -103,8 +103,8 @@ func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) 
 	return p, nil
 }
 
-// Parts returns the folders whose tests belong to the same lab as the package's: the rsm or the lock below a service, and
-// the controller beside a service with shards.
+// Parts returns the folders whose tests belong to the same lab as the package's: the rsm or the lock below a service,
+// and the controller beside a service with shards.
 func (p *Package) Parts() (folders []string) {
 	below, _ := fs.Glob(p.checkout, path.Join(p.Folder, "*"))
 	for _, folder := range below {

@@ -2,8 +2,10 @@ package checkout_test
 
 import (
 	"errors"
+	"go/version"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -132,7 +134,9 @@ func TestCourseDecidesWhatIsAllowed(t *testing.T) {
 
 func TestVerdictStandsIfTheHooksDoNotFit(t *testing.T) {
 	tier.Lab(t)
-	p, err := open(t, course(t, "log-not-saved").Replace(t, "answer: answer}", "answer: answer}; _ = reqMsg{0, \"\", nil, nil, nil}"), "raft")
+	// A request without the names of its fields does not compile once a hook has added a field.
+	files := course(t, "log-not-saved").Replace(t, "answer: answer}", `answer: answer}; _ = reqMsg{0, "", nil, nil, nil}`)
+	p, err := open(t, files, "raft")
 	must.Succeed(t, err)
 	run, explains := runner(t, p)
 	want(t, run(election), suite.Passed)
@@ -171,7 +175,8 @@ func misbehave() {
 
 func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
 	tier.Nightly(t)
-	files := course(t, "").Replace(t, "\treturn rf\n", "\tgo func() {\n\t\tfor me == 0 && !rf.killed() {\n\t\t}\n\t}()\n\treturn rf\n")
+	files := course(t, "").Replace(t, "\treturn rf\n",
+		"\tgo func() {\n\t\tfor me == 0 && !rf.killed() {\n\t\t}\n\t}()\n\treturn rf\n")
 	r := build(t, files, "raft")(election)
 	if want(t, r, suite.Passed, "in real time", "without waiting"); !r.RealTime {
 		t.Error("the result does not say that it ran in real time")
@@ -185,7 +190,8 @@ func TestFoldersWithoutUsableTestsAreRefused(t *testing.T) {
 	if _, err := open(t, without, "raft"); !errors.Is(err, checkout.ErrNoTests) {
 		t.Errorf("without tests: %v", err)
 	}
-	if _, err := open(t, course(t, "").Replace(t, "\t\"log\"\n", "\t\"log\"\n\t\"os/exec\"\n"), "raft"); !errors.Is(err, checkout.ErrProcesses) {
+	with := course(t, "").Replace(t, "\t\"log\"\n", "\t\"log\"\n\t\"os/exec\"\n")
+	if _, err := open(t, with, "raft"); !errors.Is(err, checkout.ErrProcesses) {
 		t.Errorf("with processes: %v", err)
 	}
 }
@@ -195,7 +201,8 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 	clean, err := open(t, course(t, ""), "raft")
 	must.Succeed(t, err)
 	// The student has disarmed the tester and the network, renamed the module and a file, and left one out.
-	files := course(t, "log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log", "\t\"testing\"\n", "",
+	files := course(t, "log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log",
+		"\t\"testing\"\n", "",
 		"package labrpc", "package labrpc; syntax error", "example.edu/ds", "mine")
 	files["src/raft/renamed.go"] = files["src/raft/persist.go"]
 	files["src/raft/own_test.go"] = "package raft\n\nfunc TestMain(m *testing.M) {}\n"
@@ -210,5 +217,22 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 	files["src/raft/forge.go"] = "package raft\n\nimport _ \"tabraft/raft/lab/checkout/probe\"\n"
 	if _, err := clean.With(os.DirFS(files.Write(t)), "src/raft"); err == nil {
 		t.Error("a submission may import the probe")
+	}
+}
+
+// It is nightly because it compiles the library of each version.
+func TestOtherVersionsOfGoRunACourse(t *testing.T) {
+	tier.Nightly(t)
+	for _, release := range golang.Known {
+		if version.Lang(release) == version.Lang(runtime.Version()) {
+			continue
+		}
+		t.Setenv("GOTOOLCHAIN", release)
+		if _, err := golang.Output(t.Context(), golang.Command(t.Context(), ".", "version")); err != nil {
+			tier.Missing(t, "a network to fetch "+release+": "+err.Error())
+		}
+		run := build(t, course(t, "log-not-saved"), "raft")
+		want(t, run(agreement), suite.Passed)
+		want(t, run(restart), suite.Failed, "Broken:", "Code: ")
 	}
 }

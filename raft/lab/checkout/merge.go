@@ -20,8 +20,8 @@ type submission struct {
 }
 
 // With returns the course's package with a student's work in place of the skeleton. folder is the package's folder in
-// the submission; the student's other packages are found relative to it. The tester's files are always the course's, and
-// so is any other file that the student has neither handed in nor replaced by declarations of the same names.
+// the submission; the student's other packages are found relative to it. The tester's files are always the course's,
+// and so is any other file that the student has neither handed in nor replaced by declarations of the same names.
 func (p *Package) With(files fs.FS, folder string) (*Package, error) {
 	merged := *p
 	merged.submission = &submission{files, folder, p.Folder}

@@ -30,8 +30,8 @@ type Program struct {
 	standsStill atomic.Bool // virtual time has not passed in a run, and will not in the next one
 }
 
-// Run runs a test once. If the code under test keeps virtual time from passing, as a loop does that never waits, the test
-// runs in real time instead, and a warning says so.
+// Run runs a test once. If the code under test keeps virtual time from passing, as a loop does that never waits, the
+// test runs in real time instead, and a warning says so.
 func (p *Program) Run(ctx context.Context, test string, seed uint64) (kit.Result, error) {
 	order := probe.Order{Test: test, Seed: seed, Real: p.Real || p.standsStill.Load()}
 	r, err := p.once(ctx, order)

@@ -76,7 +76,8 @@ func (c *Course) Top(submissions string) string {
 
 // Example returns a points.txt in which each test has one point.
 func (c *Course) Example() string {
-	return fmt.Sprintf(head, "the tests in "+filepath.Base(c.Dir)) + "\nTest" + strings.Join(c.Tests(), " 1\nTest") + " 1\n"
+	lines := "\nTest" + strings.Join(c.Tests(), " 1\nTest") + " 1\n"
+	return fmt.Sprintf(head, "the tests in "+filepath.Base(c.Dir)) + lines
 }
 
 // find returns the test with a name, or with the name that another year gave it.

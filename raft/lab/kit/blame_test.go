@@ -30,3 +30,12 @@ func TestCompare(t *testing.T) {
 		}
 	}
 }
+
+func TestPanicInAnRPCOfTheRaftIsTheRafts(t *testing.T) {
+	for call, want := range map[string]bool{"Raft.AppendEntries": true, "KVServer.Get": false} {
+		f := &suite.Failure{Kind: rules.Panicked, Message: "server 1 panicked in " + call + ": index out of range"}
+		if b := Proven(Result{Result: suite.Result{Failure: f}}); (b != nil && b.Fault == Raft) != want {
+			t.Errorf("%s: %+v", call, b)
+		}
+	}
+}

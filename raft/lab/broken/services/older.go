@@ -85,6 +85,14 @@ func olderVariants() []Service {
 			Patches: patch("common.go", `"ErrWrongGroup"`, `"ErrNotHere"`)},
 		{Name: "configuration-before-each-call", Belief: "What I knew a moment ago may be old.", Of: older,
 			Patches: patch(client, "	for {\n		for _, server", "	for {\n		ck.config = ck.ctrler.Query(-1)\n		for _, server")},
+		{Name: "configuration-after-refusals-only", Belief: "Silence says nothing about the configuration.", Of: older,
+			Patches: []broken.Patch{
+				{File: client, Old: "	for {\n		for _, server",
+					New: "	for {\n		outdated := len(ck.config.Groups) == 0\n		for _, server"},
+				{File: client, Old: "				break\n", New: "				outdated = true\n				break\n"},
+				{File: client, Old: "		ck.config = ck.ctrler.Query(-1)\n",
+					New: "		if outdated {\n			ck.config = ck.ctrler.Query(-1)\n		}\n"},
+			}},
 		{Name: "older-group-snapshots-often", Belief: "A snapshot is cheap.", Of: older, Patches: patch(ofRSM,
 			"rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
 	}

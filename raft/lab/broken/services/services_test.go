@@ -25,7 +25,7 @@ var (
 const variantTests = "^Test(OnePartition(3A)?|Unreliable(3A)?|SnapshotUnreliableRecoverConcurrentPartition3B|ManyClientsUnreliable|" +
 	"LeaderPartition4A|Snapshot4C|OnePartition4B|SnapshotUnreliableRecoverConcurrentPartition4C|" +
 	"JoinBasic5A|DeleteBasic5A|AcquireLockConcurrentUnreliable5C|PartitionRecoveryUnreliableClerks5C|" +
-	"Multi|MissChange|Concurrent1)$"
+	"Multi|MissChange|Concurrent1|Challenge2Unaffected)$"
 
 // sample has the services of the short run: one for each way to be wrong.
 var sample = []string{"leader-reads-at-once", "every-request-counts", "refused-write-is-done", "append-replaces",
@@ -68,6 +68,9 @@ func TestServices(t *testing.T) {
 			f := r.Failure
 			if !slices.Contains(s.Kinds, f.Kind) {
 				t.Errorf("%s, seed %d: %s: %s", s.Name, r.Seed, f.Kind, f.Message)
+			}
+			if s.Name == "deleted-shard-opens-again" && !strings.Contains(f.Trace, "What happened in group ") {
+				t.Errorf("%s, seed %d: the diagram is not that of a group:\n%s", s.Name, r.Seed, f.Trace)
 			}
 			said := "no rule"
 			if f.Finding != nil {

@@ -100,7 +100,9 @@ func Send(end any, method string, args any) *Call {
 	run.net.calls++
 	c := &Call{link: run.cluster.links[end], end: end, event: labrpc.Event{Call: run.net.calls, Method: method}}
 	if to := run.cluster.byName[run.net.leadsTo[end]]; to != nil && c.link.from == nil {
-		run.cluster.asked = to
+		if run.cluster.asked == nil || to != run.cluster.all[0] { // the first of several groups has the configurations
+			run.cluster.asked = to
+		}
 	}
 	run.mu.Unlock()
 	if from := c.link.from; from != nil {

@@ -63,7 +63,7 @@ func writer() (tester, student bool) {
 		if rules.IsTester(frame.File) {
 			return true, false
 		}
-		if rules.IsStudents(frame.Function) && frame.Function != "main.main" {
+		if rules.IsStudents(frame.Function) {
 			return false, true
 		}
 	}

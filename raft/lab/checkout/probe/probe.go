@@ -1,8 +1,8 @@
 // Package probe is linked into the test binary of a course's own tests. It runs one test in virtual time, feeds what
 // the hooks see to the rules, and reports the result. It has no say in the verdict, which comes from package testing.
 //
-// The host writes two lines to the standard input: a seal, and the JSON of an order. The result is the line
-// "SEAL result JSON", on the standard output or, under WASI, in /dev/events as for the lab's own tests. Every package of
+// The host writes two lines to the standard input: a seal, and the JSON of an order. The result is the line "SEAL
+// result JSON", on the standard output or, under WASI, in /dev/events as for the lab's own tests. Every package of
 // the checkout imports this one, so the seal is read before any code under test runs.
 //
 //	probe.go    the order, the end of the test, the result

@@ -167,8 +167,8 @@ func readArguments(args []any) (ends []any, me int, fresh bool) {
 // restarts matches the names of tests in which servers must have saved their state.
 var restarts = regexp.MustCompile(`Persist|Figure8|Churn|Crash|Restart|Snapshot`)
 
-// groupOf returns the group that a server's ends lead to. A group that the tester starts again with empty disks is a new
-// one.
+// groupOf returns the group that a server's ends lead to. A group that the tester starts again with empty disks is a
+// new one.
 func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 	g := c.byName[run.net.leadsTo[ends[me]]]
 	if g != nil && len(g.servers) == len(ends) && !(fresh && g.servers[me].saved) {

@@ -5,8 +5,8 @@ import "context"
 // ForCourses is like ForRafts, for the test binary of a course's own tests. It adds what package checkout/probe needs
 // to run an unchanged `go test` program in virtual time and to learn how it ends:
 //
-//   - runtime.RunBubble, HoldBubble and JoinBubble let the main goroutine join a bubble of testing/synctest while packages
-//     are still being initialized. So package variables, TestMain and subtests all live in virtual time.
+//   - runtime.RunBubble, HoldBubble and JoinBubble let the main goroutine join a bubble of testing/synctest while
+//     packages are still being initialized. So package variables, TestMain and subtests all live in virtual time.
 //   - The seed decides select, the order of timers, small maps and unseeded random numbers, and the tester cannot
 //     change the number of cores.
 //   - runtime.Observe, os.Observe and testing.Observe report fatal panics, output, os.Exit and the test's result. Only
@@ -44,11 +44,14 @@ var courseChanges = []struct{ file, old, new string }{
 	// A WaitGroup in a package variable belongs to no bubble.
 	{"runtime/runtime2.go", "\twaitReasonSynctestWaitGroupWait: true,\n",
 		"\twaitReasonSynctestWaitGroupWait: true,\n\twaitReasonSyncWaitGroupWait: true,\n"},
-	{"runtime/panic.go", "\tpreprintpanics(&p)\n", "\tif onPanic != nil {\n\t\tonPanic(p.arg)\n\t}\n\tpreprintpanics(&p)\n"},
+	{"runtime/panic.go", "\tpreprintpanics(&p)\n",
+		"\tif onPanic != nil {\n\t\tonPanic(p.arg)\n\t}\n\tpreprintpanics(&p)\n"},
 	{"os/proc.go", "func Exit(code int) {\n", "func Exit(code int) {\n\tif onExit != nil {\n\t\tonExit(code)\n\t}\n"},
 	{"os/file.go", "func (f *File) Write(b []byte) (n int, err error) {\n",
-		"func (f *File) Write(b []byte) (n int, err error) {\n\tif onWrite != nil && onWrite(f, b) {\n\t\treturn len(b), nil\n\t}\n"},
-	{"testing/testing.go", "func (c *common) Fail() {\n", "func (c *common) Fail() {\n\tif onFail != nil {\n\t\tonFail()\n\t}\n"},
+		"func (f *File) Write(b []byte) (n int, err error) {\n" +
+			"\tif onWrite != nil && onWrite(f, b) {\n\t\treturn len(b), nil\n\t}\n"},
+	{"testing/testing.go", "func (c *common) Fail() {\n",
+		"func (c *common) Fail() {\n\tif onFail != nil {\n\t\tonFail()\n\t}\n"},
 	{"testing/testing.go", "func (t *T) report() {\n",
 		"func (t *T) report() {\n\tif onEnd != nil {\n\t\tonEnd(t.name, t.Failed(), t.Skipped())\n\t}\n"},
 }

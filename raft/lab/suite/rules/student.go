@@ -68,6 +68,9 @@ func IsStudents(function string) bool {
 			return false
 		}
 	}
+	if function == "main.main" { // of the lab's program, or of go test
+		return false
+	}
 	pkg, _, _ := strings.Cut(function, ".")
 	return !slices.Contains(standard, pkg) && !strings.HasPrefix(pkg, "internal/") && !strings.HasPrefix(pkg, "runtime/")
 }
