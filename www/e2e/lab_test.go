@@ -56,6 +56,20 @@ func TestLabPage(t *testing.T) {
 			`!document.querySelector('[data-state="running"], [data-state="waiting"]')`)
 	})
 
+	t.Run("two results", func(t *testing.T) {
+		s.patch("election.go", "rf.votedFor = rf.me\n\trf.persist()", "rf.votedFor = rf.me")
+		at = tb.waitBuilt(at)
+		tb.eval(`void lab.run("Persist12C", 1)`, nil)
+		const panel = "#test-Persist12C"
+		tb.waitLabTest("Persist12C")
+		waitText(t, tb, panel+" > .actions", "Would the course fail it?", labRunTimeout)
+		waitTrue(t, tb, "the button", labRunTimeout, `[...document.querySelectorAll("`+panel+` > .actions button")]
+			.some((b) => b.textContent.includes("course") && !b.hidden && (b.click(), true))`)
+		waitText(t, tb, panel+" .course", "The course's own steps pass; the lab found this beyond them. No harm",
+			labRunTimeout)
+		wantReadable(t, tb, "lab, two results")
+	})
+
 	for _, c := range []struct{ name, file, old, replacement, test, words string }{
 		{"state not saved", "persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", "_ = rf.snapshot", "Persist12C", "persist"},
 		{"too many heartbeats", "leader.go", "time.Sleep(heartbeatInterval)", "time.Sleep(heartbeatInterval / 50)", "Count2B", "RPCs"},
