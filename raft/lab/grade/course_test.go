@@ -36,9 +36,9 @@ func TestPointsNameTheCoursesTests(t *testing.T) {
 func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
 	tier.Nightly(t)
 	of := func(bug string) sample.Files { return sample.Checkout(t, "../../..", bug) }
-	// This Raft fails in virtual time only, where a sleep is never late.
-	punctual := of("").Replace(t, "rf := &Raft{", "began := time.Now()\n\ttime.Sleep(time.Millisecond)\n"+
-		"\tif time.Since(began) < time.Millisecond+time.Microsecond {\n\t\tpanic(\"too punctual\")\n\t}\n\trf := &Raft{")
+	// This Raft fails in virtual time only, where a short sleep is never late.
+	punctual := of("").Replace(t, "rf := &Raft{", "began := time.Now()\n\ttime.Sleep(time.Millisecond / 2)\n"+
+		"\tif time.Since(began) < time.Millisecond/2+time.Microsecond {\n\t\tpanic(\"too punctual\")\n\t}\n\trf := &Raft{")
 	dir := t.TempDir()
 	for name, files := range map[string]sample.Files{
 		"cheat":     of("log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log"),

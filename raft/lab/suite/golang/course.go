@@ -9,6 +9,8 @@ import "context"
 //     packages are still being initialized. So package variables, TestMain and subtests all live in virtual time.
 //   - The seed decides select, the order of timers, small maps and unseeded random numbers, and the tester cannot
 //     change the number of cores.
+//   - Sleeps and timers end a little late, as on a computer. Otherwise two servers with equal timeouts would stay in
+//     step for ever.
 //   - runtime.Observe, os.Observe and testing.Observe report fatal panics, output, os.Exit and the test's result. Only
 //     the first call of each counts, so the code under test cannot take them over.
 func ForCourses(ctx context.Context, dir, temp string) (*Source, error) {
@@ -35,6 +37,10 @@ func ForCourses(ctx context.Context, dir, temp string) (*Source, error) {
 var courseChanges = []struct{ file, old, new string }{
 	{"runtime/select.go", "cheaprandn(uint32(norder + 1))", "selectRand() % uint32(norder+1)"},
 	{"runtime/time.go", "t.rand = cheaprand()", "t.rand = uint32(splitmix(&orderState))"},
+	{"runtime/time.go", "func timeSleep(ns int64) {\n", "func timeSleep(ns int64) {\n\tns += lateness(ns)\n"},
+	{"runtime/time.go", "c *hchan) *timeTimer {\n", "c *hchan) *timeTimer {\n\twhen = late(when)\n"},
+	{"runtime/time.go", "func resetTimer(t *timeTimer, when, period int64) bool {\n",
+		"func resetTimer(t *timeTimer, when, period int64) bool {\n\twhen = late(when)\n"},
 	{"runtime/rand.go", "func rand() uint64 {\n",
 		"func rand() uint64 {\n\tif getg().bubble != nil {\n\t\treturn splitmix(&randState)\n\t}\n"},
 	{"runtime/debug.go", "func GOMAXPROCS(n int) int {\n",
@@ -96,6 +102,21 @@ func JoinBubble() {
 	unlock(&bubble.mu)
 	getg().bubble = bubble
 	bubble.decActive()
+}
+
+// lateness returns how much longer a wait of a bubble takes: up to half a millisecond, unless it is very short or long.
+func lateness(ns int64) int64 {
+	if getg().bubble == nil || ns < 1e6 || ns > 1e15 {
+		return 0
+	}
+	return int64(splitmix(&orderState) % 500e3)
+}
+
+func late(when int64) int64 {
+	if bubble := getg().bubble; bubble != nil {
+		return when + lateness(when-bubble.now)
+	}
+	return when
 }
 
 func selectRand() uint32 {
