@@ -59,14 +59,16 @@ func benchMachine(t *testing.T, table *table) {
 	delay(0)
 
 	var actions int
-	for tabs[0].eval("auction.state.bids", &actions); actions < machineActions; tabs[0].eval("auction.state.bids", &actions) {
+	count := func() { tabs[0].eval("auction.state.bids", &actions) }
+	for count(); actions < machineActions; count() {
 		callInAll(t, tabs, "dispatch", 128)
 	}
 	late := r.openTab()
 	waitTrue(t, late, "the late tab's server", gatherTimeout, `"tabraft" in window`)
 	late.eval(useAuction, nil)
 	var took float64
-	late.eval(fmt.Sprintf(`new Promise((done) => auction.subscribe(({ bids }) => bids >= %d && done(performance.now())))`, actions), &took)
+	const caughtUp = `new Promise((done) => auction.subscribe(({ bids }) => bids >= %d && done(performance.now())))`
+	late.eval(fmt.Sprintf(caughtUp, actions), &took)
 	table.add(fmt.Sprintf("from opening a new tab to the state of %d actions", actions), millis(took), "2 s")
 }
 
@@ -76,7 +78,8 @@ func callInAll(t *testing.T, tabs []*tab, call string, inFlight int) []float64 {
 	var all sync.WaitGroup
 	for i, tb := range tabs {
 		all.Go(func() {
-			script := fmt.Sprintf("keepCalling(%q, %d, %d, %d)", call, inFlight, begin.UnixMilli(), begin.Add(machineRound).UnixMilli())
+			script := fmt.Sprintf("keepCalling(%q, %d, %d, %d)", call, inFlight,
+				begin.UnixMilli(), begin.Add(machineRound).UnixMilli())
 			if err := tb.evalWithin(benchTimeout, script, &counts[i]); err != nil {
 				t.Error(err)
 			}

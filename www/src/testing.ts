@@ -107,7 +107,9 @@ export async function createRoom({ members: count = 3 }: RoomOptions = {}): Prom
 
 async function until(what: string, done: () => Promise<boolean>): Promise<void> {
   for (const began = now(); !await done(); await new Promise<void>((next) => { setTimeout(next, 5); })) {
-    if (now() - began > patience) throw failure("no-leader", `waited ${patience / 1000} s for ${what}: are most members connected?`);
+    if (now() - began > patience) {
+      throw failure("no-leader", `waited ${patience / 1000} s for ${what}: are most members connected?`);
+    }
   }
 }
 
@@ -165,7 +167,11 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
 }
 
 /** What a server uses of a BroadcastChannel. */
-interface Channel { onmessage: ((event: { data: unknown }) => void) | null; postMessage(data: unknown): void; close(): void }
+interface Channel {
+  onmessage: ((event: { data: unknown }) => void) | null;
+  postMessage(data: unknown): void;
+  close(): void;
+}
 
 /** The BroadcastChannels of a room. */
 class Network {

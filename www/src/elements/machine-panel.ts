@@ -27,7 +27,8 @@ export class MachinePanel extends HTMLElement {
   #steps = h("p", { role: "status", class: "steps" });
   #body = h("tbody");
   #table = h("table", { hidden: true }, h("caption", { class: "offscreen" }, "The result that each tab has computed"),
-    h("thead", {}, h("tr", {}, ...["Tab", "Actions", "Value"].map((text) => h("th", { scope: "col" }, text)))), this.#body);
+    h("thead", {}, h("tr", {}, ...["Tab", "Actions", "Value"].map((text) => h("th", { scope: "col" }, text)))),
+    this.#body);
 
   connectedCallback(): void {
     const labels: Record<Operation, string> = { "+1": "Add 1", "×2": "Double", "=0": "Reset" };
@@ -59,7 +60,8 @@ export class MachinePanel extends HTMLElement {
       set(this.#table, "hidden", false);
       renew(this.#body, ...Object.entries(all).map(([key, result]) => {
         const [value = "", seq = ""] = result.split(" after ");
-        return h("tr", {}, h("th", { scope: "row", translate: "no" }, key.slice(results.length)), h("td", {}, seq), h("td", {}, value));
+        return h("tr", {}, h("th", { scope: "row", translate: "no" }, key.slice(results.length)),
+          h("td", {}, seq), h("td", {}, value));
       }));
     });
     return this.#machine;

@@ -82,7 +82,8 @@ export class Log {
     for (const key of this.values.keys()) {
       const isCompacted = key.startsWith(this.key) && key !== this.key &&
         Number(key.slice(this.key.length)) <= (previous?.at ?? 0);
-      if (isCompacted || key.startsWith(part) && Number(key.slice(part.length)) >= parts.length) writes.push([key, null]);
+      const isSurplus = key.startsWith(part) && Number(key.slice(part.length)) >= parts.length;
+      if (isCompacted || isSurplus) writes.push([key, null]);
     }
     writes.push(...parts.map((text, i): [string, string] => [part + i, text]));
     writes.push([head, JSON.stringify({ at, seq, version, seed, slot, parts: parts.length } satisfies Snapshot)]);

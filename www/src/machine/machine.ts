@@ -61,7 +61,8 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
 
   /** A new server may have another history, so its replica begins with the snapshot. */
   function open(): () => void {
-    const replica = new Replica(name, rules, log, outbox, { write: host.write, announce: () => append("", []), publish, fail });
+    const owner = { write: host.write, announce: () => append("", []), publish, fail };
+    const replica = new Replica(name, rules, log, outbox, owner);
     const unwatch = host.watch(log.prefix, (values) => {
       log.values = values;
       replica.follow();

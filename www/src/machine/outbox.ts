@@ -35,7 +35,8 @@ export class Outbox<S> {
     return new Promise((resolve, reject) => {
       const text = JSON.stringify(frozen("action", action)), bytes = byteLength(text) + 1;
       if (bytes > maxActions + 1) {
-        throw failure("invalid", `the action has ${bytes - 1} bytes as JSON, at most ${maxActions}; nothing was changed`);
+        throw failure("invalid",
+          `the action has ${bytes - 1} bytes as JSON, at most ${maxActions}; nothing was changed`);
       }
       if (this.#bytes + bytes > maxWaiting) {
         throw failure("overloaded", "too many actions are waiting; try again when some have been answered");
@@ -102,7 +103,8 @@ export class Outbox<S> {
       bytes += this.#waiting[count++]!.bytes;
     }
     this.#bytes -= bytes;
-    const sent: Sent<S> = { token: this.#token + (++this.#count).toString(36), actions: this.#waiting.splice(0, count) };
+    const token = this.#token + (++this.#count).toString(36);
+    const sent: Sent<S> = { token, actions: this.#waiting.splice(0, count) };
     this.#sent = sent;
     try {
       sent.at = await this.append(sent.token, sent.actions.map(({ text }) => text));

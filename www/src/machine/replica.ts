@@ -83,7 +83,8 @@ export class Replica<S, A> {
   #abort(error: unknown): void {
     this.close();
     const isOurs = error instanceof Error && "code" in error;
-    this.owner.fail(isOurs ? error : Object.assign(this.#failure("failed", `cannot go on: ${error}`), { cause: error }));
+    if (isOurs) this.owner.fail(error);
+    else this.owner.fail(Object.assign(this.#failure("failed", `cannot go on: ${error}`), { cause: error }));
   }
 
   #advance(snapshot: Snapshot): void {

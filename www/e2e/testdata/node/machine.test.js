@@ -171,7 +171,8 @@ test("without a page of the older version, the newer one applies its last action
   const last = old.dispatch("a");
   old.close();
   await last;
-  const next = member.machine("m", { version: 2, initial: [], reduce: (all, item, { version }) => [...all, item + version] });
+  const reduce = (all, item, { version }) => [...all, item + version];
+  const next = member.machine("m", { version: 2, initial: [], reduce });
   await next.ready;
   assert.deepEqual(await next.dispatch("b"), ["a1", "b2"]);
   assert.match(warned.mock.calls[0].arguments[0], /version 2 applies its last actions/);
