@@ -19,7 +19,8 @@ const maxMembers = 64;
 
 let program: Promise<WebAssembly.Module> | undefined;
 
-export async function createRoom({ members: count = 3 }: RoomOptions = {}): Promise<Room> {
+export async function createRoom(options: RoomOptions = {}): Promise<Room> {
+  const { members: count = 3 } = options && typeof options === "object" ? options : { members: NaN };
   if (!Number.isInteger(count) || count < 1 || count > maxMembers) {
     throw failure("invalid", `write createRoom({ members: 3 }), with 1 to ${maxMembers} members`);
   }

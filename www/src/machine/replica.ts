@@ -12,7 +12,7 @@ import { failure, type Update } from "../store";
 import { frozen } from "./json";
 import type { Log, Position, Snapshot } from "./log";
 import type { Outbox } from "./outbox";
-import { applyEntry, type Outcome } from "./rules";
+import { applyEntry, resultOf, type Outcome } from "./rules";
 
 /** What a replica needs of its page. */
 export interface Owner<S> {
@@ -164,7 +164,7 @@ export class Replica<S, A> {
     }
     this.#plan(`upgrade ${snapshot.at}`, end === snapshot.at ? 0 : takeOverAfter, () => {
       const { at, seq, seed, version } = snapshot, old = JSON.parse(this.log.text(snapshot)) as unknown;
-      let now = { at, seq, state: frozen("the result of migrate", this.rules.migrate(old, version)) };
+      let now = { at, seq, state: this.#migrate(old, version) };
       if (end > at) {
         console.warn(`tabraft: no page with version ${version} of the machine "${this.name}" is open, so version ` +
           `${this.rules.version} applies its last actions`);
@@ -176,6 +176,15 @@ export class Replica<S, A> {
       this.#seed = seed;
       return this.#store(now);
     });
+  }
+
+  #migrate(old: unknown, from: number): S {
+    try {
+      return resultOf("migrate", this.rules.migrate(old, from));
+    } catch (cause) {
+      const why = this.#failure("failed", `cannot migrate its state from version ${from}: ${cause}`);
+      throw Object.assign(why, { cause });
+    }
   }
 
   /** Runs a write after a delay, unless another one is planned first. A page that writes a large snapshot gets

@@ -31,8 +31,7 @@ export function applyEntry<S, A>(
   for (const action of actions) {
     try {
       const next = reduce(state, action as A, { by, seq: seq + 1, version, random: randomOf(seed, seq + 1) });
-      if (next === undefined) throw failure("invalid", "reduce returned undefined: it must return the next state");
-      state = frozen("state", next, state);
+      state = resultOf("reduce", next, state);
       seq++;
       outcomes?.push({ state });
     } catch (error) {
@@ -40,6 +39,16 @@ export function applyEntry<S, A>(
     }
   }
   return { at: at + 1, seq, state };
+}
+
+/** Checks what reduce or migrate has returned, and freezes it. before is the previous state. */
+export function resultOf<S>(call: "reduce" | "migrate", result: S, before?: S): S {
+  if (result === undefined) throw failure("invalid", `${call} returned undefined: it must return the next state`);
+  if (result instanceof Promise) {
+    result.catch(() => {}); // or else every page gets an unhandled rejection, which ends Node
+    throw failure("invalid", `${call} returned a Promise: it must not be async`);
+  }
+  return frozen("state", result, before);
 }
 
 /** How the engines say that an object is frozen. */
@@ -52,7 +61,8 @@ function rejection(thrown: unknown): Error {
     return Object.assign(failure("invalid", `${advice} (${thrown.message})`), { cause: thrown });
   }
   if (thrown instanceof Error && ("code" in thrown || Reflect.set(thrown, "code", "rejected"))) return thrown;
-  return Object.assign(failure("rejected", (thrown as Error | null)?.message ?? String(thrown)), { cause: thrown });
+  const { code = "rejected", message } = (thrown ?? {}) as { code?: string; message?: string };
+  return Object.assign(failure(code, message ?? String(thrown)), { cause: thrown });
 }
 
 /** Returns the random numbers of one action: a Weyl sequence, hashed. Stored logs depend on them. */

@@ -48,6 +48,9 @@ test("bad input gets a clear error and changes nothing", async (t) => {
     forget() {},
     date: () => ({ bids: [new Date(0)] }),
     wait: async (state) => state,
+    async later() { throw new Error("this must not become an unhandled rejection"); },
+    coded() { throw { code: "too-low", message: "bid more" }; },
+    sealed() { throw Object.freeze(new Error("closed")); },
     bid: ({ bids }) => ({ bids: [...bids, -0], winner: undefined }),
   };
   const machine = member.machine("m", { initial: { bids: [] }, reduce: (state, { type }) => rules[type](state) });
@@ -66,11 +69,15 @@ test("bad input gets a clear error and changes nothing", async (t) => {
     [{ type: "mutate" }, "invalid", /must not change the state/],
     [{ type: "forget" }, "invalid", /must return the next state/],
     [{ type: "date" }, "invalid", /state\.bids\[0\] is an instance of Date/],
-    [{ type: "wait" }, "invalid", /Promise/],
+    [{ type: "wait" }, "invalid", /reduce returned a Promise: it must not be async/],
+    [{ type: "later" }, "invalid", /must not be async/],
+    [{ type: "coded" }, "too-low", /^bid more$/],
+    [{ type: "sealed" }, "rejected", /^closed$/],
   ]) await assert.rejects(machine.dispatch(action), { code, message });
   assert.deepEqual(machine.state, { bids: [] });
   assert.deepEqual(await machine.dispatch({ type: "bid", pad: "x".repeat(64_970) }), { bids: [0] });
-  for (const args of [["", counter], [1, counter], ["m"], ["m", { reduce() {} }], ["m", { ...counter, version: "2" }]]) {
+  for (const args of [["", counter], [1, counter], ["m"], ["m", { reduce() {} }],
+    ["m", { ...counter, version: "2" }]]) {
     assert.throws(() => member.machine(...args), { code: "invalid" });
   }
 });
@@ -176,4 +183,27 @@ test("without a page of the older version, the newer one applies its last action
   await next.ready;
   assert.deepEqual(await next.dispatch("b"), ["a1", "b2"]);
   assert.match(warned.mock.calls[0].arguments[0], /version 2 applies its last actions/);
+});
+
+test("a migrate that fails stops its page, and a corrected one gets the state", async (t) => {
+  const [member] = (await roomOf(t, 1)).members;
+  await Promise.all([
+    [() => { throw Object.assign(new Error("no such field"), { code: "mine" }); }, /migrate.*no such field/],
+    [() => {}, /migrate returned undefined/],
+    [() => new Map(), /migrate.*instance of Map/],
+    [async () => { throw new Error("later"); }, /migrate returned a Promise/],
+  ].map(async ([migrate, message], i) => {
+    const name = `m${i}`, old = member.machine(name, counter), outdated = failureOf(old);
+    await old.dispatch(3);
+    const broken = member.machine(name, { ...counter, version: 2, migrate }), failed = failureOf(broken);
+    await assert.rejects(broken.ready, { code: "failed", message });
+    assert.deepEqual([(await failed).code, (await outdated).code], ["failed", "outdated"]);
+    assert.deepEqual(await member.machine(name, { ...counter, version: 2 }).dispatch(1), { n: 4 });
+  }));
+});
+
+test("createRoom refuses a number in place of its options", async () => {
+  for (const options of [5, "5", null, { members: 0 }]) {
+    await assert.rejects(createRoom(options).then((room) => room.close()), { code: "invalid", message: /members: 3/ });
+  }
 });
