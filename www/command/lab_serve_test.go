@@ -160,7 +160,11 @@ func TestLabFolderMixesNoVersions(t *testing.T) {
 		write("lock.go", "package myraft\n")
 		write("raft.go", fmt.Sprint(raft, "// version ", version, "\n"))
 		write("util.go", fmt.Sprint("package myraft\n\n// version ", version, "\n"))
-		if err := os.Remove(lock); err != nil {
+		err := os.Remove(lock)
+		for hang := time.Now().Add(patience); err != nil && time.Now().Before(hang); { // as git does on Windows,
+			err = os.Remove(lock) // which refuses while the file is being read
+		}
+		if err != nil {
 			t.Error(err)
 		}
 	}

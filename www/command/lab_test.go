@@ -148,7 +148,8 @@ func TestLabFromCheckout(t *testing.T) {
 
 func TestLabUsage(t *testing.T) {
 	for line, want := range map[string]string{
-		"": "lab new", "dance": "no command", "run": "takes one folder", "run a b": "takes one folder", "run -year 1999 x": "want 2016 or later", "run -speed 3 x": "not defined", "run nowhere": "no such file",
+		"": "lab new", "dance": "no command", "run": "takes one folder", "run a b": "takes one folder",
+		"run -year 1999 x": "want 2016 or later", "run -speed 3 x": "not defined", "run nowhere": noSuchFile,
 		"serve ../../raft/lab/service/kvsrv1": "is a service",
 	} {
 		if status, _, errs := lab(t, strings.Fields(line)...); status == exitOK || !strings.Contains(errs, want) && !strings.Contains(errs, "Usage") {

@@ -60,7 +60,7 @@ func TestPeerCommandLine(t *testing.T) {
 		{[]string{"-room", link, "-signal", "ws://%"}, 2, "", "-signal should look like"},
 		{[]string{"-room", link, "-data", file}, 1, "", file},
 		{[]string{"-room", link, "-data", theirs}, 1, "", `belongs to a server of the room "` + other.Name + `": give another directory with -data`},
-		{[]string{"-room", "@" + file + "x"}, 2, "", "no such file"},
+		{[]string{"-room", "@" + file + "x"}, 2, "", noSuchFile},
 		{[]string{"-room", "@" + longFile}, 2, "", "too long for an invite link"},
 		{[]string{"-room", "@" + linkFile}, 0, ", room " + room.Name, ""},
 		{[]string{"-room", "@" + powerShell}, 0, ", room " + room.Name, ""},

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -66,3 +67,9 @@ func TestGradescopeGetsTheNamedProgram(t *testing.T) {
 		t.Error(status, errs, err)
 	}
 }
+
+// noSuchFile is this system's text for a file that does not exist.
+var noSuchFile = func() string {
+	_, err := os.Open("missing")
+	return errors.Unwrap(err).Error()
+}()

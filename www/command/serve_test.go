@@ -67,7 +67,7 @@ func TestCommandLine(t *testing.T) {
 		"serve -origin raft.test":      {2, "", "write for example https://you.github.io"},
 		"serve -origin http://a/b":     {2, "", "without a path"},
 		"serve -tls-cert a.pem":        {1, "", "needs both -tls-cert and -tls-key"},
-		"serve -tls-cert a -tls-key b": {1, "", "no such file"},
+		"serve -tls-cert a -tls-key b": {1, "", noSuchFile},
 		"serve -addr localhost":        {1, "", "for example -addr :8081"},
 		"serve -addr :http-alt-not":    {1, "", "cannot listen"},
 		"serve -addr :99999":           {1, "", "cannot listen"},

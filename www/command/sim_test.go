@@ -35,7 +35,7 @@ func TestSimRefusesNonsense(t *testing.T) {
 	for want, args := range map[string][]string{
 		"no flaw":      {"-flaw", "gravity"},
 		"steps":        {"-steps", "-1"},
-		"no such file": {"-replay", "/does/not/exist"},
+		noSuchFile:     {"-replay", "missing"},
 		"unknown kind": {"-replay", bad},
 	} {
 		if status, out, errs := simCommand(t, args...); status != exitFailed || !strings.Contains(errs, want) {
