@@ -65,12 +65,16 @@ func TestOwnTestsRunInVirtualTimeWithTheirOwnLines(t *testing.T) {
 	// These channels and the goroutine are made before any test begins.
 	files["src/raft/debug.go"] = `package raft
 
-import ("log"; "os"; "os/signal")
+import ("log"; "math/rand"; "os"; "os/signal")
 
 var lines = make(chan string)
 
 func init() {
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
+	rand.Seed(1)
+	for range 1 << 21 { // this must cost no virtual time
+		rand.Int()
+	}
 	go func() {
 		for line := range lines {
 			log.Print(line)
@@ -82,7 +86,7 @@ func init() {
 	for _, test := range []string{election, agreement, restart} {
 		r := run(test)
 		if want(t, r, suite.Passed, "Checking", "  good\n"); r.Beyond != nil || r.RealTime || r.Peers != 3 ||
-			strings.Contains(r.Lines, "debugging") || test == agreement && r.Seconds < 50 {
+			strings.Contains(r.Lines, "debugging") || (r.Seconds > 15) != (test == agreement) {
 			t.Errorf("%+v", r)
 		}
 	}

@@ -52,6 +52,10 @@ var courseChanges = []struct{ file, old, new string }{
 		"\twaitReasonSynctestWaitGroupWait: true,\n\twaitReasonSyncWaitGroupWait: true,\n"},
 	{"runtime/panic.go", "\tpreprintpanics(&p)\n",
 		"\tif onPanic != nil {\n\t\tonPanic(p.arg)\n\t}\n\tpreprintpanics(&p)\n"},
+	// Time passes for a loop that takes a lock again and again. A test that draws megabytes of random text is no such
+	// loop.
+	{"math/rand/rand.go", "Int63() (n int64) {\n\tr.lk.Lock()\n",
+		"Int63() (n int64) {\n\tif !r.lk.TryLock() {\n\t\tr.lk.Lock()\n\t}\n"},
 	{"os/proc.go", "func Exit(code int) {\n", "func Exit(code int) {\n\tif onExit != nil {\n\t\tonExit(code)\n\t}\n"},
 	{"os/file.go", "func (f *File) Write(b []byte) (n int, err error) {\n",
 		"func (f *File) Write(b []byte) (n int, err error) {\n" +
