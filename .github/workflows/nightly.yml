@@ -26,7 +26,7 @@ jobs:
           - { name: simulator, command: make sim FIRST=$((GITHUB_RUN_NUMBER * 10000)) SEEDS=10000 }
           - { name: mutants of the core, command: make mutate }
     env:
-      TABRAFT_STRICT: "1"
+      TABRAFT_TEST_STRICT: "1"
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make patch
       - uses: actions/checkout@v5

@@ -32,7 +32,7 @@ jobs:
           - { target: test-lab, go: "1.27" }
           - { target: test-browser, go: "1.27" }
     env:
-      TABRAFT_STRICT: "1"
+      TABRAFT_TEST_STRICT: "1"
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates curl git make patch
       - uses: actions/checkout@v5

@@ -66,11 +66,11 @@ func require(t testing.TB, name string) {
 	}
 }
 
-// Missing skips a test because this computer lacks something that it needs, such as a browser. If TABRAFT_STRICT is
-// set, as in CI, the test fails instead.
+// Missing skips a test because this computer lacks something that it needs, such as a browser. If TABRAFT_TEST_STRICT
+// is set, as in CI, the test fails instead.
 func Missing(t testing.TB, what string) {
 	t.Helper()
-	if os.Getenv("TABRAFT_STRICT") != "" {
+	if os.Getenv("TABRAFT_TEST_STRICT") != "" {
 		t.Fatalf("this test needs %s", what)
 	}
 	t.Skipf("this test needs %s", what)

@@ -123,13 +123,13 @@ func TestChromeIsFoundOnLinuxAndMacOS(t *testing.T) {
 
 func TestMissingProgramIsAnErrorOnlyInCI(t *testing.T) {
 	for strict, failed := range map[string]int{"": 0, "1": 1} {
-		t.Setenv("TABRAFT_STRICT", strict)
+		t.Setenv("TABRAFT_TEST_STRICT", strict)
 		t.Setenv("TABRAFT_CHROMIUM", "")
 		t.Setenv("PATH", t.TempDir())
 		r := &testRun{shell: &shell{out: io.Discard}}
 		must.Succeed(t, testJS(r))
 		if len(r.failed) != failed || r.skipped != 1-failed {
-			t.Errorf("TABRAFT_STRICT=%s: failed %q, %d skipped", strict, r.failed, r.skipped)
+			t.Errorf("TABRAFT_TEST_STRICT=%s: failed %q, %d skipped", strict, r.failed, r.skipped)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func lintGo(sh *shell) error {
 
 func lintPages(sh *shell) error {
 	if !has("npm") {
-		if os.Getenv("TABRAFT_STRICT") != "" {
+		if os.Getenv("TABRAFT_TEST_STRICT") != "" {
 			return errors.New("linting the pages needs npm")
 		}
 		sh.say("skip\tthe pages' linters: they need Node (https://nodejs.org)")

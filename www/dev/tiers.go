@@ -48,9 +48,9 @@ func inBrowser(tiers ...string) func(test) bool {
 	return func(t test) bool { return t.module == browserModule && slices.Contains(tiers, t.tier) }
 }
 
-// missing skips a part that needs a program which is not installed. With TABRAFT_STRICT, as in CI, the part fails.
+// missing skips a part that needs a program which is not installed. With TABRAFT_TEST_STRICT, as in CI, it fails.
 func (r *testRun) missing(part, advice string) error {
-	if os.Getenv("TABRAFT_STRICT") != "" {
+	if os.Getenv("TABRAFT_TEST_STRICT") != "" {
 		r.failed = append(r.failed, part+": "+advice)
 		return nil
 	}
