@@ -260,7 +260,8 @@ func TestRefusedAnswers(t *testing.T) {
 	if _, err := q.result(0, node.Result{Index: 5, Value: refused}); err == nil || *err != full {
 		t.Errorf("%+v", err)
 	}
-	if _, err := q.result(0, node.Result{Index: 5, Value: []byte{99}}); err == nil || err.Code != CodeRefused || err.Message == "" {
+	if _, err := q.result(0, node.Result{Index: 5, Value: []byte{99}}); err == nil ||
+		err.Code != CodeRefused || err.Message == "" {
 		t.Errorf("%+v", err)
 	}
 }

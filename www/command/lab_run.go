@@ -26,8 +26,8 @@ import (
 	"tabraft/raft/lab/suite/rules"
 )
 
-const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, these are the
-checkout's own tests, such as those in ~/6.5840/src/kvraft1; the lab explains their failures, and reports apart
+const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, these are
+the checkout's own tests, such as those in ~/6.5840/src/kvraft1; the lab explains their failures, and reports apart
 from them what else it finds. A folder of tabraft lab new, myraft.txtar or a link in quotes gets the lab's own
 tests. A folder can also be a .zip or .tar.gz. Ctrl-C ends the run and shows what is done.`
 
@@ -51,8 +51,10 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		o.Year, err = course.ParseYear(text)
 		return err
 	})
-	flags.BoolVar(&o.builtin, "builtin", false, "run the lab's own tests, not the checkout's; -year and -textbook imply it")
-	flags.BoolVar(&o.strict, "strict", false, "also exit with status 1 if the lab finds something beyond the course's tests")
+	flags.BoolVar(&o.builtin, "builtin", false,
+		"run the lab's own tests, not the checkout's; -year and -textbook imply it")
+	flags.BoolVar(&o.strict, "strict", false,
+		"also exit with status 1 if the lab finds something beyond the course's tests")
 	flags.BoolVar(&o.onTextbook, "textbook", false, "put tabraft's textbook Raft below a service, in place of yours")
 	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
 	dir := ""

@@ -97,7 +97,8 @@ func TestClassHasTwoTests(t *testing.T) {
 	waitText(t, projector, "main", "0 of 1 have handed in", spreadTimeout)
 	waitText(t, projector, ".clock", ":", spreadTimeout)
 	waitText(t, student, ".clock", "left", loadTimeout)
-	student.eval(`document.querySelector(".choices button").click(), document.querySelector(".steps li:last-child button").click(),
+	student.eval(`document.querySelector(".choices button").click(),
+		document.querySelector(".steps li:last-child button").click(),
 		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)
 	waitText(t, projector, "main", "1 of 1 have handed in", spreadTimeout)
 	projector.front()

@@ -32,7 +32,8 @@ func TestExamples(t *testing.T) {
 	}
 	second.eval(quickStroke, nil)
 	for _, tb := range []*tab{first, second} {
-		waitTrue(t, tb, "the whole stroke", spreadTimeout, `document.querySelector("polyline:nth-child(3)")?.points.length === 22`)
+		waitTrue(t, tb, "the whole stroke", spreadTimeout,
+			`document.querySelector("polyline:nth-child(3)")?.points.length === 22`)
 	}
 	second.click("button")
 	waitFor(t, "an empty board", spreadTimeout, func() error { return countOf(first, "polyline", 0) })

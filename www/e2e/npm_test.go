@@ -137,7 +137,8 @@ func TestPackageInVite(t *testing.T) {
 	tabs[2].eval("add(2)", nil)
 	waitText(t, tabs[2], "main", "other::2", spreadTimeout)
 	var said string
-	if tabs[2].eval(`[...drawn].filter((text) => text.startsWith("other")).join(" ")`, &said); said != "other::0 other::2" {
+	tabs[2].eval(`[...drawn].filter((text) => text.startsWith("other")).join(" ")`, &said)
+	if said != "other::0 other::2" {
 		t.Errorf("after their arguments changed, the hooks showed %s", said)
 	}
 

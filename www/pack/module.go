@@ -77,7 +77,8 @@ func (a *assets) testingModule(src string) ([]*piece, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := api.BuildOptions{Format: api.FormatESModule, Platform: api.PlatformNode, Define: map[string]string{"RUNTIME": string(runtime)}}
+	options := api.BuildOptions{Format: api.FormatESModule, Platform: api.PlatformNode,
+		Define: map[string]string{"RUNTIME": string(runtime)}}
 	if err := a.bundle(src, []string{source}, options); err != nil {
 		return nil, err
 	}

@@ -126,7 +126,8 @@ test("a large map comes in parts, and is told when it is complete", async () => 
   client.watch("", (entries) => seen.push(entries));
   const entries = client.entries();
   await Promise.resolve();
-  hear({ map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true }, answers: [{ id: 2, result: { a: "1" }, more: true }] });
+  hear({ map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true },
+    answers: [{ id: 2, result: { a: "1" }, more: true }] });
   hear({ map: { of: [{ id: 1, all: true, values: { b: "2" } }], more: true } });
   assert.deepEqual(seen, []);
   hear({ map: { of: [{ id: 1, all: true, values: { c: "3" } }] }, answers: [{ id: 2, result: { b: "2", c: "3" } }] });

@@ -249,7 +249,9 @@ export class Client implements Tabraft {
     return this.#watches.add(text(prefix), (values, changed) => fn(sorted(changes ? changed : values) as never));
   }
 
-  machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> { return machine(this.#host, name, definition); }
+  machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> {
+    return machine(this.#host, name, definition);
+  }
 
   /** Reports whether the watches show all that the server has sent. */
   isSettled(): boolean { return this.#watches.isSettled; }

@@ -59,7 +59,8 @@ export function newWorker(script: string): Worker {
   try {
     return new Worker(policy.createScriptURL(script));
   } catch (cause) {
-    const advice = "The page's Content-Security-Policy must allow worker-src blob: and, if it lists trusted-types, tabraft.";
+    const advice =
+      "The page's Content-Security-Policy must allow worker-src blob: and, if it lists trusted-types, tabraft.";
     throw Object.assign(new Error(`The browser did not start its Worker. ${advice} (${cause})`), { code: "failed" });
   }
 }

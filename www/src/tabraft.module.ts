@@ -23,7 +23,8 @@ function programHere(): string {
 
 export async function join(options: Options = {}): Promise<Tabraft> {
   if (typeof document === "undefined" || typeof Worker === "undefined") throw failure("failed", needsPage);
-  const { room, key = "", signal = SIGNAL && new URL(SIGNAL, import.meta.url).href, storage = "tabraft", program } = options;
+  const { room, key = "", signal = SIGNAL && new URL(SIGNAL, import.meta.url).href } = options;
+  const { storage = "tabraft", program } = options;
   const fragment = room === undefined ? "" : `room=${room}&key=${key}`;
   return share({ fragment, storage }, async () => {
     const loading = loadProgram(program?.toString() ?? programHere());

@@ -20,7 +20,7 @@ import (
 var (
 	updateFlag  = flag.Bool("update", false, "let TestAll write table.md")
 	bugFlag     = flag.String("bug", "", "run these only, a pattern, and print what the reports say")
-	inFlag      = flag.String("in", "", "with -bug or TestCorrect, in these tests of the lab instead, a pattern as for its -run")
+	inFlag      = flag.String("in", "", "with -bug or TestCorrect, a pattern for the lab's tests to run instead")
 	seedsFlag   = flag.Int("seeds", 0, "with how many seeds, instead of as many as the bug needs")
 	correctFlag = flag.Int("correct", 5, "with how many seeds TestCorrect runs the correct Rafts of variants.go")
 )

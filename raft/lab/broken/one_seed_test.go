@@ -79,7 +79,8 @@ func (b Bug) checkCause(t *testing.T, results []kit.Result) {
 			continue
 		}
 		if named := r.Failure.Finding.Rule; named != b.Rule && !slices.Contains(b.Also, named) && !slices.Contains(effects, named) {
-			t.Errorf("%s breaks the rule %q; %s with seed %d names another one:\n%s", b.Name, b.Rule, r.Test, r.Seed, r.Failure.Finding.Report(false))
+			t.Errorf("%s breaks the rule %q; %s with seed %d names another one:\n%s",
+				b.Name, b.Rule, r.Test, r.Seed, r.Failure.Finding.Report(false))
 		}
 	}
 }

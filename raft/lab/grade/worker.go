@@ -91,8 +91,8 @@ func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (kit.Result, e
 	})
 }
 
-// confirm repeats a failed run of a course's test in real time, until the test has failed there once. If it passes there,
-// that result counts, so virtual time alone costs no points. A violation of safety needs no confirmation.
+// confirm repeats a failed run of a course's test in real time, until the test has failed there once. If it passes
+// there, that result counts, so virtual time alone costs no points. A violation of safety needs no confirmation.
 func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r kit.Result, err error) (kit.Result, error) {
 	silent := (*silentError)(nil)
 	overlong := errors.As(err, &silent) && silent.overlong

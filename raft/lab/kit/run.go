@@ -95,7 +95,8 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	if o.Count < 1 || o.Parallel < 1 {
 		return nil, fmt.Errorf("%d runs by %d programs are too few", o.Count, o.Parallel)
 	}
-	report := &Report{Tests: BuiltinTests, Seed: o.Seed, Real: o.Real, Year: o.Year, Of: (len(cases) + len(missing)) * o.Count,
+	report := &Report{Tests: BuiltinTests, Seed: o.Seed, Real: o.Real, Year: o.Year,
+		Of:      (len(cases) + len(missing)) * o.Count,
 		Results: o.skipped(missing), cases: cases, missing: missing}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

@@ -297,7 +297,8 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
 		// A handler takes the lock first. So check it before goroutines that may only wait for
 		// another goroutine that waits for the lock.
-		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handles() && g.onChannel() }, "waits for somebody at the other end of a channel"},
+		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handles() && g.onChannel() },
+			"waits for somebody at the other end of a channel"},
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" }, "waits for other goroutines"},
 	} {
 		for _, g := range s {

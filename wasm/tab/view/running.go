@@ -122,7 +122,8 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	case refused != nil:
 		return Signaling, "The signaling server refuses this server, which keeps asking: " + refused.Error()
 	case signals == mesh.SignalingOffline:
-		return Signaling, "The signaling server cannot be reached, so this server cannot find the others. It keeps trying. Check that the signaling server runs (make run). For an MQTT broker, check its address."
+		return Signaling, "The signaling server cannot be reached, so this server cannot find the others. " +
+			"It keeps trying. Check that the signaling server runs (make run). For an MQTT broker, check its address."
 	case signals == mesh.SignalingConnecting:
 		return Joining, "Connecting to the signaling server, to find the other servers."
 	case n.near == 0 && signals == mesh.SignalingNone:

@@ -30,7 +30,8 @@ export function classMenu(room: Classroom, tell: (words: string) => void): { men
       tell("Saved. The file opens the class on any computer. It has the private key of the class, so give it to "
         + "nobody.");
     } else if (what === "open") pick.click();
-    else if (what === "marks") download(`${name}.csv`, `\ufeff${marksTable(room.people, testsOf(room.kept))}`, "text/csv");
+    else if (what === "marks") download(`${name}.csv`,
+      `\ufeff${marksTable(room.people, testsOf(room.kept))}`, "text/csv");
     else if (what === "new") goTo(room);
     else if (what === "forget" && confirm(forgetWords)) {
       room.end();

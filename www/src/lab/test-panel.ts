@@ -143,7 +143,8 @@ export class TestPanel extends HTMLElement {
     this.#blame.hidden = !shown?.kind || !isOpen("everything") || finding?.certain || shown.blame !== undefined ||
       searching || this.#runs.earlier || this.#gap !== undefined && this.#model.gaps.isOpen(this.#gap);
     if (this.#judging) say(this.#note, "The course's own steps run to their end…");
-    else if (searching && shown?.kind) say(this.#note, "The test runs on a Raft that is known to be right, and then again on yours…");
+    else if (searching && shown?.kind) say(this.#note,
+      "The test runs on a Raft that is known to be right, and then again on yours…");
     else if (searching) say(this.#note, passed ? "The test runs once more, with the same seed, to record what happens…" : "Looking for the line that broke the rule…");
     else if (finding && !shown?.story) say(this.#note, "Run the test again to see what happened.");
     else say(this.#note, "");
