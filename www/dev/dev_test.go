@@ -133,3 +133,18 @@ func TestMissingProgramIsAnErrorOnlyInCI(t *testing.T) {
 		}
 	}
 }
+
+func TestMistakesOnTheCommandLineAreNamed(t *testing.T) {
+	t.Chdir("../..")
+	for args, want := range map[string]string{
+		"tset": "targets:", "test RUNN=x": "no setting RUNN", "test PKG=./raft/kvv": "is no folder",
+		"test SEED=x": "not a number", "test RUN=^TestThreeTabs$": "the browser tier has one",
+	} {
+		for _, name := range settings {
+			t.Setenv(name, "")
+		}
+		if err := dev(t.Context(), strings.Fields(args)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", args, err, want)
+		}
+	}
+}

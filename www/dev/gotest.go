@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"slices"
@@ -40,13 +41,16 @@ func tier(name string, tests func(*testRun) error) func(*shell) error {
 		if err != nil {
 			return err
 		}
-		r := &testRun{shell: sh, all: all, pattern: os.Getenv("RUN"), folder: os.Getenv("PKG"),
+		r := &testRun{shell: sh, all: all, pattern: os.Getenv("RUN"), folder: filepath.ToSlash(os.Getenv("PKG")),
 			seed: setting("SEED", "1"), verbose: os.Getenv("VERBOSE") != ""}
 		if _, err := strconv.ParseUint(r.seed, 10, 64); err != nil {
 			return fmt.Errorf("SEED=%s is not a number", r.seed)
 		}
 		if _, err := regexp.Compile(r.pattern); err != nil {
 			return fmt.Errorf("RUN is a regular expression: %w", err)
+		}
+		if r.folder != "" && !exists(path.Clean(strings.TrimSuffix(r.folder, "..."))) {
+			return fmt.Errorf("PKG=%s is no folder: name one, such as ./raft/lab/... or ./raft/kv", r.folder)
 		}
 		if err := cmp.Or(tests(r), sh.ctx.Err()); err != nil {
 			return err

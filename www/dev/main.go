@@ -67,6 +67,9 @@ var targets = map[string]func(*shell) error{
 	"screenshot":    tier("screenshot", screenshot),
 }
 
+var settings = strings.Fields(
+	"ADDR DIR GOARCH GOOS MINUTES MODULE PACK PKG PLATFORMS RAFT RUN SEED SIGNAL TAG UPDATE VERBOSE")
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
@@ -84,10 +87,13 @@ var errReported = errors.New("failed")
 func dev(ctx context.Context, args []string) error {
 	var names []string
 	for _, arg := range args {
-		if name, value, ok := strings.Cut(arg, "="); ok {
-			os.Setenv(name, value)
-		} else {
+		switch name, value, ok := strings.Cut(arg, "="); {
+		case !ok:
 			names = append(names, arg)
+		case slices.Contains(settings, name) || strings.HasPrefix(name, "TABRAFT_"):
+			os.Setenv(name, value)
+		default:
+			return fmt.Errorf("there is no setting %s; the settings are %s", name, strings.Join(settings, " "))
 		}
 	}
 	if len(names) != 1 || targets[names[0]] == nil {

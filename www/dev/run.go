@@ -55,7 +55,11 @@ func (sh *shell) buildLive(folder string, programs ...string) error {
 	if os.Getenv("TABRAFT_BUS") != "" {
 		tags += ",bus"
 	}
-	sh.say("building the server (about a minute the first time)")
+	if exists(folder) {
+		sh.say("building the server")
+	} else {
+		sh.say("building the server (up to a minute the first time)")
+	}
 	return together(func() error { return sh.build(tabProgram) }, func() error {
 		return sh.run("go", append([]string{"build", "-tags", tags, "-ldflags=-s -w", "-o", folder}, programs...)...)
 	})
