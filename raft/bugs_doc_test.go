@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // shippedBugs lists mistakes that other implementations of Raft shipped. tests are the tests that

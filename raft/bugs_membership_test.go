@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // bugs_membership_test.go: mistakes in changes of members that real implementations shipped. Some

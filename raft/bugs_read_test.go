@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // bugs_read_test.go: mistakes in reads without log entries that real implementations shipped.

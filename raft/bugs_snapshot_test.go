@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // bugs_snapshot_test.go: mistakes in snapshots and compaction that real implementations shipped.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // bugs_transfer_test.go: mistakes in leadership transfer that real implementations shipped.

@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestFollowerThatNeedsEvictedEntriesWaitsForASnapshot(t *testing.T) {

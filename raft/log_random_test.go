@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // After random calls of append, cut, compact and reset, the log has the same entries as a simple

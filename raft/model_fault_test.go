@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // model_fault_test.go: does the model find mistakes? Here the servers make a mistake, and the

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // model_state_test.go: copies of cores, without the differences that have no effect. Only this file

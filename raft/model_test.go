@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // model_test.go: an exhaustive small model. It explores, breadth first, every state that three real

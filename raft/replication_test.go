@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // Empty entries count in the size of a message, too.

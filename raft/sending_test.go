@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // sending_test.go: a leader that sends a snapshot (section 7), and the follower's answers.

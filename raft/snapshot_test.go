@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // behind returns the leader of three servers, which has compacted entries that server 3 needs. A

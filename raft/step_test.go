@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // For any input in any order, a core does not panic, keeps its invariants and limits, and does not

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 var clusterSeeds = flag.Uint64("cluster.seeds", 5, "how many worlds TestClusterAmongFaults runs")

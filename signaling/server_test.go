@@ -19,7 +19,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 const (

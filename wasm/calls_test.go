@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )

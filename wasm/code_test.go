@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // code_test.go: reads what Go's declarations and comments say of calls, events, types and problems.

@@ -13,8 +13,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"

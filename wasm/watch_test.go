@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // watchedMap is a map whose changes go to watches, as in a server.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 var write = flag.Bool("write", false, "write what is older than the comments in Go")

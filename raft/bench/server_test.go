@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"tabraft/raft/bench/load/replica"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestProcessesEndWithTheSameState(t *testing.T) {

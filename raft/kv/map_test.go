@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // world applies commands to a map like a log, with rising indexes.

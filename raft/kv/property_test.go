@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // client is a client in the property test. sent has all its commands. answers has the model's

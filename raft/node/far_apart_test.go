@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // distant is a network on which a round trip takes a time, more or less by a quarter. It loses packets. Their

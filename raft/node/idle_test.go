@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // lossy is a Transport that loses one frame in ten while loses is set.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // placed is the transport of a server in one of two places.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 const (

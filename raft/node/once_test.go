@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/raft/wire"
 )
 

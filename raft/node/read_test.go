@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // seen reports whether a read on s sees a command that was answered before.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // disk is a RecoveryStorage in memory that can lose what it has stored.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // smallLogs makes servers take snapshots often, and keep no entries behind them.

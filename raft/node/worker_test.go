@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {

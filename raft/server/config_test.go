@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func TestTimeouts(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
+	"tabraft/raft/util/must"
 )
 
 // text is a state machine that keeps the last command.

@@ -13,10 +13,10 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/must"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // store is a node.Streamer that counts how often it has applied each command. A result is its command twice.

@@ -3,7 +3,7 @@ package stage
 import (
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // BenchmarkPlay plays ten seconds of five servers, with all events for the page.

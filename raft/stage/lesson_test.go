@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // try opens a lesson and runs steps. "back" goes back to the start. It ignores steps that return

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
 	"tabraft/raft/testdata"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // stories returns the names of all files in raft/testdata.

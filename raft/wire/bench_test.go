@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestDecodeMakesTwoSlices(t *testing.T) {

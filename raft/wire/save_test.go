@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestGoldenSaves(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestFramesOfSessionsAndExternalSnapshots(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 )
 

@@ -7,7 +7,7 @@ import (
 	"syscall/js"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // browser replaces the global WebSocket class for one test. The instances do nothing by themselves:

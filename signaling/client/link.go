@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 	"tabraft/signaling"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 )
 

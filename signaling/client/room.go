@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // MaxNameLength bounds a room's name, in characters, all of them ASCII.

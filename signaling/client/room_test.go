@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // golden is the room of the golden values below. They were computed from the package comment, with

@@ -12,7 +12,7 @@ import (
 	"github.com/pion/stun"
 	"github.com/pion/turn/v2"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 )
 

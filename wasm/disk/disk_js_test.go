@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
 )
 
 var (

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/input"
 	"tabraft/raft/lab/room"
+	"tabraft/raft/util/input"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/browser"

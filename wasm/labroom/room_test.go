@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/room"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // openTab is a tab that records the calls of its Room.

@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"testing"
 
-	"tabraft/raft/must"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
 )
 
 // A restarted server finds its last saved state, but not that of another program.

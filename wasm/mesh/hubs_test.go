@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 func fewLinks(cfg *Config) { cfg.SmallRoom = 4 }

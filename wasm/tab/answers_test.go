@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // A server that led before answers late. The client's server was restarted meanwhile, and does not

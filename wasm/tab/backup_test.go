@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
 	"tabraft/wasm/tab/view"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/wasm/tab/view"
 )

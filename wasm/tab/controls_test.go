@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 	"tabraft/wasm/tab/view"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 )
 
 // Every command waits for node.ProposeTimeout, also if it waits for a session that an earlier

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/wasm/tab/view"
 )

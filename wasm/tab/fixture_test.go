@@ -22,9 +22,9 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/mesh"

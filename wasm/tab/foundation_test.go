@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
 	"tabraft/wasm/mesh"

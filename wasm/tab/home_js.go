@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 
 	"tabraft/raft"
-	"tabraft/raft/input"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/input"
 	"tabraft/signaling/client"
 	"tabraft/wasm/disk"
 	"tabraft/wasm/tab/view"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling/client"
 	"tabraft/wasm/disk"
 	"tabraft/wasm/tab/view"

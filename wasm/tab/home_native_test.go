@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/wasm/tab/view"
 )
 

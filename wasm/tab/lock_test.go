@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/wasm/tab/view"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 )
 
 // awaitLink waits until these servers have a new link, and stores it in w.room.

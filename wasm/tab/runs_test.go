@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/wasm/mesh"
 	"tabraft/wasm/tab/view"

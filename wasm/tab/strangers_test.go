@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
 	"tabraft/signaling/client"

@@ -11,7 +11,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/wasm/tab/view"
 )
 

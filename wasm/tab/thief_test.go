@@ -7,7 +7,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/mesh"

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling/relay"
 )
 

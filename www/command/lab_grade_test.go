@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // A teacher can give hand-ins more time at Gradescope. What does not fit is refused, since tests that have not run give

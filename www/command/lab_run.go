@@ -16,7 +16,6 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/kit"
@@ -24,6 +23,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/util/input"
 )
 
 const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, these are

@@ -7,8 +7,8 @@ import (
 
 	"tabraft/raft/lab/checkout/sample"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {

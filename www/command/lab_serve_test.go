@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/tells"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestLabServeRefuses(t *testing.T) {

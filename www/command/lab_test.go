@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/student"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // subcommand returns a function that runs `tabraft NAME` with arguments.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling/client"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"

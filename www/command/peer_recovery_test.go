@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/signaling/client"
 )
 

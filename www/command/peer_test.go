@@ -15,9 +15,9 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"

@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // On macOS the temporary folder is below /var, which is a symbolic link. The lab builds a copy of an archive or of a

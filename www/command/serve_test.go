@@ -19,7 +19,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 )

@@ -4,7 +4,7 @@ import (
 	"syscall"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // A phone that has left the Wi-Fi does not close its TURN sockets, and nobody else does.

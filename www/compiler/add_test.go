@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/www/compiler/testdata/features"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // A test that no tier runs goes stale unnoticed.

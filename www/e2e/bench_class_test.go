@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 
 	"github.com/gorilla/websocket"
 	"golang.org/x/crypto/nacl/box"

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // A page that is busy for 5 s does not disturb its server: the server keeps leading, and commands

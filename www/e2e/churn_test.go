@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // churnRemoveAfter is the setting removeAfterMs of the churn. It is a second more than opening a

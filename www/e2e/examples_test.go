@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // The manual's examples for other people's pages: a board on which two tabs draw, and a page of which one

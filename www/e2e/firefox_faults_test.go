@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // These tests do in Firefox what TestSuspended, TestDataDeleted and TestThreeTabs do in

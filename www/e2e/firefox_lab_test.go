@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // In Firefox the lab's page runs tests in its Workers. The textbook's Raft passes, and the report

@@ -19,7 +19,7 @@ import (
 	"github.com/chromedp/cdproto/storage"
 	"github.com/chromedp/chromedp"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // goTestTimeout bounds one test binary in a tab.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // A link with a damaged, shortened or missing key opens no empty room, and some browsers lack something that the

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // internet_linux.go: a small internet for far tests. Each host is a network namespace with one line. The other

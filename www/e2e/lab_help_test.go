@@ -16,8 +16,8 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // everySystemCall is a file of a Raft. Its function tryEverything uses what a page does not have.

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // The plain service with shards opens by a link. Group 2 joins and gets half of the shards. When its tab is closed,

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 
 	"github.com/chromedp/cdproto/storage"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // The lab's page compiles each change of a student's Raft and runs the tests. The Raft is correct

@@ -11,8 +11,8 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // view is a size and a colour scheme in which pages are checked.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // The page leads a lesson on the real cluster. Its buttons cut off the leader, so that there are

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // A mixedRoom is a signaling server and a cluster of three: a tab of Chromium, a tab of Firefox,

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // The private network: the test process and all programs that it starts are in one network

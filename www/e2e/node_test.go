@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // These tests use the npm package in Node. Files of this repository import it by its own name, from build/npm.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // A project is a page of somebody who has installed tabraft by npm. It is outside this repository.

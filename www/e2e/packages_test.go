@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // TestBrowserPackages runs those tests of GOOS=js packages that need a browser, in a tab.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // An isolated leader stops leading and commits nothing, and the other servers elect a new leader.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // blankPage serves an empty page at a localhost address, which is a secure context like https.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // released.go: what released versions have stored. testdata/released has a folder for each of them,

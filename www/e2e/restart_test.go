@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // The browser and the signaling server are killed and restarted. One tab alone has every

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // rejoinTimeout bounds how long tabs take to connect to a restarted signaling server. Their

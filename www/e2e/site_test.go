@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // making is locked while make site runs, since its runs share a cache.

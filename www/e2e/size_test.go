@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // maxTabProgram is the largest allowed size of tab.wasm, in MB with the fast brotli of a quick build. In a release,

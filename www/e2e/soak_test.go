@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // soakTime returns how long the faults last: MINUTES in the environment, or half a minute.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // stranger.go: hostile peers.

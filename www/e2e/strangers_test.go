@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 const (

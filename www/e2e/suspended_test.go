@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // napTimes returns how long tabs are suspended. The long form adds a minute.

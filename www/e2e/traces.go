@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // tracesFolder has a folder for each failed test.

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // People who report a problem say which build they have.

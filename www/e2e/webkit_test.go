@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // WebKit is the engine of Safari. The first lesson works there, a student fills the first gap in the

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // withoutWebRTC does what privacy extensions do.

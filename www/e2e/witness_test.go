@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // The witness's rules find each kind of violation, and accept correct reports.

@@ -14,8 +14,8 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // More of WebAssembly, for the programs of this test.

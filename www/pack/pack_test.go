@@ -13,7 +13,7 @@ import (
 	"github.com/andybalholm/brotli"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // writeFile writes a file below a folder and returns its path.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func write(t *testing.T, folder string, files map[string]string) {

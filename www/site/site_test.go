@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // builtTree returns a site as www/pack writes it for the program. A file that compresses well

@@ -1,5 +1,5 @@
 // Reads the fields in a page's address. Mail and chat programs, shells and people put quotes,
-// brackets, a full stop, line breaks or other text around and into links. raft/input does the same for
+// brackets, a full stop, line breaks or other text around and into links. raft/util/input does the same for
 // invitations, and for links that are not in an address.
 
 /** Characters that stand around links and values, and are no part of them. */

@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 var (

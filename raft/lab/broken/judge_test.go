@@ -8,8 +8,8 @@ import (
 
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func judged(t *testing.T, program, test string, seeds int) []kit.Result {

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // maxUnnoticed is the maximum number of broken Rafts that pass all tests with one seed.

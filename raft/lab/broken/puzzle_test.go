@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // after is the minimum number of events after the one to find.

@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // reports are what the lab says of five bugs, with every version of Go. Most of it comes from Go's traces.

@@ -33,10 +33,10 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/util/input"
 )
 
 var (

@@ -16,8 +16,8 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 const election, agreement, restart = "InitialElection1A", "AgreeSlowly1B", "PersistAll1C"

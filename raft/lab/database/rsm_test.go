@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/service/kvraft1/rsm"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // raftOf2025 is raftapi.Raft as the course had it in 2025, with Kill. ownErr is an rpc.Err that a student has kept.

@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // A wrongClerk is a client whose Get is replaced.

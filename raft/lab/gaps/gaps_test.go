@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 var seeds = flag.Int("seeds", defaultSeeds(), "with how many seeds each test runs")

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // rightAnswers has answers in other words than the textbook's, by gap.

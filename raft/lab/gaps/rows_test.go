@@ -19,8 +19,8 @@ import (
 	"tabraft/raft/lab/gaps/rows"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // aRaft is a package below which a variant of the service can be. It has the textbook's Raft.

@@ -6,7 +6,7 @@ import (
 
 	"tabraft/raft/lab/broken/services"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // Before a gap of the service with shards is filled, its test fails in the gap's way. After it is filled, the test

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // An edit replaces a part of a gap's text.

@@ -19,8 +19,8 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/student"
+	"tabraft/raft/util/input"
 )
 
 // contents.go: reads what a submission holds, including archives inside archives. It follows no symbolic links, because

@@ -8,8 +8,8 @@ import (
 
 	"tabraft/raft/lab/checkout/sample"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func sampleCourse(t *testing.T) *Course {

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/exam"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // Each person gets questions about the own Raft, or about another one if there is no Raft.

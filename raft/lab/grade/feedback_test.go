@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/tells"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // feedback returns the files of the archive for a download in which everybody has failed with a secret seed.

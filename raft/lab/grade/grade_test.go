@@ -20,8 +20,8 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // The tests run hand-ins in processes of this program.

@@ -10,8 +10,8 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // Gradescope shows nothing of a program that takes too long. So when the time is up, the tests that

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // grid.go: reads the cells of a text table, and changes some of them without changing any other byte: neither the

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // leftout.go: finds out whether a Raft fails to compile for lack of a file that was submitted, such as log_linux.go,

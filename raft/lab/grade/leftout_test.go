@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {

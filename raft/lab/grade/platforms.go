@@ -16,7 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // platforms.go: how learning platforms name the files and folders of a download.

@@ -7,7 +7,7 @@ import (
 
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestPoints(t *testing.T) {

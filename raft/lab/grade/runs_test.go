@@ -6,7 +6,7 @@ import (
 
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // Each string has the results of a test by seed: a pass (.), a failure (X), or a pass that nearly ran out of time (o).

@@ -11,8 +11,8 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // textbookFiles returns a correct Raft.

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tells"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // What a teacher keeps closed is in no file that students get.

@@ -20,11 +20,11 @@ import (
 	"testing/fstest"
 	"unicode"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/util/input"
 )
 
 // source.go: chooses which Raft of a submission counts. The times of files say nothing, because Git and archivers set

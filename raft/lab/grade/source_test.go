@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // smallRaft is enough of a Raft to be found. version makes it differ from others.

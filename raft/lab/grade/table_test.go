@@ -12,7 +12,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // wide returns a text as Excel saves it.

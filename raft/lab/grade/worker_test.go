@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // A run that waits for a busy computer is no endless loop. Here the process needs longer than its limit, but hardly any

@@ -16,8 +16,8 @@ import (
 	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // write puts a file into a folder.

@@ -10,8 +10,8 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // publish adds a module with one file to a proxy in a folder.

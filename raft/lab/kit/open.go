@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/student"
+	"tabraft/raft/util/input"
 )
 
 // Open opens a student's Raft: a package in a module of `tabraft lab new`, a package in a course's

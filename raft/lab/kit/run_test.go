@@ -15,7 +15,7 @@ import (
 	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // standIn is an environment variable. If it is set, this program acts as a program with a student's

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/quick"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // entry and state are like the saved state of a Raft.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 type message struct {

@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/lab/service/kvraft"
 	kvraft1 "tabraft/raft/lab/service/kvraft1"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestFrames(t *testing.T) {

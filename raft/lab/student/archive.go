@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // Module is the first part of the import paths of a student's own packages in an archive.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // A Bundle is what somebody has brought to the lab's page.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // What people drop on the lab's page becomes the files that the page compiles.

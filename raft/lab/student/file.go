@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/input"
+	"tabraft/raft/util/input"
 )
 
 // A file is a Go file. Its edits are applied last, so that the positions in tree stay valid.

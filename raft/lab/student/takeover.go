@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"tabraft/raft/input"
 	"tabraft/raft/lab/course"
+	"tabraft/raft/util/input"
 )
 
 // MaxFile is the maximum size of a file of a Raft, in bytes.

@@ -12,7 +12,7 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab/course"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func unpack(t *testing.T, archive string) fs.FS {

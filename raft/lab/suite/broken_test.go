@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // Raft is the textbook Raft with one bug. The RPCs of the textbook call "Raft.RequestVote", so the

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // wrapping saves each snapshot with something of the Raft's own before it.

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // Who votes for everybody is found out in a run of some seconds, and each run that Shortest returns breaks the

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // For long runs: go test ./raft/lab/suite -run TestTextbook -lab . -seeds 100 -v

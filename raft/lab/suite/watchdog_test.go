@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/suite/testdata/busy"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // The lab's own work is no loop of the student's, however long it takes. The student's code may also run for a moment

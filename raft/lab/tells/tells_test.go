@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tells"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // failed is a result in which each text names the step that opens it.

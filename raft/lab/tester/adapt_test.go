@@ -11,7 +11,7 @@ import (
 
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // Raft has the methods that all years have. Each Start sends its command at once.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // `go test -run` finds the tests by their names from every year: the parts are 2A to 2D until 2023

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/tier"
 )
 
 // Part A: leader election.

@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 	"tabraft/raft/wire"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 )
 
 // replaceWhileSaving saves the entries 1 to 6, and prepares a snapshot of entry 2 meanwhile, whose save has entry 7.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 )
 
 // recoveryOf returns the Recovery with which a directory opens.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"tabraft/raft/must"
 	"tabraft/raft/node"
+	"tabraft/raft/util/must"
 )
 
 // complaints is a Logger that fails the test at a warning.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 	"tabraft/raft/wire"
 )
 

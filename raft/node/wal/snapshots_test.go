@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 func TestSnapshotsKeepOnlyFinishedFiles(t *testing.T) {

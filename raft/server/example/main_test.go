@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // patience is how long the cluster may take for what it does within a second.

@@ -16,9 +16,9 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // manual_test.go: runs the commands of www/docs/go.md in a shell, in their order. Only the addresses are replaced.

@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/must"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 const hang = fixture.Hang

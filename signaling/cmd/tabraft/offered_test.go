@@ -17,8 +17,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/www/command"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 var (

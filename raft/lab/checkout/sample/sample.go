@@ -14,7 +14,7 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 //go:embed course.txtar

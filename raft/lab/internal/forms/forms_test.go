@@ -16,8 +16,8 @@ import (
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/golang"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // A form is the layout of a year's checkout.

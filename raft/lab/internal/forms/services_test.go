@@ -11,8 +11,8 @@ import (
 
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // service2026 is a checkout with a Raft, a service with one server, and a replicated one. It has all

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
-	"tabraft/raft/tier"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // People's settings, such as those for another project, do not reach the go commands of the lab.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/must"
+	"tabraft/raft/util/must"
 )
 
 // Forms returns the forms of testdata/links.json for a link. www/src/link.test.ts uses them, too.
