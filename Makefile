@@ -68,7 +68,7 @@ sim: ## simulate the core under random faults, on all cores; SEEDS=2000 STEPS=20
 model: ## explore every state of small clusters; takes minutes and 3 GB; RUN=name selects models
 	$(DEV)
 mutate: ## remove the core's checks one at a time, and see whether a test fails; RUN=pattern selects mutants
-	@$(GO) run ./raft/mutation -run '$(or $(RUN),.)'
+	@$(GO) run ./raft/internal/mutation -run '$(or $(RUN),.)'
 lab-broken: ## test every Raft and service with a bug, and the correct ones; UPDATE=-update writes the table
 	$(DEV)
 soak: ## inject random faults into real browsers for MINUTES=10

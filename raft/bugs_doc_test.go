@@ -12,7 +12,7 @@ import (
 
 // shippedBugs lists mistakes that other implementations of Raft shipped. tests are the tests that
 // would fail if we made the same mistake: functions, or transcripts in testdata (without .txt).
-// breaks is the consequence. go run ./raft/mutation makes each mistake in a copy of the package,
+// breaks is the consequence. go run ./raft/internal/mutation makes each mistake in a copy of the package,
 // and checks that these tests fail.
 var shippedBugs = []struct {
 	number int

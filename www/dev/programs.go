@@ -48,7 +48,7 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 	return &artifact{
 		name: name, doing: "compiling " + pkg + " for the browser", outputs: []string{out},
 		inputs: []string{"go.mod", "raft", "signaling", "wasm"},
-		except: slices.Concat(except, []string{"raft/bench", "raft/mutation", "raft/server", "raft/sim"}),
+		except: slices.Concat(except, []string{"raft/bench", "raft/internal/mutation", "raft/server", "raft/sim"}),
 		step: func(sh *shell) error {
 			js, err := sh.forBrowser()
 			if err != nil {

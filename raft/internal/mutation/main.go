@@ -3,8 +3,8 @@
 // of Figure 2 or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs
 // in raft/bugs_doc_test.go.
 //
-//	go run ./raft/mutation                     all mutants: make mutate
-//	go run ./raft/mutation -run 'lease|round'  mutants whose name, rule or file matches
+//	go run ./raft/internal/mutation                     all mutants: make mutate
+//	go run ./raft/internal/mutation -run 'lease|round'  mutants whose name, rule or file matches
 //
 // Mutants are built with go's -overlay, so no source file is touched. The sources are read once at
 // the start, so they may change during a run.
