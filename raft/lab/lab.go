@@ -28,21 +28,25 @@ package lab
 
 import (
 	"embed"
+	"errors"
+	"io/fs"
+	"path"
 	"reflect"
 	"strings"
+
+	"tabraft/raft/linearizability"
 )
 
-// Sources are the packages that are copied into a student's module, so that it builds without this
-// repository.
+// library has the lab's packages that are copied into a student's module.
 //
-//go:embed course gaps/rows labgob labrpc raftapi suite tells tester turns runner room exam history database
+//go:embed course gaps/rows labgob labrpc raftapi suite tells tester turns runner room exam database
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
-var Sources embed.FS
+var library embed.FS
 
-// Probe has the package that is linked into a course's own tests, beside Sources.
+// probe has the package that is linked into a course's own tests, beside the library.
 //
 //go:embed checkout/probe
-var Probe embed.FS
+var probe embed.FS
 
 // Textbook has the files of the textbook's Raft, in the folder textbook. The gaps are in it.
 //
@@ -55,11 +59,31 @@ var Textbook embed.FS
 //go:embed skeleton/raft.go skeleton/util.go skeleton/persister.go skeleton/raft_test.go
 var Skeleton embed.FS
 
-// Text returns a file of Sources, Textbook or Skeleton. In a student's module our module is called
+// Text returns a file of Textbook or Skeleton. In a student's module our module is called
 // tabraft, but a release has the path of its repository, also in these files.
 func Text(files embed.FS, name string) (string, error) {
 	type here struct{}
 	module := strings.TrimSuffix(reflect.TypeFor[here]().PkgPath(), "raft/lab")
 	text, err := files.ReadFile(name)
 	return strings.ReplaceAll(string(text), `"`+module, `"tabraft/`), err
+}
+
+// Library returns the source files that a student's module needs to build without this repository, by their paths in
+// the module tabraft. withProbe adds the package that is linked into a course's own tests.
+func Library(withProbe bool) (map[string]string, error) {
+	files := map[string]string{}
+	add := func(folder string, from embed.FS) error {
+		return fs.WalkDir(from, ".", func(name string, _ fs.DirEntry, err error) error {
+			isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
+			if err == nil && path.Ext(name) == ".go" && !isTest {
+				files[folder+name], err = Text(from, name)
+			}
+			return err
+		})
+	}
+	err := errors.Join(add("raft/lab/", library), add("raft/linearizability/", linearizability.Source))
+	if withProbe {
+		err = errors.Join(err, add("raft/lab/", probe))
+	}
+	return files, err
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/lab/history"
+	"tabraft/raft/linearizability"
 )
 
 // The clients' histories are linearizable: each operation took effect once, at some moment between
@@ -44,11 +44,11 @@ func (w *world) checkHistories() {
 			continue
 		}
 		w.stats[Histories]++
-		ops := make([]history.Op, len(k.ops))
+		ops := make([]linearizability.Op, len(k.ops))
 		for i, o := range k.ops {
 			ops[i] = o.told()
 		}
-		switch v := history.Check(ops); {
+		switch v := linearizability.Check(ops); {
 		case v.Undecided:
 			w.fail(ruleLinear, "%s", v.Text)
 		case !v.OK:
@@ -59,20 +59,20 @@ func (w *world) checkHistories() {
 
 // told returns the operation as its client knows it. No client writes an empty value, so that means none.
 // Operations of the same event may have happened in either order.
-func (o *op) told() history.Op {
-	told := history.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1), Err: history.OK}
+func (o *op) told() linearizability.Op {
+	told := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1), Err: linearizability.OK}
 	switch o.kind {
 	case opPut:
-		told.Kind = history.Put
+		told.Kind = linearizability.Put
 	case opCAS:
-		told.Kind, told.Old = history.Swap, o.expected.Value
+		told.Kind, told.Old = linearizability.Swap, o.expected.Value
 		if o.result.Code == kv.Mismatch {
-			told.Err = history.WrongVersion
+			told.Err = linearizability.WrongVersion
 		}
 	case opDelete:
-		told.Kind, told.Value = history.Delete, ""
+		told.Kind, told.Value = linearizability.Delete, ""
 	default:
-		told.Kind, told.Value = history.Get, ""
+		told.Kind, told.Value = linearizability.Get, ""
 	}
 	if !o.unknown {
 		told.Return, told.Got = time.Duration(2*o.ret+2), o.result.Value

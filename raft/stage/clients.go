@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	linear "tabraft/raft/lab/history"
+	linear "tabraft/raft/linearizability"
 )
 
 // clients.go: what clients ask of a server, and its answers. The state machine is a single value:

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"tabraft/raft"
-	linear "tabraft/raft/lab/history"
+	linear "tabraft/raft/linearizability"
 )
 
 // conditions.go: the conditions for the goals of lessons.

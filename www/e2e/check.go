@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	linear "tabraft/raft/lab/history"
+	linear "tabraft/raft/linearizability"
 )
 
 // check.go checks a history.
@@ -125,7 +125,7 @@ func (o *operation) possible() bool {
 	return o.outcome != answered || o.verb != verbPut && o.verb != verbCAS || o.result == o.value
 }
 
-// inHistory returns the operation in the form of package history. A key that does not exist has the value "".
+// inHistory returns the operation in the form of package linearizability. A key that does not exist has the value "".
 func (o *operation) inHistory() linear.Op {
 	h := linear.Op{Kind: linear.Put, Key: o.key, Call: o.call, Return: o.ret, Value: o.leaves().text, Err: linear.OK}
 	switch {

@@ -47,7 +47,7 @@ func (s *script) fails(o operation, how outcome) *operation {
 	return s.add(o)
 }
 
-// raft/lab/history has the tests of the search for an order. These are about what check does besides.
+// raft/linearizability has the tests of the search for an order. These are about what check does besides.
 func TestCheckHistory(t *testing.T) {
 	tier.Browser(t)
 	holds := func(value string) map[string]string { return map[string]string{"k": value} }

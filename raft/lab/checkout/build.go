@@ -2,10 +2,8 @@ package checkout
 
 import (
 	"context"
-	"embed"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -157,20 +155,15 @@ func init() {
 // addProbe adds package probe and the lab's other packages to Go's own source. There any checkout can import them
 // without a change of its go.mod, and Go compiles them once for all checkouts.
 func addProbe(source *golang.Source, s probe.Settings) error {
-	for _, files := range []embed.FS{lab.Sources, lab.Probe} {
-		err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
-			// gotest.go would add the lab's flags to the course's test binary, and again.go serves only it.
-			if err != nil || path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") ||
-				name == "suite/gotest.go" || name == "suite/again.go" {
-				return err
-			}
-			text, err := lab.Text(files, name)
-			if err != nil {
-				return err
-			}
-			return source.Write("tabraft/raft/lab/"+name, text)
-		})
-		if err != nil {
+	files, err := lab.Library(true)
+	if err != nil {
+		return err
+	}
+	// gotest.go would add the lab's flags to the course's test binary, and again.go serves only it.
+	delete(files, "raft/lab/suite/gotest.go")
+	delete(files, "raft/lab/suite/again.go")
+	for name, text := range files {
+		if err := source.Write("tabraft/"+name, text); err != nil {
 			return err
 		}
 	}

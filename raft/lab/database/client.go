@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"tabraft/raft/lab/course"
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/kvtest"
 	"tabraft/raft/lab/service/rpc"
+	"tabraft/raft/linearizability"
 )
 
 // A client is one client of the service. It makes one call at a time, and all its calls are in the
@@ -84,8 +84,8 @@ func (c *client) asksAgain(server int) {
 
 // get returns a value and its version. A key that does not exist has the value "" and the version 0.
 func (c *client) get(key string) (value string, version uint64) {
-	outcome := history.OK
-	n := c.begins(history.Op{Client: c.id, Kind: history.Get, Key: key})
+	outcome := linearizability.OK
+	n := c.begins(linearizability.Op{Client: c.id, Kind: linearizability.Get, Key: key})
 	c.l.Ask(c.id, "Get", func() {
 		if c.texts != nil {
 			value = c.texts.Get(key)
@@ -100,13 +100,13 @@ func (c *client) get(key string) (value string, version uint64) {
 }
 
 // put writes a value. Since 2025 it does so only if the key has the version.
-func (c *client) put(key, value string, version uint64) history.Err {
+func (c *client) put(key, value string, version uint64) linearizability.Err {
 	c.l.writes(key)
-	op := history.Op{Client: c.id, Kind: history.Put, Key: key, Value: value}
+	op := linearizability.Op{Client: c.id, Kind: linearizability.Put, Key: key, Value: value}
 	if c.versions != nil {
-		op.Kind, op.Version = history.PutVersion, version
+		op.Kind, op.Version = linearizability.PutVersion, version
 	}
-	outcome := history.OK
+	outcome := linearizability.OK
 	n := c.begins(op)
 	c.l.Ask(c.id, "Put", func() {
 		if c.texts != nil {
@@ -124,7 +124,7 @@ func (c *client) put(key, value string, version uint64) history.Err {
 func (c *client) append(key, value string) {
 	c.l.writes(key)
 	ck, finds := c.texts.(foundClerk)
-	n := c.begins(history.Op{Client: c.id, Kind: history.Append, Key: key, Value: value, Finds: finds})
+	n := c.begins(linearizability.Op{Client: c.id, Kind: linearizability.Append, Key: key, Value: value, Finds: finds})
 	before := ""
 	c.l.Ask(c.id, "Append", func() {
 		if finds {
@@ -133,39 +133,39 @@ func (c *client) append(key, value string) {
 			c.texts.Append(key, value)
 		}
 	})
-	c.returned(n, before, 0, history.OK)
+	c.returned(n, before, 0, linearizability.OK)
 }
 
 // write puts a value until that has worked. No other client may write the key.
 func (c *client) write(key, value string) {
 	for {
 		err := c.put(key, value, c.known[key])
-		if err == history.OK {
+		if err == linearizability.OK {
 			c.known[key]++
 			return
 		}
-		if got, _ := c.get(key); err == history.Maybe && got == value {
+		if got, _ := c.get(key); err == linearizability.Maybe && got == value {
 			return
 		}
 	}
 }
 
 // outcome checks and converts a result of the student's Clerk.
-func (c *client) outcome(what string, err rpc.Err, allowed ...rpc.Err) history.Err {
+func (c *client) outcome(what string, err rpc.Err, allowed ...rpc.Err) linearizability.Err {
 	if !slices.Contains(allowed, err) {
 		c.l.Failf(WrongAnswer, "%s of the Clerk of client %d returns %s; it may return only %q", what, c.id, strconv.Quote(string(err)), allowed)
 	}
-	return map[rpc.Err]history.Err{rpc.OK: history.OK, rpc.ErrNoKey: history.NoKey, rpc.ErrVersion: history.WrongVersion, rpc.ErrMaybe: history.Maybe}[err]
+	return map[rpc.Err]linearizability.Err{rpc.OK: linearizability.OK, rpc.ErrNoKey: linearizability.NoKey, rpc.ErrVersion: linearizability.WrongVersion, rpc.ErrMaybe: linearizability.Maybe}[err]
 }
 
 // begins records that the client calls its Clerk. It returns the operation's number.
-func (c *client) begins(op history.Op) int {
+func (c *client) begins(op linearizability.Op) int {
 	n := c.l.history.Call(op)
 	c.l.calls.Works(c.ways[0].client, n)
 	return n
 }
 
-func (c *client) returned(number int, value string, version uint64, outcome history.Err) {
+func (c *client) returned(number int, value string, version uint64, outcome linearizability.Err) {
 	l := c.l
 	l.calls.Works(c.ways[0].client, -1)
 	l.history.Return(number, value, version, outcome)
@@ -198,5 +198,5 @@ func (r recorded) Get(key string) (string, rpc.Tversion, rpc.Err) {
 
 func (r recorded) Put(key, value string, version rpc.Tversion) rpc.Err {
 	err := r.put(key, value, uint64(version))
-	return map[history.Err]rpc.Err{history.OK: rpc.OK, history.NoKey: rpc.ErrNoKey, history.WrongVersion: rpc.ErrVersion, history.Maybe: rpc.ErrMaybe}[err]
+	return map[linearizability.Err]rpc.Err{linearizability.OK: rpc.OK, linearizability.NoKey: rpc.ErrNoKey, linearizability.WrongVersion: rpc.ErrVersion, linearizability.Maybe: rpc.ErrMaybe}[err]
 }

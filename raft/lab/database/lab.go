@@ -13,10 +13,10 @@ import (
 
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 // The ways in which a test of a service fails, beside those of package rules.
@@ -37,12 +37,12 @@ type lab struct {
 	*suite.Base
 	test
 	functions functions
-	history   *history.Recorder
-	calls     *causes.Recorder                // of the first group
-	runs      atomic.Int64                    // how many servers were started
-	made      atomic.Int64                    // how many clients were made
-	verdict   atomic.Pointer[history.Verdict] // nil before the first check
-	holders   [2]int                          // the clients that have held a lock at the same time
+	history   *linearizability.Recorder
+	calls     *causes.Recorder                        // of the first group
+	runs      atomic.Int64                            // how many servers were started
+	made      atomic.Int64                            // how many clients were made
+	verdict   atomic.Pointer[linearizability.Verdict] // nil before the first check
+	holders   [2]int                                  // the clients that have held a lock at the same time
 
 	// shards is nil for a service without shards.
 	shards explainer
@@ -62,7 +62,7 @@ func newLab(b *suite.Base, t test, f functions) *lab {
 type explainer interface {
 	step(way, labrpc.Event)
 	asOfRaft(*suite.Failure) rules.Kind
-	explain(*suite.Failure, []history.Op, history.Verdict) *rules.Finding
+	explain(*suite.Failure, []linearizability.Op, linearizability.Verdict) *rules.Finding
 	served() []rules.ShardChange
 }
 
@@ -87,7 +87,7 @@ func (l *lab) groupOf(id int) *group {
 
 // Start implements suite.Subject.
 func (l *lab) Start() {
-	l.history, l.calls = history.NewRecorder(l.Now), causes.NewRecorder(l.Servers)
+	l.history, l.calls = linearizability.NewRecorder(l.Now), causes.NewRecorder(l.Servers)
 	g := &group{l: l, watch: l.Watch(), calls: l.calls}
 	for i := range l.Servers {
 		g.add(i)
@@ -203,7 +203,7 @@ func (l *lab) Report(r *suite.Result) {
 	}
 	ops, verdict := l.history.Ops(), l.verdict.Load()
 	if verdict == nil {
-		verdict = &history.Verdict{OK: true}
+		verdict = &linearizability.Verdict{OK: true}
 	}
 	if r.Story != nil {
 		r.Story.Clients(ops, *verdict, nil)
@@ -223,7 +223,7 @@ func (l *lab) Report(r *suite.Result) {
 		}
 	}
 	if f.Finding != nil && why == nil {
-		verdict = &history.Verdict{} // the story ends with what the Raft did
+		verdict = &linearizability.Verdict{} // the story ends with what the Raft did
 	}
 	if l.shards != nil && (f.Finding == nil || why != nil) {
 		l.drawGroup(f, why)
@@ -244,7 +244,7 @@ func (l *lab) addShards(s *rules.Story) {
 }
 
 // why looks for the rule of services that explains a failure.
-func (l *lab) why(f *suite.Failure, ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (l *lab) why(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	if l.shards != nil {
 		return l.shards.explain(f, ops, verdict)
 	}
@@ -277,7 +277,7 @@ func (l *lab) why(f *suite.Failure, ops []history.Op, verdict history.Verdict) *
 }
 
 // contradiction lists the operations that have no order, or returns "".
-func contradiction(ops []history.Op, v history.Verdict) string {
+func contradiction(ops []linearizability.Op, v linearizability.Verdict) string {
 	if len(v.Ops) == 0 {
 		return ""
 	}
@@ -374,7 +374,7 @@ func (l *lab) verify() {
 		}
 	})
 	l.await(&reads)
-	v := history.Check(l.history.Ops())
+	v := linearizability.Check(l.history.Ops())
 	l.verdict.Store(&v)
 	switch {
 	case v.Undecided:

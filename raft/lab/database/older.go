@@ -11,11 +11,11 @@ import (
 
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
+	"tabraft/raft/linearizability"
 )
 
 // older.go: the tests of a service with shards until 2024. Its groups ask the servers of the shardctrler themselves,
@@ -120,7 +120,7 @@ func (s *sharded) learn() {
 }
 
 // judge fails the test if a group has served a shard that was another's.
-func (o *older) judge(ops []history.Op) {
+func (o *older) judge(ops []linearizability.Op) {
 	if f := o.Served(ops); f != nil {
 		o.s.broken.Store(f)
 		o.s.Breach(f.Text)
@@ -128,7 +128,7 @@ func (o *older) judge(ops []history.Op) {
 	}
 }
 
-func (o *older) explain(f *suite.Failure, ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (o *older) explain(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	switch f.Kind {
 	case Contradiction:
 		return o.Contradiction(ops, verdict)

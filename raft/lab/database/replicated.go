@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 const (
@@ -138,7 +138,7 @@ func (l *lab) checkCertainty() {
 	}
 	puts, latest := map[string]uint64{}, map[string]uint64{}
 	for _, op := range l.history.Ops() {
-		if op.Kind == history.PutVersion && op.Err == history.OK {
+		if op.Kind == linearizability.PutVersion && op.Err == linearizability.OK {
 			puts[op.Key]++
 		}
 		latest[op.Key] = max(latest[op.Key], op.GotVersion)

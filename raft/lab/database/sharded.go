@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/kvtest"
 	"tabraft/raft/lab/service/rpc"
@@ -19,6 +18,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
+	"tabraft/raft/linearizability"
 )
 
 // sharded.go: a service with shards. Its groups come and go, and controllers move shards between them.
@@ -109,7 +109,7 @@ func (s *sharded) asOfRaft(f *suite.Failure) rules.Kind {
 }
 
 // explain implements explainer.
-func (s *sharded) explain(f *suite.Failure, ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (s *sharded) explain(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	if f.Kind == rules.Panicked {
 		return causes.Panicked(f.Message)
 	}
@@ -263,7 +263,7 @@ func (s *sharded) judge() {
 	if s.older != nil {
 		s.older.judge(ops)
 	}
-	v := history.Check(ops)
+	v := linearizability.Check(ops)
 	s.verdict.Store(&v)
 	switch {
 	case v.Undecided:

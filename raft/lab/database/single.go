@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"tabraft/raft/lab/course"
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/linearizability"
 )
 
 // single.go: the tests of the service with one server, and of the locks on it.
@@ -33,17 +33,17 @@ func singleTests(year course.Year) []test {
 // reliablePut: the answers to a few calls are known.
 func reliablePut(l *lab) {
 	c := l.client(0)
-	put := func(key string, version uint64, want history.Err, why string) {
+	put := func(key string, version uint64, want linearizability.Err, why string) {
 		if got := c.put(key, "6.5840", version); got != want {
 			l.Failf(WrongAnswer, "Put of %q with version %d is answered with %q, want %q: %s", key, version, got, want, why)
 		}
 	}
-	put("k", 0, history.OK, "the key does not exist, which is version 0")
+	put("k", 0, linearizability.OK, "the key does not exist, which is version 0")
 	if value, version := c.get("k"); value != "6.5840" || version != 1 {
 		l.Failf(WrongAnswer, "Get returns %q with version %d, want %q with version 1", value, version, "6.5840")
 	}
-	put("k", 0, history.WrongVersion, "the key has version 1 now")
-	put("y", 1, history.NoKey, "the key does not exist")
+	put("k", 0, linearizability.WrongVersion, "the key has version 1 now")
+	put("y", 1, linearizability.NoKey, "the key does not exist")
 	if _, version := c.get("y"); version != 0 {
 		l.Failf(WrongAnswer, "Get of a key that was never written returns version %d, want ErrNoKey", version)
 	}
@@ -102,13 +102,13 @@ func unreliableNet(l *lab) {
 		if version == most {
 			l.Failf(WrongAnswer, "Put never returned ErrMaybe, although one reply in ten was lost: after a lost reply a client cannot know who has changed the version")
 		}
-		if c.put("k", fmt.Sprint(version), version) == history.Maybe {
+		if c.put("k", fmt.Sprint(version), version) == linearizability.Maybe {
 			maybe++
-			again := history.Maybe // the reply can be lost again
-			for again == history.Maybe {
+			again := linearizability.Maybe // the reply can be lost again
+			for again == linearizability.Maybe {
 				again = c.put("k", fmt.Sprint(version), version)
 			}
-			if again != history.WrongVersion {
+			if again != linearizability.WrongVersion {
 				l.Failf(WrongAnswer, "Put returns ErrMaybe and then, for the same version, %q: there is only one client, so the version was changed by the first Put", again)
 			}
 		}

@@ -243,21 +243,12 @@ func inWorkspace(dir string) bool {
 
 // writeLibrary writes the lab's packages into dir. They are a separate module.
 func writeLibrary(dir string) error {
-	files := map[string]string{
-		"go.mod": "module tabraft\n\ngo 1.26\n",
-		"README": "The packages of tabraft's Raft lab that your Raft is tested with.\n" +
-			"Leave them as they are: your grade comes from others like them.\n",
-	}
-	err := fs.WalkDir(lab.Sources, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/") || path.Ext(name) != ".go" && path.Ext(name) != ".js" {
-			return err
-		}
-		text, err := lab.Text(lab.Sources, name)
-		files["raft/lab/"+name] = text
-		return err
-	})
+	files, err := lab.Library(false)
 	if err != nil {
 		return err
 	}
+	files["go.mod"] = "module tabraft\n\ngo 1.26\n"
+	files["README"] = "The packages of tabraft's Raft lab that your Raft is tested with.\n" +
+		"Leave them as they are: your grade comes from others like them.\n"
 	return golang.WriteFiles(dir, files)
 }

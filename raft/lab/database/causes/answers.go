@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 var RefusalBelieved = rules.Define("refusal-taken-for-answer",
@@ -29,7 +29,7 @@ var NobodyAsked = rules.Define("answer-without-asking",
 // believed looks for a client that was not answered, and returned nevertheless.
 func (l *look) believed(op int) *rules.Finding {
 	o := &l.ops[op]
-	if o.Return == 0 || o.Err == history.Maybe || l.answer(op) != nil {
+	if o.Return == 0 || o.Err == linearizability.Maybe || l.answer(op) != nil {
 		return nil
 	}
 	calls := l.of[op]

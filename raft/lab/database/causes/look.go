@@ -7,21 +7,21 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 // A look is all that is known after a test has failed.
 type look struct {
 	*Recorder
-	ops []history.Op
+	ops []linearizability.Op
 	of  map[int][]*call // by operation, in the order in which they were made
 	log []*entry        // what is committed
 	// leaves has the numbers and texts of the commands.
 	leaves map[place][]leaf
 }
 
-func (r *Recorder) look(ops []history.Op) *look {
+func (r *Recorder) look(ops []linearizability.Op) *look {
 	l := &look{Recorder: r, ops: ops, of: map[int][]*call{}, log: r.committed(), leaves: map[place][]leaf{}}
 	for _, c := range r.calls {
 		l.of[c.op] = append(l.of[c.op], c)
@@ -53,7 +53,7 @@ func (l *look) isOf(e *entry, op int) bool {
 	if e.sent < o.Call || !has(l.leaves[e.place], o) {
 		return false
 	}
-	if o.Kind == history.Get { // its key is not enough
+	if o.Kind == linearizability.Get { // its key is not enough
 		if len(l.of[op]) == 0 {
 			return false
 		}
@@ -82,7 +82,7 @@ func (l *look) readable() bool {
 	const tried = 50 // the first writes may be lost
 	n := 0
 	for op := range l.ops {
-		if o := &l.ops[op]; o.Kind == history.Get || o.Value == "" {
+		if o := &l.ops[op]; o.Kind == linearizability.Get || o.Value == "" {
 			continue
 		}
 		if len(l.committedOf(op)) > 0 {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 // moves.go: why a test of shards has failed, if no request has shown it at once.
@@ -85,20 +85,20 @@ var NotDeleted = define("moved-shard-not-deleted",
 func (r *Shards) Store() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	errs := map[string]history.Err{"OK": history.OK, "ErrNoKey": history.NoKey, "ErrVersion": history.WrongVersion}
-	var ops []history.Op
+	errs := map[string]linearizability.Err{"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey, "ErrVersion": linearizability.WrongVersion}
+	var ops []linearizability.Op
 	for _, q := range r.requests {
 		if q.group > 0 || q.done == 0 || errs[q.err] == "" {
 			continue
 		}
-		op := history.Op{Call: q.given, Return: q.done, Kind: history.Get, Key: q.key, Got: q.got, GotVersion: q.gotVersion,
+		op := linearizability.Op{Call: q.given, Return: q.done, Kind: linearizability.Get, Key: q.key, Got: q.got, GotVersion: q.gotVersion,
 			Err: errs[q.err]}
 		if q.asks == put {
-			op.Kind, op.Value, op.Version, op.Got, op.GotVersion = history.PutVersion, q.value, q.version, "", 0
+			op.Kind, op.Value, op.Version, op.Got, op.GotVersion = linearizability.PutVersion, q.value, q.version, "", 0
 		}
 		ops = append(ops, op)
 	}
-	v := history.Check(ops)
+	v := linearizability.Check(ops)
 	if v.OK || v.Undecided {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (r *Shards) shards() []int {
 }
 
 // Contradiction explains answers about a key that have no order.
-func (r *Shards) Contradiction(ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(verdict.Ops) == 0 {
@@ -218,10 +218,10 @@ func (r *Shards) written(from, to *request) bool {
 
 // notMaybe looks for a client that was told that its Put had not happened, although one of its requests was carried
 // out.
-func (r *Shards) notMaybe(ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (r *Shards) notMaybe(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	for _, i := range verdict.Ops {
 		o := &ops[i]
-		if o.Kind != history.PutVersion || o.Err != history.WrongVersion {
+		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion {
 			continue
 		}
 		for _, q := range r.requests {
@@ -251,7 +251,7 @@ func (r *Shards) Waits(now time.Duration) int {
 }
 
 // Unanswered explains why clients or controllers wait.
-func (r *Shards) Unanswered(ops []history.Op, now time.Duration) *rules.Finding {
+func (r *Shards) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, o := range ops {

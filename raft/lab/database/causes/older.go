@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 // older.go: services with shards until 2024. Students design there how shards move, so only the requests of clients and
@@ -69,7 +69,7 @@ type served struct {
 }
 
 // Served looks for a shard that two groups have served, or a group to which no configuration gives it.
-func (r *Older) Served(ops []history.Op) *rules.Finding {
+func (r *Older) Served(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.look(ops)
@@ -118,15 +118,15 @@ func carriedOut(reply any) bool {
 }
 
 // Contradiction explains answers about a key that have no order.
-func (r *Older) Contradiction(ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (r *Older) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l, last := r.look(ops), verdict.Last
-	if f := l.anyBelieved(verdict.Ops); f != nil || ops[last].Kind != history.Get {
+	if f := l.anyBelieved(verdict.Ops); f != nil || ops[last].Kind != linearizability.Get {
 		return f
 	}
 	for op := range ops {
-		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == history.Append && o.Value != "" &&
+		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == linearizability.Append && o.Value != "" &&
 			o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.times(op) {
 			return r.doubled(l, op, last)
 		}
@@ -217,7 +217,7 @@ func (r *Older) owns(shard, group int) (num int, since time.Duration) {
 }
 
 // Unanswered explains why a client waits.
-func (r *Older) Unanswered(ops []history.Op, now time.Duration) *rules.Finding {
+func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.look(ops)

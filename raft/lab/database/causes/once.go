@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 const serialNumbers = "section 8 of the paper: clients assign unique serial numbers to every command"
@@ -89,7 +89,7 @@ func (l *look) unrecognizable(op int, calls []*call) *rules.Finding {
 	}
 	for other := range l.ops {
 		p := &l.ops[other]
-		if other == op || p.Kind == history.Get || len(l.of[other]) == 0 || len(common(stays, identity(l.of[other][0].args, p))) < len(stays) {
+		if other == op || p.Kind == linearizability.Get || len(l.of[other]) == 0 || len(common(stays, identity(l.of[other][0].args, p))) < len(stays) {
 			continue
 		}
 		was, is := "no number", ""
@@ -112,11 +112,11 @@ func without(all, some []leaf) []leaf {
 func (l *look) recognizes(except int) bool {
 	for op := range l.ops {
 		o := &l.ops[op]
-		if op == except || o.Kind != history.Append || len(l.delivered(op)) < 2 || len(l.committedOf(op)) < 2 {
+		if op == except || o.Kind != linearizability.Append || len(l.delivered(op)) < 2 || len(l.committedOf(op)) < 2 {
 			continue
 		}
-		if slices.ContainsFunc(l.ops, func(g history.Op) bool {
-			return g.Kind == history.Get && g.Key == o.Key && g.Call > o.Return && strings.Count(g.Got, o.Value) == 1
+		if slices.ContainsFunc(l.ops, func(g linearizability.Op) bool {
+			return g.Kind == linearizability.Get && g.Key == o.Key && g.Call > o.Return && strings.Count(g.Got, o.Value) == 1
 		}) {
 			return true
 		}
@@ -134,7 +134,7 @@ func (l *look) sameName(op int) *rules.Finding {
 	own, others := map[string]int{}, map[string]int{} // by the description of a request: its operation
 	for _, c := range l.calls {
 		name := describe(identity(c.args, &l.ops[c.op]))
-		if l.ops[c.op].Kind == history.Get || name == "" {
+		if l.ops[c.op].Kind == linearizability.Get || name == "" {
 			continue
 		}
 		if c.clerk != clerk {
@@ -158,19 +158,19 @@ func (l *look) sameName(op int) *rules.Finding {
 // misplaced looks for appends that do not add their text at the end.
 func (l *look) misplaced(read int) *rules.Finding {
 	z := &l.ops[read]
-	if z.Kind != history.Get || z.Server == 0 {
+	if z.Kind != linearizability.Get || z.Server == 0 {
 		return nil
 	}
 	var added []int // to the value, by one client
 	longer := false // some answer has more than one text
 	for op := range l.ops {
 		switch o := &l.ops[op]; {
-		case o.Kind == history.Put && o.Key == z.Key && o.Return > 0 && o.Return < z.Call:
+		case o.Kind == linearizability.Put && o.Key == z.Key && o.Return > 0 && o.Return < z.Call:
 			added, longer = nil, false // a new value begins
 		case o.Key != z.Key || o.Call > z.Return:
-		case o.Kind == history.Append && o.Value != "" && strings.Contains(z.Got, o.Value):
+		case o.Kind == linearizability.Append && o.Value != "" && strings.Contains(z.Got, o.Value):
 			added = append(added, op)
-		case o.Kind == history.Get && o.Return > 0:
+		case o.Kind == linearizability.Get && o.Return > 0:
 			longer = longer || len(o.Got) > len(z.Got)
 		}
 	}
@@ -185,7 +185,7 @@ func (l *look) misplaced(read int) *rules.Finding {
 	}
 	o := &l.ops[added[0]]
 	for op := range added[0] {
-		if was := &l.ops[op]; was.Kind == history.Append && was.Key == z.Key && was.Value != "" && was.Client == o.Client && was.Err == history.OK && was.Return > 0 {
+		if was := &l.ops[op]; was.Kind == linearizability.Append && was.Key == z.Key && was.Value != "" && was.Client == o.Client && was.Err == linearizability.OK && was.Return > 0 {
 			return found(AppendAtEnd, o.Return, z.Server-1, "", "server %d has nothing but the text of %v as the value; %v was before it", z.Server-1, o, was)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 var ReadAlone = rules.Define("read-without-majority",
@@ -96,7 +96,7 @@ func (l *look) lost(write, read int) *rules.Finding {
 func (l *look) elsewhere(write, except int) int {
 	o := &l.ops[write]
 	for _, g := range l.ops {
-		if g.Kind == history.Get && g.Key == o.Key && g.Return > o.Call && g.Server > 0 && g.Server-1 != except && strings.Contains(g.Got, o.Value) {
+		if g.Kind == linearizability.Get && g.Key == o.Key && g.Return > o.Call && g.Server > 0 && g.Server-1 != except && strings.Contains(g.Got, o.Value) {
 			return g.Server - 1
 		}
 	}
@@ -153,7 +153,7 @@ func heardOf(c *call) string {
 // alone looks for a read that a server has answered without a majority.
 func (l *look) alone(read int, got *call) *rules.Finding {
 	o, id := &l.ops[read], got.server
-	if o.Kind != history.Get || l.majority(got.heard+1) || len(l.servers) == 1 {
+	if o.Kind != linearizability.Get || l.majority(got.heard+1) || len(l.servers) == 1 {
 		return nil
 	}
 	proof, why := "", ""
@@ -170,7 +170,7 @@ func (l *look) alone(read int, got *call) *rules.Finding {
 
 // logs reports whether a server may have given a read to its Raft: then the Raft could be the reason for an answer
 // without a majority. It sends the entry soon, also if nobody can hear it.
-func (l *look) logs(o *history.Op, got *call) bool {
+func (l *look) logs(o *linearizability.Op, got *call) bool {
 	const soon = 200 * time.Millisecond
 	for p, e := range l.entries {
 		if e.from == got.server && e.sent >= got.delivered && e.sent <= got.handled+soon && slices.ContainsFunc(l.leaves[p], func(l leaf) bool { return !l.number && strings.Contains(l.text, o.Key) }) {
@@ -182,7 +182,7 @@ func (l *look) logs(o *history.Op, got *call) bool {
 
 // Alone explains why an operation was answered without a majority. The operation is the last one that a
 // server without a majority has answered.
-func (r *Recorder) Alone(ops []history.Op) *rules.Finding {
+func (r *Recorder) Alone(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l, last := r.look(ops), -1
@@ -202,7 +202,7 @@ func (r *Recorder) Alone(ops []history.Op) *rules.Finding {
 }
 
 // Contradiction explains why the answers of a service contradict one another.
-func (r *Recorder) Contradiction(ops []history.Op, verdict history.Verdict) *rules.Finding {
+func (r *Recorder) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.look(ops)
@@ -210,11 +210,11 @@ func (r *Recorder) Contradiction(ops []history.Op, verdict history.Verdict) *rul
 		return f
 	}
 	last := verdict.Last
-	if ops[last].Kind != history.Get || ops[last].GotVersion > 0 {
+	if ops[last].Kind != linearizability.Get || ops[last].GotVersion > 0 {
 		return l.versions(last, verdict.Ops)
 	}
 	for op := range ops {
-		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == history.Append && o.Value != "" && o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.times(op) {
+		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == linearizability.Append && o.Value != "" && o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.times(op) {
 			return l.doubled(op, last)
 		}
 	}
@@ -233,7 +233,7 @@ func (r *Recorder) Contradiction(ops []history.Op, verdict history.Verdict) *rul
 func (l *look) times(op int) int {
 	n := 0
 	for i := range l.ops {
-		if o := &l.ops[i]; o.Kind == history.Append && o.Key == l.ops[op].Key && o.Value == l.ops[op].Value {
+		if o := &l.ops[i]; o.Kind == linearizability.Append && o.Key == l.ops[op].Key && o.Value == l.ops[op].Value {
 			n++
 		}
 	}
@@ -243,7 +243,7 @@ func (l *look) times(op int) int {
 // misses reports whether an answer lacks a write that was told to be done before.
 func (l *look) misses(read, write int) bool {
 	z, o := &l.ops[read], &l.ops[write]
-	if o.Kind == history.Get || o.Value == "" || o.Return == 0 || o.Err != history.OK || o.Return > z.Call {
+	if o.Kind == linearizability.Get || o.Value == "" || o.Return == 0 || o.Err != linearizability.OK || o.Return > z.Call {
 		return false
 	}
 	return !strings.Contains(z.Got, o.Value)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"tabraft/raft/lab/history"
+	"tabraft/raft/linearizability"
 )
 
 // A leaf is a number or a text somewhere in a value of the student's.
@@ -63,18 +63,18 @@ func leaves(v any) []leaf {
 }
 
 // has reports whether a command is that of an operation: whether it has its key and its value.
-func has(command []leaf, op *history.Op) bool {
+func has(command []leaf, op *linearizability.Op) bool {
 	texts := func(want string) bool {
 		return slices.ContainsFunc(command, func(l leaf) bool {
 			return l.text == want || len(l.text) > len(want) && strings.Contains(l.text, strconv.Quote(want)) // as JSON
 		})
 	}
-	return texts(op.Key) && (op.Kind == history.Get || op.Value != "" && texts(op.Value))
+	return texts(op.Key) && (op.Kind == linearizability.Get || op.Value != "" && texts(op.Value))
 }
 
 // identity returns the parts of a request that tell it from others: all but the data. A number is never data,
 // also if it looks like the key.
-func identity(args any, op *history.Op) []leaf {
+func identity(args any, op *linearizability.Op) []leaf {
 	parts := slices.DeleteFunc(leaves(args), func(l leaf) bool {
 		return !l.number && slices.Contains([]string{"", "true", "false", "put", "append", "get"}, strings.ToLower(l.text))
 	})

@@ -3,7 +3,7 @@ package causes
 import (
 	"testing"
 
-	"tabraft/raft/lab/history"
+	"tabraft/raft/linearizability"
 )
 
 // A number can look like the key, and the first number can be 0. Both tell a request from others.
@@ -13,7 +13,7 @@ func TestIdentityKeepsNumbers(t *testing.T) {
 		request
 		Key, Value, Op, Trace string
 	}
-	o := &history.Op{Kind: history.Append, Key: "4", Value: "x"}
+	o := &linearizability.Op{Kind: linearizability.Append, Key: "4", Value: "x"}
 	for _, c := range []struct {
 		args args
 		want string
@@ -34,7 +34,7 @@ func TestIdentityKeepsBytes(t *testing.T) {
 		Other []byte
 		Key   string
 	}
-	if got := describe(identity(args{[4]byte{'n', 'a', 'm', 'e'}, []byte("x"), "k"}, &history.Op{Kind: history.Get, Key: "k"})); got != "Name name, Other x" {
+	if got := describe(identity(args{[4]byte{'n', 'a', 'm', 'e'}, []byte("x"), "k"}, &linearizability.Op{Kind: linearizability.Get, Key: "k"})); got != "Name name, Other x" {
 		t.Error(got)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 var VersionNotCompared = rules.Define("version-not-compared",
@@ -39,15 +39,15 @@ var MaybeBelieved = rules.Define("maybe-taken-for-success",
 	"Get the key again, and see whose value it has.")
 
 // TwoHolders explains why two clients believe that they hold a lock.
-func (r *Recorder) TwoHolders(ops []history.Op, clients [2]int) *rules.Finding {
+func (r *Recorder) TwoHolders(ops []linearizability.Op, clients [2]int) *rules.Finding {
 	return cmp.Or(holds(ops, clients[1]), holds(ops, clients[0]))
 }
 
 // holds explains why a client believes that it holds a lock, if that is wrong.
-func holds(ops []history.Op, client int) *rules.Finding {
+func holds(ops []linearizability.Op, client int) *rules.Finding {
 	for i := range slices.Backward(ops) {
-		if o := &ops[i]; o.Client == client && o.Kind == history.PutVersion {
-			if o.Err == history.Maybe {
+		if o := &ops[i]; o.Client == client && o.Kind == linearizability.PutVersion {
+			if o.Err == linearizability.Maybe {
 				return found(MaybeBelieved, o.Return, -1, "The client asked nothing after that.", "client %d is told that %v was carried out or not, and goes on as if it was", client, o)
 			}
 			return nil
@@ -66,15 +66,15 @@ func (l *look) versions(last int, ops []int) *rules.Finding {
 	z := &l.ops[last]
 	for _, op := range ops {
 		o := &l.ops[op]
-		if op == last || o.Kind != history.PutVersion || o.Err != history.OK || o.Return == 0 {
+		if op == last || o.Kind != linearizability.PutVersion || o.Err != linearizability.OK || o.Return == 0 {
 			continue
 		}
 		switch {
-		case z.Kind == history.PutVersion && z.Err == history.OK && z.Version == o.Version:
+		case z.Kind == linearizability.PutVersion && z.Err == linearizability.OK && z.Version == o.Version:
 			return l.both(op, last)
-		case z.Kind == history.Get && z.Got == o.Value && z.GotVersion == o.Version:
+		case z.Kind == linearizability.Get && z.Got == o.Value && z.GotVersion == o.Version:
 			return found(VersionNotRaised, o.Return, z.Server-1, "", "server %d has carried out %v, and the key still has version %d", z.Server-1, o, o.Version)
-		case z.Kind == history.Get && z.GotVersion <= o.Version && o.Return < z.Call:
+		case z.Kind == linearizability.Get && z.GotVersion <= o.Version && o.Return < z.Call:
 			return l.lost(op, last)
 		}
 	}
@@ -109,7 +109,7 @@ func (l *look) both(a, b int) *rules.Finding {
 func (l *look) notMaybe() *rules.Finding {
 	for op := range l.ops {
 		o := &l.ops[op]
-		if o.Kind != history.PutVersion || o.Err != history.WrongVersion && o.Err != history.NoKey || len(l.of[op]) < 2 {
+		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion && o.Err != linearizability.NoKey || len(l.of[op]) < 2 {
 			continue
 		}
 		for _, c := range l.of[op] {
@@ -119,7 +119,7 @@ func (l *look) notMaybe() *rules.Finding {
 			}
 		}
 		for _, g := range l.ops {
-			if g.Kind == history.Get && g.Key == o.Key && g.Got == o.Value && g.GotVersion == o.Version+1 && g.Return > o.Call {
+			if g.Kind == linearizability.Get && g.Key == o.Key && g.Got == o.Value && g.GotVersion == o.Version+1 && g.Return > o.Call {
 				return found(NotMaybe, o.Return, -1, "Somebody has read what it wrote.",
 					"%s says that %v had the wrong version, but one of its %d requests was carried out", l.client(op), o, len(l.of[op]))
 			}
@@ -129,7 +129,7 @@ func (l *look) notMaybe() *rules.Finding {
 }
 
 // Versions explains why the answers of a service with versions are not those that the lab's rules give.
-func (r *Recorder) Versions(ops []history.Op) *rules.Finding {
+func (r *Recorder) Versions(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.look(ops)
@@ -152,13 +152,13 @@ func (r *Recorder) Versions(ops []history.Op) *rules.Finding {
 		}
 		now := versions[o.Key]
 		switch {
-		case o.Kind == history.Get && o.GotVersion < now:
+		case o.Kind == linearizability.Get && o.GotVersion < now:
 			return found(VersionNotRaised, c.handled, c.server, alone, "server %d says that %s has version %d after %d Puts", c.server, o.Key, o.GotVersion, now)
-		case o.Kind == history.PutVersion && now == 0 && o.Version > 0 && o.Err != history.NoKey:
+		case o.Kind == linearizability.PutVersion && now == 0 && o.Version > 0 && o.Err != linearizability.NoKey:
 			return found(NewKeyVersion, c.handled, c.server, alone, "server %d answers %v with %s; the key does not exist", c.server, o, o.Answer())
-		case o.Kind == history.PutVersion && o.Err == history.OK && o.Version != now:
+		case o.Kind == linearizability.PutVersion && o.Err == linearizability.OK && o.Version != now:
 			return found(VersionNotCompared, c.handled, c.server, alone, "server %d carries out %v; the key has version %d", c.server, o, now)
-		case o.Kind == history.PutVersion && (o.Err == history.OK || o.Err == history.Maybe):
+		case o.Kind == linearizability.PutVersion && (o.Err == linearizability.OK || o.Err == linearizability.Maybe):
 			versions[o.Key]++
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/history"
 	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/linearizability"
 )
 
 var ClientStays = rules.Define("client-stays-at-server",
@@ -52,7 +52,7 @@ var NoSnapshot = rules.Define("no-snapshot",
 	"After each command that you apply, look at the size, and call Snapshot with its index.")
 
 // Unanswered explains why an operation has no answer.
-func (r *Recorder) Unanswered(ops []history.Op, now time.Duration) *rules.Finding {
+func (r *Recorder) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.look(ops)
@@ -66,7 +66,7 @@ func (r *Recorder) Unanswered(ops []history.Op, now time.Duration) *rules.Findin
 
 // StandsStill reports whether a leader has had the command of a client that waits for long, and does not get it
 // committed. Then it is the Raft that stands still, not the service.
-func (r *Recorder) StandsStill(ops []history.Op, now time.Duration) bool {
+func (r *Recorder) StandsStill(ops []linearizability.Op, now time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l, leads := r.look(ops), r.leads(now)
@@ -153,7 +153,7 @@ func (l *look) unanswered(op int, now time.Duration) *rules.Finding {
 }
 
 // Slow explains why writes take too long.
-func (r *Recorder) Slow(ops []history.Op) *rules.Finding {
+func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.look(ops)
@@ -162,7 +162,7 @@ func (r *Recorder) Slow(ops []history.Op) *rules.Finding {
 	for op := range ops {
 		o := &ops[op]
 		c := l.answer(op)
-		if o.Kind == history.Get || c == nil {
+		if o.Kind == linearizability.Get || c == nil {
 			continue
 		}
 		n++

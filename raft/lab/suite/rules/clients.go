@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/history"
+	"tabraft/raft/linearizability"
 )
 
 // NotLinearizable is the rule in a story whose clients' answers have no order.
@@ -30,7 +30,7 @@ const (
 // only those on the same key, and the contradiction becomes the broken rule at the end. why is the broken
 // rule of the service, if known: it becomes a note. Clients returns a sentence about the server that caused
 // the contradiction, or "" if that is not known.
-func (s *Story) Clients(ops []history.Op, verdict history.Verdict, why *Finding) (cause string) {
+func (s *Story) Clients(ops []linearizability.Op, verdict linearizability.Verdict, why *Finding) (cause string) {
 	broken := len(verdict.Ops) > 0
 	if n := len(s.Events); broken && n > 0 && s.Events[n-1]["kind"] == "broken" {
 		s.Events = s.Events[:n-1]
@@ -72,7 +72,7 @@ func (s *Story) Clients(ops []history.Op, verdict history.Verdict, why *Finding)
 }
 
 // operations returns the events of the clients in a story that begins at a time.
-func operations(ops []history.Op, verdict history.Verdict, begin float64) (all []addition) {
+func operations(ops []linearizability.Op, verdict linearizability.Verdict, begin float64) (all []addition) {
 	for i, o := range ops {
 		proves := slices.Contains(verdict.Ops, i)
 		switch {
@@ -92,7 +92,7 @@ func operations(ops []history.Op, verdict history.Verdict, begin float64) (all [
 }
 
 // merge adds events to a story in the order of time. It returns the places of those that prove the verdict.
-func (s *Story) merge(added []addition, verdict history.Verdict) (proof []int) {
+func (s *Story) merge(added []addition, verdict linearizability.Verdict) (proof []int) {
 	var all []addition
 	for i, e := range s.Events {
 		at, _ := e["at"].(float64)

@@ -5,26 +5,26 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/history"
+	"tabraft/raft/linearizability"
 )
 
 // The operations of clients stand among the events of the servers, and those without an order prove
 // the contradiction.
 func TestStoryOfClients(t *testing.T) {
 	const ms = time.Millisecond
-	op := func(client int, call, ret time.Duration, kind history.Kind, key, value string) history.Op {
-		o := history.Op{Client: client, Call: call * ms, Return: ret * ms, Kind: kind, Key: key, Err: history.OK}
-		if kind == history.Get {
+	op := func(client int, call, ret time.Duration, kind linearizability.Kind, key, value string) linearizability.Op {
+		o := linearizability.Op{Client: client, Call: call * ms, Return: ret * ms, Kind: kind, Key: key, Err: linearizability.OK}
+		if kind == linearizability.Get {
 			o.Got = value
 		} else {
 			o.Value = value
 		}
 		return o
 	}
-	ops := []history.Op{op(1, 1, 2, history.Put, "x", "1"), op(1, 3, 5, history.Put, "x", "2"), op(3, 4, 6, history.Put, "y", "9"), op(2, 7, 9, history.Get, "x", "1")}
+	ops := []linearizability.Op{op(1, 1, 2, linearizability.Put, "x", "1"), op(1, 3, 5, linearizability.Put, "x", "2"), op(3, 4, 6, linearizability.Put, "y", "9"), op(2, 7, 9, linearizability.Get, "x", "1")}
 	ops[3].Server = 1
 	s := &Story{End: 8, Events: []StoryEvent{{"at": 2.0, "kind": "note", "text": "first"}, {"at": 8.0, "kind": "server", "server": 0, "cut": true}}}
-	s.Clients(ops, history.Check(ops), nil)
+	s.Clients(ops, linearizability.Check(ops), nil)
 	var got []any
 	for _, e := range s.Events {
 		got = append(got, e["at"], e["kind"], e["text"])
@@ -66,7 +66,7 @@ func TestNewLeaderIsNotAccused(t *testing.T) {
 func TestBrokenRuleOfServiceIsInStory(t *testing.T) {
 	why := &Finding{Rule: "a-rule", At: 3 * time.Millisecond, Server: 1, Text: "server 1 does it"}
 	s := &Story{End: 9, Events: []StoryEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0, "kind": "note", "text": "last"}}}
-	s.Clients(nil, history.Verdict{OK: true}, why)
+	s.Clients(nil, linearizability.Verdict{OK: true}, why)
 	var got []any
 	for _, e := range s.Events {
 		got = append(got, e["at"], e["kind"], e["text"], e["server"], e["proof"])

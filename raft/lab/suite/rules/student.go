@@ -60,7 +60,7 @@ func (s stack) students() []Code {
 // IsStudents reports whether a function belongs neither to Go nor to the lab.
 func IsStudents(function string) bool {
 	for _, lab := range []string{
-		"suite.", "suite/rules.", "exam.", "labrpc.", "labgob.", "tester.", "room.", "runner.", "turns.", "history.",
+		"suite.", "suite/rules.", "exam.", "labrpc.", "labgob.", "tester.", "room.", "runner.", "turns.",
 		"database.", "database/causes.", "sharded.", "sharded/causes.", "gaps/shardrows.", "service/rpc.", "service/kvtest.",
 		"checkout/probe.",
 	} {
@@ -68,7 +68,7 @@ func IsStudents(function string) bool {
 			return false
 		}
 	}
-	if function == "main.main" { // of the lab's program, or of go test
+	if function == "main.main" || strings.HasPrefix(function, "tabraft/raft/linearizability.") {
 		return false
 	}
 	pkg, _, _ := strings.Cut(function, ".")

@@ -1,4 +1,4 @@
-// Package history says whether a key/value service answered its clients correctly.
+// Package linearizability says whether a key/value service answered its clients correctly.
 //
 // A Recorder keeps what the clients asked and what they were answered. Check looks for an order of
 // these operations that explains every answer, as if there were one copy of the data and one operation
@@ -20,4 +20,4 @@
 // Nothing is tried that a later answer excludes. If somebody will read "ab", the text "b" was not
 // appended first. So the order of most operations is evident, and thousands need a few milliseconds. The
 // problem is hard in general, so the search has a limit. Verdict.Undecided says that it was reached.
-package history
+package linearizability
