@@ -39,7 +39,7 @@ import (
 
 // library has the lab's packages that are copied into a student's module.
 //
-//go:embed course gaps/rows labgob labrpc raftapi suite tells tester turns runner room exam database
+//go:embed course gaps/rows labgob labrpc raftapi suite tells tester turns runner room exam database harness/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

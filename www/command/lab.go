@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/tells"
 )
 
@@ -65,7 +65,7 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		}
 		return exitFailed
 	}
-	goTest := golang.Before(ctx) + "go test"
+	goTest := toolchain.Before(ctx) + "go test"
 	if work == nil {
 		fmt.Fprintf(stdout, "%[1]s is ready. Write your Raft in %[1]s/raft.go; then\n", dir)
 	} else {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 )
 
@@ -64,7 +64,7 @@ func classFolder(t *testing.T, more map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	more["Jane Doe_7_assignsubmission_file/notes.pdf"] = ""
-	must.Succeed(t, golang.WriteFiles(dir, more))
+	must.Succeed(t, toolchain.WriteFiles(dir, more))
 	return dir
 }
 

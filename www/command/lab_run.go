@@ -18,10 +18,10 @@ import (
 
 	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/input"
 )
@@ -141,7 +141,7 @@ func (o *labRunOptions) runBuiltin(
 	ctx context.Context, dir, temp string, notOwn error, stdout, stderr io.Writer,
 ) (*kit.Report, error) {
 	o.builtin = o.builtin || o.Year != 0
-	program := golang.Executable(temp, "lab")
+	program := toolchain.Executable(temp, "lab")
 	var notes strings.Builder
 	p, err := kit.Open(ctx, dir)
 	if err == nil {

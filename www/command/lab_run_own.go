@@ -14,9 +14,9 @@ import (
 	"strconv"
 
 	"tabraft/raft/lab/checkout"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // ownTests are the tests that a checkout brings along.
@@ -76,7 +76,7 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 		if own.service = p.IsService(); len(tests) == 0 {
 			continue
 		}
-		program := &checkout.Program{Path: golang.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp, Real: o.Real}
+		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp, Real: o.Real}
 		if root != "" {
 			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
 		}
@@ -154,7 +154,7 @@ func (o *labRunOptions) lookCloser(ctx context.Context, report *kit.Report, at s
 	}
 	defer os.RemoveAll(temp)
 	fmt.Fprintln(stderr, "looking closer with the lab's own tests, which changes no verdict")
-	program := golang.Executable(temp, "lab")
+	program := toolchain.Executable(temp, "lab")
 	if o.build(ctx, p, program, io.Discard) != nil {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -29,7 +29,7 @@ func TestLabRunsWithTempBehindSymbolicLink(t *testing.T) {
 	sources, err := broken.Sources("../..")
 	must.Succeed(t, err)
 	withoutModule := filepath.Join(link, "raft")
-	must.Succeed(t, golang.WriteFiles(withoutModule, sources))
+	must.Succeed(t, toolchain.WriteFiles(withoutModule, sources))
 	status, out, errs := lab(t, "run", "-run", "InitialElection", "-seed", "1", withoutModule)
 	if status != exitOK || !strings.Contains(out, "Passed") {
 		t.Error(status, out, errs)

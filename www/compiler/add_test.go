@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 	"tabraft/www/compiler/testdata/features"
@@ -56,7 +56,7 @@ func TestAddedProgram(t *testing.T) {
 		tier.Missing(t, "Node")
 	}
 	t.Chdir("../..")
-	for _, release := range golang.Known {
+	for _, release := range toolchain.Known {
 		t.Run(release, func(t *testing.T) {
 			if version.Lang(release) != version.Lang(runtime.Version()) {
 				t.Setenv("GOTOOLCHAIN", release)
@@ -71,7 +71,7 @@ func TestAddedProgram(t *testing.T) {
 
 func testAddedProgram(t *testing.T, node string) {
 	temp := t.TempDir()
-	changed, err := golang.ForRafts(t.Context(), ".", temp)
+	changed, err := toolchain.ForRafts(t.Context(), ".", temp)
 	must.Succeed(t, err)
 	_, archives, err := compilePackages(changed, roots)
 	must.Succeed(t, err)

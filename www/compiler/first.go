@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // raftProgram is the file main.go that runs the tests of a Raft. It names runner.Main by a link: to read the
@@ -77,7 +77,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	if err != nil {
 		return made, err
 	}
-	link := golang.Executable(temp, "link")
+	link := toolchain.Executable(temp, "link")
 	if err := makeLinker(context.Background(), link); err != nil {
 		return made, err
 	}
@@ -101,7 +101,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		}
 	}
 	compile := func(out, path string, names ...string) {
-		run(golang.Executable(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion,
+		run(toolchain.Executable(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion,
 			"-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + student.Module,
 			"-importcfg", "config"}, names...)...)
 	}

@@ -24,7 +24,7 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/exam"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	right "tabraft/raft/lab/textbook"
 )
 
@@ -38,7 +38,7 @@ func main() {
 		os.Exit(2)
 	}
 	err := steps[os.Args[1]](os.Args[2])
-	if unknown := (*golang.UnknownError)(nil); errors.As(err, &unknown) {
+	if unknown := (*toolchain.UnknownError)(nil); errors.As(err, &unknown) {
 		fmt.Fprintln(os.Stderr, err)
 		err = explain(os.Args[1], os.Args[2], unknown)
 	}
@@ -73,7 +73,7 @@ func makeProgram(out string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	changed, err := newOverlay(golang.Open(context.Background(), ".", temp))
+	changed, err := newOverlay(toolchain.Open(context.Background(), ".", temp))
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func makeProgram(out string) error {
 // makeLinker compiles the same linker for this machine. It has the runtime for Rafts, since Go compiles the standard
 // library with that one anyway. Without virtual time they do the same.
 func makeLinker(ctx context.Context, out string) error {
-	changed, err := newOverlay(golang.ForRafts(ctx, ".", filepath.Dir(out)))
+	changed, err := newOverlay(toolchain.ForRafts(ctx, ".", filepath.Dir(out)))
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func makeLinker(ctx context.Context, out string) error {
 	if err != nil {
 		return err
 	}
-	_, err = golang.Output(ctx, build)
+	_, err = toolchain.Output(ctx, build)
 	return err
 }
 
@@ -141,19 +141,19 @@ func makeExam(out string) error {
 }
 
 // forPage runs a go command for GOOS=js and returns its output.
-func forPage(changed *golang.Source, command string, args ...string) (string, error) {
+func forPage(changed *toolchain.Source, command string, args ...string) (string, error) {
 	c, err := changed.Command(context.Background(), command, args...)
 	if err != nil {
 		return "", err
 	}
 	c.Env = append(c.Env, "GOOS=js", "GOARCH=wasm")
-	out, err := golang.Output(context.Background(), c)
+	out, err := toolchain.Output(context.Background(), c)
 	return strings.TrimSpace(string(out)), err
 }
 
 // goEnv returns what Go says about itself.
 func goEnv(name string) (string, error) {
 	ctx := context.Background()
-	out, err := golang.Output(ctx, golang.Command(ctx, ".", "env", name))
+	out, err := toolchain.Output(ctx, toolchain.Command(ctx, ".", "env", name))
 	return strings.TrimSpace(string(out)), err
 }

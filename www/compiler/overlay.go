@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 )
 
 // The files that are added to Go's source. Compiler and linker share most of their packages, so
@@ -133,10 +133,10 @@ func countTurns(noders []*noder) {
 
 // An overlay changes Go's compiler and linker. It removes the code for machines other than WebAssembly. That is a
 // third of the program, and more than half of the build time.
-type overlay struct{ *golang.Source }
+type overlay struct{ *toolchain.Source }
 
 // newOverlay adds the changed files of compiler and linker to a source.
-func newOverlay(source *golang.Source, err error) (*overlay, error) {
+func newOverlay(source *toolchain.Source, err error) (*overlay, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -21,9 +21,9 @@ import (
 	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/gaps"
 	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
 )
 
@@ -125,7 +125,7 @@ func makePackages(folder string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	changed, err := golang.ForRafts(context.Background(), ".", temp)
+	changed, err := toolchain.ForRafts(context.Background(), ".", temp)
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func makePackages(folder string) error {
 }
 
 // compilePackages compiles packages with all that they import, and returns their paths, and the archive of each.
-func compilePackages(changed *golang.Source, roots []string) (paths []string, archives map[string]string, err error) {
+func compilePackages(changed *toolchain.Source, roots []string) (paths []string, archives map[string]string, err error) {
 	listed, err := forPage(changed, "list", append([]string{"-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}"},
 		roots...)...)
 	if err != nil {

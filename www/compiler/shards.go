@@ -10,8 +10,8 @@ import (
 
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/gaps"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // shards.go: the service with shards. Few come so far, so the base has nothing of it. The page loads shards.wasm when a
@@ -27,7 +27,7 @@ const shardRows = "tabraft/raft/lab/gaps/shardrows"
 var shardPackages = []string{shardedTests, shardRows, "tabraft/raft/lab/service/shardkv1/shardgrp/shardrpc"}
 
 // addSharded adds the second form of package database, and of the package below it, to what the go command sees.
-func addSharded(source *golang.Source, temp string) error {
+func addSharded(source *toolchain.Source, temp string) error {
 	files, err := filepath.Glob("raft/lab/database/*.go")
 	more, _ := filepath.Glob("raft/lab/database/causes/*.go") // the pattern is as good
 	if err != nil {

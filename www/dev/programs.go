@@ -16,7 +16,7 @@ var (
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
 		name: "compiler", doing: "compiling Go's compiler for the lab's page (about a minute, once)",
-		inputs:  []string{"www/compiler", "raft/lab/suite/golang"},
+		inputs:  []string{"www/compiler", "raft/lab/harness/toolchain"},
 		outputs: []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
 	}
 	labPackages = &artifact{

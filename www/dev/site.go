@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-const seededScript = "raft/lab/suite/seeded/seeded.js"
+const seededScript = "raft/lab/harness/seeded/seeded.js"
 
 var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/pack", "www/site"}
 

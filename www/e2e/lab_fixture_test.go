@@ -190,16 +190,16 @@ import (
 	"fmt"
 	"os"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 )
 
 func main() {
 	ctx := context.Background()
-	changed, err := golang.ForRafts(ctx, ".", os.Args[1])
+	changed, err := toolchain.ForRafts(ctx, ".", os.Args[1])
 	if err == nil {
 		build, _ := changed.Command(ctx, "build", "-o", os.Args[2], "./native")
 		build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
-		_, err = golang.Output(ctx, build)
+		_, err = toolchain.Output(ctx, build)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -215,7 +215,7 @@ func main() {
 	}
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
 	must.Succeed(s.t, err)
-	seeded, err := filepath.Abs("../../raft/lab/suite/seeded/seeded.js")
+	seeded, err := filepath.Abs("../../raft/lab/harness/seeded/seeded.js")
 	must.Succeed(s.t, err)
 	// The program gets its order in the same way as in the page. With a command line it would do a
 	// little more, and one run in five would differ.

@@ -13,7 +13,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -205,10 +205,10 @@ func TestCoreInParts(t *testing.T) {
 		tier.Missing(t, "Node")
 	}
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "raft.wasm")
-	build := golang.Command(ctx, "../../raft", "test", "-c", "-vet=off", "-trimpath",
+	build := toolchain.Command(ctx, "../../raft", "test", "-c", "-vet=off", "-trimpath",
 		"-gcflags=all=-dwarf=false", "-o", program)
 	build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
-	if _, err := golang.Output(ctx, build); err != nil {
+	if _, err := toolchain.Output(ctx, build); err != nil {
 		t.Fatal(err)
 	}
 	linked, err := os.ReadFile(program)
@@ -216,7 +216,7 @@ func TestCoreInParts(t *testing.T) {
 	light, err := lighten(linked, true)
 	must.Succeed(t, err)
 	must.Succeed(t, os.WriteFile(program, light, 0o644))
-	goroot, err := golang.Output(ctx, golang.Command(ctx, ".", "env", "GOROOT"))
+	goroot, err := toolchain.Output(ctx, toolchain.Command(ctx, ".", "env", "GOROOT"))
 	must.Succeed(t, err)
 	tests := exec.CommandContext(ctx, node, "--stack-size=8192",
 		filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"),

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 )
 
 // `make run` serves the first pages before the rest is made. Until then www/src/waiting.html stands in
@@ -49,7 +49,7 @@ func (o *options) leaveOutUnmade() {
 		}
 		defer file.Close()
 		text, _ := io.ReadAll(io.LimitReader(file, 1000))
-		if !strings.HasPrefix(string(text), golang.Unknown) {
+		if !strings.HasPrefix(string(text), toolchain.Unknown) {
 			return false
 		}
 		name = filepath.Base(name)

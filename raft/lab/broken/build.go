@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 )
 
 // Textbook and Reference are the names of the correct Rafts in the program that Build makes.
@@ -91,27 +91,27 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 	if root, err = filepath.Abs(root); err != nil {
 		return nil, err
 	}
-	changed, err := golang.ForRafts(ctx, root, dir)
+	changed, err := toolchain.ForRafts(ctx, root, dir)
 	if err != nil {
 		return nil, err
 	}
-	if err := golang.WriteFiles(filepath.Join(dir, "source"), source); err != nil {
+	if err := toolchain.WriteFiles(filepath.Join(dir, "source"), source); err != nil {
 		return nil, err
 	}
 	for name := range source {
 		changed.Replace[filepath.Join(root, rafts, name)] = filepath.Join(dir, "source", name)
 	}
-	out := golang.Executable(dir, "rafts")
+	out := toolchain.Executable(dir, "rafts")
 	build, err := changed.Command(ctx, "build", "-o", out, "./"+rafts)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := golang.Output(ctx, build); err != nil {
+	if _, err := toolchain.Output(ctx, build); err != nil {
 		return nil, fmt.Errorf("the broken programs do not compile: %w", err)
 	}
 	paths := map[string]string{}
 	for _, name := range names {
-		paths[name] = golang.Executable(dir, "test-"+name)
+		paths[name] = toolchain.Executable(dir, "test-"+name)
 		if err := os.Link(out, paths[name]); err != nil {
 			return nil, err
 		}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/tier"
 )
 
@@ -24,13 +24,13 @@ var reports = map[string]*regexp.Regexp{
 // Each Go that the lab knows gives the same results and reports. Those that are not here are fetched.
 func TestOtherVersionsOfGo(t *testing.T) {
 	tier.Lab(t)
-	for _, release := range golang.Known {
+	for _, release := range toolchain.Known {
 		if version.Lang(release) == version.Lang(runtime.Version()) {
 			continue
 		}
 		t.Run(release, func(t *testing.T) {
 			t.Setenv("GOTOOLCHAIN", release)
-			if _, err := golang.Output(t.Context(), golang.Command(t.Context(), ".", "version")); err != nil {
+			if _, err := toolchain.Output(t.Context(), toolchain.Command(t.Context(), ".", "version")); err != nil {
 				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
 			bugs := slices.DeleteFunc(All(), func(b Bug) bool { return reports[b.Name] == nil })

@@ -15,8 +15,8 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/checkout/probe"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // Build compiles the package's tests into a program at out, which package probe describes. target is a GOOS and a
@@ -48,10 +48,10 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	}
 	defer os.RemoveAll(temp)
 	root := filepath.Join(temp, "checkout")
-	if err := golang.WriteFiles(root, p.copy(fits)); err != nil {
+	if err := toolchain.WriteFiles(root, p.copy(fits)); err != nil {
 		return err
 	}
-	source, err := golang.ForCourses(ctx, filepath.Join(root, filepath.FromSlash(p.Folder)), temp)
+	source, err := toolchain.ForCourses(ctx, filepath.Join(root, filepath.FromSlash(p.Folder)), temp)
 	if err != nil {
 		return kit.Refused(err)
 	}
@@ -68,7 +68,7 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	if p.submission != nil && !p.Download {
 		c.Env = append(c.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
-	if _, err := golang.Output(ctx, c); err != nil {
+	if _, err := toolchain.Output(ctx, c); err != nil {
 		return kit.Refused(err)
 	}
 	if command == "list" { // the go command has completed them
@@ -154,7 +154,7 @@ func init() {
 
 // addProbe adds package probe and the lab's other packages to Go's own source. There any checkout can import them
 // without a change of its go.mod, and Go compiles them once for all checkouts.
-func addProbe(source *golang.Source, s probe.Settings) error {
+func addProbe(source *toolchain.Source, s probe.Settings) error {
 	files, err := lab.Library(true)
 	if err != nil {
 		return err

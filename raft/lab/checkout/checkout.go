@@ -2,7 +2,7 @@
 // the course's, whatever year or university it is from. The lab only explains it.
 //
 // The checkout is never changed. Build compiles a copy of the packages that the tests need, with a Go whose test
-// binaries live in virtual time (golang.ForCourses). Hooks in the copy tell package probe what the servers do. They
+// binaries live in virtual time (toolchain.ForCourses). Hooks in the copy tell package probe what the servers do. They
 // leave every line where it is, and if they do not compile, the tests run without them.
 //
 //	checkout.go  which packages and tests there are
@@ -34,8 +34,8 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/input"
 )
 
@@ -75,7 +75,7 @@ type file struct {
 // Open reads the package in a folder of a checkout. The checkout begins at its go.mod or, in the years without one, at
 // the folder that has labrpc. The error is ErrNoTests or ErrProcesses if the package's own tests cannot be used.
 func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) {
-	root, err := golang.Output(ctx, golang.Command(ctx, os.TempDir(), "env", "GOROOT"))
+	root, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOROOT"))
 	if err != nil {
 		return nil, err
 	}

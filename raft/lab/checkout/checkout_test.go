@@ -12,9 +12,9 @@ import (
 
 	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/checkout/sample"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -31,7 +31,7 @@ func open(t *testing.T, files sample.Files, folder string) (*checkout.Package, e
 // runner builds a package, and returns a function that runs one of its tests with seed 1.
 func runner(t *testing.T, p *checkout.Package) (run func(test string) kit.Result, explains bool) {
 	t.Helper()
-	program := &checkout.Program{Path: golang.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
+	program := &checkout.Program{Path: toolchain.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
 	explains, err := p.Build(t.Context(), "", program.Path)
 	must.Succeed(t, err)
 	return func(test string) kit.Result {
@@ -227,12 +227,12 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 // It is nightly because it compiles the library of each version.
 func TestOtherVersionsOfGoRunACourse(t *testing.T) {
 	tier.Nightly(t)
-	for _, release := range golang.Known {
+	for _, release := range toolchain.Known {
 		if version.Lang(release) == version.Lang(runtime.Version()) {
 			continue
 		}
 		t.Setenv("GOTOOLCHAIN", release)
-		if _, err := golang.Output(t.Context(), golang.Command(t.Context(), ".", "version")); err != nil {
+		if _, err := toolchain.Output(t.Context(), toolchain.Command(t.Context(), ".", "version")); err != nil {
 			tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 		}
 		run := build(t, course(t, "log-not-saved"), "raft")

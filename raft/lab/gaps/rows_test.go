@@ -17,8 +17,8 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -318,7 +318,7 @@ func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
 	files["election.go"] = strings.Replace(files["election.go"],
 		"grant := false", "grant := args.Term == rf.currentTerm && rf.votedFor == nobody", 1)
 	os.Remove(filepath.Join(folder, "util.go"))
-	must.Succeed(t, golang.WriteFiles(folder, files))
+	must.Succeed(t, toolchain.WriteFiles(folder, files))
 	p, err := kit.Open(t.Context(), folder)
 	must.Succeed(t, err)
 	defer p.Close()

@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // build.go: compiles a submission for the sandbox, and finds out who is at fault if that fails.
@@ -32,7 +32,7 @@ func (g *grading) build(ctx context.Context, s *staged, program string, ours boo
 	if err != nil {
 		return err
 	}
-	return golang.WriteFiles(program+dataSuffix, s.data)
+	return toolchain.WriteFiles(program+dataSuffix, s.data)
 }
 
 func (g *grading) compile(ctx context.Context, s *staged, program string, ours bool) error {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/checkout/sample"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -45,7 +45,7 @@ func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
 		"punctual":  punctual,
 		"suspected": of("vote-saved-after-reply"),
 	} {
-		must.Succeed(t, golang.WriteFiles(filepath.Join(dir, name), files))
+		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, name), files))
 	}
 	points, err := ParsePointsOf(sampleCourse(t), []byte("runs 1\n1A 1\n1C 2\n"))
 	must.Succeed(t, err)

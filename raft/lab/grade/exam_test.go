@@ -8,7 +8,7 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/exam"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -19,7 +19,7 @@ func TestExams(t *testing.T) {
 	sources, err := broken.Sources("../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, sources))
+	must.Succeed(t, toolchain.WriteFiles(dir, sources))
 	hands := []*Submission{
 		{Identity: Identity{Name: "Ada"}, parts: []part{{at: dir, name: "."}}},
 		{Identity: Identity{Name: "Bob"}, parts: []part{{at: t.TempDir(), name: "."}}},

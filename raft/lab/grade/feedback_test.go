@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/tells"
 	"tabraft/raft/util/must"
 )
@@ -20,7 +20,7 @@ import (
 func feedback(t *testing.T, download files, worksheet, step string) (contents files, byHand []string) {
 	t.Helper()
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, download))
+	must.Succeed(t, toolchain.WriteFiles(dir, download))
 	hands := found(t, dir)
 	failure := &suite.Failure{Message: "secret"}
 	var all []*Marks

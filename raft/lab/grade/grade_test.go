@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/broken"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -128,7 +128,7 @@ func handIns(t *testing.T, dir string) map[string]string {
 		if !ok {
 			all, name = files{name: content.(string)}, ""
 		}
-		must.Succeed(t, golang.WriteFiles(filepath.Join(dir, name), all))
+		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, name), all))
 	}
 	const all = "10"
 	bugs := broken.All()
@@ -234,7 +234,7 @@ func init() {
 // Nobody gets 0 points since Go is missing or cannot build on the teacher's computer.
 func TestComputerThatCannotBuild(t *testing.T) {
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, files{
+	must.Succeed(t, toolchain.WriteFiles(dir, files{
 		"kim/raft.go": "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n",
 	}))
 	hands := found(t, dir)

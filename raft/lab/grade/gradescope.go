@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tells"
 )
 
@@ -81,7 +81,7 @@ func WriteGradescope(
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	newest := golang.Known[len(golang.Known)-1]
+	newest := toolchain.Known[len(toolchain.Known)-1]
 	told := ""
 	if plan != nil {
 		told = "-tells " + plan.String() + " "

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -21,7 +21,7 @@ func TestGradescopeTimeIsUp(t *testing.T) {
 	sources, err := broken.Sources("../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, sources))
+	must.Succeed(t, toolchain.WriteFiles(dir, sources))
 	points, err := ParsePoints([]byte("runs 1\nInitialElection 5\nReElection 5\nManyElections 5\n"))
 	must.Succeed(t, err)
 	ctx, stop := context.WithCancelCause(t.Context())

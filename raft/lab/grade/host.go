@@ -26,7 +26,7 @@ import (
 
 // host.go: the sandbox process. A submission is a WebAssembly program, which reaches nothing but its own memory, its
 // output, a disk in memory (disk.go), and the clock and random numbers made here. Both follow from the seed, as in the
-// lab's page (raft/lab/suite/seeded), and there is one thread. So a seed gives the same run on every computer. Only
+// lab's page (raft/lab/harness/seeded), and there is one thread. So a seed gives the same run on every computer. Only
 // runner.Order.Real gives it this computer's clock.
 
 const (

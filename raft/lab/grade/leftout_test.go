@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 )
 
@@ -22,7 +22,7 @@ func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 		{"mr/log.go", strings.Replace(log, "raft", "mr", 1), "undefined: limit", ""},
 	} {
 		dir := t.TempDir()
-		must.Succeed(t, golang.WriteFiles(dir, files{"raft.go": smallRaft(1), test.file: test.text}.below("ann")))
+		must.Succeed(t, toolchain.WriteFiles(dir, files{"raft.go": smallRaft(1), test.file: test.text}.below("ann")))
 		s, _ := stage(found(t, dir)[0], t.TempDir(), "")
 		var m Marks
 		m.notBuilt(errors.New("./raft.go:5:1: "+test.error), s)

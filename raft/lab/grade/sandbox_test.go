@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -44,7 +44,7 @@ func TestBuildingUsesNoNetworkUnlessAsked(t *testing.T) {
 	defer proxy.Close()
 	t.Setenv("GOPROXY", proxy.URL)
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, textbookFiles(t).
+	must.Succeed(t, toolchain.WriteFiles(dir, textbookFiles(t).
 		and("go.mod", "module kim\n\ngo 1.22\n\nrequire example.org/logger v1.0.0\n").
 		with(t, "func Make(", "var _ = logger.New()\n\nfunc Make(").
 		with(t, "import (", "import (\n\"example.org/logger\"").below("kim")))
@@ -74,8 +74,8 @@ func init() {
 	}
 }
 `).with(t, "package textbook", "package raft")
-	must.Succeed(t, golang.WriteFiles(dir, raft.and("my settings/mode", "on").below("a/src/raft")))
-	must.Succeed(t, golang.WriteFiles(dir, raft.and("my settings/mode", "off").below("b/src/raft")))
+	must.Succeed(t, toolchain.WriteFiles(dir, raft.and("my settings/mode", "on").below("a/src/raft")))
+	must.Succeed(t, toolchain.WriteFiles(dir, raft.and("my settings/mode", "off").below("b/src/raft")))
 	all := gradeFolder(t, dir, Options{})
 	if a, b := all[0], all[1]; a.Points != 1 || len(a.Unused) > 0 || b.Points != 0 || b.Decide != "" {
 		t.Errorf("%+v, %+v", a, b)
@@ -86,8 +86,8 @@ func init() {
 func TestEndlessLoopHoldsUpNobody(t *testing.T) {
 	tier.Lab(t)
 	dir, right := t.TempDir(), textbookFiles(t)
-	must.Succeed(t, golang.WriteFiles(dir, right.with(t, "func Make(", "func init() { for {} }\n\nfunc Make(").below("a")))
-	must.Succeed(t, golang.WriteFiles(dir, right.below("b")))
+	must.Succeed(t, toolchain.WriteFiles(dir, right.with(t, "func Make(", "func init() { for {} }\n\nfunc Make(").below("a")))
+	must.Succeed(t, toolchain.WriteFiles(dir, right.below("b")))
 	hands := found(t, dir)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/course"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 )
 
 // WriteSimilar writes the hand-ins for programs that look for copied code: a folder for each person,
@@ -33,7 +33,7 @@ func WriteSimilar(dir string, hands []*Submission, service course.Kind) error {
 			return err
 		}
 	}
-	if err := golang.WriteFiles(filepath.Join(dir, "base"), base); err != nil {
+	if err := toolchain.WriteFiles(filepath.Join(dir, "base"), base); err != nil {
 		return err
 	}
 	temp, err := os.MkdirTemp("", "tabraft-similar-")
@@ -46,7 +46,7 @@ func WriteSimilar(dir string, hands []*Submission, service course.Kind) error {
 		if s == nil {
 			continue // the marks say why
 		}
-		if err := golang.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), s.files); err != nil {
+		if err := toolchain.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), s.files); err != nil {
 			return err
 		}
 	}

@@ -21,9 +21,9 @@ import (
 	"unicode"
 
 	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/input"
 )
 
@@ -346,7 +346,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 			files[at], s.embedded[path.Join(c.prefix, at)] = text, text
 		}
 	}
-	err := golang.WriteFiles(top, files)
+	err := toolchain.WriteFiles(top, files)
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", errNotCopied, err)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 )
 
@@ -20,7 +20,7 @@ func smallRaft(version int) string {
 func plan(t *testing.T, download files, choices string) string {
 	t.Helper()
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, download))
+	must.Succeed(t, toolchain.WriteFiles(dir, download))
 	d, err := Find(dir, filepath.Join(dir, "points.txt"))
 	must.Succeed(t, err)
 	must.Succeed(t, ReadChoices([]byte(choices), d.Submissions))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 )
 
@@ -268,7 +268,7 @@ func TestFilledCellsStayUnlessAsked(t *testing.T) {
 
 func TestRepositoriesAreFoundByLogin(t *testing.T) {
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, files{"lab-3-jd-1/raft.go": "", "lab-3-jd-2/raft.go": ""}))
+	must.Succeed(t, toolchain.WriteFiles(dir, files{"lab-3-jd-1/raft.go": "", "lab-3-jd-2/raft.go": ""}))
 	var all []*Marks
 	for i, h := range found(t, dir) {
 		all = append(all, &Marks{Identity: h.Identity, Points: float64(i)})

@@ -15,9 +15,9 @@ import (
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // blame.go: is it the service or the Raft below it?
@@ -66,7 +66,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 		return nil, err
 	}
 	defer os.RemoveAll(temp)
-	onTextbook := golang.Executable(temp, "lab")
+	onTextbook := toolchain.Executable(temp, "lab")
 	if err := p.buildOnTextbook(ctx, onTextbook); err != nil {
 		if built := (*BuildError)(nil); errors.As(err, &built) {
 			b.Text = "It cannot be said whether it is the service or the Raft: the service uses more of your Raft than the course's interface has, so it cannot run on another one:\n" + built.Lines

@@ -17,9 +17,9 @@ import (
 
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 )
 
 // A Package is a student's Raft on disk, or a service with the Raft below it.
@@ -59,9 +59,9 @@ func Find(ctx context.Context, dir string) (*Package, error) {
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s is not a folder", dir)
 	}
-	command := golang.Command(ctx, dir, "list", "-e", "-json=Dir,ImportPath,Name,Module,Error", ".", runnerPackage)
-	out, err := golang.Output(ctx, command)
-	var failed *golang.Failure
+	command := toolchain.Command(ctx, dir, "list", "-e", "-json=Dir,ImportPath,Name,Module,Error", ".", runnerPackage)
+	out, err := toolchain.Output(ctx, command)
+	var failed *toolchain.Failure
 	if errors.As(err, &failed) && strings.Contains(failed.Said, "go.mod file not found") {
 		return nil, noModule(dir)
 	}
@@ -196,9 +196,9 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 		return err
 	}
 	const folder = "tabraft_lab_program"
-	changed, err := golang.ForRafts(ctx, p.Root, temp)
-	if unknown := (*golang.UnknownError)(nil); p.Real && errors.As(err, &unknown) {
-		changed, err = golang.Unchanged(ctx, p.Root, temp)
+	changed, err := toolchain.ForRafts(ctx, p.Root, temp)
+	if unknown := (*toolchain.UnknownError)(nil); p.Real && errors.As(err, &unknown) {
+		changed, err = toolchain.Unchanged(ctx, p.Root, temp)
 	}
 	if err != nil {
 		return refused(err, file)
@@ -223,13 +223,13 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 	if p.Offline { // modules that match GONOPROXY or GOPRIVATE would be fetched despite GOPROXY=off
 		build.Env = append(build.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
-	_, err = golang.Output(ctx, build)
+	_, err = toolchain.Output(ctx, build)
 	return refused(err, file)
 }
 
 // refused returns what the go command said as a BuildError. file is the program around the package.
 func refused(err error, file string) error {
-	if failed := (*golang.Failure)(nil); errors.As(err, &failed) {
+	if failed := (*toolchain.Failure)(nil); errors.As(err, &failed) {
 		return buildError(strings.ReplaceAll(failed.Said, file, "the program around it"))
 	}
 	return err
@@ -237,7 +237,7 @@ func refused(err error, file string) error {
 
 // Refused returns a failure of the go command as a *BuildError, and other errors as they are.
 func Refused(err error) error {
-	if failed := (*golang.Failure)(nil); errors.As(err, &failed) {
+	if failed := (*toolchain.Failure)(nil); errors.As(err, &failed) {
 		return buildError(failed.Said)
 	}
 	return err

@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -125,7 +125,7 @@ func TestArchive(t *testing.T) {
 // Users name other packages of the course's checkout. The error must name the Raft's folder.
 func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 	root := t.TempDir()
-	err := golang.WriteFiles(root, map[string]string{
+	err := toolchain.WriteFiles(root, map[string]string{
 		"go.mod": "module 6.5840\n\ngo 1.22\n", "labrpc/labrpc.go": "package labrpc\n\ntype ClientEnd int\n", "raftapi/raftapi.go": "package raftapi\n",
 		"raft1/raft.go": "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n",
 		"main/wc.go":    "package main\n\nfunc main() {}\n",
@@ -230,7 +230,7 @@ func TestNewFromAdvises(t *testing.T) {
 			files["raft.go"] = strings.Replace(files["raft.go"], "import (", "import (\n\t\"fmt\"", 1)
 		}
 		from := t.TempDir()
-		must.Succeed(t, golang.WriteFiles(from, files))
+		must.Succeed(t, toolchain.WriteFiles(from, files))
 		work, err := NewFrom(t.Context(), filepath.Join(t.TempDir(), "mine"), from)
 		must.Succeed(t, err)
 		if advice := strings.Join(work.Advice, "\n"); !strings.HasPrefix(advice, want) || want == "" && advice != "" {

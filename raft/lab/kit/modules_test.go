@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -20,7 +20,7 @@ func publish(t *testing.T, proxy, name, requires, text string) {
 	const version = "v1.0.0"
 	dir := filepath.Join(proxy, filepath.FromSlash(name), "@v")
 	mod := "module " + name + "\n\ngo 1.15\n" + requires
-	must.Succeed(t, golang.WriteFiles(dir, map[string]string{
+	must.Succeed(t, toolchain.WriteFiles(dir, map[string]string{
 		"list": version + "\n", version + ".info": `{"Version":"` + version + `"}`, version + ".mod": mod,
 	}))
 	out, err := os.Create(filepath.Join(dir, version+".zip"))
@@ -58,7 +58,7 @@ func TestModulesOfOthers(t *testing.T) {
 	for _, mod := range []string{"module 6.824\n\ngo 1.15\n\nrequire example.com/clock v1.0.0\n", ""} {
 		root := t.TempDir()
 		raft := filepath.Join(root, "raft")
-		must.Succeed(t, golang.WriteFiles(raft, files))
+		must.Succeed(t, toolchain.WriteFiles(raft, files))
 		if mod != "" {
 			write(t, root, "go.mod", mod)
 		}

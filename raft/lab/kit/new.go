@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/tester"
 )
 
@@ -150,8 +150,8 @@ func tryTests(ctx context.Context, dir string, work *student.Work) error {
 // returns what go test says against the module.
 func try(ctx context.Context, dir string, flags ...string) (said string, err error) {
 	args := append([]string{"test", completeMod, "-run", "^(TestInitialElection3A|TestBasic([34][AB])?|TestReliablePut|TestInitQuery5A)$"}, flags...)
-	_, err = golang.Output(ctx, golang.Command(ctx, dir, append(args, ".", "-look")...))
-	if failed := (*golang.Failure)(nil); errors.As(err, &failed) {
+	_, err = toolchain.Output(ctx, toolchain.Command(ctx, dir, append(args, ".", "-look")...))
+	if failed := (*toolchain.Failure)(nil); errors.As(err, &failed) {
 		return failed.Said, nil
 	}
 	return "", err
@@ -228,7 +228,7 @@ func (m module) write(dir, name string) error {
 			files[name] = text
 		}
 	}
-	return golang.WriteFiles(dir, files)
+	return toolchain.WriteFiles(dir, files)
 }
 
 // inWorkspace reports whether a folder above has a go.work.
@@ -250,5 +250,5 @@ func writeLibrary(dir string) error {
 	files["go.mod"] = "module tabraft\n\ngo 1.26\n"
 	files["README"] = "The packages of tabraft's Raft lab that your Raft is tested with.\n" +
 		"Leave them as they are: your grade comes from others like them.\n"
-	return golang.WriteFiles(dir, files)
+	return toolchain.WriteFiles(dir, files)
 }

@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 )
 
 // again.go: `go test` compiles a Raft with Go's own runtime, in which virtual time can stand still
 // although the Raft is correct. Then the test runs again in another process, with the runtime of
-// package golang.
+// package toolchain.
 
 // resultTo is a variable of the environment: the file to which Test writes its result in the other
 // process.
@@ -47,7 +47,7 @@ func inOtherProcess(function string, seed uint64, r *Result) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	changed, err := golang.ForRafts(context.Background(), ".", temp)
+	changed, err := toolchain.ForRafts(context.Background(), ".", temp)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ var prepare = sync.OnceFunc(func() {
 var given string
 
 // setOrder makes stacks show the labels of goroutines, and rand.Seed have an effect (see seedGlobal). If anyOrder is
-// set, goroutines run in any order: see package golang. Go's own runtime does not know this setting.
+// set, goroutines run in any order: see package toolchain. Go's own runtime does not know this setting.
 func setOrder(anyOrder bool) {
 	order := "0"
 	if anyOrder {

@@ -20,7 +20,7 @@
 // The clock of testing/synctest differs from a computer's in two ways. It stands still until all
 // goroutines wait, so a loop that waits until the clock has passed a time never ends. And a goroutine
 // that waits for a lock does not count as waiting, so nothing moves while another one holds the lock
-// in an RPC or in a Sleep. Package golang changes both. The lab's own programs are compiled with it.
+// in an RPC or in a Sleep. Package toolchain changes both. The lab's own programs are compiled with it.
 // `go test` compiles with Go's own runtime. If virtual time stands still there, Test runs the test
 // again in a program with this change.
 //
@@ -31,7 +31,7 @@
 // # Seeds
 //
 // A seed decides the network, the test's own choices, and the results of the math/rand functions
-// that the student calls. Under GOOS=js, with seeded/seeded.js in the host, the same seed gives the
+// that the student calls. Under GOOS=js, with harness/seeded in the host, the same seed gives the
 // same run, byte for byte.
 //
 // From seed 1,000,001 on, it also decides which of several goroutines runs first (AnyOrder).

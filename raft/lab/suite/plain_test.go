@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -48,9 +48,9 @@ func buildPlain(name string, env ...string) (string, error) {
 	}
 	path := filepath.Join(dir, name)
 	ctx := context.Background()
-	cmd := golang.Command(ctx, ".", "build", "-o", path, "./testdata/plain")
+	cmd := toolchain.Command(ctx, ".", "build", "-o", path, "./testdata/plain")
 	if len(env) > 0 { // the page's programs have this runtime
-		changed, err := golang.ForRafts(ctx, ".", dir)
+		changed, err := toolchain.ForRafts(ctx, ".", dir)
 		if err != nil {
 			return "", err
 		}
@@ -59,7 +59,7 @@ func buildPlain(name string, env ...string) (string, error) {
 		}
 	}
 	cmd.Env = append(cmd.Env, env...)
-	_, err = golang.Output(ctx, cmd)
+	_, err = toolchain.Output(ctx, cmd)
 	return path, err
 }
 
@@ -157,7 +157,7 @@ func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, std
 	wasm := plain(t, "js")
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
 	must.Succeed(t, err)
-	seeded, err := filepath.Abs("seeded/seeded.js")
+	seeded, err := filepath.Abs("../harness/seeded/seeded.js")
 	must.Succeed(t, err)
 	loader := filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js")
 	cmd := exec.Command(node, append([]string{"--stack-size=8192", "--require", seeded, loader, wasm, run, seed}, more...)...)

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/suite/golang"
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 )
 
@@ -71,6 +71,6 @@ func (f Files) Replace(t *testing.T, pairs ...string) Files {
 func (f Files) Write(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	must.Succeed(t, golang.WriteFiles(dir, f))
+	must.Succeed(t, toolchain.WriteFiles(dir, f))
 	return dir
 }

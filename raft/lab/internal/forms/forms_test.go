@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/golang"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -213,5 +213,5 @@ func (f form) checkOut(t *testing.T, root string) {
 		}
 	}
 	maps.Copy(files, f.more)
-	must.Succeed(t, golang.WriteFiles(root, files))
+	must.Succeed(t, toolchain.WriteFiles(root, files))
 }

@@ -15,7 +15,7 @@ const (
 	// realMargin is how much earlier an event must be, in real time, to count as earlier.
 	realMargin = 50 * time.Millisecond
 	// instant is how much later an event must be, in virtual time, to have another time. The clock
-	// moves a little each time it is read (package golang), but Go decides the order in which
+	// moves a little each time it is read (package toolchain), but Go decides the order in which
 	// goroutines run.
 	instant = 10 * time.Microsecond
 )

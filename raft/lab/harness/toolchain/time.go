@@ -1,4 +1,4 @@
-package golang
+package toolchain
 
 import "context"
 

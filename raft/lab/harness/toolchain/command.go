@@ -1,10 +1,10 @@
-// Package golang runs the go command for the lab, and changes Go's own source for a build.
+// Package toolchain runs the go command for the lab, and changes Go's own source for a build.
 //
 //	command.go  the environment of each go command
 //	source.go   which Go the lab knows, and how a build gets changed files of it
 //	time.go     the changes of Go's runtime for programs that test a Raft
 //	course.go   further changes for a course's own tests
-package golang
+package toolchain
 
 import (
 	"bytes"
