@@ -39,13 +39,13 @@ import (
 
 // library has the lab's packages that are copied into a student's module.
 //
-//go:embed course gaps/rows labgob labrpc raftapi suite tells tester turns runner room exam database harness/toolchain
+//go:embed harness/course gaps/rows labgob labrpc raftapi suite tells tester turns harness/runner harness/room harness/exam database harness/toolchain harness/rules
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 
 // probe has the package that is linked into a course's own tests, beside the library.
 //
-//go:embed checkout/probe
+//go:embed harness/probe
 var probe embed.FS
 
 // Textbook has the files of the textbook's Raft, in the folder textbook. The gaps are in it.

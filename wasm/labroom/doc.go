@@ -1,7 +1,7 @@
 //go:build !js
 
 // Command labroom runs a student's Raft as one server of a cluster of tabs. The student's program
-// runs in the page's sandbox (package raft/lab/room). This program runs in a Worker of the page. It
+// runs in the page's sandbox (package raft/lab/harness/room). This program runs in a Worker of the page. It
 // carries the student's calls to the other tabs, and stores what the student's Raft saves.
 //
 //	Room    the room as this tab knows it

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/lab/room"
+	"tabraft/raft/lab/harness/room"
 	"tabraft/raft/util/input"
 	"tabraft/signaling"
 	"tabraft/signaling/client"

@@ -3,7 +3,7 @@ package main
 import (
 	"encoding/binary"
 
-	"tabraft/raft/lab/room"
+	"tabraft/raft/lab/harness/room"
 )
 
 // A message between tabs:

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/room"
+	"tabraft/raft/lab/harness/room"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/lab/room"
+	"tabraft/raft/lab/harness/room"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/room"
+	"tabraft/raft/lab/harness/room"
 )
 
 // A View is the room, as one tab knows it.

@@ -17,12 +17,12 @@ import (
 	"time"
 
 	"tabraft/raft/lab/checkout"
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/input"
 )
 

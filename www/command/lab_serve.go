@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/tells"

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 )

@@ -23,7 +23,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/exam"
+	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/toolchain"
 	right "tabraft/raft/lab/textbook"
 )

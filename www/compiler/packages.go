@@ -16,19 +16,19 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/gaps"
 	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // runner is the package that runs a student's Raft. It contains the suite.
-const runner = "tabraft/raft/lab/runner"
+const runner = "tabraft/raft/lab/harness/runner"
 
 // databaseTests is the package with the tests of services. Only programs with a service contain it.
 const databaseTests = "tabraft/raft/lab/database"

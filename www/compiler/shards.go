@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/gaps"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 )

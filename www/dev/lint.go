@@ -64,7 +64,7 @@ func lintGo(sh *shell) error {
 	return errors.Join(err,
 		both(sh, "./..."),
 		sh.check("go", "vet", "-tags", "live", "./www", "./www/pack"),
-		both(js, "./raft/lab/runner", "./signaling/client", "./wasm/..."),
+		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
 		both(sh.in(browserModule), "./..."),
 		both(sh.in(deployModule), "./..."),
 		// The rivals' modules of the benchmark are left out: linting them would compile all that they need.

@@ -19,7 +19,7 @@ var (
 	// racePackages run again with the race detector. In the others one thing happens at a time, or they use these.
 	racePackages = []string{
 		"raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server",
-		"raft/lab/labrpc", "raft/lab/room", "raft/lab/textbook",
+		"raft/lab/labrpc", "raft/lab/harness/room", "raft/lab/textbook",
 		"signaling", "signaling/client", "signaling/relay",
 		"wasm/browser", "wasm/labroom", "wasm/mesh", "wasm/tab", "www/command",
 	}

@@ -181,7 +181,7 @@ func (s *student) compareDigests(tb *tab, tests ...string) {
 	}
 	must.Succeed(s.t, os.MkdirAll(filepath.Join(s.folder, "native"), 0o755))
 	must.Succeed(s.t, os.MkdirAll(filepath.Join(s.folder, "overlay"), 0o755))
-	s.write("native/main.go", "package main\n\nimport (\n\tstudent \"myraft\"\n\t\"tabraft/raft/lab/runner\"\n)\n\nfunc main() { runner.Main(student.Make) }\n")
+	s.write("native/main.go", "package main\n\nimport (\n\tstudent \"myraft\"\n\t\"tabraft/raft/lab/harness/runner\"\n)\n\nfunc main() { runner.Main(student.Make) }\n")
 	// The page's programs have the lab's clock, and so must this one.
 	s.write("overlay/main.go", `package main
 

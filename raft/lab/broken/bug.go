@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // A Bug is a mistake that students make.

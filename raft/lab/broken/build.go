@@ -135,7 +135,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/reference"
-	"tabraft/raft/lab/runner"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/textbook"
 %s)
 

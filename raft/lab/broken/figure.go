@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // A Statement is a statement of Figure 2 of the paper, or of Figure 13 for snapshots, in our own
 // words.

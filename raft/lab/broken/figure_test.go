@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // Every rule that a report attributes to Figure 2 is in one statement, and every statement has a

@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // emptyHeartbeats is a correct change: heartbeats have no entries, even if the follower lacks some.
 // The entries are sent after its reply.

@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // Leaders: counting replies, and committing.
 var commitBugs = []Bug{

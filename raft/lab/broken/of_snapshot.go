@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // snapshotFirst is a correct change: a new leader first sends its snapshot.
 var snapshotFirst = Patch{"election.go", "rf.nextIndex[peer] = rf.lastIndex() + 1",

@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // restless is a correct change: shorter timeouts, so that a run has more elections.
 var restless = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond

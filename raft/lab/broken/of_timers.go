@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // hasty is a correct change: the servers often begin elections together.
 var hasty = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond

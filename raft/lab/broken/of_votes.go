@@ -1,6 +1,6 @@
 package broken
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // RequestVote, and counting votes.
 var voteBugs = []Bug{

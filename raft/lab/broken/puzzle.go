@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // A Puzzle is a run of a Raft with one bug, for people who want to find it: which server made a

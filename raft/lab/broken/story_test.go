@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // deeds has, for each rule, a pattern for the events that break it, in the words of deed. The card

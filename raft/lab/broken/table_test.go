@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // outcome is the result of a number of runs.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/checkout/probe"
+	"tabraft/raft/lab/harness/probe"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 )

@@ -33,7 +33,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/util/input"

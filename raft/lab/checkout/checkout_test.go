@@ -12,10 +12,10 @@ import (
 
 	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/checkout/sample"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -218,7 +218,7 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 	want(t, run(election), suite.Passed)
 	want(t, run(restart), suite.Failed, "commit index=1")
 
-	files["src/raft/forge.go"] = "package raft\n\nimport _ \"tabraft/raft/lab/checkout/probe\"\n"
+	files["src/raft/forge.go"] = "package raft\n\nimport _ \"tabraft/raft/lab/harness/probe\"\n"
 	if _, err := clean.With(os.DirFS(files.Write(t)), "src/raft"); err == nil {
 		t.Error("a submission may import the probe")
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // probePackage is the import path of package probe in the build.
-const probePackage = "tabraft/raft/lab/checkout/probe"
+const probePackage = "tabraft/raft/lab/harness/probe"
 
 // An editor changes the copy of a file. No edit has a newline, so stacks name the lines of the original.
 type editor struct {

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/checkout/probe"
+	"tabraft/raft/lab/harness/probe"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 )

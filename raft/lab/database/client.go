@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/kvtest"
 	"tabraft/raft/lab/service/rpc"

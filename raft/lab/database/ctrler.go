@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 )
 

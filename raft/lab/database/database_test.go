@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/service/kvraft"
 	kvraft1 "tabraft/raft/lab/service/kvraft1"
 	"tabraft/raft/lab/service/kvraft1/rsm"

@@ -11,11 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/linearizability"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/linearizability"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/suite"
 )

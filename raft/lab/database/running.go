@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/kvtest"
 	"tabraft/raft/lab/service/rpc"

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/labgob"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"

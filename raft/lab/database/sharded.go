@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/kvtest"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/linearizability"
 )

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/linearizability"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/suite"
 )
 

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	kvraft "tabraft/raft/lab/service/kvraft1"
 	kvsrv "tabraft/raft/lab/service/kvsrv1"
 	"tabraft/raft/lab/service/kvtest"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/util/must"
 )

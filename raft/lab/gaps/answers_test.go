@@ -2,7 +2,7 @@ package gaps
 
 import (
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // An answer is what a student may write into a gap: the textbook's lines with one condition missing,

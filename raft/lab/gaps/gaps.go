@@ -13,8 +13,8 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // A Gap is a part of the textbook that the student must write.

@@ -12,9 +12,9 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/broken/services"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )

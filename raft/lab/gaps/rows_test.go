@@ -84,7 +84,7 @@ import (
 	"strings"
 
 	_ "tabraft/raft/lab/gaps/shardrows"
-	"tabraft/raft/lab/runner"
+	"tabraft/raft/lab/harness/runner"
 %s)
 
 var makes = map[string]any{

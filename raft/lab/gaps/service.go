@@ -6,8 +6,8 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // Plain is the folder of the service with the gaps, in raft/lab/service and in the student's files.

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
 	_ "tabraft/raft/lab/gaps/shardrows" // the tables of these gaps
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // Sharded is the folder of the service with shards, in raft/lab/service and in the student's files.

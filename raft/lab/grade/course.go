@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/checkout"
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"tabraft/raft/lab/exam"
-	"tabraft/raft/lab/runner"
+	"tabraft/raft/lab/harness/exam"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/textbook"
 )
 

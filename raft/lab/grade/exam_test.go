@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/exam"
+	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"

@@ -19,8 +19,8 @@ import (
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 	"github.com/tetratelabs/wazero/sys"
 
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
 )
 
@@ -234,7 +234,7 @@ func (c *chance) Read(b []byte) (int, error) {
 }
 
 // sealed is the file /dev/events. Lines that begin with the seal are events of the program around the submission: see
-// raft/lab/runner/served_wasip1.go. It ignores all others.
+// raft/lab/harness/runner/served_wasip1.go. It ignores all others.
 type sealed struct {
 	seal   []byte
 	line   []byte

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/suite"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
 )
 

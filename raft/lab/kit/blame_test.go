@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // Runs on a Raft that is known to be right say whether a service or the student's Raft is at fault.

@@ -15,8 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
@@ -47,7 +47,7 @@ type Package struct {
 }
 
 // runnerPackage is the lab's package around a student's Raft.
-const runnerPackage = "tabraft/raft/lab/runner"
+const runnerPackage = "tabraft/raft/lab/harness/runner"
 
 // Find returns the package in dir. It returns an error if there is no package that can be tested,
 // or if dir is in no module.

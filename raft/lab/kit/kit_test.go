@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"

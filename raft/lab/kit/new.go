@@ -13,8 +13,8 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/tester"

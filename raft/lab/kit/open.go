@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/util/input"
 )

@@ -17,12 +17,12 @@ import (
 	"strings"
 	"sync"
 
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/runner"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/runner"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/must"
 )
 

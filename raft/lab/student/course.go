@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // packages has the lab's package for each package of the course. The key is the last part of the

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 func TestYearOf(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // ErrNoRaft means that no file has the function Make.

@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // ForPage is like TakeOver, for the lab's page. There the Raft is at the top, and the service on it has the

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // service.go: key/value services above a Raft.

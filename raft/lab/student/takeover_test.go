@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/util/must"
 )
 

@@ -3,8 +3,8 @@
 package student
 
 import (
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/suite"
 )
 

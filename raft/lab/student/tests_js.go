@@ -1,6 +1,6 @@
 package student
 
-import "tabraft/raft/lab/course"
+import "tabraft/raft/lab/harness/course"
 
 // In a page the year only tells the version of Go, and for that the numbers of the labs are enough. So the page need
 // not load the tests.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // Part B: agreement.

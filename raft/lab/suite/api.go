@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // api.go: what a Subject of another package uses of its Base. Unless noted, only goroutines of the

@@ -3,7 +3,7 @@ package suite
 import (
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // oneLeader waits until a connected server is the leader, and returns the leader of the highest

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // Additions to the course's network. They make runs differ by seed, and give work a cost in virtual

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/util/must"

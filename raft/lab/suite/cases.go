@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // Limits of the course, on every Raft.

@@ -1,6 +1,6 @@
 package suite
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // Part A: elections.
 

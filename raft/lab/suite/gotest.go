@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // The flags of `go test` with the suite:

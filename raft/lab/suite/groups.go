@@ -1,6 +1,6 @@
 package suite
 
-import "tabraft/raft/lab/suite/rules"
+import "tabraft/raft/lab/harness/rules"
 
 // groups.go: what a Subject with several groups of servers uses, beside api.go.
 

@@ -4,7 +4,7 @@ import (
 	"runtime/pprof"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // A Guest lends the suite's watchdog and its reading of stacks to a run of a test that is not the suite's: see package

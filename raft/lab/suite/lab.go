@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // loops finds a loop that never waits in a student's Raft, such as:

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // panicked fails the test because the student's code panicked in a call from the tester or the

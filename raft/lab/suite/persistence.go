@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // Part C: crashes.

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"testing"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/course"
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // A Verdict says how a test ended.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labgob"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 )
 

@@ -1,7 +1,7 @@
 package suite
 
 import (
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/tester"
 )
 

@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/raftapi"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // receive is the service above one life of a server. It receives from applyCh. After a crash it

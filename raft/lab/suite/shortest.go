@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 )
 
 const (

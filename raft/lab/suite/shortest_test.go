@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/util/must"
 )

@@ -70,10 +70,10 @@ func TestCrashInARoom(t *testing.T) {
 goroutine 61 [running]:
 myraft.(*Raft).Start(0x2a1c000, {0x1, 0x2})
 	myraft/raft.go:120 +0x15
-tabraft/raft/lab/room.(*Server).Start(0x1, {0x2, 0x3})
-	tabraft/raft/lab/room/server.go:213 +0x7
-created by tabraft/raft/lab/runner.port.receive in goroutine 6
-	tabraft/raft/lab/runner/room_js.go:71 +0x12`)
+tabraft/raft/lab/harness/room.(*Server).Start(0x1, {0x2, 0x3})
+	tabraft/raft/lab/harness/room/server.go:213 +0x7
+created by tabraft/raft/lab/harness/runner.port.receive in goroutine 6
+	tabraft/raft/lab/harness/runner/room_js.go:71 +0x12`)
 	const want = `panic: runtime error: index out of range [-2], at myraft.(*Raft).Start (raft.go:120)
 a goroutine runs
     myraft.(*Raft).Start (raft.go:120)

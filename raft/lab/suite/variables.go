@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/tester"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // Limits in real time, for runs in which virtual time stands still.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // YearOf returns the first year whose lab had one of the 28 tests with the name of this function, or 0.

@@ -3,7 +3,7 @@ package suite
 import (
 	"testing"
 
-	"tabraft/raft/lab/course"
+	"tabraft/raft/lab/harness/course"
 )
 
 // Graders and scripts read these lines. The second line has what the course does not print.

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // A Step says how much students see. Each step has all of the steps before it.

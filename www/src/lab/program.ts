@@ -7,7 +7,7 @@ import type { Sandbox } from "./sandbox";
 /** What a Worker has to run. With a base, the module only has what is added to it. */
 export interface Job { module: WebAssembly.Module; base?: WebAssembly.Module; order: Order }
 
-/** runner.Order of raft/lab/runner. */
+/** runner.Order of raft/lab/harness/runner. */
 export interface Order {
   test?: string;
   seed?: string;
@@ -139,7 +139,7 @@ interface Explained { found: boolean; text: string; code?: Code }
 
 /** The connections of a server of a room. */
 export interface Around {
-  /** The port for the messages that raft/lab/runner/order.go describes. */
+  /** The port for the messages that raft/lab/harness/runner/order.go describes. */
   port: MessagePort;
   /** Is called with the whole output of the program so far. */
   printed(output: Printed): void;
@@ -200,7 +200,7 @@ export class Program {
     return read<Answers[]>(await this.#start({ rows: gaps }, signal), "rows") ?? [];
   }
 
-  /** Returns questions about short runs, chosen by a seed: exam.Question of raft/lab/exam. */
+  /** Returns questions about short runs, chosen by a seed: exam.Question of raft/lab/harness/exam. */
   async exam(seed: number, signal: AbortSignal): Promise<unknown> {
     return read(await this.#start({ exam: true, seed: String(seed) }, signal), "exam");
   }

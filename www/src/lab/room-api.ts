@@ -57,7 +57,7 @@ export interface Service {
   shards?: Shards | null;
 }
 
-/** What a server knows of the shards: room.Shards of raft/lab/room. */
+/** What a server knows of the shards: room.Shards of raft/lab/harness/room. */
 export interface Shards {
   /** The seats of each group. The first is group 1. */
   groups: number[][];
@@ -72,7 +72,7 @@ export interface Shards {
 /** Which group has which shard. */
 export interface Configuration { number: number; shards: number[]; joined: number[] | null }
 
-/** The visible state of a server: room.Digest of raft/lab/room. A student's program has written
+/** The visible state of a server: room.Digest of raft/lab/harness/room. A student's program has written
  * it. */
 export interface Raft {
   term: number;

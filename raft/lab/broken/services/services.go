@@ -19,10 +19,10 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/course"
 	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // A Service is a plain service after some patches.
@@ -147,7 +147,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/database"
-	"tabraft/raft/lab/runner"
+	"tabraft/raft/lab/harness/runner"
 %s)
 
 var labs = map[string]database.Lab{

@@ -4,7 +4,7 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/database/causes"
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 type kinds = []rules.Kind

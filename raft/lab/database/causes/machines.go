@@ -3,7 +3,7 @@ package causes
 import (
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 var OnceForEachEntry = rules.Define("operation-without-entry",

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/linearizability"
 )
 

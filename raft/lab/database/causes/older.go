@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
 )
 

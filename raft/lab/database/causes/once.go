@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 var NotRegistered = rules.Define("type-not-registered",

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // A Recorder records a run. Its methods may be called from any goroutine. Times are counted from the begin

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // served.go: who served each shard, for the band above the diagram.

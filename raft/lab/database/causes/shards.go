@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
-	"tabraft/raft/lab/suite/rules"
 )
 
 var ofShards = map[rules.Rule]bool{}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
 )
 

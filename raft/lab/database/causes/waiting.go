@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
 )
 

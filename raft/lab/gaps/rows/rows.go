@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // A Table has the cases of a gap.

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/turns"
 )
 

@@ -5,7 +5,7 @@ import { remember, remembered } from "../../memory";
 import { noteExam } from "../../progress";
 import type { Story } from "../../pictures/story";
 
-/** exam.Question of raft/lab/exam. */
+/** exam.Question of raft/lab/harness/exam. */
 export interface Question {
   kind: string; story: Story; text: string; choices: string[]; right: number; why: string; own?: boolean;
 }

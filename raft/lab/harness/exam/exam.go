@@ -23,8 +23,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // A Question has one right choice.

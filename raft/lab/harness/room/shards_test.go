@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/course"
 	kv "tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	kvsrv "tabraft/raft/lab/service/kvsrv1"
 	shardkv "tabraft/raft/lab/service/shardkv1"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/lab/course"
 	kv "tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/service/kvraft"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/exam"
+	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/suite"
 )
 

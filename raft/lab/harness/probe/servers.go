@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // cluster is what the hooks have seen of the Raft servers. Run.mu guards it, and the fields of groups and lives that

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"syscall/js"
 
+	"tabraft/raft/lab/harness/room"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/room"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 )

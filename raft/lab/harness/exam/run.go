@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // run.go: a run, event by event, with the state of each server between them.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // own.go: questions about the student's own code.

@@ -29,8 +29,8 @@ import (
 	"syscall"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 )
 
 // Settings is what the builder knows about the checkout.

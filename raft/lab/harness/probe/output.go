@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"tabraft/raft/lab/suite/rules"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // maxKept is how many bytes are kept of the tester's lines, and of the student's. They are the last ones.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/suite/rules"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/util/must"
 )
@@ -101,7 +101,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		found := ""
 		for _, c := range q.Choices {
 			file, number, _ := strings.Cut(c, ", line ")
-			text, err := os.ReadFile(filepath.Join("../textbook", file))
+			text, err := os.ReadFile(filepath.Join("../../textbook", file))
 			must.Succeed(t, err)
 			line := 0
 			fmt.Sscan(number, &line)

@@ -60,9 +60,9 @@ func (s stack) students() []Code {
 // IsStudents reports whether a function belongs neither to Go nor to the lab.
 func IsStudents(function string) bool {
 	for _, lab := range []string{
-		"suite.", "suite/rules.", "exam.", "labrpc.", "labgob.", "tester.", "room.", "runner.", "turns.",
+		"suite.", "harness/rules.", "harness/exam.", "labrpc.", "labgob.", "tester.", "harness/room.", "harness/runner.", "turns.",
 		"database.", "database/causes.", "sharded.", "sharded/causes.", "gaps/shardrows.", "service/rpc.", "service/kvtest.",
-		"checkout/probe.",
+		"harness/probe.",
 	} {
 		if strings.HasPrefix(function, "tabraft/raft/lab/"+lab) {
 			return false

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite/rules"
 )
 
 const (
