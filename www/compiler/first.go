@@ -146,7 +146,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	return made, err
 }
 
-// countTurns puts a call of turns.Turn at the beginning of each loop, as the page's compiler does: see
+// countTurns puts a call of loopcheck.Turn at the beginning of each loop, as the page's compiler does: see
 // turnsText. All lines keep their numbers.
 func countTurns(text string) string {
 	files := token.NewFileSet()
@@ -171,7 +171,7 @@ func countTurns(text string) string {
 	slices.Sort(loops)
 	var counted strings.Builder
 	from := files.Position(parsed.Name.End()).Offset
-	fmt.Fprintf(&counted, "%s; import %s %q", text[:from], name, "tabraft/raft/lab/turns")
+	fmt.Fprintf(&counted, "%s; import %s %q", text[:from], name, "tabraft/raft/lab/harness/loopcheck")
 	for _, at := range loops {
 		fmt.Fprintf(&counted, "%s %s.Turn();", text[from:at], name)
 		from = at

@@ -120,7 +120,7 @@ func countTurns(noders []*noder) {
 			return true
 		})
 		if loops {
-			path := &syntax.BasicLit{Value: "\"tabraft/raft/lab/turns\"", Kind: syntax.StringLit}
+			path := &syntax.BasicLit{Value: "\"tabraft/raft/lab/harness/loopcheck\"", Kind: syntax.StringLit}
 			path.SetPos(p.file.Pos())
 			load := &syntax.ImportDecl{LocalPkgName: syntax.NewName(p.file.Pos(), name), Path: path}
 			load.SetPos(p.file.Pos())

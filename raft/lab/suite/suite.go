@@ -54,7 +54,7 @@ type Options struct {
 	// virtual time pass; 0 means the constant SpinLimit.
 	SpinLimit time.Duration
 	// Clock, if not nil, returns the real time in a program with one thread, where package time
-	// cannot show it. Then a loop that never waits is found by package turns, and After gets the
+	// cannot show it. Then a loop that never waits is found by package loopcheck, and After gets the
 	// result from within that loop. It has to end the program.
 	Clock func() time.Duration
 	// Out, if not nil, gets the course's lines and reports as text.

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/turns"
+	"tabraft/raft/lab/harness/loopcheck"
 )
 
 // A turnWatch is the watchdog of a program with one thread. There the other one cannot run while a
-// goroutine loops and never waits. So the loop itself calls look: see package turns.
+// goroutine loops and never waits. So the loop itself calls look: see package loopcheck.
 type turnWatch struct {
 	lab   *Base
 	clock func() time.Duration // the real time
@@ -22,8 +22,8 @@ type turnWatch struct {
 // watchTurns begins to watch the loops of a run. The function that it returns ends that.
 func watchTurns(l *Base, clock func() time.Duration, found func(*Failure)) (stop func()) {
 	w := &turnWatch{lab: l, clock: clock, found: found, ticks: -1}
-	turns.Look = w.look
-	return func() { turns.Look = nil }
+	loopcheck.Look = w.look
+	return func() { loopcheck.Look = nil }
 }
 
 // closely is how long before the end look reads the stack at each call. So it sees all loops that

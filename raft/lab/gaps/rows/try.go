@@ -12,15 +12,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"tabraft/raft/lab/harness/loopcheck"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/turns"
 )
 
 const (
 	// patience is how long a row may take, in virtual time. A server that waits for a majority answers within
 	// a second.
 	patience = 10 * time.Second
-	// looksMost is how often a loop may call turns.Look before it counts as one that never ends.
+	// looksMost is how often a loop may call loopcheck.Look before it counts as one that never ends.
 	looksMost = 500
 	// maxStack is how many bytes of all stacks are read.
 	maxStack = 1 << 20
@@ -58,13 +58,13 @@ func try(row func() string) (a Answer, ok bool) {
 // answer runs a row and explains its panic.
 func answer(row func() string) (a Answer, ok bool) {
 	looks := 0
-	turns.Look = func() {
+	loopcheck.Look = func() {
 		if looks++; looks > looksMost {
 			panic(endless{})
 		}
 	}
 	defer func() {
-		turns.Look = nil
+		loopcheck.Look = nil
 		switch v := recover().(type) {
 		case nil:
 		case Missing:

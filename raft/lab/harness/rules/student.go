@@ -60,7 +60,7 @@ func (s stack) students() []Code {
 // IsStudents reports whether a function belongs neither to Go nor to the lab.
 func IsStudents(function string) bool {
 	for _, lab := range []string{
-		"suite.", "harness/rules.", "harness/exam.", "labrpc.", "labgob.", "tester.", "harness/room.", "harness/runner.", "turns.",
+		"suite.", "harness/rules.", "harness/exam.", "labrpc.", "labgob.", "tester.", "harness/room.", "harness/runner.", "harness/loopcheck.",
 		"database.", "database/causes.", "sharded.", "sharded/causes.", "gaps/shardrows.", "service/rpc.", "service/kvtest.",
 		"harness/probe.",
 	} {
