@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/tells"
 )
 
 // labCommands are the subcommands of `tabraft lab`.
@@ -97,10 +97,10 @@ runs all of them a hundred times over all cores.
 }
 
 // tellsFlag adds the flag that says how much students see.
-func tellsFlag(flags *flag.FlagSet, plan *tells.Plan) {
+func tellsFlag(flags *flag.FlagSet, plan *disclosure.Plan) {
 	flags.Func("tells", "how much students see: result, seed, diagram, rule or everything, each with all before it. More "+
 		"can open on a `day`: result,diagram:2027-02-10,everything:2027-02-17", func(text string) (err error) {
-		*plan, err = tells.Parse(text, time.Local)
+		*plan, err = disclosure.Parse(text, time.Local)
 		return err
 	})
 }

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/grade"
-	"tabraft/raft/lab/tells"
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/www"
 )
 
@@ -33,7 +33,7 @@ type gradeFlags struct {
 	course                                                           string
 	count, parallel                                                  int
 	time                                                             time.Duration
-	tells                                                            tells.Plan
+	tells                                                            disclosure.Plan
 	exam, download, plan                                             bool
 	fill                                                             grade.TableOptions
 	tests                                                            *grade.Course // of -course

@@ -20,9 +20,9 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
-	"tabraft/raft/lab/tells"
 	"tabraft/www"
 	"tabraft/www/site"
 )
@@ -36,7 +36,7 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	o := serveOptions{host: "127.0.0.1", page: "lab/", todo: "to run the tests"}
 	flags := newFlags("lab serve", labServeAbout)
 	o.define(flags)
-	var plan tells.Plan
+	var plan disclosure.Plan
 	tellsFlag(flags, &plan)
 	dir := ""
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
@@ -62,7 +62,7 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 // itself.
 type labFolder struct {
 	dir   string
-	tells tells.Plan
+	tells disclosure.Plan
 
 	mu   sync.Mutex
 	last labFiles // as they were found last
@@ -142,7 +142,7 @@ type labFiles struct {
 	// Problem says why the files cannot be read, for example while they are being changed.
 	Problem string `json:"problem"`
 	// Tells is how much the page tells of a run.
-	Tells tells.Plan `json:"tells,omitempty"`
+	Tells disclosure.Plan `json:"tells,omitempty"`
 }
 
 type labFile struct {

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/lab/tells"
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/util/must"
 )
 
@@ -43,7 +43,7 @@ func TestLabFolder(t *testing.T) {
 		must.Succeed(t, os.WriteFile(filepath.Join(folder, name), []byte("package raft\n\nfunc Make() {}\n"), 0o644))
 	}
 	mux := http.NewServeMux()
-	plan := tells.Plan{{Step: tells.Seed}}
+	plan := disclosure.Plan{{Step: disclosure.Seed}}
 	(&labFolder{dir: folder, tells: plan}).mount(mux)
 	get := func(path string, want int) *httptest.ResponseRecorder {
 		t.Helper()
@@ -62,7 +62,7 @@ func TestLabFolder(t *testing.T) {
 	if !strings.Contains(answer.Header().Get("Content-Security-Policy"), "default-src 'none'") {
 		t.Error("the files have no policy")
 	}
-	if len(f.Tells) != 1 || f.Tells[0].Step != tells.Seed {
+	if len(f.Tells) != 1 || f.Tells[0].Step != disclosure.Seed {
 		t.Errorf("the page may tell %v, want %v", f.Tells, plan)
 	}
 	get("/lab/", http.StatusFound)

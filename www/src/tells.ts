@@ -1,5 +1,5 @@
 // How much the lab tells students about a run: the teacher's choice. The program that runs the tests keeps back what is
-// closed (raft/lab/tells). So it is not in the page, and the page only says what is closed.
+// closed (raft/lab/harness/disclosure). So it is not in the page, and the page only says what is closed.
 
 import { membership } from "./class-door";
 
@@ -7,7 +7,7 @@ import { membership } from "./class-door";
 export const steps = ["result", "seed", "diagram", "rule", "everything"] as const;
 export type Step = (typeof steps)[number];
 
-/** What each step adds: the same words as in raft/lab/tells. */
+/** What each step adds: the same words as in raft/lab/harness/disclosure. */
 export const adds: Record<Step, string> = {
   result: "whether a test passed",
   seed: "the seed that repeats a run, and how it failed",

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/tells"
 	"tabraft/raft/util/must"
 )
 
@@ -30,7 +30,7 @@ func feedback(t *testing.T, download files, worksheet, step string) (contents fi
 			Beyond: &kit.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Passed, Beyond: failure}},
 		}}})
 	}
-	plan, err := tells.Parse(step, time.UTC)
+	plan, err := disclosure.Parse(step, time.UTC)
 	must.Succeed(t, err)
 	var table *Filled
 	if worksheet != "" {

@@ -32,10 +32,10 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/tells"
 )
 
 const (
@@ -134,7 +134,7 @@ type Options struct {
 	// Lab is the address of the lab's page, for links.
 	Lab string
 	// Tells says what students see of their marks, and when. Without it they see everything.
-	Tells tells.Plan
+	Tells disclosure.Plan
 	// Version names this program. Marks of another version are made anew.
 	Version string
 	// Saved, if not nil, is called with a person's marks after each test.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/tells"
 )
 
 // gradescope.go: Gradescope starts a machine for each hand-in, and runs a program of the teacher's
@@ -73,7 +73,7 @@ exec /autograder/source/tabraft lab grade -parallel 1 -time TIME -count COUNT TE
 // which must be tabraft for linux/amd64. runs is how often each test runs, limit how long a submission may take, and
 // plan what students see. download is Options.Download.
 func WriteGradescope(
-	dir, program string, points []byte, runs int, limit time.Duration, plan tells.Plan, download bool,
+	dir, program string, points []byte, runs int, limit time.Duration, plan disclosure.Plan, download bool,
 ) error {
 	if err := checkLinuxProgram(program); err != nil {
 		return err

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/tells"
 )
 
 // shown.go: what students get of their marks, if the teacher does not show them everything.
@@ -16,17 +16,17 @@ import (
 const StudentsFolder = "for-students"
 
 // shown returns what a person gets at a step. Compilers' errors are always part of it: they are about no run.
-func (m *Marks) shown(step tells.Step) *Marks {
+func (m *Marks) shown(step disclosure.Step) *Marks {
 	cut := *m
 	if m.Decide != "" {
 		cut.Decide = "your teacher will decide"
 	}
-	if step.Has(tells.Everything) {
+	if step.Has(disclosure.Everything) {
 		return &cut
 	}
 	cut.Key, cut.Link, cut.Tests, cut.Lines = "", "", nil, nil // the page behind the link says everything
 	run := func(r *kit.Result) *kit.Result {
-		if r == nil || !step.Has(tells.Seed) {
+		if r == nil || !step.Has(disclosure.Seed) {
 			return nil
 		}
 		return &kit.Result{Result: step.Cut(r.Result), Output: r.Output}
@@ -34,14 +34,14 @@ func (m *Marks) shown(step tells.Step) *Marks {
 	if slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }) { // the reason is about a run
 		cut.Why = "a test could not be run"
 	}
-	if !step.Has(tells.Rule) {
+	if !step.Has(disclosure.Rule) {
 		cut.Ours = 0
 	}
 	for _, t := range m.Tests {
 		// Only what is open is copied, so a new field of a test is closed at first.
 		own := Test{ID: t.ID, Name: t.Name, Title: t.Title, Runs: t.Runs, Passed: t.Passed, Points: t.Points, Of: t.Of}
 		own.Failure, own.Beyond = run(t.Failure), run(t.Beyond)
-		if step.Has(tells.Rule) {
+		if step.Has(disclosure.Rule) {
 			own.Blame, own.Ours = t.Blame, t.Ours
 		}
 		cut.Tests = append(cut.Tests, &own)

@@ -9,16 +9,16 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/tells"
 	"tabraft/raft/util/must"
 )
 
 // What a teacher keeps closed is in no file that students get.
 func TestClosedIsNotInFilesForStudents(t *testing.T) {
-	plan, err := tells.Parse("diagram,rule:2999-01-31", time.Local)
+	plan, err := disclosure.Parse("diagram,rule:2999-01-31", time.Local)
 	must.Succeed(t, err)
 	secret := rules.Finding{Rule: "double-vote", Text: "secret", Sentence: "secret", Hints: []string{"secret"}}
 	failure := suite.Failure{

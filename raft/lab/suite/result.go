@@ -194,7 +194,7 @@ func (r Result) Text(replay string) string {
 }
 
 func (f *Failure) write(b *strings.Builder, r Result) {
-	if f.Message == "" { // package tells has cut it
+	if f.Message == "" { // package disclosure has cut it
 		b.WriteString("  ... FAILED\n")
 		return
 	}
@@ -212,7 +212,7 @@ func (f *Failure) write(b *strings.Builder, r Result) {
 func (f *Failure) BeyondText(replay string) string {
 	var b strings.Builder
 	b.WriteString("  Beyond the course's test, the lab found")
-	if f.Message == "" { // package tells has cut it
+	if f.Message == "" { // package disclosure has cut it
 		return b.String() + " a problem\n"
 	}
 	fmt.Fprintf(&b, " after %.3f s: %s\n", f.At, indent(f.Message))

@@ -1,10 +1,10 @@
 package runner
 
 import (
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/tells"
 )
 
 // An Order tells the program under GOOS=js or GOOS=wasip1 what to do: see served_wasip1.go for the
@@ -45,7 +45,7 @@ type Order struct {
 	// Story is set to get the story of a run that passes.
 	Story bool `json:"story,omitempty"`
 	// Tells is how much the teacher lets students see. What it closes never leaves the program.
-	Tells tells.Step `json:"tells,omitempty"`
+	Tells disclosure.Step `json:"tells,omitempty"`
 	// Explain, if not empty, is the text that an earlier program wrote to its standard error before
 	// it ended. Then no test is run.
 	Explain string `json:"explain,omitempty"`

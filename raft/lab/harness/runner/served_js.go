@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/tells"
 )
 
 // served carries out the order of the page around the program. It returns false if there is no
@@ -32,7 +32,7 @@ func served(makeRaft any, services []suite.Lab) bool {
 	if o.Explain != "" {
 		crash, found := suite.ExplainCrash(o.Explain)
 		e := Explained{Found: found}
-		if found && o.Tells.Has(tells.Everything) {
+		if found && o.Tells.Has(disclosure.Everything) {
 			e.Text, e.Code = crash.String(), crash.Code
 		} else if found {
 			e.Text = "look at what it has printed"
@@ -48,7 +48,7 @@ func served(makeRaft any, services []suite.Lab) bool {
 		}, o.Rows...)
 		return true
 	}
-	if o.Shorten != "" && o.Tells.Has(tells.Everything) {
+	if o.Shorten != "" && o.Tells.Has(disclosure.Everything) {
 		tell("short", suite.Shortest(makeRaft, o.Shorten, func(tried int) { tell("tried", tried) }))
 		return true
 	}

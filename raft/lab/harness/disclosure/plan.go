@@ -1,4 +1,4 @@
-package tells
+package disclosure
 
 import (
 	"errors"

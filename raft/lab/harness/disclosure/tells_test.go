@@ -1,4 +1,4 @@
-package tells_test
+package disclosure_test
 
 import (
 	"encoding/json"
@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/lab/tells"
 	"tabraft/raft/util/must"
 )
 
@@ -30,7 +30,7 @@ func failed() suite.Result {
 }
 
 func TestClosedStepsAreNotInAResult(t *testing.T) {
-	order := []tells.Step{tells.Result, tells.Seed, tells.Diagram, tells.Rule, tells.Everything}
+	order := []disclosure.Step{disclosure.Result, disclosure.Seed, disclosure.Diagram, disclosure.Rule, disclosure.Everything}
 	for i, step := range order {
 		cut := step.Cut(failed())
 		text, err := json.Marshal(cut)
@@ -41,10 +41,10 @@ func TestClosedStepsAreNotInAResult(t *testing.T) {
 				t.Errorf("%s: %s is open: %v, but the result is %s", step, other, !open, has)
 			}
 		}
-		if open := step != tells.Result; strings.Contains(has, "77001") != open {
+		if open := step != disclosure.Result; strings.Contains(has, "77001") != open {
 			t.Errorf("%s: the result has the seed: %v", step, !open)
 		}
-		if step != tells.Everything && strings.Contains(has, "219") {
+		if step != disclosure.Everything && strings.Contains(has, "219") {
 			t.Errorf("%s: the result has a line: %s", step, has)
 		}
 	}
@@ -62,11 +62,11 @@ func TestPlans(t *testing.T) {
 		"seed, rule=2027-03-01":          "seed,rule:2027-03-01T00:00:00+01:00",
 		"seed,rule:2027-03-01T12:00:00Z": "seed,rule:2027-03-01T12:00:00Z",
 	} {
-		p, err := tells.Parse(text, zone)
+		p, err := disclosure.Parse(text, zone)
 		if err != nil || p.String() != want {
 			t.Errorf("%q is %q (%v), want %q", text, p, err, want)
 		}
-		if again, err := tells.Parse(p.String(), time.UTC); err != nil || again.String() != want {
+		if again, err := disclosure.Parse(p.String(), time.UTC); err != nil || again.String() != want {
 			t.Errorf("%q is %q when it is read again (%v)", want, again, err)
 		}
 	}
@@ -82,17 +82,17 @@ func TestPlans(t *testing.T) {
 		"rule,diagram:2027-02-10":                "diagram on 2027-02-10 closes what students have seen before",
 		"result,rule:2027-02-10,seed:2027-02-11": "seed on 2027-02-11 closes",
 	} {
-		if p, err := tells.Parse(text, zone); err == nil || !strings.Contains(err.Error(), why) {
+		if p, err := disclosure.Parse(text, zone); err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("%q is %q, and the error %v", text, p, err)
 		}
 	}
 }
 
 func TestStepsOpenOnTheirDays(t *testing.T) {
-	p, err := tells.Parse("result,diagram:2027-02-10", time.UTC)
+	p, err := disclosure.Parse("result,diagram:2027-02-10", time.UTC)
 	must.Succeed(t, err)
 	before, day := time.Date(2027, 2, 9, 23, 59, 0, 0, time.UTC), time.Date(2027, 2, 10, 0, 0, 0, 0, time.UTC)
-	if p.At(before) != tells.Result || p.At(day) != tells.Diagram || tells.Plan(nil).At(day) != tells.Everything {
+	if p.At(before) != disclosure.Result || p.At(day) != disclosure.Diagram || disclosure.Plan(nil).At(day) != disclosure.Everything {
 		t.Errorf("%s, then %s, want result, then diagram", p.At(before), p.At(day))
 	}
 	for at, want := range map[time.Time]string{
@@ -106,7 +106,7 @@ func TestStepsOpenOnTheirDays(t *testing.T) {
 			t.Errorf("at %v: %q", at, got)
 		}
 	}
-	if words := tells.Plan(nil).Words(day); words != "" {
+	if words := disclosure.Plan(nil).Words(day); words != "" {
 		t.Errorf("everything is open, and students read %q", words)
 	}
 }

@@ -1,11 +1,11 @@
-// Package tells cuts what the lab says of a run to what a teacher has chosen. Some courses say only whether a test
+// Package disclosure cuts what the lab says of a run to what a teacher has chosen. Some courses say only whether a test
 // passed, since students shall learn to find the reason. Others open one thing more on a given day.
 //
-//	plan, err := tells.Parse("result,diagram:2027-02-10,everything:2027-02-17", time.Local)
+//	plan, err := disclosure.Parse("result,diagram:2027-02-10,everything:2027-02-17", time.Local)
 //	shown := plan.At(time.Now()).Cut(result)
 //
 // What a step closes is not in the result, so it cannot be in a page, a file or a link made from it.
-package tells
+package disclosure
 
 import (
 	"maps"
