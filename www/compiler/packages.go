@@ -19,8 +19,8 @@ import (
 	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/gaps"
-	"tabraft/raft/lab/gaps/rows"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
@@ -61,7 +61,7 @@ type Lab struct {
 	// Gaps are the rules that a mistake in each gap can break.
 	Gaps [][]rules.Rule `json:"gaps"`
 	// Help is for the gaps, also for those of the service. Offered has the functions that a package of the student's
-	// offers to the rows, by its folder: see rows.File.
+	// offers to the rows, by its folder: see gapcases.File.
 	Help    []gaps.Help         `json:"help"`
 	Offered map[string][]string `json:"offered"`
 	// Rules has the sentence of each rule.
@@ -140,7 +140,7 @@ func makePackages(folder string) error {
 	if err != nil {
 		return err
 	}
-	about := Lab{Help: gaps.Helps(), Offered: rows.Offered, Go: language(version), Program: raftProgram,
+	about := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
 		Figure: broken.Figure2(), Meanings: student.Meanings, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		if !causes.OfShards(rule) { // the page has no tests of shards

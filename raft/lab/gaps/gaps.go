@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 )
@@ -202,7 +202,7 @@ than that. What if an old request arrives late?`,
 // Help is what the page knows of a gap, besides its code: the cases that show whether an answer is right, a hint, and
 // the textbook's answer.
 type Help struct {
-	rows.Table
+	gapcases.Table
 	Hint   string `json:"hint"`
 	Answer string `json:"answer"`
 }
@@ -211,9 +211,9 @@ type Help struct {
 func Helps() []Help {
 	var all []Help
 	for i, g := range slices.Concat(All(), Service(), Shards()) {
-		h := Help{Table: rows.Table{Gap: i + 1, Rows: []rows.Row{}}, Hint: g.Hint, Answer: g.Text}
-		if at := slices.IndexFunc(rows.Tables(), func(t rows.Table) bool { return t.Gap == i+1 }); at >= 0 {
-			h.Table = rows.Tables()[at]
+		h := Help{Table: gapcases.Table{Gap: i + 1, Rows: []gapcases.Row{}}, Hint: g.Hint, Answer: g.Text}
+		if at := slices.IndexFunc(gapcases.Tables(), func(t gapcases.Table) bool { return t.Gap == i+1 }); at >= 0 {
+			h.Table = gapcases.Tables()[at]
 		}
 		all = append(all, h)
 	}
@@ -240,7 +240,7 @@ func (g Gap) comment(number int) string {
 		test = c.Name // without its part
 	}
 	indent := g.Text[:len(g.Text)-len(strings.TrimLeft(g.Text, "\t"))]
-	text := fmt.Sprintf("%s%s%d: %s. Then run %s.\n", indent, rows.Mark, number, g.Title, test)
+	text := fmt.Sprintf("%s%s%d: %s. Then run %s.\n", indent, gapcases.Mark, number, g.Title, test)
 	for line := range strings.Lines(g.Task + "\n") {
 		text += indent + "// " + line
 	}

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/util/must"
@@ -68,8 +68,8 @@ func compiled(t *testing.T, folder string, variants []broken.Bug) map[string]str
 			texts[in] = append(texts[in], text)
 		}
 		for in, all := range texts {
-			if offers := rows.File(in, all...); offers != "" {
-				source[path.Join(v.Name, in, rows.FileName)] = offers
+			if offers := gapcases.File(in, all...); offers != "" {
+				source[path.Join(v.Name, in, gapcases.FileName)] = offers
 			}
 		}
 		names = append(names, v.Name)
@@ -99,13 +99,13 @@ func main() { runner.Main(makes[strings.TrimPrefix(filepath.Base(os.Args[0]), "t
 
 // ask returns what a program answers in the rows of some gaps. Where a program ends or never does, it asks for each gap
 // by itself. Such a gap has no answers.
-func ask(t *testing.T, program string, gaps ...int) map[int]rows.Answers {
+func ask(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	said, err := exec.CommandContext(ctx, program, "-rows",
 		strings.Trim(strings.ReplaceAll(fmt.Sprint(gaps), " ", ","), "[]")).Output()
-	all := map[int]rows.Answers{}
+	all := map[int]gapcases.Answers{}
 	if err != nil {
 		for _, gap := range gaps {
 			if len(gaps) > 1 {
@@ -115,7 +115,7 @@ func ask(t *testing.T, program string, gaps ...int) map[int]rows.Answers {
 		return all
 	}
 	for in := json.NewDecoder(bytes.NewReader(said)); in.More(); {
-		var a rows.Answers
+		var a gapcases.Answers
 		if err := in.Decode(&a); err != nil {
 			t.Fatalf("%s: %v\n%s", program, err, said)
 		}
@@ -125,13 +125,13 @@ func ask(t *testing.T, program string, gaps ...int) map[int]rows.Answers {
 }
 
 // tableOf returns the table of a gap.
-func tableOf(gap int) rows.Table {
-	all := rows.Tables()
-	return all[slices.IndexFunc(all, func(t rows.Table) bool { return t.Gap == gap })]
+func tableOf(gap int) gapcases.Table {
+	all := gapcases.Tables()
+	return all[slices.IndexFunc(all, func(t gapcases.Table) bool { return t.Gap == gap })]
 }
 
 // refused says why the answers to a gap are not right, or returns "".
-func refused(gap int, answers map[int]rows.Answers) string {
+func refused(gap int, answers map[int]gapcases.Answers) string {
 	if a, ok := answers[gap]; ok {
 		return a.Wrong()
 	}

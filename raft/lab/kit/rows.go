@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/gapcases"
 )
 
 // buildWithRows is like build. If the Raft has gaps, its program can try their rows: see FirstWrongRow.
@@ -27,11 +27,11 @@ func (p *Package) buildWithRows(ctx context.Context, out string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	file := filepath.Join(temp, rows.FileName)
+	file := filepath.Join(temp, gapcases.FileName)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return err
 	}
-	err = p.build(ctx, out, map[string]string{filepath.Join(p.Root, p.folder(), rows.FileName): file})
+	err = p.build(ctx, out, map[string]string{filepath.Join(p.Root, p.folder(), gapcases.FileName): file})
 	if failed := (*BuildError)(nil); errors.As(err, &failed) {
 		return p.build(ctx, out, nil) // the student has changed what the rows need, or Go refuses the rest, too
 	}
@@ -53,12 +53,12 @@ func (p *Package) offersToRows() string {
 			continue
 		}
 		texts = append(texts, string(text))
-		gaps = gaps || strings.Contains(string(text), rows.Mark)
+		gaps = gaps || strings.Contains(string(text), gapcases.Mark)
 	}
 	if !gaps {
 		return ""
 	}
-	return rows.File("", texts...)
+	return gapcases.File("", texts...)
 }
 
 // FirstWrongRow says in which row the first gap that is not right differs from the paper. It returns "" if the Raft has
@@ -72,7 +72,7 @@ func (p *Package) FirstWrongRow(ctx context.Context, program string) string {
 		return "" // the tests say why
 	}
 	for line := range bytes.Lines(said) {
-		var a rows.Answers
+		var a gapcases.Answers
 		if json.Unmarshal(line, &a) != nil { // the student's code has printed it
 			continue
 		}

@@ -25,7 +25,7 @@ export function importPackages(program: string, packages: readonly Package[]): s
 export const offerFile = "zz_tabraft_rows.go";
 
 /** Returns the file that offers the functions of a package to the rows of the gaps, or undefined if it has none of
- * them. rows.File of raft/lab/gaps/rows does the same. */
+ * them. rows.File of raft/lab/harness/gapcases does the same. */
 export function offer(
   { path, sources }: Package, offered: Readonly<Record<string, readonly string[]>>,
 ): string | undefined {
@@ -36,7 +36,7 @@ export function offer(
   });
   const name = /^package\s+(\w+)/m.exec(sources[0]?.text ?? "")?.[1];
   if (lines.length === 0 || !name) return undefined;
-  return `package ${name}\n\nimport tabraftRows "tabraft/raft/lab/gaps/rows"\n\nfunc init() {\n${lines.join("")}}\n`;
+  return `package ${name}\n\nimport tabraftRows "tabraft/raft/lab/harness/gapcases"\n\nfunc init() {\n${lines.join("")}}\n`;
 }
 
 export interface Package { path: string; sources: SourceFile[] }

@@ -148,7 +148,7 @@ export interface Around {
 }
 
 /** What the student's code does in each row of a gap, and where it stands if it has panicked or waits for ever:
- * rows.Answers of raft/lab/gaps/rows. */
+ * rows.Answers of raft/lab/harness/gapcases. */
 export interface Answers { gap: number; rows: { you: string; why?: string; code?: Code }[] }
 
 /** The program of a build. */

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/labgob"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/rpc"
@@ -145,21 +145,21 @@ func (w *world) say(what string, counts func(held) bool) string {
 	return fmt.Sprintf("group 1 %s %d shards, and group 2 %d", what, n[oldGroup], n[newGroup])
 }
 
-func (w *world) controller(find rows.Finder) shardcfg.Controller {
+func (w *world) controller(find gapcases.Finder) shardcfg.Controller {
 	create := reflect.ValueOf(find("MakeShardCtrler"))
 	if t := create.Type(); t.NumIn() != 1 || t.In(0) != reflect.TypeFor[*tester.Clnt]() || t.NumOut() != 1 {
-		panic(rows.Missing("MakeShardCtrler"))
+		panic(gapcases.Missing("MakeShardCtrler"))
 	}
 	clnt := tester.ClntTo(func(server string) *labrpc.ClientEnd { return labrpc.NewClientEnd(end{w, server}) })
 	sck, ok := create.Call([]reflect.Value{reflect.ValueOf(clnt)})[0].Interface().(shardcfg.Controller)
 	if !ok {
-		panic(rows.Missing("ShardCtrler"))
+		panic(gapcases.Missing("ShardCtrler"))
 	}
 	return sck
 }
 
 // change lets a second group join, which gets every other shard, or leave.
-func (w *world) change(find rows.Finder) {
+func (w *world) change(find gapcases.Finder) {
 	one, two := shardcfg.MakeShardConfig(), shardcfg.MakeShardConfig()
 	one.Groups = map[tester.Tgid][]string{first: {oldGroup}}
 	two.Groups = map[tester.Tgid][]string{first: {oldGroup}, second: {newGroup}}
@@ -220,11 +220,11 @@ var changes = []struct {
 func (w *world) known() string { return cmp.Or(w.told, "clients never read your configuration") }
 
 func init() {
-	t := rows.Table{Gap: 16, You: "Then %s."}
+	t := gapcases.Table{Gap: 16, You: "Then %s."}
 	for _, c := range changes {
-		t.Rows = append(t.Rows, rows.Row{Case: c.situation, Paper: c.right})
+		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Paper: c.right})
 	}
-	rows.Add(t, func(find rows.Finder, row int) string {
+	gapcases.Add(t, func(find gapcases.Finder, row int) string {
 		w := changes[row].world
 		w.change(find)
 		return changes[row].says(&w)
@@ -233,13 +233,13 @@ func init() {
 	// By row: how many requests for shards the first controller sends before it stops.
 	stops := []int{0, 1, 5, shardcfg.NShards, never}
 	const done = "configuration 2 is there: group 1 serves 6 shards, and group 2 6"
-	rows.Add(rows.Table{Gap: 20, You: "Then %s.", Needs: []int{16}, Rows: []rows.Row{
+	gapcases.Add(gapcases.Table{Gap: 20, You: "Then %s.", Needs: []int{16}, Rows: []gapcases.Row{
 		{Case: "Another controller has written the next configuration, and has stopped. You start.", Paper: done},
 		{Case: "Another controller has stopped when it had frozen the first shard. You start.", Paper: done},
 		{Case: "Another controller has stopped when it had moved two shards and frozen a third one. You start.", Paper: done},
 		{Case: "Another controller has moved all shards, and stopped before clients learned of it. You start.", Paper: done},
 		{Case: "Another controller has ended its change, and nothing is left to do. You start.", Paper: "you change nothing"},
-	}}, func(find rows.Finder, row int) string {
+	}}, func(find gapcases.Finder, row int) string {
 		w := world{left: stops[row]}
 		w.change(find)
 		w.left, w.began = never, time.Now()

@@ -1,4 +1,4 @@
-// Package shardrows has the tables of cases for the gaps in the service with shards: see package rows. Only programs
+// Package shardrows has the tables of cases for the gaps in the service with shards: see package gapcases. Only programs
 // with such a service contain it.
 //
 // It calls what the course's tests call, too: a server of a group carries out requests as if they came from Raft's log,
@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"testing/synctest"
 
-	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
@@ -32,10 +32,10 @@ type member struct {
 type startFunc = func([]*labrpc.ClientEnd, tester.Tgid, int, *tester.Persister, int) []tester.IService
 
 // with starts a server of a group, and ends it after do.
-func with(find rows.Finder, gid tester.Tgid, do func(*member) string) string {
+func with(find gapcases.Finder, gid tester.Tgid, do func(*member) string) string {
 	start, ok := find("StartServerShardGrp").(startFunc)
 	if !ok {
-		panic(rows.Missing("StartServerShardGrp"))
+		panic(gapcases.Missing("StartServerShardGrp"))
 	}
 	alone := []*labrpc.ClientEnd{
 		labrpc.NewClientEnd(nobody{}), labrpc.NewClientEnd(nobody{}), labrpc.NewClientEnd(nobody{}),
@@ -51,7 +51,7 @@ func with(find rows.Finder, gid tester.Tgid, do func(*member) string) string {
 	}()
 	m := &member{}
 	if m.machine, ok = services[0].(interface{ DoOp(any) any }); !ok {
-		panic(rows.Missing("DoOp"))
+		panic(gapcases.Missing("DoOp"))
 	}
 	return do(m)
 }
@@ -113,7 +113,7 @@ type groupRow struct {
 }
 
 // others are the groups that have had the shard before, or get it next.
-type others struct{ find rows.Finder }
+type others struct{ find gapcases.Finder }
 
 // give returns the shard while x has a value.
 func (o others) give(value string) (state []byte) {
@@ -142,11 +142,11 @@ func (o others) take(m *member, num shardcfg.Tnum) string {
 
 // addGroup adds the table of a gap in a group's server.
 func addGroup(gap int, you string, needs []int, cases []groupRow) {
-	t := rows.Table{Gap: gap, You: you, Needs: needs}
+	t := gapcases.Table{Gap: gap, You: you, Needs: needs}
 	for _, c := range cases {
-		t.Rows = append(t.Rows, rows.Row{Case: c.situation, Paper: c.paper})
+		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Paper: c.paper})
 	}
-	rows.Add(t, func(find rows.Finder, row int) string {
+	gapcases.Add(t, func(find gapcases.Finder, row int) string {
 		return with(find, cases[row].gid, func(m *member) string { return cases[row].steps(m, others{find}) })
 	})
 }

@@ -49,7 +49,7 @@ type Order struct {
 	// Explain, if not empty, is the text that an earlier program wrote to its standard error before
 	// it ended. Then no test is run.
 	Explain string `json:"explain,omitempty"`
-	// Rows, if not empty, are gaps. Their rows are tried, and no test is run: see package rows.
+	// Rows, if not empty, are gaps. Their rows are tried, and no test is run: see package gapcases.
 	Rows []int `json:"rows,omitempty"`
 	// Exam is set to get questions about short runs. Seed chooses them.
 	Exam bool `json:"exam,omitempty"`

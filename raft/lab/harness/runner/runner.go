@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/gaps/rows"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/suite"
 )
 
@@ -50,7 +50,7 @@ const memoryInterval = 100 * time.Millisecond
 //	-count N       runs of each test, with seeds N, N+1, ...
 //	-real          in real time
 //	-past TIME     how long a run goes on after a rule was broken
-//	-rows GAPS     try the rows of these gaps instead, as 1,2 or all, and write one rows.Answers for each gap
+//	-rows GAPS     try the rows of these gaps instead, as 1,2 or all, and write one gapcases.Answers for each gap
 //	-results FD    the file descriptor (on Windows, the handle) for the results; the default is the standard
 //	               output, which the student's code also writes to
 //
@@ -89,7 +89,7 @@ func Main(makeRaft any, services ...suite.Lab) {
 				end(Misused, err.Error())
 			}
 		}
-		rows.Ask(makeRaft, func(a rows.Answers) { out.Encode(a) }, gaps...)
+		gapcases.Ask(makeRaft, func(a gapcases.Answers) { out.Encode(a) }, gaps...)
 		os.Exit(Passed)
 	}
 	o.Before = func(c suite.Case, seed uint64) {

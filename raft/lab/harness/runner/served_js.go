@@ -5,8 +5,8 @@ import (
 	"syscall/js"
 	"time"
 
-	"tabraft/raft/lab/gaps/rows"
 	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/suite"
 )
 
@@ -41,8 +41,8 @@ func served(makeRaft any, services []suite.Lab) bool {
 		return true
 	}
 	if len(o.Rows) > 0 {
-		var all []rows.Answers
-		rows.Ask(makeRaft, func(a rows.Answers) {
+		var all []gapcases.Answers
+		gapcases.Ask(makeRaft, func(a gapcases.Answers) {
 			all = append(all, a)
 			tell("rows", all)
 		}, o.Rows...)

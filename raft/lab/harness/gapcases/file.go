@@ -1,4 +1,4 @@
-package rows
+package gapcases
 
 import (
 	"fmt"
@@ -39,7 +39,7 @@ func File(folder string, texts ...string) string {
 	if b.Len() == 0 {
 		return ""
 	}
-	return fmt.Sprintf("package %s\n\nimport tabraftRows \"tabraft/raft/lab/gaps/rows\"\n\nfunc init() {\n%s}\n",
+	return fmt.Sprintf("package %s\n\nimport tabraftRows \"tabraft/raft/lab/harness/gapcases\"\n\nfunc init() {\n%s}\n",
 		clause.FindStringSubmatch(texts[0])[1], b.String())
 }
 

@@ -1,10 +1,10 @@
-// Package rows tests the answers to the gaps as one does on a blackboard. Each gap has a table of cases: what a
+// Package gapcases tests the answers to the gaps as one does on a blackboard. Each gap has a table of cases: what a
 // server knows, what arrives, and what the paper says must follow. A row makes one server of the student's own code,
 // gives it that state, and calls the one function with the gap. There is no network, and no other server.
 //
 // The functions are not exported. So the lab adds a file to the student's package, which offers them (File).
 // Where the student has renamed a function or a variable of a table, there is no such table, and nothing fails.
-package rows
+package gapcases
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package rows
+package gapcases
 
 import (
 	"cmp"
@@ -117,7 +117,7 @@ func ended(you string, code *rules.Code, why string) Answer {
 func stuck() Answer {
 	buf := make([]byte, maxStack)
 	for text := range strings.SplitSeq(string(buf[:runtime.Stack(buf, true)]), "\n\n") {
-		if !strings.Contains(text, "rows.answer(") {
+		if !strings.Contains(text, "gapcases.answer(") {
 			continue
 		}
 		why, lines := "your code waits for ever", strings.Split(text, "\n")
@@ -160,7 +160,7 @@ func hasGap(function string) bool {
 }
 
 func isStudents(function string) bool {
-	return function != "" && !strings.Contains(function, "/lab/gaps/rows.") && rules.IsStudents(function)
+	return function != "" && !strings.Contains(function, "/lab/harness/gapcases.") && rules.IsStudents(function)
 }
 
 func codeOf(function, file string, line int) *rules.Code {
