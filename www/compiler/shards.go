@@ -21,7 +21,7 @@ import (
 const shardedTests = "tabraft/raft/lab/sharded"
 
 // shardRows has the tables of cases for the gaps.
-const shardRows = "tabraft/raft/lab/gaps/shardrows"
+const shardRows = "tabraft/raft/lab/harness/shardcases"
 
 // shardPackages are what a service with shards needs besides the base.
 var shardPackages = []string{shardedTests, shardRows, "tabraft/raft/lab/service/shardkv1/shardgrp/shardrpc"}

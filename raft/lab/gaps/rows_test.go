@@ -83,7 +83,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	_ "tabraft/raft/lab/gaps/shardrows"
+	_ "tabraft/raft/lab/harness/shardcases"
 	"tabraft/raft/lab/harness/runner"
 %s)
 

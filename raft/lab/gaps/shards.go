@@ -10,9 +10,9 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/database"
-	_ "tabraft/raft/lab/gaps/shardrows" // the tables of these gaps
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
+	_ "tabraft/raft/lab/harness/shardcases" // the tables of these gaps
 	"tabraft/raft/lab/student"
 )
 

@@ -1,9 +1,9 @@
-// Package shardrows has the tables of cases for the gaps in the service with shards: see package gapcases. Only programs
+// Package shardcases has the tables of cases for the gaps in the service with shards: see package gapcases. Only programs
 // with such a service contain it.
 //
 // It calls what the course's tests call, too: a server of a group carries out requests as if they came from Raft's log,
 // and a controller has groups that only remember what they were asked.
-package shardrows
+package shardcases
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package shardrows
+package shardcases
 
 import (
 	"cmp"
