@@ -39,7 +39,7 @@ import (
 
 // library has the lab's packages that are copied into a student's module.
 //
-//go:embed harness/course harness/gapcases labgob labrpc raftapi suite harness/disclosure tester harness/loopcheck harness/runner harness/room harness/exam database harness/toolchain harness/rules
+//go:embed harness/course harness/gapcases labgob labrpc raftapi suite harness/disclosure tester harness/loopcheck harness/runner harness/room harness/exam harness/kvsuite harness/toolchain harness/rules
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

@@ -16,11 +16,11 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/gaps"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/gapcases"
+	"tabraft/raft/lab/harness/kvsuite"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
@@ -31,7 +31,7 @@ import (
 const runner = "tabraft/raft/lab/harness/runner"
 
 // databaseTests is the package with the tests of services. Only programs with a service contain it.
-const databaseTests = "tabraft/raft/lab/database"
+const databaseTests = "tabraft/raft/lab/harness/kvsuite"
 
 // textbook is the Raft on which the page tries a service, to find out whether the service or the student's
 // Raft is at fault.
@@ -294,7 +294,7 @@ func service(year course.Year, inPage string, parts ...student.Part) Service {
 		Gaps:    []ServiceGap{},
 	}
 	for _, part := range parts {
-		for _, t := range testsOf(database.Cases(part.Kind, year)) {
+		for _, t := range testsOf(kvsuite.Cases(part.Kind, year)) {
 			t.Title = titleOfService.FindStringSubmatch(t.Title)[1]
 			t.Part = inPage
 			s.Tests = append(s.Tests, t)

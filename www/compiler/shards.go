@@ -17,8 +17,8 @@ import (
 // shards.go: the service with shards. Few come so far, so the base has nothing of it. The page loads shards.wasm when a
 // student begins this part, and links its packages with the student's own.
 
-// shardedTests is a second form of package database, which also has the tests of shards. The base has the first one.
-const shardedTests = "tabraft/raft/lab/sharded"
+// shardedTests is a second form of package kvsuite, which also has the tests of shards. The base has the first one.
+const shardedTests = "tabraft/raft/lab/harness/sharded"
 
 // shardRows has the tables of cases for the gaps.
 const shardRows = "tabraft/raft/lab/harness/shardcases"
@@ -26,10 +26,10 @@ const shardRows = "tabraft/raft/lab/harness/shardcases"
 // shardPackages are what a service with shards needs besides the base.
 var shardPackages = []string{shardedTests, shardRows, "tabraft/raft/lab/service/shardkv1/shardgrp/shardrpc"}
 
-// addSharded adds the second form of package database, and of the package below it, to what the go command sees.
+// addSharded adds the second form of package kvsuite, and of the package below it, to what the go command sees.
 func addSharded(source *toolchain.Source, temp string) error {
-	files, err := filepath.Glob("raft/lab/database/*.go")
-	more, _ := filepath.Glob("raft/lab/database/causes/*.go") // the pattern is as good
+	files, err := filepath.Glob("raft/lab/harness/kvsuite/*.go")
+	more, _ := filepath.Glob("raft/lab/harness/kvsuite/causes/*.go") // the pattern is as good
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func addSharded(source *toolchain.Source, temp string) error {
 		if err := os.WriteFile(to, []byte(text), 0o644); err != nil {
 			return err
 		}
-		at, err := filepath.Abs(strings.Replace(filepath.ToSlash(name), "/database/", "/sharded/", 1))
+		at, err := filepath.Abs(strings.Replace(filepath.ToSlash(name), "/kvsuite/", "/sharded/", 1))
 		if err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func shardsWithGaps(packages []string) (Service, error) {
 	s.Title = fmt.Sprintf("shards, with %d gaps", len(gaps.Shards()))
 	s.Files = inOrder(files, folder+"shardctrler/shardctrler.go", folder+"shardgrp/server.go",
 		folder+"shardgrp/client.go", folder+"client.go")
-	s.Program = strings.Replace(s.Program, `"`+databaseTests+`"`, `database "`+shardedTests+"\"\n\t_ \""+shardRows+`"`, 1)
+	s.Program = strings.Replace(s.Program, `"`+databaseTests+`"`, `kvsuite "`+shardedTests+"\"\n\t_ \""+shardRows+`"`, 1)
 	s.Packages = packages
 	for _, g := range gaps.Shards() {
 		s.Gaps = append(s.Gaps, ServiceGap{g.Rule, g.Kinds})

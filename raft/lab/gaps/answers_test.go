@@ -1,7 +1,7 @@
 package gaps
 
 import (
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/student"
 )
@@ -25,7 +25,7 @@ func Service() []Gap {
 next one in ck.servers. After the last server the first one follows.`,
 			Test: "Basic4A", Rule: "A client asks one server after another, until the leader answers.",
 			Hint:  "Add one, and begin again at 0 after the last server: the remainder (%) of len(ck.servers) does that.",
-			Kinds: []rules.Kind{database.NoAnswer, rules.Panicked},
+			Kinds: []rules.Kind{kvsuite.NoAnswer, rules.Panicked},
 		},
 		{
 			Title: "Who waits for an op", File: "server.go",
@@ -44,7 +44,7 @@ it.`,
 			Test: "Concurrent4A", Rule: "A request gets the result of its own op. Its place in the log does not identify an op: after a change of leader another one can have the same place.",
 			Hint: "Look into kv.waiting with op.Id. The map gives nil if nobody here waits for the op, " +
 				"and a send to nil never ends.",
-			Kinds: []rules.Kind{database.Contradiction, rules.Blocked, rules.Deadlock},
+			Kinds: []rules.Kind{kvsuite.Contradiction, rules.Blocked, rules.Deadlock},
 		},
 		{
 			Title: "Once, not twice", File: "server.go",
@@ -58,7 +58,7 @@ number. So the log can have it twice. kv.last is for the number of
 each client's last write.`,
 			Test: "Unreliable4A", Rule: "A request changes the data once, however often it comes.",
 			Hint:  "A write is new if its number is higher than the one in kv.last for this client. Then keep its number there.",
-			Kinds: []rules.Kind{database.Contradiction},
+			Kinds: []rules.Kind{kvsuite.Contradiction},
 		},
 		{
 			Title: "Read through the log", File: "server.go",
@@ -77,7 +77,7 @@ nothing, until it knows what is committed. PutAppend shows another
 way.`,
 			Test: "PersistOneClient4A", Rule: "A read goes through the log like a write. A leader may not know yet what is committed, or that it was replaced.",
 			Hint:  "PutAppend gives an Op to kv.execute, and its answer to the client. A Get can do the same.",
-			Kinds: []rules.Kind{database.Contradiction, database.Minority},
+			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.Minority},
 		},
 		{
 			Title: "No longer the leader", File: "server.go",
@@ -92,7 +92,7 @@ it? See below for what other requests are told.`,
 			Test: "OnePartition4A", Rule: "A leader that was replaced does not know what will become of an op. It tells the client to ask another server.",
 			Hint: "It may go on waiting only while it leads in the term in which it has started. " +
 				"Otherwise the end of the function answers.",
-			Kinds: []rules.Kind{database.Contradiction, database.NoAnswer},
+			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.NoAnswer},
 		},
 		{
 			Title: "Cut the log", File: "server.go",
@@ -107,7 +107,7 @@ kv.persister.RaftStateSize() returns the size. If kv.maxraftstate is
 			Test: "SnapshotSize4B", Rule: "When the log has become long, a snapshot of the state takes its place.",
 			Hint: "Two conditions: kv.maxraftstate is not -1, and the size has reached it. " +
 				"Then call kv.rf.Snapshot with msg.CommandIndex and kv.snapshot().",
-			Kinds: []rules.Kind{rules.LogTooLarge, database.TooLarge},
+			Kinds: []rules.Kind{rules.LogTooLarge, kvsuite.TooLarge},
 		},
 	}
 }

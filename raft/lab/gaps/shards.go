@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	_ "tabraft/raft/lab/harness/shardcases" // the tables of these gaps
 	"tabraft/raft/lab/student"
@@ -54,7 +54,7 @@ makes room: shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).`,
 			Test: "JoinBasic5A", Rule: "First a shard moves, then clients learn of it.",
 			Hint: "Only shards whose group changes have to move: old.Shards[shard] != cfg.Shards[shard]. " +
 				"When all of them are in their new groups, the configuration is true. Then it may become the current one.",
-			Kinds: []rules.Kind{database.WrongConfig, database.NoAnswer, database.Contradiction},
+			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 		{
 			Title: "Not our shard", File: shardGroup,
@@ -90,7 +90,7 @@ which of its variables says who may answer?`,
 			Test:  "JoinLeave5B",
 			Rule:  "A group answers only for the shards that it serves. It refuses all others, so that clients look elsewhere.",
 			Hint:  "A frozen shard still has its data, but s.serves is false. Get and Put need the same condition.",
-			Kinds: []rules.Kind{rules.RuleBroken, database.NotSharded, database.Contradiction},
+			Kinds: []rules.Kind{rules.RuleBroken, kvsuite.NotSharded, kvsuite.Contradiction},
 		},
 		{
 			Title: "Take what is newer", File: shardGroup,
@@ -114,7 +114,7 @@ twice, and clients may have written in between. An old one can be late.`,
 			Test:  "JoinLeaveBasic5A",
 			Rule:  "A group installs a shard only for a newer configuration than that of its last move.",
 			Hint:  "There are three cases: an older num is refused, the same one changes nothing, a newer one brings the state.",
-			Kinds: []rules.Kind{database.WrongConfig, database.NoAnswer, database.Contradiction},
+			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 		{
 			Title: "Freeze it again", File: shardGroup,
@@ -133,7 +133,7 @@ its last move here. If the answer gets lost, the same request comes
 again. What does this say then?`,
 			Test: "ManyJoinLeaveUnreliable5A", Rule: "To freeze a shard again for the same configuration gives the same answer.",
 			Hint:  "Only an older configuration is to be refused. The same one may ask as often as it needs.",
-			Kinds: []rules.Kind{database.WrongConfig, database.Contradiction, rules.RuleBroken, database.NoAnswer},
+			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.Contradiction, rules.RuleBroken, kvsuite.NoAnswer},
 		},
 		{
 			Title: "Finish what another began", File: controller,
@@ -147,7 +147,7 @@ next configuration that is newer than the current one. Read both
 (ChangeConfigTo shows how) and finish the change with sck.change.`,
 			Test: "RecoverCtrler5B", Rule: "A new controller first finishes the change that another one has begun.",
 			Hint:  "sck.read(currentKey) returns the current configuration and its version, which change needs. Compare Num.",
-			Kinds: []rules.Kind{database.WrongConfig, database.NoAnswer, database.Contradiction},
+			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 	}
 }

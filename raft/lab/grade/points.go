@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/suite"
 )
 
@@ -281,7 +281,7 @@ func (p *Points) Cases() (cases []suite.Case) {
 		return suite.Cases()
 	}
 	for _, kind := range p.Service.Parts() {
-		cases = append(cases, database.Cases(kind, cmp.Or(p.Year, p.newest()))...)
+		cases = append(cases, kvsuite.Cases(kind, cmp.Or(p.Year, p.newest()))...)
 	}
 	return cases
 }
@@ -303,7 +303,7 @@ func (p *Points) key() (key string) {
 // newest returns the newest year whose lab has the service.
 func (p *Points) newest() (year course.Year) {
 	for _, l := range course.Years() {
-		if len(database.Cases(p.Service, l.Year)) > 0 {
+		if len(kvsuite.Cases(p.Service, l.Year)) > 0 {
 			year = l.Year
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 )

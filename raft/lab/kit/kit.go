@@ -15,8 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
@@ -134,7 +134,7 @@ func (p *Package) Parts() []student.Part {
 func (p *Package) Cases(year course.Year) []suite.Case {
 	var cases []suite.Case
 	for _, part := range p.Parts() {
-		cases = append(cases, database.Cases(part.Kind, year)...)
+		cases = append(cases, kvsuite.Cases(part.Kind, year)...)
 	}
 	return cases
 }

@@ -13,8 +13,8 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/tester"
@@ -92,7 +92,7 @@ func (m module) addTests(parts []student.Part, year course.Year) {
 	fmt.Fprintf(&b, "package %s_test\n\nimport (\n\t\"testing\"\n\n%s\t%q\n)\n\n", m.work.Package, imports, "tabraft/raft/lab/suite")
 	fmt.Fprintf(&b, "// lab has the functions that the course's tests call.\nvar lab = %s\n\n", lab)
 	for _, part := range parts {
-		for _, c := range database.Cases(part.Kind, year) {
+		for _, c := range kvsuite.Cases(part.Kind, year) {
 			fmt.Fprintf(&b, "func Test%s(t *testing.T) { suite.Test(t, lab) }\n", c.ID())
 		}
 	}

@@ -17,8 +17,8 @@ import (
 	"strings"
 	"sync"
 
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/student"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"

@@ -118,9 +118,9 @@ func (f *file) onlyIn() (year course.Year) {
 }
 
 // named returns the year that `lab new -from` has written into a file of tests, or 0: in a call of suite.TestsOf, or in
-// a value of the type database.Lab.
+// a value of the type kvsuite.Lab.
 func (f *file) named() (year course.Year) {
-	if !f.names["TestsOf"] && !f.names["database"] || !f.test() {
+	if !f.names["TestsOf"] && !f.names["database"] && !f.names["kvsuite"] || !f.test() {
 		return 0
 	}
 	ast.Inspect(f.tree, func(n ast.Node) bool {

@@ -158,12 +158,12 @@ func glob(files fs.FS, pattern string) []string {
 	return found
 }
 
-// Program returns a Go value of the type database.Lab for the parts of a service, and the imports that
+// Program returns a Go value of the type kvsuite.Lab for the parts of a service, and the imports that
 // it needs. Modules of `lab new` keep the lab's packages as they were then, so the fields that this
 // writes must stay.
 func Program(parts []Part, year course.Year) (imports, value string) {
 	var paths, services strings.Builder
-	fmt.Fprintf(&paths, "\t%q\n", "tabraft/raft/lab/database")
+	fmt.Fprintf(&paths, "\t%q\n", "tabraft/raft/lab/harness/kvsuite")
 	for _, p := range parts {
 		name := string(p.Kind)
 		fmt.Fprintf(&paths, "\t%s %q\n", name, p.Import)
@@ -189,7 +189,7 @@ func Program(parts []Part, year course.Year) (imports, value string) {
 			fmt.Fprintf(&services, "Start: %s.StartKVServer, Clerk: %[1]s.MakeClerk},\n", name)
 		}
 	}
-	return paths.String(), "database.Lab{\n" + services.String() + "}"
+	return paths.String(), "kvsuite.Lab{\n" + services.String() + "}"
 }
 
 // RaftBelow returns the folder of the Raft that the packages of a service import, or "". module is the

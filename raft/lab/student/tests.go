@@ -3,8 +3,8 @@
 package student
 
 import (
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/suite"
 )
 
@@ -13,5 +13,5 @@ func yearOfTest(function string) course.Year { return suite.YearOf(function) }
 
 // yearOfTests returns the year of a service by the functions of the tests beside it, or 0.
 func yearOfTests(kind course.Kind, functions map[string]bool) course.Year {
-	return database.YearOf(kind, functions)
+	return kvsuite.YearOf(kind, functions)
 }

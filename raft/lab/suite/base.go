@@ -111,7 +111,7 @@ type Subject interface {
 	Report(r *Result)
 }
 
-// A Lab has tests, and makes what they test. Package database has the labs of services above Raft.
+// A Lab has tests, and makes what they test. Package kvsuite has the labs of services above Raft.
 type Lab interface {
 	// Check says why the tests cannot call the student's functions.
 	Check() error

@@ -69,7 +69,7 @@
 //	ask.go          checks that tests share: one leader, agreement
 //	lab.go server.go service.go
 //	                one run: the servers, and the service above each
-//	base.go api.go  what any run needs, also one of package database: chance, failure, calls of the
+//	base.go api.go  what any run needs, also one of package kvsuite: chance, failure, calls of the
 //	                student's code
 //	run.go bubble.go watchdog.go turns.go stacks.go panic.go
 //	                control of a run: virtual time, runs that stand still

@@ -2,8 +2,8 @@ package services
 
 import (
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 )
 
@@ -16,8 +16,8 @@ func ofOlder() []Service {
 	bug := func(name, belief string, patches []broken.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: older, Test: test, Kinds: kinds, Rule: rule}
 	}
-	lost := kinds{database.Contradiction, rules.RuleBroken}
-	waits := kinds{database.NoAnswer, rules.Timeout, database.Contradiction}
+	lost := kinds{kvsuite.Contradiction, rules.RuleBroken}
+	waits := kinds{kvsuite.NoAnswer, rules.Timeout, kvsuite.Contradiction}
 	return []Service{
 		bug("finished-requests-stay", "The next group has clients of its own.",
 			patch(server, "Last: maps.Clone(args.State.Last)}", "Last: map[int64]int{}}"),

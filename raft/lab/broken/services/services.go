@@ -19,8 +19,8 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 )
@@ -77,12 +77,12 @@ var below = map[string]map[string]string{
 func (s Service) Cases() []suite.Case {
 	var cases []suite.Case
 	for _, kind := range labs[s.Of].kinds {
-		cases = append(cases, database.Cases(kind, labs[s.Of].year)...)
+		cases = append(cases, kvsuite.Cases(kind, labs[s.Of].year)...)
 	}
 	return cases
 }
 
-// value returns the service as a database.Lab in Go's words. n tells the imports of services apart.
+// value returns the service as a kvsuite.Lab in Go's words. n tells the imports of services apart.
 func (s Service) value(n int) (imports, lab string) {
 	at := cmp.Or(s.Package, broken.Packages+s.Name)
 	imports = fmt.Sprintf("\ts%d %q\n", n, at)
@@ -146,7 +146,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/database"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/runner"
 %s)
 

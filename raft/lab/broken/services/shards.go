@@ -2,8 +2,8 @@ package services
 
 import (
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 )
 
@@ -20,10 +20,10 @@ func ofShards() []Service {
 	bug := func(name, belief string, patches []broken.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: shards, Test: test, Kinds: kinds, Rule: rule}
 	}
-	broke, lost := kinds{rules.RuleBroken}, kinds{database.Contradiction, rules.RuleBroken}
-	waits := kinds{database.NoAnswer, rules.Timeout, database.TooSlow}
-	fights := kinds{database.Contradiction, database.NoAnswer, rules.RuleBroken, database.WrongConfig, rules.Timeout}
-	stays, config := kinds{database.StaysLarge}, kinds{database.WrongConfig}
+	broke, lost := kinds{rules.RuleBroken}, kinds{kvsuite.Contradiction, rules.RuleBroken}
+	waits := kinds{kvsuite.NoAnswer, rules.Timeout, kvsuite.TooSlow}
+	fights := kinds{kvsuite.Contradiction, kvsuite.NoAnswer, rules.RuleBroken, kvsuite.WrongConfig, rules.Timeout}
+	stays, config := kinds{kvsuite.StaysLarge}, kinds{kvsuite.WrongConfig}
 	return []Service{
 		// Who serves a shard.
 		bug("frozen-shard-answers-reads", "Reading changes nothing.",

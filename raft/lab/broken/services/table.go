@@ -2,8 +2,8 @@ package services
 
 import (
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/database"
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 )
 
@@ -33,8 +33,8 @@ func bug(name, belief string, patches []broken.Patch, of, test string, kinds kin
 
 // All returns the broken services.
 func All() []Service {
-	contradiction := kinds{database.Contradiction}
-	stands := kinds{database.NoAnswer, rules.Timeout, rules.Deadlock, rules.Blocked, rules.NoLeader}
+	contradiction := kinds{kvsuite.Contradiction}
+	stands := kinds{kvsuite.NoAnswer, rules.Timeout, rules.Deadlock, rules.Blocked, rules.NoLeader}
 	return append(append(ofShards(), ofOlder()...), []Service{
 		{Name: "service-on-a-raft-that-stands-still", Belief: "The server has not answered, so it is to blame.",
 			Raft: "never-backs-up", Of: "kvraft", Test: "ManyPartitionsOneClient3A", Kinds: stands, Rule: rules.NoBackup},
@@ -47,11 +47,11 @@ func All() []Service {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
 	reply.Value, reply.Err = kv.data[args.Key], OK
-`), "kvraft", "OnePartition3A", kinds{database.Minority}, causes.ReadAlone),
+`), "kvraft", "OnePartition3A", kinds{kvsuite.Minority}, causes.ReadAlone),
 		bug("everybody-reads-at-once", "All servers have the same data.", patch(server, throughLog, `	kv.mu.Lock()
 	defer kv.mu.Unlock()
 	reply.Value, reply.Err = kv.data[args.Key], OK
-`), "kvraft", "OnePartition3A", kinds{database.Minority, database.Contradiction}, causes.ReadAlone),
+`), "kvraft", "OnePartition3A", kinds{kvsuite.Minority, kvsuite.Contradiction}, causes.ReadAlone),
 		bug("refused-read-is-empty", "No value means no key.", patch(client, answeredGet, `"KVServer.Get", &args, &reply)`), "kvraft", "Basic3A", contradiction, causes.RefusalBelieved),
 
 		// Once, and not twice.
@@ -92,7 +92,7 @@ func All() []Service {
 	}
 	for leads {
 		select {
-`), "kvraft", "ManyPartitionsManyClients3A", kinds{database.Contradiction, database.Minority}, causes.DoneTooEarly),
+`), "kvraft", "ManyPartitionsManyClients3A", kinds{kvsuite.Contradiction, kvsuite.Minority}, causes.DoneTooEarly),
 		bug("given-up-is-done", "The next leader commits it.", patch(server, `	return "", ErrWrongLeader
 `, `	return "", OK
 `), "kvraft", "Basic3A", contradiction, causes.DoneTooEarly),
@@ -114,9 +114,9 @@ func All() []Service {
 `), "kvraft", "ManyPartitionsManyClients3A", contradiction, causes.AppliedBySome),
 		bug("append-replaces", "Append writes a value.", patch(server, "op.Value = kv.data[op.Key] + op.Value", "op.Value = op.Value + \"\""), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
 		bug("append-at-the-front", "The order does not matter.", patch(server, "op.Value = kv.data[op.Key] + op.Value", "op.Value += kv.data[op.Key]"), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
-		bug("type-not-registered", "Go knows its types.", patch(server, "	labgob.Register(Op{})\n", ""), "kvraft", "Basic3A", kinds{rules.Panicked, rules.NoLeader, database.NoAnswer}, causes.NotRegistered),
-		bug("applies-one-at-a-time", "There is time between two requests.", patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{database.TooSlow, database.NoAnswer}, causes.SlowAnswer),
-		bug("looks-now-and-then", "Twenty times a second is often.", patch(server, "	for leads {\n", "	for leads {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{database.TooSlow}, causes.SlowAnswer),
+		bug("type-not-registered", "Go knows its types.", patch(server, "	labgob.Register(Op{})\n", ""), "kvraft", "Basic3A", kinds{rules.Panicked, rules.NoLeader, kvsuite.NoAnswer}, causes.NotRegistered),
+		bug("applies-one-at-a-time", "There is time between two requests.", patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow, kvsuite.NoAnswer}, causes.SlowAnswer),
+		bug("looks-now-and-then", "Twenty times a second is often.", patch(server, "	for leads {\n", "	for leads {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.SlowAnswer),
 
 		bug("index-is-enough", "Each index has one command.", []broken.Patch{
 			{File: server, Old: `	// The op may be applied before Start returns, so we wait for it from now on.
@@ -135,20 +135,20 @@ func All() []Service {
 		bug("takes-turns", "All servers should have something to do.", []broken.Patch{
 			{File: client, Old: "	args := PutAppendArgs{", New: "	ck.leader = (ck.leader + 1) % len(ck.servers)\n	args := PutAppendArgs{"},
 			{File: client, Old: "10 * time.Millisecond", New: "20 * time.Millisecond"},
-		}, "kvraft", "Speed3A", kinds{database.TooSlow}, causes.LeaderForgotten),
+		}, "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.LeaderForgotten),
 
 		// Snapshots.
 		bug("leaders-snapshot-is-ignored", "Commands are all that comes.", patch(server, "			kv.restore(msg.Snapshot)\n", ""), "kvraft", "SnapshotRPC3B", contradiction, causes.LeadersSnapshotIgnored),
 		bug("numbers-not-in-the-snapshot", "A snapshot has the data.", patch(server, "	kv.data, kv.last = data, last\n", "	kv.data, kv.last = data, map[int64]int{}\n"), "kvraft", "SnapshotUnreliableRecover3B", contradiction, causes.NumbersNotInSnapshot),
 		bug("snapshot-not-read", "Raft plays the log again.", patch(server, "len(snapshot) > 0", "len(snapshot) < 0"), "kvraft", "SnapshotRecover3B", contradiction, causes.SnapshotNotRead),
-		bug("no-snapshots", "Memory is cheap.", patch(server, "kv.maxraftstate != -1", "kv.maxraftstate < -1"), "kvraft", "SnapshotSize3B", kinds{rules.LogTooLarge, database.TooLarge}, causes.NoSnapshot),
+		bug("no-snapshots", "Memory is cheap.", patch(server, "kv.maxraftstate != -1", "kv.maxraftstate < -1"), "kvraft", "SnapshotSize3B", kinds{rules.LogTooLarge, kvsuite.TooLarge}, causes.NoSnapshot),
 		bug("snapshot-under-the-lock", "The data must not change meanwhile.", patch(server, "			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n", "			kv.mu.Lock()\n			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n			kv.mu.Unlock()\n"), "kvraft", "SnapshotRPC3B", stands, rules.LockNotReleased),
 
 		// One server, with versions.
-		bug("version-not-compared", "The last one wins.", patch(server, "entry.Version != args.Version", "entry.Version < 0*args.Version"), "kvsrv1", "PutConcurrentReliable", kinds{database.Contradiction, database.WrongAnswer}, causes.VersionNotCompared),
-		bug("version-stays", "It is the version that was asked for.", patch(server, "args.Version + 1}", "args.Version}"), "kvsrv1", "ReliablePut", kinds{database.WrongAnswer, database.Contradiction}, causes.VersionNotRaised),
-		bug("never-maybe", "The version was wrong.", patch(client, "return rpc.ErrMaybe", "return rpc.ErrVersion"), "kvsrv1", "UnreliableNet", kinds{database.WrongAnswer, database.Contradiction}, causes.NotMaybe),
-		bug("new-key-with-any-version", "A key that is not there has no version.", patch(server, "!exists && args.Version > 0", "!exists && args.Version > 1<<40"), "kvsrv1", "ReliablePut", kinds{database.WrongAnswer}, causes.NewKeyVersion),
+		bug("version-not-compared", "The last one wins.", patch(server, "entry.Version != args.Version", "entry.Version < 0*args.Version"), "kvsrv1", "PutConcurrentReliable", kinds{kvsuite.Contradiction, kvsuite.WrongAnswer}, causes.VersionNotCompared),
+		bug("version-stays", "It is the version that was asked for.", patch(server, "args.Version + 1}", "args.Version}"), "kvsrv1", "ReliablePut", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.VersionNotRaised),
+		bug("never-maybe", "The version was wrong.", patch(client, "return rpc.ErrMaybe", "return rpc.ErrVersion"), "kvsrv1", "UnreliableNet", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.NotMaybe),
+		bug("new-key-with-any-version", "A key that is not there has no version.", patch(server, "!exists && args.Version > 0", "!exists && args.Version > 1<<40"), "kvsrv1", "ReliablePut", kinds{kvsuite.WrongAnswer}, causes.NewKeyVersion),
 
 		// The same since 2025.
 		bug("old-leader-reads", "My own map is the newest.", patch(server, `	err, result := kv.rsm.Submit(*args)
@@ -162,7 +162,7 @@ func All() []Service {
 		return
 	}
 	kv.KVServer.Get(args, reply)
-`), "kvraft1", "OnePartition4B", kinds{database.Minority}, causes.ReadAlone),
+`), "kvraft1", "OnePartition4B", kinds{kvsuite.Minority}, causes.ReadAlone),
 		bug("refused-put-has-not-happened", "ErrWrongLeader means that nothing was done.", patch(client, `	for first := true; ; first = false {
 		var reply rpc.PutReply
 		if ck.call("KVServer.Put", &args, &reply) && reply.Err != rpc.ErrWrongLeader {
@@ -172,11 +172,11 @@ func All() []Service {
 		first = first && answered
 		if answered && reply.Err != rpc.ErrWrongLeader {
 `), "kvraft1", "OnePartition4B", contradiction, causes.NotMaybe),
-		bug("rsm-begins-with-nothing", "The service reads its snapshot itself.", patch(ofRSM, "len(snapshot) > 0", "len(snapshot) < 0"), "kvraft1", "Snapshot4C", kinds{database.Uneven, database.WrongAnswer, database.NoAnswer}, causes.SnapshotNotRead),
+		bug("rsm-begins-with-nothing", "The service reads its snapshot itself.", patch(ofRSM, "len(snapshot) > 0", "len(snapshot) < 0"), "kvraft1", "Snapshot4C", kinds{kvsuite.Uneven, kvsuite.WrongAnswer, kvsuite.NoAnswer}, causes.SnapshotNotRead),
 		bug("submit-waits-for-ever", "It will be applied one day.", patch(ofRSM, `		leads = leads && now == term
 `, `		leads = now > 0 || term > 0
 `), "kvraft1", "LeaderPartition4A", stands, causes.WaitsForEver),
-		bug("submit-ends-at-once", "Start has taken it.", patch(ofRSM, "	for leads {\n", "	if leads {\n		return rpc.OK, rsm.sm.DoOp(req)\n	}\n	for leads {\n"), "kvraft1", "Basic4A", kinds{database.WrongAnswer, database.Uneven}, causes.OnceForEachEntry),
-		bug("maybe-is-mine", "ErrMaybe is nearly OK.", patch("lock/lock.go", "lk.ck.Put(lk.key, lk.me, version) == rpc.OK", "lk.ck.Put(lk.key, lk.me, version) != rpc.ErrVersion"), "kvsrv1", "ManyClientsUnreliable", kinds{database.TwoHolders}, causes.MaybeBelieved),
+		bug("submit-ends-at-once", "Start has taken it.", patch(ofRSM, "	for leads {\n", "	if leads {\n		return rpc.OK, rsm.sm.DoOp(req)\n	}\n	for leads {\n"), "kvraft1", "Basic4A", kinds{kvsuite.WrongAnswer, kvsuite.Uneven}, causes.OnceForEachEntry),
+		bug("maybe-is-mine", "ErrMaybe is nearly OK.", patch("lock/lock.go", "lk.ck.Put(lk.key, lk.me, version) == rpc.OK", "lk.ck.Put(lk.key, lk.me, version) != rpc.ErrVersion"), "kvsrv1", "ManyClientsUnreliable", kinds{kvsuite.TwoHolders}, causes.MaybeBelieved),
 	}...)
 }

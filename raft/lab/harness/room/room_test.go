@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	kv "tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	kv "tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/service/kvraft"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	kv "tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	kv "tabraft/raft/lab/harness/kvsuite"
 	kvsrv "tabraft/raft/lab/service/kvsrv1"
 	shardkv "tabraft/raft/lab/service/shardkv1"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"

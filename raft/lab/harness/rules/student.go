@@ -61,7 +61,7 @@ func (s stack) students() []Code {
 func IsStudents(function string) bool {
 	for _, lab := range []string{
 		"suite.", "harness/rules.", "harness/exam.", "labrpc.", "labgob.", "tester.", "harness/room.", "harness/runner.", "harness/loopcheck.",
-		"database.", "database/causes.", "sharded.", "sharded/causes.", "harness/shardcases.", "service/rpc.", "service/kvtest.",
+		"harness/kvsuite.", "harness/kvsuite/causes.", "harness/sharded.", "harness/sharded/causes.", "harness/shardcases.", "service/rpc.", "service/kvtest.",
 		"harness/probe.",
 	} {
 		if strings.HasPrefix(function, "tabraft/raft/lab/"+lab) {

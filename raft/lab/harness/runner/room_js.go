@@ -66,7 +66,7 @@ func sit(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) error 
 type startDatabase = func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
 
 // databaseIn returns the function that starts a server of the student's key/value service, or nil if there
-// is none. The services are database.Labs: see Main.
+// is none. The services are kvsuite.Labs: see Main.
 func databaseIn(services []suite.Lab) startDatabase {
 	for _, s := range services {
 		if s, ok := s.(interface {

@@ -43,7 +43,7 @@ const ModeVariable = "TABRAFT_LAB_MODE"
 const memoryInterval = 100 * time.Millisecond
 
 // Main runs the tests that the command line selects, with a student's Make in the form of any year.
-// services are the student's services on that Raft, each as a database.Lab. Main does not return.
+// services are the student's services on that Raft, each as a kvsuite.Lab. Main does not return.
 //
 //	-run PATTERN   which tests, as go test's -run: those of the Raft, or else those of a service
 //	-seed N        of the first run

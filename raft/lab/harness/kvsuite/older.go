@@ -1,6 +1,6 @@
 //go:build !js
 
-package database
+package kvsuite
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"

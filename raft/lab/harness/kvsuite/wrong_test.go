@@ -1,4 +1,4 @@
-package database_test
+package kvsuite_test
 
 import (
 	"regexp"
@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	kvraft "tabraft/raft/lab/service/kvraft1"
@@ -35,12 +35,12 @@ func TestWrongClients(t *testing.T) {
 		kind       rules.Kind
 		text       string
 	}{
-		{"a cache", "PutConcurrentReliable", firstAnswer(), database.Contradiction, "client"},
-		{"no answer", "PutConcurrentReliable", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) { select {} }, database.NoAnswer, "has waited 31 s for the answer to get k"},
+		{"a cache", "PutConcurrentReliable", firstAnswer(), kvsuite.Contradiction, "client"},
+		{"no answer", "PutConcurrentReliable", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) { select {} }, kvsuite.NoAnswer, "has waited 31 s for the answer to get k"},
 		{"a panic", "UnreliableNet", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) { panic("oh") }, rules.Panicked, "client 0 panicked in Get: oh"},
 		{"an error for servers", "UnreliableNet", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) {
 			return "", 0, rpc.ErrWrongLeader
-		}, database.WrongAnswer, "ErrWrongLeader"},
+		}, kvsuite.WrongAnswer, "ErrWrongLeader"},
 	} {
 		makeClerk := func(clnt *tester.Clnt, server string) kvtest.IKVClerk {
 			right := kvsrv.MakeClerk(clnt, server)
@@ -48,7 +48,7 @@ func TestWrongClients(t *testing.T) {
 				return c.get(func() (string, rpc.Tversion, rpc.Err) { return right.Get(key) })
 			}}
 		}
-		lab := database.Lab{{Kind: course.KVSrv1, Year: 2025, Start: kvsrv.StartKVServer, Clerk: makeClerk}}
+		lab := kvsuite.Lab{{Kind: course.KVSrv1, Year: 2025, Start: kvsrv.StartKVServer, Clerk: makeClerk}}
 		report, err := suite.Run(suite.Options{Make: lab, Run: c.test, Seed: 1})
 		must.Succeed(t, err)
 		f := report.Results[0].Failure
@@ -56,7 +56,7 @@ func TestWrongClients(t *testing.T) {
 		if f == nil || f.Kind != c.kind || !strings.Contains(f.Message, c.text) || !slices.ContainsFunc(f.Story.Events, asked) {
 			t.Errorf("%s: %+v", c.name, f)
 		}
-		if contradicts := strings.Contains(report.Results[0].Text(""), "No order of these operations"); contradicts != (c.kind == database.Contradiction) {
+		if contradicts := strings.Contains(report.Results[0].Text(""), "No order of these operations"); contradicts != (c.kind == kvsuite.Contradiction) {
 			t.Errorf("%s:\n%s", c.name, report.Results[0].Text(""))
 		}
 	}
@@ -80,14 +80,14 @@ func TestStaleReadIsExplained(t *testing.T) {
 		reader := kvraft.MakeClerk(clnt, servers[len(servers)-1:])
 		return wrongClerk{kvraft.MakeClerk(clnt, servers), reader.Get}
 	}
-	lab := database.Lab{{Kind: course.KVRaft1, Year: 2025, Start: start, Clerk: clerk}}
+	lab := kvsuite.Lab{{Kind: course.KVRaft1, Year: 2025, Start: start, Clerk: clerk}}
 	report, err := suite.Run(suite.Options{
 		Make: lab, Run: "^TestBasic4B$", Seed: 1, Count: 20, // in some runs the last server leads
 		KeepGoing: func(suite.Result) bool { return false },
 	})
 	must.Succeed(t, err)
 	f := report.Results[len(report.Results)-1].Failure
-	if f == nil || f.Kind != database.Contradiction || f.Story == nil {
+	if f == nil || f.Kind != kvsuite.Contradiction || f.Story == nil {
 		t.Fatalf("%d runs: %+v", len(report.Results), f)
 	}
 	t.Log(f.Message)
@@ -122,7 +122,7 @@ func firstAnswer() func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tve
 // A function with the course's own types is refused with a sentence that says what to do.
 func TestForeignTypes(t *testing.T) {
 	type foreign struct{}
-	lab := database.Lab{{Kind: course.KVSrv1, Year: 2025, Start: func(*foreign) int { return 0 }, Clerk: kvsrv.MakeClerk}}
+	lab := kvsuite.Lab{{Kind: course.KVSrv1, Year: 2025, Start: func(*foreign) int { return 0 }, Clerk: kvsrv.MakeClerk}}
 	if _, err := suite.Run(suite.Options{Make: lab}); err == nil || !strings.Contains(err.Error(), "import the lab's packages") {
 		t.Error(err)
 	}

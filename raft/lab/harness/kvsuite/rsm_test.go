@@ -1,11 +1,11 @@
-package database_test
+package kvsuite_test
 
 import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/service/kvraft1/rsm"
@@ -36,7 +36,7 @@ func runRSM(t *testing.T, wrap func(*rsm.RSM) any) suite.Report {
 	start := func(ends []*labrpc.ClientEnd, me int, p *tester.Persister, maxState int, sm rsm.StateMachine) any {
 		return wrap(rsm.MakeRSM(ends, me, p, maxState, sm))
 	}
-	lab := database.Lab{{Kind: course.RSM, Year: 2025, Start: start, Op: rsm.Op{}}}
+	lab := kvsuite.Lab{{Kind: course.RSM, Year: 2025, Start: start, Op: rsm.Op{}}}
 	report, err := suite.Run(suite.Options{Make: lab, Run: "Basic4A", Seed: 1})
 	must.Succeed(t, err)
 	return report

@@ -1,11 +1,11 @@
-package database_test
+package kvsuite_test
 
 import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/database"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/service/kvraft"
 	kvraft1 "tabraft/raft/lab/service/kvraft1"
 	"tabraft/raft/lab/service/kvraft1/rsm"
@@ -30,7 +30,7 @@ var sample = []string{
 }
 
 // labs has the plain services.
-var labs = map[string]database.Lab{
+var labs = map[string]kvsuite.Lab{
 	"2026": {
 		{Kind: course.KVSrv1, Year: 2026, Start: kvsrv.StartKVServer, Clerk: kvsrv.MakeClerk},
 		{Kind: course.Lock, Year: 2026, Start: kvsrv.StartKVServer, Clerk: kvsrv.MakeClerk, Lock: lock.MakeLock},
@@ -85,7 +85,7 @@ func TestNumberOfTests(t *testing.T) {
 		{course.ShardKV, 2017, 0}, {course.ShardKV, 2020, 13}, {course.ShardKV, 2023, 13},
 		{course.ShardKV, 2024, 14}, {course.ShardKV, 2025, 0},
 	} {
-		if cases := database.Cases(c.kind, c.year); len(cases) != c.want {
+		if cases := kvsuite.Cases(c.kind, c.year); len(cases) != c.want {
 			t.Errorf("%s %d has %d tests, want %d", c.kind, c.year, len(cases), c.want)
 		}
 	}

@@ -1,6 +1,6 @@
 //go:build !js
 
-package database
+package kvsuite
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"

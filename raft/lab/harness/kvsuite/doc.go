@@ -1,4 +1,4 @@
-// Package database has the courses' tests of key/value services on Raft. They run on package suite:
+// Package kvsuite has the courses' tests of key/value services on Raft. They run on package suite:
 // virtual time, seeds, limits and reports are the same as for a Raft.
 //
 //	service.go      a student's service of any year, behind one form
@@ -29,4 +29,4 @@
 //
 // It is below the service, and package rules watches it as in its own tests. A certain breach of a rule
 // fails the test, too. Then the service is not to blame.
-package database
+package kvsuite

@@ -1,4 +1,4 @@
-package database
+package kvsuite
 
 import (
 	"cmp"
@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"

@@ -1,11 +1,11 @@
-package database
+package kvsuite
 
 import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/tester"

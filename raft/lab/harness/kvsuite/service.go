@@ -1,4 +1,4 @@
-package database
+package kvsuite
 
 import (
 	"fmt"
@@ -36,7 +36,7 @@ type Service struct {
 
 // A Lab has the tests of some services. It is a suite.Lab:
 //
-//	suite.Test(t, database.Lab{{Kind: course.KVRaft, Year: 2023, Start: StartKVServer, Clerk: MakeClerk}})
+//	suite.Test(t, kvsuite.Lab{{Kind: course.KVRaft, Year: 2023, Start: StartKVServer, Clerk: MakeClerk}})
 type Lab []Service
 
 // Check implements suite.Lab.

@@ -1,12 +1,12 @@
-package database
+package kvsuite
 
 import (
 	"encoding/binary"
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/database/causes"
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/suite"
 )

@@ -1,6 +1,6 @@
 //go:build !js
 
-package database
+package kvsuite
 
 import (
 	"fmt"

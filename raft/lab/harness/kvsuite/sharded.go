@@ -1,6 +1,6 @@
 //go:build !js
 
-package database
+package kvsuite
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tabraft/raft/lab/database/causes"
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/service/kvtest"
