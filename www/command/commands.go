@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"tabraft/raft/lab/grade"
+	"tabraft/raft/lab/tool/grade"
 )
 
 // commands are the subcommands, in the order of the help.

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/grade"
 	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/tool/grade"
 	"tabraft/www"
 )
 

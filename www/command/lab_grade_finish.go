@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/lab/grade"
+	"tabraft/raft/lab/tool/grade"
 )
 
 // lab_grade_finish.go: what `tabraft lab grade` writes and says once everybody is graded.

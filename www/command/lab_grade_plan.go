@@ -13,7 +13,7 @@ import (
 	"strings"
 	"unicode"
 
-	"tabraft/raft/lab/grade"
+	"tabraft/raft/lab/tool/grade"
 )
 
 // lab_grade_plan.go: what `tabraft lab grade` checks and says before it grades.

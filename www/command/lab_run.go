@@ -16,13 +16,13 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/util/input"
 )
 

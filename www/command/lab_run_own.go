@@ -13,10 +13,10 @@ import (
 	"slices"
 	"strconv"
 
-	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/checkout"
 )
 
 // ownTests are the tests that a checkout brings along.

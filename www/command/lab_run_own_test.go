@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/checkout/sample"
 	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )

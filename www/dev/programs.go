@@ -16,7 +16,7 @@ var (
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
 		name: "compiler", doing: "compiling Go's compiler for the lab's page (about a minute, once)",
-		inputs:  []string{"www/compiler", "raft/lab/harness/toolchain"},
+		inputs:  []string{"raft/lab/tool/compiler", "raft/lab/harness/toolchain"},
 		outputs: []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
 	}
 	labPackages = &artifact{
@@ -33,7 +33,7 @@ var (
 		name: "exam", doing: "writing the lab's questions", inputs: labSources,
 		outputs: []string{"build/exam.json"}, step: compilerStep("exam", "build/exam.json"),
 	}
-	labSources = []string{"raft/lab", "www/compiler"}
+	labSources = []string{"raft/lab", "raft/lab/tool/compiler"}
 
 	// pageFiles are in the order in which `make run` builds them.
 	pageFiles = []*artifact{
@@ -66,7 +66,7 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 }
 
 func compilerStep(step, out string) func(*shell) error {
-	return func(sh *shell) error { return sh.run("go", "run", "./www/compiler", step, out) }
+	return func(sh *shell) error { return sh.run("go", "run", "./raft/lab/tool/compiler", step, out) }
 }
 
 // forBrowser returns a shell that compiles for GOOS=js, with the stand-ins of wasm/pion in place of large parts of

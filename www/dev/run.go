@@ -96,7 +96,7 @@ func (sh *shell) buildRest(later []*artifact) {
 	if err == nil {
 		err = quiet.build(sh.anySite())
 	}
-	// With a Go that the lab does not know, www/compiler writes the reason in place of the lab's files.
+	// With a Go that the lab does not know, raft/lab/tool/compiler writes the reason in place of the lab's files.
 	lab, _ := os.ReadFile("build/lab.json")
 	switch {
 	case sh.ctx.Err() != nil:

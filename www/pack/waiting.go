@@ -39,7 +39,7 @@ func (p waitingPage) render(s surroundings) ([]byte, error) {
 	return s.fill("waiting.html", p.address(), p)
 }
 
-// leaveOutUnmade finds the files in whose place www/compiler has written why it cannot make them.
+// leaveOutUnmade finds the files in whose place raft/lab/tool/compiler has written why it cannot make them.
 func (o *options) leaveOutUnmade() {
 	o.unmade = map[string]string{}
 	o.built = slices.DeleteFunc(o.built, func(name string) bool {

@@ -7,7 +7,7 @@ import { joinImports, packagesByName } from "./imports";
 import { explainNames } from "./meant";
 import type { Problem, SourceFile } from "./source";
 
-/** The page's data about the lab: lab.json, made by www/compiler. */
+/** The page's data about the lab: lab.json, made by raft/lab/tool/compiler. */
 export interface Lab {
   go: string;
   standard: string[];
@@ -29,7 +29,7 @@ export interface Lab {
   meanings: Meaning[];
 }
 
-/** gaps.Help of raft/lab/gaps: the cases that show whether the answer to a gap is right, a hint, and a right answer.
+/** gaps.Help of raft/lab/tool/gaps: the cases that show whether the answer to a gap is right, a hint, and a right answer.
  * you has %s for what the student's code does in a case. A mistake in one of the gaps needs can also fail the
  * cases. */
 export interface Help { gap: number; you: string; needs?: number[]; rows: Row[]; hint: string; answer: string }

@@ -1,4 +1,4 @@
-// The gaps of raft/lab/gaps in the student's files. A gap is found by its comment:
+// The gaps of raft/lab/tool/gaps in the student's files. A gap is found by its comment:
 //
 //   // GAP 3: Count the votes. Then run ManyElections.
 

@@ -7,7 +7,7 @@
 //
 //     /task/END    /exit/STATUS
 //
-// See taskText in www/compiler/overlay.go.
+// See taskText in raft/lab/tool/compiler/overlay.go.
 
 import type { GoRuntime } from "../go";
 import type { MemoryFiles } from "./memory-files";

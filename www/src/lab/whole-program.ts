@@ -1,4 +1,4 @@
-// Makes one program of a base and what the page's linker has added to it (www/compiler/linker). Rooms run
+// Makes one program of a base and what the page's linker has added to it (raft/lab/tool/compiler/linker). Rooms run
 // such programs, also in browsers that have another version of the page.
 
 import { joined } from "../bytes";

@@ -1,6 +1,6 @@
 // Package loopcheck notices loops that never wait, in a program with one thread: while such a loop runs,
 // nothing else does, and nobody could find it. So the compiler of the lab's page puts a call of Turn
-// into each loop of a student's Raft (www/compiler).
+// into each loop of a student's Raft (raft/lab/tool/compiler).
 package loopcheck
 
 // often is the number of turns between two calls of Look. It is a prime, so that Look sees each of

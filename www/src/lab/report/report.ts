@@ -7,7 +7,7 @@ import { causeIn, type Story } from "../../pictures/story";
 import { count } from "../../words";
 import type { Finding } from "../program";
 
-/** grade.Report of raft/lab/grade. */
+/** grade.Report of raft/lab/tool/grade. */
 interface Report {
   title: string; mistakes?: { rule: string; people: number }[]; people: Marks[];
   pages?: string[]; rows?: { remark: string; beyond: string }[];

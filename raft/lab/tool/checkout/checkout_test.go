@@ -10,19 +10,19 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/checkout"
-	"tabraft/raft/lab/checkout/sample"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
 const election, agreement, restart = "InitialElection1A", "AgreeSlowly1B", "PersistAll1C"
 
-func course(t *testing.T, bug string) sample.Files { return sample.Checkout(t, "../../..", bug) }
+func course(t *testing.T, bug string) sample.Files { return sample.Checkout(t, "../../../..", bug) }
 
 func open(t *testing.T, files sample.Files, folder string) (*checkout.Package, error) {
 	return checkout.Open(t.Context(), os.DirFS(filepath.Join(files.Write(t), "src")), folder)

@@ -1,12 +1,12 @@
 // Command compiler makes the files with which the lab's page compiles a Raft. It needs only Go.
 //
-//	go run ./www/compiler program FILE      Go's own compiler and linker, as one program for a Worker
-//	go run ./www/compiler packages FOLDER   base.wasm, a program with all packages that a Raft may
+//	go run ./raft/lab/tool/compiler program FILE      Go's own compiler and linker, as one program for a Worker
+//	go run ./raft/lab/tool/compiler packages FOLDER   base.wasm, a program with all packages that a Raft may
 //	                                        import, packages.wasm, what the page needs to add a Raft
 //	                                        to it, first.wasm, the Raft to begin with, and lab.json:
 //	                                        see Lab
-//	go run ./www/compiler bugs FILE         runs of Rafts with one bug each, for students to find
-//	go run ./www/compiler exam FILE         questions about runs of a correct Raft, for those who have none
+//	go run ./raft/lab/tool/compiler bugs FILE         runs of Rafts with one bug each, for students to find
+//	go run ./raft/lab/tool/compiler exam FILE         questions about runs of a correct Raft, for those who have none
 //
 // One version of Go must make all files, since a compiler reads only packages that its own version
 // compiled.

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/checkout/sample"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
 func sampleCourse(t *testing.T) *Course {
 	t.Helper()
-	c, err := OpenCourse(t.Context(), sample.Checkout(t, "../../..", "").Write(t))
+	c, err := OpenCourse(t.Context(), sample.Checkout(t, "../../../..", "").Write(t))
 	must.Succeed(t, err)
 	return c
 }
@@ -35,7 +35,7 @@ func TestPointsNameTheCoursesTests(t *testing.T) {
 // It is nightly because it compiles Go's library a second time for the sandbox, and waits in real time.
 func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
 	tier.Nightly(t)
-	of := func(bug string) sample.Files { return sample.Checkout(t, "../../..", bug) }
+	of := func(bug string) sample.Files { return sample.Checkout(t, "../../../..", bug) }
 	// This Raft fails in virtual time only, where a short sleep is never late.
 	punctual := of("").Replace(t, "rf := &Raft{", "began := time.Now()\n\ttime.Sleep(time.Millisecond / 2)\n"+
 		"\tif time.Since(began) < time.Millisecond/2+time.Microsecond {\n\t\tpanic(\"too punctual\")\n\t}\n\trf := &Raft{")

@@ -16,7 +16,7 @@ import (
 // Each person gets questions about the own Raft, or about another one if there is no Raft.
 func TestExams(t *testing.T) {
 	tier.Lab(t)
-	sources, err := broken.Sources("../../..")
+	sources, err := broken.Sources("../../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))

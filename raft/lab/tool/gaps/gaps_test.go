@@ -57,7 +57,7 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 	if folder, err = os.MkdirTemp("", "tabraft-gaps-"); err != nil {
 		return nil, err
 	}
-	built, err := broken.Build(context.Background(), "../../..", folder, rafts)
+	built, err := broken.Build(context.Background(), "../../../..", folder, rafts)
 	if err == nil {
 		built[filled(len(answers))] = built[broken.Textbook]
 	}
@@ -78,7 +78,7 @@ func run(t *testing.T, raft, in string, seeds int) []kit.Result {
 // pattern matches, with some seeds from the first one on.
 func runServices(t *testing.T, all []services.Service) func(name, in string, first uint64, seeds int) []kit.Result {
 	t.Helper()
-	built, err := services.Build(t.Context(), "../../..", t.TempDir(), all)
+	built, err := services.Build(t.Context(), "../../../..", t.TempDir(), all)
 	must.Succeed(t, err)
 	return func(name, in string, first uint64, seeds int) []kit.Result {
 		t.Helper()

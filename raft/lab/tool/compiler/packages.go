@@ -16,7 +16,6 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/gaps"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/kvsuite"
@@ -25,6 +24,7 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/gaps"
 )
 
 // runner is the package that runs a student's Raft. It contains the suite.

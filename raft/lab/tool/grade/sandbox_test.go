@@ -18,7 +18,7 @@ import (
 // textbookFiles returns a correct Raft.
 func textbookFiles(t *testing.T) files {
 	t.Helper()
-	sources, err := broken.Sources("../../..")
+	sources, err := broken.Sources("../../../..")
 	must.Succeed(t, err)
 	return sources
 }

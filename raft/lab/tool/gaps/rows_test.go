@@ -43,7 +43,7 @@ func filesOf(t *testing.T, folder string) map[string]string {
 	sources := map[string]func(string) (map[string]string, error){
 		"": broken.Sources, Plain: serviceSources, Sharded: plainShards,
 	}
-	files, err := sources[folder]("../../..")
+	files, err := sources[folder]("../../../..")
 	must.Succeed(t, err)
 	return files
 }
@@ -92,7 +92,7 @@ var makes = map[string]any{
 
 func main() { runner.Main(makes[strings.TrimPrefix(filepath.Base(os.Args[0]), "test-")]) }
 `, &imports, &makes)
-	programs, err := broken.Compile(t.Context(), "../../..", t.TempDir(), source, names)
+	programs, err := broken.Compile(t.Context(), "../../../..", t.TempDir(), source, names)
 	must.Succeed(t, err)
 	return programs
 }
@@ -313,7 +313,7 @@ func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
 	tier.Lab(t)
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, kit.New(folder))
-	files, err := Files("../../..")
+	files, err := Files("../../../..")
 	must.Succeed(t, err)
 	files["election.go"] = strings.Replace(files["election.go"],
 		"grant := false", "grant := args.Term == rf.currentTerm && rf.votedFor == nobody", 1)

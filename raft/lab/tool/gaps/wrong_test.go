@@ -33,7 +33,7 @@ func wrongAnswersTo(t *testing.T, folder string, g Gap) []string {
 		at = "./raft/lab/service/" + folder
 	}
 	in := path.Dir(g.File)
-	files, accepts := filesOf(t, folder), checker(t, "../../..", at+"/"+in)
+	files, accepts := filesOf(t, folder), checker(t, "../../../..", at+"/"+in)
 	maps.DeleteFunc(files, func(name, _ string) bool { return path.Dir(name) != in })
 	return wrongAnswers(t, g, files[g.File], func(file string) bool {
 		files := maps.Clone(files)

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/gaps"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/gaps"
 )
 
 // shards.go: the service with shards. Few come so far, so the base has nothing of it. The page loads shards.wasm when a

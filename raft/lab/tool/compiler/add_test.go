@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/compiler/testdata/features"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
-	"tabraft/www/compiler/testdata/features"
 )
 
 // says is added to package features, so that it can take the place of a student's Raft.
@@ -55,7 +55,7 @@ func TestAddedProgram(t *testing.T) {
 	if err != nil {
 		tier.Missing(t, "Node")
 	}
-	t.Chdir("../..")
+	t.Chdir("../../../..")
 	for _, release := range toolchain.Known {
 		t.Run(release, func(t *testing.T) {
 			if version.Lang(release) != version.Lang(runtime.Version()) {
@@ -77,7 +77,7 @@ func testAddedProgram(t *testing.T, node string) {
 	must.Succeed(t, err)
 	_, plain, err := compilePackages(changed, []string{plainShards.Import})
 	must.Succeed(t, err)
-	text, err := os.ReadFile("www/compiler/testdata/features/features.go")
+	text, err := os.ReadFile("raft/lab/tool/compiler/testdata/features/features.go")
 	must.Succeed(t, err)
 	version, err := goEnv("GOVERSION")
 	must.Succeed(t, err)

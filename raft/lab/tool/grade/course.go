@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/checkout"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/checkout"
 )
 
 // A Course is the teacher's clean copy of a lab. Its tests decide the grades, whatever students did to theirs.

@@ -117,7 +117,7 @@ func (f files) tgz(t *testing.T) string {
 // handIns writes hand-ins as learning platforms unpack them, and returns for each person
 // what the marks should say: points, or a part of the reason.
 func handIns(t *testing.T, dir string) map[string]string {
-	right, err := broken.Sources("../../..")
+	right, err := broken.Sources("../../../..")
 	must.Succeed(t, err)
 	r, want := files(right), map[string]string{}
 	// put writes a file, or a folder if content is files, and notes what the marks should say.
