@@ -1,6 +1,6 @@
 //go:build !js
 
-// Command labfiles reads what somebody brings to the lab's page: see student.Bring. It runs in a
+// Command labfiles reads what somebody brings to the lab's page: see submission.Bring. It runs in a
 // Worker (www/src/lab/reader.worker.ts), gives one answer, and ends.
 package main
 

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/wasm/browser"
 )
 
@@ -29,10 +29,10 @@ func main() {
 	var files []txtar.File
 	for i := range given.Length() {
 		f := given.Index(i)
-		files = append(files, txtar.File{Name: f.Get("name").String(), Data: browser.Bytes(f.Get("content"), student.MaxArchive)})
+		files = append(files, txtar.File{Name: f.Get("name").String(), Data: browser.Bytes(f.Get("content"), submission.MaxArchive)})
 	}
 	a := answer{Files: []file{}, Notes: []string{}}
-	if b, err := student.Bring(files); err != nil {
+	if b, err := submission.Bring(files); err != nil {
 		a.Problem = err.Error()
 	} else {
 		for _, f := range b.Files {

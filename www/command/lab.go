@@ -15,7 +15,7 @@ import (
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // labCommands are the subcommands of `tabraft lab`.
@@ -51,7 +51,7 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
-	var work *student.Work
+	var work *submission.Work
 	var err error
 	if *from == "" {
 		err = kit.New(dir)
@@ -70,7 +70,7 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stdout, "%[1]s is ready. Write your Raft in %[1]s/raft.go; then\n", dir)
 	} else {
 		what := "Raft"
-		service := student.ServiceIn(os.DirFS(dir), ".") != ""
+		service := submission.ServiceIn(os.DirFS(dir), ".") != ""
 		if service {
 			what = "service"
 		}
@@ -107,7 +107,7 @@ func tellsFlag(flags *flag.FlagSet, plan *disclosure.Plan) {
 
 // tellWork prints which files of an imported Raft were left out, and what the student has to change
 // by hand.
-func tellWork(w io.Writer, work *student.Work) {
+func tellWork(w io.Writer, work *submission.Work) {
 	if len(work.Left) > 0 {
 		fmt.Fprintf(w, "Left out, since the lab has its own: %s.\n", strings.Join(work.Left, ", "))
 	}

@@ -22,7 +22,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/www"
 	"tabraft/www/site"
 )
@@ -44,7 +44,7 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	}
 	dir, err := kit.Locate(dir)
 	if err == nil {
-		switch student.ServiceIn(os.DirFS(dir), ".") {
+		switch submission.ServiceIn(os.DirFS(dir), ".") {
 		case "", course.KVRaft, course.KVRaft1:
 			_, err = kit.PageFiles(dir)
 		default:

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -86,7 +86,7 @@ func TestLabFromCheckout(t *testing.T) {
 	t.Setenv("GOPROXY", "off")
 	archive, err := os.ReadFile("../../raft/lab/internal/forms/testdata/2020.txtar")
 	must.Succeed(t, err)
-	files, err := student.Unpack(archive)
+	files, err := submission.Unpack(archive)
 	must.Succeed(t, err)
 	home := t.TempDir()
 	checkout := filepath.Join(home, "6.824")

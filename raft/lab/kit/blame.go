@@ -16,8 +16,8 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // blame.go: is it the service or the Raft below it?
@@ -170,7 +170,7 @@ func expectsSnapshot(results []Result) bool {
 
 // RaftBelow returns the folder of the Raft below a service, or "" if there is none.
 func (p *Package) RaftBelow() string {
-	return student.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
+	return submission.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
 }
 
 // placeOfRaft returns where the student has this Raft. A copy has the folders of its checkout.

@@ -46,7 +46,7 @@ func Embedded(files fs.FS, folder, source string) map[string]string {
 	return found
 }
 
-// embeddedBy returns the files that the sources of a student.Work embed, by their paths in it.
+// embeddedBy returns the files that the sources of a submission.Work embed, by their paths in it.
 func embeddedBy(sources map[string]string, checkout fs.FS, folder string) map[string]string {
 	all := map[string]string{}
 	for name, source := range sources {

@@ -18,8 +18,8 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // A Package is a student's Raft on disk, or a service with the Raft below it.
@@ -29,7 +29,7 @@ type Package struct {
 	// Import is the package's import path. Name is the name in its package clause.
 	Import, Name string
 	// Work says how the Raft was changed, if it is tested as a copy. Otherwise it is nil.
-	Work *student.Work
+	Work *submission.Work
 	// Labs is the year whose tests Build chooses for a service, or 0 for the one that the service was
 	// written for.
 	Labs course.Year
@@ -100,7 +100,7 @@ func (p *Package) Year() course.Year {
 	if err != nil {
 		return 0
 	}
-	return student.YearOf(files, folder)
+	return submission.YearOf(files, folder)
 }
 
 // Source returns the text of a file of the Raft's package, or nil.
@@ -126,8 +126,8 @@ func (p *Package) folder() string {
 }
 
 // Parts returns the parts of a service. A Raft has none.
-func (p *Package) Parts() []student.Part {
-	return student.PartsOf(os.DirFS(p.Root), p.folder(), p.Import)
+func (p *Package) Parts() []submission.Part {
+	return submission.PartsOf(os.DirFS(p.Root), p.folder(), p.Import)
 }
 
 // Cases returns the tests of a service for a year, or nil for a Raft.
@@ -154,7 +154,7 @@ func (e *BuildError) Error() string {
 	if strings.HasPrefix(e.Lines, "go: ") {
 		text = "the go command refuses it:\n" + e.Lines
 	}
-	if means := student.Explain(e.Lines); len(means) > 0 {
+	if means := submission.Explain(e.Lines); len(means) > 0 {
 		text += "\n\nWhat that means:\n  " + strings.Join(means, "\n  ")
 	}
 	return text
@@ -188,7 +188,7 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 	// the build sees its source through an overlay.
 	imports, tested := fmt.Sprintf("\tstudent %q\n", p.Import), "student.Make"
 	if parts := p.Parts(); len(parts) > 0 {
-		imports, tested = student.Program(parts, cmp.Or(p.Labs, p.Year()))
+		imports, tested = submission.Program(parts, cmp.Or(p.Labs, p.Year()))
 	}
 	source := fmt.Sprintf("package main\n\nimport (\n\t%q\n%s)\n\nfunc main() { runner.Main(%s) }\n", runnerPackage, imports, tested)
 	file := filepath.Join(temp, "main.go")

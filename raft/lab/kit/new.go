@@ -16,8 +16,8 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/tester"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // libraryFolder is the folder in a student's module for a copy of the lab's packages.
@@ -38,19 +38,19 @@ func New(dir string) error {
 // NewFrom makes a module in dir like New, but with the Raft at from: a package in a course's
 // checkout of any year, or an archive. It can also be a service, which comes with the Raft below it. The Work lists the files. Its Advice says what the student
 // must do before the module can be tested.
-func NewFrom(ctx context.Context, dir, from string) (*student.Work, error) {
+func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 	from, err := Locate(from)
 	if err != nil {
 		return nil, err
 	}
-	var work *student.Work
+	var work *submission.Work
 	err = create(dir, func(name string) (module, error) {
 		m, err := takeOver(from, name)
 		if err != nil {
 			return m, err
 		}
 		work = m.work
-		if parts := student.PartsOf(folderOf(m.files), ".", name); len(parts) > 0 {
+		if parts := submission.PartsOf(folderOf(m.files), ".", name); len(parts) > 0 {
 			m.addTests(parts, (&Package{Dir: from}).Year())
 			return m, nil
 		}
@@ -83,11 +83,11 @@ func folderOf(files map[string]string) fs.FS {
 }
 
 // addTests adds the functions for go test to the module of a service.
-func (m module) addTests(parts []student.Part, year course.Year) {
+func (m module) addTests(parts []submission.Part, year course.Year) {
 	if own := m.files[serviceTestFile]; own != "" {
 		m.files["own_"+serviceTestFile] = own
 	}
-	imports, lab := student.Program(parts, year)
+	imports, lab := submission.Program(parts, year)
 	var b strings.Builder
 	fmt.Fprintf(&b, "package %s_test\n\nimport (\n\t\"testing\"\n\n%s\t%q\n)\n\n", m.work.Package, imports, "tabraft/raft/lab/suite")
 	fmt.Fprintf(&b, "// lab has the functions that the course's tests call.\nvar lab = %s\n\n", lab)
@@ -109,7 +109,7 @@ const asText = ".txt"
 // tryTests compiles a new module's tests, and sees whether the lab takes the student's Make. If the
 // student's own tests need the course's tests, it renames their files. It adds all problems to
 // work.Advice.
-func tryTests(ctx context.Context, dir string, work *student.Work) error {
+func tryTests(ctx context.Context, dir string, work *submission.Work) error {
 	for {
 		said, err := try(ctx, dir)
 		if err != nil || said == "" {
@@ -168,7 +168,7 @@ func skeleton(name string) (map[string]string, error) {
 			return err
 		}
 		text, err := lab.Text(lab.Skeleton, at)
-		files[path.Base(at)] = student.Rename(text, name)
+		files[path.Base(at)] = submission.Rename(text, name)
 		return err
 	})
 	return files, err
@@ -178,8 +178,8 @@ func skeleton(name string) (map[string]string, error) {
 type module struct {
 	embedded map[string]string // the files that go:embed lines name
 	files    map[string]string
-	sum      string        // go.sum, if the module needs packages from elsewhere
-	work     *student.Work // nil for the skeleton
+	sum      string           // go.sum, if the module needs packages from elsewhere
+	work     *submission.Work // nil for the skeleton
 }
 
 // create writes the module that fill returns into an empty folder, together with the lab's

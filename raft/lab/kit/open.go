@@ -11,12 +11,12 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
 
 // Open opens a student's Raft: a package in a module of `tabraft lab new`, a package in a course's
-// checkout of any year, or a Raft in one file or in a link (student.Unpack). If the go command
+// checkout of any year, or a Raft in one file or in a link (submission.Unpack). If the go command
 // cannot test it in its place, Open makes a copy, which Close deletes.
 func Open(ctx context.Context, at string) (*Package, error) {
 	at, err := Locate(at)
@@ -28,7 +28,7 @@ func Open(ctx context.Context, at string) (*Package, error) {
 		return nil, err
 	}
 	_, noModule := fs.Stat(files, "go.mod")
-	if info, err := os.Stat(at); err == nil && info.IsDir() && noModule == nil && !student.NeedsChange(files, folder) && !foreignModule(files) {
+	if info, err := os.Stat(at); err == nil && info.IsDir() && noModule == nil && !submission.NeedsChange(files, folder) && !foreignModule(files) {
 		return Find(ctx, at)
 	}
 	return Copy(at, moduleName(strings.TrimSuffix(Name(at), filepath.Ext(Name(at)))))
@@ -84,12 +84,12 @@ func Locate(at string) (string, error) {
 	} else if !info.IsDir() {
 		at = filepath.Dir(at)
 	}
-	switch student.ServiceIn(os.DirFS(at), ".") {
+	switch submission.ServiceIn(os.DirFS(at), ".") {
 	case "":
 	case course.Lock: // its tests need the service around it
 		return filepath.Dir(at), nil
 	case course.Shards: // the same, if this is a group or the controller
-		if above := filepath.Dir(at); student.ServiceIn(os.DirFS(above), ".") == course.Shards {
+		if above := filepath.Dir(at); submission.ServiceIn(os.DirFS(above), ".") == course.Shards {
 			return above, nil
 		}
 		return at, nil
@@ -99,14 +99,14 @@ func Locate(at string) (string, error) {
 	if !info.IsDir() {
 		return at, nil
 	}
-	found, program := student.Rafts(os.DirFS(at))
+	found, program := submission.Rafts(os.DirFS(at))
 	if len(found) == 1 && (found[0] == "." || !program) {
 		return filepath.Join(at, filepath.FromSlash(found[0])), nil
 	}
 	from := at
 	if len(found) == 0 { // perhaps this is another package of the checkout
 		from = rootOf(at)
-		found, _ = student.Rafts(os.DirFS(from))
+		found, _ = submission.Rafts(os.DirFS(from))
 	}
 	if len(found) == 0 || from != at && found[0] == "." {
 		return at, nil
@@ -137,7 +137,7 @@ func inArchive(at string) (archive, folder string) {
 // Name returns the name of the folder or file of a located Raft, without its path.
 func Name(at string) string {
 	if isLink(at) {
-		return student.Module
+		return submission.Module
 	}
 	return filepath.Base(at)
 }
@@ -179,7 +179,7 @@ func (p *Package) renew() error {
 // Files returns the files of the Raft at a place that Open accepts, without tests. Files of the
 // student's other packages have a folder in their name. Files does not need the go command.
 func Files(at string) (map[string]string, error) {
-	m, err := takeOver(at, student.Module)
+	m, err := takeOver(at, submission.Module)
 	maps.DeleteFunc(m.files, func(name, _ string) bool { return strings.HasSuffix(name, "_test.go") })
 	return m.files, err
 }
@@ -190,7 +190,7 @@ func PageFiles(at string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	work, err := student.ForPage(files, folder)
+	work, err := submission.ForPage(files, folder)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}
@@ -199,7 +199,7 @@ func PageFiles(at string) (map[string]string, error) {
 }
 
 // keepLines makes errors and stacks show the line numbers of the student's own file. They would be
-// wrong, since package student adds the line version and an empty one at the top.
+// wrong, since package submission adds the line version and an empty one at the top.
 func keepLines(name, text, version string) string {
 	own, ok := strings.CutPrefix(text, version+"\n\n")
 	if !ok || version == "" {
@@ -214,7 +214,7 @@ func takeOver(from, name string) (module, error) {
 	if err != nil {
 		return module{}, err
 	}
-	work, err := student.TakeOver(files, folder, name)
+	work, err := submission.TakeOver(files, folder, name)
 	if err != nil {
 		return module{}, fmt.Errorf("%s: %w", from, err)
 	}
@@ -247,14 +247,14 @@ func Source(at string) (files fs.FS, folder string, err error) {
 	saved, called := []byte(at), "the link"
 	if !isLink(at) {
 		called = at
-		if err == nil && info.Size() > student.MaxArchive {
-			return nil, "", fmt.Errorf("%s is longer than %d MiB; unpack it, and name the folder", at, student.MaxArchive>>20)
+		if err == nil && info.Size() > submission.MaxArchive {
+			return nil, "", fmt.Errorf("%s is longer than %d MiB; unpack it, and name the folder", at, submission.MaxArchive>>20)
 		}
 		if saved, err = os.ReadFile(at); err != nil {
 			return nil, "", err
 		}
 	}
-	if files, folder, err = student.Open(saved); err != nil {
+	if files, folder, err = submission.Open(saved); err != nil {
 		return nil, "", fmt.Errorf("%s: %w", called, err)
 	}
 	return files, folder, nil
@@ -269,9 +269,9 @@ func Root(at string) string {
 	return rootOf(dir)
 }
 
-// rootOf is student.Root for a folder of this computer.
+// rootOf is submission.Root for a folder of this computer.
 func rootOf(dir string) string {
-	return student.Root(dir, filepath.Dir, func(name string) bool {
+	return submission.Root(dir, filepath.Dir, func(name string) bool {
 		_, err := os.Stat(name)
 		return err == nil
 	})

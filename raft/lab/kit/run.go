@@ -21,8 +21,8 @@ import (
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/submission"
 )
 
 const (
@@ -194,7 +194,7 @@ func (o Options) nameLoop(f *suite.Failure) {
 		return
 	}
 	for _, call := range f.Loop.Calls {
-		if line := student.LoopAt(o.Source(call.File), call.Line); line > 0 {
+		if line := submission.LoopAt(o.Source(call.File), call.Line); line > 0 {
 			call.Line = line
 			f.Code = &call
 			f.Message = f.Loop.Message(fmt.Sprintf("the loop at %s:%d, in %s,", call.File, line, call.Func))

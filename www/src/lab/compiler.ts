@@ -55,7 +55,7 @@ export interface Service {
  * the situations that show whether a Raft keeps it, each with a test that brings it about. */
 export interface Statement { part: string; text: string; rules: string[]; trials: { trial: string; test: string }[] }
 
-/** An explanation of a compiler error: see raft/lab/student. */
+/** An explanation of a compiler error: see raft/lab/tool/submission. */
 export interface Meaning { pattern: string; text: string }
 
 /** One test of the suite. */

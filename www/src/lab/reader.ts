@@ -14,7 +14,7 @@ export interface Brought {
   notes: string[];
 }
 
-/** The largest file that can be read, in bytes: MaxArchive in raft/lab/student. */
+/** The largest file that can be read, in bytes: MaxArchive in raft/lab/tool/submission. */
 export const fileMost = 16 << 20;
 
 /** Addresses of the parts of the program. */

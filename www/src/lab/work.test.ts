@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import example from "../../../raft/lab/student/testdata/saved.json";
+import example from "../../../raft/lab/tool/submission/testdata/saved.json";
 import { inflate } from "../bytes";
 import { pack, writeArchive } from "./work";
 

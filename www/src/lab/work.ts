@@ -1,4 +1,4 @@
-// Converts a student's work to text, for a file or a link. raft/lab/student reads both, in the page
+// Converts a student's work to text, for a file or a link. raft/lab/tool/submission reads both, in the page
 // (reader.ts) as in the command.
 
 import { deflate, toLink } from "../bytes";

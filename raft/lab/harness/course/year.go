@@ -10,7 +10,7 @@ import (
 
 // A Year is the year of a course's lab. The lab had some of the 28 tests, and result lines of its
 // own. The lab of COS-418 is the one of 2016. If the year is 0, the lab has all tests, and the
-// result lines of 2018 to 2024. Package student finds out the year of a Raft.
+// result lines of 2018 to 2024. Package submission finds out the year of a Raft.
 type Year int
 
 // COS418 stands for COS-418, whose labs are those of the first year with Raft in this form.

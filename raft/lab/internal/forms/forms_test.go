@@ -14,8 +14,8 @@ import (
 
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -175,7 +175,7 @@ func TestForms(t *testing.T) {
 func (f form) checkOut(t *testing.T, root string) {
 	archive, err := os.ReadFile("testdata/" + f.archive + ".txtar")
 	must.Succeed(t, err)
-	from, err := student.Unpack(archive)
+	from, err := submission.Unpack(archive)
 	must.Succeed(t, err)
 	files := map[string]string{}
 	read := func(from fs.FS, place func(name string) string) {

@@ -35,7 +35,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
 
@@ -58,7 +58,7 @@ type Package struct {
 	module   string
 	mod, sum []byte
 	// submission, if not nil, has a student's files in place of the checkout's. See With.
-	submission *submission
+	submission *submitted
 	folders    map[string][]*file // that the tests need
 }
 
@@ -108,12 +108,12 @@ func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) 
 func (p *Package) Parts() (folders []string) {
 	below, _ := fs.Glob(p.checkout, path.Join(p.Folder, "*"))
 	for _, folder := range below {
-		if kind := student.ServiceIn(p.checkout, folder); kind == course.RSM || kind == course.Lock {
+		if kind := submission.ServiceIn(p.checkout, folder); kind == course.RSM || kind == course.Lock {
 			folders = append(folders, folder)
 		}
 	}
 	for folder := range p.folders {
-		if folder != p.Folder && student.ServiceIn(p.checkout, folder) == course.ShardCtrler {
+		if folder != p.Folder && submission.ServiceIn(p.checkout, folder) == course.ShardCtrler {
 			folders = append(folders, folder)
 		}
 	}
@@ -250,8 +250,8 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 		if entry.IsDir() || path.Ext(name) != ".go" || strings.ContainsAny(entry.Name()[:1], "._") {
 			continue
 		}
-		if info, err := entry.Info(); err == nil && info.Size() > student.MaxFile {
-			return nil, fmt.Errorf("%s is longer than %d MiB", name, student.MaxFile>>20)
+		if info, err := entry.Info(); err == nil && info.Size() > submission.MaxFile {
+			return nil, fmt.Errorf("%s is longer than %d MiB", name, submission.MaxFile>>20)
 		}
 		saved, err := fs.ReadFile(from, name)
 		if err != nil {
@@ -269,7 +269,7 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 	isWork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "Make") != nil })
 	for _, f := range files {
 		f.tester = slices.Contains(given, path.Base(as)) || isNetwork && !isWork || f.isTest() ||
-			student.OfTester(path.Base(f.path), f.text)
+			submission.OfTester(path.Base(f.path), f.text)
 	}
 	return files, nil
 }

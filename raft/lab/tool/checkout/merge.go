@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// A submission is a student's work for a package of the course.
-type submission struct {
+// submitted is a student's work for a package of the course.
+type submitted struct {
 	files fs.FS
 	// folder is the package's folder in files, and courses its folder in the course.
 	folder, courses string
@@ -24,7 +24,7 @@ type submission struct {
 // and so is any other file that the student has neither handed in nor replaced by declarations of the same names.
 func (p *Package) With(files fs.FS, folder string) (*Package, error) {
 	merged := *p
-	merged.submission = &submission{files, folder, p.Folder}
+	merged.submission = &submitted{files, folder, p.Folder}
 	if err := merged.load(); err != nil {
 		return nil, err
 	}
@@ -63,12 +63,12 @@ func (p *Package) Relative(file string) string {
 }
 
 // place returns the folder in the submission for a folder of the course.
-func (s *submission) place(folder string) string {
+func (s *submitted) place(folder string) string {
 	relative, _ := filepath.Rel(s.courses, folder) // both are clean and relative
 	return path.Join(s.folder, filepath.ToSlash(relative))
 }
 
-func (s *submission) has(folder string) bool {
+func (s *submitted) has(folder string) bool {
 	return s != nil && fs.ValidPath(folder) && hasGo(s.files, s.place(folder))
 }
 
@@ -107,7 +107,7 @@ func (p *Package) read(folder string) ([]*file, error) {
 }
 
 // hasRaft reports whether the submission has a Raft in a folder, where a clean copy may have nothing but its tester.
-func (s *submission) hasRaft(folder string) bool {
+func (s *submitted) hasRaft(folder string) bool {
 	own, _ := readFolder(s.files, s.place(folder), folder)
 	return slices.ContainsFunc(own, func(f *file) bool { return !f.tester && f.function("", "Make") != nil }) &&
 		strings.HasPrefix(path.Base(folder), "raft")

@@ -16,7 +16,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // raftProgram is the file main.go that runs the tests of a Raft. It names runner.Main by a link: to read the
@@ -27,7 +27,7 @@ import (
 	_ "` + runner + `"
 	_ "unsafe"
 
-	student "` + student.Module + `"
+	student "` + submission.Module + `"
 )
 
 //go:linkname run ` + runner + `.Main
@@ -48,17 +48,17 @@ func main() {
 `
 
 // plainShards is the plain service with shards, on the textbook's Raft.
-var plainShards = func() student.Part {
+var plainShards = func() submission.Part {
 	const folder = "tabraft/raft/lab/service/"
 	at := folder + string(course.Shards)
-	return student.Part{Kind: course.Shards, Import: at, Below: map[string]string{
+	return submission.Part{Kind: course.Shards, Import: at, Below: map[string]string{
 		"shardctrler": at + "/shardctrler", "shardgrp": at + "/shardgrp", "kvsrv1": folder + "kvsrv1",
 	}}
 }()
 
 // shardsProgram returns the file main.go that runs it.
 func shardsProgram() string {
-	imports, value := student.Program([]student.Part{plainShards}, course.Newest(true))
+	imports, value := submission.Program([]submission.Part{plainShards}, course.Newest(true))
 	return fmt.Sprintf("package main\n\nimport (\n%s\t%q\n\t%q\n)\n\nfunc main() { runner.Main(textbook.Make, %s) }\n",
 		imports, runner, textbook, value)
 }
@@ -102,7 +102,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	}
 	compile := func(out, path string, names ...string) {
 		run(toolchain.Executable(tools, "compile"), append([]string{"-o", out, "-p", path, "-lang=" + goVersion,
-			"-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + student.Module,
+			"-N", "-l", "-complete", "-pack", "-trimpath=" + temp + "=>" + submission.Module,
 			"-importcfg", "config"}, names...)...)
 	}
 	var config, linked, program strings.Builder
@@ -125,7 +125,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		names = append(names, f.Name)
 		write(f.Name, countTurns(f.Text))
 	}
-	compile("student.a", student.Module, names...)
+	compile("student.a", submission.Module, names...)
 	// add links a program that imports packages which the base lacks.
 	add := func(out, program string, packages map[string]string) []byte {
 		var own strings.Builder
@@ -139,7 +139,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		run(link, "-on", "symbols", "-o", out, "-s", "-w", "-buildmode=exe", "main.a")
 		return read(out)
 	}
-	made.first = add("first.wasm", raftProgram, map[string]string{student.Module: "student.a"})
+	made.first = add("first.wasm", raftProgram, map[string]string{submission.Module: "student.a"})
 	maps.DeleteFunc(plain, func(path, _ string) bool { return archives[path] != "" })
 	made.shards = add("shardkv1.wasm", shardsProgram(), plain)
 	made.base, made.symbols = read("base.wasm"), read("symbols")

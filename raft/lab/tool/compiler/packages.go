@@ -22,9 +22,9 @@ import (
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/gaps"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // runner is the package that runs a student's Raft. It contains the suite.
@@ -67,7 +67,7 @@ type Lab struct {
 	// Rules has the sentence of each rule.
 	Rules map[rules.Rule]string `json:"rules"`
 	// Meanings explain the compiler's errors.
-	Meanings []student.Meaning `json:"meanings"`
+	Meanings []submission.Meaning `json:"meanings"`
 }
 
 // A Service is a key/value service with which a student can go on after the Raft.
@@ -141,7 +141,7 @@ func makePackages(folder string) error {
 		return err
 	}
 	about := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
-		Figure: broken.Figure2(), Meanings: student.Meanings, Rules: make(map[rules.Rule]string)}
+		Figure: broken.Figure2(), Meanings: submission.Meanings, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		if !causes.OfShards(rule) { // the page has no tests of shards
 			about.Rules[rule], _ = rule.About()
@@ -248,7 +248,7 @@ func serviceWithGaps() (Service, error) {
 		return Service{}, err
 	}
 	const folder = gaps.Plain + "/"
-	part := student.Part{Kind: course.KVRaft, Import: student.Module + "/" + gaps.Plain}
+	part := submission.Part{Kind: course.KVRaft, Import: submission.Module + "/" + gaps.Plain}
 	s := service(course.Newest(false), servicePart, part)
 	s.Start = Start{"a database with six gaps", inOrder(files, folder+"client.go", folder+"server.go")}
 	for _, g := range gaps.Service() {
@@ -260,9 +260,9 @@ func serviceWithGaps() (Service, error) {
 // emptyService returns the beginning of a service in the form of the newest course.
 func emptyService() (Service, error) {
 	const folder = string(course.KVRaft1)
-	const at = student.Module + "/" + folder
-	s := service(course.Newest(true), servicePart, student.Part{Kind: course.RSM, Import: at + "/rsm"},
-		student.Part{Kind: course.KVRaft1, Import: at})
+	const at = submission.Module + "/" + folder
+	s := service(course.Newest(true), servicePart, submission.Part{Kind: course.RSM, Import: at + "/rsm"},
+		submission.Part{Kind: course.KVRaft1, Import: at})
 	s.Title = "the newest course's empty service"
 	for _, name := range []string{"rsm/rsm.go", "server.go", "client.go"} {
 		text, err := os.ReadFile(filepath.Join("raft/lab/skeleton", folder, name))
@@ -270,7 +270,7 @@ func emptyService() (Service, error) {
 			return s, err
 		}
 		// The skeleton imports the skeleton of a Raft.
-		own := strings.NewReplacer(`"tabraft/raft/lab/skeleton/`+folder, `"`+at, `"tabraft/raft/lab/skeleton"`, `"`+student.Module+`"`).Replace(string(text))
+		own := strings.NewReplacer(`"tabraft/raft/lab/skeleton/`+folder, `"`+at, `"tabraft/raft/lab/skeleton"`, `"`+submission.Module+`"`).Replace(string(text))
 		formatted, err := format.Source([]byte(own)) // sorts the imports
 		if err != nil {
 			return s, err
@@ -287,10 +287,10 @@ func emptyService() (Service, error) {
 var titleOfService = regexp.MustCompile(`^(?:Test(?: \(\w+\))?: )?(.*?)(?: ?\.\.\.| \(|$)`)
 
 // service returns how to test a service in the form of a year. inPage is the part of the page's lab with its tests.
-func service(year course.Year, inPage string, parts ...student.Part) Service {
-	imports, value := student.Program(parts, year)
+func service(year course.Year, inPage string, parts ...submission.Part) Service {
+	imports, value := submission.Program(parts, year)
 	s := Service{
-		Program: fmt.Sprintf("package main\n\nimport (\n%s\t%q\n\tstudent %q\n)\n\nfunc main() { runner.Main(student.Make, %s) }\n", imports, runner, student.Module, value),
+		Program: fmt.Sprintf("package main\n\nimport (\n%s\t%q\n\tstudent %q\n)\n\nfunc main() { runner.Main(student.Make, %s) }\n", imports, runner, submission.Module, value),
 		Gaps:    []ServiceGap{},
 	}
 	for _, part := range parts {

@@ -10,8 +10,8 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/tool/gaps"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // shards.go: the service with shards. Few come so far, so the base has nothing of it. The page loads shards.wasm when a
@@ -81,9 +81,9 @@ func shardsWithGaps(packages []string) (Service, error) {
 	const folder = gaps.Sharded + "/"
 	below := map[string]string{}
 	for _, name := range []string{"shardctrler", "shardgrp", "kvsrv1"} {
-		below[name] = student.Module + "/" + folder + name
+		below[name] = submission.Module + "/" + folder + name
 	}
-	part := student.Part{Kind: course.Shards, Import: student.Module + "/" + gaps.Sharded, Below: below}
+	part := submission.Part{Kind: course.Shards, Import: submission.Module + "/" + gaps.Sharded, Below: below}
 	s := service(course.Newest(true), "F", part)
 	s.Title = fmt.Sprintf("shards, with %d gaps", len(gaps.Shards()))
 	s.Files = inOrder(files, folder+"shardctrler/shardctrler.go", folder+"shardgrp/server.go",

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // Plain is the folder of the service with the gaps, in raft/lab/service and in the student's files.
@@ -141,7 +141,7 @@ func ServiceFiles(root string) (map[string]string, error) {
 		return nil, err
 	}
 	patches := append(ServicePatches(0), broken.Patch{File: "server.go", Old: textbookImport, New: "\t\"tabraft/raft/lab/labrpc\"\n"},
-		broken.Patch{File: "server.go", Old: "\t\"time\"\n\n", New: "\t\"time\"\n\n\traft \"" + student.Module + "\"\n"})
+		broken.Patch{File: "server.go", Old: "\t\"time\"\n\n", New: "\t\"time\"\n\n\traft \"" + submission.Module + "\"\n"})
 	files, err := broken.Bug{Name: "service-gaps", Patches: patches}.Patch(plain)
 	if err != nil {
 		return nil, err

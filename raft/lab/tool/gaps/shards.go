@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	_ "tabraft/raft/lab/harness/shardcases" // the tables of these gaps
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // Sharded is the folder of the service with shards, in raft/lab/service and in the student's files.
@@ -202,7 +202,7 @@ func ShardFiles(root string) (map[string]string, error) {
 	}
 	named := map[string]string{}
 	for name, text := range files {
-		text = strings.Replace(inModule(student.Module, text), `"tabraft/raft/lab/textbook"`, `"`+student.Module+`"`, 1)
+		text = strings.Replace(inModule(submission.Module, text), `"tabraft/raft/lab/textbook"`, `"`+submission.Module+`"`, 1)
 		formatted, err := format.Source([]byte(text)) // sorts the imports
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

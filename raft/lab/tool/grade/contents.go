@@ -19,7 +19,7 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
 
@@ -275,7 +275,7 @@ func (c *contents) unpack(t *tree, r io.Reader, size int64, depth int) (known bo
 	if err != nil {
 		return false, err
 	}
-	saved, err := student.Unpack(whole) // a file or a link of the lab's page
+	saved, err := submission.Unpack(whole) // a file or a link of the lab's page
 	if err != nil {
 		return false, err
 	}

@@ -12,9 +12,9 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // A Course is the teacher's clean copy of a lab. Its tests decide the grades, whatever students did to theirs.
@@ -34,7 +34,7 @@ var partSuffix = regexp.MustCompile(`\d[A-D]$`)
 func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	if located, err := kit.Locate(at); err != nil {
 		return nil, err
-	} else if student.ServiceIn(os.DirFS(at), ".") == "" { // Locate takes a lock for the service around it
+	} else if submission.ServiceIn(os.DirFS(at), ".") == "" { // Locate takes a lock for the service around it
 		at = located
 	}
 	files, folder, err := kit.Source(at)
@@ -48,7 +48,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
 	}
-	c := &Course{Package: p, Dir: at, kind: student.ServiceIn(files, folder)}
+	c := &Course{Package: p, Dir: at, kind: submission.ServiceIn(files, folder)}
 	if p.IsService() && c.kind == "" {
 		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a service that could be found in submissions", at)
 	}

@@ -34,8 +34,8 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/submission"
 )
 
 const (
@@ -538,7 +538,7 @@ func (g *grading) link(s *staged) string {
 	if err != nil {
 		return ""
 	}
-	packed, err := student.Link(files)
+	packed, err := submission.Link(files)
 	if err != nil {
 		return "" // the page has no place for so much
 	}

@@ -19,7 +19,7 @@ import (
 
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -142,7 +142,7 @@ func handIns(t *testing.T, dir string) map[string]string {
 	put("anna", r, "anna", all)
 	put("ben.zip", r.zip(t), "ben", all)
 	put("carla.tar.gz", r.tgz(t), "carla", all)
-	put("dan.txtar", student.Save(r), "dan", all)
+	put("dan.txtar", submission.Save(r), "dan", all)
 	put("eva", checkout, "eva", all)
 	put("fred.zip", checkout.and("__MACOSX/src/raft/._raft.go", "\x00\x05").zip(t), "fred", all)
 	put("gina", r.below("6.5840/deeper/still/raft"), "gina", all)
@@ -162,7 +162,7 @@ func handIns(t *testing.T, dir string) map[string]string {
 	}
 	put("Nora Năsturel_611_assignsubmission_file_", r, "Nora Năsturel", all)
 	put("Otto O'Hara_612_assignsubmission_file_", files{"lab.zip": r.zip(t)}, "Otto O'Hara", all)
-	put("Pia Poe_613_assignsubmission_file_raft.txtar", student.Save(r), "Pia Poe", all)
+	put("Pia Poe_613_assignsubmission_file_raft.txtar", submission.Save(r), "Pia Poe", all)
 	put("submission_7", r, "Quentin Quast, Rosa Rot", all)
 	put("submission_metadata.yml", "submission_7:\n  :submitters:\n  - :name: Quentin Quast\n    :email: q@example.org\n  - :name: Rosa Rot\n", "Quentin Quast, Rosa Rot", all)
 	// Blackboard writes a receipt beside each attempt.

@@ -23,7 +23,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/kit"
-	"tabraft/raft/lab/student"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
 
@@ -119,7 +119,7 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 	copied, err := ch.copy(chosen)
 	if err != nil {
 		selection.Why = strings.ReplaceAll(err.Error(), copied.at+": ", "")
-		if syntax := chosen.syntaxError(); errors.Is(err, student.ErrNoRaft) && syntax != nil {
+		if syntax := chosen.syntaxError(); errors.Is(err, submission.ErrNoRaft) && syntax != nil {
 			selection.Why = "the package does not compile: " + syntax.Error()
 		}
 		if errors.Is(err, errNotCopied) {
@@ -146,7 +146,7 @@ type chooser struct {
 func (ch *chooser) candidates() (all []candidate) {
 	for _, t := range ch.trees {
 		if ch.service != "" {
-			for _, folder := range student.Services(t.files, ch.service) {
+			for _, folder := range submission.Services(t.files, ch.service) {
 				all = append(all, candidate{tree: t, folder: folder})
 			}
 			continue
@@ -179,7 +179,7 @@ func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
 	}
 	if len(makers) < 2 {
 		// A Raft that Rafts cannot read still counts, so that its note has the true reason.
-		if found, _ := student.Rafts(files); len(found)+len(makers) > 0 {
+		if found, _ := submission.Rafts(files); len(found)+len(makers) > 0 {
 			all = append(all, candidate{tree: t, folder: folder})
 		}
 		return all
@@ -192,7 +192,7 @@ func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
 
 // nothing explains a submission without a Raft.
 func (ch *chooser) nothing() Selection {
-	s := Selection{Why: student.ErrNoRaft.Error(), Unused: collapse(ch.names, nil)}
+	s := Selection{Why: submission.ErrNoRaft.Error(), Unused: collapse(ch.names, nil)}
 	if ch.service != "" {
 		s.Why = fmt.Sprintf("there is no package like the course's %s", ch.service)
 	}

@@ -1,4 +1,4 @@
-// Package student handles the files of a student's Raft:
+// Package submission handles the files of a student's Raft:
 //
 //   - [TakeOver] finds the student's own files in a course's checkout and changes them for the lab.
 //   - [Archive] puts them into one file.
@@ -13,4 +13,4 @@
 //	2021, 2022          src/raft   module 6.824
 //	2023, 2024          src/raft   module 6.5840
 //	2025, 2026          src/raft1  module 6.5840; Persister and ApplyMsg are in separate packages
-package student
+package submission

@@ -1,6 +1,6 @@
 //go:build !js
 
-package student
+package submission
 
 import (
 	"tabraft/raft/lab/harness/course"

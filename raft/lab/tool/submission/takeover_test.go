@@ -1,4 +1,4 @@
-package student
+package submission
 
 import (
 	"errors"
@@ -250,7 +250,7 @@ func StartKVServer(me int) { raft.Make() }
 // A service with shards is several packages. The tests call functions of four of them.
 func TestPartsOfShards(t *testing.T) {
 	const at = "raft/lab/service/"
-	module := os.DirFS("../../..")
+	module := os.DirFS("../../../..")
 	parts := PartsOf(module, at+"shardkv1", "tabraft/"+at+"shardkv1")
 	want := map[string]string{
 		"shardctrler": "tabraft/" + at + "shardkv1/shardctrler",
@@ -357,7 +357,7 @@ func StartKVServer() {}
 
 // A service with shards has packages of the same kind in its folder. Those who mark it look for the service.
 func TestServicesInACheckout(t *testing.T) {
-	files := os.DirFS("../service")
+	files := os.DirFS("../../service")
 	for kind, want := range map[course.Kind]string{
 		course.Shards: "shardkv1", course.ShardKV: "shardkv", course.ShardCtrler: "shardctrler", course.KVRaft1: "kvraft1",
 		course.KVSrv: "kvsrv", course.KVSrv1: "kvsrv1",
