@@ -14,7 +14,7 @@ import (
 
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -54,13 +54,13 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var work *submission.Work
 	var err error
 	if *from == "" {
-		err = kit.New(dir)
+		err = builder.New(dir)
 	} else {
-		work, err = kit.NewFrom(ctx, dir, *from)
+		work, err = builder.NewFrom(ctx, dir, *from)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "tabraft lab new: %v\n", err)
-		if errors.Is(err, kit.ErrNotEmpty) {
+		if errors.Is(err, builder.ErrNotEmpty) {
 			fmt.Fprintln(stderr, "Name a folder that does not exist yet, or is empty.")
 		}
 		return exitFailed

@@ -20,8 +20,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/util/input"
 )
@@ -33,14 +33,14 @@ tests. A folder can also be a .zip or .tar.gz. Ctrl-C ends the run and shows wha
 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
-	kit.Options
+	builder.Options
 	builtin, strict, onTextbook, asJSON bool
 }
 
 // labRun is `tabraft lab run`.
 func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags := newFlags("lab run", labRunAbout)
-	o := labRunOptions{Options: kit.Options{Parallel: runtime.GOMAXPROCS(0), Judge: true}}
+	o := labRunOptions{Options: builder.Options{Parallel: runtime.GOMAXPROCS(0), Judge: true}}
 	flags.StringVar(&o.Run, "run", "", "which tests, as go test's -run: 3A, 2A, Figure8, ...; empty for all")
 	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each with another seed")
 	flags.Uint64Var(&o.Seed, "seed", 0, "the first seed; 0 for a random one")
@@ -93,7 +93,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	if !o.builtin && !o.onTextbook && o.Year == 0 {
 		own, notOwn = o.buildOwn(ctx, dir, temp, stderr)
 	}
-	var report *kit.Report
+	var report *builder.Report
 	switch usage := (*usageError)(nil); {
 	case errors.As(notOwn, &usage), ctx.Err() != nil:
 		return false, cmp.Or(ctx.Err(), notOwn)
@@ -139,11 +139,11 @@ func (o *labRunOptions) replay(dir string, pattern func(test string) string) fun
 // runBuiltin runs the lab's own tests. notOwn says why the checkout's are not used.
 func (o *labRunOptions) runBuiltin(
 	ctx context.Context, dir, temp string, notOwn error, stdout, stderr io.Writer,
-) (*kit.Report, error) {
+) (*builder.Report, error) {
 	o.builtin = o.builtin || o.Year != 0
 	program := toolchain.Executable(temp, "lab")
 	var notes strings.Builder
-	p, err := kit.Open(ctx, dir)
+	p, err := builder.Open(ctx, dir)
 	if err == nil {
 		defer p.Close()
 		if p.Work != nil {
@@ -158,7 +158,7 @@ func (o *labRunOptions) runBuiltin(
 			fmt.Fprintf(stderr, "the checkout's own tests cannot be used: %v\nso the lab's own tests run\n%s", notOwn, &notes)
 		}
 	}
-	if built := (*kit.BuildError)(nil); err != nil && errors.As(notOwn, &built) {
+	if built := (*builder.BuildError)(nil); err != nil && errors.As(notOwn, &built) {
 		return nil, notOwn // go test says the same
 	}
 	if err != nil {
@@ -179,7 +179,7 @@ func (o *labRunOptions) runBuiltin(
 }
 
 // build makes the program that runs the tests, and says which gap is not right yet.
-func (o *labRunOptions) build(ctx context.Context, p *kit.Package, program string, stderr io.Writer) error {
+func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program string, stderr io.Writer) error {
 	if o.Year == 0 {
 		o.Year = p.Year()
 	}
@@ -199,7 +199,7 @@ func (o *labRunOptions) build(ctx context.Context, p *kit.Package, program strin
 }
 
 // test runs the tests. If each runs once, it prints the results as they come.
-func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*kit.Report, error) {
+func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*builder.Report, error) {
 	told := &teller{rules: map[rules.Rule]string{}, warnings: map[string]bool{}}
 	progress := newProgress(stderr)
 	o.Done = func(r suite.Result, done, of int) {
@@ -209,7 +209,7 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 		}
 		progress.show(done, of)
 	}
-	report, err := kit.Run(ctx, program, o.Options)
+	report, err := builder.Run(ctx, program, o.Options)
 	progress.clear()
 	fmt.Fprint(stdout, told.later)
 	return report, err

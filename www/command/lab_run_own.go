@@ -14,8 +14,8 @@ import (
 	"strconv"
 
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 )
 
@@ -30,9 +30,9 @@ type ownTests struct {
 // it is one on disk. The error is checkout.ErrNoTests if there are none.
 func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root string, err error) {
 	open := func(at string) error {
-		files, folder, err := kit.Source(at)
+		files, folder, err := builder.Source(at)
 		if err != nil {
-			return checkout.ErrNoTests // kit.Open explains it
+			return checkout.ErrNoTests // builder.Open explains it
 		}
 		p, err := checkout.Open(ctx, files, folder)
 		if err != nil {
@@ -43,11 +43,11 @@ func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root
 				packages = append(packages, part)
 			}
 		}
-		packages, root = append(packages, p), kit.Root(at)
+		packages, root = append(packages, p), builder.Root(at)
 		return nil
 	}
 	if err = open(at); errors.Is(err, checkout.ErrNoTests) {
-		if located, notFound := kit.Locate(at); notFound == nil {
+		if located, notFound := builder.Locate(at); notFound == nil {
 			err = open(located)
 		}
 	}
@@ -122,10 +122,10 @@ func selectOwn(tests []string, pattern string) ([]string, error) {
 // runOwn runs the checkout's own tests.
 func (o *labRunOptions) runOwn(
 	ctx context.Context, own *ownTests, at string, stdout, stderr io.Writer,
-) (*kit.Report, error) {
+) (*builder.Report, error) {
 	asked := *o
 	o.Cases, o.Run = own.cases, ""
-	o.Once = func(ctx context.Context, test suite.Case, seed uint64) (kit.Result, error) {
+	o.Once = func(ctx context.Context, test suite.Case, seed uint64) (builder.Result, error) {
 		return own.programs[test.Name].Run(ctx, test.Name, seed)
 	}
 	o.Replay = o.replay(at, func(test string) string { return shellWord("Test" + test + "$") })
@@ -133,7 +133,7 @@ func (o *labRunOptions) runOwn(
 	if err != nil {
 		return nil, err
 	}
-	report.Tests = kit.CheckoutTests
+	report.Tests = builder.CheckoutTests
 	if !o.Real && (report.Found() && !own.service || own.service && report.Shortest() != nil) {
 		asked.lookCloser(ctx, report, at, stderr)
 	}
@@ -142,8 +142,8 @@ func (o *labRunOptions) runOwn(
 
 // lookCloser adds to the report of a checkout's tests what only the lab's own tests can show: whether a suspicion leads
 // to harm, and whether a service or its Raft is at fault. It changes no verdict, so its own errors only end it.
-func (o *labRunOptions) lookCloser(ctx context.Context, report *kit.Report, at string, stderr io.Writer) {
-	p, err := kit.Open(ctx, at)
+func (o *labRunOptions) lookCloser(ctx context.Context, report *builder.Report, at string, stderr io.Writer) {
+	p, err := builder.Open(ctx, at)
 	if err != nil {
 		return
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -22,9 +22,9 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 		}
 	}
 	status, out, errs = lab(t, "run", "-json", "-strict", "-seed", "1", "-count", "2", "-run", "Persist", dir)
-	var report kit.Report
+	var report builder.Report
 	must.Succeed(t, json.Unmarshal([]byte(out), &report))
-	if r := report.Results; status != exitFailed || report.Tests != kit.CheckoutTests || len(r) != 2 || r[1].Seed != 2 ||
+	if r := report.Results; status != exitFailed || report.Tests != builder.CheckoutTests || len(r) != 2 || r[1].Seed != 2 ||
 		r[0].Function != "TestPersistAll1C" || r[0].Verdict != "passed" || r[0].Failure != nil || r[0].Beyond == nil {
 		t.Errorf("status %d:\n%.2000s%s", status, out, errs)
 	}

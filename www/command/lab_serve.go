@@ -21,7 +21,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/www"
 	"tabraft/www/site"
@@ -42,11 +42,11 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
-	dir, err := kit.Locate(dir)
+	dir, err := builder.Locate(dir)
 	if err == nil {
 		switch submission.ServiceIn(os.DirFS(dir), ".") {
 		case "", course.KVRaft, course.KVRaft1:
-			_, err = kit.PageFiles(dir)
+			_, err = builder.PageFiles(dir)
 		default:
 			err = fmt.Errorf("%s is a service for which the page has no tests: use tabraft lab run", dir)
 		}
@@ -164,10 +164,10 @@ func (l *labFolder) files() labFiles {
 	return l.last
 }
 
-// read reads the packages. If they are in a course's checkout, kit.PageFiles adapts them to the lab.
+// read reads the packages. If they are in a course's checkout, builder.PageFiles adapts them to the lab.
 func (l *labFolder) read() labFiles {
-	f := labFiles{Folder: kit.Name(l.dir), Tells: l.tells}
-	files, err := kit.PageFiles(l.dir)
+	f := labFiles{Folder: builder.Name(l.dir), Tells: l.tells}
+	files, err := builder.PageFiles(l.dir)
 	if err != nil {
 		f.Problem = strings.ReplaceAll(err.Error(), filepath.Dir(l.dir)+string(filepath.Separator), "")
 	}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/textbook"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -67,15 +67,15 @@ func buildThese(t *testing.T, bugs []Bug) map[string]string {
 }
 
 // run runs a Raft in the tests that a pattern matches.
-func run(t *testing.T, program, in string, seeds int) []kit.Result {
+func run(t *testing.T, program, in string, seeds int) []builder.Result {
 	t.Helper()
 	return runFrom(t, 1, program, in, seeds)
 }
 
-func runFrom(t *testing.T, seed uint64, program, in string, seeds int) []kit.Result {
+func runFrom(t *testing.T, seed uint64, program, in string, seeds int) []builder.Result {
 	t.Helper()
 	// Rafts that stand still wait in real time, so run more programs than there are cores.
-	report, err := kit.Run(t.Context(), program, kit.Options{Run: in, Seed: seed, Count: seeds, Parallel: 2 * runtime.NumCPU()})
+	report, err := builder.Run(t.Context(), program, builder.Options{Run: in, Seed: seed, Count: seeds, Parallel: 2 * runtime.NumCPU()})
 	must.Succeed(t, err)
 	return report.Results
 }
@@ -192,13 +192,13 @@ func TestCorrect(t *testing.T) {
 		if seeds > 1 {
 			some = append(some, run(t, programs[v.Name], tests, seeds/2)...)
 		}
-		report, err := kit.Run(t.Context(), programs[v.Name], kit.Options{
+		report, err := builder.Run(t.Context(), programs[v.Name], builder.Options{
 			Cases: suite.Scenes(textbook.Make).Cases(), Run: "Scene",
 			Seed: 1, Count: 2 * *correctFlag, Parallel: runtime.NumCPU(),
 		})
 		must.Succeed(t, err)
 		some = append(some, report.Results...)
-		results := slices.DeleteFunc(some, func(r kit.Result) bool { return r.Test == v.Test })
+		results := slices.DeleteFunc(some, func(r builder.Result) bool { return r.Test == v.Test })
 		pass(t, v.Name, results)
 		t.Logf("%s: %d runs", v.Name, len(results))
 	}
@@ -216,7 +216,7 @@ func allTests() string {
 }
 
 // pass checks that a correct Raft has passed.
-func pass(t *testing.T, name string, results []kit.Result) {
+func pass(t *testing.T, name string, results []builder.Result) {
 	t.Helper()
 	for _, r := range results {
 		if r.Verdict == suite.Failed {
@@ -291,7 +291,7 @@ func TestSome(t *testing.T) {
 		if in == "" {
 			in = only(b.Test)
 		}
-		byTest := map[string][]kit.Result{}
+		byTest := map[string][]builder.Result{}
 		for _, r := range run(t, programs[b.Name], in, cmp.Or(*seedsFlag, 5)) {
 			byTest[r.Test] = append(byTest[r.Test], r)
 		}

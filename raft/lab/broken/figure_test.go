@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // Every rule that a report attributes to Figure 2 is in one statement, and every statement has a
@@ -32,13 +32,13 @@ func TestFigure2IsComplete(t *testing.T) {
 // checkTrials checks that the tests which Figure2 names put a correct Raft to the test.
 func checkTrials(t *testing.T, program string) {
 	t.Helper()
-	results := map[string][]kit.Result{}
+	results := map[string][]builder.Result{}
 	for _, s := range Figure2() {
 		for _, trial := range s.Trials {
 			if results[trial.Test] == nil {
 				results[trial.Test] = run(t, program, only(trial.Test), sampleSeeds)
 			}
-			if !slices.ContainsFunc(results[trial.Test], func(r kit.Result) bool { return slices.Contains(r.Trials, trial.Trial) }) {
+			if !slices.ContainsFunc(results[trial.Test], func(r builder.Result) bool { return slices.Contains(r.Trials, trial.Trial) }) {
 				t.Errorf("%s does not bring this about: %s", trial.Test, trial.Trial)
 			}
 		}

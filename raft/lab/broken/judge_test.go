@@ -6,16 +6,16 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
-func judged(t *testing.T, program, test string, seeds int) []kit.Result {
+func judged(t *testing.T, program, test string, seeds int) []builder.Result {
 	t.Helper()
-	o := kit.Options{Run: only(test), Seed: 1, Count: seeds, Parallel: runtime.NumCPU(), Judge: true}
-	report, err := kit.Run(t.Context(), program, o)
+	o := builder.Options{Run: only(test), Seed: 1, Count: seeds, Parallel: runtime.NumCPU(), Judge: true}
+	report, err := builder.Run(t.Context(), program, o)
 	must.Succeed(t, err)
 	return report.Results
 }
@@ -52,8 +52,8 @@ func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	for _, b := range All() {
 		as := ""
 		for seed := uint64(1); as == "" && seed <= DefaultSeeds; seed++ {
-			o := kit.Options{Run: only(b.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
-			report, err := kit.Run(t.Context(), programs[b.Name], o)
+			o := builder.Options{Run: only(b.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
+			report, err := builder.Run(t.Context(), programs[b.Name], o)
 			must.Succeed(t, err)
 			switch r := report.Results[0]; {
 			case r.Beyond != nil && (r.Beyond.Names(b.Rule) || b.Says != "" && strings.Contains(r.Text(""), b.Says)):

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/tier"
 )
 
@@ -62,8 +62,8 @@ func TestOneSeed(t *testing.T) {
 }
 
 // noticed reports whether a test has found something. All tests warn of servers that live on.
-func noticed(results []kit.Result) bool {
-	return slices.ContainsFunc(results, func(r kit.Result) bool {
+func noticed(results []builder.Result) bool {
+	return slices.ContainsFunc(results, func(r builder.Result) bool {
 		return r.Verdict == suite.Failed || slices.ContainsFunc(r.Warnings, func(text string) bool { return !strings.Contains(text, "after Kill") })
 	})
 }
@@ -72,7 +72,7 @@ func noticed(results []kit.Result) bool {
 var effects = []rules.Rule{rules.StateMachineSafety, rules.TwoLeadersInTerm}
 
 // checkCause checks that the reports name a rule that the bug breaks, or no cause.
-func (b Bug) checkCause(t *testing.T, results []kit.Result) {
+func (b Bug) checkCause(t *testing.T, results []builder.Result) {
 	t.Helper()
 	for _, r := range results {
 		if r.Verdict != suite.Failed || r.Failure.Finding == nil {
@@ -87,7 +87,7 @@ func (b Bug) checkCause(t *testing.T, results []kit.Result) {
 
 // trusted returns a statement of Figure 2 that the page would call kept after these runs, although the
 // bug breaks its rule. It returns "" if there is none.
-func (b Bug) trusted(results []kit.Result) string {
+func (b Bug) trusted(results []builder.Result) string {
 	seen := map[rules.Trial]bool{}
 	for _, r := range results {
 		for _, trial := range r.Trials {
@@ -99,7 +99,7 @@ func (b Bug) trusted(results []kit.Result) string {
 		return "" // before Start is called, or a snapshot taken, it keeps the rule
 	}
 	for _, s := range Figure2() {
-		broken := slices.ContainsFunc(results, func(r kit.Result) bool {
+		broken := slices.ContainsFunc(results, func(r builder.Result) bool {
 			return r.Failure != nil && r.Failure.Finding != nil && slices.Contains(s.Rules, r.Failure.Finding.Rule)
 		})
 		if !broken && slices.Contains(s.Rules, b.Rule) && !slices.ContainsFunc(s.Trials, func(trial Trial) bool { return !seen[trial.Trial] }) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // outcome is the result of a number of runs.
@@ -23,7 +23,7 @@ type outcome struct {
 
 // judge counts the runs of a broken Raft in which the bug was caught, and those in which the report
 // named the right rule.
-func (b Bug) judge(results []kit.Result, textbook map[string]string) outcome {
+func (b Bug) judge(results []builder.Result, textbook map[string]string) outcome {
 	o := outcome{runs: len(results)}
 	for _, r := range results {
 		text := r.Text("")

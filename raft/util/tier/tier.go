@@ -8,7 +8,7 @@
 //
 // `make test-lab` then finds and runs it. Plain go test skips it unless TABRAFT_TIERS names its tier:
 //
-//	TABRAFT_TIERS=lab,long go test ./raft/lab/kit
+//	TABRAFT_TIERS=lab,long go test ./raft/lab/tool/builder
 //
 // The value "all" enables every tier that gates a change, which leaves out the nightly one.
 package tier

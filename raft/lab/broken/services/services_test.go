@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -48,8 +48,8 @@ func TestServices(t *testing.T) {
 	}
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), slices.Concat(bugs, variants))
 	must.Succeed(t, err)
-	run := func(s Service, tests string, count int) []kit.Result {
-		report, err := kit.Run(t.Context(), programs[s.Name], kit.Options{Run: tests, Cases: s.Cases(), Seed: *firstFlag, Count: count, Parallel: runtime.NumCPU()})
+	run := func(s Service, tests string, count int) []builder.Result {
+		report, err := builder.Run(t.Context(), programs[s.Name], builder.Options{Run: tests, Cases: s.Cases(), Seed: *firstFlag, Count: count, Parallel: runtime.NumCPU()})
 		if err != nil {
 			t.Errorf("%s: %v", s.Name, err)
 			return nil

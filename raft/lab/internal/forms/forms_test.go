@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -151,7 +151,7 @@ func TestForms(t *testing.T) {
 			t.Parallel()
 			root := t.TempDir()
 			f.checkOut(t, root)
-			p, err := kit.Open(t.Context(), filepath.Join(root, filepath.FromSlash(f.folder)))
+			p, err := builder.Open(t.Context(), filepath.Join(root, filepath.FromSlash(f.folder)))
 			must.Succeed(t, err)
 			defer p.Close()
 			// What stands for the course's files in testdata is not the course's.
@@ -163,7 +163,7 @@ func TestForms(t *testing.T) {
 			}
 			program := filepath.Join(root, "program")
 			must.Succeed(t, p.Build(t.Context(), program))
-			r, err := kit.Run(t.Context(), program, kit.Options{Run: "InitialElection|BasicAgree|Persist1|SnapshotInstallCrash", Seed: 1, Count: 2, Parallel: 1})
+			r, err := builder.Run(t.Context(), program, builder.Options{Run: "InitialElection|BasicAgree|Persist1|SnapshotInstallCrash", Seed: 1, Count: 2, Parallel: 1})
 			if err != nil || !r.Passed() {
 				t.Errorf("%v\n%s", err, r.Table(func(suite.Result) string { return "" }))
 			}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -51,16 +51,16 @@ func TestServiceWithItsRaft(t *testing.T) {
 	ofCourse := "package kvraft\n\nimport (\n\t\"testing\"\n\n\t\"6.5840/tester1\"\n)\n\nconst Gid = tester.GRP0\n\ntype Test struct{ t *testing.T }\n"
 	must.Succeed(t, os.WriteFile(filepath.Join(root, "src/kvraft1/test.go"), []byte(ofCourse), 0o644))
 	dir := filepath.Join(root, "mine")
-	work, err := kit.NewFrom(t.Context(), dir, filepath.Join(root, "src/kvraft1"))
+	work, err := builder.NewFrom(t.Context(), dir, filepath.Join(root, "src/kvraft1"))
 	if err != nil || len(work.Advice) > 0 || !slices.Equal(work.Left, []string{"test.go"}) {
 		t.Fatalf("%v; %+v", err, work)
 	}
-	p, err := kit.Open(t.Context(), dir)
+	p, err := builder.Open(t.Context(), dir)
 	must.Succeed(t, err)
 	program := filepath.Join(root, "program")
 	must.Succeed(t, p.Build(t.Context(), program))
-	o := kit.Options{Run: "Basic4A|OnePartition|Snapshot4C", Year: p.Year(), Cases: p.Cases(p.Year()), Seed: 1, Count: 1, Parallel: 1}
-	r, err := kit.Run(t.Context(), program, o)
+	o := builder.Options{Run: "Basic4A|OnePartition|Snapshot4C", Year: p.Year(), Cases: p.Cases(p.Year()), Seed: 1, Count: 1, Parallel: 1}
+	r, err := builder.Run(t.Context(), program, o)
 	must.Succeed(t, err)
 	failed := r.Shortest()
 	if o.Year != 2026 || len(r.Results) != 3 || failed == nil || !strings.Contains(r.Summary(), "1 of 3 runs failed") || failed.Test != "Snapshot4C" {

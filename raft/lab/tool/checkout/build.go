@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/probe"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // Build compiles the package's tests into a program at out, which package probe describes. target is a GOOS and a
@@ -29,7 +29,7 @@ func (p *Package) Build(ctx context.Context, target, out string) (explains bool,
 	args := []string{"-c", "-vet=off", "-ldflags=-s -w", "-o", out}
 	fits := map[string]bool{}
 	err = p.run(ctx, target, fits, "test", args...)
-	if refused := (*kit.BuildError)(nil); errors.As(err, &refused) {
+	if refused := (*builder.BuildError)(nil); errors.As(err, &refused) {
 		return false, p.run(ctx, target, nil, "test", args...)
 	}
 	return p.settings(fits).Watched, err
@@ -53,7 +53,7 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	}
 	source, err := toolchain.ForCourses(ctx, filepath.Join(root, filepath.FromSlash(p.Folder)), temp)
 	if err != nil {
-		return kit.Refused(err)
+		return builder.Refused(err)
 	}
 	if err := addProbe(source, p.settings(fits)); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 		c.Env = append(c.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
 	if _, err := toolchain.Output(ctx, c); err != nil {
-		return kit.Refused(err)
+		return builder.Refused(err)
 	}
 	if command == "list" { // the go command has completed them
 		p.sum, _ = os.ReadFile(filepath.Join(root, "go.sum"))

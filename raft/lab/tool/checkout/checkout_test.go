@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/util/must"
@@ -29,12 +29,12 @@ func open(t *testing.T, files sample.Files, folder string) (*checkout.Package, e
 }
 
 // runner builds a package, and returns a function that runs one of its tests with seed 1.
-func runner(t *testing.T, p *checkout.Package) (run func(test string) kit.Result, explains bool) {
+func runner(t *testing.T, p *checkout.Package) (run func(test string) builder.Result, explains bool) {
 	t.Helper()
 	program := &checkout.Program{Path: toolchain.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
 	explains, err := p.Build(t.Context(), "", program.Path)
 	must.Succeed(t, err)
-	return func(test string) kit.Result {
+	return func(test string) builder.Result {
 		t.Helper()
 		r, err := program.Run(t.Context(), test, 1)
 		must.Succeed(t, err)
@@ -42,7 +42,7 @@ func runner(t *testing.T, p *checkout.Package) (run func(test string) kit.Result
 	}, explains
 }
 
-func build(t *testing.T, files sample.Files, folder string) func(test string) kit.Result {
+func build(t *testing.T, files sample.Files, folder string) func(test string) builder.Result {
 	t.Helper()
 	p, err := open(t, files, folder)
 	must.Succeed(t, err)
@@ -51,7 +51,7 @@ func build(t *testing.T, files sample.Files, folder string) func(test string) ki
 }
 
 // want checks a verdict, and texts in its report.
-func want(t *testing.T, r kit.Result, verdict suite.Verdict, texts ...string) {
+func want(t *testing.T, r builder.Result, verdict suite.Verdict, texts ...string) {
 	t.Helper()
 	report := r.Head() + r.Text("")
 	if r.Verdict != verdict || slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(report, s) }) {

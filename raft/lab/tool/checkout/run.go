@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/probe"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // A Program is a result of Build for this computer.
@@ -32,7 +32,7 @@ type Program struct {
 
 // Run runs a test once. If the code under test keeps virtual time from passing, as a loop does that never waits, the
 // test runs in real time instead, and a warning says so.
-func (p *Program) Run(ctx context.Context, test string, seed uint64) (kit.Result, error) {
+func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Result, error) {
 	order := probe.Order{Test: test, Seed: seed, Real: p.Real || p.standsStill.Load()}
 	r, err := p.once(ctx, order)
 	if err != nil || order.Real || r.Verdict != suite.Untested {
@@ -52,38 +52,38 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (kit.Result
 // maxOutput is how many bytes of a program's standard output are read. The probe cuts what the tests print.
 const maxOutput = 64 << 20
 
-func (p *Program) once(ctx context.Context, o probe.Order) (kit.Result, error) {
+func (p *Program) once(ctx context.Context, o probe.Order) (builder.Result, error) {
 	order, err := json.Marshal(o)
 	if err != nil {
-		return kit.Result{}, err
+		return builder.Result{}, err
 	}
 	seal, began := rand.Text(), time.Now()
 	c := exec.CommandContext(ctx, p.Path)
-	var said kit.Tail
+	var said builder.Tail
 	c.Dir, c.Stdin, c.Stderr = p.Dir, strings.NewReader(fmt.Sprintf("%s\n%s\n", seal, order)), &said
 	stdout, err := c.StdoutPipe()
 	if err == nil {
 		err = c.Start()
 	}
 	if err != nil {
-		return kit.Result{}, err
+		return builder.Result{}, err
 	}
 	out, _ := io.ReadAll(io.LimitReader(stdout, maxOutput)) // without a result, the program has died
 	stdout.Close()
 	err = c.Wait()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) || interrupted(ctx, c) {
-		return kit.Result{}, cmp.Or(ctx.Err(), err)
+		return builder.Result{}, cmp.Or(ctx.Err(), err)
 	}
-	var r kit.Result
+	var r builder.Result
 	printed, result, _ := bytes.Cut(out, []byte("\n"+seal+" result "))
 	if json.NewDecoder(bytes.NewReader(result)).Decode(&r.Result) != nil {
-		r = kit.Died(o.Test, o.Seed, cmp.Or(said.String(), c.ProcessState.String()), string(printed))
+		r = builder.Died(o.Test, o.Seed, cmp.Or(said.String(), c.ProcessState.String()), string(printed))
 		r.Lines = "=== RUN   Test" + o.Test + "\n"
 		if r.Failure != nil {
 			r.Course = suite.Failed
 		}
 	} else if r.Verdict != suite.Passed {
-		r.Output = kit.LastLines(string(printed) + said.String())
+		r.Output = builder.LastLines(string(printed) + said.String())
 	}
 	r.RealSeconds, r.RealTime = time.Since(began).Seconds(), o.Real
 	return r, nil

@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/broken/services"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -65,25 +65,25 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 })
 
 // run runs a Raft in the tests that a pattern matches.
-func run(t *testing.T, raft, in string, seeds int) []kit.Result {
+func run(t *testing.T, raft, in string, seeds int) []builder.Result {
 	t.Helper()
 	built, err := programs()
 	must.Succeed(t, err)
-	report, err := kit.Run(t.Context(), built[raft], kit.Options{Run: in, Seed: 1, Count: seeds, Parallel: 2})
+	report, err := builder.Run(t.Context(), built[raft], builder.Options{Run: in, Seed: 1, Count: seeds, Parallel: 2})
 	must.Succeed(t, err)
 	return report.Results
 }
 
 // runServices compiles services of the same kind. The function that it returns runs one of them in the tests that a
 // pattern matches, with some seeds from the first one on.
-func runServices(t *testing.T, all []services.Service) func(name, in string, first uint64, seeds int) []kit.Result {
+func runServices(t *testing.T, all []services.Service) func(name, in string, first uint64, seeds int) []builder.Result {
 	t.Helper()
 	built, err := services.Build(t.Context(), "../../../..", t.TempDir(), all)
 	must.Succeed(t, err)
-	return func(name, in string, first uint64, seeds int) []kit.Result {
+	return func(name, in string, first uint64, seeds int) []builder.Result {
 		t.Helper()
-		report, err := kit.Run(t.Context(), built[name],
-			kit.Options{Run: in, Cases: all[0].Cases(), Seed: first, Count: seeds, Parallel: 2})
+		report, err := builder.Run(t.Context(), built[name],
+			builder.Options{Run: in, Cases: all[0].Cases(), Seed: first, Count: seeds, Parallel: 2})
 		must.Succeed(t, err)
 		return report.Results
 	}
@@ -122,14 +122,14 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 	}
 	ask := runServices(t, all)
 	names := strings.NewReplacer("4A", "3A", "4B", "3B") // services.Build makes the lab of 2023, which has the same tests
-	run := func(n int, test string, seeds int) []kit.Result {
+	run := func(n int, test string, seeds int) []builder.Result {
 		return ask(filled(n), only(names.Replace(test)), 1, seeds)
 	}
 	for i, g := range gaps {
 		failed := run(i, g.Test, *seeds)
 		if g.Title == "Read through the log" {
 			// A server with nothing but old data is not always the first to be asked. So one run in ten passes.
-			failed = slices.DeleteFunc(run(i, g.Test, 5), func(r kit.Result) bool { return r.Verdict == suite.Passed })
+			failed = slices.DeleteFunc(run(i, g.Test, 5), func(r builder.Result) bool { return r.Verdict == suite.Passed })
 			if len(failed) == 0 {
 				t.Errorf("with gap %d open, %s passes with 5 seeds", len(All())+i+1, g.Test)
 			}
@@ -222,7 +222,7 @@ func TestNoWrongAnswerPasses(t *testing.T) {
 }
 
 // named returns the rule that the report of a failed test names, or crash.
-func named(r kit.Result) rules.Rule {
+func named(r builder.Result) rules.Rule {
 	if f := r.Failure.Finding; f != nil {
 		return f.Rule
 	}

@@ -18,7 +18,7 @@ import (
 	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -312,14 +312,14 @@ func equivalent(gap int, change string) string {
 func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
 	tier.Lab(t)
 	folder := filepath.Join(t.TempDir(), "myraft")
-	must.Succeed(t, kit.New(folder))
+	must.Succeed(t, builder.New(folder))
 	files, err := Files("../../../..")
 	must.Succeed(t, err)
 	files["election.go"] = strings.Replace(files["election.go"],
 		"grant := false", "grant := args.Term == rf.currentTerm && rf.votedFor == nobody", 1)
 	os.Remove(filepath.Join(folder, "util.go"))
 	must.Succeed(t, toolchain.WriteFiles(folder, files))
-	p, err := kit.Open(t.Context(), folder)
+	p, err := builder.Open(t.Context(), folder)
 	must.Succeed(t, err)
 	defer p.Close()
 	program := filepath.Join(t.TempDir(), "lab")

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // build.go: compiles a submission for the sandbox, and finds out who is at fault if that fails.
@@ -44,7 +44,7 @@ func (g *grading) compile(ctx context.Context, s *staged, program string, ours b
 		}
 		return err
 	}
-	p, err := kit.Copy(s.at, importPath)
+	p, err := builder.Copy(s.at, importPath)
 	if err != nil {
 		return err
 	}
@@ -58,13 +58,13 @@ func (g *grading) compile(ctx context.Context, s *staged, program string, ours b
 
 // notTheirs returns an error if a submission was not built for a reason on this computer, such as a missing Go.
 func (g *grading) notTheirs(ctx context.Context, err error) error {
-	switch built := (*kit.BuildError)(nil); {
+	switch built := (*builder.BuildError)(nil); {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case !errors.As(err, &built):
 		return err
 	}
-	g.checkCompiler.Do(func() { g.cannotBuild = kit.CanBuild(ctx, target) })
+	g.checkCompiler.Do(func() { g.cannotBuild = builder.CanBuild(ctx, target) })
 	return g.cannotBuild
 }
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -32,12 +32,12 @@ var partSuffix = regexp.MustCompile(`\d[A-D]$`)
 // OpenCourse opens the folder with a lab's tests, or a checkout with one Raft. It downloads the modules that the tests
 // need.
 func OpenCourse(ctx context.Context, at string) (*Course, error) {
-	if located, err := kit.Locate(at); err != nil {
+	if located, err := builder.Locate(at); err != nil {
 		return nil, err
 	} else if submission.ServiceIn(os.DirFS(at), ".") == "" { // Locate takes a lock for the service around it
 		at = located
 	}
-	files, folder, err := kit.Source(at)
+	files, folder, err := builder.Source(at)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (c *Course) with(s *staged) (*checkout.Package, error) {
 	}
 	p, err := c.With(os.DirFS(s.top), filepath.ToSlash(folder))
 	if err != nil {
-		return nil, &kit.BuildError{Lines: err.Error()}
+		return nil, &builder.BuildError{Lines: err.Error()}
 	}
 	return p, nil
 }

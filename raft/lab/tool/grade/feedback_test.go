@@ -11,8 +11,8 @@ import (
 
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 )
 
@@ -26,8 +26,8 @@ func feedback(t *testing.T, download files, worksheet, step string) (contents fi
 	var all []*Marks
 	for _, h := range hands {
 		all = append(all, &Marks{Identity: h.Identity, Lines: map[string]string{"raft.go:1": "secret"}, Tests: []*Test{{
-			Runs: 2, Failure: &kit.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Failed, Failure: failure}},
-			Beyond: &kit.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Passed, Beyond: failure}},
+			Runs: 2, Failure: &builder.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Failed, Failure: failure}},
+			Beyond: &builder.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Passed, Beyond: failure}},
 		}}})
 	}
 	plan, err := disclosure.Parse(step, time.UTC)

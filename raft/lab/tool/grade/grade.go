@@ -33,8 +33,8 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -75,11 +75,11 @@ type Test struct {
 	Of     float64 `json:"of"`
 	// Failure is the first run that failed, if one did. Blame says whether a service or its Raft is at fault, and Ours how
 	// many runs have passed on tabraft's own Raft, if that was tried.
-	Failure *kit.Result `json:"failure,omitempty"`
-	Blame   *kit.Blame  `json:"blame,omitempty"`
-	Ours    int         `json:"ours,omitempty"`
+	Failure *builder.Result `json:"failure,omitempty"`
+	Blame   *builder.Blame  `json:"blame,omitempty"`
+	Ours    int             `json:"ours,omitempty"`
 	// Beyond is the first run in which the lab found something beyond the course's test.
-	Beyond *kit.Result `json:"beyond,omitempty"`
+	Beyond *builder.Result `json:"beyond,omitempty"`
 	// Untested says how the lab itself has failed in a run. Then the test has no result.
 	Untested string `json:"untested,omitempty"`
 	// Work is the estimated cost of the runs, and Close is set if one of them nearly ran out of time: see runs.go.
@@ -93,7 +93,7 @@ type Test struct {
 
 	part     byte
 	findings bool // Points.Findings
-	all      []kit.Result
+	all      []builder.Result
 	silent   bool // a run did not end in time
 }
 
@@ -429,7 +429,7 @@ func (g *grading) withSpareSlot(cancel <-chan struct{}, f func()) {
 // unsupported matches the errors of Go's standard library for what WASI does not have, such as os.Pipe.
 var unsupported = regexp.MustCompile(`(?i)not implemented (on|for) wasip1|unknown time zone \w+/`)
 
-func (t *Test) add(r kit.Result) {
+func (t *Test) add(r builder.Result) {
 	if r.Verdict == suite.Skipped { // for example, the Raft has no Snapshot
 		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Message: r.Why}
 	}
@@ -479,7 +479,7 @@ func (j *job) blame(ctx context.Context) error {
 		if t.Failure == nil || t.Blame != nil {
 			continue
 		}
-		if t.Blame = kit.Proven(*t.Failure); t.Blame == nil {
+		if t.Blame = builder.Proven(*t.Failure); t.Blame == nil {
 			again, theirs[t.ID] = append(again, &Test{ID: t.ID, findings: t.findings}), t
 		}
 	}
@@ -497,7 +497,7 @@ func (j *job) blame(ctx context.Context) error {
 func (j *job) runOnOurs(ctx context.Context, tests []*Test, theirs map[string]*Test) error {
 	program := filepath.Join(j.dir, "on-ours.wasm")
 	err := j.build(ctx, j.source, program, true)
-	if built := (*kit.BuildError)(nil); errors.Is(err, kit.ErrNoRaftBelow) || errors.As(err, &built) {
+	if built := (*builder.BuildError)(nil); errors.Is(err, builder.ErrNoRaftBelow) || errors.As(err, &built) {
 		return nil // there is nothing to compare, or the service needs more of its Raft than the course's interface has
 	}
 	if err != nil {
@@ -506,9 +506,9 @@ func (j *job) runOnOurs(ctx context.Context, tests []*Test, theirs map[string]*T
 	needsRun := func(t *Test) bool { return t.Runs < theirs[t.ID].Runs }
 	return j.runTests(ctx, tests, program, needsRun, func(_, done *Test) error {
 		t := theirs[done.ID]
-		t.Ours, t.Blame = done.Passed, kit.Compare(done.all, t.Runs-t.Passed, t.Runs)
+		t.Ours, t.Blame = done.Passed, builder.Compare(done.all, t.Runs-t.Passed, t.Runs)
 		if done.silent {
-			t.Blame = &kit.Blame{Fault: kit.Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
+			t.Blame = &builder.Blame{Fault: builder.Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
 				"on tabraft's own Raft a run did not end in time, either."}
 		}
 		t.Blame.Test = t.ID
@@ -531,7 +531,7 @@ func (g *grading) link(s *staged) string {
 	switch g.Points.Service {
 	case "":
 	case course.KVRaft, course.KVRaft1:
-		files, err = kit.PageFiles(s.at)
+		files, err = builder.PageFiles(s.at)
 	default:
 		return ""
 	}

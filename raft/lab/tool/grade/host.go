@@ -20,8 +20,8 @@ import (
 	"github.com/tetratelabs/wazero/sys"
 
 	"tabraft/raft/lab/harness/runner"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // host.go: the sandbox process. A submission is a WebAssembly program, which reaches nothing but its own memory, its
@@ -56,7 +56,7 @@ const HostCommand = "host-of-a-hand-in"
 //
 // FILE is the submission, and CACHE a folder for compiled programs. The files of the folder FILE.data, if there is one,
 // are in the submission's working directory. Host writes an empty line when the submission is compiled for this
-// computer. Then each line of in is a runner.Order, and Host answers it by a kit.Result, or by the questions of an
+// computer. Then each line of in is a runner.Order, and Host answers it by a builder.Result, or by the questions of an
 // exam, all as JSON. Before the answer come heartbeats: lines with the CPU time of the process, in nanoseconds. The
 // first one marks the start of the run.
 func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
@@ -151,14 +151,14 @@ type sandbox struct {
 }
 
 // run runs a test with one seed, or makes an exam.
-func (s *sandbox) run(ctx context.Context, o runner.Order) (kit.Result, json.RawMessage) {
+func (s *sandbox) run(ctx context.Context, o runner.Order) (builder.Result, json.RawMessage) {
 	s.heartbeat()
 	order, err := json.Marshal(o)
 	if err != nil {
-		return kit.Died(o.Test, o.Seed, err.Error(), ""), nil
+		return builder.Died(o.Test, o.Seed, err.Error(), ""), nil
 	}
 	seal := rand.Text()
-	var stdout, stderr kit.Tail
+	var stdout, stderr builder.Tail
 	events, chance := &sealed{seal: []byte(seal + " ")}, chance(o.Seed)
 	var clock, reads int64
 	began, lastBeat := time.Now(), time.Now()
@@ -196,9 +196,9 @@ func (s *sandbox) run(ctx context.Context, o runner.Order) (kit.Result, json.Raw
 		module.Close(ctx)
 	}
 	if events.result == nil {
-		return kit.Died(o.Test, o.Seed, whyEnded(stderr.String(), err), stdout.String()), events.asked
+		return builder.Died(o.Test, o.Seed, whyEnded(stderr.String(), err), stdout.String()), events.asked
 	}
-	r := kit.Result{Result: events.result.Result}
+	r := builder.Result{Result: events.result.Result}
 	if r.Verdict == suite.Failed {
 		r.Output = strings.TrimSpace(stdout.String() + stderr.String())
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 )
 
@@ -71,7 +71,7 @@ func TestFindingsCostPointsOnlyIfAsked(t *testing.T) {
 		p, err := ParsePoints([]byte(setting + "\nReElection 1"))
 		must.Succeed(t, err)
 		m := &Marks{Tests: p.tests(nil)}
-		m.Tests[0].add(kit.Result{Result: suite.Result{Verdict: suite.Passed, Beyond: &suite.Failure{Message: "odd"}}})
+		m.Tests[0].add(builder.Result{Result: suite.Result{Verdict: suite.Passed, Beyond: &suite.Failure{Message: "odd"}}})
 		p.mark(m)
 		table, err := Table([]*Marks{m})
 		if err != nil || m.Points != want || !strings.HasSuffix(string(table), ",Suspected: odd\n") {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 )
 
@@ -46,7 +46,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 					case 'o':
 						r.Gauges = []suite.Gauge{{Unit: "s", Value: 8, Limit: 10}}
 					}
-					one.add(kit.Result{Result: r})
+					one.add(builder.Result{Result: r})
 				}
 				runs[i] = one.Runs
 			}
@@ -60,7 +60,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 // A Raft that only needs what the sandbox lacks gets no grade instead of 0.
 func TestMissingSystemCallIsNoFailure(t *testing.T) {
 	var test Test
-	test.add(kit.Died("InitialElection2A", 1, "2000/01/01 pipe: Not implemented on wasip1", ""))
+	test.add(builder.Died("InitialElection2A", 1, "2000/01/01 pipe: Not implemented on wasip1", ""))
 	if test.Failure != nil || !strings.Contains(test.Untested, "pipe") {
 		t.Errorf("%+v", test)
 	}

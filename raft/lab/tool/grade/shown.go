@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // shown.go: what students get of their marks, if the teacher does not show them everything.
@@ -25,11 +25,11 @@ func (m *Marks) shown(step disclosure.Step) *Marks {
 		return &cut
 	}
 	cut.Key, cut.Link, cut.Tests, cut.Lines = "", "", nil, nil // the page behind the link says everything
-	run := func(r *kit.Result) *kit.Result {
+	run := func(r *builder.Result) *builder.Result {
 		if r == nil || !step.Has(disclosure.Seed) {
 			return nil
 		}
-		return &kit.Result{Result: step.Cut(r.Result), Output: r.Output}
+		return &builder.Result{Result: step.Cut(r.Result), Output: r.Output}
 	}
 	if slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }) { // the reason is about a run
 		cut.Why = "a test could not be run"

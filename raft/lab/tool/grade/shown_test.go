@@ -11,8 +11,8 @@ import (
 
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 )
 
@@ -23,7 +23,7 @@ func TestClosedIsNotInFilesForStudents(t *testing.T) {
 	secret := rules.Finding{Rule: "double-vote", Text: "secret", Sentence: "secret", Hints: []string{"secret"}}
 	failure := suite.Failure{
 		Kind: rules.NoAgreement, Message: "secret", Finding: &secret, Story: &rules.Story{End: 77.5}}
-	run := kit.Result{Output: "my own line", Result: suite.Result{
+	run := builder.Result{Output: "my own line", Result: suite.Result{
 		Test: "Backup2B", Seed: 7, Verdict: suite.Failed, Failure: &failure}}
 	o := Options{Folder: t.TempDir(), Tells: plan}
 	all := []*Marks{{Identity: Identity{Name: "Ada"}, Link: "http://localhost/lab/#work=secret", Tests: []*Test{

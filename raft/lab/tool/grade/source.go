@@ -22,7 +22,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/kit"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
@@ -341,7 +341,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 			continue
 		}
 		files[name] = string(file.Data)
-		for inside, text := range kit.Embedded(c.small, path.Dir(name), files[name]) {
+		for inside, text := range builder.Embedded(c.small, path.Dir(name), files[name]) {
 			at := path.Join(path.Dir(name), inside)
 			files[at], s.embedded[path.Join(c.prefix, at)] = text, text
 		}
@@ -350,7 +350,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", errNotCopied, err)
 	}
-	if s.files, err = kit.Files(s.at); err != nil {
+	if s.files, err = builder.Files(s.at); err != nil {
 		return s, err
 	}
 	code := strings.Join(slices.Collect(maps.Values(s.files)), "\n")

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/runner"
-	"tabraft/raft/lab/kit"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // worker.go: the parent's side of host.go. It enforces the time limits, which count CPU time, so that nobody gets a
@@ -55,7 +55,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 			// With several threads, the course's tests tolerate a loop that never waits.
 			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + silent.why
 		case errors.As(err, &silent):
-			t.add(kit.Died(t.ID, seed, silent.why, ""))
+			t.add(builder.Died(t.ID, seed, silent.why, ""))
 			t.Runs, t.silent = w.Points.Runs, true
 			return nil
 		case err != nil:
@@ -71,7 +71,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 }
 
 // judge returns the course's verdict for a seed, and apart from it what the lab has found.
-func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (kit.Result, error) {
+func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Result, error) {
 	r, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed})
 	if w.Points.Course != nil {
 		return w.confirm(ctx, t, seed, r, err)
@@ -79,13 +79,13 @@ func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (kit.Result, e
 	if err != nil {
 		return r, err
 	}
-	return kit.Judge(r, func(mode suite.Mode) (kit.Result, error) {
+	return builder.Judge(r, func(mode suite.Mode) (builder.Result, error) {
 		if mode == suite.Aimed && t.Beyond != nil { // only the first finding is shown
-			return kit.Result{}, nil
+			return builder.Result{}, nil
 		}
 		again, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed, Mode: mode})
 		if silent := (*silentError)(nil); errors.As(err, &silent) && mode == suite.Aimed {
-			return kit.Result{}, nil
+			return builder.Result{}, nil
 		}
 		return again, err
 	})
@@ -93,7 +93,7 @@ func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (kit.Result, e
 
 // confirm repeats a failed run of a course's test in real time, until the test has failed there once. If it passes
 // there, that result counts, so virtual time alone costs no points. A violation of safety needs no confirmation.
-func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r kit.Result, err error) (kit.Result, error) {
+func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r builder.Result, err error) (builder.Result, error) {
 	silent := (*silentError)(nil)
 	overlong := errors.As(err, &silent) && silent.overlong
 	if !overlong && (err != nil || r.Verdict != suite.Failed || r.Failure.Harm != "" || t.Confirmed) {
@@ -112,7 +112,7 @@ func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r kit.Result
 }
 
 // locate repeats a run with a failure or a finding, to find the line that broke the rule.
-func (w *worker) locate(ctx context.Context, r kit.Result) {
+func (w *worker) locate(ctx context.Context, r builder.Result) {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if f.Finding != nil && f.Code == nil {
 		again, err := w.run(ctx, runner.Order{Test: r.Test, Seed: r.Seed, Lines: true})
@@ -127,7 +127,7 @@ func (w *worker) locate(ctx context.Context, r kit.Result) {
 }
 
 // run makes one run. If it returns an error, the process has ended.
-func (w *worker) run(ctx context.Context, o runner.Order) (r kit.Result, err error) {
+func (w *worker) run(ctx context.Context, o runner.Order) (r builder.Result, err error) {
 	answer, err := w.ask(ctx, o)
 	if err != nil {
 		return r, err
@@ -204,7 +204,7 @@ type host struct {
 	process *exec.Cmd
 	in      io.Writer
 	out     *bufio.Scanner
-	said    kit.Tail
+	said    builder.Tail
 	cpu     time.Duration // at the last heartbeat
 }
 

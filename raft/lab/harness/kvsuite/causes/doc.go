@@ -20,7 +20,7 @@
 //
 // A finding is certain if no correct service shows the same, whatever Raft is below it: the client was
 // refused and goes on as if it had been answered. Otherwise the Raft could be the reason: a server can lack
-// a write because its Raft has not handed it over. Such findings are shown with "perhaps". Package kit then
+// a write because its Raft has not handed it over. Such findings are shown with "perhaps". Package builder then
 // runs the test on another Raft.
 //
 // The log is read from the arguments of AppendEntries. If a student's Raft packs them in another way, the

@@ -1,5 +1,5 @@
-// Package kit makes a student's module and builds the program that tests it.
-package kit
+// Package builder makes a student's module and builds the program that tests it.
+package builder
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package kit
+package builder
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package kit
+package builder
 
 import (
 	"archive/zip"
@@ -47,7 +47,7 @@ func TestModulesOfOthers(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	files, err := Files("../textbook")
+	files, err := Files("../../textbook")
 	must.Succeed(t, err)
 	delete(files, "persister.go")
 	for name, text := range files {

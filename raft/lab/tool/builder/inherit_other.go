@@ -1,6 +1,6 @@
 //go:build !windows
 
-package kit
+package builder
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package kit
+package builder
 
 import (
 	"context"
@@ -104,7 +104,7 @@ func TestBuildError(t *testing.T) {
 
 // A package and its archive have the same files.
 func TestArchive(t *testing.T) {
-	files, err := Files("../textbook")
+	files, err := Files("../../textbook")
 	must.Succeed(t, err)
 	archive := &txtar.Archive{}
 	for name, text := range files {
@@ -216,7 +216,7 @@ func TestNewFromAdvises(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GOFLAGS", shared)
-	textbook, err := Files("../textbook")
+	textbook, err := Files("../../textbook")
 	must.Succeed(t, err)
 	for change, want := range map[string]string{
 		"applyCh chan ApplyMsg, gid ...int) *Raft {":                                  "",
