@@ -134,7 +134,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/reference"
+	"tabraft/raft/lab/internal/reference"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/textbook"
 %s)

@@ -10,7 +10,7 @@ func Variants() []Bug {
 		otherInterfaces, otherRestarts, otherForms)
 }
 
-const others = "tabraft/raft/lab/broken/others/"
+const others = "tabraft/raft/lab/internal/variants/"
 
 // otherForms are Rafts that share no code with the textbook.
 var otherForms = []Bug{

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/broken"
-	"tabraft/raft/lab/broken/services"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/internal/kvmutants"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
@@ -76,9 +76,9 @@ func run(t *testing.T, raft, in string, seeds int) []builder.Result {
 
 // runServices compiles services of the same kind. The function that it returns runs one of them in the tests that a
 // pattern matches, with some seeds from the first one on.
-func runServices(t *testing.T, all []services.Service) func(name, in string, first uint64, seeds int) []builder.Result {
+func runServices(t *testing.T, all []kvmutants.Service) func(name, in string, first uint64, seeds int) []builder.Result {
 	t.Helper()
-	built, err := services.Build(t.Context(), "../../../..", t.TempDir(), all)
+	built, err := kvmutants.Build(t.Context(), "../../../..", t.TempDir(), all)
 	must.Succeed(t, err)
 	return func(name, in string, first uint64, seeds int) []builder.Result {
 		t.Helper()
@@ -116,12 +116,12 @@ func TestEachFilledGapMakesItsTestPass(t *testing.T) {
 func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 	tier.Lab(t)
 	gaps := Service()
-	var all []services.Service
+	var all []kvmutants.Service
 	for n := range len(gaps) + 1 {
-		all = append(all, services.Service{Name: filled(n), Patches: ServicePatches(n), Of: Plain})
+		all = append(all, kvmutants.Service{Name: filled(n), Patches: ServicePatches(n), Of: Plain})
 	}
 	ask := runServices(t, all)
-	names := strings.NewReplacer("4A", "3A", "4B", "3B") // services.Build makes the lab of 2023, which has the same tests
+	names := strings.NewReplacer("4A", "3A", "4B", "3B") // kvmutants.Build makes the lab of 2023, which has the same tests
 	run := func(n int, test string, seeds int) []builder.Result {
 		return ask(filled(n), only(names.Replace(test)), 1, seeds)
 	}
@@ -152,14 +152,14 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 	tier.Nightly(t)
 	const few = 4
-	var all []services.Service
+	var all []kvmutants.Service
 	for i, g := range Service() {
 		for _, a := range serviceAnswers[i] {
 			if n := strings.Count(g.Text, a.old); n != 1 {
 				t.Fatalf("%s: the gap has this text %d times, want once:\n%s", a.name, n, a.old)
 			}
 			patch := broken.Patch{File: g.File, Old: g.Text, New: strings.Replace(g.Text, a.old, a.new, 1)}
-			all = append(all, services.Service{Name: a.name, Patches: []broken.Patch{patch}, Of: Plain})
+			all = append(all, kvmutants.Service{Name: a.name, Patches: []broken.Patch{patch}, Of: Plain})
 		}
 	}
 	run := runServices(t, all)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/lab/broken/services"
+	"tabraft/raft/lab/internal/kvmutants"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/util/tier"
 )
@@ -14,9 +14,9 @@ import (
 func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
 	tier.Lab(t)
 	gaps := Shards()
-	var all []services.Service
+	var all []kvmutants.Service
 	for n := range len(gaps) + 1 {
-		all = append(all, services.Service{Name: filled(n), Patches: ShardPatches(n), Of: Sharded})
+		all = append(all, kvmutants.Service{Name: filled(n), Patches: ShardPatches(n), Of: Sharded})
 	}
 	run := runServices(t, all)
 	for i, g := range gaps {

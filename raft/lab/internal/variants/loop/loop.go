@@ -5,7 +5,7 @@ package loop
 import (
 	"time"
 
-	"tabraft/raft/lab/broken/others/machine"
+	"tabraft/raft/lab/internal/variants/machine"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/tester"

@@ -1,4 +1,4 @@
-package services
+package kvmutants
 
 import (
 	"tabraft/raft/lab/broken"

@@ -1,4 +1,4 @@
-package services
+package kvmutants
 
 import (
 	"tabraft/raft/lab/broken"
@@ -9,7 +9,7 @@ import (
 
 type kinds = []rules.Kind
 
-const others = "tabraft/raft/lab/broken/services/others/"
+const others = "tabraft/raft/lab/internal/kvmutants/others/"
 
 func patch(file, old, now string) []broken.Patch {
 	return []broken.Patch{{File: file, Old: old, New: now}}

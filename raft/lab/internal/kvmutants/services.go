@@ -1,11 +1,11 @@
-// Package services is a table of key/value services with one bug each, made by small patches of the plain
+// Package kvmutants is a table of key/value services with one bug each, made by small patches of the plain
 // ones in raft/lab/service. The courses' tests must catch each of them, and the report must say what is
 // wrong. Variants are correct services in other styles, which must pass.
 //
-//	go test ./raft/lab/broken/services -all -v
+//	go test ./raft/lab/internal/kvmutants -all -v
 //
 // runs them all, and counts how many reports name the right rule. Without -all, the test runs a sample.
-package services
+package kvmutants
 
 import (
 	"cmp"

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/broken/others/machine"
+	"tabraft/raft/lab/internal/variants/machine"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/tester"

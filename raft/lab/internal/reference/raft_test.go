@@ -22,8 +22,8 @@ var (
 
 // The reference passes the course's suite.
 //
-//	go test ./raft/lab/reference -seeds 1000
-//	go test ./raft/lab/reference -tests Figure8 -first 17 -seeds 1
+//	go test ./raft/lab/internal/reference -seeds 1000
+//	go test ./raft/lab/internal/reference -tests Figure8 -first 17 -seeds 1
 func TestSuite(t *testing.T) {
 	o := suite.Options{Make: Make, Run: *flagTests, Seed: *flagFirst, Count: *flagSeeds}
 	if testing.Verbose() {
