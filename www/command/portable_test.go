@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -26,7 +26,7 @@ func TestLabRunsWithTempBehindSymbolicLink(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "var")
 	must.Succeed(t, os.Symlink(t.TempDir(), link))
 	t.Setenv("TMPDIR", link)
-	sources, err := broken.Sources("../..")
+	sources, err := mutants.Sources("../..")
 	must.Succeed(t, err)
 	withoutModule := filepath.Join(link, "raft")
 	must.Succeed(t, toolchain.WriteFiles(withoutModule, sources))

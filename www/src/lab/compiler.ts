@@ -51,7 +51,7 @@ export interface Service {
   packages?: string[];
 }
 
-/** A statement of Figure 2: see raft/lab/broken. A breach is reported as one of the rules. trials has
+/** A statement of Figure 2: see raft/lab/tool/mutants. A breach is reported as one of the rules. trials has
  * the situations that show whether a Raft keeps it, each with a test that brings it about. */
 export interface Statement { part: string; text: string; rules: string[]; trials: { trial: string; test: string }[] }
 

@@ -59,6 +59,6 @@
 // records where a Raft did the right thing and one that breaks the rule would have done something else:
 // trials.go.
 //
-// Package broken tests both sides: the watch must find the bugs of its broken Rafts, and must not
+// Package mutants tests both sides: the watch must find the bugs of its broken Rafts, and must not
 // accuse its unusual but correct Rafts.
 package rules

@@ -1,10 +1,10 @@
 package kvmutants
 
 import (
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/tool/mutants"
 )
 
 // older.go: services with shards until 2024.
@@ -13,7 +13,7 @@ const moves = "moves.go"
 
 // ofOlder returns the broken ones.
 func ofOlder() []Service {
-	bug := func(name, belief string, patches []broken.Patch, test string, kinds kinds, rule rules.Rule) Service {
+	bug := func(name, belief string, patches []mutants.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: older, Test: test, Kinds: kinds, Rule: rule}
 	}
 	lost := kinds{kvsuite.Contradiction, rules.RuleBroken}
@@ -22,7 +22,7 @@ func ofOlder() []Service {
 		bug("finished-requests-stay", "The next group has clients of its own.",
 			patch(server, "Last: maps.Clone(args.State.Last)}", "Last: map[int64]int{}}"),
 			"Unreliable2", lost, causes.FinishedStay),
-		bug("refused-request-counts", "Who has asked need not ask again.", []broken.Patch{
+		bug("refused-request-counts", "Who has asked need not ask again.", []mutants.Patch{
 			{File: server, Old: "	if s.Phase != Serving {\n		return Reply{Err: ErrWrongGroup} // and",
 				New: `	if s.Phase == Arriving {
 		if s.Last == nil {
@@ -47,7 +47,7 @@ func ofOlder() []Service {
 				w.Number = ck.number
 			}
 `), "Unreliable2", lost, causes.NewNumber),
-		bug("next-configuration-at-once", "The newest configuration counts.", []broken.Patch{
+		bug("next-configuration-at-once", "The newest configuration counts.", []mutants.Patch{
 			{File: server, Old: " || kv.travels()", New: ""},
 			{File: moves, Old: "		if !travels {\n", New: "		if travels || !travels {\n"},
 			{File: server, Old: "Data: maps.Clone(args.State.Data), Last: maps.Clone(args.State.Last)}",
@@ -86,7 +86,7 @@ func olderVariants() []Service {
 		{Name: "configuration-before-each-call", Belief: "What I knew a moment ago may be old.", Of: older,
 			Patches: patch(client, "	for {\n		for _, server", "	for {\n		ck.config = ck.ctrler.Query(-1)\n		for _, server")},
 		{Name: "configuration-after-refusals-only", Belief: "Silence says nothing about the configuration.", Of: older,
-			Patches: []broken.Patch{
+			Patches: []mutants.Patch{
 				{File: client, Old: "	for {\n		for _, server",
 					New: "	for {\n		outdated := len(ck.config.Groups) == 0\n		for _, server"},
 				{File: client, Old: "				break\n", New: "				outdated = true\n				break\n"},

@@ -18,11 +18,11 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/mutants"
 )
 
 // A Service is a plain service after some patches.
@@ -31,14 +31,14 @@ type Service struct {
 	Name string
 	// Belief is what the student thought.
 	Belief  string
-	Patches []broken.Patch
+	Patches []mutants.Patch
 	// Of is the folder of the plain service: raftkv (COS-418), kvraft and shardkv (2023), or kvsrv1, kvraft1 and
 	// shardkv1 (2025).
 	Of string
 	// Package, if not empty, is the import path of a service that is not made from the plain one. It has the
 	// same tests.
 	Package string
-	// Raft, if not empty, is the broken Raft below it: a name in package broken.
+	// Raft, if not empty, is the broken Raft below it: a name in package mutants.
 	Raft string
 	// Test is the test that must catch the bug.
 	Test string
@@ -84,7 +84,7 @@ func (s Service) Cases() []suite.Case {
 
 // value returns the service as a kvsuite.Lab in Go's words. n tells the imports of services apart.
 func (s Service) value(n int) (imports, lab string) {
-	at := cmp.Or(s.Package, broken.Packages+s.Name)
+	at := cmp.Or(s.Package, mutants.Packages+s.Name)
 	imports = fmt.Sprintf("\ts%d %q\n", n, at)
 	for _, kind := range labs[s.Of].kinds {
 		lab += fmt.Sprintf("{Kind: %q, Year: %d, ", kind, labs[s.Of].year)
@@ -155,21 +155,21 @@ var labs = map[string]database.Lab{
 
 func main() { runner.Main(labs[strings.TrimPrefix(filepath.Base(os.Args[0]), "test-")]) }
 `, &imports, &made)
-	return broken.Compile(ctx, root, dir, source, names)
+	return mutants.Compile(ctx, root, dir, source, names)
 }
 
 // files returns the files of a service after its patches. Those of its parts have a folder in their name.
 func (s Service) files(root string) (map[string]string, error) {
 	const services = "raft/lab/service/"
 	files := map[string]string{}
-	own := []string{`"tabraft/` + services + s.Of + "/", `"` + broken.Packages + s.Name + "/"}
+	own := []string{`"tabraft/` + services + s.Of + "/", `"` + mutants.Packages + s.Name + "/"}
 	folders := map[string]string{s.Of: ""}
 	if parts := below[s.Of]; parts != nil {
 		given := `"tabraft/` + services + shards + `/shardcfg"`
 		own = append([]string{given, given}, own...)
 		for folder, name := range parts {
 			folders[folder] = name
-			own = append(own, `"tabraft/`+services+folder+`"`, `"`+broken.Packages+s.Name+"/"+name+`"`)
+			own = append(own, `"tabraft/`+services+folder+`"`, `"`+mutants.Packages+s.Name+"/"+name+`"`)
 		}
 	}
 	for folder, to := range folders {
@@ -191,19 +191,19 @@ func (s Service) files(root string) (map[string]string, error) {
 			return nil, err
 		}
 	}
-	return broken.Bug{Name: s.Name, Patches: s.Patches}.Patch(files)
+	return mutants.Bug{Name: s.Name, Patches: s.Patches}.Patch(files)
 }
 
 // addRaft adds the broken Raft to the files of a service, which then import it.
 func (s Service) addRaft(root string, files map[string]string) error {
-	textbook, err := broken.Sources(root)
+	textbook, err := mutants.Sources(root)
 	if err != nil {
 		return err
 	}
-	bugs := broken.All()
-	raft, err := bugs[slices.IndexFunc(bugs, func(b broken.Bug) bool { return b.Name == s.Raft })].Patch(textbook)
+	bugs := mutants.All()
+	raft, err := bugs[slices.IndexFunc(bugs, func(b mutants.Bug) bool { return b.Name == s.Raft })].Patch(textbook)
 	for name, text := range files {
-		files[name] = strings.ReplaceAll(text, `"tabraft/raft/lab/textbook"`, `"`+broken.Packages+s.Name+`/raft"`)
+		files[name] = strings.ReplaceAll(text, `"tabraft/raft/lab/textbook"`, `"`+mutants.Packages+s.Name+`/raft"`)
 	}
 	for name, text := range raft {
 		files["raft/"+name] = text

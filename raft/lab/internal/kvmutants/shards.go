@@ -1,10 +1,10 @@
 package kvmutants
 
 import (
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/tool/mutants"
 )
 
 // shards.go: services with shards.
@@ -17,7 +17,7 @@ const (
 
 // ofShards returns the broken services with shards.
 func ofShards() []Service {
-	bug := func(name, belief string, patches []broken.Patch, test string, kinds kinds, rule rules.Rule) Service {
+	bug := func(name, belief string, patches []mutants.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: shards, Test: test, Kinds: kinds, Rule: rule}
 	}
 	broke, lost := kinds{rules.RuleBroken}, kinds{kvsuite.Contradiction, rules.RuleBroken}
@@ -48,7 +48,7 @@ func ofShards() []Service {
 	}
 	s.num, s.serves = num, false
 `), "RecoverCtrler5B", lost, causes.FreezeAgain),
-		bug("second-install-replaces-the-shard", "The newest copy is the best one.", []broken.Patch{
+		bug("second-install-replaces-the-shard", "The newest copy is the best one.", []mutants.Patch{
 			{File: group, Old: "	if num > s.num {\n", New: "	if num >= s.num {\n"},
 			{File: controller, Old: "sck.Query().Num >= cfg.Num", New: "cfg.Num < 0"}, // so that an old controller goes on
 		}, "PartitionRecoveryReliableClerks5C", lost, causes.InstallAgain),
@@ -69,7 +69,7 @@ func ofShards() []Service {
 		bug("controller-takes-maybe-for-no", "Who gets no clear answer has lost.",
 			patch(controller, "next.String() != cfg.String()",
 				"next.Num > 0"), "ManyJoinLeaveUnreliable5A", config, causes.MaybeIsNo),
-		bug("controller-takes-maybe-for-yes", "ErrMaybe is nearly OK.", []broken.Patch{
+		bug("controller-takes-maybe-for-yes", "ErrMaybe is nearly OK.", []mutants.Patch{
 			{File: controller, Old: "next.String() != cfg.String()", New: "next.Num < 0"},
 			{File: controller, Old: " || next.Num != old.Num", New: ""},
 			{File: controller, Old: "	next, nextVersion := ", New: "	next, _ := "},
@@ -81,7 +81,7 @@ func ofShards() []Service {
 			fights, causes.TwoPlans),
 		bug("controller-gives-a-group-up", "A group that does not answer has left.",
 			patch(controller, "sck.Query().Num >= cfg.Num", "sck.Query().Num >= 0"), "JoinLeave5B", config, causes.Nowhere),
-		bug("published-before-it-moves", "Clients should learn of it soon.", []broken.Patch{
+		bug("published-before-it-moves", "Clients should learn of it soon.", []mutants.Patch{
 			{File: controller, Old: "	if sck.store.Put(currentKey, cfg.String(), version) == rpc.ErrVersion {\n		return // " +
 				"another controller has finished this change\n	}\n", New: ""},
 			{File: controller, Old: "	for shard := range shardcfg.Tshid(shardcfg.NShards) {\n",
@@ -96,7 +96,7 @@ func ofShards() []Service {
 		// How clients find a shard.
 		bug("client-waits-for-a-group-that-left", "Its leader will be back.",
 			patch(groupClient, "	rounds = 5\n", "	rounds = 1 << 40\n"), "JoinLeaveBasic5A", waits, causes.AsksGone),
-		bug("group-client-hides-the-refusal", "Another server of the group may have the shard.", []broken.Patch{
+		bug("group-client-hides-the-refusal", "Another server of the group may have the shard.", []mutants.Patch{
 			{File: groupClient, Old: "	rounds = 5\n", New: "	rounds = 1 << 40\n"},
 			{File: groupClient, Old: "*failed != rpc.ErrWrongLeader {",
 				New: "*failed != rpc.ErrWrongLeader && *failed != rpc.ErrWrongGroup {"},
@@ -133,7 +133,7 @@ func shardVariants() []Service {
 			"rpc.ErrWrongGroup", `rpc.Err("ErrNotHere")`)},
 		{Name: "group-snapshots-every-ten-commands", Belief: "A snapshot is cheap.", Of: shards, Patches: patch(ofRSM,
 			"rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
-		{Name: "impatient-group-client", Belief: "Who does not answer at once has left.", Of: shards, Patches: []broken.Patch{
+		{Name: "impatient-group-client", Belief: "Who does not answer at once has left.", Of: shards, Patches: []mutants.Patch{
 			{File: groupClient, Old: "	retryInterval = 10 * time.Millisecond\n", New: "	retryInterval = time.Millisecond\n"},
 			{File: groupClient, Old: "	rounds = 5\n", New: "	rounds = 2\n"},
 		}},
@@ -144,7 +144,7 @@ func shardVariants() []Service {
 	}
 	if num < s.num || s.data == nil {
 `)},
-		{Name: "group-client-asks-anybody", Belief: "Any other server is as good.", Of: shards, Patches: []broken.Patch{
+		{Name: "group-client-asks-anybody", Belief: "Any other server is as good.", Of: shards, Patches: []mutants.Patch{
 			{File: groupClient, Old: "(ck.leader + 1) % len(ck.servers)", New: "rand.Intn(len(ck.servers))"},
 			{File: groupClient, Old: "import (\n", New: "import (\n	\"math/rand\"\n"},
 		}},

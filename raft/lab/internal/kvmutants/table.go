@@ -1,18 +1,18 @@
 package kvmutants
 
 import (
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/tool/mutants"
 )
 
 type kinds = []rules.Kind
 
 const others = "tabraft/raft/lab/internal/kvmutants/others/"
 
-func patch(file, old, now string) []broken.Patch {
-	return []broken.Patch{{File: file, Old: old, New: now}}
+func patch(file, old, now string) []mutants.Patch {
+	return []mutants.Patch{{File: file, Old: old, New: now}}
 }
 
 const (
@@ -27,7 +27,7 @@ const (
 	answeredPut = `"KVServer.PutAppend", &args, &reply) && reply.Err != ErrWrongLeader`
 )
 
-func bug(name, belief string, patches []broken.Patch, of, test string, kinds kinds, rule rules.Rule) Service {
+func bug(name, belief string, patches []mutants.Patch, of, test string, kinds kinds, rule rules.Rule) Service {
 	return Service{Name: name, Belief: belief, Patches: patches, Of: of, Test: test, Kinds: kinds, Rule: rule}
 }
 
@@ -118,7 +118,7 @@ func All() []Service {
 		bug("applies-one-at-a-time", "There is time between two requests.", patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow, kvsuite.NoAnswer}, causes.SlowAnswer),
 		bug("looks-now-and-then", "Twenty times a second is often.", patch(server, "	for leads {\n", "	for leads {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.SlowAnswer),
 
-		bug("index-is-enough", "Each index has one command.", []broken.Patch{
+		bug("index-is-enough", "Each index has one command.", []mutants.Patch{
 			{File: server, Old: `	// The op may be applied before Start returns, so we wait for it from now on.
 	kv.wait(op.Id, result)
 	defer kv.wait(op.Id, nil)
@@ -132,7 +132,7 @@ func All() []Service {
 			{File: server, Old: "50 * time.Millisecond", New: "time.Second"},
 		}, "kvraft", "OnePartition3A", contradiction, causes.AnswerOfAnother),
 		bug("closes-what-nobody-reads", "Who has given up needs no channel.", patch(server, "	defer kv.wait(op.Id, nil)\n", "	defer close(result)\n"), "kvraft", "ManyPartitionsManyClients3A", kinds{rules.Panicked, ""}, causes.ClosedChannel),
-		bug("takes-turns", "All servers should have something to do.", []broken.Patch{
+		bug("takes-turns", "All servers should have something to do.", []mutants.Patch{
 			{File: client, Old: "	args := PutAppendArgs{", New: "	ck.leader = (ck.leader + 1) % len(ck.servers)\n	args := PutAppendArgs{"},
 			{File: client, Old: "10 * time.Millisecond", New: "20 * time.Millisecond"},
 		}, "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.LeaderForgotten),

@@ -1,6 +1,6 @@
 package kvmutants
 
-import "tabraft/raft/lab/broken"
+import "tabraft/raft/lab/tool/mutants"
 
 // Parts of the plain services that many students write in another way.
 const (
@@ -46,7 +46,7 @@ func Variants() []Service {
 		{Name: "asks-raft-first", Belief: "Only a leader needs to try.", Of: "kvraft", Patches: patch(server, "	op.Id = rand.Int63()\n", "	if _, leads := kv.rf.GetState(); !leads {\n		return \"\", ErrWrongLeader\n	}\n	op.Id = rand.Int63()\n")},
 		{Name: "impatient-client", Belief: "A pause of 1 ms is enough.", Of: "kvraft", Patches: patch(client, "10 * time.Millisecond", "time.Millisecond")},
 		{Name: "snapshot-once-more", Belief: "The state is saved before it is needed.", Of: "kvraft", Patches: patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		_ = kv.snapshot()\n")},
-		{Name: "gives-up-after-half-a-second", Belief: "Who waits that long should ask again.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "gives-up-after-half-a-second", Belief: "Who waits that long should ask again.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "50 * time.Millisecond", New: "500 * time.Millisecond"},
 			{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
 		}},
@@ -61,19 +61,19 @@ func Variants() []Service {
 	_, reply.Err = kv.execute(`)},
 		{Name: "refuses-in-other-words", Belief: "An error needs no long name.", Of: "kvraft", Patches: patch("", "ErrWrongLeader", "Elsewhere")},
 		{Name: "each-request-has-a-random-name", Belief: "A request is a client of its own.", Of: "kvraft", Patches: patch("", "ck.request.Number++", "ck.request = Request{rand.Int63(), 1}")},
-		{Name: "errors-are-numbers", Belief: "A number is shorter than a text.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "errors-are-numbers", Belief: "A number is shorter than a text.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "common.go", Old: "type Err string", New: "type Err uint8"},
 			{File: "common.go", Old: `             Err = "OK"`, New: "             Err = iota"},
 			{File: "common.go", Old: `       Err = "ErrNoKey"`, New: "       Err = iota"},
 			{File: "common.go", Old: ` Err = "ErrWrongLeader"`, New: " Err = iota"},
 		}},
-		{Name: "commands-behind-pointers", Belief: "A pointer is copied faster.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "commands-behind-pointers", Belief: "A pointer is copied faster.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	labgob.Register(Op{})\n", New: "	labgob.Register(Command{})\n"},
 			{File: server, Old: "kv.rf.Start(op)", New: "kv.rf.Start(Command{&op})"},
 			{File: server, Old: "kv.apply(msg.Command.(Op))", New: "kv.apply(*msg.Command.(Command).Op)"},
 			{File: server, Old: "// KVServer is one of the servers.\n", New: "type Command struct{ *Op }\n\n// KVServer is one of the servers.\n"},
 		}},
-		{Name: "never-ends", Belief: "The process will be killed, and its goroutines with it.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "never-ends", Belief: "The process will be killed, and its goroutines with it.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "func (kv *KVServer) Kill() { kv.rf.Kill() }", New: "func (kv *KVServer) Kill() {}"},
 			{File: server, Old: "	go kv.applier()\n", New: "	go kv.applier()\n	go func() {\n		for {\n			time.Sleep(10 * time.Millisecond)\n			_ = kv.snapshot()\n		}\n	}()\n"},
 		}},
@@ -82,18 +82,18 @@ func Variants() []Service {
 		{Name: "owner", Belief: "One goroutine owns the data, and an index has somebody who waits.", Of: "kvraft", Package: others + "owner"},
 		{Name: "barrier", Belief: "A leader proves that it leads, once for many reads.", Of: "kvraft", Package: others + "barrier"},
 		{Name: "rsm-looks-every-ms", Belief: "Who has lost its office should say so at once.", Of: "kvraft1", Patches: patch(ofRSM, "50 * time.Millisecond", "time.Millisecond")},
-		{Name: "clerk-asks-anybody", Belief: "Any other server is as good.", Of: "kvraft1", Patches: []broken.Patch{
+		{Name: "clerk-asks-anybody", Belief: "Any other server is as good.", Of: "kvraft1", Patches: []mutants.Patch{
 			{File: client, Old: "(ck.leader + 1) % len(ck.servers)", New: "rand.Intn(len(ck.servers))"},
 			{File: client, Old: "import (\n", New: "import (\n	\"math/rand\"\n"},
 		}},
-		{Name: "rsm-starts-under-its-lock", Belief: "Start returns at once, so the lock may stay.", Of: "kvraft1", Patches: []broken.Patch{
+		{Name: "rsm-starts-under-its-lock", Belief: "Start returns at once, so the lock may stay.", Of: "kvraft1", Patches: []mutants.Patch{
 			{File: ofRSM, Old: "	rsm.wait(op.Id, result)\n", New: "	rsm.mu.Lock()\n	rsm.waiting[op.Id] = result\n"},
 			{File: ofRSM, Old: "	_, term, leads := rsm.rf.Start(op)\n", New: "	_, term, leads := rsm.rf.Start(op)\n	rsm.mu.Unlock()\n"},
 		}},
 		{Name: "snapshots-every-ten-commands", Belief: "A snapshot is cheap.", Of: "kvraft1", Patches: patch(ofRSM, "rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
 
 		// How handlers wait.
-		{Name: "waits-by-term-and-index", Belief: "In one term an index has one command.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "waits-by-term-and-index", Belief: "In one term an index has one command.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: register, New: `	result := make(chan string, 1)
 	kv.mu.Lock() // so that the op is not applied before somebody waits for it
 	index, term, leads := kv.rf.Start(op)
@@ -109,7 +109,7 @@ func Variants() []Service {
 `},
 			{File: server, Old: "	\"math/rand\"\n", New: ""},
 		}},
-		{Name: "polls-what-was-applied", Belief: "Who looks every millisecond needs no channel.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "polls-what-was-applied", Belief: "Who looks every millisecond needs no channel.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: fields, New: fields + "	applied int\n	at      map[int]int64 // by index: the Op.Id\n"},
 			{File: server, Old: "		waiting:      map[int64]chan string{},\n", New: "		waiting:      map[int64]chan string{},\n		at:           map[int]int64{},\n"},
 			{File: server, Old: register, New: `	op.Id = rand.Int63()
@@ -130,7 +130,7 @@ func Variants() []Service {
 		kv.mu.Unlock()
 `},
 		}},
-		{Name: "asks-without-a-pause", Belief: "A computer is fast enough to look all the time.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "asks-without-a-pause", Belief: "A computer is fast enough to look all the time.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: await, New: `		select {
 		case value := <-result:
 			return value, OK
@@ -138,7 +138,7 @@ func Variants() []Service {
 		}
 `},
 		}},
-		{Name: "receives-without-waiting", Belief: "The loop must see Kill at once.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "receives-without-waiting", Belief: "The loop must see Kill at once.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: receive, New: `	for {
 		var msg raft.ApplyMsg
 		select {
@@ -148,11 +148,11 @@ func Variants() []Service {
 		}
 `},
 		}},
-		{Name: "gives-up-after-a-tenth", Belief: "The network is faster than that.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "gives-up-after-a-tenth", Belief: "The network is faster than that.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "50 * time.Millisecond", New: "100 * time.Millisecond"},
 			{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
 		}},
-		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when nobody needs it.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when nobody needs it.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	defer kv.wait(op.Id, nil)\n", New: "	defer close(result)\n"},
 			{File: server, Old: answer, New: `	if result := kv.waiting[op.Id]; result != nil {
 		func() {
@@ -163,7 +163,7 @@ func Variants() []Service {
 	}
 `},
 		}},
-		{Name: "waits-in-a-sync-map", Belief: "A map of package sync needs no lock.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "waits-in-a-sync-map", Belief: "A map of package sync needs no lock.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n", New: "	waiting sync.Map // by Op.Id: the requests that wait for a result\n"},
 			{File: server, Old: "		waiting:      map[int64]chan string{},\n", New: ""},
 			{File: server, Old: `	kv.mu.Lock()
@@ -194,11 +194,11 @@ func Variants() []Service {
 `)},
 
 		// Requests and sessions.
-		{Name: "field-without-a-capital", Belief: "Only this server needs the time.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "field-without-a-capital", Belief: "Only this server needs the time.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	Key, Value string\n}\n", New: "	Key, Value string\n	arrived    time.Time\n}\n"},
 			{File: server, Old: "	op.Id = rand.Int63()\n", New: "	op.Id = rand.Int63()\n	op.arrived = time.Now()\n"},
 		}},
-		{Name: "forgets-answered-requests", Belief: "A client that asks something new has got the answer before.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "forgets-answered-requests", Belief: "A client that asks something new has got the answer before.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "common.go", Old: "	Client int64\n	Number int // 1, 2, ... for each client\n", New: "	Name, Before [16]byte\n"},
 			{File: client, Old: "request: Request{Client: rand.Int63()}", New: "request: Request{}"},
 			{File: "", Old: "ck.request.Number++", New: "ck.request.Before = ck.request.Name\n	rand.Read(ck.request.Name[:])"},
@@ -210,7 +210,7 @@ func Variants() []Service {
 		kv.last[op.Name] = true
 `},
 		}},
-		{Name: "client-stops-waiting", Belief: "A call that takes long will fail.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "client-stops-waiting", Belief: "A call that takes long will fail.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "", Old: "ck.servers[ck.leader].Call(", New: "ck.try("},
 			{File: client, Old: "func (ck *Clerk) next() {\n", New: `// try stops waiting after 200 ms. The call goes on with a reply of its own.
 func (ck *Clerk) try(method string, args, reply any) bool {
@@ -232,7 +232,7 @@ func (ck *Clerk) next() {
 		}},
 
 		// Snapshots.
-		{Name: "snapshots-by-a-ticker", Belief: "The loop over applyCh has enough to do.", Of: "kvraft", Patches: []broken.Patch{
+		{Name: "snapshots-by-a-ticker", Belief: "The loop over applyCh has enough to do.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: fields, New: fields + "	image   sync.Mutex // held while the data and applied differ\n	applied int\n"},
 			{File: server, Old: carryOut, New: "		kv.image.Lock()\n" + carryOut + "		kv.applied = msg.CommandIndex\n		kv.image.Unlock()\n"},
 			{File: server, Old: cut, New: ""},
@@ -253,7 +253,7 @@ func (ck *Clerk) next() {
 		{Name: "snapshots-in-the-background", Belief: "Raft can save it when it has time.", Of: "kvraft", Patches: patch(server, "			kv.rf.Snapshot(", "			go kv.rf.Snapshot(")},
 
 		// Since 2025.
-		{Name: "rsm-waits-by-index", Belief: "Who waits for an index learns what came there.", Of: "kvraft1", Patches: []broken.Patch{
+		{Name: "rsm-waits-by-index", Belief: "Who waits for an index learns what came there.", Of: "kvraft1", Patches: []mutants.Patch{
 			{File: ofRSM, Old: "	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result\n", New: "	waiting map[int]*waiter[any] // by index\n"},
 			{File: ofRSM, Old: "map[int64]chan any{}", New: "map[int]*waiter[any]{}"},
 			{File: ofRSM, Old: "// RSM is one server.\n", New: `// A waiter is a call of Submit.
@@ -335,7 +335,7 @@ func (rsm *RSM) wait(id int64, result chan any) {
 `)},
 
 		// COS-418.
-		{Name: "tells-who-waits-for-an-index", Belief: "Another command at my index means that I lead no more.", Of: "raftkv", Patches: []broken.Patch{
+		{Name: "tells-who-waits-for-an-index", Belief: "Another command at my index means that I lead no more.", Of: "raftkv", Patches: []mutants.Patch{
 			{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n", New: "	waiting map[int]chan Op // by index\n"},
 			{File: server, Old: "map[int64]chan string{}", New: "map[int]chan Op{}"},
 			{File: server, Old: `	result := make(chan string, 1)

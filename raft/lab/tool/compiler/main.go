@@ -22,10 +22,10 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/toolchain"
 	right "tabraft/raft/lab/textbook"
+	"tabraft/raft/lab/tool/mutants"
 )
 
 func main() {
@@ -109,7 +109,7 @@ func makeBugs(out string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	puzzles, err := broken.Puzzles(context.Background(), ".", temp)
+	puzzles, err := mutants.Puzzles(context.Background(), ".", temp)
 	if err != nil {
 		return err
 	}

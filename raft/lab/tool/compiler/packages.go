@@ -15,7 +15,6 @@ import (
 	"strings"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/kvsuite"
@@ -24,6 +23,7 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/gaps"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -56,8 +56,8 @@ type Lab struct {
 	// Services has the key/value services that a student can have on the Raft, by folder.
 	Services map[course.Kind]Service `json:"services"`
 	// Starts are the packages with which a student can begin.
-	Starts []Start            `json:"starts"`
-	Figure []broken.Statement `json:"figure"`
+	Starts []Start             `json:"starts"`
+	Figure []mutants.Statement `json:"figure"`
 	// Gaps are the rules that a mistake in each gap can break.
 	Gaps [][]rules.Rule `json:"gaps"`
 	// Help is for the gaps, also for those of the service. Offered has the functions that a package of the student's
@@ -141,7 +141,7 @@ func makePackages(folder string) error {
 		return err
 	}
 	about := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
-		Figure: broken.Figure2(), Meanings: submission.Meanings, Rules: make(map[rules.Rule]string)}
+		Figure: mutants.Figure2(), Meanings: submission.Meanings, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		if !causes.OfShards(rule) { // the page has no tests of shards
 			about.Rules[rule], _ = rule.About()

@@ -8,7 +8,7 @@ import (
 // An answer is what a student may write into a gap: the textbook's lines with one condition missing,
 // turned round, or off by one.
 type answer struct {
-	// name is used in an import path, like broken.Bug.Name.
+	// name is used in an import path, like mutants.Bug.Name.
 	name string
 	// belief is what the student thought.
 	belief string

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/mutants"
 )
 
 // A Gap is a part of the textbook that the student must write.
@@ -221,14 +221,14 @@ func Helps() []Help {
 }
 
 // Patches returns the patches that open the gaps from the given number on, counted from 0.
-func Patches(from int) []broken.Patch { return open(All(), from, 0) }
+func Patches(from int) []mutants.Patch { return open(All(), from, 0) }
 
 // open returns the patches that open some gaps from the given one on. before is the number of gaps before
 // all of them.
-func open(gaps []Gap, from, before int) []broken.Patch {
-	var patches []broken.Patch
+func open(gaps []Gap, from, before int) []mutants.Patch {
+	var patches []mutants.Patch
 	for i, g := range gaps[from:] {
-		patches = append(patches, broken.Patch{File: g.File, Old: g.Text, New: g.comment(before+from+i+1) + g.Guess})
+		patches = append(patches, mutants.Patch{File: g.File, Old: g.Text, New: g.comment(before+from+i+1) + g.Guess})
 	}
 	return patches
 }
@@ -253,11 +253,11 @@ func (g Gap) comment(number int) string {
 // Files returns the files of the student's package with all gaps open, by name. root is the folder
 // of the module tabraft.
 func Files(root string) (map[string]string, error) {
-	textbook, err := broken.Sources(root)
+	textbook, err := mutants.Sources(root)
 	if err != nil {
 		return nil, err
 	}
-	files, err := broken.Bug{Name: "gaps", Patches: Patches(0)}.Patch(textbook)
+	files, err := mutants.Bug{Name: "gaps", Patches: Patches(0)}.Patch(textbook)
 	if err != nil {
 		return nil, err
 	}

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/internal/kvmutants"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -42,24 +42,24 @@ func filled(n int) string { return fmt.Sprintf("gaps-filled-%d", n) }
 
 // programs has a program for each answer, and for each number of filled gaps.
 var programs = sync.OnceValues(func() (map[string]string, error) {
-	var rafts []broken.Bug
+	var rafts []mutants.Bug
 	for i, g := range All() {
-		rafts = append(rafts, broken.Bug{Name: filled(i), Patches: Patches(i)})
+		rafts = append(rafts, mutants.Bug{Name: filled(i), Patches: Patches(i)})
 		for _, a := range answers[i] {
 			if n := strings.Count(g.Text, a.old); n != 1 {
 				return nil, fmt.Errorf("%s: gap %d has this text %d times, want once:\n%s", a.name, i+1, n, a.old)
 			}
-			patch := broken.Patch{File: g.File, Old: g.Text, New: strings.Replace(g.Text, a.old, a.new, 1)}
-			rafts = append(rafts, broken.Bug{Name: a.name, Patches: []broken.Patch{patch}})
+			patch := mutants.Patch{File: g.File, Old: g.Text, New: strings.Replace(g.Text, a.old, a.new, 1)}
+			rafts = append(rafts, mutants.Bug{Name: a.name, Patches: []mutants.Patch{patch}})
 		}
 	}
 	var err error
 	if folder, err = os.MkdirTemp("", "tabraft-gaps-"); err != nil {
 		return nil, err
 	}
-	built, err := broken.Build(context.Background(), "../../../..", folder, rafts)
+	built, err := mutants.Build(context.Background(), "../../../..", folder, rafts)
 	if err == nil {
-		built[filled(len(answers))] = built[broken.Textbook]
+		built[filled(len(answers))] = built[mutants.Textbook]
 	}
 	return built, err
 })
@@ -158,8 +158,8 @@ func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 			if n := strings.Count(g.Text, a.old); n != 1 {
 				t.Fatalf("%s: the gap has this text %d times, want once:\n%s", a.name, n, a.old)
 			}
-			patch := broken.Patch{File: g.File, Old: g.Text, New: strings.Replace(g.Text, a.old, a.new, 1)}
-			all = append(all, kvmutants.Service{Name: a.name, Patches: []broken.Patch{patch}, Of: Plain})
+			patch := mutants.Patch{File: g.File, Old: g.Text, New: strings.Replace(g.Text, a.old, a.new, 1)}
+			all = append(all, kvmutants.Service{Name: a.name, Patches: []mutants.Patch{patch}, Of: Plain})
 		}
 	}
 	run := runServices(t, all)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/broken"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/tier"
 )
 
@@ -206,10 +206,10 @@ func init() {
 }
 
 // answered returns the textbook or the service with other answers to some gaps.
-func answered(name string, answers map[int]string) broken.Bug {
-	b := broken.Bug{Name: name}
+func answered(name string, answers map[int]string) mutants.Bug {
+	b := mutants.Bug{Name: name}
 	for gap, answer := range answers {
-		b.Patches = append(b.Patches, broken.Patch{File: gapOf(gap).File, Old: gapOf(gap).Text, New: answer})
+		b.Patches = append(b.Patches, mutants.Patch{File: gapOf(gap).File, Old: gapOf(gap).Text, New: answer})
 	}
 	return b
 }
@@ -219,7 +219,7 @@ func TestRightAnswersAreRightInAllRows(t *testing.T) {
 	tier.Lab(t)
 	tried := 0
 	for folder, gaps := range inFolder {
-		var variants []broken.Bug
+		var variants []mutants.Bug
 		all := func(i int) map[int]string {
 			answers := map[int]string{}
 			for _, gap := range gaps {
@@ -308,7 +308,7 @@ var mistakes = []map[int]string{
 func TestOnlyWrongGapsAreBlamed(t *testing.T) {
 	tier.Lab(t)
 	for folder, gaps := range inFolder {
-		var variants []broken.Bug
+		var variants []mutants.Bug
 		for i, pair := range mistakes {
 			if slices.Contains(gaps, slices.Max(slices.Collect(maps.Keys(pair)))) {
 				variants = append(variants, answered(fmt.Sprint("mistake-", i), pair))

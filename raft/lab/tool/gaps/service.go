@@ -4,9 +4,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -113,7 +113,7 @@ kv.persister.RaftStateSize() returns the size. If kv.maxraftstate is
 }
 
 // ServicePatches is like Patches, for the gaps of the service.
-func ServicePatches(from int) []broken.Patch { return open(Service(), from, len(All())) }
+func ServicePatches(from int) []mutants.Patch { return open(Service(), from, len(All())) }
 
 // textbookImport is the import of the Raft below the plain service, with the line before it.
 const textbookImport = `	"tabraft/raft/lab/labrpc"
@@ -140,9 +140,9 @@ func ServiceFiles(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	patches := append(ServicePatches(0), broken.Patch{File: "server.go", Old: textbookImport, New: "\t\"tabraft/raft/lab/labrpc\"\n"},
-		broken.Patch{File: "server.go", Old: "\t\"time\"\n\n", New: "\t\"time\"\n\n\traft \"" + submission.Module + "\"\n"})
-	files, err := broken.Bug{Name: "service-gaps", Patches: patches}.Patch(plain)
+	patches := append(ServicePatches(0), mutants.Patch{File: "server.go", Old: textbookImport, New: "\t\"tabraft/raft/lab/labrpc\"\n"},
+		mutants.Patch{File: "server.go", Old: "\t\"time\"\n\n", New: "\t\"time\"\n\n\traft \"" + submission.Module + "\"\n"})
+	files, err := mutants.Bug{Name: "service-gaps", Patches: patches}.Patch(plain)
 	if err != nil {
 		return nil, err
 	}

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	_ "tabraft/raft/lab/harness/shardcases" // the tables of these gaps
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 )
 
@@ -153,7 +153,7 @@ next configuration that is newer than the current one. Read both
 }
 
 // ShardPatches is like Patches, for the gaps of the service with shards.
-func ShardPatches(from int) []broken.Patch {
+func ShardPatches(from int) []mutants.Patch {
 	return open(Shards(), from, len(All())+len(Service()))
 }
 
@@ -196,7 +196,7 @@ func ShardFiles(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err = broken.Bug{Name: "shard-gaps", Patches: ShardPatches(0)}.Patch(files)
+	files, err = mutants.Bug{Name: "shard-gaps", Patches: ShardPatches(0)}.Patch(files)
 	if err != nil {
 		return nil, err
 	}

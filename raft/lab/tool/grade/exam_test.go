@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -16,7 +16,7 @@ import (
 // Each person gets questions about the own Raft, or about another one if there is no Raft.
 func TestExams(t *testing.T) {
 	tier.Lab(t)
-	sources, err := broken.Sources("../../../..")
+	sources, err := mutants.Sources("../../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -117,7 +117,7 @@ func (f files) tgz(t *testing.T) string {
 // handIns writes hand-ins as learning platforms unpack them, and returns for each person
 // what the marks should say: points, or a part of the reason.
 func handIns(t *testing.T, dir string) map[string]string {
-	right, err := broken.Sources("../../../..")
+	right, err := mutants.Sources("../../../..")
 	must.Succeed(t, err)
 	r, want := files(right), map[string]string{}
 	// put writes a file, or a folder if content is files, and notes what the marks should say.
@@ -131,8 +131,8 @@ func handIns(t *testing.T, dir string) map[string]string {
 		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, name), all))
 	}
 	const all = "10"
-	bugs := broken.All()
-	bug := bugs[slices.IndexFunc(bugs, func(b broken.Bug) bool { return b.Name == "only-longer-logs-win" })]
+	bugs := mutants.All()
+	bug := bugs[slices.IndexFunc(bugs, func(b mutants.Bug) bool { return b.Name == "only-longer-logs-win" })]
 	patched, err := bug.Patch(right)
 	must.Succeed(t, err)
 	wrong := files(patched)

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -18,7 +18,7 @@ import (
 // have run count, and the others say that they did not run.
 func TestGradescopeTimeIsUp(t *testing.T) {
 	tier.Lab(t)
-	sources, err := broken.Sources("../../../..")
+	sources, err := mutants.Sources("../../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))

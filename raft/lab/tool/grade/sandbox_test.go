@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -18,7 +18,7 @@ import (
 // textbookFiles returns a correct Raft.
 func textbookFiles(t *testing.T) files {
 	t.Helper()
-	sources, err := broken.Sources("../../../..")
+	sources, err := mutants.Sources("../../../..")
 	must.Succeed(t, err)
 	return sources
 }

@@ -1,6 +1,6 @@
 // /lab/bugs/ shows runs of Rafts that have one bug each. People find out which server made the
 // mistake and when, which rule it broke, and which line is wrong. The runs are recorded when the
-// site is made: see raft/lab/broken/puzzle.go.
+// site is made: see raft/lab/tool/mutants/puzzle.go.
 
 import { button, h, say, set } from "../../dom";
 import { PageHeader } from "../../elements/page-header";

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/broken"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 )
 
@@ -24,14 +24,14 @@ var course []byte
 type Files map[string]string
 
 // Checkout returns the course with the textbook's Raft in src/raft and the plain service in src/kvraft. root is the
-// folder of the module tabraft. bug names a mutant of package broken, or is empty.
+// folder of the module tabraft. bug names a mutant of package mutants, or is empty.
 func Checkout(t *testing.T, root, bug string) Files {
 	t.Helper()
-	raft, err := broken.Sources(root)
+	raft, err := mutants.Sources(root)
 	must.Succeed(t, err)
 	if bug != "" {
-		all := broken.All()
-		raft, err = all[slices.IndexFunc(all, func(b broken.Bug) bool { return b.Name == bug })].Patch(raft)
+		all := mutants.All()
+		raft, err = all[slices.IndexFunc(all, func(b mutants.Bug) bool { return b.Name == bug })].Patch(raft)
 		must.Succeed(t, err)
 	}
 	imports := strings.NewReplacer("package textbook", "package raft", "tabraft/raft/lab/textbook", "example.edu/ds/raft",

@@ -1,0 +1,156 @@
+package mutants
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"tabraft/raft/lab/harness/toolchain"
+)
+
+// Textbook and Reference are the names of the correct Rafts in the program that Build makes.
+const (
+	Textbook  = "textbook"
+	Reference = "reference"
+)
+
+const (
+	textbookFolder = "raft/lab/textbook"
+	// rafts is the folder of the broken Rafts, as the compiler sees it. It does not exist on disk.
+	rafts = "raft/lab/tool/mutants/rafts"
+	// Packages is the beginning of the import paths of what Compile compiles.
+	Packages = "tabraft/" + rafts + "/"
+)
+
+// Sources returns the textbook's files by name, without tests. root is the folder of
+// the module tabraft.
+func Sources(root string) (map[string]string, error) {
+	names, err := filepath.Glob(filepath.Join(root, textbookFolder, "*.go"))
+	if err != nil {
+		return nil, err
+	}
+	files := map[string]string{}
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		files[filepath.Base(name)] = string(text)
+	}
+	if len(files) == 0 {
+		return nil, fmt.Errorf("there is no textbook in %s", root)
+	}
+	return files, nil
+}
+
+// functions splits a file before and after each function.
+func functions(text string) []string {
+	return strings.Split(strings.NewReplacer("\nfunc ", "\n\x00func ", "\n}\n", "\n}\x00\n").Replace(text), "\x00")
+}
+
+// Build compiles one program with package runner, all these Rafts and the two correct ones. It
+// returns the path of the program for each Raft, by name. The programs are in dir, which must
+// exist. root is the folder of the module tabraft.
+func Build(ctx context.Context, root, dir string, bugs []Bug) (map[string]string, error) {
+	textbook, err := Sources(root)
+	if err != nil {
+		return nil, err
+	}
+	source := map[string]string{"main.go": program(bugs)}
+	names := []string{Textbook, Reference}
+	for _, b := range bugs {
+		names = append(names, b.Name)
+		if b.Package != "" {
+			continue
+		}
+		files, err := b.Patch(textbook)
+		if err != nil {
+			return nil, err
+		}
+		for name, text := range files {
+			source[b.Name+"/"+name] = text
+		}
+	}
+	return Compile(ctx, root, dir, source, names)
+}
+
+// Compile compiles a program that is not in the source tree, by an overlay. source has its files by
+// path, and its packages have import paths below Packages. The program is linked to each of the names, by
+// which it can choose what to do. Compile returns the paths of these links.
+func Compile(ctx context.Context, root, dir string, source map[string]string, names []string) (map[string]string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	if root, err = filepath.Abs(root); err != nil {
+		return nil, err
+	}
+	changed, err := toolchain.ForRafts(ctx, root, dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := toolchain.WriteFiles(filepath.Join(dir, "source"), source); err != nil {
+		return nil, err
+	}
+	for name := range source {
+		changed.Replace[filepath.Join(root, rafts, name)] = filepath.Join(dir, "source", name)
+	}
+	out := toolchain.Executable(dir, "rafts")
+	build, err := changed.Command(ctx, "build", "-o", out, "./"+rafts)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := toolchain.Output(ctx, build); err != nil {
+		return nil, fmt.Errorf("the broken programs do not compile: %w", err)
+	}
+	paths := map[string]string{}
+	for _, name := range names {
+		paths[name] = toolchain.Executable(dir, "test-"+name)
+		if err := os.Link(out, paths[name]); err != nil {
+			return nil, err
+		}
+	}
+	return paths, nil
+}
+
+// program returns the source of the program.
+func program(bugs []Bug) string {
+	var imports, makes strings.Builder
+	for i, b := range bugs {
+		fmt.Fprintf(&imports, "\tb%d %q\n", i, cmp.Or(b.Package, Packages+b.Name))
+		fmt.Fprintf(&makes, "\t%q: b%d.Make,\n", b.Name, i)
+	}
+	return fmt.Sprintf(`package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"tabraft/raft/lab/internal/reference"
+	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/textbook"
+%s)
+
+var makes = map[string]any{
+	%q: reference.Make,
+	%q: textbook.Make,
+%s}
+
+func main() {
+	name := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(os.Args[0]), "test-"), ".exe")
+	if makes[name] == nil {
+		fmt.Fprintf(os.Stderr, "there is no Raft %%q\n", name)
+		os.Exit(runner.Misused)
+	}
+	runner.Main(makes[name])
+}
+`, imports.String(), Reference, Textbook, makes.String())
+}

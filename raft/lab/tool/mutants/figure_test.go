@@ -1,0 +1,46 @@
+package mutants
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/tool/builder"
+)
+
+// Every rule that a report attributes to Figure 2 is in one statement, and every statement has a
+// trial.
+func TestFigure2IsComplete(t *testing.T) {
+	in := map[rules.Rule]int{}
+	for _, s := range Figure2() {
+		if len(s.Trials) == 0 {
+			t.Errorf("nothing shows whether a Raft keeps %q", s.Text)
+		}
+		for _, r := range s.Rules {
+			in[r]++
+		}
+	}
+	for _, r := range rules.All() {
+		_, where := r.About()
+		if n := in[r]; n > 1 || n == 0 && strings.HasPrefix(where, "Figure 2") && !r.OfService() {
+			t.Errorf("%s is in %d statements", r, n)
+		}
+	}
+}
+
+// checkTrials checks that the tests which Figure2 names put a correct Raft to the test.
+func checkTrials(t *testing.T, program string) {
+	t.Helper()
+	results := map[string][]builder.Result{}
+	for _, s := range Figure2() {
+		for _, trial := range s.Trials {
+			if results[trial.Test] == nil {
+				results[trial.Test] = run(t, program, only(trial.Test), sampleSeeds)
+			}
+			if !slices.ContainsFunc(results[trial.Test], func(r builder.Result) bool { return slices.Contains(r.Trials, trial.Trial) }) {
+				t.Errorf("%s does not bring this about: %s", trial.Test, trial.Trial)
+			}
+		}
+	}
+}

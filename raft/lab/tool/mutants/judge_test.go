@@ -1,0 +1,71 @@
+package mutants
+
+import (
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+func judged(t *testing.T, program, test string, seeds int) []builder.Result {
+	t.Helper()
+	o := builder.Options{Run: only(test), Seed: 1, Count: seeds, Parallel: runtime.NumCPU(), Judge: true}
+	report, err := builder.Run(t.Context(), program, o)
+	must.Succeed(t, err)
+	return report.Results
+}
+
+// A finding never decides the course's verdict, and is called Broken only after harm.
+func TestCourseAndFindingsStayApart(t *testing.T) {
+	tier.Lab(t)
+	for _, c := range []struct {
+		bug, test string
+		course    suite.Verdict
+		says      string
+	}{
+		{"vote-not-saved", "Persist12C", suite.Passed, "Harm:     in a second run that was aimed at it"},
+		{"vote-saved-after-reply", "Persist12C", suite.Passed, "No harm was observed, so this is a suspicion."},
+		{"log-not-saved", "Persist12C", suite.Failed, "Broken:"},
+	} {
+		i := slices.IndexFunc(All(), func(b Bug) bool { return b.Name == c.bug })
+		r := judged(t, buildThese(t, All()[i:i+1])[c.bug], c.test, 1)[0]
+		text, found := r.Text(""), r.Failure
+		if c.course == suite.Passed {
+			found = r.Beyond
+		}
+		if r.Verdict != c.course || r.Failure != nil && r.Beyond != nil || found == nil || !found.Names(All()[i].Rule) ||
+			!strings.Contains(text, c.says) || strings.Contains(text, "Broken:") != (found.Harm != "") {
+			t.Errorf("%s: the course says %s:\n%s", c.bug, r.Verdict, text)
+		}
+	}
+}
+
+// When the two results are separated, each mutant is still named, as a failure or as a finding.
+func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
+	tier.Nightly(t)
+	programs, counts := buildThese(t, All()), map[string]int{}
+	for _, b := range All() {
+		as := ""
+		for seed := uint64(1); as == "" && seed <= DefaultSeeds; seed++ {
+			o := builder.Options{Run: only(b.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
+			report, err := builder.Run(t.Context(), programs[b.Name], o)
+			must.Succeed(t, err)
+			switch r := report.Results[0]; {
+			case r.Beyond != nil && (r.Beyond.Names(b.Rule) || b.Says != "" && strings.Contains(r.Text(""), b.Says)):
+				as = r.Beyond.Label()
+			case r.Failure != nil && r.Failure.Names(b.Rule), b.Says != "" && strings.Contains(r.Text(""), b.Says):
+				as = "course " + string(r.Verdict)
+			}
+		}
+		if counts[as]++; as == "" {
+			t.Errorf("%s is not named", b.Name)
+		}
+		t.Log(b.Name, as)
+	}
+	t.Log(counts)
+}

@@ -1,0 +1,245 @@
+package mutants
+
+// probes adds a pre-vote (section 9.6 of the Raft dissertation) before each election: the term
+// stays the same until a majority would vote for the server.
+func probes(ask, fields string) []Patch {
+	return []Patch{
+		{"election.go", `			rf.startElection()
+`, `			rf.probe()
+`},
+		{"election.go", "// askForVote asks one server", `// probe asks whether an election would be won, and then begins it. The caller holds rf.mu.
+func (rf *Raft) probe() {
+	rf.resetElectionTimer()
+	term, would := rf.currentTerm, 1
+	for peer := range rf.peers {
+		if peer == rf.me {
+			continue
+		}
+		args := &RequestVoteArgs{
+			CandidateId:  rf.me,
+			LastLogIndex: rf.lastIndex(),
+			LastLogTerm:  rf.termAt(rf.lastIndex()),
+			` + fields + `
+		}
+		go func() {
+			reply := &RequestVoteReply{}
+			ok := rf.peers[peer].Call("Raft.` + ask + `", args, reply)
+			rf.mu.Lock()
+			defer rf.mu.Unlock()
+			if !ok || !reply.VoteGranted || rf.currentTerm != term || rf.role == Leader || rf.killed() {
+				return
+			}
+			if would++; would == len(rf.peers)/2+1 {
+				rf.startElection()
+			}
+		}()
+	}
+}
+
+// wouldVote answers a probe. The caller holds rf.mu.
+func (rf *Raft) wouldVote(args *RequestVoteArgs, term int, reply *RequestVoteReply) {
+	reply.Term = rf.currentTerm
+	reply.VoteGranted = term > rf.currentTerm && rf.upToDate(args.LastLogTerm, args.LastLogIndex)
+}
+
+// askForVote asks one server`},
+	}
+}
+
+const votesFirst = `	// Save each change before the reply is sent. Figure 2 says so above the
+`
+
+// otherRPCs are Rafts with more RPCs than the paper, or with more data in them.
+var otherRPCs = []Bug{
+	{Name: "pre-vote", Belief: "A server asks first whether it would be elected.",
+		Patches: append(probes("PreVote", "Term: rf.currentTerm + 1,"),
+			Patch{"election.go", "// upToDate reports",
+				`// PreVote is called by servers that want to be candidates.
+func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	rf.wouldVote(args, args.Term, reply)
+}
+
+// upToDate reports`})},
+	{Name: "pre-vote-under-another-name", Belief: "The first round is called a canvass.",
+		Patches: append(probes("Canvass", "Term: rf.currentTerm + 1,"),
+			Patch{"election.go", "// upToDate reports",
+				`func (rf *Raft) Canvass(args *RequestVoteArgs, reply *RequestVoteReply) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	rf.wouldVote(args, args.Term, reply)
+}
+
+// upToDate reports`})},
+	{Name: "pre-vote-by-a-flag", Belief: "RequestVote has a field for the first round.",
+		Patches: append(probes("RequestVote", "Term: rf.currentTerm + 1, Trial: true,"),
+			Patch{"election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
+	Trial bool`},
+			Patch{"election.go", votesFirst, `	if args.Trial {
+		rf.wouldVote(args, args.Term, reply)
+		return
+	}
+` + votesFirst})},
+	{Name: "pre-vote-from-the-second-term-on", Belief: "In the beginning nobody can be disturbed.",
+		Patches: append(probes("RequestVote", "Term: rf.currentTerm + 1, Trial: true,"),
+			Patch{"election.go", "			rf.probe()\n", `			if rf.currentTerm == 0 {
+				rf.startElection()
+			} else {
+				rf.probe()
+			}
+`},
+			Patch{"election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
+	Trial bool`},
+			Patch{"election.go", votesFirst, `	if args.Trial {
+		rf.wouldVote(args, args.Term, reply)
+		return
+	}
+` + votesFirst})},
+	{Name: "pre-vote-in-the-old-term", Belief: "The first round is held in the term that is.",
+		Patches: append(probes("RequestVote", "Term: rf.currentTerm, Round: 1,"),
+			Patch{"election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
+	Round int`},
+			Patch{"election.go", votesFirst, `	if args.Round == 1 {
+		rf.wouldVote(args, args.Term+1, reply)
+		return
+	}
+` + votesFirst})},
+	{Name: "heartbeats-of-their-own",
+		Belief: "Heartbeat has the leader's term and what is committed. A follower knows how far its log was compared in that term.",
+		Patches: []Patch{
+			emptyHeartbeats[0],
+			{"leader.go", "// sendEntries carries out",
+				`type HeartbeatArgs struct{ Term, Id, CommitIndex int }
+type HeartbeatReply struct{ Term int }
+
+func (rf *Raft) heartbeat(peer int) {
+	if rf.nextIndex[peer] <= rf.lastIndex() || rf.matchIndex[peer] == 0 {
+		rf.replicate(peer)
+		return
+	}
+	args := &HeartbeatArgs{rf.currentTerm, rf.me, rf.commitIndex}
+	go func() {
+		reply := &HeartbeatReply{}
+		ok := rf.peers[peer].Call("Raft.Heartbeat", args, reply)
+		rf.mu.Lock()
+		defer rf.mu.Unlock()
+		rf.stillLeads(peer, args.Term, ok, reply.Term)
+	}()
+}
+
+func (rf *Raft) Heartbeat(args *HeartbeatArgs, reply *HeartbeatReply) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	if rf.acceptLeader(args.Term) && rf.comparedIn == args.Term {
+		if commit := min(args.CommitIndex, rf.compared); commit > rf.commitIndex {
+			rf.commitIndex = commit
+			rf.applyCond.Broadcast()
+		}
+	}
+	reply.Term = rf.currentTerm
+}
+
+// sendEntries carries out`},
+			compares,
+			comparing,
+		}},
+	{Name: "commits-what-was-compared",
+		Belief: "The last new entry is the last that a request of this term has ever vouched for.",
+		Patches: append(matchedHeartbeats[:2:2], compares, comparing,
+			Patch{"follower.go", "min(args.LeaderCommit, prev+len(entries))",
+				"min(args.LeaderCommit, rf.compared)"})},
+	{Name: "heartbeats-of-what-matches", Belief: "A heartbeat names the last entry that is known to match.",
+		Patches: matchedHeartbeats},
+	{Name: "commits-are-announced", Belief: "Followers need not wait for the next heartbeat: Commit tells them.",
+		Patches: []Patch{
+			{"leader.go", "rf.commitIndex = n", `rf.commitIndex = n
+		for peer := range rf.peers {
+			if peer != rf.me && rf.matchIndex[peer] >= n {
+				go rf.peers[peer].Call("Raft.Commit", &CommitArgs{rf.currentTerm, n}, &struct{}{})
+			}
+		}`},
+			{"leader.go", "// advanceCommit is the last", `type CommitArgs struct{ Term, Upto int }
+
+func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
+	rf.mu.Lock()
+	defer rf.mu.Unlock()
+	if args.Term == rf.currentTerm && args.Upto <= rf.lastIndex() && args.Upto > rf.commitIndex {
+		rf.commitIndex = args.Upto
+		rf.applyCond.Broadcast()
+	}
+}
+
+// advanceCommit is the last`},
+		}},
+	{Name: "followers-tell-where-they-are",
+		Belief: "A reply has the follower's next index, and the leader goes by that. What is committed there is, too.",
+		Patches: []Patch{
+			{"follower.go", "XIndex  int", `XIndex  int
+	NextIndex, CommitIndex int`},
+			{"follower.go", "reply.Success = true", `reply.Success = true
+	reply.NextIndex, reply.CommitIndex = prev+len(entries)+1, rf.commitIndex`},
+			{"leader.go", "rf.matched(peer, args.PrevLogIndex+len(args.Entries))",
+				`rf.matched(peer, reply.NextIndex-1)
+		if reply.CommitIndex > rf.commitIndex {
+			rf.commitIndex = reply.CommitIndex
+			rf.applyCond.Broadcast()
+		}`},
+		}},
+	{Name: "yes-with-another-place",
+		Belief: "Success says that the leader is the leader; NextIndex says where to go on, also if the logs differ.",
+		Patches: []Patch{
+			{"follower.go", "	XIndex  int\n", `	XIndex  int
+	Fits    bool
+`},
+			{"follower.go", "	// Entries that our snapshot includes are committed, hence the same in every\n",
+				`	reply.Success = true
+	// Entries that our snapshot includes are committed, hence the same in every
+`},
+			{"follower.go", `	}
+	reply.Success = true
+`, `	}
+	reply.Fits = true
+`},
+			{"leader.go", "if reply.Success {", "if reply.Fits {"},
+		}},
+	{Name: "sends-each-command-until-it-arrives",
+		Belief: "Each command has a goroutine for each follower. A call that fails has taken its time.",
+		Patches: []Patch{
+			{"raft.go", `if peer != rf.me && !rf.awaiting[peer] {
+			rf.replicate(peer)`, `if peer != rf.me {
+			go rf.deliver(peer, rf.lastIndex(), rf.currentTerm)`},
+			{"leader.go", "// matched records", `func (rf *Raft) deliver(peer, index, term int) {
+	for {
+		rf.mu.Lock()
+		next := rf.nextIndex[peer]
+		if rf.role != Leader || rf.currentTerm != term || rf.killed() || rf.matchIndex[peer] >= index || next <= rf.snapshotIndex {
+			rf.mu.Unlock()
+			return
+		}
+		args := &AppendEntriesArgs{rf.currentTerm, rf.me, next - 1, rf.termAt(next - 1), rf.entriesFrom(next), rf.commitIndex}
+		rf.mu.Unlock()
+		rf.sendEntries(peer, args)
+	}
+}
+
+// matched records`},
+		}},
+	{Name: "asks-itself", Belief: "All servers are asked, this one, too.",
+		Patches: []Patch{{"election.go", `votes := 1
+	rf.becomeLeaderWith(votes)
+	for peer := range rf.peers {
+		if peer != rf.me {`, `votes := 0
+	for peer := range rf.peers {
+		{`}}},
+}
+
+// compares and comparing make a follower remember up to which index its log was compared with the
+// leader's in a term.
+var compares = Patch{"raft.go", "lastApplied int", `lastApplied int
+	compared, comparedIn int`}
+var comparing = Patch{"follower.go", "rf.merge(prev+1, entries)", `rf.merge(prev+1, entries)
+	if rf.comparedIn != args.Term {
+		rf.compared, rf.comparedIn = 0, args.Term
+	}
+	rf.compared = max(rf.compared, prev+len(entries))`}

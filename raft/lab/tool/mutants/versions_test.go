@@ -1,0 +1,47 @@
+package mutants
+
+import (
+	"go/version"
+	"regexp"
+	"runtime"
+	"slices"
+	"testing"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/util/tier"
+)
+
+// reports are what the lab says of five bugs, with every version of Go. Most of it comes from Go's traces.
+var reports = map[string]*regexp.Regexp{
+	"votes-for-everybody": regexp.MustCompile(`server \d votes for server \d in term \d+, although it voted for server \d`),
+	"applies-under-lock":  regexp.MustCompile(`server \d waits to send on a channel, applyCh as it seems in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
+	"lock-taken-twice":    regexp.MustCompile(`goroutines \(\d+\) of server \d wait for a lock that is never released, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
+	"log-begins-at-zero":  regexp.MustCompile(`server \d: panic: runtime error: index out of range \[-1\], at log-begins-at-zero\.`),
+	"busy-loop":           regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
+}
+
+// Each Go that the lab knows gives the same results and reports. Those that are not here are fetched.
+func TestOtherVersionsOfGo(t *testing.T) {
+	tier.Lab(t)
+	for _, release := range toolchain.Known {
+		if version.Lang(release) == version.Lang(runtime.Version()) {
+			continue
+		}
+		t.Run(release, func(t *testing.T) {
+			t.Setenv("GOTOOLCHAIN", release)
+			if _, err := toolchain.Output(t.Context(), toolchain.Command(t.Context(), ".", "version")); err != nil {
+				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
+			}
+			bugs := slices.DeleteFunc(All(), func(b Bug) bool { return reports[b.Name] == nil })
+			programs := buildThese(t, bugs)
+			pass(t, Textbook, run(t, programs[Textbook], allTests(), 1))
+			for _, b := range bugs {
+				r := run(t, programs[b.Name], only(b.Test), 1)[0]
+				if text := r.Text(""); r.Verdict != suite.Failed || !reports[b.Name].MatchString(text) {
+					t.Errorf("%s: the report is not like %s:\n%s", b.Name, reports[b.Name], text)
+				}
+			}
+		})
+	}
+}
