@@ -1,6 +1,6 @@
 // Package www holds the site and serves it.
 //
-// `make` lets www/pack build the pages of www/src and the manual of www/docs into
+// `make` lets www/cmd/pack build the pages of www/src and the manual of www/docs into
 // dist, which is embedded here. dist itself is not in git. Before the first build it is
 // empty, and the site answers with instructions.
 //

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"sync"
 
-	"tabraft/www/site"
+	"tabraft/www/internal/site"
 )
 
 // The directory always exists, since dist/.gitkeep is in git.

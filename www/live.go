@@ -8,14 +8,14 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/www/site"
+	"tabraft/www/internal/site"
 )
 
 const dist = "www/dist"
 
 var (
 	mu     sync.Mutex // guards all below
-	packed time.Time  // when www/pack wrote what site has
+	packed time.Time  // when www/cmd/pack wrote what site has
 	latest *site.Site
 )
 

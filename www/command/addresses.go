@@ -10,7 +10,7 @@ import (
 	"os"
 	"slices"
 
-	"tabraft/www/site"
+	"tabraft/www/internal/site"
 )
 
 // addresses.go: where browsers find this server.

@@ -24,7 +24,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/www"
-	"tabraft/www/site"
+	"tabraft/www/internal/site"
 )
 
 const labServeAbout = `Serve the page of the lab with your own files: it compiles them each time you save one, tests your

@@ -63,7 +63,7 @@ func lintGo(sh *shell) error {
 	}
 	return errors.Join(err,
 		both(sh, "./..."),
-		sh.check("go", "vet", "-tags", "live", "./www", "./www/pack"),
+		sh.check("go", "vet", "-tags", "live", "./www", "./www/cmd/pack"),
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
 		both(sh.in(browserModule), "./..."),
 		both(sh.in(deployModule), "./..."),

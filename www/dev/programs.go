@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// The files that pages load, besides those that www/pack bundles. A new one also needs its place in pageFiles.
+// The files that pages load, besides those that www/cmd/pack bundles. A new one also needs its place in pageFiles.
 var (
 	tabProgram   = wasmProgram("tab", "./wasm", "raft/lab", "raft/stage", "raft/testdata")
 	stageProgram = wasmProgram("stage", "./wasm/stage", "raft/lab")

@@ -17,8 +17,8 @@ import (
 func run(sh *shell) error {
 	first := !exists(quickSite.stamp())
 	programs := []string{"./signaling/cmd/tabraft"}
-	if first { // a small build of www/pack, without brotli and the manual, compiles sooner
-		programs = append(programs, "./www/pack")
+	if first { // a small build of www/cmd/pack, without brotli and the manual, compiles sooner
+		programs = append(programs, "./www/cmd/pack")
 	}
 	if err := sh.buildLive("build/run/", programs...); err != nil {
 		return err
@@ -70,7 +70,7 @@ func (sh *shell) packWithout(later []*artifact) error {
 	if err := writeFile(quickSite.stamp(), "incomplete\n"); err != nil {
 		return err
 	}
-	return sh.run("go", append([]string{"run", "./www/pack"}, sh.packArguments(later, "-fast")...)...)
+	return sh.run("go", append([]string{"run", "./www/cmd/pack"}, sh.packArguments(later, "-fast")...)...)
 }
 
 // buildRest builds the artifacts in later with a low priority, packs the site after each, and says what is ready.

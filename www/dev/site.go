@@ -12,7 +12,7 @@ import (
 
 const seededScript = "raft/lab/harness/seeded/seeded.js"
 
-var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/pack", "www/site"}
+var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/cmd/pack", "www/internal/site"}
 
 // The site in www/dist, which the program embeds. Both have one stamp, because they write the same files.
 var (
@@ -36,7 +36,7 @@ func (sh *shell) anySite() *artifact {
 	return quickSite
 }
 
-// packArguments returns the arguments of www/pack. The pages that need the artifacts in later say that they are still
+// packArguments returns the arguments of www/cmd/pack. The pages that need the artifacts in later say that they are still
 // being built.
 func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
 	return slices.Concat(flags, []string{"-later", strings.Join(outputsOf(later), " ")},
@@ -44,7 +44,7 @@ func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
 }
 
 func (sh *shell) pack(flags ...string) error {
-	return sh.run("go", append([]string{"run", "./www/pack"}, sh.packArguments(nil, flags...)...)...)
+	return sh.run("go", append([]string{"run", "./www/cmd/pack"}, sh.packArguments(nil, flags...)...)...)
 }
 
 // packPlain writes the site as plain files. PACK=-fast compresses quickly.
@@ -120,7 +120,7 @@ var npmFiles = &artifact{
 	name: "npm", doing: "packing the module for npm", needs: []*artifact{tabProgram}, inputs: siteSources,
 	outputs: []string{"build/npm"},
 	step: func(sh *shell) error {
-		return sh.run("go", "run", "./www/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec())
+		return sh.run("go", "run", "./www/cmd/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec())
 	},
 }
 
@@ -152,7 +152,7 @@ var npmPackage = &artifact{
 }
 
 func release(sh *shell) error {
-	args := []string{"run", "./www/release", "-tag", os.Getenv("TAG"), "-module", os.Getenv("MODULE")}
+	args := []string{"run", "./www/cmd/release", "-tag", os.Getenv("TAG"), "-module", os.Getenv("MODULE")}
 	if err := sh.run("go", append(args, "-check")...); err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import { loadProgram, scriptOf } from "./program";
 import { failure } from "./store";
 import { start } from "./tabraft";
 
-// www/pack fills these in: the address of the program relative to this module, the script of its
+// www/cmd/pack fills these in: the address of the program relative to this module, the script of its
 // Worker, and the address of signaling relative to this module, if there is one.
 declare const PROGRAM: string, WORKER: string, SIGNAL: string;
 

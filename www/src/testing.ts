@@ -9,7 +9,7 @@ import { runGo, type GoRuntime } from "./go";
 import { failure } from "./store";
 import type { Room, RoomOptions } from "./testing-api";
 
-/** www/pack fills this in: the text of wasm_exec.js. */
+/** www/cmd/pack fills this in: the text of wasm_exec.js. */
 declare const RUNTIME: string;
 
 /** After this many milliseconds a wait is taken for a hang. */

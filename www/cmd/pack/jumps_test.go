@@ -205,7 +205,7 @@ func TestCoreInParts(t *testing.T) {
 		tier.Missing(t, "Node")
 	}
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "raft.wasm")
-	build := toolchain.Command(ctx, "../../raft", "test", "-c", "-vet=off", "-trimpath",
+	build := toolchain.Command(ctx, "../../../raft", "test", "-c", "-vet=off", "-trimpath",
 		"-gcflags=all=-dwarf=false", "-o", program)
 	build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
 	if _, err := toolchain.Output(ctx, build); err != nil {
@@ -222,7 +222,7 @@ func TestCoreInParts(t *testing.T) {
 		filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"),
 		program, "-test.run=^TestTranscripts$", "-test.v")
 	// a large environment is too much for the loader
-	tests.Dir, tests.Env = "../../raft", []string{"PATH=" + os.Getenv("PATH")}
+	tests.Dir, tests.Env = "../../../raft", []string{"PATH=" + os.Getenv("PATH")}
 	if said, err := tests.CombinedOutput(); err != nil || !bytes.Contains(said, []byte("--- PASS: TestTranscripts")) {
 		t.Errorf("%v\n%s", err, said)
 	}

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// builtTree returns a site as www/pack writes it for the program. A file that compresses well
+// builtTree returns a site as www/cmd/pack writes it for the program. A file that compresses well
 // exists only in its compressed forms.
 func builtTree() fstest.MapFS {
 	return fstest.MapFS{

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"tabraft/signaling/client"
-	"tabraft/www/site"
+	"tabraft/www/internal/site"
 )
 
 // page is a page of the site. It can be rendered before the names of the assets are known.

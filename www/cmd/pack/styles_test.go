@@ -12,7 +12,7 @@ import (
 func TestStylesUseVariablesThatExist(t *testing.T) {
 	uses, sets := regexp.MustCompile(`var\((--[\w-]+)\)`), regexp.MustCompile(`(--[\w-]+)["'\x60]?\s*[:,]`)
 	used, set := map[string]string{}, map[string]bool{}
-	sources := os.DirFS("../src")
+	sources := os.DirFS("../../src")
 	err := fs.WalkDir(sources, ".", func(name string, d fs.DirEntry, err error) error {
 		if ext := path.Ext(name); err != nil || ext != ".css" && ext != ".ts" {
 			return err

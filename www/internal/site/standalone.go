@@ -8,7 +8,7 @@ import (
 	"regexp"
 )
 
-// What a page refers to, as www/pack writes it.
+// What a page refers to, as www/cmd/pack writes it.
 var (
 	policyTag = regexp.MustCompile(`<meta http-equiv="Content-Security-Policy"[^>]*>\n?`)
 	iconTag   = regexp.MustCompile(`<link rel="icon"[^>]*>`)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/www/site"
+	"tabraft/www/internal/site"
 )
 
 // keepOnly removes the files that an earlier run wrote into the folder, except for those that this run

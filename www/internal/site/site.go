@@ -1,4 +1,4 @@
-// Package site serves a folder that www/pack wrote.
+// Package site serves a folder that www/cmd/pack wrote.
 //
 // A page is a folder with an index.html. Everything else is under assets/ and has a hash of its
 // content in its name, so browsers may keep it for ever. Pages contain the names of assets. So
@@ -18,7 +18,7 @@ import (
 	"strings"
 )
 
-// Written is the name of the list of all files that www/pack wrote into the folder. It is written last.
+// Written is the name of the list of all files that www/cmd/pack wrote into the folder. It is written last.
 const Written = ".tabraft-files"
 
 const (

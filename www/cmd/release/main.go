@@ -1,6 +1,6 @@
 // Command release makes what people download, from the current commit and the built files beside it.
 //
-//	go run ./www/release -tag v1.0.0 -module HOST/PATH/tabraft [-site DIR] [-out DIR] [-platforms OS/ARCH,…]
+//	go run ./www/cmd/release -tag v1.0.0 -module HOST/PATH/tabraft [-site DIR] [-out DIR] [-platforms OS/ARCH,…]
 //
 // In the Git repository it writes the tag. Its commit follows the current one, and no branch has it.
 // In it the module has the path of its repository, and the built pages and the npm package are there.
