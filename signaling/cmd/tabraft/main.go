@@ -1,4 +1,4 @@
-// Command tabraft is the one program beside the page: see package command.
+// Command tabraft is the one program beside the page: see package cli.
 package main
 
 import (
@@ -7,11 +7,11 @@ import (
 	"os/signal"
 	"syscall"
 
-	"tabraft/www/command"
+	"tabraft/www/cli"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
-	os.Exit(command.Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+	os.Exit(cli.Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }

@@ -19,7 +19,7 @@ import (
 
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
-	"tabraft/www/command"
+	"tabraft/www/cli"
 )
 
 // offeredPackages are the Go packages that others may import: see www/docs/promises.md.
@@ -226,7 +226,7 @@ func pages(t *testing.T) (lines []string) {
 func flagsOf(t *testing.T) (lines []string) {
 	for _, line := range []string{"serve", "peer", "sim", "lab new", "lab run", "lab serve", "lab grade"} {
 		var help bytes.Buffer
-		status := command.Run(t.Context(), append(strings.Fields(line), "-h"), &help, &help)
+		status := cli.Run(t.Context(), append(strings.Fields(line), "-h"), &help, &help)
 		found := regexp.MustCompile(`(?m)^  -(\S+)`).FindAllStringSubmatch(help.String(), -1)
 		if status != 0 || len(found) == 0 {
 			t.Fatalf("tabraft %s -h: status %d\n%s", line, status, &help)

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+
+	"tabraft/www/internal/site"
+)
+
+// addresses.go: where browsers find this server.
+
+// addresses returns the site's address for a browser on this machine, and its addresses for other
+// machines.
+func (o *serveOptions) addresses(actual net.Addr, local []net.IP) (here string, others []string) {
+	host, _, _ := net.SplitHostPort(o.addr)
+	_, port, _ := net.SplitHostPort(actual.String())
+	ip := net.ParseIP(host)
+	everywhere := host == "" || ip != nil && ip.IsUnspecified()
+	if everywhere || ip != nil && ip.IsLoopback() {
+		host = "localhost"
+	}
+	scheme := "http"
+	if o.cert != "" {
+		scheme = "https"
+	}
+	url := func(host string) string { return scheme + "://" + net.JoinHostPort(host, port) + "/" }
+	if everywhere {
+		for _, ip := range local {
+			others = append(others, url(ip.String()))
+		}
+	}
+	return url(host), others
+}
+
+// announce prints where to open the page. The first line is for scripts too, and keeps its form:
+//
+//	tabraft: open http://localhost:8080/ in three tabs
+func announce(w io.Writer, o serveOptions, actual net.Addr, local []net.IP) {
+	here, others := o.addresses(actual, local)
+	fmt.Fprintf(w, "tabraft: open %s%s %s\n", here, o.page, o.todo)
+	if o.page == "" {
+		fmt.Fprintf(w, "tabraft: new to Raft? begin at %slearn/\ntabraft: with a class? open %[1]sclass/\n", here)
+	}
+	switch {
+	case inContainer(os.DirFS("/")):
+		fmt.Fprintln(w, "tabraft: phones and other computers reach this container by your computer's address and the published port; open the page there, too, to invite them")
+	case len(others) > 0:
+		fmt.Fprintln(w, "tabraft: for phones and other computers on this Wi-Fi press Invite on the page; it is also here:")
+	}
+	for _, address := range others {
+		fmt.Fprintf(w, "tabraft:   %s%s\n", address, o.page)
+	}
+}
+
+// tellAddresses serves the site's addresses for other machines, as JSON. A page opened as localhost
+// needs them for invite links. Other requests must not learn the addresses of this machine.
+func tellAddresses(others func() []string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !site.Local(r.Host) {
+			http.NotFound(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-store")
+		_ = json.NewEncoder(w).Encode(append([]string{}, others()...))
+	}
+}
+
+// localAddrs returns the addresses at which other machines can reach this one: IPv4, or IPv6 if
+// there is no IPv4. A container with a network of its own does not know them.
+func localAddrs() (v4 []net.IP) {
+	if inContainer(os.DirFS("/")) {
+		return nil
+	}
+	addrs, err := net.InterfaceAddrs()
+	if err != nil {
+		return nil // the server works without them
+	}
+	var v6 []net.IP
+	for _, a := range addrs {
+		network, ok := a.(*net.IPNet)
+		switch {
+		case !ok || !network.IP.IsGlobalUnicast():
+		case network.IP.To4() != nil:
+			v4 = append(v4, network.IP)
+		default:
+			v6 = append(v6, network.IP)
+		}
+	}
+	if len(v4) == 0 {
+		return v6
+	}
+	return v4
+}
+
+// inContainer reports whether this process is in a container with a network of its own. Others reach
+// it only through a port of the computer, which may have another number. A container that shares the
+// computer's network sees its devices. root is the file system.
+func inContainer(root fs.FS) bool {
+	marks := []string{".dockerenv", "run/.containerenv", "var/run/secrets/kubernetes.io"} // Docker, Podman, Kubernetes
+	if !slices.ContainsFunc(marks, func(name string) bool { _, err := fs.Stat(root, name); return err == nil }) {
+		return false
+	}
+	devices, err := fs.Glob(root, "sys/class/net/*/device")
+	return err == nil && len(devices) == 0
+}

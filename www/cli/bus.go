@@ -1,0 +1,99 @@
+//go:build !live || bus
+
+package cli
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"tabraft/signaling"
+)
+
+// natsSubject begins the subjects of all messages between machines. The number is the version of
+// their protocol.
+const natsSubject = "tabraft.1."
+
+// natsBus connects the signaling servers of several machines over NATS.
+type natsBus struct {
+	conn     *nats.Conn
+	messages chan *nats.Msg // of both subscriptions, in the order of arrival
+	ctx      context.Context
+	close    context.CancelFunc
+}
+
+// busOptions returns the options of the connection to NATS. The client uses the first server of the
+// list that answers: the one on its own machine, if people follow the manual. If that server is
+// silent, the client leaves it when the third ping is due, after 1.5 s at most. That is before the
+// other machines consider this one dead (signaling.MachineTimeout). Messages of the time between are
+// lost, since they would come too late.
+func busOptions(log *slog.Logger) []nats.Option {
+	return []nats.Option{
+		nats.Name("tabraft"), nats.NoEcho(), nats.Timeout(2 * time.Second), nats.DontRandomize(),
+		nats.MaxReconnects(-1), nats.ReconnectWait(100 * time.Millisecond), nats.ReconnectJitter(100*time.Millisecond, 100*time.Millisecond), nats.ReconnectBufSize(-1),
+		nats.PingInterval(500 * time.Millisecond), nats.MaxPingsOutstanding(2),
+		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
+			if err != nil {
+				log.Warn("the bus is gone: people of other machines cannot be introduced until it is back", "error", err)
+			}
+		}),
+		nats.ReconnectHandler(func(c *nats.Conn) { log.Info("the bus is back", "server", c.ConnectedUrlRedacted()) }),
+		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
+			log.Warn("the bus reports an error", "error", err)
+		}),
+	}
+}
+
+// connectBus connects to the servers at urls, separated by commas.
+func connectBus(urls string, log *slog.Logger) (signaling.Bus, error) {
+	options := busOptions(log)
+	conn, err := nats.Connect(urls, options...)
+	if err != nil {
+		log.Warn("-bus: no NATS server can be reached: people of other machines cannot be introduced until one is there", "error", err)
+		conn, err = nats.Connect(urls, append(options, nats.RetryOnFailedConnect(true))...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("-bus: %w", err)
+	}
+	b := &natsBus{conn: conn, messages: make(chan *nats.Msg, 1<<14)}
+	b.ctx, b.close = context.WithCancel(context.Background())
+	return b, nil
+}
+
+// Listen implements signaling.Bus.
+func (b *natsBus) Listen(name string, hear func([]byte)) error {
+	for _, subject := range []string{"all", "to." + name} {
+		if _, err := b.conn.ChanSubscribe(natsSubject+subject, b.messages); err != nil {
+			return err
+		}
+	}
+	go func() {
+		for {
+			select {
+			case m := <-b.messages:
+				hear(m.Data)
+			case <-b.ctx.Done():
+				return
+			}
+		}
+	}()
+	return nil
+}
+
+// Send implements signaling.Bus.
+func (b *natsBus) Send(to string, message []byte) error {
+	if to == "" {
+		return b.conn.Publish(natsSubject+"all", message)
+	}
+	return b.conn.Publish(natsSubject+"to."+to, message)
+}
+
+// Close implements signaling.Bus.
+func (b *natsBus) Close() {
+	_ = b.conn.FlushTimeout(time.Second) // the other machines notice a loss
+	b.conn.Close()
+	b.close()
+}

@@ -1,0 +1,177 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft/util/must"
+	"tabraft/signaling/relay"
+)
+
+// openDoor runs a door with most places until the test ends. Its web server answers "here".
+func openDoor(t *testing.T, most int) (d *door, log *bytes.Buffer) {
+	t.Helper()
+	return openDoorAt(t, "127.0.0.1:0", most)
+}
+
+func openDoorAt(t *testing.T, address string, most int) (d *door, log *bytes.Buffer) {
+	t.Helper()
+	listener, err := listen(address)
+	must.Succeed(t, err)
+	log = &bytes.Buffer{} // written under the door's lock
+	d = newDoor(listener, most, slog.New(slog.NewTextHandler(log, nil)), relay.New("", nil))
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "here") })}
+	go server.Serve(d)
+	t.Cleanup(func() { server.Close(); d.shut() })
+	return d, log
+}
+
+// dialFrom connects to the door from a loopback address.
+func (d *door) dialFrom(address string) (net.Conn, error) {
+	from, to := net.ParseIP(address), *d.Addr().(*net.TCPAddr)
+	if to.IP = net.IPv6loopback; from.To4() != nil {
+		to.IP = net.IPv4(127, 0, 0, 1)
+	}
+	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: patience}).Dial("tcp", to.String())
+}
+
+// knock opens a socket, and sends a text. When it returns, the door has passed the socket on to who has answered.
+func (d *door) knock(t *testing.T, text string) (answered []byte) {
+	t.Helper()
+	c, err := net.Dial("tcp", d.Addr().String())
+	must.Succeed(t, err)
+	t.Cleanup(func() { c.Close() })
+	io.WriteString(c, text)
+	c.SetReadDeadline(time.Now().Add(patience))
+	answered = make([]byte, 20)
+	_, err = io.ReadFull(c, answered)
+	must.Succeed(t, err)
+	return answered
+}
+
+// people returns the addresses that the open sockets count for.
+func (d *door) people() (all []string) {
+	for _, g := range d.places.All() {
+		all = append(all, g.From().Unmap().String())
+	}
+	return all
+}
+
+// One computer opens far more sockets than there are places. Others can still connect, and the log
+// mentions it.
+func TestIdleSocketsDoNotBlockOthers(t *testing.T) {
+	// macOS has only one loopback address for IPv4, and many containers have none for IPv6.
+	for _, c := range []struct{ listen, quiet, flooding, newcomer string }{
+		{"127.0.0.1:0", "127.0.0.2", "127.0.0.3", "127.0.0.4"},
+		{":0", "::1", "127.0.0.1", "::1"},
+	} {
+		t.Run(c.quiet, func(t *testing.T) {
+			probe, err := net.Listen("tcp", net.JoinHostPort(c.quiet, "0"))
+			if err != nil {
+				t.Skip("this computer does not have the address")
+			}
+			probe.Close()
+			checkIdleSockets(t, c.listen, c.quiet, c.flooding, c.newcomer)
+		})
+	}
+}
+
+func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
+	const most = 50
+	d, log := openDoorAt(t, listen, most)
+	ask := func(address string) {
+		t.Helper()
+		dial := func(context.Context, string, string) (net.Conn, error) { return d.dialFrom(address) }
+		client := http.Client{Timeout: patience, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+		answer, err := client.Get("http://localhost/")
+		if err != nil {
+			t.Fatalf("%s gets no page: %v", address, err)
+		}
+		defer answer.Body.Close()
+		if body, _ := io.ReadAll(answer.Body); string(body) != "here" {
+			t.Errorf("%s gets %q", address, body)
+		}
+	}
+	single, err := d.dialFrom(quiet)
+	must.Succeed(t, err)
+	defer single.Close()
+	for range 4 * most {
+		idle, err := d.dialFrom(flooding)
+		must.Succeed(t, err)
+		defer idle.Close()
+	}
+	for _, address := range []string{quiet, flooding, newcomer} {
+		ask(address)
+	}
+	if people := d.people(); len(people) > most || !slices.Contains(people, quiet) {
+		t.Errorf("%d sockets are open; an address with few sockets lost one: %v", len(people), people)
+	}
+	if !strings.Contains(log.String(), flooding) {
+		t.Errorf("the log says %q", log)
+	}
+}
+
+// Over the port of the pages, a client can ask for its address. The web server does not see its socket.
+func TestSTUNSharesThePort(t *testing.T) {
+	d, _ := openDoor(t, 10)
+	got := d.knock(t, "\x00\x01\x00\x00\x21\x12\xa4\x42and so on...")
+	if string(got[:2]) != "\x01\x01" || string(got[8:]) != "and so on..." {
+		t.Errorf("the client read %q", got)
+	}
+}
+
+// The client's address is the one that the last trusted proxy reports. Addresses from other senders
+// are ignored.
+func TestTrustedProxies(t *testing.T) {
+	var o serveOptions
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	o.define(flags)
+	must.Succeed(t, flags.Parse([]string{"-trusted-proxy", "127.0.0.1, 10.0.0.0/8", "-trusted-proxy", "fd00::7"}))
+	for _, c := range []struct{ remote, forwarded, want string }{
+		{"127.0.0.1:5", "203.0.113.7", "203.0.113.7"},
+		{"[fd00::7]:5", "2001:db8::1", "2001:db8::1"},
+		{"127.0.0.1:5", "1.2.3.4, 203.0.113.7, 10.1.1.1", "203.0.113.7"},
+		{"127.0.0.1:5", "10.1.1.1", "10.1.1.1"},
+		{"127.0.0.1:5", "1.2.3.4, 203.0.113.7:51234, [fd00::7]:5", "203.0.113.7"},
+		{"127.0.0.1:5", "nobody", ""},
+		{"127.0.0.1:5", "", ""},
+		{"203.0.113.9:5", "1.2.3.4", ""},
+	} {
+		r := httptest.NewRequest("GET", "/signal", nil)
+		r.RemoteAddr = c.remote
+		r.Header.Set("X-Forwarded-For", c.forwarded)
+		if a, ok := o.proxies.origin(r); ok != (c.want != "") || ok && a.String() != c.want {
+			t.Errorf("%s for %q is %v, want %s", c.remote, c.forwarded, a, c.want)
+		}
+	}
+}
+
+// Behind a proxy, a WebSocket counts for the client that opened it.
+func TestForwardedSocketCountsForItsClient(t *testing.T) {
+	d, _ := openDoor(t, 10)
+	d.knock(t, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	g := d.places.All()[0]
+	trusted := networks{netip.MustParsePrefix("127.0.0.0/8")}
+	r := httptest.NewRequest("GET", "/signal", nil).WithContext(withGuest(context.Background(), g))
+	r.RemoteAddr = "127.0.0.1:5"
+	r.Header.Set("X-Forwarded-For", "2001:db8:1:2:3::4")
+	behindProxies(trusted, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.RemoteAddr != "[2001:db8:1:2:3::4]:0" {
+			t.Errorf("the log will say %s", r.RemoteAddr)
+		}
+	})).ServeHTTP(httptest.NewRecorder(), r)
+	if people := d.people(); !slices.Equal(people, []string{"2001:db8:1:2:3::4"}) {
+		t.Errorf("the socket counts for %v", people)
+	}
+}

@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// newFlags returns a flag set. parseFlags prints its errors and its help.
+func newFlags(name, about string) *flag.FlagSet {
+	flags := flag.NewFlagSet(name, flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	flags.Usage = func() {
+		example := ""
+		fmt.Fprintf(flags.Output(), "%s\n\nUsage: tabraft %s [FLAGS]\n\n", about, name)
+		flags.PrintDefaults()
+		flags.VisitAll(func(f *flag.Flag) {
+			if example == "" {
+				example = f.Name
+			}
+		})
+		if example != "" {
+			fmt.Fprintf(flags.Output(), "\nEach flag can also be set in the environment, such as %s for -%s.\n", variable(example), example)
+		}
+	}
+	return flags
+}
+
+// parseFlags parses a command line of flags. If folder is not nil, the line also names a folder, before or after
+// them. If ok is false, the user asked for help or the line was wrong, and the command ends with the given status.
+func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stderr io.Writer) (status int, ok bool) {
+	var others []string
+	err := parse(flags, args)
+	for err == nil && flags.NArg() > 0 {
+		others = append(others, flags.Arg(0))
+		err = parse(flags, flags.Args()[1:])
+	}
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		flags.SetOutput(stdout)
+		flags.Usage()
+		return exitOK, false
+	case err != nil:
+	case folder == nil && len(others) > 0:
+		err = fmt.Errorf("unexpected argument %q", others[0])
+	case folder != nil && len(others) != 1:
+		err = fmt.Errorf("it takes one folder, %d were named", len(others))
+	default:
+		err = fromEnvironment(flags)
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "tabraft %s: %v; tabraft help %[1]s lists the flags\n", flags.Name(), err)
+		return exitUsage, false
+	}
+	if folder != nil {
+		*folder = others[0]
+	}
+	return exitOK, true
+}
+
+// severalVar defines a flag with values that are separated by commas.
+func severalVar[T any](flags *flag.FlagSet, to *[]T, name string, read func(string) (T, error), usage string) {
+	flags.Func(name, usage, func(text string) error {
+		for part := range strings.SplitSeq(text, ",") {
+			value, err := read(strings.TrimSpace(part))
+			if err != nil {
+				return err
+			}
+			*to = append(*to, value)
+		}
+		return nil
+	})
+}
+
+// variable returns the environment variable for a flag: TABRAFT_TLS_CERT for tls-cert.
+func variable(flag string) string {
+	return "TABRAFT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// fromEnvironment sets the flags that are missing on the command line from the environment. PORT,
+// which many hosting services set, is used for -addr if TABRAFT_ADDR is not set.
+func fromEnvironment(flags *flag.FlagSet) error {
+	given := make(map[string]bool)
+	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	var err error
+	flags.VisitAll(func(f *flag.Flag) {
+		name := variable(f.Name)
+		value := strings.TrimSpace(os.Getenv(name))
+		if value == "" && f.Name == "addr" {
+			name, value = "PORT", strings.TrimSpace(os.Getenv("PORT"))
+		}
+		if value == "" || given[f.Name] || err != nil {
+			return
+		}
+		if bad := (typed{f.Value}).Set(value); bad != nil {
+			err = fmt.Errorf("%s=%q in the environment: %w", name, value, bad)
+		}
+	})
+	return err
+}
+
+// parse parses the flags at the beginning of a command line, with values as people write them.
+func parse(flags *flag.FlagSet, args []string) error {
+	values := map[*flag.Flag]flag.Value{}
+	flags.VisitAll(func(f *flag.Flag) { values[f], f.Value = f.Value, typed{f.Value} })
+	err := flags.Parse(plainArgs(flags, args))
+	for f, value := range values { // the list of flags shows their types
+		f.Value = value
+	}
+	return err
+}
+
+// plainArgs returns a command line in the form that package flag reads. Word processors and web
+// pages write a dash for the hyphen before a flag, and a switch may have a value after a space: -v
+// yes.
+func plainArgs(flags *flag.FlagSet, args []string) []string {
+	args = slices.Clone(args)
+	for i := 0; i < len(args); i++ {
+		for _, dash := range []string{"–", "—", "−"} {
+			if rest, ok := strings.CutPrefix(args[i], dash); ok {
+				args[i] = "-" + rest
+			}
+		}
+		name, _, hasValue := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
+		f := flags.Lookup(name)
+		if !strings.HasPrefix(args[i], "-") || f == nil {
+			break // package flag ends or complains here
+		}
+		if hasValue || i+1 == len(args) {
+			continue
+		}
+		if !(typed{f.Value}).IsBoolFlag() {
+			i++ // the value
+		} else if _, ok := switches[strings.ToLower(args[i+1])]; ok {
+			args[i] += "=" + args[i+1]
+			args = slices.Delete(args, i+1, i+2)
+		}
+	}
+	return args
+}
+
+// switches has the words for on and off.
+var switches = map[string]string{"yes": "true", "on": "true", "true": "true", "no": "false", "off": "false", "false": "false"}
+
+// typed is the value of a flag. It also reads values with spaces or quotes around them, yes and no,
+// and times without a unit.
+type typed struct{ flag.Value }
+
+// IsBoolFlag tells package flag that the flag needs no value.
+func (t typed) IsBoolFlag() bool {
+	b, ok := t.Value.(interface{ IsBoolFlag() bool })
+	return ok && b.IsBoolFlag()
+}
+
+// Set reads a value. If it cannot be read, the error says what to write.
+func (t typed) Set(text string) error {
+	text = unquote(strings.TrimSpace(text))
+	getter, ok := t.Value.(flag.Getter)
+	if !ok {
+		return t.Value.Set(text) // our own types have errors that tell
+	}
+	advice := ""
+	switch getter.Get().(type) {
+	case bool:
+		advice = "write yes or no"
+		text = cmp.Or(switches[strings.ToLower(text)], text)
+	case int, uint64:
+		advice = "write a whole number, such as 100"
+	case time.Duration:
+		advice = "write a time, such as 90s or 5m, or 0"
+		text = duration(text)
+	}
+	err := t.Value.Set(text)
+	if err != nil && advice != "" {
+		return errors.New(advice)
+	}
+	return err
+}
+
+// unquote removes quotes around a value. Some shells and files of variables keep them.
+func unquote(text string) string {
+	const quotes = "\"'“”„‘’‚«»"
+	if strings.TrimLeft(text, quotes) != text && strings.TrimRight(text, quotes) != text {
+		return strings.Trim(text, quotes)
+	}
+	return text
+}
+
+var units = strings.NewReplacer(" ", "", "hours", "h", "hour", "h", "minutes", "m", "minute", "m", "min", "m", "seconds", "s", "second", "s", "sec", "s")
+
+// duration returns a time in the form that time.ParseDuration reads. A number alone counts seconds,
+// as in the page's console.
+func duration(text string) string {
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		return text + "s"
+	}
+	if text = strings.ToLower(text); text == "off" || text == "never" {
+		return "0"
+	}
+	return units.Replace(text)
+}

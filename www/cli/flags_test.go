@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// Values are read as people write them, and as Windows, Docker and web pages pass them on.
+func TestFlagsAsPeopleWriteThem(t *testing.T) {
+	for _, c := range []struct{ name, text, want string }{
+		{"addr", "127.0.0.1:8340 ", "127.0.0.1:8340"},
+		{"addr", `"127.0.0.1:8340"`, "127.0.0.1:8340"},
+		{"addr", "the teachers'", "the teachers'"},
+		{"addr", "“my raft”", "my raft"},
+		{"v", "yes", "true"},
+		{"v", "On", "true"},
+		{"v", "TRUE ", "true"},
+		{"v", "1", "true"},
+		{"v", "no", "false"},
+		{"v", "off", "false"},
+		{"v", "perhaps", "write yes or no"},
+		{"count", " 100", "100"},
+		{"count", "many", "write a whole number, such as 100"},
+		{"after", "60", "1m0s"},
+		{"after", "90s", "1m30s"},
+		{"after", "5 min", "5m0s"},
+		{"after", "1 hour 30 minutes", "1h30m0s"},
+		{"after", "0", "0s"},
+		{"after", "off", "0s"},
+		{"after", "soon", "write a time, such as 90s or 5m, or 0"},
+	} {
+		for _, args := range [][]string{nil, {"-" + c.name + "=" + c.text}, {"--" + c.name, c.text}, {"–" + c.name, c.text}} {
+			if len(args) == 2 && (c.text == "1" || c.text == "perhaps") {
+				continue // -v has no value here
+			}
+			t.Setenv(variable(c.name), c.text)
+			if args != nil {
+				t.Setenv(variable(c.name), "")
+			}
+			flags := newFlags("test", "")
+			flags.String("addr", "", "")
+			flags.Bool("v", false, "")
+			flags.Int("count", 5, "")
+			flags.Duration("after", time.Hour, "")
+			var out, problem strings.Builder
+			parseFlags(flags, args, nil, &out, &problem)
+			if got := flags.Lookup(c.name).Value.String(); got != c.want && !strings.Contains(problem.String(), c.want) {
+				t.Errorf("%s=%q, %q: %s, %s", variable(c.name), c.text, args, got, problem.String())
+			}
+		}
+	}
+}

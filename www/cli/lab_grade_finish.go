@@ -1,0 +1,125 @@
+//go:build !live
+
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"tabraft/raft/lab/tool/grade"
+)
+
+// lab_grade_finish.go: what `tabraft lab grade` writes and says once everybody is graded.
+
+// removeUploads deletes what an earlier call has made for uploading, so that a call that is stopped leaves no old
+// grades to be uploaded by mistake.
+func (c *gradedClass) removeUploads() error {
+	names := []string{filepath.Join(c.options.Folder, grade.FeedbackFile)}
+	if c.table != "" {
+		names = append(names, c.tableCopy(filepath.Ext(c.table)))
+	}
+	for _, name := range names {
+		if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// finish prints the grades, and writes the files for the platform.
+func (c *gradedClass) finish(all []*grade.Marks) error {
+	var undecided, zero []string
+	for _, m := range all {
+		points := fmt.Sprint(m.Points)
+		if m.Decide != "" {
+			points, undecided = "-", append(undecided, label(m.Identity))
+		} else if m.Why != "" {
+			zero = append(zero, label(m.Identity))
+		}
+		line := fmt.Sprintf("%8s of %v  %s", points, m.Of, label(m.Identity))
+		if reason := m.Reason(); reason != "" {
+			line += "  " + reason
+		}
+		fmt.Fprintln(c.out, line)
+		c.printAdvice(m.Decide)
+	}
+	for _, mistake := range grade.Mistakes(all) {
+		fmt.Fprintf(c.out, "%d of %d: %q\n", mistake.People, len(all), mistake.Rule)
+	}
+	fmt.Fprintf(c.out, "\n%s is the table; open %s in a browser.\n",
+		filepath.Join(c.dir, grade.MarksFile), filepath.Join(c.options.Folder, "index.html"))
+	if c.similar != "" {
+		if err := grade.WriteSimilar(c.similar, c.hands, c.options.Points.Service); err != nil {
+			return err
+		}
+		fmt.Fprintf(c.out, "%s has the submissions, and in base what everybody was given.\n", c.similar)
+	}
+	filled, err := c.writeTable(all)
+	if err == nil {
+		err = c.writeFeedback(all, filled)
+	}
+	c.list("0 points, because there is nothing that can be built", zero)
+	c.list("NO GRADE yet, for the reasons above", undecided)
+	return err
+}
+
+// writeTable writes a copy of -table with the grades. Without that flag it returns nil.
+func (c *gradedClass) writeTable(all []*grade.Marks) (*grade.Filled, error) {
+	if c.table == "" {
+		return nil, nil
+	}
+	filled, err := c.fillTable(all)
+	if err != nil {
+		return nil, err
+	}
+	name := c.tableCopy(filepath.Ext(c.table))
+	if err := os.WriteFile(name, filled.Table, 0o644); err != nil {
+		return nil, err
+	}
+	upload := ""
+	if filled.CSV != nil {
+		upload = fmt.Sprintf(" %s takes only CSV, so upload %s.", filled.Platform, c.tableCopy(".csv"))
+		if err := os.WriteFile(c.tableCopy(".csv"), filled.CSV, 0o644); err != nil {
+			return nil, err
+		}
+	} else if filled.Platform != "" {
+		upload = " Upload it."
+	}
+	fmt.Fprintf(c.out, "%s is your table, with %s in the column %q.%s\n",
+		name, counted(filled.Written, "new grade"), filled.Column, upload)
+	c.listRows(filled)
+	return filled, nil
+}
+
+func (c *gradedClass) writeFeedback(all []*grade.Marks, filled *grade.Filled) error {
+	archive, byHand, err := grade.Feedback(c.hands, all, filled, c.options, reportPage)
+	if err != nil {
+		return err
+	}
+	name := filepath.Join(c.options.Folder, grade.FeedbackFile)
+	if err := os.WriteFile(name, archive, 0o644); err != nil {
+		return err
+	}
+	fmt.Fprintf(c.out, "%s has a page for each student. %s\n", name,
+		cmp.Or(c.tells.Words(time.Now()), "The pages show everything; -tells limits that."))
+	switch platforms := (&grade.Download{Submissions: c.hands}).Platforms(); {
+	case slices.Contains(platforms, grade.Moodle):
+		fmt.Fprintln(c.out, `In Moodle, choose "Upload multiple feedback files in a zip".`)
+		if filled == nil || filled.Platform != grade.Moodle {
+			fmt.Fprintln(c.out, "If teams have submitted, first grade again with the worksheet as -table: "+
+				"without it, Moodle takes a team's number for a student's.")
+		}
+	case slices.Contains(platforms, grade.Canvas):
+		fmt.Fprintln(c.out, `In Canvas, choose "Re-Upload Submissions".`)
+	}
+	if c.tells != nil {
+		fmt.Fprintf(c.out, "%s has the same pages.\n", filepath.Join(c.options.Folder, grade.StudentsFolder))
+	}
+	c.list("Not in the archive, because the platform could not tell whose they are; send their pages yourself", byHand)
+	return nil
+}

@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/util/must"
+)
+
+// A teacher can give hand-ins more time at Gradescope. What does not fit is refused, since tests that have not run give
+// no points.
+func TestGradescopeHasMoreTime(t *testing.T) {
+	needLinuxProgram(t)
+	to := filepath.Join(t.TempDir(), "autograder")
+	args := []string{"grade", "-gradescope", to, "-count", "50", t.TempDir()}
+	if status, _, errs := lab(t, args...); status != exitFailed || !strings.Contains(errs, "-time 40m") {
+		t.Error(status, errs)
+	}
+	if status, _, errs := lab(t, append(args, "-time", "40m", "-download")...); status != exitOK {
+		t.Fatal(status, errs)
+	}
+	text, err := os.ReadFile(filepath.Join(to, "run_autograder"))
+	if err != nil || !strings.Contains(string(text), "-time 40m0s -count 50 -download ") {
+		t.Errorf("%v\n%s", err, text)
+	}
+}
+
+// Gradescope's machines have another time zone than the teacher, and a day begins when the teacher's does.
+func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
+	needLinuxProgram(t)
+	to := filepath.Join(t.TempDir(), "autograder")
+	begins := time.Date(2027, 2, 10, 0, 0, 0, 0, time.Local).Format(time.RFC3339)
+	_, out, _ := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2099-02-10", t.TempDir())
+	if !strings.Contains(out, "Regrade All Submissions") {
+		t.Error(out)
+	}
+	status, _, errs := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2027-02-10", t.TempDir())
+	text, err := os.ReadFile(filepath.Join(to, "run_autograder"))
+	if status != exitOK || err != nil || !strings.Contains(string(text), " -tells result,diagram:"+begins+" ") {
+		t.Errorf("%s%v\n%s", errs, err, text)
+	}
+	status, _, errs = lab(t, "grade", "-tells", "diagramm", t.TempDir())
+	if status == exitOK || !strings.Contains(errs, "not one of result, seed") {
+		t.Error(status, errs)
+	}
+}
+
+// Nobody gives points to himself by a points.txt in his hand-in.
+func TestPointsInAHandInDoNotCount(t *testing.T) {
+	dir := t.TempDir()
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, pointsFile), []byte("runs 1\nInitialElection 1000\n"), 0o644))
+	points, _, err := (&gradeFlags{results: "result.json"}).readPoints(dir, t.Output())
+	if err != nil || points.Most() != 100 {
+		t.Errorf("%+v, %v", points, err)
+	}
+}
+
+// classFolder returns a folder with one submission from Moodle, and more files.
+func classFolder(t *testing.T, more map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	more["Jane Doe_7_assignsubmission_file/notes.pdf"] = ""
+	must.Succeed(t, toolchain.WriteFiles(dir, more))
+	return dir
+}
+
+const worksheet = "Identifier,Full name,Grade,Maximum Grade\nParticipant 7,Jane Doe,3,50.00\n"
+
+func TestPlanSaysWhatItFoundAndWritesNothing(t *testing.T) {
+	dir := classFolder(t, map[string]string{"table.csv": worksheet, "stray.docx": ""})
+	status, out, errs := lab(t, "grade", "-plan", "-table", filepath.Join(dir, "table.csv"), dir)
+	for _, want := range []string{
+		"Found 1 submission", "Moodle", "Jane Doe (7): 0 points", "not used: notes.pdf", "nobody: stray.docx.",
+		`column "Grade", 50 for the full 100 points`, "-overwrite replaces them): Participant 7 Jane Doe (3)",
+	} {
+		if status != exitOK || !strings.Contains(out, want) {
+			t.Fatalf("%s%s\nwant %s", out, errs, want)
+		}
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 3 {
+		t.Error(entries, err)
+	}
+}
+
+func TestGradingChangesNoInput(t *testing.T) {
+	tables := map[string]string{"marks/worksheet.csv": "worksheet-graded.csv", "marks.csv": "would be replaced"}
+	for name, want := range tables {
+		dir := classFolder(t, map[string]string{name: worksheet})
+		table := filepath.Join(dir, filepath.FromSlash(name))
+		_, out, errs := lab(t, "grade", "-table", table, dir)
+		if text, err := os.ReadFile(table); err != nil || string(text) != worksheet || !strings.Contains(out+errs, want) {
+			t.Errorf("%s: %q, %v\n%s%s", name, text, err, out, errs)
+		}
+	}
+}

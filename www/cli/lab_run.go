@@ -1,0 +1,296 @@
+//go:build !live
+
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/util/input"
+)
+
+const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, these are
+the checkout's own tests, such as those in ~/6.5840/src/kvraft1; the lab explains their failures, and reports apart
+from them what else it finds. A folder of tabraft lab new, myraft.txtar or a link in quotes gets the lab's own
+tests. A folder can also be a .zip or .tar.gz. Ctrl-C ends the run and shows what is done.`
+
+// labRunOptions are the flags of `tabraft lab run`.
+type labRunOptions struct {
+	builder.Options
+	builtin, strict, onTextbook, asJSON bool
+}
+
+// labRun is `tabraft lab run`.
+func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	flags := newFlags("lab run", labRunAbout)
+	o := labRunOptions{Options: builder.Options{Parallel: runtime.GOMAXPROCS(0), Judge: true}}
+	flags.StringVar(&o.Run, "run", "", "which tests, as go test's -run: 3A, 2A, Figure8, ...; empty for all")
+	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each with another seed")
+	flags.Uint64Var(&o.Seed, "seed", 0, "the first seed; 0 for a random one")
+	flags.BoolVar(&o.Real, "real", false, "run in real time, as the course does")
+	flags.IntVar(&o.Parallel, "parallel", o.Parallel, "how many programs to run at the same time")
+	flags.Func("year", "`year` of the course whose tests and result lines to use, or COS-418; without it, the one "+
+		"that the Raft was written for", func(text string) (err error) {
+		o.Year, err = course.ParseYear(text)
+		return err
+	})
+	flags.BoolVar(&o.builtin, "builtin", false,
+		"run the lab's own tests, not the checkout's; -year and -textbook imply it")
+	flags.BoolVar(&o.strict, "strict", false,
+		"also exit with status 1 if the lab finds something beyond the course's tests")
+	flags.BoolVar(&o.onTextbook, "textbook", false, "put tabraft's textbook Raft below a service, in place of yours")
+	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
+	dir := ""
+	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
+		return status
+	}
+	passed, err := o.run(ctx, dir, stdout, stderr)
+	switch {
+	case err != nil:
+		fmt.Fprintf(stderr, "tabraft lab run: %v\n", err)
+		return exitFailed
+	case !passed:
+		return runner.Failed
+	}
+	return exitOK
+}
+
+// run tests the Raft or the service in dir, and prints the report.
+func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.Writer) (passed bool, err error) {
+	if link := input.FindLink(dir, "work"); o.Run == "" && link.Has("test") {
+		o.Run = "^Test" + link.Field("test") + "$"
+		if o.Seed == 0 {
+			o.Seed, _ = strconv.ParseUint(link.Field("seed"), 10, 64)
+		}
+	}
+	if o.Seed == 0 {
+		o.Seed = suite.RandomSeed()
+	}
+	temp, err := os.MkdirTemp("", "tabraft-lab-")
+	if err != nil {
+		return false, err
+	}
+	defer os.RemoveAll(temp)
+	var own *ownTests
+	notOwn := checkout.ErrNoTests
+	if !o.builtin && !o.onTextbook && o.Year == 0 {
+		own, notOwn = o.buildOwn(ctx, dir, temp, stderr)
+	}
+	var report *builder.Report
+	switch usage := (*usageError)(nil); {
+	case errors.As(notOwn, &usage), ctx.Err() != nil:
+		return false, cmp.Or(ctx.Err(), notOwn)
+	case notOwn == nil:
+		report, err = o.runOwn(ctx, own, dir, stdout, stderr)
+	default:
+		report, err = o.runBuiltin(ctx, dir, temp, notOwn, stdout, stderr)
+	}
+	if err != nil {
+		return false, err
+	}
+	switch {
+	case o.asJSON:
+		report.UseCommonNames()
+		out := json.NewEncoder(stdout)
+		out.SetIndent("", " ")
+		err = out.Encode(report)
+	case o.Count == 1:
+		fmt.Fprintln(stdout, report.Summary())
+	default:
+		fmt.Fprint(stdout, report.Table(o.Replay))
+	}
+	return report.Passed() && !(o.strict && report.Found()), err
+}
+
+// replay returns a function that gives the command for repeating a run. pattern returns the -run for a test.
+func (o *labRunOptions) replay(dir string, pattern func(test string) string) func(suite.Result) string {
+	flags := ""
+	if o.Real {
+		flags += " -real"
+	}
+	if o.builtin {
+		flags += " -builtin"
+	}
+	if o.onTextbook {
+		flags += " -textbook"
+	}
+	return func(r suite.Result) string {
+		return fmt.Sprintf("tabraft lab run -run %s -seed %d%s %s", pattern(r.Test), r.Seed, flags, shellWord(dir))
+	}
+}
+
+// runBuiltin runs the lab's own tests. notOwn says why the checkout's are not used.
+func (o *labRunOptions) runBuiltin(
+	ctx context.Context, dir, temp string, notOwn error, stdout, stderr io.Writer,
+) (*builder.Report, error) {
+	o.builtin = o.builtin || o.Year != 0
+	program := toolchain.Executable(temp, "lab")
+	var notes strings.Builder
+	p, err := builder.Open(ctx, dir)
+	if err == nil {
+		defer p.Close()
+		if p.Work != nil {
+			fmt.Fprintf(&notes, "testing a copy of %s with the lab's packages; tabraft lab new -from %[1]s ./myraft "+
+				"makes one to keep\n", shellWord(dir))
+			tellWork(&notes, p.Work)
+		}
+		if errors.Is(notOwn, checkout.ErrNoTests) {
+			io.WriteString(stderr, notes.String())
+			err = o.build(ctx, p, program, stderr)
+		} else if err = o.build(ctx, p, program, &notes); err == nil {
+			fmt.Fprintf(stderr, "the checkout's own tests cannot be used: %v\nso the lab's own tests run\n%s", notOwn, &notes)
+		}
+	}
+	if built := (*builder.BuildError)(nil); err != nil && errors.As(notOwn, &built) {
+		return nil, notOwn // go test says the same
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Replay = o.replay(dir, func(test string) string { return test })
+	report, err := o.test(ctx, program, stdout, stderr)
+	if err != nil {
+		return nil, err
+	}
+	failed := report.Shortest()
+	if failed == nil || o.Cases == nil || p.RaftBelow() == "" || o.onTextbook || ctx.Err() != nil {
+		return report, nil
+	}
+	fmt.Fprintln(stderr, "looking whether the service or the Raft below it is at fault")
+	report.Blame, err = p.Blame(ctx, program, *failed, o.Options)
+	return report, err
+}
+
+// build makes the program that runs the tests, and says which gap is not right yet.
+func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program string, stderr io.Writer) error {
+	if o.Year == 0 {
+		o.Year = p.Year()
+	}
+	p.Labs, p.OnTextbook, p.Real, o.Cases, o.Source = o.Year, o.onTextbook, o.Real, p.Cases(o.Year), p.Source
+	lab := ""
+	if o.Year != 0 {
+		lab = fmt.Sprintf(" for the lab of %v", o.Year)
+	}
+	fmt.Fprintf(stderr, "building %s%s\n", p.Import, lab)
+	if err := p.Build(ctx, program); err != nil {
+		return err
+	}
+	if wrong := p.FirstWrongRow(ctx, program); wrong != "" {
+		fmt.Fprintln(stderr, wrong)
+	}
+	return nil
+}
+
+// test runs the tests. If each runs once, it prints the results as they come.
+func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*builder.Report, error) {
+	told := &teller{rules: map[rules.Rule]string{}, warnings: map[string]bool{}}
+	progress := newProgress(stderr)
+	o.Done = func(r suite.Result, done, of int) {
+		if o.Count == 1 && !o.asJSON {
+			progress.clear()
+			fmt.Fprint(stdout, r.Head(), told.text(r, o.Replay(r)))
+		}
+		progress.show(done, of)
+	}
+	report, err := builder.Run(ctx, program, o.Options)
+	progress.clear()
+	fmt.Fprint(stdout, told.later)
+	return report, err
+}
+
+// A teller prints the results of a run's tests. One bug can fail many tests, and a goroutine that
+// does not end is in all of them, so the teller explains each only once.
+type teller struct {
+	rules    map[rules.Rule]string // the first test that broke a rule
+	warnings map[string]bool       // by their first line, without a leading number
+	later    string                // warnings with stacks, which would hide the first failure
+}
+
+func (t *teller) text(r suite.Result, replay string) string {
+	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(w string) bool {
+		head, _, long := strings.Cut(w, "\n")
+		kind := strings.TrimLeft(head, "0123456789")
+		seen := t.warnings[kind]
+		if t.warnings[kind] = true; long && !seen {
+			t.later += fmt.Sprintf("Warning, first in %s: %s\n", r.Test, strings.TrimSpace(w))
+		}
+		return seen || long
+	})
+	f := cmp.Or(r.Failure, r.Beyond)
+	if f == nil || f.Finding == nil {
+		return r.Text(replay)
+	}
+	rule := f.Finding.Rule
+	first := t.rules[rule]
+	switch {
+	case first == "":
+		t.rules[rule] = r.Test
+		return r.Text(replay)
+	case r.Failure == nil:
+		r.Beyond = nil
+		return r.Text(replay) + fmt.Sprintf("  Beyond the course's test: the same finding as in %s [%s]\n", first, rule)
+	}
+	return fmt.Sprintf("  ... FAILED after %.3f s, as it seems for the same reason as %s [%s]\n  Again:    %s\n",
+		f.At, first, rule, replay)
+}
+
+// progress is a bar on a terminal. Elsewhere it prints nothing.
+type progress struct {
+	w     io.Writer
+	tty   bool
+	start time.Time
+	width int
+}
+
+func newProgress(w io.Writer) *progress {
+	p := &progress{w: w, start: time.Now()}
+	if f, ok := w.(*os.File); ok {
+		info, err := f.Stat()
+		p.tty = err == nil && info.Mode()&os.ModeCharDevice != 0
+	}
+	return p
+}
+
+func (p *progress) show(done, of int) {
+	if !p.tty || of == 0 {
+		return
+	}
+	const cells = 40
+	bar := make([]byte, cells)
+	for i := range bar {
+		bar[i] = '.'
+		if i < cells*done/of {
+			bar[i] = '#'
+		}
+	}
+	line := fmt.Sprintf("%s %d of %d", bar, done, of)
+	if spent := time.Since(p.start); done > 0 && done < of && spent > 3*time.Second {
+		line += fmt.Sprintf(", about %s left", (spent * time.Duration(of-done) / time.Duration(done)).Round(time.Second))
+	}
+	fmt.Fprintf(p.w, "\r%-*s", p.width, line)
+	p.width = len(line)
+}
+
+func (p *progress) clear() {
+	if p.tty && p.width > 0 {
+		fmt.Fprintf(p.w, "\r%*s\r", p.width, "")
+		p.width = 0
+	}
+}

@@ -1,0 +1,166 @@
+//go:build !live
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/checkout"
+)
+
+// ownTests are the tests that a checkout brings along.
+type ownTests struct {
+	cases    []suite.Case
+	programs map[string]*checkout.Program // by test
+	service  bool
+}
+
+// openOwn returns the packages with the course's tests for a place that lab run was given, and the checkout's folder if
+// it is one on disk. The error is checkout.ErrNoTests if there are none.
+func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root string, err error) {
+	open := func(at string) error {
+		files, folder, err := builder.Source(at)
+		if err != nil {
+			return checkout.ErrNoTests // builder.Open explains it
+		}
+		p, err := checkout.Open(ctx, files, folder)
+		if err != nil {
+			return err
+		}
+		for _, part := range p.Parts() {
+			if part, err := checkout.Open(ctx, files, part); err == nil {
+				packages = append(packages, part)
+			}
+		}
+		packages, root = append(packages, p), builder.Root(at)
+		return nil
+	}
+	if err = open(at); errors.Is(err, checkout.ErrNoTests) {
+		if located, notFound := builder.Locate(at); notFound == nil {
+			err = open(located)
+		}
+	}
+	return packages, root, err
+}
+
+// buildOwn compiles the checkout's tests that -run selects into temp.
+func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io.Writer) (*ownTests, error) {
+	packages, root, err := openOwn(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	var all []string
+	for _, p := range packages {
+		all = append(all, p.Tests()...)
+	}
+	chosen, err := selectOwn(all, o.Run)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	own := &ownTests{programs: map[string]*checkout.Program{}}
+	for i, p := range packages {
+		tests := slices.DeleteFunc(p.Tests(), func(test string) bool {
+			return !slices.Contains(chosen, test) || own.programs[test] != nil
+		})
+		if own.service = p.IsService(); len(tests) == 0 {
+			continue
+		}
+		program := &checkout.Program{Path: toolchain.Executable(temp, "tests"+strconv.Itoa(i)), Dir: temp, Real: o.Real}
+		if root != "" {
+			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
+		}
+		fmt.Fprintf(stderr, "building the checkout's own tests in %s\n", p.Folder)
+		explains, err := p.Build(ctx, "", program.Path)
+		if err != nil {
+			return nil, err
+		}
+		if !explains && !p.IsService() {
+			fmt.Fprintln(stderr, "the lab's hooks do not fit this labrpc, so verdicts come without a rule or a diagram")
+		}
+		for _, test := range tests {
+			own.cases, own.programs[test] = append(own.cases, suite.Case{Name: test, Service: true}), program
+		}
+	}
+	return own, nil
+}
+
+// A usageError is a mistake on the command line, which other tests would not mend.
+type usageError struct{ error }
+
+// selectOwn returns the tests that a pattern matches, as go test's -run. If there are none, the names that other years
+// gave to a test count too, so that 3A finds TestInitialElection2A.
+func selectOwn(tests []string, pattern string) ([]string, error) {
+	re, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, fmt.Errorf("-run is not a pattern for tests: %w", err)
+	}
+	chosen := slices.DeleteFunc(slices.Clone(tests), func(test string) bool { return !re.MatchString("Test" + test) })
+	if len(chosen) == 0 {
+		others, _ := suite.Select(pattern)
+		chosen = slices.DeleteFunc(slices.Clone(tests), func(test string) bool {
+			_, err := suite.FindIn(others, test)
+			return err != nil
+		})
+	}
+	if len(chosen) == 0 {
+		return nil, fmt.Errorf("no test of the checkout matches %q; it has %v", pattern, tests)
+	}
+	return chosen, nil
+}
+
+// runOwn runs the checkout's own tests.
+func (o *labRunOptions) runOwn(
+	ctx context.Context, own *ownTests, at string, stdout, stderr io.Writer,
+) (*builder.Report, error) {
+	asked := *o
+	o.Cases, o.Run = own.cases, ""
+	o.Once = func(ctx context.Context, test suite.Case, seed uint64) (builder.Result, error) {
+		return own.programs[test.Name].Run(ctx, test.Name, seed)
+	}
+	o.Replay = o.replay(at, func(test string) string { return shellWord("Test" + test + "$") })
+	report, err := o.test(ctx, "", stdout, stderr)
+	if err != nil {
+		return nil, err
+	}
+	report.Tests = builder.CheckoutTests
+	if !o.Real && (report.Found() && !own.service || own.service && report.Shortest() != nil) {
+		asked.lookCloser(ctx, report, at, stderr)
+	}
+	return report, nil
+}
+
+// lookCloser adds to the report of a checkout's tests what only the lab's own tests can show: whether a suspicion leads
+// to harm, and whether a service or its Raft is at fault. It changes no verdict, so its own errors only end it.
+func (o *labRunOptions) lookCloser(ctx context.Context, report *builder.Report, at string, stderr io.Writer) {
+	p, err := builder.Open(ctx, at)
+	if err != nil {
+		return
+	}
+	defer p.Close()
+	temp, err := os.MkdirTemp("", "tabraft-lab-")
+	if err != nil {
+		return
+	}
+	defer os.RemoveAll(temp)
+	fmt.Fprintln(stderr, "looking closer with the lab's own tests, which changes no verdict")
+	program := toolchain.Executable(temp, "lab")
+	if o.build(ctx, p, program, io.Discard) != nil {
+		return
+	}
+	if o.Cases == nil {
+		report.Aim(ctx, program)
+	} else {
+		report.Blame, _ = p.Explain(ctx, program, *report.Shortest(), o.Options)
+	}
+}

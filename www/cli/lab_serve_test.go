@@ -1,0 +1,190 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/util/must"
+)
+
+func TestLabServeRefuses(t *testing.T) {
+	for _, c := range []struct {
+		args   []string
+		status int
+		words  string
+	}{
+		{[]string{"serve", t.TempDir()}, exitFailed, "no package with a function Make"},
+		{[]string{"serve", "a", "b"}, exitUsage, "it takes one folder, 2 were named"},
+		{[]string{"serve", "-addr", "nonsense", "../../raft/lab/textbook"}, exitFailed, "not host:port"},
+	} {
+		status, _, errs := lab(t, c.args...)
+		if status != c.status || !strings.Contains(errs, c.words) {
+			t.Errorf("lab %q gave %d and %q, want %d and %q", c.args, status, errs, c.status, c.words)
+		}
+	}
+}
+
+// The page gets the files of the package.
+func TestLabFolder(t *testing.T) {
+	folder := t.TempDir()
+	for _, name := range []string{"raft.go", "raft_test.go", "notes.txt"} {
+		must.Succeed(t, os.WriteFile(filepath.Join(folder, name), []byte("package raft\n\nfunc Make() {}\n"), 0o644))
+	}
+	mux := http.NewServeMux()
+	plan := disclosure.Plan{{Step: disclosure.Seed}}
+	(&labFolder{dir: folder, tells: plan}).mount(mux)
+	get := func(path string, want int) *httptest.ResponseRecorder {
+		t.Helper()
+		w := httptest.NewRecorder()
+		mux.ServeHTTP(w, httptest.NewRequest("GET", path, nil))
+		if w.Code != want {
+			t.Errorf("%s: %d, want %d", path, w.Code, want)
+		}
+		return w
+	}
+	answer := get("/lab/files", http.StatusOK)
+	var f labFiles
+	if err := json.Unmarshal(answer.Body.Bytes(), &f); err != nil || len(f.Files) != 1 || f.Files[0] != (labFile{"raft.go", "package raft\n\nfunc Make() {}\n"}) {
+		t.Errorf("files %+v, %v", f, err)
+	}
+	if !strings.Contains(answer.Header().Get("Content-Security-Policy"), "default-src 'none'") {
+		t.Error("the files have no policy")
+	}
+	if len(f.Tells) != 1 || f.Tells[0].Step != disclosure.Seed {
+		t.Errorf("the page may tell %v, want %v", f.Tells, plan)
+	}
+	get("/lab/", http.StatusFound)
+	get("/lab/elsewhere", http.StatusNotFound)
+
+	// An error contains no paths.
+	must.Succeed(t, os.Remove(filepath.Join(folder, "raft.go")))
+	if text := get("/lab/files", http.StatusOK).Body.String(); !strings.Contains(text, "Make") || strings.Contains(text, filepath.Dir(folder)) {
+		t.Errorf("without a Raft it says %s", text)
+	}
+}
+
+// The files are private. Other computers must not get them, and neither must a foreign page whose
+// host name leads to this server.
+func TestLabIsForThisComputer(t *testing.T) {
+	if got := runOnce("lab", "serve", "-h"); !strings.Contains(got.stdout, `(default "127.0.0.1:8080")`) {
+		t.Errorf("it listens elsewhere: %s", got.stdout)
+	}
+	o := serveOptions{addr: "0", host: "127.0.0.1", mount: (&labFolder{dir: t.TempDir()}).mount}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var out strings.Builder
+	if err := listenAndServe(ctx, o, &out, io.Discard); err != nil || strings.Contains(out.String(), "other computers") {
+		t.Errorf("with a port alone: %v, %s", err, out.String())
+	}
+}
+
+func TestLabRefusesUnknownHosts(t *testing.T) {
+	o := serveOptions{addr: "laptop.test:8080", origins: []string{"https://lab.example.org"}}
+	handler := o.forHosts(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	for host, want := range map[string]int{
+		"localhost:8080": 200, "127.0.0.1:8080": 200, "[::1]:8080": 200, "192.168.1.7:8080": 200, "laptop.test:8080": 200, "lab.example.org": 200,
+		"evil.example:8080": 421, "localhost.evil.example": 421, "": 421,
+	} {
+		r := httptest.NewRequest("GET", "/lab/files", nil)
+		r.Host = host
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, r)
+		if w.Code != want {
+			t.Errorf("asked as %q it answers %d, want %d", host, w.Code, want)
+		}
+	}
+}
+
+// A page that has the newest files gets an answer when one changes, or none after a second.
+func TestLabFolderAnswersOnceItChanges(t *testing.T) {
+	folder := t.TempDir()
+	write := func(text string) {
+		err := os.WriteFile(filepath.Join(folder, "new"), []byte("package raft\n\nfunc Make() {"+text+"}\n"), 0o600)
+		if err == nil {
+			err = os.Rename(filepath.Join(folder, "new"), filepath.Join(folder, "raft.go"))
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	write("")
+	mux := http.NewServeMux()
+	(&labFolder{dir: folder}).mount(mux)
+	synctest.Test(t, func(t *testing.T) {
+		ask := func(after string) (*httptest.ResponseRecorder, time.Duration) {
+			begun, w := time.Now(), httptest.NewRecorder()
+			mux.ServeHTTP(w, httptest.NewRequest("GET", "/lab/files?after="+url.QueryEscape(after), nil))
+			return w, time.Since(begun)
+		}
+		first, took := ask("")
+		if first.Code != http.StatusOK || took != 0 {
+			t.Errorf("the first answer: %d after %v", first.Code, took)
+		}
+		if again, took := ask(first.Header().Get("ETag")); again.Code != http.StatusNoContent || took != waitForChange {
+			t.Errorf("without a change: %d after %v", again.Code, took)
+		}
+		go func() {
+			time.Sleep(waitForChange / 4)
+			write("changed()")
+		}()
+		changed, took := ask(first.Header().Get("ETag"))
+		if !strings.Contains(changed.Body.String(), "changed()") || took > waitForChange/2 {
+			t.Errorf("after a change: %d, %s after %v", changed.Code, changed.Body, took)
+		}
+	})
+}
+
+// While git writes one file after another, the page gets the old files or the new ones, never some of each.
+func TestLabFolderMixesNoVersions(t *testing.T) {
+	folder := t.TempDir()
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
+			t.Error(err)
+		}
+	}
+	const raft = "package myraft\n\ntype Raft struct{}\n\nfunc Make() *Raft { return nil }\n\n"
+	change := func(version int) {
+		lock := filepath.Join(folder, "lock.go")
+		write("lock.go", "package myraft\n")
+		write("raft.go", fmt.Sprint(raft, "// version ", version, "\n"))
+		write("util.go", fmt.Sprint("package myraft\n\n// version ", version, "\n"))
+		err := os.Remove(lock)
+		for hang := time.Now().Add(patience); err != nil && time.Now().Before(hang); { // as git does on Windows,
+			err = os.Remove(lock) // which refuses while the file is being read
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	change(0)
+	l := &labFolder{dir: folder}
+	for version := range 100 {
+		changed := make(chan struct{})
+		go func() {
+			change(version)
+			close(changed)
+		}()
+		found := l.files()
+		<-changed
+		versions := map[string]bool{}
+		for _, f := range found.Files {
+			_, is, _ := strings.Cut(f.Text, "// version ")
+			versions[is] = true
+		}
+		if len(versions) > 1 && !versions[""] { // with lock.go, the page sees that the change is not complete
+			t.Fatalf("the page gets files of several versions: %v", found.Files)
+		}
+	}
+}

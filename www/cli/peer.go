@@ -1,0 +1,287 @@
+//go:build !live
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"tabraft/raft/node"
+	"tabraft/raft/util/input"
+	"tabraft/signaling"
+	"tabraft/signaling/client"
+	"tabraft/wasm/tab"
+	"tabraft/wasm/tab/view"
+)
+
+const peerAbout = `Run a Raft server without a tab. It joins the cluster of a room and keeps its log in files.
+The same command starts the same server again. If it cannot come back, because the cluster removed
+it, because others founded the room anew or because it runs already from a copy of its directory, it
+joins as a new server. What it had stored is then moved to a directory beside.`
+
+// maxLinkFile bounds the file of an invite link, in bytes.
+const maxLinkFile = 4096
+
+type peerOptions struct {
+	link     string
+	dir      string
+	signal   string
+	verbose  bool
+	loopback bool
+	calls    *peerCalls // nil without -calls
+	settings view.Settings
+	room     client.Room
+	page     string // that the link opens; empty if the link is only a fragment
+	makes    bool   // the directory gets a new room, unless it has one
+	lossy    bool   // -accept-loss
+}
+
+// peer is `tabraft peer`: a server without a page. It joins the room's cluster over WebRTC, keeps
+// its state in files, and votes like any tab.
+func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	var o peerOptions
+	flags := newFlags("peer", peerAbout)
+	flags.StringVar(&o.link, "room", "", "the room's invite `link`, in quotes, or @FILE with the link in it; "+
+		"everybody on this computer can read a\ncommand line, but not your file or environment"+
+		".\nADDRESS/#new makes a room, and prints its link")
+	flags.StringVar(&o.dir, "data", "", "`directory` for the log (default tabraft-ROOM); each server needs its own")
+	flags.StringVar(&o.signal, "signal", "", "`address` of the signaling WebSocket, such as ws://localhost:8080/signal (default: that of the link),\nor of an MQTT broker: mqtt+wss://USER:PASSWORD@HOST/mqtt")
+	removeAfter := flags.Duration("remove-after", time.Duration(view.DefaultSettings.RemoveAfterMs)*time.Millisecond,
+		"while this server leads, remove servers that were away for so long, if a majority needs fewer servers then; 0 for never")
+	flags.BoolVar(&o.settings.HandOver, "hand-over", view.DefaultSettings.HandOver, "when this server ends while it leads, let another take over at once")
+	flags.BoolVar(&o.verbose, "v", false, "log more")
+	calls := flags.Bool("calls", false, "use the room's map: read calls such as [\"put\", \"colour\", \"green\"] from the standard input, one a line, and\nanswer each on the standard output; the server ends with the input")
+	flags.BoolVar(&o.loopback, "loopback", false, "use this computer's own addresses only")
+	flags.BoolVar(&o.lossy, "accept-loss", false, "if the log may have lost changes, go on as soon as a majority "+
+		"is connected,\nalthough changes that none of them has are lost")
+	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
+		return status
+	}
+	o.settings.RemoveAfterMs = removeAfter.Milliseconds()
+	status, err := exitUsage, o.complete()
+	if err == nil && *calls {
+		var end context.CancelFunc
+		ctx, end = context.WithCancel(ctx)
+		o.calls = newPeerCalls()
+		go func(answers io.Writer) {
+			defer end()
+			if err := o.calls.serve(ctx, os.Stdin, answers); err != nil {
+				fmt.Fprintf(stderr, "tabraft peer: reading calls: %v\n", err)
+			}
+		}(stdout)
+		stdout = stderr // words for people
+	}
+	if err == nil {
+		status, err = runPeer(ctx, o, stdout, stderr)
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "tabraft peer: %v\n", err)
+	}
+	return status
+}
+
+// complete checks the options, and sets those that can be derived from others.
+func (o *peerOptions) complete() error {
+	if o.link == "" {
+		return errors.New("-room is missing: give it the page's invite link, in quotes")
+	}
+	if name, ok := strings.CutPrefix(o.link, "@"); ok {
+		var err error
+		if o.link, err = readLink(name); err != nil {
+			return fmt.Errorf("-room: %w", err)
+		}
+	}
+	var room client.Room
+	var base string
+	var err error
+	if found := input.FindLink(o.link, "room"); found.Has("new") {
+		o.makes, room.Name, base = true, "new", found.Page
+	} else {
+		room, base, err = client.ParseLink(o.link)
+	}
+	switch {
+	case errors.Is(err, client.ErrNoKey): // a shell ends the command at the &
+		return fmt.Errorf("-room: %w, and put it in quotes", err)
+	case err != nil:
+		return fmt.Errorf("-room: %w", err)
+	}
+	if after := o.settings.RemoveAfterMs; after != 0 && after < node.MinRemoveAfter.Milliseconds() {
+		return fmt.Errorf("-remove-after: at least %v, or 0 for never", node.MinRemoveAfter)
+	}
+	o.room, o.page = room, base
+	if o.dir == "" {
+		o.dir = filepath.Join(".", "tabraft-"+room.Name)
+	}
+	if o.signal == "" {
+		if o.signal, err = client.SignalURL(base); err != nil {
+			return fmt.Errorf("-room: %w; or give -signal", err)
+		}
+		return nil
+	}
+	if strings.HasPrefix(o.signal, client.BrokerPrefix) {
+		if _, err = client.SignalURL(o.signal); err != nil {
+			return fmt.Errorf("-signal: %w", err)
+		}
+		return nil
+	}
+	u, err := url.Parse(o.signal)
+	if err != nil || u.Scheme != "ws" && u.Scheme != "wss" || u.Hostname() == "" {
+		return fmt.Errorf("-signal should look like ws://HOST:PORT%s, not like %.80q", signaling.Path, o.signal)
+	}
+	return nil
+}
+
+// readLink reads an invite link from a file.
+func readLink(name string) (string, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	file, err := io.ReadAll(io.LimitReader(f, maxLinkFile+1))
+	if err != nil {
+		return "", err
+	}
+	if len(file) > maxLinkFile {
+		return "", fmt.Errorf("%s is too long for an invite link", name)
+	}
+	text, err := input.Text(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	return text, nil
+}
+
+// runPeer runs the server until ctx ends or the server stops. If the server can only rejoin as a
+// new one, runPeer puts its state aside and starts a new server.
+func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (status int, err error) {
+	level := slog.LevelWarn
+	if o.verbose {
+		level = slog.LevelDebug
+	}
+	logger := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
+	if o.makes {
+		if o.room, err = tab.MakeRoom(o.dir, logger); err != nil {
+			return exitFailed, err
+		}
+		fmt.Fprintf(stdout, "tabraft peer: others join by %s\n", o.room.Link(o.page))
+	}
+	for {
+		over, err := runServer(ctx, o, logger, stdout)
+		if over == nil {
+			return exitCode(err), err
+		}
+		aside, next := o.dir+".removed-"+over.id, o.dir+".new"
+		if over.founds != nil {
+			if err := over.founds.Dir(next, o.dir, logger); err != nil {
+				return exitFailed, fmt.Errorf("founding the room anew: %w", err)
+			}
+		}
+		fmt.Fprintf(stdout, "tabraft peer: %v; it goes on as a new one, and what it had stored is now in %s\n", over.why, aside)
+		if err := os.Rename(o.dir, aside); err != nil {
+			return exitFailed, fmt.Errorf("putting the removed server's state aside: %w", err)
+		}
+		if over.founds != nil {
+			if err := os.Rename(next, o.dir); err != nil {
+				return exitFailed, fmt.Errorf("founding the room anew: %w", err)
+			}
+		}
+	}
+}
+
+func exitCode(err error) int {
+	if err != nil {
+		return exitFailed
+	}
+	return exitOK
+}
+
+// replaced is a server that has stopped, and whose place a new one should take.
+type replaced struct {
+	id     string
+	why    error
+	founds *tab.Foundation // how the new server founds the cluster anew; nil if it does not
+}
+
+// runServer runs one server until ctx ends or the server stops.
+func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout io.Writer) (*replaced, error) {
+	home, err := tab.OpenDir(o.dir, o.room, logger)
+	if err != nil {
+		return nil, err
+	}
+	defer home.Close()
+
+	changed, ended := make(chan struct{}, 1), make(chan error, 1)
+	server, err := tab.NewServer(tab.Config{
+		Room: home.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Home: home,
+		Clock: node.NewSystemClock(), Logger: logger, Loopback: o.loopback,
+		Settings: o.settings, Ended: func(why error) { ended <- why },
+		Observer: func(e view.Event) {
+			if o.calls != nil {
+				o.calls.watches.note(e)
+			}
+			switch e.Kind {
+			case "role", "peer", "error":
+				select {
+				case changed <- struct{}{}:
+				default:
+				}
+			}
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	if o.lossy {
+		server.AcceptLoss()
+	}
+	if o.calls != nil {
+		o.calls.server.Store(server)
+	}
+	err = watch(ctx, server, changed, stdout)
+	if tab.Rejoins(server.Err()) {
+		why := <-ended // the server has told home all that it had to
+		return &replaced{server.State().ID.String(), why, home.Founds()}, nil
+	}
+	return nil, err
+}
+
+// watch prints a line whenever the role, the term or the number of servers changes, until ctx ends
+// or the server stops. The error says why the server stopped.
+func watch(ctx context.Context, server *tab.Server, changed <-chan struct{}, stdout io.Writer) error {
+	s := server.State()
+	fmt.Fprintf(stdout, "tabraft peer: this is %s (%v), room %s\n", s.Name, s.ID, s.Room.Name)
+	look := time.NewTicker(time.Second) // State().Reason can also change with time alone
+	defer look.Stop()
+	last := ""
+	for {
+		s = server.State()
+		if s.Role == "stopped" {
+			return errors.New(s.Reason)
+		}
+		line := fmt.Sprintf("%s, term %d, %d of %d servers alive", s.Role, s.Term, s.Quorum.Alive, s.Quorum.Voters)
+		if s.Reason != "" {
+			line += ": " + s.Reason
+		}
+		if line != last {
+			fmt.Fprintln(stdout, "tabraft peer:", line)
+			last = line
+		}
+		select {
+		case <-ctx.Done():
+			server.Leave()
+			fmt.Fprintln(stdout, "tabraft peer: left; the same command brings this server back")
+			return nil
+		case <-changed:
+		case <-look.C:
+		}
+	}
+}

@@ -1,0 +1,291 @@
+//go:build !live
+
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"tabraft/raft/kv"
+	"tabraft/raft/node"
+	"tabraft/wasm/tab"
+)
+
+// peer_calls.go: `tabraft peer -calls`. A program in any language uses the room's map with the calls that
+// pages have. Each line of the standard input is a call, and is answered by a line of the standard output,
+// in the same order.
+//
+//	["put", "colour", "green"]                {"index":12,"term":3}
+//	["cas", "colour", "red", "blue"]          {"code":"mismatch","message":"the value is …"}
+//	["updateAll", {"a": "1"}, {"a": "2"}]     the first object is what must be there, null for no key
+//	["lock", "printer"]                       {"fence":17}, when this server has the lock
+//	["updateAll", {}, {"a": "3"}, "printer"]  {"code":"lost",…} if this server no longer has it
+//	["lock", "printer", {"waitMs": 0}]        {"code":"taken",…} if another one has it
+//	["entries", "item/"]                      {"values":{"item/1":"milk"}}
+//	["watch", "item/"]                        {}, and lines that answer no call: see peer_watch.go
+//	["state"]                                 what state() returns to a page
+
+// maxCallLine bounds a line: an update can have 192 KiB, and JSON can write a byte as six characters.
+const maxCallLine = 2 << 20
+
+// joinPause is the time between two looks whether the server has the map.
+const joinPause = 50 * time.Millisecond
+
+// peerCalls executes calls on the server that runs at present.
+type peerCalls struct {
+	server  atomic.Pointer[tab.Server]
+	locks   map[string]*tab.Lock // by name
+	watches watches
+}
+
+func newPeerCalls() *peerCalls {
+	return &peerCalls{
+		locks:   map[string]*tab.Lock{},
+		watches: watches{stale: map[string]bool{}, wake: make(chan struct{}, 1)},
+	}
+}
+
+// callAnswer is the answer to a call that has not failed.
+type callAnswer struct {
+	Value *string `json:"value,omitempty"` // that a get or a delete has found
+	Index uint64  `json:"index,omitempty"`
+	Term  uint64  `json:"term,omitempty"`
+	Fence uint64  `json:"fence,omitempty"` // of a lock
+}
+
+// serve answers the calls in a text until it ends, or ctx does.
+func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) error {
+	lines := bufio.NewScanner(in)
+	lines.Buffer(nil, maxCallLine)
+	answers := &answers{to: json.NewEncoder(out)}
+	answers.to.SetEscapeHTML(false)
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	go p.follow(ctx, answers)
+	for ctx.Err() == nil && lines.Scan() {
+		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff"))) // PowerShell begins a text with this mark
+		if len(line) == 0 {
+			continue
+		}
+		if err := answers.write(p.answer(ctx, line)); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
+}
+
+// answers are the lines that the program reads. Two goroutines write them.
+type answers struct {
+	mu sync.Mutex
+	to *json.Encoder
+}
+
+func (a *answers) write(line any) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.to.Encode(line)
+}
+
+func (p *peerCalls) answer(ctx context.Context, line []byte) any {
+	a, err := p.execute(ctx, line)
+	if err != nil {
+		return err
+	}
+	return a
+}
+
+// execute waits until the server has the map, and executes a call.
+func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failure) {
+	var call []json.RawMessage
+	var name string
+	if err := json.Unmarshal(line, &call); err != nil || len(call) == 0 || json.Unmarshal(call[0], &name) != nil {
+		return nil, wrongCall(`write a call as a list, such as ["put", "colour", "green"]`)
+	}
+	server := p.await(ctx, func(s *tab.Server) bool { return name == "state" || s.HasMap() })
+	if server == nil {
+		return nil, &node.Failure{Code: tab.CodeStopped, Message: "this server is stopped"}
+	}
+	switch name {
+	case "lock":
+		return p.lock(ctx, server, call[1:])
+	case "unlock":
+		return p.unlock(call[1:])
+	case "entries", "watch":
+		return p.look(server, name, call[1:])
+	case "state":
+		return server.State(), nil
+	}
+	c, wrong := p.readCall(name, call[1:])
+	if wrong != nil {
+		return nil, wrong
+	}
+	type result struct {
+		tab.Result
+		err *node.Failure
+	}
+	done := make(chan result, 1)
+	server.Do(c, func(a tab.Result, err *node.Failure) { done <- result{a, err} })
+	r := <-done
+	return callAnswer{Value: r.Value, Index: r.Index, Term: r.Term}, r.err
+}
+
+// await returns the present server as soon as it is ready, or nil when ctx has ended.
+func (p *peerCalls) await(ctx context.Context, isReady func(*tab.Server) bool) *tab.Server {
+	for {
+		if s := p.server.Load(); s != nil && isReady(s) {
+			return s
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(joinPause):
+		}
+	}
+}
+
+func wrongCall(text string) *node.Failure {
+	return &node.Failure{Code: tab.CodeInvalid, Message: text}
+}
+
+// callForm is a call that the map executes. command gets its arguments: nil stands for null.
+type callForm struct {
+	arguments string
+	count     int
+	command   func(a []*string) kv.Command
+}
+
+var callForms = map[string]callForm{
+	"put":    {"KEY, VALUE", 2, func(a []*string) kv.Command { return kv.Command{Op: kv.Put, Key: *a[0], Value: *a[1]} }},
+	"get":    {"KEY", 1, func(a []*string) kv.Command { return kv.Command{Op: kv.Get, Key: *a[0]} }},
+	"delete": {"KEY", 1, func(a []*string) kv.Command { return kv.Command{Op: kv.Delete, Key: *a[0]} }},
+	"cas": {"KEY, OLD or null, VALUE", 3, func(a []*string) kv.Command {
+		c := kv.Command{Op: kv.CAS, Key: *a[0], Value: *a[2], OldAbsent: a[1] == nil}
+		if a[1] != nil {
+			c.Old = *a[1]
+		}
+		return c
+	}},
+	"putWhileOpen": {"KEY, VALUE", 2, func(a []*string) kv.Command {
+		return kv.Command{Op: kv.Update, Batch: kv.NewBatch(nil, map[string]*string{*a[0]: a[1]}, true)}
+	}},
+}
+
+// readCall returns the command of a call.
+func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Command, *node.Failure) {
+	if name == "updateAll" {
+		return p.readUpdate(arguments)
+	}
+	form, known := callForms[name]
+	if !known {
+		return kv.Command{}, wrongCall(fmt.Sprintf("there is no call %q; there are put, get, cas, delete, "+
+			"updateAll, putWhileOpen, lock, unlock, entries, watch and state", name))
+	}
+	var options struct{ WhileOpen bool }
+	if name == "cas" {
+		arguments = withoutOptions(arguments, form.count, &options)
+	}
+	texts := make([]*string, len(arguments))
+	wrong := len(texts) != form.count
+	for i := range texts {
+		mayBeNull := name == "cas" && i == 1
+		wrong = wrong || json.Unmarshal(arguments[i], &texts[i]) != nil || texts[i] == nil && !mayBeNull
+	}
+	if wrong {
+		return kv.Command{}, wrongCall(fmt.Sprintf("write: [%q, %s], with all values in quotes", name, form.arguments))
+	}
+	c := form.command(texts)
+	if options.WhileOpen {
+		is, becomes := map[string]*string{c.Key: texts[1]}, map[string]*string{c.Key: texts[2]}
+		c = kv.Command{Op: kv.Update, Batch: kv.NewBatch(is, becomes, true)}
+	}
+	return c, nil
+}
+
+// withoutOptions reads the options of a call, which may follow its count arguments. It returns the others.
+func withoutOptions(arguments []json.RawMessage, count int, options any) []json.RawMessage {
+	if len(arguments) == count+1 {
+		decoder := json.NewDecoder(bytes.NewReader(arguments[count]))
+		decoder.DisallowUnknownFields()
+		if decoder.Decode(options) == nil {
+			return arguments[:count]
+		}
+	}
+	return arguments
+}
+
+// readUpdate returns the command of updateAll. The name of a lock may follow its two objects.
+func (p *peerCalls) readUpdate(arguments []json.RawMessage) (kv.Command, *node.Failure) {
+	var checks, writes map[string]*string
+	var lock string
+	to := []any{&checks, &writes, &lock}
+	wrong := len(arguments) < 2 || len(arguments) > len(to)
+	for i := 0; i < len(arguments) && !wrong; i++ {
+		wrong = json.Unmarshal(arguments[i], to[i]) != nil
+	}
+	if wrong {
+		return kv.Command{}, wrongCall(`write: ["updateAll", {KEY: OLD or null}, {KEY: VALUE or null}], and the name of a lock if this server must have it`)
+	}
+	batch := kv.NewBatch(checks, writes, false)
+	if len(arguments) == len(to) {
+		l := p.locks[lock]
+		if l == nil || isClosed(l.Lost()) {
+			return kv.Command{}, lostLock
+		}
+		batch.Checks = append(batch.Checks, l.Check())
+	}
+	return kv.Command{Op: kv.Update, Batch: batch}, nil
+}
+
+var lostLock = &node.Failure{Code: tab.CodeLost, Message: "this server does not have the lock; nothing was changed"}
+
+func isClosed(ch <-chan struct{}) bool {
+	select {
+	case <-ch:
+		return true
+	default:
+		return false
+	}
+}
+
+// lock waits for a lock, as long as the call says.
+func (p *peerCalls) lock(ctx context.Context, server *tab.Server, arguments []json.RawMessage) (any, *node.Failure) {
+	var options struct{ WaitMs *float64 }
+	name, wrong := p.giveBack("lock", withoutOptions(arguments, 1, &options))
+	if wrong != nil {
+		return nil, wrong
+	}
+	l, err := server.Lock(name)
+	if err != nil {
+		return nil, err
+	}
+	p.locks[name] = l
+	fence, failed := l.Wait(ctx, tab.Patience(options.WaitMs))
+	if failed != nil {
+		return nil, tab.FailureOf(failed, tab.CodeLost)
+	}
+	return callAnswer{Fence: fence}, nil
+}
+
+func (p *peerCalls) unlock(arguments []json.RawMessage) (any, *node.Failure) {
+	_, wrong := p.giveBack("unlock", arguments)
+	return callAnswer{}, wrong
+}
+
+// giveBack reads the name of a lock, and unlocks it if this server has it.
+func (p *peerCalls) giveBack(call string, arguments []json.RawMessage) (name string, wrong *node.Failure) {
+	if len(arguments) != 1 || json.Unmarshal(arguments[0], &name) != nil {
+		return "", wrongCall(fmt.Sprintf("write: [%q, NAME]", call))
+	}
+	if l := p.locks[name]; l != nil {
+		l.Unlock()
+		delete(p.locks, name)
+	}
+	return name, nil
+}

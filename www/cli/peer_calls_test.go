@@ -1,0 +1,160 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"tabraft/raft/util/must"
+	"tabraft/signaling/client"
+	"tabraft/wasm/tab"
+	"tabraft/wasm/tab/view"
+)
+
+// Each line is a call and its answer, as far as the answer does not depend on the log.
+func TestPeerCalls(t *testing.T) {
+	base := startServe(t, "-addr", "127.0.0.1:0").base
+	calls := newPeerCalls()
+	calls.server.Store(startServer(t, client.RandomRoom(), base, true))
+	script := []struct{ call, answer string }{
+		{"\ufeff" + `["put", "colour", "green"]` + "\r\n \r", ``},
+		{`["get", "colour"]`, `value green`},
+		{`["cas", "colour", "red", "blue"]`, `code mismatch`},
+		{`["cas", "first", null, "1"]`, ``},
+		{`["delete", "colour"]`, `value green`},
+		{`["updateAll", {"first": "1", "second": null}, {"first": null, "second": "1"}]`, ``},
+		{`["updateAll", {"first": "1"}, {"first": "2"}]`, `code mismatch`},
+		{`["get", "second"]`, `value 1`},
+		{`["putWhileOpen", "here", "yes"]`, ``},
+		{`["updateAll", {}, {"job": "0"}, "printer"]`, `code lost`},
+		{`["lock", "printer"]`, `fence`},
+		{`["updateAll", {}, {"job": "1"}, "printer"]`, ``},
+		{`["unlock", "printer"]`, ``},
+		{`["updateAll", {}, {"job": "2"}, "printer"]`, `code lost`},
+		{`["get", "job"]`, `value 1`},
+		{`["put", "a"]`, `code invalid`},
+		{`["put", "a", 1]`, `code invalid`},
+		{`["push", "a"]`, `code invalid`},
+		{`put a b`, `code invalid`},
+		{`["lock", ""]`, `code invalid`},
+		{`["lock", "printer", {"waitMs": 0}]`, `fence`},
+		{`["cas", "seat", null, "mia", {"whileOpen": true}]`, ``},
+		{`["cas", "seat", null, "tom", {"whileOpen": true}]`, `code mismatch`},
+		{`["cas", "seat", "mia", null]`, `code invalid`},
+		{`["lock", "printer", {"wait": 0}]`, `code invalid`},
+		{`["entries", "se"]`, `values map[seat:mia second:1]`},
+		{`["entries"]`, `code invalid`},
+		{`["watch", 1]`, `code invalid`},
+		{`["state"]`, `role leader`},
+	}
+	var in, out strings.Builder
+	for _, s := range script {
+		in.WriteString(s.call + "\n")
+	}
+	must.Succeed(t, calls.serve(t.Context(), strings.NewReader(in.String()), &out))
+	answers := strings.Split(strings.TrimSpace(out.String()), "\n")
+	if len(answers) != len(script) {
+		t.Fatalf("%d answers to %d calls:\n%s", len(answers), len(script), out.String())
+	}
+	for i, s := range script {
+		var answer map[string]any
+		must.Succeed(t, json.Unmarshal([]byte(answers[i]), &answer))
+		field, value, _ := strings.Cut(s.answer, " ")
+		if is := answer[field]; field != "" && (is == nil || value != "" && fmt.Sprint(is) != value) || field == "" && answer["code"] != nil {
+			t.Errorf("%s is answered by %s, want %s", s.call, answers[i], s.answer)
+		}
+	}
+}
+
+// A program makes a room, and watches it. Another one joins by its link, and learns that a lock is taken.
+func TestPeerMakesRoom(t *testing.T) {
+	base := startServe(t, "-addr", "127.0.0.1:0").base
+	first := startCalls(t, base+"#new", t.TempDir())
+	first.say(`["watch", "item/"]`)
+	first.hear(`{"watch":"item/","values":{}}`)
+	first.say(`["lock", "printer"]`)
+	first.hear(`"fence":`)
+	first.say(`["state"]`)
+	link := regexp.MustCompile(`"link":"([^"]+)"`).FindStringSubmatch(first.hear(`"link"`))[1]
+
+	second := startCalls(t, link, t.TempDir())
+	second.say(`["put", "item/1", "milk"]`)
+	first.hear(`{"watch":"item/","values":{"item/1":"milk"}}`)
+	second.say(`["lock", "printer", {"waitMs": 0}]`)
+	second.hear(`"code":"taken"`)
+	second.say(`["delete", "item/1"]`)
+	first.hear(`{"watch":"item/","values":{}}`)
+}
+
+// The same command makes a room once.
+func TestPeerMakesOneRoom(t *testing.T) {
+	dir := t.TempDir()
+	log := slog.New(slog.DiscardHandler)
+	room, err := tab.MakeRoom(dir, log)
+	must.Succeed(t, err)
+	if again, err := tab.MakeRoom(dir, log); err != nil || again != room {
+		t.Errorf("%v, %v, not %v", again, err, room)
+	}
+}
+
+// program is one that uses `tabraft peer -calls`.
+type program struct {
+	t     *testing.T
+	in    io.Writer
+	lines chan string
+}
+
+func startCalls(t *testing.T, link, dir string) *program {
+	t.Helper()
+	o := peerOptions{link: link, dir: dir, loopback: true, calls: newPeerCalls(), settings: view.DefaultSettings}
+	must.Succeed(t, o.complete())
+	in, say := io.Pipe()
+	hear, out := io.Pipe()
+	p := &program{t, say, make(chan string, 100)}
+	ctx, cancel := context.WithCancel(t.Context())
+	var all sync.WaitGroup
+	all.Go(func() { _, _ = runPeer(ctx, o, io.Discard, io.Discard) })
+	all.Go(func() { _ = o.calls.serve(ctx, in, out); out.Close() })
+	all.Go(func() {
+		for lines := bufio.NewScanner(hear); lines.Scan(); {
+			p.lines <- lines.Text()
+		}
+	})
+	t.Cleanup(func() {
+		cancel()
+		say.Close()
+		all.Wait()
+	})
+	return p
+}
+
+func (p *program) say(call string) {
+	if _, err := io.WriteString(p.in, call+"\n"); err != nil {
+		p.t.Error(err)
+	}
+}
+
+// hear waits for a line that has a part.
+func (p *program) hear(part string) string {
+	p.t.Helper()
+	var seen []string
+	for limit := time.After(patience); ; {
+		select {
+		case line := <-p.lines:
+			if strings.Contains(line, part) {
+				return line
+			}
+			seen = append(seen, line)
+		case <-limit:
+			p.t.Fatalf("no line has %s: %q", part, seen)
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+	"tabraft/signaling/client"
+)
+
+// The only voter of a room has lost the end of its log. It says so, and goes on only when it is told to.
+func TestPeerWithTruncatedLogWaits(t *testing.T) {
+	tier.Long(t)
+	room, dir := client.RandomRoom(), t.TempDir()
+	found(t, dir, room)
+	log := filepath.Join(dir, "log-a")
+	before, err := os.Stat(log)
+	must.Succeed(t, err)
+	args := []string{"-room", room.Link(startServe(t, "-addr", "127.0.0.1:0").base), "-data", dir}
+	run := func(line string, more ...string) {
+		t.Helper()
+		p := startPeer(t, append(args, more...)...)
+		p.expect(line)
+		p.cancel()
+		p.ended()
+	}
+	run(`leader, .*`)
+	must.Succeed(t, os.Truncate(log, before.Size()))
+	run(`follower, term 1, 0 of 1 servers alive: A majority of the servers has lost changes.* -accept-loss\.`)
+	run(`leader, .*`, "-accept-loss")
+}

@@ -1,0 +1,318 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/kv"
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
+	"tabraft/signaling"
+	"tabraft/signaling/client"
+	"tabraft/wasm/tab"
+	"tabraft/wasm/tab/view"
+)
+
+func TestPeerCommandLine(t *testing.T) {
+	t.Chdir(t.TempDir())
+	room, other := client.RandomRoom(), client.RandomRoom()
+	link := room.Link("http://127.0.0.1:1/")
+	file := filepath.Join(t.TempDir(), "file")
+	must.Succeed(t, os.WriteFile(file, nil, 0o600))
+	linkFile, longFile, powerShell := filepath.Join(t.TempDir(), "link"), filepath.Join(t.TempDir(), "long"), filepath.Join(t.TempDir(), "powershell")
+	wide := "\xff\xfe" + strings.Join(strings.Split("Our room: "+link+".\r\n", ""), "\x00") + "\x00" // as its > writes a text
+	must.Succeed(t, os.WriteFile(linkFile, []byte(link+"\n"), 0o600))
+	must.Succeed(t, os.WriteFile(longFile, make([]byte, 1<<20), 0o600))
+	must.Succeed(t, os.WriteFile(powerShell, []byte(wide), 0o600))
+	theirs := t.TempDir()
+	home, err := tab.OpenDir(theirs, other, slog.New(slog.DiscardHandler))
+	must.Succeed(t, err)
+	home.Close()
+	for _, c := range []struct {
+		args           []string
+		status         int
+		stdout, stderr string // that must occur; empty: nothing is printed
+	}{
+		{[]string{}, 2, "", "-room is missing"},
+		{[]string{"-h"}, 0, "such as ws://localhost:8080/signal", ""},
+		{[]string{"-room"}, 2, "", "flag needs an argument: -room"},
+		{[]string{"-dir", "x"}, 2, "", "-dir; tabraft help peer lists the flags"},
+		{[]string{link}, 2, "", "unexpected argument"},
+		{[]string{"-room", "hello"}, 2, "", "-room: "},
+		{[]string{"-room", "http://127.0.0.1:1/"}, 2, "", "-room: the link names no room"},
+		{[]string{"-room", "http://127.0.0.1:1/#room=" + room.Name}, 2, "", "and put it in quotes"},
+		{[]string{"-room", link[:len(link)-1]}, 2, "", "copy the whole invite link again"},
+		{[]string{"-room", "ftp://127.0.0.1/#" + room.Fragment()}, 2, "", "this is not a tabraft link"},
+		{[]string{"-room", "#" + room.Fragment()}, 2, "", "or give -signal"},
+		{[]string{"-room", link, "-signal", "http://127.0.0.1:1/signal"}, 2, "", "-signal should look like ws://HOST:PORT/signal"},
+		{[]string{"-room", link, "-signal", "ws://"}, 2, "", "-signal should look like"},
+		{[]string{"-room", link, "-signal", "ws://%"}, 2, "", "-signal should look like"},
+		{[]string{"-room", link, "-data", file}, 1, "", file},
+		{[]string{"-room", link, "-data", theirs}, 1, "", `belongs to a server of the room "` + other.Name + `": give another directory with -data`},
+		{[]string{"-room", "@" + file + "x"}, 2, "", noSuchFile},
+		{[]string{"-room", "@" + longFile}, 2, "", "too long for an invite link"},
+		{[]string{"-room", "@" + linkFile}, 0, ", room " + room.Name, ""},
+		{[]string{"-room", "@" + powerShell}, 0, ", room " + room.Name, ""},
+		{[]string{"-room", "<" + link + ">."}, 0, ", room " + room.Name, ""},
+		{[]string{"-room", link}, 0, "left; the same command brings this server back", ""},
+		{[]string{"-room", "#" + room.Fragment(), "-signal", "wss://127.0.0.1:1/signal"}, 0, ", room " + room.Name, ""},
+	} {
+		got := runOnce(append([]string{"peer"}, c.args...)...)
+		if got.status != c.status || !occurs(c.stdout, got.stdout) || !occurs(c.stderr, got.stderr) {
+			t.Errorf("tabraft peer %q: status %d\nstdout: %s\nstderr: %s", c.args, got.status, got.stdout, got.stderr)
+		}
+		if c.status != exitOK && (strings.Count(got.stderr, "\n") != 1 || !strings.HasPrefix(got.stderr, "tabraft peer: ")) {
+			t.Errorf("tabraft peer %q: not one line: %s", c.args, got.stderr)
+		}
+	}
+	if _, err := os.Stat("tabraft-" + room.Name); err != nil {
+		t.Errorf("the default directory: %v", err)
+	}
+}
+
+// runningPeer is a `tabraft peer` in this process.
+type runningPeer struct {
+	t      *testing.T
+	lines  chan string
+	stderr *bytes.Buffer // read it only after the peer has ended
+	cancel func()
+	status chan int
+}
+
+func startPeer(t *testing.T, args ...string) *runningPeer {
+	t.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	p := &runningPeer{t: t, lines: make(chan string, 1000), stderr: &bytes.Buffer{}, cancel: cancel, status: make(chan int, 1)}
+	out, stdout := io.Pipe()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		p.status <- Run(ctx, append([]string{"peer", "-loopback"}, args...), stdout, p.stderr)
+		stdout.Close()
+	}()
+	go func() {
+		defer close(p.lines)
+		for in := bufio.NewScanner(out); in.Scan(); {
+			p.lines <- in.Text()
+		}
+	}()
+	t.Cleanup(func() {
+		cancel()
+		<-ended
+	})
+	return p
+}
+
+// expect waits for a line that matches and returns its groups.
+func (p *runningPeer) expect(pattern string) []string {
+	p.t.Helper()
+	re := regexp.MustCompile("^tabraft peer: " + pattern + "$")
+	var seen []string
+	for limit := time.After(patience); ; {
+		select {
+		case line, ok := <-p.lines:
+			if !ok {
+				p.t.Fatalf("it ended without a line %s: %q, %s", re, seen, p.stderr)
+			}
+			if groups := re.FindStringSubmatch(line); groups != nil {
+				return groups[1:]
+			}
+			seen = append(seen, line)
+		case <-limit:
+			p.t.Fatalf("no line %s: %q", re, seen)
+		}
+	}
+}
+
+// ended waits for the end. It returns the exit status and the remaining output.
+func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
+	p.t.Helper()
+	select {
+	case status = <-p.status:
+	case <-time.After(patience):
+		p.t.Fatal("it does not end")
+	}
+	for line := range p.lines {
+		stdout = append(stdout, line)
+	}
+	return status, stdout, p.stderr.String()
+}
+
+// startServer runs a server of the room, as a tab does. The first server founds the room's cluster.
+func startServer(t *testing.T, room client.Room, base string, founds bool) *tab.Server {
+	t.Helper()
+	dir := t.TempDir()
+	if founds {
+		found(t, dir, room)
+	}
+	quiet := slog.New(slog.DiscardHandler)
+	home, err := tab.OpenDir(dir, room, quiet)
+	must.Succeed(t, err)
+	t.Cleanup(home.Close)
+	url, err := client.SignalURL(base)
+	must.Succeed(t, err)
+	s, err := tab.NewServer(tab.Config{Room: room, Signal: url, Kind: signaling.KindTab, Home: home,
+		Clock: node.NewSystemClock(), Logger: quiet, Loopback: true})
+	must.Succeed(t, err)
+	t.Cleanup(s.Leave)
+	return s
+}
+
+// startTwo runs two servers of a new room.
+func startTwo(t *testing.T) (founder *tab.Server, room client.Room, link string) {
+	t.Helper()
+	base := startServe(t, "-addr", "127.0.0.1:0").base
+	room = client.RandomRoom()
+	founder = startServer(t, room, base, true)
+	startServer(t, room, base, false)
+	await(t, "two voters", founder, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
+	return founder, room, room.Link(base)
+}
+
+// expel lets a server remove another one.
+func expel(t *testing.T, founder *tab.Server, id string) {
+	t.Helper()
+	gone, err := raft.ParseID(id)
+	must.Succeed(t, err)
+	must.Succeed(t, founder.Remove(t.Context(), gone))
+}
+
+// found writes the state of a cluster's founder into a directory, as a browser does for its tab.
+func found(t *testing.T, dir string, room client.Room) {
+	t.Helper()
+	store, err := wal.OpenDir(dir, slog.New(slog.DiscardHandler))
+	must.Succeed(t, err)
+	defer store.Close()
+	log, err := wal.Open(store)
+	must.Succeed(t, err)
+	defer log.Close()
+	const id = raft.ID(0xf00d)
+	must.Succeed(t, log.SetMeta(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: id, Cluster: 77}))
+	if _, err := log.Load(); err != nil {
+		t.Fatal(err)
+	}
+	saved := make(chan error, 1)
+	log.Save(raft.Bootstrap(id), func(err error) { saved <- err })
+	must.Succeed(t, <-saved)
+}
+
+// await waits until ok returns true for a server's state.
+func await(t *testing.T, what string, s *tab.Server, ok func(view.State) bool) {
+	t.Helper()
+	limit := time.After(patience)
+	look := time.NewTicker(10 * time.Millisecond)
+	defer look.Stop()
+	for !ok(s.State()) {
+		select {
+		case <-look.C:
+		case <-limit:
+			t.Fatalf("waited in vain: %s: %+v", what, s.State())
+		}
+	}
+}
+
+// A native peer joins two servers of a room, leaves, comes back as the same server, and ends when
+// it is removed.
+func TestPeer(t *testing.T) {
+	founder, room, link := startTwo(t)
+
+	args := []string{"-room", link, "-data", filepath.Join(t.TempDir(), "peer")}
+	p := startPeer(t, args...)
+	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
+	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	await(t, "three voters", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+
+	second := runOnce(append([]string{"peer"}, args...)...)
+	if second.status != exitFailed || second.stdout != "" || !strings.Contains(second.stderr, "in use by another server") {
+		t.Errorf("a second peer in the same directory: %+v", second)
+	}
+
+	p.cancel()
+	status, lines, stderr := p.ended()
+	if status != exitOK || len(lines) == 0 || lines[len(lines)-1] != "tabraft peer: left; the same command brings this server back" || stderr != "" {
+		t.Errorf("it left with status %d: %q, %s", status, lines, stderr)
+	}
+	await(t, "it is gone", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3} })
+	put := make(chan *node.Failure, 1)
+	founder.Do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ tab.Result, err *node.Failure) { put <- err })
+	if err := <-put; err != nil {
+		t.Error(err)
+	}
+
+	p = startPeer(t, args...)
+	if again := p.expect(`this is .*\((\w+)\).*`)[0]; again != id {
+		t.Errorf("it came back as %s, was %s", again, id)
+	}
+	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	await(t, "it caught up", founder, func(s view.State) bool {
+		for _, m := range s.Members {
+			if m.ID.String() == id && m.MatchIndex != nil {
+				return *m.MatchIndex == s.LastIndex
+			}
+		}
+		return s.Role != "leader" // then it does not know
+	})
+
+	// A server that is removed within 5 s of its return would take this for a removal
+	// because of its absence, and would join as a new server.
+	time.Sleep(6 * time.Second)
+	expel(t, founder, id)
+	for life := range 2 { // the second run is a restart
+		if life > 0 {
+			p = startPeer(t, args...)
+		}
+		status, _, stderr = p.ended()
+		if want := "tabraft peer: The cluster removed this server. To join as a new one, start it with a new directory.\n"; status != exitFailed || stderr != want {
+			t.Errorf("it was removed: status %d, %s", status, stderr)
+		}
+	}
+	await(t, "two voters again", founder, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
+}
+
+// The cluster removed a peer while it was away. The same command then joins as a new server.
+func TestPeerRemovedWhileAway(t *testing.T) {
+	founder, room, link := startTwo(t)
+	dir := filepath.Join(t.TempDir(), "peer")
+	args := []string{"-room", link, "-data", dir, "-remove-after", "5s", "-hand-over=false"}
+	p := startPeer(t, args...)
+	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
+	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	p.cancel()
+	p.ended()
+	expel(t, founder, id)
+	p = startPeer(t, args...)
+	p.expect(`this is .*\(` + id + `\).*`)
+	p.expect(`this server was removed from the cluster while it was away.*; it goes on as a new one, and what it had stored is now in .*` + id)
+	if again := p.expect(`this is .*\((\w+)\).*`)[0]; again == id {
+		t.Errorf("it is still %s", id)
+	}
+	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	if _, err := os.Stat(filepath.Join(dir+".removed-"+id, "log-a")); err != nil {
+		t.Errorf("its state was not kept: %v", err)
+	}
+	await(t, "three voters", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+}
+
+// Without its signaling server, a peer reports the reason and keeps trying.
+func TestPeerWithoutServer(t *testing.T) {
+	server := startServe(t, "-addr", "127.0.0.1:0")
+	server.stop()
+	room := client.RandomRoom()
+	p := startPeer(t, "-room", room.Link(server.base), "-data", t.TempDir())
+	p.expect(`joining, term 0, 0 of 0 servers alive: The signaling server cannot be reached, .*`)
+	p.cancel()
+	if status, _, stderr := p.ended(); status != exitOK || stderr != "" {
+		t.Errorf("status %d: %s", status, stderr)
+	}
+}

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/mutants"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// On macOS the temporary folder is below /var, which is a symbolic link. The lab builds a copy of an archive or of a
+// checkout there, with an overlay whose paths the go command compares as text.
+func TestLabRunsWithTempBehindSymbolicLink(t *testing.T) {
+	tier.Lab(t)
+	if runtime.GOOS == "windows" {
+		t.Skip("only administrators can make symbolic links on Windows")
+	}
+	link := filepath.Join(t.TempDir(), "var")
+	must.Succeed(t, os.Symlink(t.TempDir(), link))
+	t.Setenv("TMPDIR", link)
+	sources, err := mutants.Sources("../..")
+	must.Succeed(t, err)
+	withoutModule := filepath.Join(link, "raft")
+	must.Succeed(t, toolchain.WriteFiles(withoutModule, sources))
+	status, out, errs := lab(t, "run", "-run", "InitialElection", "-seed", "1", withoutModule)
+	if status != exitOK || !strings.Contains(out, "Passed") {
+		t.Error(status, out, errs)
+	}
+}
+
+// needLinuxProgram skips a test that gives Gradescope the test binary itself, unless Gradescope could run that.
+func needLinuxProgram(t *testing.T) {
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("this test binary is not for linux/amd64")
+	}
+}
+
+func TestGradescopeRefusesAnotherProgram(t *testing.T) {
+	goCommand, err := exec.LookPath("go")
+	must.Succeed(t, err)
+	for _, file := range []string{goCommand, "portable_test.go", "missing"} {
+		to := filepath.Join(t.TempDir(), "autograder")
+		status, _, errs := lab(t, "grade", "-gradescope", to, "-linux", file, t.TempDir())
+		if _, err := os.Stat(to); status != exitFailed || !strings.Contains(errs, "-linux FILE") || err == nil {
+			t.Errorf("%s: status %d, %s, folder: %v", file, status, errs, err)
+		}
+	}
+}
+
+func TestGradescopeGetsTheNamedProgram(t *testing.T) {
+	needLinuxProgram(t)
+	want, err := os.ReadFile(os.Args[0])
+	must.Succeed(t, err)
+	want = append(want, "another file"...)
+	named, to := filepath.Join(t.TempDir(), "tabraft-linux-amd64"), t.TempDir()
+	must.Succeed(t, os.WriteFile(named, want, 0o644))
+	status, _, errs := lab(t, "grade", "-gradescope", to, "-linux", named, t.TempDir())
+	if got, err := os.ReadFile(filepath.Join(to, "tabraft")); status != exitOK || !bytes.Equal(got, want) {
+		t.Error(status, errs, err)
+	}
+}
+
+// noSuchFile is this system's text for a file that does not exist.
+var noSuchFile = func() string {
+	_, err := os.Open("missing")
+	return errors.Unwrap(err).Error()
+}()

@@ -1,0 +1,340 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"tabraft/signaling"
+	"tabraft/signaling/relay"
+	"tabraft/www"
+)
+
+const (
+	defaultPort = ":8080"
+	// Times after which a slow HTTP client is disconnected. The sockets of /signal have other
+	// limits.
+	readHeaderTimeout = 10 * time.Second
+	readTimeout       = time.Minute
+	writeTimeout      = 30 * time.Minute // enough for a class that loads the lab's compiler over a bad Wi-Fi
+	idleTimeout       = 2 * time.Minute
+	maxHeaderBytes    = 16 << 10
+	// gcPercent trades some processor time for memory: 10,000 quiet tabs take 32 MB instead of 56.
+	gcPercent = 40
+	// shutdownTimeout bounds the wait for clients after SIGINT or SIGTERM.
+	shutdownTimeout = 5 * time.Second
+)
+
+const serveAbout = `Serve the pages, and introduce tabs to one another. Commands and votes go from tab to tab,
+and through this server only where networks keep people apart.`
+
+type serveOptions struct {
+	addr    string
+	host    string // where to listen if addr is only a port; empty for all addresses
+	cert    string // file names
+	key     string
+	origins []string
+	ice     []string
+	turn    bool
+	secret  string
+	proxies networks
+	bus     string
+	logs    logFlag
+	verbose bool
+	mount   func(*http.ServeMux) // adds a student's files, for requests that forHosts accepts; may be nil
+	page    string               // path of the page to announce, without the leading /
+	todo    string               // what the announcement says to do there
+}
+
+// define defines the flags of all commands that serve pages.
+func (o *serveOptions) define(flags *flag.FlagSet) {
+	flags.StringVar(&o.addr, "addr", o.host+defaultPort, "`host:port` to listen on: all addresses without a host, any free port for port 0")
+	flags.StringVar(&o.cert, "tls-cert", "", "`file` with a certificate, to serve https; a renewed certificate needs no restart")
+	flags.StringVar(&o.key, "tls-key", "", "`file` with the certificate's private key")
+	severalVar(flags, &o.origins, "origin", readOrigin, "`origin` of pages that are served elsewhere and may "+
+		"use this server, such as https://you.github.io;\nseparate several by commas")
+	flags.BoolVar(&o.turn, "turn", true,
+		"relay between tabs whose networks keep them apart (TURN), on the port of -addr, over UDP and TCP")
+	severalVar(flags, &o.ice, "ice", signaling.ParseICE, "another STUN or TURN `server` for tabs in "+
+		"different networks: stun:host:port or turn:host:port; separate several\nby commas")
+	flags.StringVar(&o.secret, "turn-secret", "", "`secret` shared with the TURN servers of -ice (coturn: static-auth-secret); better set in the environment")
+	severalVar(flags, (*[]netip.Prefix)(&o.proxies), "trusted-proxy", readNetwork,
+		"`address` or network of a proxy whose X-Forwarded-For tells who asks, such as 127.0.0.1; separate several by commas")
+	flags.StringVar(&o.bus, "bus", "", "NATS `servers` that connect this server with those on other machines: nats://host:port; separate several by commas")
+	flags.Var(&o.logs, "log", "`format` of the log on standard error, text or json (default text)")
+	flags.BoolVar(&o.verbose, "v", false, "log more: who joins and leaves")
+}
+
+// serve is `tabraft serve`.
+func serve(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	o := serveOptions{todo: "in three tabs"}
+	flags := newFlags("serve", serveAbout)
+	o.define(flags)
+	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
+		return status
+	}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	return ended("serve", listenAndServe(ctx, o, stdout, stderr), stderr)
+}
+
+// listenAndServe serves until ctx ends.
+func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Writer) error {
+	logger := o.logs.logger(stderr, o.verbose)
+	certificate, err := o.certificate()
+	if err != nil {
+		return err
+	}
+	config := signaling.Config{ICE: o.ice, Secret: o.secret, Origins: o.origins, Logger: logger}
+	if err := config.CheckICE(); err != nil { // before -turn makes a secret that other TURN servers do not know
+		return err
+	}
+	o.addr = strings.TrimSuffix(strings.TrimPrefix(o.addr, "http://"), "/") // as copied from a browser
+	if _, err := strconv.Atoi(o.addr); err == nil {
+		o.addr = net.JoinHostPort(o.host, o.addr)
+	}
+	listener, err := listen(o.addr)
+	if err != nil {
+		return err
+	}
+	relays := config.ICE
+	if o.turn {
+		config.Secret = cmp.Or(config.Secret, rand.Text())
+		relays = append(slices.Clone(relays), "turn:"+listener.Addr().String())
+	}
+	config.STUNPort, config.Relay = listener.Addr().(*net.TCPAddr).Port, o.turn
+	between := startRelay(listener.Addr(), config, logger)
+	defer between.Close()
+	config.Reached = between.Reached
+	entrance := newDoor(listener, maxSockets, logger, between)
+	defer entrance.shut()
+	for _, address := range signaling.SilentRelays(relays...) {
+		logger.Warn("Chrome, Edge and Safari do not ask this TURN server, because of its port: use 443, 80, 53 or one from 1024 on", "server", address)
+	}
+	if o.bus != "" {
+		if !slices.ContainsFunc(o.ice, signaling.IsRelay) {
+			logger.Info("each machine relays between its own people only; " +
+				"-ice turn:HOST:PORT names one TURN server for the people of all")
+		}
+		if config.Bus, err = connectBus(o.bus, logger); err != nil {
+			return errors.Join(err, listener.Close())
+		}
+	}
+	signals, err := signaling.New(config)
+	if err != nil {
+		return errors.Join(err, listener.Close())
+	}
+	server := &http.Server{
+		Handler:           o.handler(listener.Addr(), signals, between, entrance),
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       readTimeout,
+		WriteTimeout:      writeTimeout,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+		ConnContext:       withGuest,
+		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
+	}
+	serve := func() error { return server.Serve(entrance) }
+	if certificate != nil {
+		server.TLSConfig = &tls.Config{GetCertificate: certificate}
+		serve = func() error { return server.ServeTLS(entrance, "", "") }
+	}
+	if !www.Site().Built() {
+		logger.Warn("this program was compiled before the page was built: run make, or make run")
+	}
+	announce(stdout, o, listener.Addr(), localAddrs())
+	timeout := shutdownTimeout
+	if o.bus != "" {
+		timeout += signaling.DrainTime + signaling.MoveWait
+	}
+	return serveUntil(ctx, server, serve, signals, timeout, logger)
+}
+
+// handler returns what answers the requests.
+func (o *serveOptions) handler(address net.Addr, signals *signaling.Server, between *relay.Server, entrance *door) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", metrics{signals, between, entrance})
+	mux.Handle(signaling.Path, behindProxies(o.proxies, signals))
+	mux.Handle("/healthz", signals)
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { www.Site().ServeHTTP(w, r) })
+	mux.HandleFunc("GET /addresses", tellAddresses(func() []string {
+		_, others := o.addresses(address, localAddrs()) // read again, since the Wi-Fi may have changed
+		return others
+	}))
+	if o.mount == nil {
+		return mux
+	}
+	o.mount(mux)
+	return o.forHosts(mux)
+}
+
+// serveUntil calls serve until ctx ends. Then clients have timeout to close.
+func serveUntil(ctx context.Context, server *http.Server, serve func() error, signals *signaling.Server,
+	timeout time.Duration, logger *slog.Logger,
+) error {
+	served := make(chan error, 1)
+	go func() { served <- serve() }()
+	select {
+	case err := <-served:
+		return err
+	case <-ctx.Done():
+	}
+	logger.Info("shutting down")
+	wait, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	closed := make(chan error, 1)
+	go func() { closed <- server.Shutdown(wait) }() // at the same time, so that disconnected tabs cannot reconnect here
+	if err := errors.Join(signals.Shutdown(wait), <-closed); err != nil {
+		logger.Warn("some clients did not close in time and were cut off", "error", err)
+		server.Close()
+	}
+	<-served
+	return nil
+}
+
+// startRelay starts the STUN and TURN server. It serves over UDP at the same port as over TCP, if that is free.
+func startRelay(address net.Addr, config signaling.Config, logger *slog.Logger) *relay.Server {
+	secret := config.Secret
+	if !config.Relay {
+		secret = ""
+	}
+	packets, err := net.ListenPacket("udp", address.String())
+	if err != nil {
+		logger.Warn("the port is taken over UDP, so people in different networks are connected over TCP only, by this server",
+			"error", err)
+		return relay.New(secret, nil)
+	}
+	return relay.New(secret, packets.(*net.UDPConn))
+}
+
+// forHosts accepts only requests whose Host is an IP address, localhost, the name in -addr or that
+// of an -origin. Otherwise a foreign page could let its own name lead to this server, and read what
+// only the person at this computer may read (DNS rebinding).
+func (o *serveOptions) forHosts(next http.Handler) http.Handler {
+	names := []string{"localhost"}
+	if host, _, err := net.SplitHostPort(o.addr); err == nil {
+		names = append(names, host)
+	}
+	for _, origin := range o.origins {
+		if u, err := url.Parse(origin); err == nil {
+			names = append(names, u.Hostname())
+		}
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		host := (&url.URL{Host: r.Host}).Hostname()
+		if net.ParseIP(host) == nil && !slices.Contains(names, host) {
+			http.Error(w, fmt.Sprintf("This server does not know the name %.80q. Open it as localhost, or start it with -origin http://%.80s.", host, r.Host), http.StatusMisdirectedRequest)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// certificate returns a function that reads the certificate for a connection, or nil without
+// -tls-cert.
+func (o *serveOptions) certificate() (func(*tls.ClientHelloInfo) (*tls.Certificate, error), error) {
+	if o.cert == "" && o.key == "" {
+		return nil, nil
+	}
+	if o.cert == "" || o.key == "" {
+		return nil, errors.New("https needs both -tls-cert and -tls-key")
+	}
+	read := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		pair, err := tls.LoadX509KeyPair(o.cert, o.key)
+		return &pair, err
+	}
+	if _, err := read(nil); err != nil {
+		return nil, fmt.Errorf("-tls-cert and -tls-key: %w", err)
+	}
+	return read, nil
+}
+
+// listen listens on addr. Its errors say what to do.
+func listen(addr string) (net.Listener, error) {
+	// Silent connections reach our own time limits before a keep-alive would notice them. Only the
+	// relay has no such limits: see guest.giveToRelay.
+	config := net.ListenConfig{KeepAlive: -1}
+	listener, err := config.Listen(context.Background(), "tcp", addr)
+	if err == nil {
+		return listener, nil
+	}
+	_, port, splitErr := net.SplitHostPort(addr)
+	switch {
+	case splitErr != nil:
+		return nil, fmt.Errorf("-addr %q is not host:port; write for example -addr :8081", addr)
+	case inUse(err):
+		other := otherPort(port)
+		return nil, fmt.Errorf("port %s is in use, perhaps by another tabraft; choose another: tabraft serve -addr :%s, or make run ADDR=:%s", port, other, other)
+	case errors.Is(err, syscall.EACCES):
+		return nil, fmt.Errorf("port %s is not allowed for this user; choose one above 1023, for example -addr :8081", port)
+	}
+	return nil, fmt.Errorf("cannot listen on -addr %q: %w", addr, err)
+}
+
+// wsaeAddrInUse is EADDRINUSE on Windows. errors.Is does not treat the two as equal.
+const wsaeAddrInUse = syscall.Errno(10048)
+
+func inUse(err error) bool {
+	return errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, wsaeAddrInUse)
+}
+
+// otherPort suggests another port if this one is in use.
+func otherPort(port string) string {
+	n, err := net.LookupPort("tcp", port)
+	if err != nil || n >= 65535 {
+		return "8081"
+	}
+	return strconv.Itoa(n + 1)
+}
+
+// readOrigin reads the origin of pages.
+func readOrigin(text string) (string, error) {
+	text = strings.TrimSuffix(text, "/")
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || text != u.Scheme+"://"+u.Host {
+		return "", fmt.Errorf("%q is not an origin; write for example https://you.github.io, without a path", text)
+	}
+	return text, nil
+}
+
+// logFlag is the format of the log.
+type logFlag string
+
+func (f *logFlag) String() string { return string(*f) }
+
+func (f *logFlag) Set(s string) error {
+	if s != "text" && s != "json" {
+		return errors.New("use text or json")
+	}
+	*f = logFlag(s)
+	return nil
+}
+
+func (f logFlag) logger(w io.Writer, verbose bool) *slog.Logger {
+	options := &slog.HandlerOptions{Level: slog.LevelInfo}
+	if verbose {
+		options.Level = slog.LevelDebug
+	}
+	if f == "json" {
+		return slog.New(slog.NewJSONHandler(w, options))
+	}
+	return slog.New(slog.NewTextHandler(w, options))
+}

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft/util/must"
+)
+
+func TestSimRunsWorlds(t *testing.T) {
+	status, out, errs := simCommand(t, "-seeds", "5", "-steps", "500", "-first", "3")
+	if status != exitOK || errs != "" || !strings.Contains(out, "5 worlds") || !strings.Contains(out, "deliveries/s") {
+		t.Errorf("status %d, %s%s", status, out, errs)
+	}
+}
+
+// A failed world is shrunk and written to a file. The file shows the same failure.
+func TestSimShrinksBrokenWorlds(t *testing.T) {
+	dir := t.TempDir()
+	status, out, errs := simCommand(t, "-seed", "1", "-steps", "3000", "-flaw", "report-early", "-o", dir)
+	if status != exitFailed || errs != "" || !strings.Contains(out, "again: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -flaw report-early") {
+		t.Fatalf("status %d, %s%s", status, out, errs)
+	}
+	status, out, errs = simCommand(t, "-replay", filepath.Join(dir, "sim-1.trace"))
+	if status != exitFailed || errs != "" || !strings.Contains(out, "broken: ") {
+		t.Errorf("status %d, %s%s", status, out, errs)
+	}
+}
+
+func TestSimRefusesNonsense(t *testing.T) {
+	bad := filepath.Join(t.TempDir(), "bad.trace")
+	must.Succeed(t, os.WriteFile(bad, []byte("1s explode 3\n"), 0o644))
+	for want, args := range map[string][]string{
+		"no flaw":      {"-flaw", "gravity"},
+		"steps":        {"-steps", "-1"},
+		noSuchFile:     {"-replay", "missing"},
+		"unknown kind": {"-replay", bad},
+	} {
+		if status, out, errs := simCommand(t, args...); status != exitFailed || !strings.Contains(errs, want) {
+			t.Errorf("%v: status %d, %s%s", args, status, out, errs)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"syscall"
+	"testing"
+
+	"tabraft/raft/util/must"
+)
+
+// A phone that has left the Wi-Fi does not close its TURN sockets, and nobody else does.
+func TestTURNSocketNoticesThatItsClientHasGone(t *testing.T) {
+	d, _ := openDoor(t, 10)
+	d.knock(t, "\x00\x01\x00\x00\x21\x12\xa4\x42transaction.")
+	raw, err := d.places.All()[0].TCPConn.SyscallConn()
+	must.Succeed(t, err)
+	raw.Control(func(fd uintptr) {
+		if on, err := keepAlive(syscall.GetsockoptInt, fd); err != nil || on == 0 {
+			t.Errorf("keep-alive is %d, %v", on, err)
+		}
+	})
+}
+
+// keepAlive is generic because a socket is an int on Unix and a Handle on Windows.
+func keepAlive[Socket ~int | ~uintptr](getsockopt func(Socket, int, int) (int, error), fd uintptr) (int, error) {
+	return getsockopt(Socket(fd), syscall.SOL_SOCKET, syscall.SO_KEEPALIVE)
+}

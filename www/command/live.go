@@ -1,6 +1,0 @@
-//go:build live
-
-package command
-
-// With the tag live, the program only serves the pages: `make run` has it in half the time.
-var commands = []command{{"serve", "serve the pages, and introduce tabs to one another", serve}}
