@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/node"
 )
 
-// Codes of a node.Failure, those of package node among them. `go generate ./wasm` writes their comments
+// Codes of a node.Failure, those of package node among them. `go generate ./wasm/cmd/tab` writes their comments
 // into the manual.
 const (
 	// The key, the value or another argument is not possible. The message says why. Not executed.

@@ -10,8 +10,8 @@ import (
 
 // The files that pages load, besides those that www/cmd/pack bundles. A new one also needs its place in pageFiles.
 var (
-	tabProgram   = wasmProgram("tab", "./wasm", "raft/lab", "raft/stage", "raft/testdata")
-	stageProgram = wasmProgram("stage", "./wasm/stage", "raft/lab")
+	tabProgram   = wasmProgram("tab", "./wasm/cmd/tab", "raft/lab", "raft/stage", "raft/testdata")
+	stageProgram = wasmProgram("stage", "./wasm/cmd/stage", "raft/lab")
 
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
@@ -37,7 +37,7 @@ var (
 
 	// pageFiles are in the order in which `make run` builds them.
 	pageFiles = []*artifact{
-		tabProgram, stageProgram, wasmProgram("labroom", "./wasm/labroom"), wasmProgram("labfiles", "./wasm/labfiles"),
+		tabProgram, stageProgram, wasmProgram("labroom", "./wasm/cmd/labroom"), wasmProgram("labfiles", "./wasm/cmd/labfiles"),
 		labCompiler, labPackages, labBugs, labExam,
 	}
 )

@@ -1,7 +1,7 @@
 // The calls of window.tabraft. They are public and stable: the page, the tests and people's scripts
 // use the same ones. The page draws what state() returns, and never computes Raft.
 //
-// `go generate ./wasm` writes the interfaces that Go has, too, from wasm/calls.go, wasm/events.go and
+// `go generate ./wasm/cmd/tab` writes the interfaces that Go has, too, from wasm/cmd/tab/calls.go, wasm/cmd/tab/events.go and
 // wasm/tab/view. Change them and their comments there.
 
 /** Role of a server. A `joining` server has no cluster yet, and a `stopped` server does not run. */

@@ -1,5 +1,5 @@
 // Client is the page's end of its server, which runs in a Worker. It sends calls, and receives
-// answers, events and pictures of the state. The server's end is wasm/page.go.
+// answers, events and pictures of the state. The server's end is wasm/cmd/tab/page.go.
 //
 // A message costs more than most of its contents. So all calls of one task of the page go in one
 // message, and so does everything that one round of the server changes.
@@ -29,7 +29,7 @@ type Answer = { id: number; result?: unknown; more?: boolean } & Partial<Result 
 export interface Top { count: number; entries: [key: string, value: string][] }
 
 /** The server sends these events only while the page listens, since they come thousands of times a
- * second. `go generate ./wasm` writes the list. */
+ * second. `go generate ./wasm/cmd/tab` writes the list. */
 const frequent = [
   "apply",
   "commit",

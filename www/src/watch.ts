@@ -1,4 +1,4 @@
-// The page's copies of the keys that it watches. The server's end is wasm/watch.go, which sends changes in
+// The page's copies of the keys that it watches. The server's end is wasm/cmd/tab/watch.go, which sends changes in
 // rounds of whole commands.
 
 import { guarded } from "./store";

@@ -3,7 +3,7 @@ package view
 // Problem is the code of a problem, for scripts. The words for it are State.Reason.
 type Problem string
 
-// The manual lists the problems with their comments: `go generate ./wasm`.
+// The manual lists the problems with their comments: `go generate ./wasm/cmd/tab`.
 
 // The problems of a server that runs.
 const (

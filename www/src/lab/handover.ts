@@ -1,5 +1,5 @@
 // Hands a Raft from the editor to the tabs of a room. The room's tabs send it to other browsers
-// (wasm/labroom). The IndexedDB database "tabraft-program" has two programs: the last one of this
+// (wasm/cmd/labroom). The IndexedDB database "tabraft-program" has two programs: the last one of this
 // browser's editor, and the last one that came from another browser.
 
 import { at } from "../site";

@@ -1,5 +1,5 @@
 // Reads what people bring to the page: files that it has saved, links, and the Rafts of a course. The
-// program, wasm/labfiles, reads them as `tabraft lab run` does.
+// program, wasm/cmd/labfiles, reads them as `tabraft lab run` does.
 
 import { loadProgram, loadScript } from "../program";
 import type { SourceFile } from "./source";

@@ -1,4 +1,4 @@
-// Runs wasm/labfiles once. In the Worker's script, wasm_exec.js comes before this file. files.ts is
+// Runs wasm/cmd/labfiles once. In the Worker's script, wasm_exec.js comes before this file. files.ts is
 // the page's end.
 
 import type { GoRuntime } from "../go";

@@ -1,6 +1,6 @@
 // The messages between a room's page and its program, and the calls for scripts and tests.
 //
-// The program (wasm/labroom) runs in a Worker, as any server does (../server.ts). It has the tab's
+// The program (wasm/cmd/labroom) runs in a Worker, as any server does (../server.ts). It has the tab's
 // seat, its connections, and the state that its server saves. The student's program runs in a
 // sandbox of the page. Both programs exchange messages through a port.
 

@@ -1,5 +1,5 @@
 // The server in a room's tab. The student's program runs in its sandbox. The room's program
-// (wasm/labroom) carries its calls and stores the state that it saves.
+// (wasm/cmd/labroom) carries its calls and stores the state that it saves.
 
 import { Questions } from "../ask";
 import { Program, type Seats, type Printed } from "./program";

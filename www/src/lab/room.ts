@@ -1,5 +1,5 @@
 // A tab of a lab room. It runs the student's Raft, or the database on it, as one server. This file connects
-// the room's program (wasm/labroom) with the server in this tab, with the editor, and with the model of the
+// the room's program (wasm/cmd/labroom) with the server in this tab, with the editor, and with the model of the
 // page.
 
 import { deflate } from "../bytes";

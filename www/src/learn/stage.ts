@@ -1,5 +1,5 @@
 // The client of the stage. The stage is a cluster of real Raft cores in a Worker, in virtual time.
-// All of Raft is computed in the Worker (wasm/stage, raft/stage). The same commands always give the
+// All of Raft is computed in the Worker (wasm/cmd/stage, raft/stage). The same commands always give the
 // same story. The page only draws it.
 //
 // The client has the whole story so far, so going back only moves the playhead. If a command is run

@@ -1,4 +1,4 @@
-// Runs the stage's program, wasm/stage. Its first message is a Start, all others are Calls. It
+// Runs the stage's program, wasm/cmd/stage. Its first message is a Start, all others are Calls. It
 // answers each Call with the text that the program returns. In the Worker's script, wasm_exec.js
 // comes before this file.
 

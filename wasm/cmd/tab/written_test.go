@@ -18,33 +18,33 @@ import (
 var write = flag.Bool("write", false, "write what is older than the comments in Go")
 
 // What TypeScript and the manual say of calls, events, types and problems is what the comments in Go say.
-// If not, run: go generate ./wasm
+// If not, run: go generate ./wasm/cmd/tab
 func TestWritten(t *testing.T) {
 	code := readCode(t)
 	looking, commands, changing := code.rows(t, "calls.go", "looking"), code.rows(t, "calls.go", "commands"), code.rows(t, "calls.go", "changing")
 	events := code.rows(t, "events.go", "frequent")
 	var types string
-	rewrite(t, "../www/src/api.ts", func(text string) string {
+	rewrite(t, "../../../www/src/api.ts", func(text string) string {
 		text = code.writeInterfaces(text)
 		text = between(t, text, "export interface Events {\n", "}\n", members(events))
 		text = between(t, text, "export interface Tabraft {\n", "}\n", members(looking)+members(commands)+members(changing))
 		types = text
 		return text
 	})
-	rewrite(t, "../www/src/client.ts", func(text string) string {
+	rewrite(t, "../../../www/src/client.ts", func(text string) string {
 		list := ""
 		for _, kind := range slices.Sorted(maps.Keys(frequent)) {
 			list += fmt.Sprintf("  %q,\n", kind)
 		}
 		return between(t, text, "const frequent = [\n", "];\n", list)
 	})
-	rewrite(t, "../www/docs/api.md", func(text string) string {
+	rewrite(t, "../../../www/docs/api.md", func(text string) string {
 		for name, table := range map[string]string{
 			"commands": callTable(commands, types), "looking": callTable(looking, types), "changing": callTable(changing, types),
 			"events": eventTable(events, types), "codes": table("code | what it means", code.constants("tab/codes.go"), nameOf),
 			"problems": table("problem | what it means, and what to do", code.constants("tab/view/problems.go"), nameOf),
 		} {
-			text = between(t, text, "<!-- "+name+": go generate ./wasm -->\n\n", "\n", table)
+			text = between(t, text, "<!-- "+name+": go generate ./wasm/cmd/tab -->\n\n", "\n", table)
 		}
 		return text
 	})
@@ -93,7 +93,7 @@ func rewrite(t *testing.T, name string, change func(text string) string) {
 	switch {
 	case want == string(text):
 	case !*write:
-		t.Errorf("%s is older than the comments in Go: go generate ./wasm", name)
+		t.Errorf("%s is older than the comments in Go: go generate ./wasm/cmd/tab", name)
 	default:
 		must.Succeed(t, os.WriteFile(name, []byte(want), 0o644))
 	}
