@@ -46,7 +46,7 @@
 // run whose socket has not ended yet, by a copy of a browser's profile, or by an impostor. It lists
 // each of them, by id and incarnation, and relays a signal to every connection with the receiver's
 // id. The signal is sealed, and names the incarnation that it is for. The peers find out among
-// themselves which of them is genuine (package wasm/mesh). A tab may reconnect before its old
+// themselves which of them is genuine (package wasm/internal/mesh). A tab may reconnect before its old
 // socket has ended. Its incarnation is then listed once, until its last socket has ended.
 //
 // # Classes

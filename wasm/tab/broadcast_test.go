@@ -11,7 +11,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

@@ -27,7 +27,7 @@ import (
 	"tabraft/raft/util/tier"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

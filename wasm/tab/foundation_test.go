@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/util/must"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/node/wal"
 	"tabraft/raft/util/input"
 	"tabraft/signaling/client"
-	"tabraft/wasm/disk"
+	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/tab/view"
 )
 

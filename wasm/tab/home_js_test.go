@@ -10,7 +10,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/util/must"
 	"tabraft/signaling/client"
-	"tabraft/wasm/disk"
+	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/tab/view"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/node/wal"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/browser"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/browser"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

@@ -8,9 +8,9 @@ import (
 	"tabraft/raft"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/browser"
-	"tabraft/wasm/disk"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/browser"
+	"tabraft/wasm/internal/disk"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

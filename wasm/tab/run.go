@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/raft/wire"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

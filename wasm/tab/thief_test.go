@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // A tokenThief enters a room with the token of the room, but without its key.

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/node"
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
 )
 

@@ -21,7 +21,7 @@ var (
 		"raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server",
 		"raft/lab/labrpc", "raft/lab/harness/room", "raft/lab/textbook",
 		"signaling", "signaling/client", "signaling/relay",
-		"wasm/browser", "wasm/cmd/labroom", "wasm/mesh", "wasm/tab", "www/cli",
+		"wasm/internal/browser", "wasm/cmd/labroom", "wasm/internal/mesh", "wasm/tab", "www/cli",
 	}
 	// jsPackages run again under GOOS=js in Node, because they run in pages and need no browser.
 	jsPackages = []string{

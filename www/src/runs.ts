@@ -1,5 +1,5 @@
 // Tells the tabs of a browser that another tab has ended, in any way. Each run of a server has a lock,
-// which the browser takes from a tab that has ended. wasm/mesh uses this. Pages from http have no locks.
+// which the browser takes from a tab that has ended. wasm/internal/mesh uses this. Pages from http have no locks.
 
 const lockOf = (run: string) => `tabraft/run/${run}`;
 

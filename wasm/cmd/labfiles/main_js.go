@@ -7,7 +7,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // An answer is what www/src/lab/reader.ts calls Brought.

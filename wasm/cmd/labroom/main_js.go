@@ -15,9 +15,9 @@ import (
 	"tabraft/raft/util/input"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/browser"
-	"tabraft/wasm/disk"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/browser"
+	"tabraft/wasm/internal/disk"
+	"tabraft/wasm/internal/mesh"
 )
 
 // main runs in a Worker (www/src/server.worker.ts). www/src/lab/room-api.ts lists the messages

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // presentWait is how long present waits for signaling.

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // A tab learns who is in a room before it takes a seat there. Without signaling it learns nothing.

@@ -11,7 +11,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/signaling"
-	"tabraft/wasm/disk"
+	"tabraft/wasm/internal/disk"
 )
 
 // handOver is how long a tab waits for a free seat, since another tab may be closing.

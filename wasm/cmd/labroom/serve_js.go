@@ -4,7 +4,7 @@ import (
 	"syscall/js"
 
 	"tabraft/raft/lab/harness/room"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // serve_js.go: talks to the student's program. A stranger may have written the program. So it runs

@@ -5,7 +5,7 @@ import (
 	"syscall/js"
 
 	"tabraft/raft"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // A claim is a sentence that a page says of a cluster, and what must be so when it says it.

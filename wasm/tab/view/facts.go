@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/node"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // Facts are all that a server knows at one moment. Its State is a function of them.

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/node"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // well returns the facts of server 1, a follower of server 2 in a healthy cluster of n tabs, which

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // far.go: what a server knows of a network that is slow or gone, and of data that is still on its way.

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // connecting has the server connect to all others, which the signaling server lists.

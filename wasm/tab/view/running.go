@@ -10,7 +10,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // running.go: the problems of a server that runs, in words for people and as a code for scripts. Each

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/signaling"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 func TestProblems(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/wasm/mesh"
+	"tabraft/wasm/internal/mesh"
 )
 
 // Roles beyond those of raft.Role.

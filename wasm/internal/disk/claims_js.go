@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // claims_js.go: finds out which servers other tabs run, where there are no files that tell. Tabs

@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 const (

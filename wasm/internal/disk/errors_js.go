@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"syscall/js"
 
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // Errors of this package, for errors.Is. People see their texts.

@@ -7,7 +7,7 @@ import (
 	"syscall/js"
 	"time"
 
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // DefaultName is the name of the page's database, and of its folder.

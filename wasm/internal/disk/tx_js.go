@@ -7,7 +7,7 @@ import (
 	"syscall/js"
 	"time"
 
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // The stores.

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/node/wal"
 	"tabraft/raft/wire"
 	"tabraft/signaling/client"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // version2_js.go: moves the data of version 2 of the database into today's stores. The browser does

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // extras_js.go: hands over extras. An extra is a server whose tab is closed, and which another page

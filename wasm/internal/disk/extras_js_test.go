@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // A page runs two extras beside its own server, and three tabs open at once. Two of them get the

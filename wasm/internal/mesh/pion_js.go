@@ -7,7 +7,7 @@ import (
 	"github.com/pion/webrtc/v3"
 
 	"tabraft/signaling"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // pion_js.go: WebRTC in a browser. pion.go does the same in a process. pion makes the connection.

@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // records is a wal.Store in IndexedDB: see the package comment. An empty record shows that another

@@ -15,7 +15,7 @@ import (
 
 // whole_test.go: a frame arrives whole and once, or not at all.
 
-// A longer search: go test ./wasm/mesh -run TestFramesArriveWholeAndOnce -seeds 3000
+// A longer search: go test ./wasm/internal/mesh -run TestFramesArriveWholeAndOnce -seeds 3000
 var seeds = flag.Uint64("seeds", 60, "how many random runs search for broken frames")
 
 // ledger notes the frames that were sent, and checks those that arrive.

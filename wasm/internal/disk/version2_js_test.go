@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/node/wal"
 	"tabraft/raft/wire"
 	"tabraft/signaling/client"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // saved2 are the saves of a server in version 2. The numbers begin with first.

@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // filesCanCrash reports whether this is Firefox. If its Worker is terminated during a write, as by a reload, it

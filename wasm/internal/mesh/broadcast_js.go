@@ -4,7 +4,7 @@ import (
 	"errors"
 	"syscall/js"
 
-	"tabraft/wasm/browser"
+	"tabraft/wasm/internal/browser"
 )
 
 // Browser is the Broadcaster of the browser that this program runs in.
