@@ -1,29 +1,39 @@
-// Package lab is the Raft lab of MIT 6.824 and Princeton COS-418: bring your own
-// Raft, have it graded in seconds, then run it across tabs, or a database on it.
+// Package lab has the labs of MIT 6.5840 (6.824) and Princeton COS-418: Raft, a key/value service, and shards. Its
+// folders are grouped by audience.
 //
-//	labrpc, labgob, tester, raftapi   what a student's Raft imports
+// What students import or read:
+//
+//	labrpc, labgob, raftapi, tester   the course's support packages
+//	suite                             the 28 Raft tests, in virtual time
 //	skeleton                          the package to begin with
-//	course                            the courses' years, and the kinds of their labs
-//	suite                             the 28 tests, in virtual time; suite/rules finds the rule that was broken,
-//	                                  and suite/golang makes that time behave like a computer's
-//	checkout                          runs a course's own tests in that time, and feeds the same rules
-//	textbook                          the plainest correct Raft in the course's style
-//	gaps                              the textbook with nine gaps, to fill in the page, and a service with six;
-//	                                  gaps/rows tests the answers
-//	reference                         tabraft's own core behind the course's interface
-//	broken                            Rafts with one bug each, all of which the suite must catch;
-//	                                  broken/services has key/value services
-//	room                              a student's Raft as one server among others elsewhere
-//	turns                             notices endless loops in a program with one thread
-//	service                           key/value services on the textbook, in the form of each year
-//	history                           what the clients of a service were answered, and whether it fits together
-//	database                          the courses' tests of services
-//	exam                              questions about a run of a student's own Raft
-//	tells                             how much students see of a result
-//	runner                            the program around a student's package
-//	student                           what a student's Raft consists of: course checkouts, one-file form, errors in plain words
-//	kit                               makes a student's module, and builds that program
-//	grade                             marks a folder of hand-ins
+//	textbook                          a plain, correct Raft in the course's style
+//	service                           key/value services on that Raft, in the form of each year
+//
+// What is linked into a student's program, in harness:
+//
+//	runner       the main function around the student's package
+//	rules        checks a run against Figure 2, and explains a violation
+//	kvsuite      the tests of services; kvsuite/causes explains their failures
+//	probe        feeds the same rules from a course's own tests
+//	gapcases     the cases that test an answer to a gap; shardcases has those of shards
+//	exam         questions about a run
+//	room         runs the student's Raft as one server among browser tabs
+//	course       the courses' years, and the kinds of their labs
+//	disclosure   how much of a result students see
+//	loopcheck    detects endless loops in a program with one thread
+//	toolchain    patches Go for virtual time and seeded runs; seeded does the same for a JavaScript host
+//
+// What tabraft runs, in tool:
+//
+//	submission   reads a student's folder, archive, file or link
+//	builder      makes a module of a submission, and builds and runs its program
+//	checkout     runs a course's own tests in virtual time
+//	grade        grades a class in a sandbox
+//	gaps         the textbook and the services with gaps to fill in
+//	mutants      Rafts with one bug each, which the suite must detect
+//	compiler     makes Go's compiler and the lab's packages loadable by a page
+//
+// The fixtures of the lab's own tests are in internal.
 package lab
 
 import (
@@ -39,7 +49,9 @@ import (
 
 // library has the lab's packages that are copied into a student's module.
 //
-//go:embed harness/course harness/gapcases labgob labrpc raftapi suite harness/disclosure tester harness/loopcheck harness/runner harness/room harness/exam harness/kvsuite harness/toolchain harness/rules
+//go:embed labgob labrpc raftapi suite tester
+//go:embed harness/course harness/disclosure harness/exam harness/gapcases harness/kvsuite harness/loopcheck
+//go:embed harness/room harness/rules harness/runner harness/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

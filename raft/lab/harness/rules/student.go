@@ -60,9 +60,9 @@ func (s stack) students() []Code {
 // IsStudents reports whether a function belongs neither to Go nor to the lab.
 func IsStudents(function string) bool {
 	for _, lab := range []string{
-		"suite.", "harness/rules.", "harness/exam.", "labrpc.", "labgob.", "tester.", "harness/room.", "harness/runner.", "harness/loopcheck.",
-		"harness/kvsuite.", "harness/kvsuite/causes.", "harness/sharded.", "harness/sharded/causes.", "harness/shardcases.", "service/rpc.", "service/kvtest.",
-		"harness/probe.",
+		"suite.", "labrpc.", "labgob.", "tester.", "service/rpc.", "service/kvtest.",
+		"harness/rules.", "harness/exam.", "harness/room.", "harness/runner.", "harness/loopcheck.", "harness/probe.",
+		"harness/kvsuite.", "harness/kvsuite/causes.", "harness/sharded.", "harness/sharded/causes.", "harness/shardcases.",
 	} {
 		if strings.HasPrefix(function, "tabraft/raft/lab/"+lab) {
 			return false
