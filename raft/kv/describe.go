@@ -19,7 +19,7 @@ func Describe(command []byte) string {
 		return fmt.Sprintf("unreadable command of %d bytes", len(command))
 	}
 	if name, ok := machineOf(c.Key); ok && c.Op == Append {
-		// A page writes a header, a line break, and the actions: see www/src/machine/log.ts.
+		// A page writes a header, a line break, and the actions: see www/src/client/machine/log.ts.
 		_, actions, _ := strings.Cut(c.Value, "\n")
 		return "dispatch " + word(name) + " " + printable(actions)
 	}

@@ -73,7 +73,7 @@ func (h *household) others(but *memoryHome) (ids []raft.ID) {
 	return ids
 }
 
-// run starts extras, as www/src/extras.ts does.
+// run starts extras, as www/src/client/extras.ts does.
 func (p *testPage) run(ids []raft.ID) {
 	h := p.house
 	h.mu.Lock()

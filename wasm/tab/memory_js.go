@@ -12,7 +12,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// memory_js.go: a server without a browser, for tabraft/testing (www/src/testing.ts). Its log is in memory,
+// memory_js.go: a server without a browser, for tabraft/testing (www/src/client/testing.ts). Its log is in memory,
 // and survives Crash.
 
 // openInMemory starts a new server. Without a fragment it makes a room, and bootstraps its cluster.

@@ -14,7 +14,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Page describes the page of this server, which is its client: see www/src/api.ts.
+// Page describes the page of this server, which is its client: see www/src/client/api.ts.
 type Page struct {
 	// Signal is the address of the signaling WebSocket. Base is the address of the page without its
 	// fragment. Fragment names the room.

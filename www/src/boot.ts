@@ -1,12 +1,12 @@
 // Starts the tab's server. First it checks that the browser has everything that the server needs,
 // then it loads and compiles tab.wasm.
 
-import type { Settings, Tabraft } from "./api";
-import type { Client } from "./client";
-import { remember, rememberedAs } from "./memory";
+import type { Settings, Tabraft } from "./client/api";
+import type { Client } from "./client/client";
+import { remember, rememberedAs } from "./client/web-storage";
 import { signalAddress } from "./site";
-import { loadProgram, loadScript, scriptOf } from "./program";
-import { start } from "./tabraft";
+import { loadProgram, loadScript, scriptOf } from "./client/program";
+import { start } from "./client/tabraft";
 import { bytes } from "./words";
 
 /** How boot reports to the page. */

@@ -3,7 +3,7 @@
 
 import { h } from "./dom";
 import { linkFields } from "./link";
-import { remembered, rememberedAs } from "./memory";
+import { remembered, rememberedAs } from "./client/web-storage";
 
 /** Where a browser keeps the code of its class. The membership is below it, by code. */
 export const classKey = "tabraft.class";

@@ -1,9 +1,9 @@
 // What somebody new can try with real tabs, one step after the other. The banner says it where it would only
 // say that all is well. The steps end when a leader was lost, and nothing with it.
 
-import type { State } from "./api";
+import type { State } from "./client/api";
 import { live } from "./live";
-import { remember, remembered } from "./memory";
+import { remember, remembered } from "./client/web-storage";
 import { at } from "./site";
 
 /** How far the people of this browser are: "begun" when the first page has company, "sent" after a command,

@@ -2,7 +2,7 @@
 // off, and so does a link: ?hall and ?hall=off. This browser remembers the choice.
 
 import { linkFields } from "./link";
-import { remember, remembered } from "./memory";
+import { remember, remembered } from "./client/web-storage";
 
 const key = "tabraft.hall";
 

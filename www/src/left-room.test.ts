@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { State } from "./api";
+import type { State } from "./client/api";
 import { beginAnew, goBack, isClassRoom, leftRoom, noteClassRoom } from "./left-room";
 
 const stored = new Map<string, string>();

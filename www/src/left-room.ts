@@ -1,8 +1,8 @@
 // People may begin anew in another room at any time, since the page keeps a way back to the room that
 // they left.
 
-import type { State } from "./api";
-import { remember, remembered, rememberedAs } from "./memory";
+import type { State } from "./client/api";
+import { remember, remembered, rememberedAs } from "./client/web-storage";
 
 const key = "tabraft.left", classKey = "tabraft.classroom";
 

@@ -5,8 +5,8 @@
 // A hidden tab draws only after the server's role has changed. It takes its time for that, since nobody
 // sees it, and an election needs the processor.
 
-import type { MessageEvent, State } from "./api";
-import type { Client } from "./client";
+import type { MessageEvent, State } from "./client/api";
+import type { Client } from "./client/client";
 import { keepNames } from "./dom";
 
 /** Nobody can read more new entries than this in one picture. While so many come, the next picture waits

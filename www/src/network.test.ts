@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Member, State } from "./api";
+import type { Member, State } from "./client/api";
 import { cutLinks, cutOff } from "./network";
 
 const room = (groups: string[][], blocked = "") => cutLinks(["a", "b", "c"].map((id) => ({ id, self: id === "a", blocked: id === blocked }) as Member),

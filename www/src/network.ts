@@ -1,6 +1,6 @@
 // Cuts in the room's network, from state().teaching.groups.
 
-import type { Member, State } from "./api";
+import type { Member, State } from "./client/api";
 
 type Groups = readonly (readonly string[])[];
 

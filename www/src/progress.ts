@@ -1,7 +1,7 @@
 // What a person has done in this browser: lessons, gaps, tests, bugs found, and a Raft of their own in
 // tabs. The pages note it in localStorage. The first page shows it, and a class tells it to the teacher.
 
-import { remember, remembered, rememberedAs } from "./memory";
+import { remember, remembered, rememberedAs } from "./client/web-storage";
 
 /** The numbers by which links name the lessons, in the order of the lessons (raft/stage/lessons). */
 export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12];

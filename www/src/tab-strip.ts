@@ -1,7 +1,7 @@
 // The tab's title and icon. With several tabs in one window, they show which server is which, and
 // which one leads.
 
-import type { Role } from "./api";
+import type { Role } from "./client/api";
 import { h } from "./dom";
 import { roleWord } from "./words";
 

@@ -1,6 +1,6 @@
 // The theme: light, dark, or that of the system. This browser remembers the choice.
 
-import { remember, remembered } from "./memory";
+import { remember, remembered } from "./client/web-storage";
 
 export type Theme = "auto" | "light" | "dark";
 

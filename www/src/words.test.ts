@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Member, State } from "./api";
+import type { Member, State } from "./client/api";
 import {
   backWords, bytes, compactedWords, count, duration, grouped, hostWords, linkWords, logSentence, logWords, lostLeader, membersOf, nameOf, newLinkWords, progressWords, removalWords, replicationWords, roomWords, serversWords, staleWords,
   standing, taughtWords, voteWords, wellWords,

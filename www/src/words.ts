@@ -1,6 +1,6 @@
 // The page's words, so that every part of the page has the same word for the same thing.
 
-import type { Link, Member, Progress, Role, State, Teaching, Transport } from "./api";
+import type { Link, Member, Progress, Role, State, Teaching, Transport } from "./client/api";
 
 const roles: Record<Role, string> = {
   joining: "joining",

@@ -181,7 +181,7 @@ var (
 
 // pageCalls returns what api.ts says of window.tabraft and join(), a line for each member.
 func pageCalls(t *testing.T) (lines []string) {
-	text, err := os.ReadFile("../../../www/src/api.ts")
+	text, err := os.ReadFile("../../../www/src/client/api.ts")
 	must.Succeed(t, err)
 	add := func(name, text string) {
 		if text = strings.Join(strings.Fields(text), " "); text != "" {
@@ -209,7 +209,7 @@ func pageCalls(t *testing.T) (lines []string) {
 // pages returns the addresses of the pages, of the manual and of what the server answers besides.
 func pages(t *testing.T) (lines []string) {
 	for _, folder := range []struct{ path, ending, above, as string }{
-		{"../../../www/src", "/index.html", "", "/"}, {"../../../www/docs", ".md", "/docs", "/"}, {"../../../www/src", ".module.ts", "", ".js"},
+		{"../../../www/src", "/index.html", "", "/"}, {"../../../www/docs", ".md", "/docs", "/"}, {"../../../www/src/client", ".module.ts", "", ".js"},
 	} {
 		err := fs.WalkDir(os.DirFS(folder.path), ".", func(name string, _ fs.DirEntry, err error) error {
 			if place, ok := strings.CutSuffix("/"+name, folder.ending); ok && place != "/lab/frame" {

@@ -13,7 +13,7 @@ import (
 // calls.go: what a page can ask of its server. Each call is one row. execute.go executes them.
 //
 // A comment that begins with a signature describes a call of window.tabraft. `go generate ./wasm/cmd/tab`
-// writes these comments into www/src/api.ts and into the manual.
+// writes these comments into www/src/client/api.ts and into the manual.
 
 //go:generate go test . -run TestWritten -write
 

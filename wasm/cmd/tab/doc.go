@@ -1,8 +1,8 @@
 //go:build !js
 
 // Command wasm is the server of a tab. It builds for GOOS=js only, and runs in a Worker of the page
-// (www/src/server.worker.ts). The page is its client, and offers its calls to scripts as
-// window.tabraft (www/src/api.ts).
+// (www/src/client/server.worker.ts). The page is its client, and offers its calls to scripts as
+// window.tabraft (www/src/client/api.ts).
 //
 // # One thread
 //

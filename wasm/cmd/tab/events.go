@@ -1,6 +1,6 @@
 package main
 
-// events.go: the events of on(). `go generate ./wasm/cmd/tab` writes these comments into www/src/api.ts and into
+// events.go: the events of on(). `go generate ./wasm/cmd/tab` writes these comments into www/src/client/api.ts and into
 // the manual.
 
 // frequent are the kinds of events that can come thousands of times a second. The page gets them only

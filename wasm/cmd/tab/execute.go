@@ -18,7 +18,7 @@ import (
 // the arguments of a command. For any other call, the first one is an object with all arguments.
 const callTexts = 5
 
-// hear takes a batch of calls: see #queue in www/src/client.ts.
+// hear takes a batch of calls: see #queue in www/src/client/client.ts.
 func (p *page) hear(batch string) {
 	texts, err := readTexts(batch)
 	for ; err == nil && len(texts) > 0; texts = texts[callTexts:] {
@@ -80,7 +80,7 @@ func (p *page) execute(id uint64, name string, texts []string) {
 	}
 }
 
-// readUpdate reads an Update: see Batch in www/src/store.ts.
+// readUpdate reads an Update: see Batch in www/src/client/store.ts.
 func readUpdate(text string) (kv.Command, error) {
 	var a struct {
 		Checks, Writes map[string]*string

@@ -14,7 +14,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// page is the page of this server, which is its client. www/src/client.ts is the page's end. Both
+// page is the page of this server, which is its client. www/src/client/client.ts is the page's end. Both
 // ends send batches, as JSON, since a message costs more than most of its contents.
 type page struct {
 	tell  func(text string)

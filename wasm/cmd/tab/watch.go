@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/kv"
 )
 
-// watch.go: the keys that the page watches. The page's end is www/src/watch.ts.
+// watch.go: the keys that the page watches. The page's end is www/src/client/watch.ts.
 //
 // The page gets changes in rounds. A round leads from the map after one command to the map after a later
 // one, so it never has a part of a command. A large round takes several messages, and the page shows it

@@ -24,14 +24,14 @@ func TestWritten(t *testing.T) {
 	looking, commands, changing := code.rows(t, "calls.go", "looking"), code.rows(t, "calls.go", "commands"), code.rows(t, "calls.go", "changing")
 	events := code.rows(t, "events.go", "frequent")
 	var types string
-	rewrite(t, "../../../www/src/api.ts", func(text string) string {
+	rewrite(t, "../../../www/src/client/api.ts", func(text string) string {
 		text = code.writeInterfaces(text)
 		text = between(t, text, "export interface Events {\n", "}\n", members(events))
 		text = between(t, text, "export interface Tabraft {\n", "}\n", members(looking)+members(commands)+members(changing))
 		types = text
 		return text
 	})
-	rewrite(t, "../../../www/src/client.ts", func(text string) string {
+	rewrite(t, "../../../www/src/client/client.ts", func(text string) string {
 		list := ""
 		for _, kind := range slices.Sorted(maps.Keys(frequent)) {
 			list += fmt.Sprintf("  %q,\n", kind)

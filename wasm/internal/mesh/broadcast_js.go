@@ -42,7 +42,7 @@ func (b *broadcast) Close() <-chan struct{} {
 	return nil
 }
 
-// runs has the functions of www/src/runs.ts.
+// runs has the functions of www/src/client/incarnations.ts.
 func runs() js.Value { return js.Global().Get("tabraftRuns") }
 
 // Live implements Broadcaster.

@@ -16,7 +16,7 @@ const (
 	RoleStopped = "stopped"
 )
 
-// state.go: the types of window.tabraft.state(). `go generate ./wasm/cmd/tab` writes them into www/src/api.ts
+// state.go: the types of window.tabraft.state(). `go generate ./wasm/cmd/tab` writes them into www/src/client/api.ts
 // with their comments. A comment behind a field is its type there, if that says more than Go's.
 
 // Standing is the role of a server, and the state of its log. Servers send it to one another.

@@ -16,7 +16,7 @@
 // CSS are bundled with their imports. Each file becomes assets/NAME-HASH.EXT, where HASH is the
 // start of the SHA-256 of its content. Only a service worker, NAME.service.ts, stays in its folder.
 //
-// www/src/tabraft.module.ts is for other people's pages: module.go. -package writes only this module
+// www/src/client/tabraft.module.ts is for other people's pages: module.go. -package writes only this module
 // and its program, for npm.
 //
 // The manual is www/docs/*.md: docs.go. It shows the examples for other people's pages: examples.go.

@@ -13,18 +13,18 @@ import (
 // consists of it. The script of its Worker is in it as text, and it names one other file, the
 // program.
 const (
-	moduleSource  = "tabraft.module.ts"
+	moduleSource  = "client/tabraft.module.ts"
 	moduleTypes   = "tabraft.d.ts"
 	moduleProgram = "tab.wasm"
 )
 
 // moduleWorker are the files that make the script of the Worker.
-var moduleWorker = []string{"wasm_exec.js", "server.worker.ts"}
+var moduleWorker = []string{"wasm_exec.js", "client/server.worker.ts"}
 
 // addModule adds the module and its types. signal is the address of the signaling server relative to
 // the module, or empty.
 func (a *assets) addModule(src, signal string) error {
-	types, err := os.ReadFile(filepath.Join(src, "api.ts")) // it is its own declaration file
+	types, err := os.ReadFile(filepath.Join(src, "client/api.ts")) // it is its own declaration file
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func runPackage(o options) error {
 
 // testingModule returns the files of tabraft/testing, which runs the program in Node.
 func (a *assets) testingModule(src string) ([]*piece, error) {
-	const source = "testing.ts"
+	const source = "client/testing.ts"
 	runtime, err := json.Marshal(string(a.pieces["wasm_exec.js"].raw))
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (a *assets) testingModule(src string) ([]*piece, error) {
 	if err := a.bundle(src, []string{source}, options); err != nil {
 		return nil, err
 	}
-	types, err := os.ReadFile(filepath.Join(src, "testing-api.ts"))
+	types, err := os.ReadFile(filepath.Join(src, "client/testing-api.ts"))
 	types = bytes.Replace(types, []byte(`"./api"`), []byte(`"./tabraft.js"`), 1)
 	return []*piece{
 		{source: source, target: "testing.js", raw: a.pieces[source].raw},

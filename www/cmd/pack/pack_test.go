@@ -65,10 +65,10 @@ func sources(t *testing.T) options {
 	writeFile(t, o.src, "main.ts", `import { answer } from "./answer"; console.log(answer as number);`)
 	writeFile(t, o.src, "answer.ts", `export const answer: number = 42;`)
 	writeFile(t, o.src, moduleSource, `declare const PROGRAM: string, WORKER: string; export const parts = [new URL(PROGRAM, import.meta.url), WORKER];`)
-	writeFile(t, o.src, "api.ts", `export declare const parts: unknown[];`)
-	writeFile(t, o.src, "testing.ts", `declare const RUNTIME: string; export const runtime = RUNTIME;`)
-	writeFile(t, o.src, "testing-api.ts", `export declare const runtime: string;`)
-	writeFile(t, o.src, "server.worker.ts", `console.log("worker" as string);`)
+	writeFile(t, o.src, "client/api.ts", `export declare const parts: unknown[];`)
+	writeFile(t, o.src, "client/testing.ts", `declare const RUNTIME: string; export const runtime = RUNTIME;`)
+	writeFile(t, o.src, "client/testing-api.ts", `export declare const runtime: string;`)
+	writeFile(t, o.src, "client/server.worker.ts", `console.log("worker" as string);`)
 	o.built = []string{writeFile(t, dir, "build/tab.wasm", strings.Repeat("wasm", 1000)), writeFile(t, dir, "build/wasm_exec.js", "exec();")}
 	return o
 }

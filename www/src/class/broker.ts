@@ -10,7 +10,7 @@
 //   signal  as with a signaling server
 
 import { joined } from "../bytes";
-import { newWorker, scriptOf } from "../program";
+import { newWorker, scriptOf } from "../client/program";
 import type { Peer } from "./peer";
 
 /** What Signaling uses of a WebSocket. */

@@ -1,7 +1,7 @@
 // Keeps classes in the teacher's browser, and in files.
 
 import { toLink } from "../bytes";
-import { remember, remembered } from "../memory";
+import { remember, remembered } from "../client/web-storage";
 import { factsMost, merge, readFacts, type Facts } from "./facts";
 import { studentTells, teacherSays } from "./member";
 import { peopleMost, type KeptClass } from "./register";

@@ -2,7 +2,7 @@
 
 import { noteClassRoom } from "../left-room";
 import { at } from "../site";
-import { sleep } from "../store";
+import { sleep } from "../client/store";
 import type { Classroom } from "./classroom";
 
 /** The new room has this many milliseconds to open. */

@@ -3,10 +3,10 @@
 
 import { toLink } from "../bytes";
 import { classKey } from "../class-door";
-import type { Client } from "../client";
+import type { Client } from "../client/client";
 import { pack } from "../learn/link";
 import { linkFields } from "../link";
-import { remember, remembered } from "../memory";
+import { remember, remembered } from "../client/web-storage";
 import { noted, noteLesson, noteWork, progress } from "../progress";
 import { at, signalAddress } from "../site";
 import { ClassLine, type Contact } from "./class-line";

@@ -1,7 +1,7 @@
 // <tabraft-boot> shows the progress of loading the server program.
 
 import { h, say } from "../dom";
-import { patience } from "../program";
+import { patience } from "../client/program";
 
 export class BootProgress extends HTMLElement {
   #text = h("p", {}, "Loading the server program");

@@ -1,6 +1,6 @@
 // <tabraft-console> is the line for commands to the server in this tab.
 
-import type { Result } from "../api";
+import type { Result } from "../client/api";
 import { findServer, lookalike, parse, type ServerCommand } from "../command";
 import { h } from "../dom";
 import { took } from "../first-steps";

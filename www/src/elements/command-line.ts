@@ -1,7 +1,7 @@
 // A line for commands. Above it are the earlier commands, each with its answer. <tabraft-console> is one
 // for the server in a tab, and in a lab room one for the student's program.
 
-import type { Failure } from "../api";
+import type { Failure } from "../client/api";
 import { button, h, onKey, renew, say, set } from "../dom";
 
 /** The largest number of answers on the page. */

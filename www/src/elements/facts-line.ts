@@ -1,7 +1,7 @@
 // <tabraft-facts> is the line at the foot of the page. It has facts about this server, and leads a
 // guest to a room of their own.
 
-import type { State } from "../api";
+import type { State } from "../client/api";
 import { h, say, set } from "../dom";
 import { live } from "../live";
 import { at } from "../site";

@@ -1,10 +1,10 @@
 // <tabraft-anew> founds the room's cluster anew. A note says what was put aside in this browser.
 // Before anything happens, a dialog asks, and says what is lost and what the other servers do.
 
-import type { Kept, State } from "../api";
+import type { Kept, State } from "../client/api";
 import { button, h, say, set } from "../dom";
 import { live } from "../live";
-import { remember, remembered } from "../memory";
+import { remember, remembered } from "../client/web-storage";
 import { count, nameOf } from "../words";
 
 /** The storage key for the id of the newest server for which the user dismissed the note. */

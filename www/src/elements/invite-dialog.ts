@@ -1,7 +1,7 @@
 // <tabraft-invite> invites others into this room, with a link and a QR code.
 
 import { copy } from "../clipboard";
-import { hasWebRTC } from "../connections";
+import { hasWebRTC } from "../client/peer-connection-host";
 import { button, dialog, h, say } from "../dom";
 import { qrCode } from "../qr";
 import { live } from "../live";

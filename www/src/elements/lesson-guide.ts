@@ -1,7 +1,7 @@
 // <tabraft-lesson> leads through a lesson on the real cluster, step by step. The page's address
 // names the lesson: ?lesson=3.
 
-import type { Result, State } from "../api";
+import type { Result, State } from "../client/api";
 import { button, h, say, set } from "../dom";
 import { linkFields } from "../link";
 import { realLessons, Walk } from "../lesson/real";

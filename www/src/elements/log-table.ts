@@ -1,7 +1,7 @@
 // <tabraft-log> shows the newest entries of this server's log. Signs and words, and not only
 // colours, tell which entries are committed and applied.
 
-import type { LogEntry, State } from "../api";
+import type { LogEntry, State } from "../client/api";
 import { button, h, say, set } from "../dom";
 import { live } from "../live";
 import { compactedWords, count, grouped } from "../words";

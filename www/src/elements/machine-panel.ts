@@ -1,10 +1,10 @@
 // <tabraft-machine> shows state machine replication: every tab applies the same log to a calculator of its own,
 // and reports its result. The room gets the machine only when somebody presses a button.
 
-import type { ActionContext, Machine, Tabraft } from "../api";
+import type { ActionContext, Machine, Tabraft } from "../client/api";
 import { button, h, renew, say, set } from "../dom";
 import { live } from "../live";
-import { Log } from "../machine/log";
+import { Log } from "../client/machine/log";
 
 const name = "calculator";
 /** The prefix of the keys in which tabs report their results. */

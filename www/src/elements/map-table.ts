@@ -1,8 +1,8 @@
 // <tabraft-map> shows the replicated map as this server has applied it. A large map shows its first
 // keys in alphabetical order.
 
-import type { State } from "../api";
-import type { Top } from "../client";
+import type { State } from "../client/api";
+import type { Top } from "../client/client";
 import { h, renew, say, set } from "../dom";
 import { live } from "../live";
 import { count } from "../words";

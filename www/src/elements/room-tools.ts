@@ -1,7 +1,7 @@
 // <tabraft-room> is the part of the header that belongs to the room: its name, and buttons for the
 // server in this tab and for everybody.
 
-import type { State } from "../api";
+import type { State } from "../client/api";
 import { button, h, say, set } from "../dom";
 import { invitation, openAnotherTab } from "../invitation";
 import { live } from "../live";

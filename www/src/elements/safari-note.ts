@@ -4,7 +4,7 @@
 
 import { button, h } from "../dom";
 import { forgetsSoon } from "../safari";
-import { remember, remembered } from "../memory";
+import { remember, remembered } from "../client/web-storage";
 
 const key = "tabraft.safari";
 

@@ -1,7 +1,7 @@
 // <tabraft-details> shows facts about one server, and has buttons to control it. It opens after a
 // click on a server of the ring. It never covers the ring, the log or the console.
 
-import type { Member, State } from "../api";
+import type { Member, State } from "../client/api";
 import { button, h, onKey, renew, say } from "../dom";
 import { live } from "../live";
 import { cutOff } from "../network";

@@ -3,7 +3,7 @@
 // this tab sends and receives. Places for three servers are always there: a click on an empty one opens
 // a tab.
 
-import type { Member, MessageEvent, State } from "../api";
+import type { Member, MessageEvent, State } from "../client/api";
 import { h, say, set } from "../dom";
 import { openAnotherTab } from "../invitation";
 import { Lasting } from "../lasting";

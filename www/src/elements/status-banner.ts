@@ -1,7 +1,7 @@
 // <tabraft-banner> says that all is well, or what is wrong and what people can do. Its height is
 // constant, so that the page below does not jump.
 
-import type { State } from "../api";
+import type { State } from "../client/api";
 import { button, h, renew, say, set } from "../dom";
 import { nextStep } from "../first-steps";
 import { Lasting } from "../lasting";

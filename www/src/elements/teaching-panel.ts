@@ -1,7 +1,7 @@
 // <tabraft-teaching> has the tools for a lecture. They change time, the network and Raft itself for
 // all tabs of the room. The banner of every tab shows what was changed, and has a button to end it.
 
-import type { State, Teaching } from "../api";
+import type { State, Teaching } from "../client/api";
 import { button, h, say } from "../dom";
 import { live } from "../live";
 import { at } from "../site";

@@ -1,7 +1,7 @@
 // The messages between the page and compiler.worker.ts, and explanations of the compiler's errors.
 
-import { Questions } from "../ask";
-import { loadScript } from "../program";
+import { Questions } from "../client/requests";
+import { loadScript } from "../client/program";
 import { isUsed } from "./constraint";
 import { joinImports, packagesByName } from "./imports";
 import { explainNames } from "./meant";

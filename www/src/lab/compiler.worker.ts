@@ -6,7 +6,7 @@ import { type Answer, type Lab, type Load, readProblems, type Task } from "./com
 import { importPackages, inOrder, offer, offerFile, type Package, serviceIn, student } from "./packages";
 import type { Problem } from "./source";
 import { Tool } from "./tool";
-import { loadProgram } from "../program";
+import { loadProgram } from "../client/program";
 
 const folder = "/work";
 /** The folder of the student's compiled packages. built has the sources of each file there, as text. */

@@ -1,7 +1,7 @@
 // Reads what people bring to the page: files that it has saved, links, and the Rafts of a course. The
 // program, wasm/cmd/labfiles, reads them as `tabraft lab run` does.
 
-import { loadProgram, loadScript } from "../program";
+import { loadProgram, loadScript } from "../client/program";
 import type { SourceFile } from "./source";
 
 export interface Given { name: string; content: Uint8Array }

@@ -1,7 +1,7 @@
 // Runs wasm/cmd/labfiles once. In the Worker's script, wasm_exec.js comes before this file. files.ts is
 // the page's end.
 
-import type { GoRuntime } from "../go";
+import type { GoRuntime } from "../client/go";
 import type { Given } from "./reader";
 
 const world = globalThis as unknown as { Go: new () => GoRuntime; labFiles: { files: readonly Given[]; answer(text: string): void } };

@@ -1,7 +1,7 @@
 // The server in a room's tab. The student's program runs in its sandbox. The room's program
 // (wasm/cmd/labroom) carries its calls and stores the state that it saves.
 
-import { Questions } from "../ask";
+import { Questions } from "../client/requests";
 import { Program, type Seats, type Printed } from "./program";
 import type { ToProgram } from "./room-api";
 import { Sandbox } from "./sandbox";

@@ -3,11 +3,11 @@
 // page.
 
 import { deflate } from "../bytes";
-import { hasWebRTC } from "../connections";
+import { hasWebRTC } from "../client/peer-connection-host";
 import { linkFields } from "../link";
-import { loadProgram, loadScript } from "../program";
-import { rememberedInTab, rememberInTab } from "../memory";
-import { Server } from "../server";
+import { loadProgram, loadScript } from "../client/program";
+import { rememberedInTab, rememberInTab } from "../client/web-storage";
+import { Server } from "../client/server";
 import { leaveFrames, signalAddress } from "../site";
 import { applyTheme } from "../theme";
 import { awaitProgram, keepProgram, keptPrograms, type Packed } from "./handover";

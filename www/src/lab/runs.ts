@@ -1,7 +1,7 @@
 // The runs of the course's tests, in as many Workers as the student has chosen.
 
 import { Emitter } from "../emitter";
-import { remember, remembered } from "../memory";
+import { remember, remembered } from "../client/web-storage";
 import { Beside } from "./beside";
 import type { Builds } from "./builds";
 import type { Lab } from "./compiler";

@@ -9,7 +9,7 @@
 //
 // See taskText in raft/lab/tool/compiler/overlay.go.
 
-import type { GoRuntime } from "../go";
+import type { GoRuntime } from "../client/go";
 import type { MemoryFiles } from "./memory-files";
 
 /** What the compiler or the linker needs for a Raft, in pages of 64 KiB. Its memory gets all of them at once. A

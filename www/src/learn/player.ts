@@ -5,7 +5,7 @@
 // run through a short jump in a quarter of a second.
 
 import { linkFields } from "../link";
-import { rememberedInTab, rememberInTab } from "../memory";
+import { rememberedInTab, rememberInTab } from "../client/web-storage";
 import { momentOf, placeAt, type Moment, type Story } from "../pictures/story";
 import type { Opened, Playhead, Stage } from "./stage";
 

@@ -7,9 +7,9 @@
 // continuation is kept as a branch.
 
 import { momentOf, placeAt, type Moment, type Story, type StoryEvent, type StoryServer } from "../pictures/story";
-import { Questions } from "../ask";
+import { Questions } from "../client/requests";
 import { linkFields } from "../link";
-import { loadScript } from "../program";
+import { loadScript } from "../client/program";
 import { pack, unpack } from "./link";
 import type { Answer, Call, Start } from "./stage.worker";
 

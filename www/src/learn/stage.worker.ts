@@ -2,7 +2,7 @@
 // answers each Call with the text that the program returns. In the Worker's script, wasm_exec.js
 // comes before this file.
 
-import { asProgram } from "../program";
+import { asProgram } from "../client/program";
 
 /** The absolute address of the program. */
 export interface Start { program: string }

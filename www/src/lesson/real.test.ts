@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Member, State, Teaching } from "../api";
+import type { Member, State, Teaching } from "../client/api";
 import { realLessons, Walk } from "./real";
 
 const normal: Teaching = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };

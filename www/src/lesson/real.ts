@@ -4,7 +4,7 @@
 // A step compares only state() now with the state when the step began. So it does not matter
 // whether people use the step's button, another button or another tab.
 
-import type { Member, State, Tabraft } from "../api";
+import type { Member, State, Tabraft } from "../client/api";
 import { openAnotherTab } from "../invitation";
 import { untaught } from "../words";
 

@@ -7,7 +7,7 @@ import { PageHeader } from "../../elements/page-header";
 import { StoryDiagram, type Seek } from "../../pictures/diagram";
 import { StoryLogs } from "../../pictures/logs";
 import { momentOf, type Story, type StoryEvent } from "../../pictures/story";
-import { remember, rememberedAs } from "../../memory";
+import { remember, rememberedAs } from "../../client/web-storage";
 import { applyTheme } from "../../theme";
 import type { Finding } from "../program";
 import { type Act, actor, actsOf, around } from "./acts";

@@ -1,7 +1,7 @@
 // An exam of one person: the questions, what was answered, and where the browser keeps it. It touches no element.
 
 import { membership } from "../../class-door";
-import { remember, remembered } from "../../memory";
+import { remember, remembered } from "../../client/web-storage";
 import { noteExam } from "../../progress";
 import type { Story } from "../../pictures/story";
 

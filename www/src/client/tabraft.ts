@@ -4,7 +4,7 @@
 import type { Page, State } from "./api";
 import { Client } from "./client";
 import { Extras } from "./extras";
-import { rememberedInTab, rememberInTab } from "./memory";
+import { rememberedInTab, rememberInTab } from "./web-storage";
 import { Server, type Parts } from "./server";
 
 /** How long a page waits when it closes, in milliseconds, so that its servers can say goodbye to

@@ -2,10 +2,10 @@
 // others while its page is busy, and its timers are not slowed down while the page is hidden. In the
 // Worker's script, wasm_exec.js comes before this file. server.ts is the page's end.
 
-import { hearOfConnection, provideConnections, type ConnectionNews, type ConnectionOrder } from "./connection";
+import { hearOfConnection, provideConnections, type ConnectionNews, type ConnectionOrder } from "./peer-connection";
 import { runGo, type GoRuntime } from "./go";
 import { keepOutput } from "./output";
-import * as runs from "./runs";
+import * as runs from "./incarnations";
 
 /** The page's first message. connects says whether the page can make WebRTC connections. */
 export interface Begin { program: WebAssembly.Module; page: object; connects: boolean }

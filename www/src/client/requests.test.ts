@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { Questions } from "./ask";
+import { Questions } from "./requests";
 
 test("each question gets its own answer, in any order", async () => {
   const questions = new Questions<string>();

@@ -1,7 +1,7 @@
 // The page's end of a program that runs in a Worker. server.worker.ts is the Worker's end. The page
 // makes the program's connections, and passes on its messages.
 
-import { Connections, hasWebRTC } from "./connections";
+import { Connections, hasWebRTC } from "./peer-connection-host";
 import { newWorker } from "./program";
 import type { Begin, Said } from "./server.worker";
 

@@ -6,7 +6,7 @@
 // The class has only what tabraft uses: channels that both sides make (negotiated), candidates, and
 // the state of the connection.
 
-import { Questions } from "./ask";
+import { Questions } from "./requests";
 
 /** What the Worker asks the page to do with a connection. */
 export type ConnectionOrder = { connection: number } & (

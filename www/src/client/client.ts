@@ -5,7 +5,7 @@
 // message, and so does everything that one round of the server changes.
 
 import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
-import { Questions } from "./ask";
+import { Questions } from "./requests";
 import { machine, type Host } from "./machine/machine";
 import { failure, guarded, lead, lock, persist, text, update, updateAll, type Server, type Update } from "./store";
 import { sorted, Watches, type Changes } from "./watch";

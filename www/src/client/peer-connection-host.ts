@@ -3,7 +3,7 @@
 // channels to the Worker. Messages between servers do not pass through the page, except in older
 // browsers: see relay.
 
-import type { ConnectionNews, ConnectionOrder, Method } from "./connection";
+import type { ConnectionNews, ConnectionOrder, Method } from "./peer-connection";
 
 /** Reports whether this browser can make connections. Some browsers have no WebRTC. Extensions that
  * switch it off remove the class, or replace it by one that does nothing. */
