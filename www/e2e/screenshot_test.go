@@ -14,7 +14,7 @@ import (
 )
 
 // TestScreenshot makes the README's picture: three servers, a leader, commands. It also makes the pictures
-// that chats show for a link to a page, www/src/cards.
+// that chats show for a link to a page, www/src/ui/cards.
 func TestScreenshot(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_SHOT") != "", "make screenshot")
 	path := os.Getenv("TABRAFT_SHOT")

@@ -17,7 +17,7 @@ type Link struct {
 }
 
 // FindLink finds the last link in a text that has a field of the given name. If there is none, the
-// result has no fields, and Page is the text. www/src/link.ts does the same for the pages.
+// result has no fields, and Page is the text. www/src/ui/link.ts does the same for the pages.
 //
 // Mail and chat programs, shells and people change links: they put quotes, brackets, a full stop,
 // line breaks or other text around and into them, and write some characters in another way.

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Forms returns the forms of testdata/links.json for a link. www/src/link.test.ts uses them, too.
+// Forms returns the forms of testdata/links.json for a link. www/src/ui/link.test.ts uses them, too.
 func forms(t *testing.T, page, fields string) []string {
 	t.Helper()
 	text, err := os.ReadFile("testdata/links.json")

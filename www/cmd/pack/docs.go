@@ -22,7 +22,7 @@ import (
 // The manual is read on GitHub and on the page: www/docs/tour.md is served at /docs/tour/,
 // README.md at /docs/. Its links work on GitHub, and are rewritten here. A link to another file of
 // the repository leads to a copy of its text, but a story of the core's tests is played at /learn/.
-// A link to a missing file or heading is an error. www/src/manual.html is the template.
+// A link to a missing file or heading is an error. www/src/manual/manual.html is the template.
 //
 // The comment <!-- stage: lesson=1 --> shows the stage there, with what a link to /learn/ has after its #.
 // GitHub does not show it.
@@ -102,7 +102,7 @@ func (c *chapter) render(s surroundings) ([]byte, error) {
 	if err := markdown.Renderer().Render(&body, c.source, doc); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.file, err)
 	}
-	return s.fill("manual.html", c.address(), struct {
+	return s.fill("manual/manual.html", c.address(), struct {
 		Title string
 		Pages []entry
 		Body  template.HTML // safe, since goldmark leaves out raw HTML

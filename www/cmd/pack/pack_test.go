@@ -58,7 +58,7 @@ func sources(t *testing.T) options {
 	o := options{src: filepath.Join(dir, "src"), docs: filepath.Join(dir, "docs"), out: filepath.Join(dir, "out"),
 		cache: filepath.Join(dir, "cache"), signal: "signal", plain: true}
 	writeFile(t, o.src, "head.html", `{{define "head"}}<title>{{.}}</title>{{signal}} {{end}}`)
-	writeFile(t, o.src, "manual.html", `{{template "head" .Title}}{{.Body}}`)
+	writeFile(t, o.src, "manual/manual.html", `{{template "head" .Title}}{{.Body}}`)
 	writeFile(t, o.src, "index.html", `{{template "head" "Top"}}{{root}} {{asset "main.ts"}}`)
 	writeFile(t, o.src, "lab/room/index.html", `{{template "head" "Room"}}{{root}} {{asset "main.ts"}} {{asset "tab.wasm"}} {{size "tab.wasm"}}`)
 	writeFile(t, o.docs, "README.md", "# Manual")
@@ -255,7 +255,7 @@ func TestStylesKeepToOldBrowsers(t *testing.T) {
 // A page whose program is still being made says so. Other pages may name the program for later use.
 func TestPagesWaitForTheirPrograms(t *testing.T) {
 	o := sources(t)
-	writeFile(t, o.src, "waiting.html", `{{template "head" "Wait"}}{{.Made}} of {{.All}}{{.Why}}`)
+	writeFile(t, o.src, "waiting/waiting.html", `{{template "head" "Wait"}}{{.Made}} of {{.All}}{{.Why}}`)
 	writeFile(t, o.src, "learn/index.html", `{{template "head" "Learn"}}{{with made "lab.wasm"}}ahead {{.}}{{end}}`)
 	writeFile(t, o.src, "lab/index.html", `{{template "head" "Lab"}}{{asset "lab.wasm"}}`)
 	o.later = []string{"lab.wasm"}

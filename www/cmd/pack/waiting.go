@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// `make run` serves the first pages before the rest is made. Until then www/src/waiting.html stands in
+// `make run` serves the first pages before the rest is made. Until then www/src/waiting/waiting.html stands in
 // place of each page that needs more. It says how far the work is, and opens the page when it is there.
 type waitingPage struct {
 	page
@@ -36,7 +36,7 @@ func (p waitingPage) Door() string {
 }
 
 func (p waitingPage) render(s surroundings) ([]byte, error) {
-	return s.fill("waiting.html", p.address(), p)
+	return s.fill("waiting/waiting.html", p.address(), p)
 }
 
 // leaveOutUnmade finds the files in whose place raft/lab/tool/compiler has written why it cannot make them.

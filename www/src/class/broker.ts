@@ -9,7 +9,7 @@
 //   left    the broker sends it when the connection of a page has ended
 //   signal  as with a signaling server
 
-import { joined } from "../bytes";
+import { joined } from "../ui/bytes";
 import { newWorker, scriptOf } from "../client/program";
 import type { Peer } from "./peer";
 

@@ -1,7 +1,7 @@
 // <class-board> has a row for each person: where the person is, and a dot for each lesson, gap and test. A
 // click on a name opens a dialog to rename, merge or remove the person.
 
-import { button, dialog, drawOnce, h, say, set } from "../dom";
+import { button, dialog, drawOnce, h, say, set } from "../ui/dom";
 import { headline, isStuck, situation, type Person } from "./board";
 import type { Classroom } from "./classroom";
 

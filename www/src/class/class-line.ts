@@ -2,10 +2,10 @@
 // page is there. A click opens a card with the rest. It also covers the page while the teacher wants
 // everybody to look up, or asks the class.
 
-import { button, drawOnce, h, say, set } from "../dom";
-import { progress } from "../progress";
-import { qrCode } from "../qr";
-import { forOthers } from "../site";
+import { button, drawOnce, h, say, set } from "../ui/dom";
+import { progress } from "../ui/progress";
+import { qrCode } from "../ui/qr";
+import { forOthers } from "../ui/site";
 import type { Member } from "./member";
 import { madeUpName } from "./names";
 import { readQuestion, type Question } from "./question";

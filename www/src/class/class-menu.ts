@@ -1,6 +1,6 @@
 // The menu of the classes that this browser keeps, and of the files of a class.
 
-import { download, h } from "../dom";
+import { download, h } from "../ui/dom";
 import { marksTable } from "./board";
 import type { Classroom } from "./classroom";
 import {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { toLink } from "../bytes";
+import { toLink } from "../ui/bytes";
 import type { Lesson } from "../learn/stage";
 import {
   answers, common, commonLesson, headline, labWords, marksTable, mistakeWords, mistakes, nameOnBoard, peopleOf,

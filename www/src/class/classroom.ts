@@ -1,10 +1,10 @@
 // The teacher's side of a class in a page: its register, its connection, and where it is kept. Elements
 // show it, and call it when the teacher presses something.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import { unpack } from "../learn/link";
 import type { Story } from "../pictures/story";
-import { signalAddress } from "../site";
+import { signalAddress } from "../ui/site";
 import { nameOnBoard, peopleOf, type Person } from "./board";
 import { word } from "./facts";
 import { keepClass } from "./files";

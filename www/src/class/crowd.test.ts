@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Progress } from "../progress";
+import type { Progress } from "../ui/progress";
 import { peopleOf } from "./board";
 import { Member, newMembership, wordsOf, type Shelf } from "./member";
 import { Register, type KeptClass } from "./register";

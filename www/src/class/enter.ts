@@ -1,11 +1,11 @@
 // /join/ is for students who cannot scan the QR code. They type the code of the class, and the teacher's
 // page sends its public key for it.
 
-import { toLink } from "../bytes";
-import { h, say, set } from "../dom";
-import { PageHeader } from "../elements/page-header";
-import { at, signalAddress, leaveFrames } from "../site";
-import { applyTheme } from "../theme";
+import { toLink } from "../ui/bytes";
+import { h, say, set } from "../ui/dom";
+import { PageHeader } from "../room/elements/page-header";
+import { at, signalAddress, leaveFrames } from "../ui/site";
+import { applyTheme } from "../ui/theme";
 import { newIncarnation } from "./peer";
 import { codeOf, codeWords, roomOf, readCode } from "./seal";
 import { Signaling } from "./signaling";

@@ -1,6 +1,6 @@
 // Keeps classes in the teacher's browser, and in files.
 
-import { toLink } from "../bytes";
+import { toLink } from "../ui/bytes";
 import { remember, remembered } from "../client/web-storage";
 import { factsMost, merge, readFacts, type Facts } from "./facts";
 import { studentTells, teacherSays } from "./member";

@@ -1,10 +1,10 @@
 // How students join: a QR code, and what to type instead.
 
-import { toLink } from "../bytes";
-import { copy } from "../clipboard";
-import { addressParts, button, h, say } from "../dom";
-import { qrCode } from "../qr";
-import { at, forOthers } from "../site";
+import { toLink } from "../ui/bytes";
+import { copy } from "../ui/clipboard";
+import { addressParts, button, h, say } from "../ui/dom";
+import { qrCode } from "../ui/qr";
+import { at, forOthers } from "../ui/site";
 import type { Classroom } from "./classroom";
 import { codeWords } from "./seal";
 

@@ -1,6 +1,6 @@
 // What the teacher presses for everybody, the answers to the question, and what several people got wrong.
 
-import { button, drawOnce, h, say, set } from "../dom";
+import { button, drawOnce, h, say, set } from "../ui/dom";
 import { commonLesson, labWords, mistakeWords, type Asked } from "./board";
 import type { Lead } from "./lead";
 import { TellsPanel } from "./tells-panel";

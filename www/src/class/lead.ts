@@ -1,11 +1,11 @@
 // What the teacher does with the whole class, and what the projector shows of it. The elements of teacher.ts show
 // it, and call it when the teacher presses something.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import { readTest, type ClassTest } from "../lab/exam/paper";
 import type { Stage } from "../learn/stage";
 import type { Story } from "../pictures/story";
-import { readPlan, type Plan } from "../tells";
+import { readPlan, type Plan } from "../ui/disclosure";
 import { answers, common, mistakes, sums, type Asked, type LessonTitle, type Mistake, type Picture } from "./board";
 import type { Classroom } from "./classroom";
 import { readQuestion, type Question } from "./question";

@@ -1,8 +1,8 @@
 // A student's side of a class: what this browser knows of the person, what it tells the teacher, and
 // what the teacher has said. It touches no page, so that its rules are tested without a browser.
 
-import { linkFields } from "../link";
-import type { Progress } from "../progress";
+import { linkFields } from "../ui/link";
+import type { Progress } from "../ui/progress";
 import { merge, put, readFacts, word, type Facts } from "./facts";
 import { isRude, madeUpName, tidyName } from "./names";
 

@@ -1,7 +1,7 @@
 // One Raft of all phones: a room of real tabs, to which the class comes.
 
-import { noteClassRoom } from "../left-room";
-import { at } from "../site";
+import { noteClassRoom } from "../room/left-room";
+import { at } from "../ui/site";
 import { sleep } from "../client/store";
 import type { Classroom } from "./classroom";
 

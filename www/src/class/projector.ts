@@ -1,12 +1,12 @@
 // The projector's window: the code to join, always, and what the class has done together. It gets no
 // names: the teacher's page sends only sums.
 
-import { addressParts, button, h, say, set } from "../dom";
+import { addressParts, button, h, say, set } from "../ui/dom";
 import { evidenceIn } from "../lab/evidence";
 import { StoryDiagram } from "../pictures/diagram";
 import type { Story } from "../pictures/story";
-import { qrCode } from "../qr";
-import { applyTheme } from "../theme";
+import { qrCode } from "../ui/qr";
+import { applyTheme } from "../ui/theme";
 import { mistakeWords, type Asked, type Picture, type Sum } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 

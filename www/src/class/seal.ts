@@ -2,7 +2,7 @@
 // browser are there only on https and localhost, but a class opens addresses such as
 // http://192.168.1.5:8080/. So a library seals, everywhere in the same way: NaCl's box.
 
-import { fromText, joined, toLink } from "../bytes";
+import { fromText, joined, toLink } from "../ui/bytes";
 import { box, hash, type Keys } from "../../vendor/tweetnacl.mjs";
 
 const keyBytes = 32;

@@ -2,7 +2,7 @@
 // signaling/client, in Go. The connection is always made again, and whoever uses it then tells everything
 // again. So nothing that was not sent is kept. An MQTT broker can take the server's place: broker.ts.
 
-import { fromText, toBase64 } from "../bytes";
+import { fromText, toBase64 } from "../ui/bytes";
 import { openBroker, type Socket } from "./broker";
 import type { Peer } from "./peer";
 

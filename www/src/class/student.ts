@@ -1,14 +1,14 @@
 // A student's page in a class. class-door.ts adds it to each page with a header. It tells the teacher what was
 // done in this browser, and does what the teacher asks for.
 
-import { toLink } from "../bytes";
-import { classKey } from "../class-door";
+import { toLink } from "../ui/bytes";
+import { classKey } from "./entry";
 import type { Client } from "../client/client";
 import { pack } from "../learn/link";
-import { linkFields } from "../link";
+import { linkFields } from "../ui/link";
 import { remember, remembered } from "../client/web-storage";
-import { noted, noteLesson, noteWork, progress } from "../progress";
-import { at, signalAddress } from "../site";
+import { noted, noteLesson, noteWork, progress } from "../ui/progress";
+import { at, signalAddress } from "../ui/site";
 import { ClassLine, type Contact } from "./class-line";
 import { word } from "./facts";
 import { loadLab } from "./load-lab";

@@ -1,12 +1,12 @@
 // /class/ is the teacher's page: the code to join, the board with a row for each person, and what the
 // teacher asks of everybody. Classroom and Lead are its model.
 
-import { button, h, say } from "../dom";
-import { PageHeader } from "../elements/page-header";
+import { button, h, say } from "../ui/dom";
+import { PageHeader } from "../room/elements/page-header";
 import { openStage } from "../learn/stage";
-import { classPage } from "../left-room";
-import { at, signalAddress, leaveFrames } from "../site";
-import { applyTheme } from "../theme";
+import { classPage } from "../room/left-room";
+import { at, signalAddress, leaveFrames } from "../ui/site";
+import { applyTheme } from "../ui/theme";
 import { ClassBoard } from "./class-board";
 import { classMenu } from "./class-menu";
 import { Classroom } from "./classroom";

@@ -1,7 +1,7 @@
 // The teacher's choice of how much the lab tells: a step for now, and a day for each later one.
 
-import { h, say } from "../dom";
-import { adds, stepAt, steps, type Plan, type Step } from "../tells";
+import { h, say } from "../ui/dom";
+import { adds, stepAt, steps, type Plan, type Step } from "../ui/disclosure";
 import type { Lead } from "./lead";
 
 const titles: Record<Step, string> = {

@@ -1,6 +1,6 @@
 // The results of the class's tests: a row for each person, and a column for each kind of question.
 
-import { drawOnce, h, say } from "../dom";
+import { drawOnce, h, say } from "../ui/dom";
 import type { Result } from "../lab/exam/paper";
 import { rightOf } from "./board";
 import type { Lead } from "./lead";

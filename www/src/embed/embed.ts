@@ -1,7 +1,7 @@
 // /embed/ is the stage alone, for other people's pages. The part of the address after # says what
 // it shows.
 
-import { at } from "../site";
+import { at } from "../ui/site";
 import { failed, startPage } from "../learn/page";
 
 startPage().then(({ stage }) => {

@@ -1,6 +1,6 @@
 // What somebody deserves whose Raft passes all tests.
 
-import { button, h, say } from "../dom";
+import { button, h, say } from "../ui/dom";
 import type { Model } from "./model";
 
 export function allPassed({ runs, files }: Model, runInTabs: () => void): HTMLElement {

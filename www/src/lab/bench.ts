@@ -1,9 +1,9 @@
 // <lab-bench> runs the tests, and shows the result of one of them. Until a test has run, it shows on the
 // stage what should happen.
 
-import { button, h, say, set } from "../dom";
-import { noted } from "../progress";
-import { isOpen, openWords } from "../tells";
+import { button, h, say, set } from "../ui/dom";
+import { noted } from "../ui/progress";
+import { isOpen, openWords } from "../ui/disclosure";
 import { allPassed } from "./all-passed";
 import { expected } from "./expected";
 import { gapRows } from "./gap-rows";

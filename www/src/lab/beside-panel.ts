@@ -1,6 +1,6 @@
 // Shows another run beside the one of a test: see Beside.
 
-import { button, h, say } from "../dom";
+import { button, h, say } from "../ui/dom";
 import type { Beside } from "./beside";
 import { headline } from "./evidence";
 import { RunPicture } from "./run-picture";

@@ -1,7 +1,7 @@
 // Another run beside the one that is shown: the same with a message that comes late or never, or a short run
 // in which the same rule is broken.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import type { MessageSent, Story, StoryEvent } from "../pictures/story";
 import { whichMessage } from "../pictures/words";
 import type { Builds } from "./builds";

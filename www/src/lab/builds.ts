@@ -1,6 +1,6 @@
 // Builds the student's files, and checks their types while they are written.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import type { Result } from "./compiler";
 import type { Files } from "./files";
 import { placeOfImport } from "./imports";

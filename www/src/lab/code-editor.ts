@@ -2,7 +2,7 @@
 // root, since only there the page's content policy allows its styles.
 
 import * as cm from "../../vendor/codemirror.mjs";
-import { button, h, set } from "../dom";
+import { button, h, set } from "../ui/dom";
 import type { EditedFile, Files, Position } from "./files";
 import type { Problem } from "./source";
 

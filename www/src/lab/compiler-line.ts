@@ -1,6 +1,6 @@
 // Shows below the code what the compiler does, and the list of what Go does not accept.
 
-import { button, h, say, set } from "../dom";
+import { button, h, say, set } from "../ui/dom";
 import { mend } from "./characters";
 import type { CodeEditor } from "./code-editor";
 import type { Model } from "./model";

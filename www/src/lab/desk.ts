@@ -1,9 +1,9 @@
 // The desk stores the student's work, and opens and saves files and links.
 
-import { button, download, h, set } from "../dom";
-import { copy } from "../clipboard";
-import { at } from "../site";
-import { servePlan, type Plan } from "../tells";
+import { button, download, h, set } from "../ui/dom";
+import { copy } from "../ui/clipboard";
+import { at } from "../ui/site";
+import { servePlan, type Plan } from "../ui/disclosure";
 import type { CodeEditor } from "./code-editor";
 import type { Lab } from "./compiler";
 import { NewerData } from "./database";

@@ -1,8 +1,8 @@
 // Shows on the stage what should happen at the gap where the student is, until a test has run.
 
-import { h, say } from "../dom";
+import { h, say } from "../ui/dom";
 import { pack } from "../learn/link";
-import { at } from "../site";
+import { at } from "../ui/site";
 import type { Model } from "./model";
 
 const quiet = "prevote=off stickiness=off checkquorum=off timeout=10s";

@@ -1,8 +1,8 @@
 // Shows Figure 2 of the paper below the code: which of its statements the student's Raft keeps,
 // which it breaks, and which were not tested yet.
 
-import { button, h, say, set } from "../dom";
-import { isOpen } from "../tells";
+import { button, h, say, set } from "../ui/dom";
+import { isOpen } from "../ui/disclosure";
 import type { Statement } from "./compiler";
 import type { Breach, Runs } from "./runs";
 

@@ -1,6 +1,6 @@
 // The student's files, and the position in them that the editor shows.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import { serviceIn } from "./packages";
 import type { SourceFile } from "./source";
 import { writeArchive } from "./work";

@@ -1,9 +1,9 @@
 // Shows the gaps as a path above the editor: a number for each, ✓ when it is done, and the rule of the
 // gap where the student is.
 
-import { button, h, say, set } from "../dom";
-import { lessonOfGap, lessons } from "../progress";
-import { at } from "../site";
+import { button, h, say, set } from "../ui/dom";
+import { lessonOfGap, lessons } from "../ui/progress";
+import { at } from "../ui/site";
 import type { Model } from "./model";
 
 export function gapPath({ gaps, files, runs }: Model): HTMLElement {

@@ -1,7 +1,7 @@
 // Shows the cases of the gap where the student is, beside the code: what the paper says must follow, and what
 // the student's code does. The first case in which they differ is the explanation.
 
-import { button, h, renew, say, set } from "../dom";
+import { button, h, renew, say, set } from "../ui/dom";
 import type { Case, Gap } from "./gaps";
 import type { Model } from "./model";
 

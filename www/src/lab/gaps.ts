@@ -2,7 +2,7 @@
 //
 //   // GAP 3: Count the votes. Then run ManyElections.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import type { Help, Lab, Row, Statement } from "./compiler";
 import type { Files } from "./files";
 import type { Answers, Code, Program } from "./program";

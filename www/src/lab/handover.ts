@@ -2,9 +2,9 @@
 // (wasm/cmd/labroom). The IndexedDB database "tabraft-program" has two programs: the last one of this
 // browser's editor, and the last one that came from another browser.
 
-import { at } from "../site";
+import { at } from "../ui/site";
 import { Database } from "./database";
-import { deflate } from "../bytes";
+import { deflate } from "../ui/bytes";
 
 export interface Packed {
   /** If a room has two programs, the one with the higher number runs. The number is the time at

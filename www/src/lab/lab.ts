@@ -2,13 +2,13 @@
 // runs in a Worker (compiler.worker.ts), and the Raft in a sandbox (sandbox.ts). The model has all
 // that the page shows (model.ts).
 
-import { inClass } from "../class-door";
-import { h } from "../dom";
-import { linkFields } from "../link";
-import { noteLab, progress } from "../progress";
-import { at, leaveFrames } from "../site";
-import { applyTheme } from "../theme";
-import { count } from "../words";
+import { inClass } from "../class/entry";
+import { h } from "../ui/dom";
+import { linkFields } from "../ui/link";
+import { noteLab, progress } from "../ui/progress";
+import { at, leaveFrames } from "../ui/site";
+import { applyTheme } from "../ui/theme";
+import { count } from "../ui/labels";
 import { readVariant } from "./beside";
 import type { Builds } from "./builds";
 import { Compiler, type Lab, type Large } from "./compiler";

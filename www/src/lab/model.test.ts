@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
-import { servePlan } from "../tells";
+import { servePlan } from "../ui/disclosure";
 import type { First } from "./builds";
 import type { Help } from "./compiler";
 import { Model } from "./model";

@@ -1,11 +1,11 @@
 // Draws the page of the lab: the way through the gaps, the code, the tests, and the result of one.
 
-import { button, h, onKey, set } from "../dom";
-import { PageHeader } from "../elements/page-header";
-import { SafariNote } from "../elements/safari-note";
+import { button, h, onKey, set } from "../ui/dom";
+import { PageHeader } from "../room/elements/page-header";
+import { SafariNote } from "../room/elements/safari-note";
 import { StoryDiagram } from "../pictures/diagram";
-import { noteLab, noteWork } from "../progress";
-import { at } from "../site";
+import { noteLab, noteWork } from "../ui/progress";
+import { at } from "../ui/site";
 import { LabBench } from "./bench";
 import { CodeEditor } from "./code-editor";
 import type { Lab } from "./compiler";

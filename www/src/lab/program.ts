@@ -1,7 +1,7 @@
 // Runs the student's program in Workers, with limits. A run is one test, or one server of a room.
 
 import type { Story } from "../pictures/story";
-import { isOpen, openStep, type Step } from "../tells";
+import { isOpen, openStep, type Step } from "../ui/disclosure";
 import type { Sandbox } from "./sandbox";
 
 /** What a Worker has to run. With a base, the module only has what is added to it. */

@@ -1,7 +1,7 @@
 // <tabraft-console> in a lab room: a line for the student's Clerk or, without a database, for Start.
 
-import { h } from "../dom";
-import { CommandLine } from "../elements/command-line";
+import { h } from "../ui/dom";
+import { CommandLine } from "../room/elements/command-line";
 import type { RoomModel } from "./room-model";
 
 export class RoomConsole extends CommandLine {

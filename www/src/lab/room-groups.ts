@@ -1,8 +1,8 @@
 // <lab-groups> shows the servers of a room. With shards, each group has a ring of its own, and beside
 // it the shards that it serves. A shard that moves flies from one group to the other.
 
-import { button, h, say, set } from "../dom";
-import { count } from "../words";
+import { button, h, say, set } from "../ui/dom";
+import { count } from "../ui/labels";
 import type { RoomState } from "./room-api";
 import { RoomRing } from "./room-ring";
 import type { Group, Shard, Sharding } from "./sharding";

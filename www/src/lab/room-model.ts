@@ -1,8 +1,8 @@
 // The model of a tab of a lab room: what is known of the room's servers and clients, and what people ask of
 // them. The page shows it (room-page.ts), and calls it when people press something. It touches no element.
 
-import { Emitter } from "../emitter";
-import { count } from "../words";
+import { Emitter } from "../ui/emitter";
+import { count } from "../ui/labels";
 import type { Operation, RoomState, Seat, ToProgram } from "./room-api";
 import type { RoomServer } from "./room-server";
 import { missingTabs, shardingOf, shardNotice, whyStuck, type Sharding } from "./sharding";

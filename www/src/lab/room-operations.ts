@@ -1,8 +1,8 @@
 // <lab-operations> lists the last operations of all clients: who asked what, which server answered, and
 // how long the client waited.
 
-import { h, say, set } from "../dom";
-import { duration } from "../words";
+import { h, say, set } from "../ui/dom";
+import { duration } from "../ui/labels";
 import type { ClientOperation } from "./room-model";
 import { operationWords } from "./room-words";
 

@@ -1,11 +1,11 @@
 // Draws the page of a lab room's tab from its model.
 
-import { button, drawOnce, h, say, set } from "../dom";
-import { InviteDialog } from "../elements/invite-dialog";
-import { PageHeader } from "../elements/page-header";
+import { button, drawOnce, h, say, set } from "../ui/dom";
+import { InviteDialog } from "../room/elements/invite-dialog";
+import { PageHeader } from "../room/elements/page-header";
 import { StoryRing } from "../pictures/ring";
-import { at } from "../site";
-import { showInTabStrip } from "../tab-strip";
+import { at } from "../ui/site";
+import { showInTabStrip } from "../ui/tab-strip";
 import type { RoomModel } from "./room-model";
 import { RoomConsole } from "./room-console";
 import { RoomGroups } from "./room-groups";

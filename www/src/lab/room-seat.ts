@@ -1,6 +1,6 @@
 // <lab-seat> shows one server of the room, from the latest report of its tab.
 
-import { button, h, say, set } from "../dom";
+import { button, h, say, set } from "../ui/dom";
 import type { RoomState } from "./room-api";
 import { holds, isCut, standing } from "./room-words";
 

@@ -5,7 +5,7 @@ import { Questions } from "../client/requests";
 import { Program, type Seats, type Printed } from "./program";
 import type { ToProgram } from "./room-api";
 import { Sandbox } from "./sandbox";
-import { inflate } from "../bytes";
+import { inflate } from "../ui/bytes";
 
 /** The largest unpacked program, in bytes. */
 const programMost = 64 << 20;

@@ -1,7 +1,7 @@
 // What a tab of a lab room says about its servers and their clients.
 
-import { words } from "../command";
-import { duration } from "../words";
+import { words } from "../ui/console-syntax";
+import { duration } from "../ui/labels";
 import type { Asked, Operation, Raft, RoomState, Seat } from "./room-api";
 
 /** A report that is older than this many milliseconds counts as old. */

@@ -2,14 +2,14 @@
 // the room's program (wasm/cmd/labroom) with the server in this tab, with the editor, and with the model of the
 // page.
 
-import { deflate } from "../bytes";
+import { deflate } from "../ui/bytes";
 import { hasWebRTC } from "../client/peer-connection-host";
-import { linkFields } from "../link";
+import { linkFields } from "../ui/link";
 import { loadProgram, loadScript } from "../client/program";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
 import { Server } from "../client/server";
-import { leaveFrames, signalAddress } from "../site";
-import { applyTheme } from "../theme";
+import { leaveFrames, signalAddress } from "../ui/site";
+import { applyTheme } from "../ui/theme";
 import { awaitProgram, keepProgram, keptPrograms, type Packed } from "./handover";
 import type { FromProgram, RoomState, ToProgram } from "./room-api";
 import { RoomModel } from "./room-model";

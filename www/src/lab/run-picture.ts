@@ -1,6 +1,6 @@
 // The diagram of a run. If the run failed, it opens at the mistake, and what led to it stands out.
 
-import { button, byHand, h, say } from "../dom";
+import { button, byHand, h, say } from "../ui/dom";
 import type { Seek } from "../pictures/diagram";
 import { type MessageSent, momentOf, type Story, type StoryEvent } from "../pictures/story";
 import { isHeartbeat, lastSentence, whichMessage } from "../pictures/words";

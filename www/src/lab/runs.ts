@@ -1,6 +1,6 @@
 // The runs of the course's tests, in as many Workers as the student has chosen.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import { remember, remembered } from "../client/web-storage";
 import { Beside } from "./beside";
 import type { Builds } from "./builds";

@@ -2,8 +2,8 @@
 // there, and no way out (frame/index.html). The frame stays as long as the page, so that the page
 // also works after the network has gone.
 
-import { h } from "../dom";
-import { at } from "../site";
+import { h } from "../ui/dom";
+import { at } from "../ui/site";
 
 export class Sandbox {
   #frame = h("iframe", { sandbox: "allow-scripts", src: at("lab/frame/"), title: "The program under test", hidden: true });

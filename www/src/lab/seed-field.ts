@@ -1,6 +1,6 @@
 // Shows many runs of a test as a field of squares, one for each seed. A click runs that seed again.
 
-import { h, say, set } from "../dom";
+import { h, say, set } from "../ui/dom";
 import type { TestRuns } from "./test-runs";
 
 export class SeedField {

@@ -1,6 +1,6 @@
 // What a tab of a room knows of its shards: which group has each of them, and which ones wait.
 
-import { count } from "../words";
+import { count } from "../ui/labels";
 import type { Configuration, RoomState, Shards } from "./room-api";
 import { isCut } from "./room-words";
 

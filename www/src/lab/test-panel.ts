@@ -1,8 +1,8 @@
 // <lab-test> shows the result of one test: what went wrong in one sentence, the picture of it, and the
 // way to the code.
 
-import { button, h, say, set } from "../dom";
-import { isOpen } from "../tells";
+import { button, h, say, set } from "../ui/dom";
+import { isOpen } from "../ui/disclosure";
 import { type Beside, writeVariant } from "./beside";
 import { BesidePanel } from "./beside-panel";
 import { evidenceIn, headline } from "./evidence";

@@ -1,6 +1,6 @@
 // The runs of one test, and the run that the page shows.
 
-import { Emitter } from "../emitter";
+import { Emitter } from "../ui/emitter";
 import type { Test } from "./compiler";
 import type { Files } from "./files";
 import type { Outcome, Program } from "./program";

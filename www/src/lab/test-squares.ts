@@ -1,7 +1,7 @@
 // Shows the tests as squares, with a row for each part. A click on a square shows its result, one on a
 // letter chooses the part. The last row offers the next service.
 
-import { button, h, say, set } from "../dom";
+import { button, h, say, set } from "../ui/dom";
 import type { Model } from "./model";
 import { nextService } from "./next-service";
 import type { TestRuns, TestState } from "./test-runs";

@@ -1,6 +1,6 @@
 // A table of the student's own variables, with one column for each server.
 
-import { h } from "../dom";
+import { h } from "../ui/dom";
 
 export interface Variables { server: string; values: Record<string, string> }
 

@@ -1,7 +1,7 @@
 // Makes one program of a base and what the page's linker has added to it (raft/lab/tool/compiler/linker). Rooms run
 // such programs, also in browsers that have another version of the page.
 
-import { joined } from "../bytes";
+import { joined } from "../ui/bytes";
 
 const header = 8; // "\0asm" and the version
 /** Sections of a module. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import example from "../../../raft/lab/tool/submission/testdata/saved.json";
-import { inflate } from "../bytes";
+import { inflate } from "../ui/bytes";
 import { pack, writeArchive } from "./work";
 
 test("a saved Raft has all lines, also those that look like the name of a file", () => {

@@ -1,7 +1,7 @@
 // Converts a student's work to text, for a file or a link. raft/lab/tool/submission reads both, in the page
 // (reader.ts) as in the command.
 
-import { deflate, toLink } from "../bytes";
+import { deflate, toLink } from "../ui/bytes";
 import type { SourceFile } from "./source";
 
 // A line of a file can look like the name of a file. These sentences at the beginning of an archive

@@ -1,6 +1,6 @@
 // The keys of the stage, and the dialog that explains the keys and the signs in the pictures.
 
-import { button, dialog, h, onKey, showOnce } from "../dom";
+import { button, dialog, h, onKey, showOnce } from "../ui/dom";
 import type { StageControls } from "./stage-controls";
 import type { StageScene } from "./stage-scene";
 

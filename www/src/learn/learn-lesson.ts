@@ -4,9 +4,9 @@
 // People first guess, and then try. The answer appears as soon as they have seen it: after the goal that
 // shows it.
 
-import { button, byHand, h, say, set } from "../dom";
-import { gapOfLesson } from "../progress";
-import { at } from "../site";
+import { button, byHand, h, say, set } from "../ui/dom";
+import { gapOfLesson } from "../ui/progress";
+import { at } from "../ui/site";
 import { stepTime } from "./player";
 import type { Flaw, Goal, Lesson, Opened } from "./stage";
 

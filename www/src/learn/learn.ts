@@ -1,12 +1,12 @@
 // /learn/ has the lessons on the stage. This browser stores which goals were reached, and the
 // guesses.
 
-import { button, h, say, set } from "../dom";
-import { PageHeader } from "../elements/page-header";
-import { linkFields } from "../link";
-import { lessonProgress, noted, noteLesson, noteWork, type LessonProgress } from "../progress";
-import { at } from "../site";
-import { applyTheme } from "../theme";
+import { button, h, say, set } from "../ui/dom";
+import { PageHeader } from "../room/elements/page-header";
+import { linkFields } from "../ui/link";
+import { lessonProgress, noted, noteLesson, noteWork, type LessonProgress } from "../ui/progress";
+import { at } from "../ui/site";
+import { applyTheme } from "../ui/theme";
 import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
 import { keepForOffline } from "./offline";

@@ -1,7 +1,7 @@
 // Puts stories into links: the commands are compressed, and written with letters that are allowed
 // in addresses.
 
-import { deflate, fromText, inflate, toLink } from "../bytes";
+import { deflate, fromText, inflate, toLink } from "../ui/bytes";
 
 /** The longest text of a link in bytes, since a link can come from anybody. It is the same as
  * maxText in raft/stage/story.go. */

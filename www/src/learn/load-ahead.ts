@@ -1,7 +1,7 @@
 // Loads the compiler of /lab/ into the browser's cache during the lessons, for users who will
 // probably go there. It has 11 MB.
 
-import { inClass } from "../class-door";
+import { inClass } from "../class/entry";
 
 /** After this many lessons a user will probably go on to /lab/. */
 const enough = 3;

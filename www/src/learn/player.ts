@@ -4,7 +4,7 @@
 // A step moves the playhead in one jump. People need to see what happened in it. So the pictures
 // run through a short jump in a quarter of a second.
 
-import { linkFields } from "../link";
+import { linkFields } from "../ui/link";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
 import { momentOf, placeAt, type Moment, type Story } from "../pictures/story";
 import type { Opened, Playhead, Stage } from "./stage";

@@ -1,10 +1,10 @@
 // Shares a link to this story at this moment. The dialog has it as a QR code, too, for everybody in
 // the room.
 
-import { copy } from "../clipboard";
-import { button, dialog, h, showOnce } from "../dom";
-import { qrCode } from "../qr";
-import { at, forOthers } from "../site";
+import { copy } from "../ui/clipboard";
+import { button, dialog, h, showOnce } from "../ui/dom";
+import { qrCode } from "../ui/qr";
+import { at, forOthers } from "../ui/site";
 
 /** Copies the link and shows it, with the HTML that embeds the stage in another page. */
 export async function share(hash: string): Promise<void> {

@@ -1,7 +1,7 @@
 // <stage-controls> has the buttons and the slider that control time. The slider shows who led: it
 // has the colour of the leader's term, and is grey without a leader.
 
-import { button, h, say, set } from "../dom";
+import { button, h, say, set } from "../ui/dom";
 import { clock } from "../pictures/diagram-paint";
 import type { Story } from "../pictures/story";
 import type { Player, Scene } from "./player";

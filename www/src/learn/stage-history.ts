@@ -1,6 +1,6 @@
 // <stage-history> shows the diagram, and below it the logs at the time of the playhead.
 
-import { h } from "../dom";
+import { h } from "../ui/dom";
 import type { Seek } from "../pictures/diagram";
 import type { Moment } from "../pictures/story";
 import type { Player } from "./player";

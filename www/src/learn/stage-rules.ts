@@ -1,7 +1,7 @@
 // <stage-rules> says whether what Raft promises holds. Its checkboxes switch off single rules of Raft, so
 // that people see what they are for.
 
-import { h, say, set } from "../dom";
+import { h, say, set } from "../ui/dom";
 import type { Player } from "./player";
 
 export class StageRules extends HTMLElement {

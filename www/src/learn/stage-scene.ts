@@ -1,6 +1,6 @@
 // <stage-scene> shows the ring. A click on a server or a message opens a menu of actions.
 
-import { button, byHand, h, onKey, say } from "../dom";
+import { button, byHand, h, onKey, say } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
 import { momentOf, type Story } from "../pictures/story";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";

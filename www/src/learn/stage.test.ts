@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import forms from "../../../raft/util/input/testdata/links.json";
-import { linkFields } from "../link";
+import { linkFields } from "../ui/link";
 import { pack } from "./link";
 import { Player } from "./player";
 import { Stage } from "./stage";

@@ -8,7 +8,7 @@
 
 import { momentOf, placeAt, type Moment, type Story, type StoryEvent, type StoryServer } from "../pictures/story";
 import { Questions } from "../client/requests";
-import { linkFields } from "../link";
+import { linkFields } from "../ui/link";
 import { loadScript } from "../client/program";
 import { pack, unpack } from "./link";
 import type { Answer, Call, Start } from "./stage.worker";

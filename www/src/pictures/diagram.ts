@@ -7,7 +7,7 @@
 // keys move the playhead. With Shift, an arrow key moves it to the next event of one server. Each
 // such move sends the event "seek".
 
-import { h, onKey, set } from "../dom";
+import { h, onKey, set } from "../ui/dom";
 import { lanesFor } from "./diagram-clients";
 import { after, closest, DiagramLayout } from "./diagram-layout";
 import { paint } from "./diagram-paint";

@@ -2,7 +2,7 @@
 // An entry has the colour of its term. It is an outline until the server knows that it is committed, then a
 // tint, and full when it is applied.
 
-import { h, say, set } from "../dom";
+import { h, say, set } from "../ui/dom";
 import type { Moment, ServerNow, StoryServer } from "./story";
 import { briefEntries, entryText } from "./words";
 

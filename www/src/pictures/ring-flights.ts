@@ -1,7 +1,7 @@
 // Messages between real tabs, on their way across the ring. Nobody stops them, so the browser moves them by
 // itself: each is a small layer, and the page draws nothing while they travel.
 
-import { h, set, svg } from "../dom";
+import { h, set, svg } from "../ui/dom";
 import { messageSize, picture } from "./ring-messages";
 import { way, type Geometry, type Point } from "./ring-geometry";
 import type { Flight, Moment } from "./story";

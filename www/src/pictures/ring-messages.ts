@@ -2,7 +2,7 @@
 // blocks in the colours of their terms, "?" asks for a vote and "✓" grants it. Replies are hollow.
 // A lost message ends in a cross.
 
-import { onKey, say, set, svg } from "../dom";
+import { onKey, say, set, svg } from "../ui/dom";
 import { clamp, way, type Geometry, type Point } from "./ring-geometry";
 import type { Flight, Moment } from "./story";
 import { isHeartbeat, kindOf } from "./words";

@@ -1,7 +1,7 @@
 // One server on the ring: its disc with the term, the arc of its election timeout, its name and its
 // role.
 
-import { onKey, say, set, svg } from "../dom";
+import { onKey, say, set, svg } from "../ui/dom";
 import { labelGap, lineHeight, type Spot } from "./ring-geometry";
 import type { ServerNow, StoryServer } from "./story";
 import { fit, smallest } from "./text";

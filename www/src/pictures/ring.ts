@@ -6,7 +6,7 @@
 // disc is the time that is left until the election timeout. A click on a server or a message sends
 // the event "pick".
 
-import { h, set, svg } from "../dom";
+import { h, set, svg } from "../ui/dom";
 import { RingFlights } from "./ring-flights";
 import { RingMessages } from "./ring-messages";
 import { RingNode, type RingServer } from "./ring-node";

@@ -1,7 +1,7 @@
 // The band above the diagram of a service with shards: a square for each shard, with the number and the colour of the
 // group that serves it. A shard that travels is grey. Two groups in one square are a mistake.
 
-import { h, renew, set } from "../dom";
+import { h, renew, set } from "../ui/dom";
 import type { ShardChange } from "./story";
 
 /** Returns the groups that serve each shard at a time. */

@@ -36,5 +36,5 @@ func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
 	}
 }
 
-// firstOfShards is the number of the first gap. www/src/progress.ts has it, too.
+// firstOfShards is the number of the first gap. www/src/ui/progress.ts has it, too.
 var firstOfShards = len(All()) + len(Service()) + 1

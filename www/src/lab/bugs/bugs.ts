@@ -2,13 +2,13 @@
 // mistake and when, which rule it broke, and which line is wrong. The runs are recorded when the
 // site is made: see raft/lab/tool/mutants/puzzle.go.
 
-import { button, h, say, set } from "../../dom";
-import { PageHeader } from "../../elements/page-header";
+import { button, h, say, set } from "../../ui/dom";
+import { PageHeader } from "../../room/elements/page-header";
 import { StoryDiagram, type Seek } from "../../pictures/diagram";
 import { StoryLogs } from "../../pictures/logs";
 import { momentOf, type Story, type StoryEvent } from "../../pictures/story";
 import { remember, rememberedAs } from "../../client/web-storage";
-import { applyTheme } from "../../theme";
+import { applyTheme } from "../../ui/theme";
 import type { Finding } from "../program";
 import { type Act, actor, actsOf, around } from "./acts";
 

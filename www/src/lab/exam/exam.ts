@@ -2,14 +2,14 @@
 // question. They are about the student's own Raft if the lab's page has made them (lab.ts), and else
 // about the textbook's.
 
-import { button, h, say, set } from "../../dom";
-import { PageHeader } from "../../elements/page-header";
+import { button, h, say, set } from "../../ui/dom";
+import { PageHeader } from "../../room/elements/page-header";
 import { StoryDiagram } from "../../pictures/diagram";
 import { StoryLogs } from "../../pictures/logs";
 import { momentOf } from "../../pictures/story";
-import { noteWork } from "../../progress";
-import { at } from "../../site";
-import { applyTheme } from "../../theme";
+import { noteWork } from "../../ui/progress";
+import { at } from "../../ui/site";
+import { applyTheme } from "../../ui/theme";
 import {
   classTest, choose, keepPaper, keptPaper, newPaper, poolMost, readQuestions, timeLeft, type Paper,
 } from "./paper";

@@ -1,8 +1,8 @@
 // An exam of one person: the questions, what was answered, and where the browser keeps it. It touches no element.
 
-import { membership } from "../../class-door";
+import { membership } from "../../class/entry";
 import { remember, remembered } from "../../client/web-storage";
-import { noteExam } from "../../progress";
+import { noteExam } from "../../ui/progress";
 import type { Story } from "../../pictures/story";
 
 /** exam.Question of raft/lab/harness/exam. */

@@ -1,6 +1,6 @@
 // Exams on paper: a sheet for each person, and at the end the answers for the teacher.
 
-import { h } from "../../dom";
+import { h } from "../../ui/dom";
 import { momentOf, type Story } from "../../pictures/story";
 import { sentences } from "../../pictures/words";
 import type { Question } from "./paper";

@@ -1,10 +1,10 @@
 // Shows what `tabraft lab grade` found: the grades of all people, or the tests of one person with a diagram of each
 // failure. The command writes the data into the page, so that it needs no server.
 
-import { h } from "../../dom";
+import { h } from "../../ui/dom";
 import { StoryDiagram } from "../../pictures/diagram";
 import { causeIn, type Story } from "../../pictures/story";
-import { count } from "../../words";
+import { count } from "../../ui/labels";
 import type { Finding } from "../program";
 
 /** grade.Report of raft/lab/tool/grade. */

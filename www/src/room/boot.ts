@@ -1,0 +1,99 @@
+// Starts the tab's server. First it checks that the browser has everything that the server needs,
+// then it loads and compiles tab.wasm.
+
+import type { Settings, Tabraft } from "../client/api";
+import type { Client } from "../client/client";
+import { remember, rememberedAs } from "../client/web-storage";
+import { signalAddress } from "../ui/site";
+import { loadProgram, loadScript, scriptOf } from "../client/program";
+import { start } from "../client/tabraft";
+import { bytes } from "../ui/labels";
+
+/** How boot reports to the page. */
+export interface BootReport {
+  /** share is from 0 to 1, or undefined if it is not known. */
+  progress(text: string, share?: number): void;
+  up(server: Client): void;
+  /** The server cannot start, or has ended. text has the reason and what people can do. */
+  failed(text: string, details: string): void;
+}
+
+/** What the program needs, and the text to show if it is missing. */
+const needs: readonly [has: () => boolean, missing: string][] = [
+  [() => typeof WebAssembly === "object" && typeof WebAssembly.instantiate === "function",
+    "WebAssembly, which runs the server (some browsers switch it off in a strict security mode)"],
+  [() => hasIndexedDB(),
+    "IndexedDB, where the server keeps its log (some private windows have none)"],
+  [() => typeof Worker === "function", "Workers, in which the server runs"],
+  [() => typeof WebSocket === "function", "WebSockets, by which tabs find one another"],
+];
+
+// Reading indexedDB throws where storage is forbidden altogether.
+function hasIndexedDB(): boolean {
+  try {
+    return Boolean(window.indexedDB);
+  } catch {
+    return false;
+  }
+}
+
+/** Starts the server in this tab. It reports only after the current task. */
+export async function boot(report: BootReport): Promise<void> {
+  const missing = needs.filter(([has]) => !has()).map(([, what]) => what);
+  if (missing.length > 0) {
+    await null; // the page has no elements yet
+    report.failed(`This browser lacks ${missing.join("; and ")}. Open the page in a current Chrome, Edge, Firefox or Safari window.`, "");
+    return;
+  }
+  const meta = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="tabraft-${name}"]`)!;
+  const address = (name: string) => new URL(meta(name).content, location.href).href;
+  const size = Number(meta("wasm").dataset["bytes"]); // after decompression
+  const page = { signal: signalAddress(), storage: "tabraft", base: location.origin + location.pathname, fragment: location.hash, settings: storedSettings(), extrasAtStart: true };
+  const program = loadProgram(address("wasm"), (arrived) => {
+    if (arrived === size) report.progress("Compiling the server program", 1);
+    else report.progress(`Loading the server program, ${bytes(arrived)} of ${bytes(size)}`, Math.min(1, arrived / size));
+  });
+  const scripts = [address("exec"), address("worker")];
+  // The Worker loads its scripts itself, while this page is busy with the program.
+  const parts = { program, script: scriptOf(`importScripts(...${JSON.stringify(scripts)})`) };
+  const server = start(parts, page);
+  server.on("end", ({ message, details }) => report.failed(message, details));
+  keepSettings(server);
+  const first = server.on("state", () => {
+    first();
+    report.up(server);
+    loadScript(...scripts).then((script) => { parts.script = script; }, () => {}); // for another Worker after the network has gone
+  });
+  try {
+    await program;
+    report.progress("Starting the server");
+  } catch (error) {
+    report.failed("The server program could not be loaded. Check the connection to the page's server and reload.", String(error));
+  }
+}
+
+// All tabs of a browser share their settings, which are in its local storage. So it does not matter
+// which tab leads.
+
+const settingsKey = "tabraft/settings";
+
+function storedSettings(): Partial<Settings> {
+  const { removeAfterMs, handOver } = rememberedAs<Record<string, unknown>>(settingsKey, {});
+  return {
+    ...(Number.isSafeInteger(removeAfterMs) && { removeAfterMs: removeAfterMs as number }),
+    ...(typeof handOver === "boolean" && { handOver }),
+  };
+}
+
+/** Stores the settings that are chosen in this tab, and follows those of the other tabs. */
+function keepSettings(server: Tabraft): void {
+  const choose = server.settings.bind(server);
+  server.settings = async (...change) => {
+    const settings = await choose(...change);
+    if (change.length > 0) remember(settingsKey, JSON.stringify(settings));
+    return settings;
+  };
+  window.addEventListener("storage", ({ key }) => {
+    if (key === settingsKey || key === null) choose(storedSettings()).catch(() => {}); // it fails if there is no server
+  });
+}

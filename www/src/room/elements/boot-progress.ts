@@ -1,0 +1,29 @@
+// <tabraft-boot> shows the progress of loading the server program.
+
+import { h, say } from "../../ui/dom";
+import { patience } from "../../client/program";
+
+export class BootProgress extends HTMLElement {
+  #text = h("p", {}, "Loading the server program");
+  #bar = h("progress", { max: 1, "aria-label": "Loading" });
+  #timer = 0;
+
+  connectedCallback(): void {
+    this.hidden = true;
+    this.append(this.#text, this.#bar);
+    this.#timer = window.setTimeout(() => { this.hidden = false; }, patience);
+  }
+
+  /** Shows a step. share is from 0 to 1, or undefined if it is not known. */
+  show(text: string, share?: number): void {
+    say(this.#text, text);
+    if (share === undefined || share === 1) this.#bar.removeAttribute("value");
+    else this.#bar.value = share;
+  }
+
+  /** Removes the element, since the program runs or has failed. */
+  done(): void {
+    window.clearTimeout(this.#timer);
+    this.remove();
+  }
+}

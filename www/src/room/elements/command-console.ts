@@ -1,0 +1,112 @@
+// <tabraft-console> is the line for commands to the server in this tab.
+
+import type { Result } from "../../client/api";
+import { findServer, lookalike, parse, type ServerCommand } from "../../ui/console-syntax";
+import { h } from "../../ui/dom";
+import { took } from "../first-steps";
+import { live } from "../live";
+import { cutOff } from "../network";
+import { duration, membersOf } from "../../ui/labels";
+import { CommandLine } from "./command-line";
+import type { KeysHelp } from "./keys-help";
+import type { ThreeDoors } from "./three-doors";
+
+export class CommandConsole extends CommandLine {
+  override connectedCallback(): void {
+    super.connectedCallback();
+    this.offer(["put colour green", "get colour", "cas colour green blue", "help"],
+      h("span", { class: "keyboard" }, h("kbd", {}, "/"), " to write, "), h("kbd", {}, "help"), " for commands");
+  }
+
+  override focusInput(): void {
+    document.querySelector<ThreeDoors>("three-doors")?.end();
+    super.focusInput();
+  }
+
+  protected async carryOut(line: string): Promise<string | undefined> {
+    const began = performance.now(), command = parse(line);
+    if (!command) return undefined;
+    if (command.name === "clear") {
+      this.clear();
+      return undefined;
+    }
+    if (command.name === "help") {
+      document.querySelector<KeysHelp>("tabraft-keys")!.open();
+      return "the help is open; ? opens it, too";
+    }
+    if ("key" in command && command.name !== "get") took("sent");
+    try {
+      return await run(await known(command), began);
+    } finally {
+      live.stale();
+    }
+  }
+}
+
+/** Returns the command with the key as the map has it, and for cas with the value as the key has it. */
+async function known(command: ServerCommand): Promise<ServerCommand> {
+  if (!("key" in command) || !live.api || !/[^\x00-\x7f]/.test(JSON.stringify(command))) return command;
+  const entries = await live.api.entries().catch(() => ({})) as Record<string, string>, key = lookalike(command.key, Object.keys(entries)), value = entries[key];
+  if (command.name !== "cas" || command.old === null || value === undefined) return { ...command, key };
+  return { ...command, key, old: lookalike(command.old, [value]) };
+}
+
+/** Executes a command, and describes the result. */
+async function run(command: ServerCommand, began: number): Promise<string> {
+  const { api, state } = live;
+  if (!api || !state) throw new Error("the server in this tab is not up yet");
+  const outcome = (what: string, { index, term }: Result, at = "") =>
+    `${what}  ·  ${at ? `${at} ` : ""}index ${index}, term ${term}, ${duration(performance.now() - began).replace(" ", "\u00a0")}`;
+  const shown = (value: string | null) => (value === null ? "absent" : JSON.stringify(value));
+  switch (command.name) {
+    case "put": {
+      const result = await api.put(command.key, command.value);
+      return outcome(`${command.key} = ${shown(result.value)}`, result);
+    }
+    case "get": {
+      const result = await api.get(command.key);
+      return outcome(result.value === null ? `${command.key} is absent` : `${command.key} = ${shown(result.value)}`, result, "as of");
+    }
+    case "cas": {
+      const result = await api.cas(command.key, command.old, command.value); // it rejects if the old value is another one
+      return outcome(`${command.key} = ${shown(result.value)}`, result);
+    }
+    case "delete": {
+      const result = await api.delete(command.key);
+      return outcome(result.value === null ? `${command.key} was absent` : `${command.key} deleted, it was ${shown(result.value)}`, result);
+    }
+    case "crash":
+      await api.crash();
+      return "crashed: memory lost, storage kept; restart starts it again";
+    case "restart":
+      await api.restart();
+      return "restarted from what it stored";
+    case "cut": {
+      const server = findServer(membersOf(state), command.server);
+      await api.partition(cutOff(state.teaching.groups, server.id));
+      return `${server.name} is cut off from the others; heal mends the network`;
+    }
+    case "heal":
+      await api.partition([]);
+      return "all servers reach one another";
+    case "transfer": {
+      const server = findServer(membersOf(state), command.server);
+      await api.transfer(server.id);
+      return `${server.name} leads`;
+    }
+    case "snapshot": {
+      const { index } = await api.snapshot();
+      return `the snapshot stands for the entries up to ${index}`;
+    }
+    case "removal": {
+      const { removeAfterMs } = await api.settings({ removeAfterMs: command.seconds * 1000 });
+      return removeAfterMs === 0 ? "servers that are away are not removed"
+        : `servers that are away for ${duration(removeAfterMs)} are removed, where fewer are needed for a majority afterwards`;
+    }
+    case "remove": {
+      const server = findServer(membersOf(state), command.server);
+      await api.remove(server.id);
+      return `${server.name} is being removed from the cluster`;
+    }
+  }
+}

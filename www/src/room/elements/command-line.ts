@@ -1,0 +1,112 @@
+// A line for commands. Above it are the earlier commands, each with its answer. <tabraft-console> is one
+// for the server in a tab, and in a lab room one for the student's program.
+
+import type { Failure } from "../../client/api";
+import { button, h, onKey, renew, say, set } from "../../ui/dom";
+
+/** The largest number of answers on the page. */
+const answersKept = 100;
+/** The largest number of lines that the arrow keys can bring back. */
+const historyKept = 200;
+
+export abstract class CommandLine extends HTMLElement {
+  #input = h("input", {
+    type: "text", id: "command", autocomplete: "off", autocapitalize: "off",
+    spellcheck: "false", enterkeyhint: "send", "aria-keyshortcuts": "/", maxlength: 100_000,
+  });
+  #summary = h("p", { class: "summary" });
+  #output = h("div", { class: "scroller", role: "log", "aria-live": "polite", "aria-label": "Answers", tabindex: 0 });
+  #examples = h("div", { class: "examples" });
+  #history: string[] = [];
+  /** Index in the history. The history's length stands for the line that is being written. */
+  #recalled = 0;
+  #draft = "";
+
+  connectedCallback(): void {
+    const form = h("form", {}, h("label", { for: "command", class: "offscreen" }, "Command"),
+      h("span", { class: "prompt", "aria-hidden": "true" }, "›"), this.#input, button("Send", () => this.#submit()));
+    form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      this.#submit();
+    });
+    onKey(this.#input, (event) => this.#key(event));
+    onKey(document, (event) => {
+      const typing = (event.target as Element).closest("input, textarea, dialog:modal");
+      if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey || typing) return;
+      event.preventDefault();
+      this.focusInput();
+    });
+    new ResizeObserver(() => {
+      if (this.#output.lastElementChild) this.#showAnswer(this.#output.lastElementChild as HTMLElement);
+    }).observe(this.#output);
+    this.append(h("header", {}, h("h2", {}, "Console"), this.#summary), this.#output, this.#examples, form);
+  }
+
+  /** Carries out a line, and resolves to the answer. Resolves to undefined if there is nothing to answer. */
+  protected abstract carryOut(line: string): Promise<string | undefined>;
+
+  /** Sets the examples that the page offers as buttons, and the words beside the title. */
+  protected offer(examples: readonly string[], ...summary: (Node | string)[]): void {
+    this.#input.placeholder = examples[0]!;
+    renew(this.#examples, ...examples.map((line) => button(line, () => this.#enter(line))));
+    renew(this.#summary, ...summary);
+  }
+
+  /** Removes all answers. */
+  protected clear(): void { this.#output.replaceChildren(); }
+
+  /** Puts the cursor into the line. */
+  focusInput(): void { this.#input.focus(); }
+
+  #key(event: KeyboardEvent): void {
+    if (event.key === "ArrowUp") this.#recall(this.#recalled - 1);
+    else if (event.key === "ArrowDown") this.#recall(this.#recalled + 1);
+    else if (event.key === "Escape") this.#input.blur();
+    else return;
+    event.preventDefault();
+  }
+
+  #recall(index: number): void {
+    if (index < 0 || index > this.#history.length) return;
+    if (this.#recalled === this.#history.length) this.#draft = this.#input.value;
+    this.#recalled = index;
+    this.#input.value = this.#history[index] ?? this.#draft;
+    this.#input.setSelectionRange(this.#input.value.length, this.#input.value.length);
+  }
+
+  #submit(): void {
+    const line = this.#input.value.trim();
+    if (line === "") return;
+    this.#input.value = this.#draft = "";
+    this.#enter(line);
+  }
+
+  #enter(line: string): void {
+    if (this.#history.at(-1) !== line) this.#history.push(line);
+    if (this.#history.length > historyKept) this.#history.shift();
+    this.#recalled = this.#history.length;
+    void this.show(line, this.carryOut(line));
+  }
+
+  /** Shows what was asked, and its answer when it has come. */
+  async show(line: string, coming: Promise<string | undefined>): Promise<void> {
+    const text = h("p", { class: "answer" }, "…");
+    const item = h("div", { class: "item", "data-kind": "waiting", translate: "no" }, h("p", { class: "line" }, line), text);
+    this.#output.append(item);
+    while (this.#output.childElementCount > answersKept) this.#output.firstElementChild!.remove();
+    this.#showAnswer(item);
+    try {
+      const answer = await coming;
+      if (answer === undefined) return item.remove();
+      say(text, answer);
+      set(item, "data-kind", "done");
+    } catch (error) {
+      set(item, "data-kind", "failed");
+      say(text, (error as Partial<Failure>).message ?? String(error));
+    }
+    this.#showAnswer(item);
+  }
+
+  /** Scrolls to an answer, so that a long one is read from its beginning. */
+  #showAnswer(item: HTMLElement): void { this.#output.scrollTop += item.getBoundingClientRect().top - this.#output.getBoundingClientRect().top; }
+}

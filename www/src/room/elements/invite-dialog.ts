@@ -1,0 +1,89 @@
+// <tabraft-invite> invites others into this room, with a link and a QR code.
+
+import { copy } from "../../ui/clipboard";
+import { hasWebRTC } from "../../client/peer-connection-host";
+import { button, dialog, h, say } from "../../ui/dom";
+import { qrCode } from "../../ui/qr";
+import { live } from "../live";
+import { forOthers, signalAddress } from "../../ui/site";
+import { newLinkWords } from "../../ui/labels";
+
+export class InviteDialog extends HTMLElement {
+  #dialog = dialog({ "aria-labelledby": "invite-title" });
+  #code = h("div", { class: "code" });
+  #addresses = h("select", { "aria-label": "Address" });
+  /** The whole link, on several lines if needed, since people may have to type it. */
+  #link = h("output", { "aria-label": "Invite link", translate: "no" });
+  #words = h("p");
+  #said = h("p", { role: "status" });
+  #consequence = h("p");
+  #renew = h("details", {}, h("summary", {}, "Did the link get to the wrong people?"), this.#consequence,
+    button("Make a new link", () => void this.#newLink()));
+  /** The invitation from which the dialog was made. */
+  #own = "";
+
+  connectedCallback(): void {
+    this.#dialog.append(
+      h("header", {}, h("h2", { id: "invite-title" }, "Invite others"),
+        button("✕", () => this.#dialog.close(), { class: "quiet", "aria-label": "Close" })),
+      this.#code, this.#words, this.#addresses,
+      this.#link, h("div", { class: "actions" }, button("Copy link", () => void this.#copy(), { class: "primary", autofocus: true }), this.#said),
+      this.#renew);
+    this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
+    this.append(this.#dialog);
+    this.#renew.addEventListener("toggle", () => this.#renew.scrollIntoView({ block: "nearest" }));
+    live.watch((state) => {
+      if (!this.#dialog.open) return;
+      say(this.#consequence, newLinkWords(state));
+      if (state.room.link !== this.#own) void this.#renewed(state.room.link);
+    });
+  }
+
+  /** Shows the dialog for a link, which may work on this computer only. */
+  async open(own: string): Promise<void> {
+    this.#renew.open = false;
+    this.#renew.hidden = own !== live.state?.room.link; // a room of the lab keeps its link
+    if (live.state) say(this.#consequence, newLinkWords(live.state));
+    say(this.#said, "");
+    await this.#load(own);
+    if (!this.#dialog.open) this.#dialog.showModal();
+  }
+
+  async #load(own: string): Promise<void> {
+    this.#own = own;
+    const links = await forOthers(new URL(own, location.href));
+    this.#addresses.replaceChildren(...links.map((link) => h("option", { value: link }, new URL(link).host)));
+    this.#addresses.hidden = links.length < 2;
+    this.#show(links[0] ?? own);
+    say(this.#words, signalAddress() === "" ? "This page connects the tabs of one browser only. The link opens the room in another tab."
+      : !hasWebRTC() ? "This browser has no WebRTC, so the link opens the room in other tabs of this browser only."
+      : links.length === 0 ? "The link works on this computer only. To invite others, open this page by the computer's address in its network, such as http://192.168.1.5:8080/, and press Invite there."
+      : "Scan the code or open the link: the tab joins this room as one more server.");
+  }
+
+  async #newLink(): Promise<void> {
+    say(this.#said, "");
+    try {
+      await live.api?.newLink();
+    } catch (error) {
+      say(this.#said, `The link is as it was, or this is not certain: ${(error as Error).message}`);
+    }
+  }
+
+  /** Shows a new link, which was perhaps made in another tab. */
+  async #renewed(link: string): Promise<void> {
+    this.#renew.open = false;
+    await this.#load(link);
+    say(this.#said, "This is the new link. The old one opens nothing any more.");
+  }
+
+  #show(link: string): void {
+    say(this.#link, link);
+    this.#code.replaceChildren(qrCode(link, "QR code of the invite link"));
+  }
+
+  async #copy(): Promise<void> {
+    const done = await copy(this.#link.textContent!);
+    say(this.#said, done ? "Copied." : "Select the link and copy it by hand, please.");
+  }
+}

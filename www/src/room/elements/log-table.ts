@@ -1,0 +1,150 @@
+// <tabraft-log> shows the newest entries of this server's log. Signs and words, and not only
+// colours, tell which entries are committed and applied.
+
+import type { LogEntry, State } from "../../client/api";
+import { button, h, say, set } from "../../ui/dom";
+import { live } from "../live";
+import { compactedWords, count, grouped } from "../../ui/labels";
+
+/** The largest number of entries in the table. Older ones are removed. */
+const shown = 200;
+/** The table follows new entries if it is scrolled to within this many pixels of its end. Then it has only the
+ * entries in view and as many before them, since each row makes a drawing take longer. While many entries come, it
+ * has only these few before them. */
+const nearEnd = 24;
+const fewBefore = 3;
+/** The least height of a row, in pixels. */
+const rowHeight = 24;
+/** What people who do not know Raft cannot guess of an entry: see wasm/tab/view/log.go. */
+const meanings: Readonly<Record<string, string>> = {
+  "new leader": "Each leader begins with an entry of its own. When it is committed, so are all entries before it.",
+  "a tab begins to write": "It is the tab's first write since it was opened. With this entry, a command that arrives twice takes effect once.",
+};
+/** The number of colours for terms, which repeat. */
+const termTints = 6;
+
+/** final is true if the entry was committed when it was fetched. Then it never changes. */
+interface Row { entry: string; element: HTMLTableRowElement; final: boolean; mark: string }
+
+export class LogTable extends HTMLElement {
+  #rows = new Map<number, Row>();
+  #body = h("tbody");
+  #scroller = h("div", { class: "scroller", tabindex: 0, role: "region", "aria-label": "Log of this server" });
+  #summary = h("p", { class: "summary" });
+  #before = h("p", { class: "before" });
+  #newer = button("Newest ↓", () => { this.#scroller.scrollTop = 0; }, { class: "newer", hidden: true });
+  #drawn = "";
+  #last = 0;
+  /** The number of entries in view. */
+  #inView = 10;
+  #cluster = "";
+  #names = "";
+
+  connectedCallback(): void {
+    const heading = ["Index", "Term", "Entry", "State"].map((name) => h("th", { scope: "col" }, name));
+    this.#scroller.append(h("div", {}, this.#before, h("table", { role: "table" },
+      h("caption", { class: "offscreen" }, "Newest entries of this server's log"),
+      h("thead", {}, h("tr", {}, ...heading)), this.#body)));
+    this.#before.hidden = true;
+    this.append(this.#summary, this.#scroller, this.#newer);
+    // The scroller is upside down (tables.css): 0 is its end, where it stays while the log grows.
+    this.#scroller.addEventListener("scroll", () => {
+      const follows = this.#scroller.scrollTop >= -nearEnd;
+      if (follows === this.#newer.hidden) return;
+      this.#newer.hidden = follows;
+      live.stale();
+    }, { passive: true });
+    new ResizeObserver(([entry]) => {
+      this.#inView = Math.ceil(entry!.contentRect.height / rowHeight);
+      live.stale();
+    }).observe(this.#scroller);
+    live.watch((state) => this.#draw(state));
+  }
+
+  async #draw(state: State): Promise<void> {
+    if (this.hidden) return;
+    const unread = state.lastIndex - this.#last, many = unread > this.#inView / 2;
+    const most = !this.#newer.hidden && unread <= shown ? shown : this.#inView + (many ? fewBefore : this.#inView);
+    const names = state.members.map((member) => member.name).join("\n");
+    const { cluster, role, term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied } = state;
+    const marks = [term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied];
+    const now = [names, most, cluster, role === "stopped", ...marks].join(" ");
+    if (now === this.#drawn) return;
+    this.#drawn = now;
+    this.#last = state.lastIndex;
+    // Another cluster has another log. Other names change its texts.
+    if (state.cluster && state.cluster !== this.#cluster || names !== this.#names) {
+      this.#cluster = state.cluster || this.#cluster;
+      this.#names = names;
+      this.#forget(0, 0);
+    }
+    const first = Math.max(state.firstIndex, state.lastIndex - most + 1, 1);
+    let from = first;
+    while (!many && this.#rows.get(from)?.final) from++;
+    const entries = await live.api!.entriesOf(from, state.lastIndex).catch(() => []); // a stopped server returns none
+    if (many && entries.length > 0) this.#reuse(entries);
+    this.#forget(first, state.lastIndex);
+    for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);
+    for (const [index, row] of this.#rows) this.#mark(row, index, state);
+    this.#summarise(state, first);
+  }
+
+  /** Uses the old rows for these entries, and removes the other rows. That is faster than making new rows. */
+  #reuse(entries: LogEntry[]): void {
+    const rows = [...this.#rows].sort(([a], [b]) => a - b).map(([, row]) => row);
+    for (const row of rows.splice(entries.length)) row.element.remove();
+    this.#rows = new Map(rows.map((row, i) => [entries[i]!.index, row]));
+  }
+
+  /** Removes the rows outside the shown part of the log. */
+  #forget(first: number, last: number): void {
+    for (const [index, row] of this.#rows) {
+      if (index >= first && index <= last) continue;
+      row.element.remove();
+      this.#rows.delete(index);
+    }
+  }
+
+  #put(entry: LogEntry, final: boolean): void {
+    const { index, term, text } = entry, same = JSON.stringify(entry);
+    let row = this.#rows.get(index);
+    if (!row) {
+      const element = h("tr", {}, h("td", { class: "number" }, " "), h("td", { class: "number" }, h("span", { class: "term" }, " ")),
+        h("td", { class: "entry", translate: "no" }, " "), h("td", { class: "state" }));
+      row = { entry: "", element, final, mark: "" };
+      const before = this.#rows.get(index - 1);
+      if (before) before.element.after(element);
+      else this.#body.prepend(element);
+      this.#rows.set(index, row);
+    }
+    row.final = final;
+    if (row.entry === same) return;
+    row.entry = same;
+    const { cells } = row.element, tint = cells[1]!.firstElementChild!;
+    set(row.element, "data-kind", meanings[text] ? "noop" : entry.kind);
+    set(tint, "data-tint", term % termTints);
+    set(cells[2]!, "title", meanings[text] ?? text);
+    cells[0]!.firstChild!.nodeValue = String(index);
+    tint.firstChild!.nodeValue = String(term);
+    cells[2]!.firstChild!.nodeValue = text;
+  }
+
+  #mark(row: Row, index: number, state: State): void {
+    // A crashed server has only the log in its storage. An entry can be committed before this server
+    // knows it: after a start, it knows that of no entry.
+    const mark = state.role === "stopped" ? "stored" : index <= state.lastApplied ? "applied" : index <= state.commitIndex ? "committed" : "open";
+    if (row.mark === mark) return;
+    row.mark = row.element.dataset["mark"] = mark;
+    const [sign, word] = { stored: ["", "stored"], applied: ["✓", " applied"], committed: ["●", " committed"], open: ["○", " not known yet"] }[mark] as [string, string];
+    row.element.cells[3]!.replaceChildren(sign, h("span", {}, word));
+  }
+
+  #summarise(state: State, first: number): void {
+    const open = state.lastIndex - state.commitIndex, unread = state.lastIndex - Math.max(0, ...this.#rows.keys());
+    say(this.#summary, state.lastIndex === 0 ? "empty" : state.role === "stopped" ? unread > 0 ? `${count(state.lastIndex, "entry", "entries")}, ${unread} not shown` : `${count(state.lastIndex, "entry", "entries")} in storage`
+      : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ${open <= 0 ? "all committed" : `${open} not known yet`}`);
+    const hidden = first > Math.max(1, state.firstIndex) ? `Entries ${grouped(state.firstIndex)}–${grouped(first - 1)} are not shown.` : "";
+    say(this.#before, [compactedWords(state), hidden].filter(Boolean).join(" "));
+    set(this.#before, "hidden", this.#before.textContent === "");
+  }
+}

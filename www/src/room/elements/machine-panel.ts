@@ -1,0 +1,69 @@
+// <tabraft-machine> shows state machine replication: every tab applies the same log to a calculator of its own,
+// and reports its result. The room gets the machine only when somebody presses a button.
+
+import type { ActionContext, Machine, Tabraft } from "../../client/api";
+import { button, h, renew, say, set } from "../../ui/dom";
+import { live } from "../live";
+import { Log } from "../../client/machine/log";
+
+const name = "calculator";
+/** The prefix of the keys in which tabs report their results. */
+const results = `${name}/`;
+
+const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=0": () => 0 };
+type Operation = keyof typeof operations;
+
+/** steps has the last operations, each with the value after it. */
+interface Calculator { value: number; seq: number; steps: string[] }
+
+function reduce({ value, steps }: Calculator, operation: Operation, { seq }: ActionContext): Calculator {
+  value = operations[operation](value);
+  if (value > 1e6) throw new Error("Every tab has rejected this action, because the value would exceed a million.");
+  return { value, seq, steps: [...steps.slice(-3), `${operation} → ${value}`] };
+}
+
+export class MachinePanel extends HTMLElement {
+  #machine: Machine<Calculator, Operation> | undefined;
+  #steps = h("p", { role: "status", class: "steps" });
+  #body = h("tbody");
+  #table = h("table", { hidden: true }, h("caption", { class: "offscreen" }, "The result that each tab has computed"),
+    h("thead", {}, h("tr", {}, ...["Tab", "Actions", "Value"].map((text) => h("th", { scope: "col" }, text)))),
+    this.#body);
+
+  connectedCallback(): void {
+    const labels: Record<Operation, string> = { "+1": "Add 1", "×2": "Double", "=0": "Reset" };
+    const buttons = Object.entries(labels).map(([operation, label]) => button(label, () => {
+      if (live.api) this.#open(live.api).dispatch(operation as Operation).catch(this.#report);
+    }));
+    this.append(h("div", { class: "scroller", tabindex: 0, role: "region", "aria-label": "A state machine" },
+      h("p", {}, "Every tab applies the same log, and so computes the same value."),
+      h("p", { class: "actions" }, ...buttons), this.#steps, this.#table));
+    window.addEventListener("tabraft", () => {
+      const api = live.api!, end = api.watch(`${new Log(name).prefix}snapshot`, (found: object) => {
+        if (Object.keys(found).length === 0) return;
+        this.#open(api);
+        end();
+      });
+    }, { once: true });
+  }
+
+  #report = ({ message }: Error): void => say(this.#steps, message);
+
+  #open(api: Tabraft): Machine<Calculator, Operation> {
+    if (this.#machine) return this.#machine;
+    this.#machine = api.machine(name, { initial: { value: 0, seq: 0, steps: [] }, reduce });
+    this.#machine.subscribe(({ value, seq, steps }) => {
+      say(this.#steps, (seq > steps.length ? "…, " : "") + steps.join(", "));
+      api.putWhileOpen(results + api.state().name, `${value} after ${seq}`).catch(() => {}); // a newer one replaces it
+    }, this.#report);
+    api.watch(results, (all) => {
+      set(this.#table, "hidden", false);
+      renew(this.#body, ...Object.entries(all).map(([key, result]) => {
+        const [value = "", seq = ""] = result.split(" after ");
+        return h("tr", {}, h("th", { scope: "row", translate: "no" }, key.slice(results.length)),
+          h("td", {}, seq), h("td", {}, value));
+      }));
+    });
+    return this.#machine;
+  }
+}

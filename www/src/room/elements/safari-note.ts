@@ -1,0 +1,30 @@
+// <safari-note> warns of Safari's habit to delete what a page has stored if nobody uses the page for
+// seven days. It is there in Safari only, and in all browsers of iPhones and iPads, which are Safari
+// inside. Its attribute `for` says what is stored: "cluster" or "lab".
+
+import { button, h } from "../../ui/dom";
+import { forgetsSoon } from "../safari";
+import { remember, remembered } from "../../client/web-storage";
+
+const key = "tabraft.safari";
+
+const remedies: Record<string, string> = {
+  cluster: "To keep it, add this page to the Home Screen or, on a Mac, to the Dock. Then open it from there while this tab is open: it joins the cluster and gets a copy of everything.",
+  lab: "If you may be away for longer, save your Raft as a file, or copy its link.",
+};
+
+export class SafariNote extends HTMLElement {
+  connectedCallback(): void {
+    if (!forgetsSoon(navigator) || matchMedia("(display-mode: standalone)").matches || remembered(key) === "seen") {
+      this.remove();
+      return;
+    }
+    this.setAttribute("role", "note");
+    this.append(
+      h("p", {}, "Safari deletes what this page has stored after seven days without a visit. If something was here before, that is why it is gone. ", remedies[this.getAttribute("for")!]!),
+      button("Dismiss", () => {
+        remember(key, "seen");
+        this.remove();
+      }));
+  }
+}

@@ -1,0 +1,194 @@
+// <tabraft-details> shows facts about one server, and has buttons to control it. It opens after a
+// click on a server of the ring. It never covers the ring, the log or the console.
+
+import type { Member, State } from "../../client/api";
+import { button, h, onKey, renew, say } from "../../ui/dom";
+import { live } from "../live";
+import { cutOff } from "../network";
+import type { FoundAnew } from "./found-anew";
+import { bytes, count, duration, grouped, hostWords, linkWords, membersOf, nameOf, removalWords, snapshotShare, staleWords, standing, voteWords } from "../../ui/labels";
+
+/** Settings.removeAfterMs if the checkbox is on. */
+const removeAfter = 60_000;
+
+export class ServerDetails extends HTMLElement {
+  #name = h("h2", { id: "details-name", tabindex: -1 });
+  #role = h("p", { class: "summary" });
+  #away = h("p", { class: "away" }, "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser goes on as this server.");
+  #facts = h("dl");
+  #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
+  #campaign = button("Start election", () => this.#do(async () => {
+    await live.api?.campaign(this.#id);
+    if (live.state?.leader && live.state.teaching.stickiness) say(this.#trouble, "It asks for votes. Servers that hear from the leader refuse. To change the leader, press “Make leader”.");
+  }),
+    { title: "It waits no longer for the leader, and asks for votes" });
+  #snapshot = button("Snapshot", () => this.#do(() => live.api?.snapshot()));
+  #cut = button("Cut it off", () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))), { title: "No message gets to it or away from it" });
+  #back = button("Take back…", () => document.querySelector<FoundAnew>("tabraft-anew")?.askBack(),
+    { title: "Servers of this browser that were put aside in the last week" });
+  #remove = button("", () => this.#removeServer(), { class: "danger" });
+  #removal = checkbox((on) => live.api?.settings({ removeAfterMs: on ? removeAfter : 0 }));
+  #handOver = checkbox((on) => live.api?.settings({ handOver: on }));
+  #settings = h("fieldset", {}, h("legend", {}, "Settings of this browser's tabs"), this.#removal.element, this.#handOver.element);
+  #trouble = h("p", { class: "trouble", role: "alert" });
+  #id = "";
+  #opener: Element | null = null;
+  /** True if the next click on the button removes the server. */
+  #sure = false;
+
+  connectedCallback(): void {
+    this.hidden = true;
+    this.setAttribute("role", "region");
+    this.setAttribute("aria-labelledby", "details-name");
+    this.append(
+      h("header", {}, this.#name, this.#role, button("✕", () => this.#close(), { class: "quiet", "aria-label": "Close" })),
+      h("div", { class: "scroller" },
+        h("div", { class: "actions" }, this.#lead, this.#campaign, this.#cut, this.#snapshot, this.#back, this.#remove),
+        this.#trouble, this.#away, this.#facts, this.#settings));
+    onKey(this, (event) => {
+      if (event.key === "Escape") this.#close();
+    });
+    document.addEventListener("server", (event) => this.#toggle((event as CustomEvent<string>).detail));
+    live.watch((state) => this.#draw(state));
+  }
+
+  /** Opens for a server. If it is already open for this server, it closes. */
+  #toggle(id: string): void {
+    if (!this.hidden && this.#id === id) {
+      this.#close();
+      return;
+    }
+    if (this.hidden) this.#opener = document.activeElement;
+    this.#id = id;
+    this.#sure = this.hidden = false;
+    say(this.#trouble, "");
+    if (live.state) this.#draw(live.state);
+    this.#name.focus({ preventScroll: true });
+    this.scrollIntoView({ block: "nearest" });
+  }
+
+  #close(): void {
+    const focused = this.contains(document.activeElement);
+    this.hidden = true;
+    if (focused && (this.#opener instanceof SVGElement || this.#opener instanceof HTMLElement)) this.#opener.focus({ preventScroll: true });
+  }
+
+  #draw(state: State): void {
+    if (this.hidden) return;
+    const members = membersOf(state);
+    const member = members.find((candidate) => candidate.id === this.#id);
+    if (!member) {
+      this.#close();
+      return;
+    }
+    say(this.#name, member.name);
+    say(this.#role, [standing(member), member.term === 0 ? "" : `term ${member.term}`].filter(Boolean).join(", "));
+    renew(this.#facts, ...factsOf(member, state).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
+    const there = member.self ? member.role !== "stopped" : member.reachable || member.blocked;
+    const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
+    this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
+    this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
+    this.#cut.hidden = members.length < 2 || !there || cut; // the banner mends it
+    this.#away.hidden = there || state.role === "stopped";
+    this.#back.hidden = !member.self || !there || state.kept.length === 0;
+    this.#snapshot.hidden = !member.self || !there;
+    this.#remove.hidden = member.self && !there;
+    this.#settings.hidden = !member.self;
+    say(this.#remove, this.#sure ? "Remove for good?" : "Remove");
+    this.#removal.show(state.settings.removeAfterMs > 0, removalLabel(state));
+    this.#handOver.show(state.settings.handOver, "A leader whose tab is closed hands over at once");
+  }
+
+  #removeServer(): void {
+    if (!this.#sure) {
+      this.#sure = true;
+      live.stale();
+      return;
+    }
+    this.#sure = false;
+    void this.#do(() => live.api?.remove(this.#id));
+  }
+
+  async #do(action: () => unknown): Promise<void> {
+    say(this.#trouble, "");
+    try {
+      await action();
+    } catch (error) {
+      say(this.#trouble, (error as Partial<Error>).message ?? String(error));
+    }
+    live.stale();
+  }
+}
+
+/** Returns the known facts about a server, except for its role and term. */
+function factsOf(member: Member, state: State): [string, string][] {
+  const facts: [string, string][] = [["id", member.id]]; // first, so that it stays selected
+  if (member.self) {
+    facts.push(["log", logWords(state)], ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${grouped(state.snapshotIndex)}`],
+      ["members", state.configuration.text]);
+    if (state.votes) facts.push(["votes", voteWords(member, state)]);
+  } else {
+    const host = hostWords(member, state);
+    if (host) facts.push(["runs", `${host}, since its own is closed`]);
+    facts.push(["link", linkWords(member)]);
+    if (member.ageMs !== null) facts.push(["its log", entriesWords(member)]);
+    if (member.leader) facts.push(["follows", member.leader === member.id ? "itself" : nameOf(state, member.leader)]);
+    if (member.hidden) facts.push(["its tab", "in the background"]);
+    if (member.ageMs !== null) facts.push(["as of", staleWords(member) || `${duration(member.ageMs)} ago`]);
+    if (member.rttMs !== null) facts.push(["round trip", duration(member.rttMs)]);
+    if (member.matchIndex !== null) facts.push(["matchIndex", `${member.matchIndex} of ${state.lastIndex}`]);
+    if (member.nextIndex !== null) facts.push(["nextIndex", `${member.nextIndex}`]);
+    if (member.progress) facts.push(["entries go", sendingWords(member)]);
+    if (state.votes && member.voter) facts.push(["vote", voteWords(member, state)]);
+    if (member.removalMs !== null) facts.push(["away", removalWords(member)]);
+  }
+  return facts;
+}
+
+function removalLabel(state: State): string {
+  const after = state.settings.removeAfterMs;
+  const time = after === 0 || after === removeAfter ? "a minute" : duration(after);
+  return `Remove servers that are away for ${time}, where fewer are needed afterwards`;
+}
+
+/** Describes this server's log in numbers: the committed entries, and those that are in the
+ * snapshot only. */
+function logWords(state: State): string {
+  const entries = count(state.lastIndex - state.firstIndex + 1, "entry", "entries");
+  const from = state.firstIndex > 1 ? `, from ${grouped(state.firstIndex)} on` : "";
+  return `${entries}${from}; ${grouped(state.commitIndex)} committed`;
+}
+
+/** Describes the log of another server in numbers. */
+function entriesWords(member: Member): string {
+  const rate = member.appliedPerSecond ? `, ${grouped(member.appliedPerSecond)} a second` : "";
+  return `up to ${grouped(member.lastIndex)}; ${grouped(member.commitIndex)} committed, ${grouped(member.lastApplied)} applied${rate}`;
+}
+
+/** Describes how the leader sends its log to a member. */
+function sendingWords(member: Member): string {
+  const progress = member.progress!;
+  if (!member.reachable) return "when it is back";
+  if (progress.state === "snapshot") {
+    return `receiving the snapshot, ${snapshotShare(progress)} %: ${bytes(progress.snapshotReceived)} of ${bytes(progress.snapshotSize)}`;
+  }
+  if (progress.state === "probe") return "not yet: comparing logs";
+  return progress.inflight === 0 ? "as it grows" : `as it grows, ${count(progress.inflight, "message")} under way`;
+}
+
+/** Returns a checkbox with a label. It shows the setting of the server, and not the last click. */
+function checkbox(changed: (on: boolean) => void): { element: HTMLElement; show(on: boolean, label: string): void } {
+  const input = h("input", { type: "checkbox" });
+  const text = h("span");
+  input.addEventListener("change", () => {
+    changed(input.checked);
+    live.stale();
+  });
+  return {
+    element: h("label", {}, input, text),
+    show(on, label) {
+      input.checked = on;
+      say(text, label);
+    },
+  };
+}

@@ -1,0 +1,156 @@
+// <tabraft-ring> shows the cluster of real tabs on the same ring as the lessons, with the newest
+// entries of each log. The servers report which leader they follow. The messages are only those that
+// this tab sends and receives. Places for three servers are always there: a click on an empty one opens
+// a tab.
+
+import type { Member, MessageEvent, State } from "../../client/api";
+import { h, say, set } from "../../ui/dom";
+import { openAnotherTab } from "../invitation";
+import { Lasting } from "../debounce";
+import { live } from "../live";
+import { cutLinks } from "../network";
+import type { Pick, RingServer } from "../../pictures/ring";
+import type { Role, ServerNow } from "../../pictures/story";
+import type { Square } from "../../pictures/ring-node";
+import { Traffic } from "../../pictures/traffic";
+import { hostWords, linkWords, logSentence, lostLeader, membersOf, progressWords, removalWords, serversWords, staleWords, standing, voteWords } from "../../ui/labels";
+
+/** So many servers survive the loss of one. */
+const fewest = 3;
+/** A server that lacks fewer entries is not far behind. */
+const few = 10;
+/** The number of entries that are shown for each server. */
+const newest = 6;
+
+const vacant: RingServer = { id: "", name: "Open a tab", standing: [""], vacant: true, description: "An empty place: open a tab, and it becomes a server" };
+const nobody: ServerNow = {
+  up: true, cut: false, role: "follower", term: 0, votedFor: null, leader: null, votes: [], commitIndex: 0, lastApplied: 0,
+  firstIndex: 1, timer: null, variables: {}, log: [],
+};
+
+export class ServerRing extends HTMLElement {
+  #ring = h("story-ring");
+  #name = h("strong");
+  #summary = h("p", { class: "summary" });
+  /** The terms of the newest entries in this tab's log, by index. */
+  #terms = new Map<number, number>();
+  #logged = "";
+  #servers: RingServer[] = [];
+  #members: Member[] = [];
+  #lasting = new Lasting();
+  #traffic = new Traffic((at) => this.#ring.draw(this.#servers, this.#traffic.moment, at));
+
+  connectedCallback(): void {
+    this.append(h("header", {}, h("h2", {}, "This tab is ", this.#name), this.#summary), h("div", { class: "stage" }, this.#ring));
+    this.#ring.addEventListener("pick", (event) => {
+      const what = (event as CustomEvent<Pick>).detail;
+      if (!("server" in what)) return;
+      const { id } = this.#servers[what.server]!;
+      if (id === "") openAnotherTab();
+      else this.dispatchEvent(new CustomEvent("server", { detail: id, bubbles: true })); // <tabraft-details> opens for it
+    });
+    live.watch((state, at) => this.#draw(state, at));
+    live.watchMessages((message) => this.#send(message));
+  }
+
+  async #draw(state: State, at: number): Promise<void> {
+    say(this.#name, state.name || "not a server yet");
+    say(this.#summary, serversWords(state));
+    // The ground has the colour of the leader's term, and is grey while nobody leads.
+    set(this, "data-tint", state.leader !== "" && !lostLeader(state) && state.term % 6);
+    this.#members = membersOf(state);
+    const last = Math.max(...this.#members.map((member) => member.lastIndex));
+    await this.#readTerms(state, last - newest + 1);
+    this.#servers = this.#members.map((member) => ({ ...describe(member, state, this.#progress(member, state)), entries: squaresOf(member, last, this.#terms) }));
+    const free = state.role === "stopped" ? 0 : Math.max(0, fewest - this.#members.length);
+    for (let i = 0; i < free; i++) this.#servers.push(vacant);
+    const indexOf = (id: string) => {
+      const found = this.#members.findIndex((member) => member.id === id);
+      return found < 0 ? null : found;
+    };
+    const cuts = this.#traffic.moment.cuts = cutLinks(this.#members, state);
+    // Reports whether the cuts leave a server in a group of at most half of all servers.
+    const isCut = (i: number) => cuts.filter((link) => link.includes(i)).length >= Math.max(1, this.#members.length / 2);
+    this.#traffic.moment.servers = [...this.#members.map((member, i) => now(member, state, at, isCut(i), indexOf)), ...new Array<ServerNow>(free).fill(nobody)];
+    this.#traffic.show();
+  }
+
+  /** Describes how a member catches up. While people write, it is always a few entries behind, but not the same ones. */
+  #progress(member: Member, state: State): string {
+    const match = member.matchIndex ?? 0;
+    return this.#lasting.words(member.id, progressWords(member, state), "", state.commitIndex - match < few ? match : 0);
+  }
+
+  /** Reads the terms of this tab's entries from an index on, if its log has changed. */
+  async #readTerms({ cluster, term, lastIndex, commitIndex }: State, from: number): Promise<void> {
+    const now = `${cluster} ${term} ${lastIndex} ${commitIndex} ${from}`;
+    if (now === this.#logged) return;
+    this.#logged = now;
+    const entries = await live.api!.entriesOf(Math.max(1, from), lastIndex).catch(() => []); // a stopped server returns none
+    this.#terms = new Map(entries.map(({ index, term }) => [index, term]));
+  }
+
+  #send(message: MessageEvent): void {
+    const self = this.#members.findIndex((member) => member.self);
+    if (message.dir === "received" && message.type === "AppendEntries") this.#traffic.leaderHeard(self);
+    const peer = this.#members.findIndex((member) => member.id === message.peer);
+    if (self < 0 || peer < 0) return;
+    // A message without a connection is not shown. On a cut link it is shown, and lost half way.
+    if (message.dir === "sent" && !message.lost && this.#members[peer]!.link !== "open") return;
+    // In slow motion the message was already shown when it was coming.
+    if (message.dir === "received" && message.travelMs > 0) return;
+    const reply = message.type.endsWith("Reply");
+    this.#traffic.send({
+      type: message.type.replace(/Reply$/, ""), reply, term: message.term,
+      from: message.dir === "sent" ? self : peer, to: message.dir === "sent" ? peer : self,
+      entries: new Array<number>(Math.min(message.entries, 4)).fill(message.term),
+    }, message);
+  }
+}
+
+/** Returns the newest entries of a member, up to an index. Entries that are committed, or that the leader
+ * in this tab knows to match, are the same as in this tab's log. Of others the term is not known. */
+function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, number>): Square[] {
+  if (member.ageMs === null) return [];
+  const same = member.self ? Infinity : Math.max(member.commitIndex, member.matchIndex ?? 0);
+  return Array.from({ length: Math.min(newest, last) }, (_, i): Square => {
+    const index = last - Math.min(newest, last) + 1 + i;
+    if (index > Math.max(member.lastIndex, member.matchIndex ?? 0)) return null;
+    const state = index <= member.lastApplied ? "applied" : index <= member.commitIndex ? "committed" : "stored";
+    return { term: index <= same ? terms.get(index) ?? null : null, state };
+  });
+}
+
+/** Returns the texts beside a server: its role, and then the most important fact. */
+function describe(member: Member, state: State, progress: string): RingServer {
+  const votes = voteWords(member, state);
+  const removal = removalWords(member);
+  const stale = staleWords(member);
+  // A crashed server does not know the state of the others.
+  const role = state.role === "stopped" && !member.self ? "not known" : standing(member);
+  const host = hostWords(member, state);
+  const facts = [member.self ? `, this tab` : `, ${host || linkWords(member)}`, `, ${role}`, member.term === 0 ? "" : `, term ${member.term}`,
+    ...[logSentence(member), removal, stale, ...(member.self ? [] : [votes, progress])].filter(Boolean).map((text) => `, ${text}`)];
+  return {
+    id: member.id, name: member.name,
+    standing: removal || stale ? [removal || stale] : member.self ? [`${role}, this tab`, role === "follower" ? "this tab" : role]
+      : host ? [`${role}, ${host}`, host] : [role],
+    note: votes || progress,
+    alarm: removal !== "" || stale !== "",
+    description: member.name + facts.join(""),
+  };
+}
+
+/** Returns a server as the ring draws it. A tab knows only its own timer. */
+function now(member: Member, state: State, at: number, cut: boolean, indexOf: (id: string) => number | null): ServerNow {
+  const { kind, remainingMs, totalMs } = state.timer;
+  // Servers behind a partition still report their state. So the ring shows each side as it is.
+  const up = member.self ? member.role !== "stopped" : member.reachable || (member.blocked && !member.stale);
+  return {
+    up, cut: up && cut, role: ringRole(member), term: member.term, votedFor: indexOf(member.votedFor), leader: indexOf(member.leader),
+    votes: [], commitIndex: 0, lastApplied: 0, firstIndex: 1, variables: {}, log: [],
+    timer: member.self && kind !== "none" ? { kind, from: at + remainingMs - totalMs, to: at + remainingMs } : null,
+  };
+}
+
+function ringRole({ role }: Member): Role { return role === "joining" || role === "stopped" || role === "standby" ? "learner" : role; }

@@ -1,0 +1,113 @@
+// The page. It starts the tab's program and shows its state. Every part of the page is a custom
+// element in elements/.
+
+import { boot } from "./boot";
+import { onKey } from "../ui/dom";
+import { live } from "./live";
+import { BootProgress } from "./elements/boot-progress";
+import { CommandConsole } from "./elements/command-console";
+import { FactsLine } from "./elements/facts-line";
+import { FoundAnew } from "./elements/found-anew";
+import { InviteDialog } from "./elements/invite-dialog";
+import { KeysHelp } from "./elements/keys-help";
+import { LessonGuide } from "./elements/lesson-guide";
+import { LogTable } from "./elements/log-table";
+import { MachinePanel } from "./elements/machine-panel";
+import { MapTable } from "./elements/map-table";
+import { PageHeader } from "./elements/page-header";
+import { RoomTools } from "./elements/room-tools";
+import { SafariNote } from "./elements/safari-note";
+import { ServerDetails } from "./elements/server-details";
+import { ServerRing } from "./elements/server-ring";
+import { StatusBanner } from "./elements/status-banner";
+import { TeachingPanel } from "./elements/teaching-panel";
+import { TabSet } from "./elements/tab-set";
+import { ThreeDoors } from "./elements/three-doors";
+import { StoryRing } from "../pictures/ring";
+import { leaveFrames } from "../ui/site";
+import { showInTabStrip } from "../ui/tab-strip";
+import { applyTheme } from "../ui/theme";
+
+leaveFrames();
+applyTheme();
+
+// This comes first, since the program loads and compiles beside everything else.
+void boot({
+  progress: (text, share) => progress.show(text, share),
+  up: (server) => {
+    progress.done();
+    document.body.classList.add("up");
+    window.tabraft = server;
+    live.start(server);
+    server.on("state", showInTabStrip); // also while the tab is hidden
+    showInTabStrip(server.state());
+    window.dispatchEvent(new Event("tabraft"));
+  },
+  failed: (text, details) => {
+    live.halt();
+    progress.done();
+    document.body.classList.add("ended");
+    banner.fail(text, details);
+  },
+});
+
+customElements.define("tabraft-room", RoomTools);
+customElements.define("tabraft-header", PageHeader);
+customElements.define("tabraft-banner", StatusBanner);
+customElements.define("tabraft-teaching", TeachingPanel);
+customElements.define("tabraft-lesson", LessonGuide);
+customElements.define("three-doors", ThreeDoors);
+customElements.define("safari-note", SafariNote);
+customElements.define("tabraft-boot", BootProgress);
+customElements.define("story-ring", StoryRing);
+customElements.define("tabraft-ring", ServerRing);
+customElements.define("tabraft-details", ServerDetails);
+customElements.define("tabraft-log", LogTable);
+customElements.define("tabraft-console", CommandConsole);
+customElements.define("tabraft-map", MapTable);
+customElements.define("tabraft-machine", MachinePanel);
+customElements.define("tab-set", TabSet);
+customElements.define("tabraft-facts", FactsLine);
+customElements.define("tabraft-keys", KeysHelp);
+customElements.define("tabraft-invite", InviteDialog);
+customElements.define("tabraft-anew", FoundAnew);
+
+// The page's address becomes the invitation, so that a reload stays in the room.
+let invitation = "";
+live.watch(({ room: { link } }) => {
+  if (!link || link === invitation) return;
+  invitation = link;
+  history.replaceState(null, "", location.search + new URL(link).hash);
+});
+
+// If another tab with a newer version of this page takes the storage, the server in this tab ends.
+// It goes on after a reload, which loads the new version here, too. If the server never ran in this
+// tab, the browser still has the old page, and a reload would not help. Then the banner says what
+// to do.
+let ran = false;
+live.watch(({ role, storage }) => {
+  if (role !== "stopped") ran = true;
+  else if (ran && storage.cause === "newer") location.reload();
+});
+
+const element = <E extends Element>(name: string) => document.querySelector<E>(name)!;
+const progress = element<BootProgress>("tabraft-boot");
+const banner = element<StatusBanner>("tabraft-banner");
+
+// An invitation pasted into this tab's address changes only the fragment.
+window.addEventListener("hashchange", () => {
+  if (!invitation || new URL(invitation).hash !== location.hash) location.reload();
+});
+
+const help = () => element<KeysHelp>("tabraft-keys").open();
+element("tabraft-header").addEventListener("help", (event) => {
+  event.preventDefault();
+  help();
+});
+onKey(document, (event) => {
+  const typing = (event.target as Element).closest("input, textarea, dialog:modal");
+  if (event.ctrlKey || event.metaKey || event.altKey || typing) return;
+  if (event.key !== "?") return;
+  event.preventDefault();
+  help();
+});

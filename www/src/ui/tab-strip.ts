@@ -1,0 +1,43 @@
+// The tab's title and icon. With several tabs in one window, they show which server is which, and
+// which one leads.
+
+import type { Role } from "../client/api";
+import { h } from "./dom";
+import { roleWord } from "./labels";
+
+let shown = "";
+
+/** Shows a server's name and role in the browser's tab strip. The icon has the colour of its
+ * term. */
+export function showInTabStrip(state: { name: string; role: Role; term: number; room: { name: string } }): void {
+  const now = `${state.name} ${state.role} ${state.term} ${state.room.name}`;
+  if (now === shown) return;
+  shown = now;
+  const role = state.role === "leader" ? "★ " : state.role === "follower" ? "" : `(${roleWord(state.role)}) `;
+  document.querySelector("title")!.translate = false;
+  document.title = `${role}${state.name} · ${state.room.name} · tabraft`;
+  const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
+  if (!icon) return;
+  icon.type = "image/svg+xml";
+  icon.href = `data:image/svg+xml,${encodeURIComponent(drawing(state.role, colourOf(state.term)))}`;
+}
+
+/** Returns a term's colour from the style sheet. */
+function colourOf(term: number): string {
+  const probe = h("i", { "data-tint": term % 6 });
+  probe.style.color = "var(--term)";
+  document.body.append(probe);
+  const { color } = getComputedStyle(probe);
+  probe.remove();
+  return color;
+}
+
+/** The icon looks like the server on the ring: the leader's disc is full, that of a stopped server
+ * is grey. */
+function drawing(role: Role, colour: string): string {
+  const inside = role === "leader" ? '<path d="M16 6.5l2.9 6.2 6.6.8-4.9 4.6 1.3 6.6-5.9-3.3-5.9 3.3 1.3-6.6-4.9-4.6 6.6-.8z" fill="#fff"/>'
+    : role === "stopped" ? '<path d="M10.5 10.5l11 11m0-11l-11 11" stroke="#fff" stroke-width="3.5"/>'
+    : '<circle cx="16" cy="16" r="9" fill="#fff"/>';
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><circle cx="16" cy="16" r="15" fill="${
+    role === "stopped" ? "#7a8694" : colour}"/>${inside}</svg>`;
+}
