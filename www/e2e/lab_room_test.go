@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// labState is the part of a room's state that the tests use: see www/src/lab/room-api.ts.
+// labState is the part of a room's state that the tests use: see www/src/lab/room/api.ts.
 type labState struct {
 	Me    int
 	Seats []struct {

@@ -1,7 +1,7 @@
 //go:build !js
 
 // Command labfiles reads what somebody brings to the lab's page: see submission.Bring. It runs in a
-// Worker (www/src/lab/reader.worker.ts), gives one answer, and ends.
+// Worker (www/src/lab/workspace/reader.worker.ts), gives one answer, and ends.
 package main
 
 func main() {

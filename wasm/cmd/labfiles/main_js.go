@@ -10,7 +10,7 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// An answer is what www/src/lab/reader.ts calls Brought.
+// An answer is what www/src/lab/workspace/reader.ts calls Brought.
 type answer struct {
 	Files   []file   `json:"files"`
 	Whole   bool     `json:"whole"`

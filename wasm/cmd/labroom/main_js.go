@@ -20,7 +20,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// main runs in a Worker (www/src/client/server.worker.ts). www/src/lab/room-api.ts lists the messages
+// main runs in a Worker (www/src/client/server.worker.ts). www/src/lab/room/api.ts lists the messages
 // between page and Worker.
 func main() {
 	host := js.Global().Get("tabraftHost")

@@ -2,7 +2,7 @@
 // names: the teacher's page sends only sums.
 
 import { addressParts, button, h, say, set } from "../ui/dom";
-import { evidenceIn } from "../lab/evidence";
+import { evidenceIn } from "../lab/results/evidence";
 import { StoryDiagram } from "../pictures/diagram";
 import type { Story } from "../pictures/story";
 import { qrCode } from "../ui/qr";

@@ -1,9 +1,9 @@
 // window.lab has the calls of the page for teachers' scripts and for tests. It is there when the
 // page has opened the student's files.
 
-import type { RuleState } from "./figure";
-import type { Outcome } from "./program";
-import type { Problem, SourceFile } from "./source";
+import type { RuleState } from "./results/figure";
+import type { Outcome } from "./run/program";
+import type { Problem, SourceFile } from "./editor/source";
 
 export interface LabApi {
   files(): SourceFile[];

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
 import { servePlan } from "../ui/disclosure";
-import type { First } from "./builds";
-import type { Help } from "./compiler";
+import type { First } from "./compile/builds";
+import type { Help } from "./compile/compiler";
 import { Model } from "./model";
-import type { Order } from "./program";
-import type { Problem, SourceFile } from "./source";
-import type { Kept } from "./test-runs";
-import { writeArchive } from "./work";
+import type { Order } from "./run/program";
+import type { Problem, SourceFile } from "./editor/source";
+import type { Kept } from "./run/test-runs";
+import { writeArchive } from "./workspace/work";
 
 const gap = (number: number, title: string, run: string, text: string) => `func gap${number}() {\n\t// GAP ${number}: ${title}. Then run ${run}.\n\t${text}\n}\n`;
 const given = [

@@ -1,12 +1,12 @@
 // The model of the lab's page: the student's files, their builds, the runs of the tests, and the gaps
 // to fill. Elements show it, and call it when people press something. It touches no element itself.
 
-import { Builds, type CompilerCalls, type First } from "./builds";
-import type { Lab } from "./compiler";
-import { Files } from "./files";
-import { Gaps } from "./gaps";
-import { Runs } from "./runs";
-import type { Sandbox } from "./sandbox";
+import { Builds, type CompilerCalls, type First } from "./compile/builds";
+import type { Lab } from "./compile/compiler";
+import { Files } from "./editor/files";
+import { Gaps } from "./gaps/gaps";
+import { Runs } from "./run/runs";
+import type { Sandbox } from "./run/sandbox";
 
 /** What the model needs of the page. */
 export interface Parts {

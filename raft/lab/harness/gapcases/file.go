@@ -25,7 +25,7 @@ var Offered = map[string][]string{
 var clause = regexp.MustCompile(`(?m)^package\s+(\w+)`)
 
 // File returns the file that offers the functions that a student's package has, or "" if it has none. texts are the
-// package's files. www/src/lab/packages.ts does the same in the page.
+// package's files. www/src/lab/compile/packages.ts does the same in the page.
 func File(folder string, texts ...string) string {
 	var b strings.Builder
 	for _, function := range Offered[folder] {

@@ -94,7 +94,7 @@ func testAddedProgram(t *testing.T, node string) {
 	for _, private := range []string{"this._values = ", "this._ids = ", "this._goRefCounts = ",
 		"this._scheduledTimeouts = "} {
 		if !strings.Contains(string(text), private) {
-			t.Errorf("%s has no %q, which www/src/lab/tool.ts needs (%v)", loader, private, err)
+			t.Errorf("%s has no %q, which www/src/lab/compile/tool.ts needs (%v)", loader, private, err)
 		}
 	}
 	said, err := exec.Command(node, "--stack-size=8192", script, loader,

@@ -63,7 +63,7 @@ func Main() {
 }
 `
 	taskFile = "cmd/internal/task/task.go"
-	taskText = `// Package task lets the page run the program again and again in one instance: see www/src/lab/tool.ts.
+	taskText = `// Package task lets the page run the program again and again in one instance: see www/src/lab/compile/tool.ts.
 package task
 
 import (

@@ -20,7 +20,7 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// The lab's page saves a Raft in txtar form (www/src/lab/work.ts):
+// The lab's page saves a Raft in txtar form (www/src/lab/workspace/work.ts):
 //
 //	-- raft.go --
 //	package raft

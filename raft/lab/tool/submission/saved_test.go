@@ -30,7 +30,7 @@ func same(a, b []txtar.File) bool {
 }
 
 // Lines that look like the name of a file can be part of a file. The page writes testdata/saved.json
-// like this: see www/src/lab/work.test.ts.
+// like this: see www/src/lab/workspace/work.test.ts.
 func TestSavedRaftComesBackAsItWas(t *testing.T) {
 	text, err := os.ReadFile("testdata/saved.json")
 	must.Succeed(t, err)

@@ -9,7 +9,7 @@ import { StoryLogs } from "../../pictures/logs";
 import { momentOf, type Story, type StoryEvent } from "../../pictures/story";
 import { remember, rememberedAs } from "../../client/web-storage";
 import { applyTheme } from "../../ui/theme";
-import type { Finding } from "../program";
+import type { Finding } from "../run/program";
 import { type Act, actor, actsOf, around } from "./acts";
 
 /** broken.Puzzle of raft/lab. The last event of the story is the answer. */

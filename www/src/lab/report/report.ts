@@ -5,7 +5,7 @@ import { h } from "../../ui/dom";
 import { StoryDiagram } from "../../pictures/diagram";
 import { causeIn, type Story } from "../../pictures/story";
 import { count } from "../../ui/labels";
-import type { Finding } from "../program";
+import type { Finding } from "../run/program";
 
 /** grade.Report of raft/lab/tool/grade. */
 interface Report {

@@ -1,0 +1,30 @@
+// Reads the lines of a Go file that say when Go uses it, such as "//go:build ignore" above an attempt
+// that was put aside.
+
+import type { SourceFile } from "../editor/source";
+
+/** All that stands before the package clause: empty lines and comments. */
+const beginning = /^(?:\s|\/\/.*|\/\*[^]*?\*\/)*/;
+/** Words that are true for the program that the page makes. */
+const holds = /^(?:true|js|wasm|gc|go1(?:\.\d+)?)$/;
+const inner = /\(([^()]*)\)/;
+
+/** Reports whether a file belongs to the program. */
+export function isUsed({ name, text }: SourceFile): boolean {
+  if (!name.endsWith(".go") || name.endsWith("_test.go")) return false;
+  const before = beginning.exec(text)![0];
+  const condition = /^\/\/go:build (.*)$/m.exec(before);
+  if (condition) return isTrue(condition[1]!);
+  // The form until 2021: a space means "or", a comma "and". An empty line follows.
+  return [...before.slice(0, before.lastIndexOf("\n\n") + 1).matchAll(/^\/\/\s*\+build (.*)$/gm)]
+    .every(([, line]) => isTrue(line!.trim().replaceAll(",", "&&").replaceAll(/\s+/g, "||")));
+}
+
+function isTrue(condition: string): boolean {
+  let text = condition;
+  while (inner.test(text)) text = text.replace(inner, (_, part: string) => String(isTrue(part)));
+  return text.split("||").some((all) => all.split("&&").every((term) => {
+    const word = term.replaceAll(/[\s!]/g, ""), negated = term.split("!").length % 2 === 0;
+    return holds.test(word) !== negated;
+  }));
+}

@@ -1,0 +1,70 @@
+// Makes one program of a base and what the page's linker has added to it (raft/lab/tool/compiler/linker). Rooms run
+// such programs, also in browsers that have another version of the page.
+
+import { joined } from "../../ui/bytes";
+
+const header = 8; // "\0asm" and the version
+/** Sections of a module. */
+const imports = 2, functions = 3, elements = 9;
+
+/** Joins two modules, whose functions call one another by a table. The types and the memory of the base are
+ * those of both. */
+export function joinPrograms(base: ArrayBuffer, added: ArrayBuffer): Uint8Array<ArrayBuffer> {
+  const more = new Map(sections(new Uint8Array(added))), all: Uint8Array[] = [new Uint8Array(base, 0, header)];
+  let first = 0; // the number of functions so far
+  for (const [id, body] of sections(new Uint8Array(base))) {
+    const other = more.get(id), [count, at] = number(body, 0);
+    if (id === imports || id === functions) first += count; // all imports are functions
+    if (!other || id === imports || id < functions) {
+      all.push(Uint8Array.of(id), varint(body.length), body);
+      continue;
+    }
+    const [added, from] = number(other, 0), rest = id === elements ? [shift(other, from, first)] : [other.subarray(from)];
+    const parts = [varint(count + added), body.subarray(at), ...rest];
+    all.push(Uint8Array.of(id), varint(parts.reduce((size, part) => size + part.length, 0)), ...parts);
+  }
+  return joined(all);
+}
+
+/** Adds a number to the functions of an element section, which has one segment:
+ *
+ *     table 0 | i32.const offset, end | count | functions
+ */
+function shift(section: Uint8Array, from: number, by: number): Uint8Array {
+  let at = from + 2;
+  while (section[at++]! >= 0x80); // the offset
+  at++;
+  const all = [section.subarray(from, at)];
+  let [count, next] = number(section, at);
+  all.push(varint(count));
+  for (; count > 0; count--) {
+    const [index, after] = number(section, next);
+    all.push(varint(index + by));
+    next = after;
+  }
+  return joined(all);
+}
+
+function* sections(module: Uint8Array): Generator<[id: number, body: Uint8Array]> {
+  for (let at = header; at < module.length;) {
+    const [size, body] = number(module, at + 1);
+    yield [module[at]!, module.subarray(body, body + size)];
+    at = body + size;
+  }
+}
+
+/** Reads an unsigned LEB128. Returns it and the index after it. */
+function number(bytes: Uint8Array, at: number): [value: number, next: number] {
+  let value = 0;
+  for (let shift = 0; ; shift += 7) {
+    const byte = bytes[at++]!;
+    value += (byte & 0x7f) * 2 ** shift;
+    if (byte < 0x80) return [value, at];
+  }
+}
+
+function varint(value: number): Uint8Array {
+  const bytes = [];
+  for (; value >= 0x80; value = Math.floor(value / 0x80)) bytes.push(value % 0x80 | 0x80);
+  return Uint8Array.from([...bytes, value]);
+}

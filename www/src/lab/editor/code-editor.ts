@@ -1,0 +1,210 @@
+// <code-editor> shows the student's files in CodeMirror, one at a time. CodeMirror is in a shadow
+// root, since only there the page's content policy allows its styles.
+
+import * as cm from "../../../vendor/codemirror.mjs";
+import { button, h, set } from "../../ui/dom";
+import type { EditedFile, Files, Position } from "./files";
+import type { Problem } from "./source";
+
+/** The description of the editor for screen readers. */
+const label = "Go code. Tab indents; press Escape and then Tab to leave.";
+
+/** On a phone people only read and run code, since the phone's keyboard leaves no room for it. */
+const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
+
+const fields = { history: cm.historyField };
+
+const colours = cm.HighlightStyle.define([
+  { tag: cm.tags["comment"], color: "var(--soft)" },
+  { tag: cm.tags["keyword"], color: "var(--accent)", fontWeight: "600" },
+  { tag: [cm.tags["string"], cm.tags["character"]], color: "var(--well)" },
+  { tag: [cm.tags["number"], cm.tags["bool"], cm.tags["null"]], color: "var(--trouble)" },
+  { tag: [cm.tags.function(cm.tags.definition(cm.tags["variableName"]))], fontWeight: "600" },
+]);
+
+const look = cm.EditorView.theme({
+  "&": { height: "100%", fontSize: "var(--code, max(0.8rem, 13px))", background: "var(--surface)", color: "var(--ink)" },
+  "&.cm-focused": { outline: "none" },
+  ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
+  // The list of problems covers the end of the code. The padding leaves room to scroll it into
+  // view.
+  ".cm-content": { caretColor: "var(--ink)", padding: "0.4rem 0 10rem" },
+  ".cm-cursor": { borderLeftColor: "var(--ink)", borderLeftWidth: "2px" },
+  ".cm-gutters": { background: "var(--sunken)", color: "var(--soft)", border: "none" },
+  ".cm-activeLine, .cm-activeLineGutter": { background: "color-mix(in srgb, var(--accent) 8%, transparent)" },
+  "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": { background: "color-mix(in srgb, var(--accent) 28%, transparent)" },
+  ".cm-matchingBracket, &.cm-focused .cm-matchingBracket": { background: "color-mix(in srgb, var(--accent) 22%, transparent)", color: "inherit" },
+  ".cm-panels, .cm-tooltip": { background: "var(--surface)", color: "var(--ink)", border: "1px solid var(--line)" },
+  ".cm-diagnostic": { whiteSpace: "pre-wrap", maxWidth: "32rem", fontFamily: "system-ui, sans-serif" },
+  ".cm-textfield, .cm-button": { background: "var(--sunken)", color: "var(--ink)", border: "1px solid var(--line)" },
+});
+
+export class CodeEditor extends HTMLElement {
+  #files!: Files;
+  /** The editor's state of each file, with its text. */
+  #states = new Map<string, { state: cm.EditorState; text: string }>();
+  #view!: cm.EditorView;
+  #open = "";
+  #covered = 0;
+  #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
+
+  /** Shows these files from now on. */
+  begin(files: Files): void {
+    this.#files = files;
+    const box = h("div", { class: "code" });
+    this.append(this.#tabs, box);
+    const root = box.attachShadow({ mode: "open" });
+    this.#view = new cm.EditorView({ parent: root, root });
+    files.replaced.on(() => {
+      this.#states = new Map(files.given.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
+      this.#open = "";
+    });
+    files.changed.on(() => this.#draw());
+    files.shown.on((position) => this.#show(position));
+    new ResizeObserver(() => this.#uncover(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]")))
+      .observe(this.#tabs);
+  }
+
+  /** True if the files cannot be edited here. */
+  get readOnly(): boolean { return this.#files.readOnly || onPhone.matches; }
+
+  /** The files to be stored, with their cursors and the changes that can be undone. */
+  get edited(): EditedFile[] {
+    this.#remember();
+    return [...this.#states].map(([name, { state, text }]) => ({ name, text, editor: state.toJSON(fields) }));
+  }
+
+  /** Draws the changes that were not typed here. */
+  #draw(): void {
+    this.#remember();
+    for (const { name, text } of this.#files.list) {
+      const old = this.#states.get(name);
+      if (old?.text === text) continue;
+      if (!old) {
+        this.#states.set(name, { state: this.#state({ name, text }), text });
+        continue;
+      }
+      const changes = difference(old.text, text);
+      old.text = text;
+      if (name === this.#open) this.#view.dispatch({ changes });
+      else old.state = old.state.update({ changes }).state;
+    }
+    this.#drawTabs();
+    const { open } = this.#files, shown = this.#states.get(open);
+    if (open === this.#open || !shown) return;
+    this.#open = open;
+    this.#view.setState(shown.state);
+    this.#drawTabs();
+    const { head } = this.#view.state.selection.main;
+    this.#view.scrollDOM.scrollTop = 0;
+    if (head > 0) this.#reveal(head);
+  }
+
+  #show({ line, column = 1, length = 0 }: Position): void {
+    if (line < 1) return;
+    const at = this.#view.state.doc.line(Math.min(line, this.#view.state.doc.lines));
+    const anchor = Math.min(at.from + column - 1, at.to);
+    this.#view.dispatch({ selection: { anchor, head: Math.min(anchor + length, at.to) } });
+    this.#reveal(anchor);
+    this.#view.focus();
+  }
+
+  /** Scrolls to a place, on a phone also the page. The editor only estimates the height of lines that it never drew,
+   * which is wrong on a narrow screen. So it scrolls again when it has drawn them. */
+  #reveal(at: number): void {
+    const reveal = () => {
+      if (at <= this.#view.state.doc.length) this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(at, { y: "center" }) });
+    };
+    reveal();
+    requestAnimationFrame(reveal);
+  }
+
+  /** Tells the editor how many pixels are covered at its lower edge. The cursor stays above
+   * them. */
+  cover(height: number): void {
+    if (height === this.#covered) return;
+    this.#covered = height;
+    if (height > 0) this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(this.#view.state.selection.main.head, { y: "nearest" }) });
+  }
+
+  /** Marks problems at their places. */
+  mark(problems: readonly Problem[]): void {
+    this.#remember();
+    for (const [name, { state, text }] of this.#states) {
+      const found = problems.filter((problem) => problem.file === name).map((problem): cm.Diagnostic => {
+        const line = state.doc.line(Math.max(1, Math.min(problem.line, state.doc.lines)));
+        const from = Math.min(line.from + problem.column - 1, line.to);
+        const word = /^\w+/.exec(line.text.slice(from - line.from))?.[0].length ?? 1;
+        return { from, to: Math.min(from + word, line.to), severity: "error", message: problem.plain ? `${problem.plain}\n\n${problem.message}` : problem.message };
+      });
+      const marked = cm.setDiagnostics(state, found);
+      if (name === this.#open) this.#view.dispatch(marked);
+      else this.#states.set(name, { state: state.update(marked).state, text });
+    }
+    for (const tab of this.#tabs.children) set(tab, "data-wrong", problems.some((problem) => problem.file === tab.textContent));
+  }
+
+  #remember(): void {
+    const open = this.#states.get(this.#open);
+    if (open) open.state = this.#view.state;
+  }
+
+  #typed(text: string): void {
+    this.#states.get(this.#open)!.text = text;
+    this.#files.write(this.#open, text);
+  }
+
+  #drawTabs(): void {
+    const names = [...this.#states.keys()];
+    if (names.join() !== [...this.#tabs.children].map((tab) => tab.textContent).join()) {
+      this.#tabs.replaceChildren(...names.map((name) => button(name, () => {
+        this.#files.choose(name);
+        this.#view.focus();
+      }, { role: "tab", class: "quiet" })));
+    }
+    for (const tab of this.#tabs.children) {
+      const open = tab.textContent === this.#open;
+      if (open && tab.getAttribute("aria-selected") !== "true") this.#uncover(tab as HTMLElement);
+      set(tab, "aria-selected", String(open));
+    }
+  }
+
+  /** Moves the row of tabs, but not the page, until a tab is in sight. */
+  #uncover(tab: HTMLElement | null): void {
+    if (!tab) return;
+    const { offsetLeft, offsetWidth } = tab;
+    const left = offsetLeft - this.#tabs.offsetLeft;
+    const { clientWidth, scrollLeft } = this.#tabs;
+    if (left < scrollLeft || left + offsetWidth > scrollLeft + clientWidth) this.#tabs.scrollLeft = left - (clientWidth - offsetWidth) / 2;
+  }
+
+  #state(file: EditedFile): cm.EditorState {
+    const extensions: cm.Extension = [
+      cm.lineNumbers(), cm.highlightActiveLine(), cm.highlightActiveLineGutter(), cm.highlightSpecialChars(), cm.drawSelection(),
+      cm.EditorView.lineWrapping, cm.EditorView.scrollMargins.of(() => ({ bottom: this.#covered })),
+      cm.history(), cm.indentOnInput(), cm.bracketMatching(), cm.search({ top: true }), cm.lintGutter(),
+      cm.goLanguage, cm.syntaxHighlighting(colours), cm.indentUnit.of("\t"), cm.EditorState.tabSize.of(4), look,
+      cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.searchKeymap, ...cm.lintKeymap, cm.indentWithTab]),
+      cm.EditorView.contentAttributes.of({ "aria-label": label, autocapitalize: "off", spellcheck: "false" }),
+      cm.EditorState.readOnly.of(this.readOnly), cm.EditorView.editable.of(!this.readOnly),
+      cm.EditorView.updateListener.of((update) => { if (update.docChanged) this.#typed(this.#view.state.doc.toString()); }),
+    ];
+    if (file.editor) {
+      try {
+        return cm.EditorState.fromJSON(file.editor, { extensions }, fields);
+      } catch {
+        // Another version of the editor wrote this state. Only the text is used.
+      }
+    }
+    return cm.EditorState.create({ doc: file.text, extensions });
+  }
+}
+
+/** Returns the change that makes one text into another. The cursor stays where it can. */
+function difference(old: string, now: string): { from: number; to: number; insert: string } {
+  const most = Math.min(old.length, now.length);
+  let from = 0, end = 0;
+  while (from < most && old[from] === now[from]) from++;
+  while (end < most - from && old[old.length - 1 - end] === now[now.length - 1 - end]) end++;
+  return { from, to: old.length - end, insert: now.slice(from, now.length - end) };
+}

@@ -1,0 +1,94 @@
+// The student's files, and the position in them that the editor shows.
+
+import { Emitter } from "../../ui/emitter";
+import { serviceIn } from "../compile/packages";
+import type { SourceFile } from "./source";
+import { writeArchive } from "../workspace/work";
+
+/** A file, and its state in the editor: the cursor, and the changes that can be undone. */
+export interface EditedFile extends SourceFile { editor?: unknown }
+
+/** A position in a file. Lines and columns count from 1. length characters from there on are selected. */
+export interface Position { file: string; line: number; column?: number; length?: number }
+
+/** The editor knows only this line end. */
+const withLineEnds = (text: string) => text.replace(/\r\n?/g, "\n");
+/** The files rest when no text has changed for this many milliseconds. */
+const restAfter = 300;
+
+export class Files {
+  /** The files with which the editor begins, or goes on after all were replaced. */
+  given: readonly EditedFile[] = [];
+  /** The name of the file that is shown. */
+  open = "";
+  /** True if the files are edited in another program. */
+  readOnly = false;
+  /** The folder of the student's service, or "". */
+  service = "";
+  /** All files were replaced. */
+  readonly replaced = new Emitter();
+  /** A text has changed, or another file is shown. */
+  readonly changed = new Emitter();
+  readonly rested = new Emitter();
+  /** Somebody wants to see a position. */
+  readonly shown = new Emitter<Position>();
+  #texts = new Map<string, string>();
+  #text: string | undefined;
+  #raft: string | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** services are the folders that a service can have. */
+  constructor(readonly services: readonly string[] = []) {}
+
+  get list(): SourceFile[] { return [...this.#texts].map(([name, text]) => ({ name, text })); }
+  get empty(): boolean { return this.#texts.size === 0; }
+  /** All files as one text. */
+  get text(): string { return this.#text ??= writeArchive(this.list); }
+  /** The files without those of the service, as one text. The results of a Raft's tests depend on it. */
+  get raft(): string { return this.#raft ??= this.service ? writeArchive(this.withoutService) : this.text; }
+  get withoutService(): SourceFile[] { return this.list.filter(({ name }) => !this.service || !name.startsWith(`${this.service}/`)); }
+
+  read(name: string): string | undefined { return this.#texts.get(name); }
+
+  replace(files: readonly EditedFile[], open = "", readOnly = false): void {
+    this.given = files.map((file) => ({ ...file, text: withLineEnds(file.text) }));
+    this.readOnly = readOnly;
+    this.#texts = new Map(this.given.map(({ name, text }) => [name, text]));
+    this.open = this.#texts.has(open) ? open : files[0]?.name ?? "";
+    this.replaced.emit();
+    this.#change();
+  }
+
+  /** Replaces the text of a file, or adds the file. The student can undo that. */
+  write(name: string, written: string): void {
+    const text = withLineEnds(written);
+    if (this.#texts.get(name) === text) return;
+    this.#texts.set(name, text);
+    this.#change();
+  }
+
+  /** Shows a file. */
+  choose(name: string): void {
+    if (name === this.open || !this.#texts.has(name)) return;
+    this.open = name;
+    this.changed.emit();
+  }
+
+  /** Shows a position, and puts the cursor there. */
+  show(position: Position): void {
+    const names = [...this.#texts.keys()];
+    // A stack has names without their folders.
+    const name = names.find((known) => position.file === known || position.file.endsWith(`/${known}`)) ?? names.find((known) => known.endsWith(`/${position.file}`));
+    if (!name) return;
+    this.choose(name);
+    this.shown.emit({ ...position, file: name });
+  }
+
+  #change(): void {
+    this.#text = this.#raft = undefined;
+    this.service = serviceIn(this.list, this.services);
+    this.changed.emit();
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.rested.emit(), restAfter);
+  }
+}

@@ -1,0 +1,42 @@
+// Shows many runs of a test as a field of squares, one for each seed. A click runs that seed again.
+
+import { h, say, set } from "../../ui/dom";
+import type { TestRuns } from "../run/test-runs";
+
+export class SeedField {
+  #count = h("strong", { class: "rate" });
+  #squares = h("div", { class: "squares", role: "group", "aria-label": "The runs by seed" });
+  readonly element = h("section", { class: "seeds", "aria-label": "Many seeds" }, h("p", {}, this.#count, " ", byClick), this.#squares);
+
+  constructor(readonly runs: TestRuns, again: (seed: number) => void) {
+    this.#squares.addEventListener("click", ({ target }) => {
+      const seed = Number((target as HTMLElement).dataset["seed"]);
+      if (seed) again(seed);
+    });
+  }
+
+  draw(): void {
+    const { ended, failing, passed, shown } = this.runs;
+    this.element.hidden = ended.length < 2;
+    say(this.#count, ended.length < 2 ? "" : failing.length > 0 ? `${failing.length} of ${ended.length} fail` : `${passed} of ${ended.length} passed`);
+    if (ended.length < 2) return;
+    while (this.#squares.childElementCount > ended.length) this.#squares.lastElementChild!.remove();
+    while (this.#squares.childElementCount < ended.length) this.#squares.append(h("button", { type: "button" }));
+    ended.forEach(({ seed, passed }, i) => {
+      const square = this.#squares.children[i] as HTMLButtonElement;
+      if (square.dataset["seed"] === String(seed) && square.dataset["passed"] === String(passed)) return;
+      say(square, passed ? "✓" : "✗");
+      set(square, "data-seed", seed);
+      set(square, "data-passed", String(passed));
+      const verdict = passed ? "passed" : "failed";
+      square.title = seed > 0 ? `Seed ${seed} ${verdict}: run it again` : verdict;
+      set(square, "aria-label", square.title);
+    });
+    const pressed = String(shown?.seed || "none");
+    for (const square of this.#squares.children) {
+      set(square, "aria-pressed", String((square as HTMLElement).dataset["seed"] === pressed));
+    }
+  }
+}
+
+const byClick = "Each square is a run with its own seed: a click runs it again.";

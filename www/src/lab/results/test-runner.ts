@@ -1,0 +1,174 @@
+// <lab-bench> runs the tests, and shows the result of one of them. Until a test has run, it shows on the
+// stage what should happen.
+
+import { button, h, say, set } from "../../ui/dom";
+import { noted } from "../../ui/progress";
+import { isOpen, openWords } from "../../ui/disclosure";
+import { allPassed } from "./all-passed";
+import { expected } from "../gaps/expected";
+import { gapRows } from "../gaps/gap-cases";
+import type { Step } from "../gaps/gaps";
+import type { Model } from "../model";
+import { type NextService, nextService } from "../gaps/next-service";
+import { runLimit, silenceLimit } from "../run/program";
+import type { TestPanel } from "./test-panel";
+import type { TestRuns } from "../run/test-runs";
+import { testSquares } from "./test-squares";
+
+/** The largest number of runs of a test with one click. */
+const manyMost = 1000;
+/** How often running tests are drawn for their clocks, in milliseconds. */
+const drawEvery = 500;
+
+/** The largest number of tests that can run at once. */
+export const cores = Math.max(1, Math.min(navigator.hardwareConcurrency || 1, 16));
+
+export class LabBench extends HTMLElement {
+  #model!: Model;
+  #run = button("", () => void this.#model.runs.runPart(), { class: "primary run", title: "Ctrl-Enter", "aria-keyshortcuts": "Control+Enter" });
+  #keys = h("kbd", {}, "Ctrl-Enter");
+  #all = button("", () => void this.#model.runs.runAll(1));
+  #stop = button("Stop", () => this.#model.runs.stop(), { class: "danger" });
+  #summary = h("p", { class: "summary", role: "status" });
+  #next = button("", () => this.#goOn(), { class: "next" });
+  #step: Step | undefined;
+  /** What the teacher keeps closed. */
+  #closed = h("p", { class: "closed" });
+  /** The choices for many seeds. */
+  #seeds!: HTMLElement;
+  #bar = h("progress", { max: 1, value: 0, "aria-label": "Runs done" });
+
+  begin(model: Model): void {
+    this.#model = model;
+    const { runs, files } = model;
+    const panels = new Map<TestRuns, TestPanel>();
+    const tests = h("div", { class: "tests" },
+      allPassed(model, () => this.dispatchEvent(new CustomEvent("runintabs"))), gapRows(model), expected(model));
+    /** A service brings its own tests. */
+    const fit = () => {
+      for (const [test, panel] of panels) {
+        if (runs.all.includes(test)) continue;
+        panel.remove();
+        panels.delete(test);
+      }
+      for (const test of runs.all) {
+        if (panels.has(test)) continue;
+        const panel = document.createElement("lab-test") as TestPanel;
+        panel.begin(model, test);
+        panels.set(test, panel);
+        tests.append(panel);
+      }
+      say(this.#all, `All ${runs.all.length}`);
+    };
+    let shown: readonly TestRuns[] = [];
+    this.#seeds = this.#chooseSeeds();
+    this.append(
+      h("section", { class: "controls", "aria-label": "Runs" },
+        h("div", { class: "start" }, h("div", { class: "actions" }, this.#run, this.#stop, this.#keys, this.#all),
+          this.#summary, this.#closed, this.#bar, this.#next, this.#seeds),
+        testSquares(model, () => this.#addService())),
+      tests);
+    const draw = () => {
+      if (runs.all !== shown) fit();
+      shown = runs.all;
+      for (const [test, panel] of panels) panel.hidden = test !== runs.selected;
+      if (runs.selected) panels.get(runs.selected)!.draw();
+      set(this, "data-result", runs.selected?.state ?? false);
+      this.#draw();
+    };
+    setInterval(() => { if (runs.selected?.state === "running") draw(); }, drawEvery);
+    runs.changed.on(draw);
+    for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have opened something
+    model.gaps.changed.on(draw);
+    runs.asked.on(() => panels.get(runs.selected!)!.focus());
+    files.rested.on(() => runs.changed.emit()); // the results belong to earlier files now
+    draw();
+  }
+
+  #addService(): void { this.dispatchEvent(new CustomEvent("addservice")); }
+
+  #chooseSeeds(): HTMLElement {
+    const { runs } = this.#model;
+    const count = h("input", { type: "number", min: 1, max: manyMost, value: runs.times, "aria-label": "Runs of each test for Many seeds" });
+    const width = h("input", { type: "number", min: 1, max: cores, value: runs.width, "aria-label": "Workers" });
+    const seed = h("input", { type: "number", min: 1, max: Number.MAX_SAFE_INTEGER, placeholder: "any", "aria-label": "First seed" });
+    const title = h("summary", {}, "Many seeds");
+    const bounded = (input: HTMLInputElement, most: number) => Math.max(1, Math.min(Math.floor(input.valueAsNumber) || 1, most));
+    count.addEventListener("input", () => { runs.times = bounded(count, manyMost); });
+    width.addEventListener("input", () => { runs.width = bounded(width, cores); });
+    seed.addEventListener("input", () => {
+      const typed = seed.valueAsNumber;
+      runs.seed = Number.isSafeInteger(typed) && typed >= 1 ? typed : undefined;
+      say(title, runs.seed ? `Many seeds, from ${runs.seed} on` : "Many seeds");
+    });
+    return h("details", { class: "many" }, title,
+      h("p", {}, "A seed is a number that decides all chance in a run: delays, losses, timeouts. The same seed gives the same run, and many seeds find the rare bugs."),
+      h("div", { class: "actions" }, button("Many seeds", () => void runs.many()),
+        h("label", {}, count, " runs of each test"), h("label", {}, "from seed ", seed), h("label", {}, "with ", width, ` of ${cores} Workers`)),
+      h("p", {}, `A run is stopped after ${silenceLimit / 1000} s without a sign of life, and after ${runLimit / 1000} s in any case. `,
+        "Tests run in virtual time. A native run of the same seed can differ. Here all goroutines share one thread, which hides data races: go test -race finds those."));
+  }
+
+  #draw(): void {
+    const { runs } = this.#model, { part, chosen, idle, planned, done, compiling } = runs, refused = !compiling && this.#model.builds.refused;
+    say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
+    this.#all.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
+    this.#keys.hidden = !idle;
+    this.#stop.hidden = idle;
+    let text = this.#results();
+    if (refused) text = `Not run: ${refused}`;
+    if (compiling) text = "The tests begin when your Raft is compiled.";
+    say(this.#summary, text);
+    say(this.#closed, openWords());
+    this.#closed.hidden = this.#closed.textContent === "";
+    this.#seeds.hidden = !isOpen("seed");
+    set(this.#summary, "data-state", refused ? "failed" : "good");
+    set(this.#summary, "aria-busy", String(!idle)); // screen readers wait for the result
+    this.#bar.max = Math.max(1, planned);
+    this.#bar.value = idle ? this.#bar.max : done;
+    this.#bar.hidden = idle;
+    this.#drawNext(idle && !compiling && runs.due(chosen).every((test) => test.passedEveryTime && !test.earlier));
+  }
+
+  /** Offers what comes after the chosen part: the next gap, the next part, all parts, a service, or many
+   * seeds. */
+  #drawNext(passed: boolean): void {
+    const { runs, gaps } = this.#model;
+    this.#step = passed ? gaps.next() : undefined;
+    const all = runs.all.every((test) => test.passedEveryTime);
+    const here = this.#step !== undefined && this.#step.number === gaps.current()?.number;
+    const service = this.#nextService;
+    this.#next.hidden = !passed || here || all && !service && runs.all.some((test) => test.runs > 1);
+    say(this.#next, this.#step ? `Next: gap ${this.#step.number}, ${this.#step.title}`
+      : all ? `Next: ${service?.name ?? "many seeds"}`
+      : runs.next ? `Next: part ${runs.next}` : "Next: run all parts");
+  }
+
+  get #nextService(): NextService | undefined {
+    const { files: { service, readOnly }, gaps } = this.#model;
+    return readOnly ? undefined : nextService(gaps.lab.services, service);
+  }
+
+  #goOn(): void {
+    const { runs, gaps } = this.#model;
+    if (this.#step) gaps.go(this.#step.number);
+    else if (runs.all.every((test) => test.passedEveryTime)) {
+      if (this.#nextService) this.#addService();
+      else void runs.many(runs.all);
+    }
+    else if (runs.next) runs.choose(runs.next);
+    else void runs.runAll(1);
+  }
+
+  #results(): string {
+    const { runs: all } = this.#model, { chosen, idle, left, looped } = all, later = chosen.length - all.due(chosen).length;
+    const ran = chosen.filter(({ runs }) => runs > 0), failed = ran.filter((test) => test.failed);
+    const runs = ran.reduce((n, test) => n + test.runs, 0), passed = ran.reduce((n, test) => n + test.passed, 0);
+    if (runs === 0) return "";
+    let text = `${ran.length - failed.length} of ${ran.length} tests passed`;
+    if (runs > ran.length) text += `, ${passed} of ${runs} runs (${(100 * passed / runs).toFixed(1)}%)`;
+    if (!idle) return `${text}; ${left} to go`;
+    if (looped) return `${text}. Stopped: 2 runs in a row ended in a loop that never waits.`;
+    return later > 0 ? `${text}. ${later} more ${later === 1 ? "comes" : "come"} with later gaps.` : `${text}.`;
+  }
+}

@@ -1,0 +1,376 @@
+// Runs the student's program in Workers, with limits. A run is one test, or one server of a room.
+
+import type { Story } from "../../pictures/story";
+import { isOpen, openStep, type Step } from "../../ui/disclosure";
+import type { Sandbox } from "./sandbox";
+
+/** What a Worker has to run. With a base, the module only has what is added to it. */
+export interface Job { module: WebAssembly.Module; base?: WebAssembly.Module; order: Order }
+
+/** runner.Order of raft/lab/harness/runner. */
+export interface Order {
+  test?: string;
+  seed?: string;
+  /** "course" runs the course's steps alone, without the lab's rules: suite.Mode. */
+  mode?: "course";
+  replay?: string;
+  lines?: boolean;
+  story?: boolean;
+  /** The program keeps back what the teacher has closed. */
+  tells?: Step;
+  changes?: readonly Change[];
+  shorten?: string;
+  explain?: string;
+  rows?: readonly number[];
+  exam?: boolean;
+  room?: Seats;
+}
+
+/** What happens to a message of a run beside what its seed says: labrpc.Change. */
+export interface Change {
+  call: number;
+  reply?: boolean;
+  /** In nanoseconds. */
+  late?: number;
+  lost?: boolean;
+}
+
+/** A test, its seed, and what happens to single messages: suite.Short. */
+export interface Variant { test: string; seed: number; changes: readonly Change[] }
+
+/** runner.Seat: how many servers a room has, and which one this is. */
+export interface Seats { seats: number; me: number }
+
+export interface Printed { text: string; dropped: number }
+
+/** A message of a Worker. */
+export type News =
+  | { kind: "alive" }
+  | { kind: "told"; what: string; json: string }
+  | { kind: "output"; output: Printed; errors: Printed }
+  | { kind: "exit"; code: number; output: Printed; errors: Printed }
+  | { kind: "broken"; why: string };
+
+/** How a run ended. */
+export interface Outcome {
+  test: string;
+  seed: number;
+  verdict: "passed" | "failed" | "skipped";
+  /** One line: the cost of the test, or the failure. */
+  line: string;
+  /** The report, including the trace. */
+  report: string;
+  output: Printed;
+  /** Real time, in seconds. */
+  took: number;
+  digest: string;
+  /** True if the run was stopped because a loop never waits. */
+  loops: boolean;
+  /** The events before the failure. If the last event is "broken", it names the rule and the events
+   * that prove it. */
+  story?: Story;
+  finding?: Finding;
+  /** What the course's own steps say of a failed run. It is missing while a finding has ended the run early. */
+  course?: "passed" | "failed";
+  /** The violation of safety that was observed. Without one, a finding is a suspicion. */
+  harm?: string;
+  /** The way in which a test of a service failed, unless the Raft has certainly broken a rule. */
+  kind?: string;
+  /** Says whether the service or the Raft is at fault, if somebody has asked. */
+  blame?: string;
+  /** The situations that a passed run has put to the test: see Statement. */
+  trials?: string[];
+  /** The line that caused the failure, if known. */
+  code?: Code;
+  /** True if Program.locate cannot add anything to code. */
+  located?: boolean;
+}
+
+/** A line of the student's Raft, and its function. */
+export interface Code { file: string; line: number; func: string }
+
+/** The broken rule that explains a failure: rules.Finding of raft/lab/suite. */
+export interface Finding {
+  rule: string;
+  certain: boolean;
+  /** True for a rule of a service, not of the Raft below it. */
+  service?: boolean;
+  /** The rule in one sentence, and its place in the paper. */
+  sentence: string;
+  where: string;
+  /** Which server broke it, and how. */
+  text: string;
+  hints: string[];
+  /** The time in nanoseconds since the test began. */
+  at: number;
+}
+
+/** A run is stopped after this many milliseconds without a sign of life. Then some goroutine loops
+ * and never waits. */
+export const silenceLimit = 10_000;
+/** The same for a server of a room, which shares the computer with those of other tabs. */
+const roomSilenceLimit = 40_000;
+/** A run is stopped after this many milliseconds in any case. */
+export const runLimit = 120_000;
+/** The number of seeds that are tried to find the line that broke a rule. */
+const locateRuns = 3;
+/** The largest number of characters of a report that are shown. */
+const reportKept = 200_000;
+
+const checkEvery = 500;
+
+/** The fields of runner.Told and runner.Explained that are used here. */
+interface Told {
+  /** "untested" means that the lab itself has failed. The page shows it as a skipped test, with the reason. */
+  verdict: "passed" | "failed" | "skipped" | "untested";
+  /** True for a test of a service. */
+  service?: boolean;
+  line: string;
+  text: string;
+  digest: string;
+  story?: Story;
+  trials?: string[];
+  course?: "passed" | "failed";
+  failure?: {
+    kind: string; message: string; harm?: string; finding?: Finding; story?: Story; code?: Code; stacks?: string;
+  };
+}
+interface Explained { found: boolean; text: string; code?: Code }
+
+/** The connections of a server of a room. */
+export interface Around {
+  /** The port for the messages that raft/lab/harness/runner/order.go describes. */
+  port: MessagePort;
+  /** Is called with the whole output of the program so far. */
+  printed(output: Printed): void;
+  /** Is called when the program has ended. The reason is found out later. */
+  ended(): void;
+}
+
+/** What the student's code does in each row of a gap, and where it stands if it has panicked or waits for ever:
+ * rows.Answers of raft/lab/harness/gapcases. */
+export interface Answers { gap: number; rows: { you: string; why?: string; code?: Code }[] }
+
+/** The program of a build. */
+export class Program {
+  /** text is that of the files from which the program was built, and raft that of the files without a
+   * service. */
+  constructor(readonly sandbox: Pick<Sandbox, "start">, readonly text: string, readonly raft = text) {}
+
+  /** Runs a test. If the signal stops it, the promise rejects. With changes, the outcome always has a story. */
+  async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
+    const begun = performance.now(), replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
+    const end = await this.#start({ test, seed: String(seed), replay, ...(changes && { changes, story: true }) }, signal);
+    const outcome: Outcome = {
+      test, seed: isOpen("seed") ? seed : 0, verdict: "failed", line: "", report: "", digest: "", loops: end.loops,
+      output: join(end.output, end.errors), took: (performance.now() - begun) / 1000,
+    };
+    const result = read<Told>(end, "result");
+    if (result) {
+      outcome.verdict = result.verdict === "untested" ? "skipped" : result.verdict;
+      outcome.digest = result.digest;
+      outcome.loops = result.failure?.kind === "endless loop";
+      if (result.course) outcome.course = result.course;
+      if (result.failure?.harm) outcome.harm = result.failure.harm;
+      if (result.trials) outcome.trials = result.trials;
+      const story = result.failure?.story ?? result.story;
+      if (story) outcome.story = story;
+      if (result.failure?.finding) outcome.finding = result.failure.finding;
+      if (result.service && result.failure && !breaksRaft(result.failure.finding)) outcome.kind = result.failure.kind;
+      if (result.failure?.code) outcome.code = result.failure.code;
+      outcome.located = Boolean(result.failure?.stacks) || !isOpen("everything"); // the stacks name the line
+      outcome.report = shorten(result.text);
+      outcome.line = result.verdict === "failed" ? firstLine(result.failure?.message || "it fails")
+        : (result.line || result.text).trim();
+      return outcome;
+    }
+    const refused = read<string>(end, "refused");
+    if (refused) return { ...outcome, line: refused };
+    if (end.stopped) {
+      const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // advice follows
+      const again = isOpen("seed") ? `  Test ${test}, seed ${seed}. Its Worker was ended.\n  Again:    ${replay}\n`
+        : "";
+      return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}` };
+    }
+    return this.#explain(outcome, end, replay, signal);
+  }
+
+  /** Tries the rows of some gaps. Those for which the student's code lacks something have no answers. */
+  async rows(gaps: readonly number[], signal: AbortSignal): Promise<Answers[]> {
+    return read<Answers[]>(await this.#start({ rows: gaps }, signal), "rows") ?? [];
+  }
+
+  /** Returns questions about short runs, chosen by a seed: exam.Question of raft/lab/harness/exam. */
+  async exam(seed: number, signal: AbortSignal): Promise<unknown> {
+    return read(await this.#start({ exam: true, seed: String(seed) }, signal), "exam");
+  }
+
+  /** Looks for short runs that break a rule, those with the fewest changes first. tried gets the number of runs so
+   * far. */
+  async shorten(rule: string, signal: AbortSignal, tried: (runs: number) => void): Promise<Variant[]> {
+    const end = await this.#start({ shorten: rule }, signal, undefined, (what, json) => {
+      if (what === "tried") tried(Number(json));
+    });
+    const short = read<(Omit<Variant, "seed"> & { seed: string })[]>(end, "short") ?? [];
+    return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
+  }
+
+  /** Runs a test that has passed once more, and returns what happened. */
+  async retell({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
+    return read<Told>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
+  }
+
+  /** Runs the course's steps of a failed run to their end, and returns what they say. */
+  async judge({ test, seed }: Outcome, signal: AbortSignal): Promise<"passed" | "failed"> {
+    const end = await this.#start({ test, seed: String(seed), mode: "course" }, signal);
+    return read<Told>(end, "result")?.verdict === "passed" ? "passed" : "failed";
+  }
+
+  /** Finds the line that broke the rule in a failed run. The search changes the run. So the test
+   * runs again until the same rule is broken. */
+  async locate({ test, seed, finding }: Outcome, signal: AbortSignal): Promise<Code | undefined> {
+    for (let i = 0; i < locateRuns; i++) {
+      const end = await this.#start({ test, seed: String(seed + i), lines: true }, signal);
+      const failure = read<Told>(end, "result")?.failure;
+      if (failure?.code && failure.finding?.rule === finding?.rule) return failure.code;
+    }
+    return undefined;
+  }
+
+  /** Runs the program as a server of a room until it ends by itself. Returns the reason, in one
+   * line and in full. If the signal stops it, the promise rejects. */
+  async serve(room: Seats, around: Around, signal: AbortSignal): Promise<{ line: string; text: string }> {
+    const end = await this.#start({ room }, signal, around);
+    around.ended();
+    const line = read<string>(end, "refused") ?? end.stopped;
+    if (line) return { line, text: "" };
+    const last = await this.#lastWords(end, signal);
+    return { line: headline(last), text: shorten(last.text) };
+  }
+
+  /** Returns the last words of a program, in plain words if the lab knows them. */
+  async #lastWords(end: End, signal: AbortSignal): Promise<Explained> {
+    const words = end.errors.text.trim() || `it ended with status ${end.code} and said nothing`;
+    const explained = read<Explained>(await this.#start({ explain: words }, signal), "crash");
+    return explained?.found ? explained : { found: false, text: words };
+  }
+
+  async #explain(outcome: Outcome, end: End, replay: string, signal: AbortSignal): Promise<Outcome> {
+    const last = await this.#lastWords(end, signal), { text, code } = last;
+    return {
+      ...outcome,
+      line: `the program ended: ${headline(last)}`,
+      report: shorten(`  ... FAILED: the program ended\n  ${text}\n${isOpen("seed") ? `  Again:    ${replay}\n` : ""}`),
+      ...(code && { code }),
+    };
+  }
+
+  #start(order: Order, signal: AbortSignal, room?: Around, heard?: (what: string, json: string) => void): Promise<End> {
+    return new Promise((resolve, reject) => {
+      const end: End = { told: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
+      let checked = performance.now(), ran = 0;
+      let alive = Infinity, strikes = 0; // the limit counts from the program's first sign of life on
+      const finish = (stopped: string) => {
+        clearInterval(timer);
+        signal.removeEventListener("abort", abort);
+        stop();
+        end.stopped = stopped;
+        resolve(end);
+      };
+      const abort = () => {
+        reject(new DOMException("stopped", "AbortError")); // before finish, which would resolve the promise
+        finish("stopped");
+      };
+      // Two checks in a row must fail. After the machine was suspended, the first check can come
+      // before the Worker's next message.
+      const timer = setInterval(() => {
+        const now = performance.now();
+        ran += Math.min(now - checked, silenceLimit); // the machine or the page may have slept
+        checked = now;
+        const limit = room ? roomSilenceLimit : silenceLimit;
+        strikes = now - alive > limit ? strikes + 1 : 0;
+        if (strikes >= 2) {
+          end.loops = true;
+          finish(`stopped after ${limit / 1000} s without a sign of life: ` +
+            `${room ? "this computer has too much to do, or " : ""}a loop never ends. ` +
+            "If it should run only once, write if in place of for. If it waits for something, " +
+            "put time.Sleep(10 * time.Millisecond) into it");
+        } else if (!room && ran > runLimit) finish(`stopped after ${runLimit / 1000} s of real time`);
+      }, checkEvery);
+      const tells = openStep();
+      const stop = this.sandbox.start({ ...order, ...(tells !== "everything" && { tells }) }, (said) => {
+        const news = said as News;
+        switch (news?.kind) {
+          case "alive":
+            alive = performance.now();
+            break;
+          case "told":
+            alive = performance.now();
+            end.told.set(String(news.what), String(news.json));
+            heard?.(String(news.what), String(news.json));
+            break;
+          case "output":
+            [end.output, end.errors] = [printed(news.output), printed(news.errors)];
+            room?.printed(join(end.output, end.errors));
+            break;
+          case "exit":
+            [end.code, end.output, end.errors] = [Number(news.code), printed(news.output), printed(news.errors)];
+            finish("");
+            break;
+          case "broken":
+            finish(`the Worker failed: ${news.why}`);
+        }
+      }, room?.port);
+      signal.addEventListener("abort", abort);
+      if (signal.aborted) abort();
+    });
+  }
+}
+
+interface End {
+  told: Map<string, string>;
+  /** The reason why the Worker was ended; empty if it ended by itself. */
+  stopped: string;
+  loops: boolean;
+  code: number;
+  output: Printed;
+  errors: Printed;
+}
+
+const nothing: Printed = { text: "", dropped: 0 };
+
+// Data from the sandbox can be anything.
+
+function printed(said: Printed | undefined): Printed {
+  return { text: String(said?.text ?? ""), dropped: Number(said?.dropped) || 0 };
+}
+
+function read<T>(end: End, what: string): T | undefined {
+  try {
+    return JSON.parse(end.told.get(what) ?? "null") as T | null ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function join(a: Printed, b: Printed): Printed {
+  return { text: a.text + b.text, dropped: a.dropped + b.dropped };
+}
+
+/** Reports whether a Raft has certainly broken a rule. */
+function breaksRaft(finding: Finding | undefined): boolean { return finding !== undefined && finding.certain && !finding.service; }
+
+/** Returns the line that says why a program ended. Without a panic it is the last one, as after log.Fatal. */
+function headline({ found, text }: Explained): string {
+  return found ? firstLine(text) : text.slice(text.lastIndexOf("\n") + 1);
+}
+
+function firstLine(text: string): string {
+  const line = text.trim().split("\n", 1)[0]!;
+  return line.length > 300 ? line.slice(0, 300) + "…" : line;
+}
+
+function shorten(text: string): string {
+  const over = text.length - reportKept;
+  return over > 0 ? `${text.slice(0, reportKept)}\n(${over} more characters are left out)\n` : text;
+}

@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import example from "../../../../raft/lab/tool/submission/testdata/saved.json";
+import { inflate } from "../../ui/bytes";
+import { pack, writeArchive } from "./work";
+
+test("a saved Raft has all lines, also those that look like the name of a file", () => {
+  assert.equal(writeArchive(example.files), example.saved);
+});
+
+test("a Raft without such lines is a plain txtar archive", () => {
+  const files = [{ name: "raft.go", text: "package raft\n\n// -- not a file --\n\\-- x --\n" }, { name: "empty.go", text: "" }];
+  assert.equal(writeArchive(files), "-- raft.go --\npackage raft\n\n// -- not a file --\n\\-- x --\n-- empty.go --\n");
+});
+
+test("a link has the saved text, compressed", async () => {
+  const packed = await pack(example.files);
+  assert.match(packed, /^[\w-]+$/);
+  const bytes = Uint8Array.from(Buffer.from(packed, "base64url"));
+  assert.equal(new TextDecoder().decode(await inflate(bytes, 1 << 20)), example.saved);
+  await assert.rejects(inflate(bytes, 10), /too much/);
+  await assert.rejects(inflate(bytes.slice(0, -9), 1 << 20));
+});

@@ -1,0 +1,348 @@
+// The desk stores the student's work, and opens and saves files and links.
+
+import { button, download, h, set } from "../../ui/dom";
+import { copy } from "../../ui/clipboard";
+import { at } from "../../ui/site";
+import { servePlan, type Plan } from "../../ui/disclosure";
+import type { CodeEditor } from "../editor/code-editor";
+import type { Lab } from "../compile/compiler";
+import { NewerData } from "./indexed-db";
+import { follow } from "./follow";
+import { findGaps } from "../gaps/gaps";
+import type { Model } from "../model";
+import { partOf, serviceOfGap } from "../gaps/next-service";
+import { fileMost, type Given, type Reader } from "./reader";
+import type { SourceFile } from "../editor/source";
+import { isWholeRaft } from "./whole-raft";
+import { pack, writeArchive } from "./work";
+import { type Version, type Work, WorkStore } from "./work-store";
+
+/** Changes are stored after this many milliseconds. */
+const saveAfter = 500;
+/** After a failure, the desk tries again after this many milliseconds. */
+const retryAfter = 5000;
+/** A notice that only confirms an action disappears after this many milliseconds. */
+const readWithin = 8000;
+const fileName = "myraft.txtar";
+
+/** What `tabraft lab serve` reports about the folder that it serves. */
+interface Folder { folder: string; files: SourceFile[]; problem: string; tells?: Plan }
+
+/** Reports whether `tabraft lab serve` shows the files of a folder here. */
+export function showsFolder(): boolean { return location.search === "?folder"; }
+
+export class Desk {
+  /** The folder of the files, if they are edited in another program. Otherwise "". */
+  folder = "";
+  #store = new WorkStore();
+  #versions: Version[] = [];
+  #timer = 0;
+  #reading = 0;
+  /** See Work. */
+  #replaced: Work["replaced"];
+  #failed = false;
+  /** The open file is a whole Raft beside other files. */
+  #whole = false;
+  #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar", hidden: true });
+  readonly menu = h("select", { "aria-label": "File" });
+  #words = h("span");
+  readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#words);
+
+  constructor(readonly model: Model, readonly lab: Pick<Lab, "starts" | "services">, readonly editor: CodeEditor, readonly reader: Reader) {
+    this.menu.addEventListener("change", () => void this.#chosen());
+    this.#pick.addEventListener("change", () => void this.#take(this.#pick.files));
+    document.addEventListener("dragover", (event) => event.preventDefault());
+    document.addEventListener("drop", (event) => {
+      event.preventDefault();
+      void this.#take(event.dataTransfer?.files);
+    });
+    document.addEventListener("visibilitychange", () => void (document.hidden ? this.#keep(true) : this.#look()));
+    window.addEventListener("focus", () => void this.#look());
+    window.addEventListener("pagehide", () => {
+      if (!this.folder && !model.files.empty) this.#store.leave(this.#work);
+      void this.#keep();
+    });
+    window.addEventListener("pageshow", ({ persisted }) => {
+      if (persisted && !this.folder) this.#begin().catch((error: unknown) => this.#complain(error));
+    });
+    model.files.changed.on(() => this.#changed());
+    model.files.rested.on(() => this.#offerWhole());
+    model.runs.ended.on(() => this.#changed());
+    model.gaps.changed.on(() => this.#changed());
+  }
+
+  get #work(): Work {
+    const { files, runs, gaps } = this.model;
+    return {
+      files: this.editor.edited, open: files.open, results: runs.results, gaps: gaps.kept,
+      selected: runs.selected?.test.id ?? "",
+      ...(this.#replaced && { replaced: this.#replaced }),
+    };
+  }
+
+  /** Shows the work. Resolves to true on the first visit. If the files are edited in another
+   * program, reloaded is called after each change of them. */
+  async open(reloaded: () => void): Promise<boolean> {
+    if (showsFolder()) {
+      await this.#follow(reloaded);
+      return false;
+    }
+    try {
+      await this.#begin();
+      this.#versions = await this.#store.versions();
+    } catch (error) {
+      this.#complain(error);
+    }
+    const { files } = this.model, first = files.empty;
+    if (first) {
+      files.replace(this.lab.starts[0]!.files);
+      this.#store.begins(files.list);
+    }
+    this.#list();
+    return first;
+  }
+
+  async #begin(): Promise<void> {
+    const { files } = this.model, { list: before, text } = files;
+    const work = await this.#store.open();
+    if (files.text !== text) this.#store.begins(before); // the student has already gone on
+    else if (work && writeArchive(work.files) !== text) this.#show(work);
+  }
+
+  #show(work: Work): void {
+    this.model.files.replace(work.files, work.open);
+    this.model.runs.restore(work.results, work.selected);
+    this.model.gaps.restore(work.gaps);
+    this.#replaced = work.replaced;
+  }
+
+  /** Is called when the text has changed or a test has ended. */
+  #changed(): void {
+    if (!this.#timer && !this.folder) this.#timer = window.setTimeout(() => void this.#keep(), saveAfter);
+  }
+
+  /** Replaces the work by other files. If the student had written anything, the old work becomes a
+   * version. */
+  async replace(files: readonly SourceFile[], why: string, words: string): Promise<void> {
+    if (files.length === 0) throw new Error("it holds no files");
+    const written = await this.#makeVersion(why);
+    this.model.files.replace(files);
+    this.#whole = false;
+    this.model.runs.clear();
+    this.model.gaps.begin();
+    this.#sayReplaced(words, written);
+  }
+
+  /** Adds the beginning of a service to the Raft, in place of any other one, and goes to its first gap. */
+  async addService(folder: string): Promise<void> {
+    const { files, gaps, runs } = this.model, { title, files: given } = this.lab.services[folder]!;
+    const written = await this.#makeVersion(`before ${title}`), raft = files.withoutService.map(({ name }) => name);
+    files.replace([...this.editor.edited.filter(({ name }) => raft.includes(name)), ...given], given[0]!.name);
+    runs.choose(runs.parts.at(-1)!);
+    const [first] = findGaps(given), open = gaps.next();
+    if (first) gaps.go(first.number);
+    const advice = open && open.number <= gaps.lab.gaps.length
+      ? ` Your Raft is not finished: fill gap ${open.number} first, or tests fail because of it.` : "";
+    this.#sayReplaced(
+      `Part ${partOf(this.lab.services, folder)} is in the folder ${folder}, beside your Raft.${advice}`, written);
+  }
+
+  /** Offers the service in which a gap is. */
+  offerService(gap: number): void {
+    const found = serviceOfGap(this.lab.services, gap);
+    if (!found) return;
+    this.say(`Gap ${gap} is in part ${found.part}: ${found.name} on your Raft. `, false,
+      button(`Begin part ${found.part}`, () => void this.addService(found.folder).then(() => this.model.gaps.go(gap))));
+  }
+
+  /** Makes the present files a version, if the student had written anything. */
+  async #makeVersion(why: string): Promise<boolean> {
+    const version = { at: Date.now(), why, archive: this.model.files.text };
+    if (this.lab.starts.some((start) => writeArchive(start.files) === version.archive)) return false;
+    if (this.#versions[0]?.archive !== version.archive) this.#versions.unshift(version);
+    await this.#store.keep(version).catch((error: unknown) => this.#complain(error));
+    return true;
+  }
+
+  #sayReplaced(words: string, written: boolean): void {
+    this.#replaced = { at: Date.now(), words };
+    this.say(written ? `${words} What you had is under File, Earlier versions.` : words, true);
+    this.#list();
+  }
+
+  /** Shows a notice above the code. If passing is true, it disappears after a while. */
+  say(words: string, passing = false, ...more: Node[]): void {
+    clearTimeout(this.#reading);
+    if (passing) this.#reading = window.setTimeout(() => { this.notice.hidden = true; }, readWithin);
+    this.#words.replaceChildren(words, ...more);
+    this.notice.hidden = words === "";
+    set(this.notice, "data-passing", passing);
+    set(this.notice, "data-state", this.#failed ? "failed" : "good");
+  }
+
+  /** Saves the work if it has changed. If the tab is left, it also saves the place in it, since browsers discard hidden
+   * tabs when memory is short. */
+  async #keep(left = false): Promise<void> {
+    const changed = this.#timer > 0;
+    if (!changed && (!left || this.folder || this.model.files.empty)) return;
+    clearTimeout(this.#timer);
+    this.#timer = 0;
+    try {
+      if (await this.#store.save(this.#work, changed)) {
+        this.#versions = await this.#store.versions();
+        this.#list();
+        this.say("Another tab had changed your Raft, too. What it had is under File, Earlier versions.", true);
+      }
+      if (this.#failed) {
+        this.#failed = false;
+        this.say("");
+      }
+    } catch (error) {
+      this.#complain(error);
+      this.#timer ||= window.setTimeout(() => void this.#keep(), retryAfter);
+    }
+  }
+
+  #complain(error: unknown): void {
+    this.#failed = true;
+    if (error instanceof NewerData) {
+      this.say(`This page cannot open the Raft that this browser keeps: ${error.message}. The page does not keep what you write here: choose “Save as a file” before you leave.`,
+        false, button("Reload", () => location.reload()));
+      return;
+    }
+    const why = error instanceof DOMException && error.name === "QuotaExceededError" ? "its storage or the disk is full" : String(error);
+    this.say(`This browser does not keep your work: ${why}. Choose “Save as a file” in the menu before you leave. The page goes on trying.`);
+  }
+
+  /** Loads the work again if another tab has changed it. If it has replaced all files, people are told. */
+  async #look(): Promise<void> {
+    if (this.folder) return;
+    const work = await this.#store.look(() => this.model.files.text).catch(() => undefined);
+    if (!work) return;
+    const { replaced } = work, known = this.#replaced?.at;
+    this.#show(work);
+    if (!replaced || replaced.at === known) return;
+    this.#versions = await this.#store.versions().catch(() => this.#versions);
+    this.#list();
+    this.say(`Another tab has replaced your files. There it says: “${replaced.words}” ` +
+      "What you had is under File, Earlier versions.");
+  }
+
+  async #follow(reloaded: () => void): Promise<void> {
+    this.#list();
+    await new Promise<void>((resolve) => void follow<Folder>(at("lab/files"), (now) => {
+      if (!now || now.problem) {
+        this.say(now ? now.problem : "The lab's server does not answer. Is tabraft lab serve still running?");
+        return;
+      }
+      this.folder = now.folder;
+      servePlan(now.tells ?? []);
+      this.model.files.replace(now.files, this.model.files.open, true);
+      this.say(`These are the files in ${now.folder}. Change them there, in your own editor: each save is compiled here at once.`);
+      resolve();
+      reloaded();
+    }));
+  }
+
+  /** Fills the menu. The value of an option is a kind and an index. */
+  #list(): void {
+    const group = (label: string, options: [string, string][]) =>
+      h("optgroup", { label }, ...options.map(([value, text]) => h("option", { value }, text)));
+    const brought: [string, string][] = [["file", `Open ${fileName}, a .zip or .go files`], ["save", "Save as a file"]];
+    const mine = group("Your Raft", [...(showsFolder() ? [] : brought), ["link", "Copy a link that holds it"]]);
+    this.menu.replaceChildren(h("option", { value: "" }, "File"), mine, ...(showsFolder() ? [] : [
+      group("Begin with", this.lab.starts.map((start, i) => [`start ${i}`, start.title])),
+      group("On your Raft", Object.entries(this.lab.services).map(([folder, { title }]) =>
+        [`service ${folder}`, `Part ${partOf(this.lab.services, folder)}: ${title}`]))]),
+      ...(this.#versions.length > 0 ? [group("Earlier versions", this.#versions.map(({ at, why }, i) => [`version ${i}`, `${new Date(at).toLocaleString()}, ${why}`]))] : []));
+  }
+
+  async #chosen(): Promise<void> {
+    const [kind, index] = this.menu.value.split(" ");
+    this.menu.value = "";
+    if (kind === "file") this.#pick.click();
+    if (kind === "save") this.#download();
+    if (kind === "link") await this.copyLink();
+    const start = kind === "start" ? this.lab.starts[Number(index)] : undefined;
+    if (start) await this.replace(start.files, `before ${start.title}`, "A new beginning.");
+    if (kind === "service") await this.addService(index!);
+    const version = kind === "version" ? this.#versions[Number(index)] : undefined;
+    if (version) {
+      await this.reader.readText(version.archive)
+        .then((files) => this.replace(files, "before an earlier version", "This is the earlier version."))
+        .catch((error: unknown) => this.say(`This version cannot be opened now: ${(error as Error).message}.`));
+    }
+  }
+
+  /** Opens files of this computer. */
+  async #take(list: FileList | null | undefined): Promise<void> {
+    const files = [...list ?? []], tooLarge = files.reduce((size, file) => size + file.size, 0) > fileMost;
+    this.#pick.value = "";
+    if (files.length === 0) return;
+    const read = async (file: File) => ({ name: file.name, content: new Uint8Array(await file.arrayBuffer()) });
+    if (tooLarge) this.#refuse(files[0]!.name, "it is too large to be a Raft");
+    else await this.#bring(await Promise.all(files.map(read)));
+  }
+
+  /** Takes what somebody brings. A whole Raft replaces the work, and so do Go files that are taken alone. Others are
+   * added to it. */
+  async #bring(given: readonly Given[], alone = false): Promise<void> {
+    const { files } = this.model, { name } = given[0]!;
+    try {
+      const { files: found, whole, notes } = await this.reader.read(given);
+      const add = () => {
+        for (const file of found) files.write(file.name, file.text);
+        files.choose(found[0]!.name);
+        this.say(notes.join(" "));
+        this.#whole = true; // the student knows
+      };
+      if (whole || alone) {
+        await this.replace(found, `before ${name}`, `This is ${name}.`);
+        if (notes.length > 0) this.say([this.notice.textContent, ...notes].join(" ").trim());
+      } else if (isWholeRaft(found, files.withoutService)) {
+        this.#askWhole(name, () => given, button("Add it to them", add));
+      } else add();
+    } catch (error) {
+      this.#refuse(name, (error as Error).message);
+    }
+  }
+
+  #refuse(name: string, why: string): void {
+    this.say(`${name} cannot be opened: ${why}. It can be a file that was saved here, a Go file, or a folder as .zip.`);
+  }
+
+  /** Somebody may have pasted a whole Raft into one of several files. */
+  #offerWhole(): void {
+    const { files } = this.model, { open: name } = files, text = () => files.read(name) ?? "";
+    const whole = !this.folder && isWholeRaft([{ name, text: text() }], files.withoutService);
+    if (whole && !this.#whole) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
+    if (!whole && this.#whole) this.say(""); // the question is answered
+    this.#whole = whole;
+  }
+
+  #askWhole(name: string, given: () => readonly Given[], ...more: Node[]): void {
+    this.say(`${name} is a whole Raft, and your other files declare the same. `, false,
+      button("Take it in their place", () => void this.#bring(given(), true)), ...more);
+  }
+
+  /** Answers Ctrl-S. */
+  async save(): Promise<void> {
+    await this.#keep();
+    if (this.#failed) return;
+    this.say(this.folder ? `This page shows the files in ${this.folder}. Save them in your own editor.`
+      : "Saved already: this browser keeps what you write. “Save as a file” in the menu makes a copy.", true);
+  }
+
+  #download(): void {
+    download(fileName, this.model.files.text, "text/plain");
+    this.say(`Saved. Drop ${fileName} on this page to go on elsewhere, or run it with your own Go: tabraft lab run ${fileName}`, true);
+  }
+
+  /** Copies a link to all files. run adds a test to the link, as "test=Backup2B&seed=3&". */
+  async copyLink(run = ""): Promise<void> {
+    const link = `${at("lab/")}#${run}work=${await pack(this.model.files.list)}`;
+    const held = run ? "your files, this test and its seed" : "all of your files";
+    if (await copy(link)) this.say(`The link is copied. It holds ${held} in ${link.length} characters. Where that is too long, save it as a file and send the file.`, true);
+    else this.say("This browser does not let the page copy. Save your work as a file instead.");
+  }
+}
