@@ -53,9 +53,11 @@ test-browser: ## the complete site in Chromium, Firefox and WebKit
 	$(DEV)
 test-nightly: ## fresh seeds, long forms, more faults, distant networks, packages and deployment; takes hours
 	$(DEV)
-lint: ## gofmt, go vet, staticcheck, TypeScript, ESLint and actionlint
+lint: ## gofmt, go mod tidy, go vet, staticcheck, Prettier, TypeScript, ESLint and actionlint
 	$(DEV)
-lint-pages: ## only TypeScript and ESLint
+format: ## format Go, TypeScript and CSS
+	$(DEV)
+lint-pages: ## only Prettier, TypeScript and ESLint
 	$(DEV)
 install-test-deps: ## install the browsers and tools that all tiers need, on Debian and Ubuntu
 	@.ci/install

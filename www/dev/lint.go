@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,7 +10,16 @@ import (
 )
 
 var (
-	pageLinters = npmInstall("lint", "typescript@5.9.3", "eslint@10.17.0", "typescript-eslint@8.76.0")
+	pageLinters = &artifact{
+		name: "lint", doing: "installing the pages' linters into build/lint", inputs: []string{"www/dev/linters"},
+		outputs: []string{"build/lint/node_modules/.package-lock.json"},
+		step: func(sh *shell) error {
+			if err := cmp.Or(os.RemoveAll("build/lint"), os.CopyFS("build/lint", os.DirFS("www/dev/linters"))); err != nil {
+				return err
+			}
+			return sh.in("build/lint").run("npm", "ci", "--no-audit", "--no-fund", "--loglevel=error")
+		},
+	}
 
 	// staticcheck is built for this computer, because `go tool` under GOOS=js would build it for js.
 	staticcheck = &artifact{
@@ -53,15 +63,16 @@ func lintGo(sh *shell) error {
 	if err := errors.Join(err, sh.build(staticcheck)); err != nil {
 		return err
 	}
-	unformatted, err := sh.output(filepath.Join(sh.goroot, "bin", "gofmt"), "-l", "raft", "signaling", "wasm", "www")
+	unformatted, err := sh.output(sh.gofmt(), append([]string{"-l"}, topFolders...)...)
 	if unformatted != "" {
-		err = errors.New("gofmt would change:\n" + unformatted)
+		err = errors.New("`make format` would change:\n" + unformatted)
 	}
 	both := func(sh *shell, packages ...string) error {
 		return errors.Join(sh.check("go", append([]string{"vet"}, packages...)...),
 			sh.check(sh.abs(tool("staticcheck")), packages...))
 	}
 	return errors.Join(err,
+		sh.check("go", "mod", "tidy", "-diff"),
 		both(sh, "./..."),
 		sh.check("go", "vet", "-tags", "live", "./www", "./www/cmd/pack"),
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
@@ -85,9 +96,33 @@ func lintPages(sh *shell) error {
 	}
 	modules := sh.abs("build/lint/node_modules")
 	return errors.Join(
+		sh.prettier("--check"),
 		sh.check("node", "build/lint/node_modules/typescript/bin/tsc", "--project", "www/tsconfig.json"),
 		sh.in("www").with("NODE_PATH="+modules).check("node", "../build/lint/node_modules/eslint/bin/eslint.js", "src"))
 }
+
+func (sh *shell) prettier(mode string) error {
+	return sh.in("www").check("node", "../build/lint/node_modules/prettier/bin/prettier.cjs", mode, "--log-level=warn",
+		"--cache", "--cache-location=../build/lint/prettier.cache", "src/**/*.{ts,css}")
+}
+
+func format(sh *shell) error {
+	if err := sh.run(sh.gofmt(), append([]string{"-w"}, topFolders...)...); err != nil {
+		return err
+	}
+	if !has("npm") {
+		sh.say("skip\tformatting the pages: that needs Node (https://nodejs.org)")
+		return nil
+	}
+	if err := sh.build(pageLinters); err != nil {
+		return err
+	}
+	return sh.prettier("--write")
+}
+
+var topFolders = []string{"raft", "signaling", "wasm", "www"}
+
+func (sh *shell) gofmt() string { return filepath.Join(sh.goroot, "bin", "gofmt") }
 
 func lintWorkflows(sh *shell) error {
 	workflows, err := filepath.Glob(".github/workflows/*.yml")

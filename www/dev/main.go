@@ -36,6 +36,7 @@ import (
 var targets = map[string]func(*shell) error{
 	"run":         run,
 	"lab":         serveLab,
+	"format":      format,
 	"build":       buildProgram,
 	"build-linux": buildForLinux,
 	"wasm":        func(sh *shell) error { return sh.build(tabProgram) },
