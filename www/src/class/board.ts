@@ -42,28 +42,57 @@ const crowd = 2;
 
 /** Returns the people of a class by name. present has those with an open page. opened is when the
  * teacher's page came back: nobody is away before there was time to answer it. */
-export function peopleOf({ people }: Pick<KeptClass, "people">, present: ReadonlySet<string>, now: number, opened = 0): Person[] {
-  const rows = new Map<string, Facts>(), here = new Set<string>();
+export function peopleOf(
+  { people }: Pick<KeptClass, "people">,
+  present: ReadonlySet<string>,
+  now: number,
+  opened = 0,
+): Person[] {
+  const rows = new Map<string, Facts>(),
+    here = new Set<string>();
   for (const [id, facts] of Object.entries(people)) {
     const row = rowOf(people, id);
     rows.set(row, merge(rows.get(row) ?? {}, facts));
     if (present.has(id)) here.add(row);
   }
-  const all = [...rows].filter(([, facts]) => word(facts, ".out") !== "yes").map(([id, facts]) => person(id, facts, here.has(id), now, opened));
+  const all = [...rows]
+    .filter(([, facts]) => word(facts, ".out") !== "yes")
+    .map(([id, facts]) => person(id, facts, here.has(id), now, opened));
   return numbered(all.sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1)));
 }
 
 function person(id: string, facts: Facts, present: boolean, now: number, opened: number): Person {
-  const of = (kind: string) => Object.keys(facts).filter((subject) => subject.startsWith(`${kind} `) && word(facts, subject) === "done").map((subject) => subject.slice(kind.length + 1));
-  const numbers = (kind: string) => of(kind).map(Number).sort((a, b) => a - b);
-  const moves = Object.entries(facts).filter(([subject]) => /^(?:place|\.came|(?:lesson|gap|test) .*)$/.test(subject)).map(([, [at]]) => at);
-  const seen = present ? now : facts[".seen"]?.[0] ?? Math.max(...Object.values(facts).map(([at]) => at)), name = tidyName(word(facts, "name"));
+  const of = (kind: string) =>
+    Object.keys(facts)
+      .filter((subject) => subject.startsWith(`${kind} `) && word(facts, subject) === "done")
+      .map((subject) => subject.slice(kind.length + 1));
+  const numbers = (kind: string) =>
+    of(kind)
+      .map(Number)
+      .sort((a, b) => a - b);
+  const moves = Object.entries(facts)
+    .filter(([subject]) => /^(?:place|\.came|(?:lesson|gap|test) .*)$/.test(subject))
+    .map(([, [at]]) => at);
+  const seen = present ? now : (facts[".seen"]?.[0] ?? Math.max(...Object.values(facts).map(([at]) => at))),
+    name = tidyName(word(facts, "name"));
   return {
-    id, name: name === "" || isRude(name) ? madeUpName(id) : name,
-    here: present || now - Math.max(seen, opened) < reloadLasts, seen, work: word(facts, "place"), moved: Math.max(0, ...moves),
-    lessons: numbers("lesson"), gaps: numbers("gap"), tests: of("test").sort(), broken: of("broken").sort(),
-    guesses: Object.fromEntries(Object.keys(facts).filter((subject) => subject.startsWith("guess ")).map((subject) => [subject.slice(6), Number(word(facts, subject))])),
-    laptop: word(facts, "laptop") === "yes", lab: word(facts, "lab") === "ready",
+    id,
+    name: name === "" || isRude(name) ? madeUpName(id) : name,
+    here: present || now - Math.max(seen, opened) < reloadLasts,
+    seen,
+    work: word(facts, "place"),
+    moved: Math.max(0, ...moves),
+    lessons: numbers("lesson"),
+    gaps: numbers("gap"),
+    tests: of("test").sort(),
+    broken: of("broken").sort(),
+    guesses: Object.fromEntries(
+      Object.keys(facts)
+        .filter((subject) => subject.startsWith("guess "))
+        .map((subject) => [subject.slice(6), Number(word(facts, subject))]),
+    ),
+    laptop: word(facts, "laptop") === "yes",
+    lab: word(facts, "lab") === "ready",
     results: resultsOf(facts),
   };
 }
@@ -87,7 +116,13 @@ export function nameOnBoard(kept: Pick<KeptClass, "people">, id: string): string
 /** Returns a time in words: "now", "3 min", "2 h". */
 export function since(ms: number): string {
   const minutes = Math.floor(ms / 60_000);
-  return minutes < 1 ? "now" : minutes < 100 ? `${minutes} min` : minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} days`;
+  return minutes < 1
+    ? "now"
+    : minutes < 100
+      ? `${minutes} min`
+      : minutes < 48 * 60
+        ? `${Math.round(minutes / 60)} h`
+        : `${Math.round(minutes / 1440)} days`;
 }
 
 /** Reports whether somebody who is here has finished nothing for long. */
@@ -104,7 +139,8 @@ function workWords(work: string, lessons: readonly number[]): string {
 
 /** Says where a person is, and whether the person is stuck or away. */
 export function situation(person: Person, now: number, lessons: readonly number[]): string {
-  const { here, seen, moved } = person, work = workWords(person.work, lessons);
+  const { here, seen, moved } = person,
+    work = workWords(person.work, lessons);
   if (!here) return `away${now - seen < 60_000 ? "" : ` for ${since(now - seen)}`}`;
   return isStuck(person, now) ? `${work}, stuck for ${since(now - moved)}` : work;
 }
@@ -113,60 +149,94 @@ const count = (people: number): string => (people === 1 ? "1 person" : `${people
 
 /** Says in one line what the teacher should know first. */
 export function headline(people: readonly Person[], now: number): string {
-  const here = people.filter((one) => one.here), stuck = here.filter((one) => isStuck(one, now)).sort((a, b) => a.moved - b.moved);
+  const here = people.filter((one) => one.here),
+    stuck = here.filter((one) => isStuck(one, now)).sort((a, b) => a.moved - b.moved);
   if (people.length === 0) return "Nobody is here yet.";
-  const names = stuck.slice(0, 3).map(({ name }) => name), more = stuck.length - names.length;
+  const names = stuck.slice(0, 3).map(({ name }) => name),
+    more = stuck.length - names.length;
   return `${here.length === people.length ? `${count(people.length)} here` : `${here.length} of ${count(people.length)} here`}. ${stuck.length === 0 ? "Nobody is stuck." : `Stuck: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}.`}`;
 }
 
 /** Says whether the class can go to the lab without a wait, or "" if nobody has a laptop. */
 export function labWords(people: readonly Person[]): string {
-  const laptops = people.filter((one) => one.here && one.laptop), ready = laptops.filter((one) => one.lab).length;
+  const laptops = people.filter((one) => one.here && one.laptop),
+    ready = laptops.filter((one) => one.lab).length;
   if (laptops.length === 0) return "";
-  return ready === laptops.length ? "The class is ready for the lab." : `${ready} of ${laptops.length} laptops have loaded the lab.`;
+  return ready === laptops.length
+    ? "The class is ready for the lab."
+    : `${ready} of ${laptops.length} laptops have loaded the lab.`;
 }
 
 /** A part of the class that has done something. */
-export interface Sum { text: string; done: number; of: number }
+export interface Sum {
+  text: string;
+  done: number;
+  of: number;
+}
 
 /** A lesson. Links, facts and guesses name it by its number. People see which one it is in the order. */
-export interface LessonTitle { number: number; title: string }
+export interface LessonTitle {
+  number: number;
+  title: string;
+}
 
 /** Returns the lesson where most people are. */
 export function commonLesson(people: readonly Person[]): number {
   const at = new Map<number, number>();
-  for (const { work, here } of people) if (here && work.startsWith("lesson ")) at.set(Number(work.slice(7)), (at.get(Number(work.slice(7))) ?? 0) + 1);
+  for (const { work, here } of people)
+    if (here && work.startsWith("lesson ")) at.set(Number(work.slice(7)), (at.get(Number(work.slice(7))) ?? 0) + 1);
   return [...at].sort(([a, one], [b, other]) => other - one || b - a)[0]?.[0] ?? 0;
 }
 
 /** Returns the sums for the projector: the common lesson and the one before it, and what the class has
  * reached in the lab. */
 export function sums(people: readonly Person[], lessons: readonly LessonTitle[], tests: number): Sum[] {
-  const of = people.length, common = commonLesson(people), index = lessons.findIndex(({ number }) => number === common);
-  const all: Sum[] = lessons.slice(Math.max(0, index - 1), index + 1).map(({ number, title }, i) =>
-    ({ text: `have done lesson ${Math.max(0, index - 1) + i + 1}: ${title}`, done: people.filter((one) => one.lessons.includes(number)).length, of }));
+  const of = people.length,
+    common = commonLesson(people),
+    index = lessons.findIndex(({ number }) => number === common);
+  const all: Sum[] = lessons
+    .slice(Math.max(0, index - 1), index + 1)
+    .map(({ number, title }, i) => ({
+      text: `have done lesson ${Math.max(0, index - 1) + i + 1}: ${title}`,
+      done: people.filter((one) => one.lessons.includes(number)).length,
+      of,
+    }));
   const gaps = Math.max(0, ...people.flatMap((one) => one.gaps));
-  for (const gap of [gaps - 1, gaps]) if (gap > 0) all.push({ text: `have filled gap ${gap}`, done: people.filter((one) => one.gaps.includes(gap)).length, of });
+  for (const gap of [gaps - 1, gaps])
+    if (gap > 0)
+      all.push({ text: `have filled gap ${gap}`, done: people.filter((one) => one.gaps.includes(gap)).length, of });
   const passed = people.filter((one) => one.tests.length > 0);
-  if (passed.length > 0) all.push({ text: `pass all ${tests} tests`, done: passed.filter((one) => one.tests.length >= tests).length, of });
+  if (passed.length > 0)
+    all.push({ text: `pass all ${tests} tests`, done: passed.filter((one) => one.tests.length >= tests).length, of });
   return all.slice(-4);
 }
 
 /** A rule that several people broke. */
-export interface Mistake { rule: string; text: string; people: number }
+export interface Mistake {
+  rule: string;
+  text: string;
+  people: number;
+}
 
 /** Returns the rules that the class breaks now, the most frequent first. sentences has those of the lab. */
 export function mistakes(people: readonly Person[], sentences: Readonly<Record<string, string>>): Mistake[] {
   const all = new Map<string, number>();
-  for (const rule of people.flatMap((one) => one.broken)) if (Object.hasOwn(sentences, rule)) all.set(rule, (all.get(rule) ?? 0) + 1);
-  return [...all].map(([rule, broke]) => ({ rule, text: sentences[rule]!.split(":")[0]!.replace(/\.$/, ""), people: broke })).sort((a, b) => b.people - a.people || (a.rule < b.rule ? -1 : 1));
+  for (const rule of people.flatMap((one) => one.broken))
+    if (Object.hasOwn(sentences, rule)) all.set(rule, (all.get(rule) ?? 0) + 1);
+  return [...all]
+    .map(([rule, broke]) => ({ rule, text: sentences[rule]!.split(":")[0]!.replace(/\.$/, ""), people: broke }))
+    .sort((a, b) => b.people - a.people || (a.rule < b.rule ? -1 : 1));
 }
 
 /** Returns the mistakes that the whole class may see. */
-export function common(all: readonly Mistake[]): Mistake[] { return all.filter((one) => one.people >= crowd).slice(0, 3); }
+export function common(all: readonly Mistake[]): Mistake[] {
+  return all.filter((one) => one.people >= crowd).slice(0, 3);
+}
 
 /** Says a mistake as the projector does. */
-export function mistakeWords({ people, text }: Mistake): string { return `${count(people)}: “${text}”`; }
+export function mistakeWords({ people, text }: Mistake): string {
+  return `${count(people)}: “${text}”`;
+}
 
 /** What the projector shows. Nobody is named. */
 export interface Picture {
@@ -184,7 +254,13 @@ export interface Picture {
 }
 
 /** A question with the answers so far. right is set when the class may see it. */
-export interface Asked { about: string; text: string; choices: { text: string; people: number }[]; right?: number; why?: string }
+export interface Asked {
+  about: string;
+  text: string;
+  choices: { text: string; people: number }[];
+  right?: number;
+  why?: string;
+}
 
 /** Returns how many people gave each answer to a lesson's question. */
 export function answers(people: readonly Person[], lesson: number, choices: number): number[] {
@@ -192,22 +268,40 @@ export function answers(people: readonly Person[], lesson: number, choices: numb
 }
 
 /** Returns how many questions were answered rightly. */
-export function rightOf({ right }: Result): number { return Object.values(right).filter((is) => is).length; }
+export function rightOf({ right }: Result): number {
+  return Object.values(right).filter((is) => is).length;
+}
 
 /** Returns the table for the grades, as CSV, with two columns for each of the class's tests. A name is never a
  * formula. */
 export function marksTable(people: readonly Person[], classTests: readonly string[] = []): string {
   const columns = classTests.length > 0 ? classTests : [""];
-  const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text), cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;
+  const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text),
+    cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;
   const rows = people.map(({ name, lessons, gaps, tests, results }) => [
-    plain(name), lessons.length, gaps.length, tests.length, lessons.join(" "), gaps.join(" "), tests.join(" "),
-    ...columns.map((test) => results[test])
+    plain(name),
+    lessons.length,
+    gaps.length,
+    tests.length,
+    lessons.join(" "),
+    gaps.join(" "),
+    tests.join(" "),
+    ...columns
+      .map((test) => results[test])
       .flatMap<string | number>((result) => (result ? [rightOf(result), Object.keys(result.right).length] : ["", ""])),
   ]);
   const titles = [
-    "Name", "Lessons", "Gaps", "Tests", "Lessons done", "Gaps filled", "Tests passed",
-    ...columns.flatMap((test, i) =>
-      [columns.length > 1 ? `Questions right in test ${i + 1} (${testTime(test)})` : "Questions right", "of"]),
+    "Name",
+    "Lessons",
+    "Gaps",
+    "Tests",
+    "Lessons done",
+    "Gaps filled",
+    "Tests passed",
+    ...columns.flatMap((test, i) => [
+      columns.length > 1 ? `Questions right in test ${i + 1} (${testTime(test)})` : "Questions right",
+      "of",
+    ]),
   ];
   return [titles, ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("");
 }

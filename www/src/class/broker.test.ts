@@ -5,12 +5,21 @@ import { cut, openBroker, packet, type Socket } from "./broker";
 import type { Peer } from "./peer";
 
 /** What a page was told. */
-interface Told { type: string; peers?: Peer[]; peer?: Peer; payload?: string }
+interface Told {
+  type: string;
+  peers?: Peer[];
+  peer?: Peer;
+  payload?: string;
+}
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
 /** The Worker with a connection's timer. These tests end before it would fire. */
-Object.assign(globalThis, { Worker: class { terminate(): void {} } });
+Object.assign(globalThis, {
+  Worker: class {
+    terminate(): void {}
+  },
+});
 
 /** A small MQTT broker in place of the browser's WebSocket. */
 class Line {
@@ -23,13 +32,18 @@ class Line {
   #topics: string[] = [];
   #will: Uint8Array[] = [];
 
-  constructor(readonly url: URL, readonly protocol: string) { queueMicrotask(() => this.onopen?.()); }
+  constructor(
+    readonly url: URL,
+    readonly protocol: string,
+  ) {
+    queueMicrotask(() => this.onopen?.());
+  }
 
   /** Cuts fields with their lengths. */
   static fields(body: Uint8Array, behind = 0): Uint8Array[] {
     const found: Uint8Array[] = [];
     for (let at = 0; at < body.length;) {
-      const end = at + 2 + (body[at]! << 8 | body[at + 1]!);
+      const end = at + 2 + ((body[at]! << 8) | body[at + 1]!);
       found.push(body.subarray(at + 2, end));
       at = end + behind;
     }
@@ -53,11 +67,13 @@ class Line {
 
   answer(first: number, body: number[]): void {
     const whole = packet(first, body);
-    for (const part of [whole.slice(0, 1), whole.slice(1)]) queueMicrotask(() => this.onmessage?.({ data: part.buffer })); // packets may come in pieces
+    for (const part of [whole.slice(0, 1), whole.slice(1)])
+      queueMicrotask(() => this.onmessage?.({ data: part.buffer })); // packets may come in pieces
   }
 
   static pass(body: Uint8Array): void {
-    const end = 2 + (body[0]! << 8 | body[1]!), topic = text(body.subarray(2, end));
+    const end = 2 + ((body[0]! << 8) | body[1]!),
+      topic = text(body.subarray(2, end));
     Line.passed += `${topic} `;
     for (const line of Line.all) if (line.#topics.includes(topic)) line.answer(0x30, [...body]);
   }
@@ -81,7 +97,10 @@ function open(me: Peer): { socket: Socket; next: () => Promise<Told> } {
     wake();
   };
   const next = async () => {
-    while (told.length === 0) await new Promise<void>((resolve) => { wake = resolve; });
+    while (told.length === 0)
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
     return told.shift()!;
   };
   return { socket, next };
@@ -94,7 +113,9 @@ const person = (number: number, kind: "teacher" | "student"): Peer => {
 
 test("a broker introduces students to their teacher, and not to one another", async () => {
   Object.assign(globalThis, { WebSocket: Line, window: globalThis });
-  const teacher = person(1, "teacher"), mia = person(2, "student"), tom = person(3, "student");
+  const teacher = person(1, "teacher"),
+    mia = person(2, "student"),
+    tom = person(3, "student");
   const atTeacher = open(teacher);
   assert.deepEqual(await atTeacher.next(), { type: "welcome", peers: [] });
   const atMia = open(mia);
@@ -114,7 +135,8 @@ test("a broker introduces students to their teacher, and not to one another", as
 });
 
 test("packets have limits", () => {
-  for (const size of [0, 127, 128, 70_000]) assert.equal(cut(packet(0x30, Array<number>(size).fill(1)))?.body.length, size);
+  for (const size of [0, 127, 128, 70_000])
+    assert.equal(cut(packet(0x30, Array<number>(size).fill(1)))?.body.length, size);
   assert.equal(cut(Uint8Array.of(0x30, 5, 1)), undefined);
   assert.throws(() => cut(Uint8Array.of(0x30, 0xff, 0xff, 0xff, 0x7f)), /too long/);
 });

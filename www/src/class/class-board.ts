@@ -6,15 +6,32 @@ import { headline, isStuck, situation, type Person } from "./board";
 import type { Classroom } from "./classroom";
 
 /** What can be done, in order. Lessons are given by their numbers. */
-export interface Course { lessons: readonly number[]; gaps: number; tests: readonly string[] }
+export interface Course {
+  lessons: readonly number[];
+  gaps: number;
+  tests: readonly string[];
+}
 
 export class ClassBoard extends HTMLElement {
   #room!: Classroom;
   #headline = h("h2", { role: "status" });
-  #empty = h("p", { class: "empty" }, "Students scan the code, or open the address below it and type the letters. Each of them gets a row here: where the person is, and a dot for each lesson, gap and test that is done.");
+  #empty = h(
+    "p",
+    { class: "empty" },
+    "Students scan the code, or open the address below it and type the letters. Each of them gets a row here: where the person is, and a dot for each lesson, gap and test that is done.",
+  );
   #rows = new Map<string, HTMLTableRowElement>();
   #body = h("tbody");
-  #table = h("table", {}, h("thead", {}, h("tr", {}, ...["Name", "Now", "Lessons", "Gaps", "Tests"].map((title) => h("th", { scope: "col" }, title)))), this.#body);
+  #table = h(
+    "table",
+    {},
+    h(
+      "thead",
+      {},
+      h("tr", {}, ...["Name", "Now", "Lessons", "Gaps", "Tests"].map((title) => h("th", { scope: "col" }, title))),
+    ),
+    this.#body,
+  );
   #removed = h("p", { class: "removed" });
   #dialog = dialog({ "aria-labelledby": "person-title" });
 
@@ -31,31 +48,61 @@ export class ClassBoard extends HTMLElement {
     this.#rows = new Map(people.map(({ id }) => [id, this.#rows.get(id) ?? h("tr")]));
     for (const person of people) this.#drawRow(this.#rows.get(person.id)!, person, now, course);
     const elements = [...this.#rows.values()];
-    if (elements.some((element, i) => element !== this.#body.children[i]) || elements.length !== this.#body.children.length) this.#body.replaceChildren(...elements);
+    if (
+      elements.some((element, i) => element !== this.#body.children[i]) ||
+      elements.length !== this.#body.children.length
+    )
+      this.#body.replaceChildren(...elements);
     const { removed } = this.#room;
     this.#removed.hidden = removed.length === 0;
-    drawOnce(this.#removed, removed, () => ["Removed: ", ...removed.flatMap(({ id, name }) => [
-      `${name} `, button("Bring back", () => this.#room.remove(id, false), { "aria-label": `Bring ${name} back` }), " ",
-    ])]);
+    drawOnce(this.#removed, removed, () => [
+      "Removed: ",
+      ...removed.flatMap(({ id, name }) => [
+        `${name} `,
+        button("Bring back", () => this.#room.remove(id, false), { "aria-label": `Bring ${name} back` }),
+        " ",
+      ]),
+    ]);
   }
 
   #drawRow(row: HTMLTableRowElement, person: Person, now: number, course: Course): void {
-    const { name, here } = person, { lessons, gaps, tests } = course, words = situation(person, now, lessons);
+    const { name, here } = person,
+      { lessons, gaps, tests } = course,
+      words = situation(person, now, lessons);
     set(row, "data-here", here);
     set(row, "data-stuck", isStuck(person, now));
     drawOnce(row, [name, words, person.lessons, person.gaps, person.tests, course], () => [
-      h("th", { scope: "row" }, button(name, () => this.#open(person), { class: "quiet", translate: "no" })),
+      h(
+        "th",
+        { scope: "row" },
+        button(name, () => this.#open(person), { class: "quiet", translate: "no" }),
+      ),
       h("td", { class: "now" }, words),
-      dots("lessons", lessons.map((lesson) => person.lessons.includes(lesson))),
-      dots("gaps", Array.from({ length: gaps }, (_, i) => person.gaps.includes(i + 1))),
-      dots("tests", tests.map((test) => person.tests.includes(test)))]);
+      dots(
+        "lessons",
+        lessons.map((lesson) => person.lessons.includes(lesson)),
+      ),
+      dots(
+        "gaps",
+        Array.from({ length: gaps }, (_, i) => person.gaps.includes(i + 1)),
+      ),
+      dots(
+        "tests",
+        tests.map((test) => person.tests.includes(test)),
+      ),
+    ]);
   }
 
   /** Opens the dialog for a person. */
   #open({ id, name }: Person): void {
     const field = h("input", { type: "text", maxlength: 30, value: name, "aria-label": "Name", autocomplete: "off" });
-    const others = this.#room.people.filter((one) => one.id !== id), same = h("select", { "aria-label": "Is the same person as" },
-      h("option", { value: "" }, "the same person as…"), ...others.map((one) => h("option", { value: one.id }, one.name)));
+    const others = this.#room.people.filter((one) => one.id !== id),
+      same = h(
+        "select",
+        { "aria-label": "Is the same person as" },
+        h("option", { value: "" }, "the same person as…"),
+        ...others.map((one) => h("option", { value: one.id }, one.name)),
+      );
     const form = h("form", { class: "actions" }, field, h("button", { type: "submit", class: "primary" }, "Rename"));
     const done = (what: () => void) => () => {
       this.#dialog.close();
@@ -65,15 +112,39 @@ export class ClassBoard extends HTMLElement {
       event.preventDefault();
       done(() => this.#room.rename(id, field.value))();
     });
-    same.addEventListener("change", done(() => this.#room.unite(id, same.value)));
-    this.#dialog.replaceChildren(h("h2", { id: "person-title" }, name), form,
-      h("p", {}, "Two rows can be one person with two devices:"), same,
-      h("div", { class: "actions" }, button("Remove from the class", done(() => this.#room.remove(id, true)), { class: "danger" }), button("Close", () => this.#dialog.close())));
+    same.addEventListener(
+      "change",
+      done(() => this.#room.unite(id, same.value)),
+    );
+    this.#dialog.replaceChildren(
+      h("h2", { id: "person-title" }, name),
+      form,
+      h("p", {}, "Two rows can be one person with two devices:"),
+      same,
+      h(
+        "div",
+        { class: "actions" },
+        button(
+          "Remove from the class",
+          done(() => this.#room.remove(id, true)),
+          { class: "danger" },
+        ),
+        button("Close", () => this.#dialog.close()),
+      ),
+    );
     same.hidden = others.length === 0;
     this.#dialog.showModal();
   }
 }
 
 function dots(what: string, done: readonly boolean[]): HTMLElement {
-  return h("td", { class: `dots ${what}` }, h("span", { role: "img", "aria-label": `${done.filter((one) => one).length} of ${done.length} ${what}` }, ...done.map((one) => h("i", { "data-on": one }))));
+  return h(
+    "td",
+    { class: `dots ${what}` },
+    h(
+      "span",
+      { role: "img", "aria-label": `${done.filter((one) => one).length} of ${done.length} ${what}` },
+      ...done.map((one) => h("i", { "data-on": one })),
+    ),
+  );
 }

@@ -42,7 +42,12 @@ export class ClassLine extends HTMLElement {
   #dots = h("dl");
   #device = h("div", { class: "device", hidden: true });
   #card = h("div", { class: "card", role: "region", "aria-label": "You in this class", hidden: true });
-  #cover = h("dialog", { class: "class-pause" }, h("h2", {}, "Look up, please"), h("p", {}, "Your teacher has paused the class."));
+  #cover = h(
+    "dialog",
+    { class: "class-pause" },
+    h("h2", {}, "Look up, please"),
+    h("p", {}, "Your teacher has paused the class."),
+  );
   #question = h("dialog", { class: "class-ask" });
   #asked = "";
   #paused = false;
@@ -50,26 +55,55 @@ export class ClassLine extends HTMLElement {
 
   begin({ id, link, rename, leave }: Around): void {
     let tries = 0;
-    const form = h("form", { class: "actions" }, this.#field, h("button", { type: "submit" }, "Change"),
-      button("Another one", () => {
-        this.#field.value = madeUpName(id, ++tries);
-        say(this.#refused, rename(this.#field.value));
-      }, { class: "quiet" }));
+    const form = h(
+      "form",
+      { class: "actions" },
+      this.#field,
+      h("button", { type: "submit" }, "Change"),
+      button(
+        "Another one",
+        () => {
+          this.#field.value = madeUpName(id, ++tries);
+          say(this.#refused, rename(this.#field.value));
+        },
+        { class: "quiet" },
+      ),
+    );
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       say(this.#refused, rename(this.#field.value));
     });
     this.#open.append(h("i"), this.#name, this.#count);
-    this.#card.append(h("strong", {}, "Your name in this class"), form, this.#refused, this.#contact, this.#dots,
-      h("p", {}, "Your teacher sees this name and what you have done. The server does not. Other students see only the "
-        + "name, and only while all phones are one Raft."),
-      h("div", { class: "actions" }, button("Go on with another device", () => void this.#showDevice(link)), button("Leave the class", leave, { class: "quiet" })), this.#device);
+    this.#card.append(
+      h("strong", {}, "Your name in this class"),
+      form,
+      this.#refused,
+      this.#contact,
+      this.#dots,
+      h(
+        "p",
+        {},
+        "Your teacher sees this name and what you have done. The server does not. Other students see only the " +
+          "name, and only while all phones are one Raft.",
+      ),
+      h(
+        "div",
+        { class: "actions" },
+        button("Go on with another device", () => void this.#showDevice(link)),
+        button("Leave the class", leave, { class: "quiet" }),
+      ),
+      this.#device,
+    );
     this.append(this.#open, this.#card);
     document.body.append(this.#cover, this.#question);
     // The page can go on only when the teacher says so.
     this.#cover.addEventListener("cancel", (event) => event.preventDefault());
-    this.#cover.addEventListener("close", () => { if (this.#paused) this.#cover.showModal(); });
-    document.addEventListener("pointerdown", ({ target }) => { if (!this.contains(target as Node)) this.#toggle(false); });
+    this.#cover.addEventListener("close", () => {
+      if (this.#paused) this.#cover.showModal();
+    });
+    document.addEventListener("pointerdown", ({ target }) => {
+      if (!this.contains(target as Node)) this.#toggle(false);
+    });
     this.addEventListener("keydown", ({ key }) => {
       if (key !== "Escape" || this.#card.hidden) return;
       this.#toggle(false);
@@ -87,11 +121,15 @@ export class ClassLine extends HTMLElement {
     say(this.#name, name);
     say(this.#count, contact === "here" ? `${done.length + gaps.length + passed.length} ✓` : short[contact]);
     set(this, "data-contact", contact);
-    this.#open.setAttribute("aria-label", `${name}, ${done.length + gaps.length + passed.length} done. ${words[contact]}`);
+    this.#open.setAttribute(
+      "aria-label",
+      `${name}, ${done.length + gaps.length + passed.length} done. ${words[contact]}`,
+    );
     say(this.#contact, words[contact]);
     if (kept && document.activeElement !== this.#field) this.#field.value = name;
     const dots = [
-      ["Lessons", `${done.length} done`], ["Gaps", `${gaps.length} of ${gapsOf}`],
+      ["Lessons", `${done.length} done`],
+      ["Gaps", `${gaps.length} of ${gapsOf}`],
       ["Tests", `${passed.length} of ${testsOf}`],
     ];
     drawOnce(this.#dots, dots, () => dots.flatMap(([what, how]) => [h("dt", {}, what!), h("dd", {}, how!)]));
@@ -118,8 +156,9 @@ export class ClassLine extends HTMLElement {
     if (asked === this.#asked) return;
     this.#asked = asked;
     this.#question.close();
-    const question = readQuestion(asked), guess = question && progress().guesses[question.lesson];
-    if (!question || question.right === undefined && guess !== undefined) return;
+    const question = readQuestion(asked),
+      guess = question && progress().guesses[question.lesson];
+    if (!question || (question.right === undefined && guess !== undefined)) return;
     this.#question.replaceChildren(h("h2", { tabindex: -1, autofocus: true }, question.text));
     if (question.right === undefined) this.#letGuess(question, guessed);
     else this.#answer(question, guess);
@@ -128,10 +167,15 @@ export class ClassLine extends HTMLElement {
 
   #letGuess({ lesson, about, choices }: Question, guessed: (lesson: number, choice: number) => void): void {
     this.#question.prepend(h("p", {}, about));
-    this.#question.append(...choices.map((choice, i) => button(choice, () => {
-      this.#question.close();
-      guessed(lesson, i);
-    })), button("I do not know", () => this.#question.close(), { class: "quiet" }));
+    this.#question.append(
+      ...choices.map((choice, i) =>
+        button(choice, () => {
+          this.#question.close();
+          guessed(lesson, i);
+        }),
+      ),
+      button("I do not know", () => this.#question.close(), { class: "quiet" }),
+    );
   }
 
   #answer({ choices, right, why = "" }: Question, guess: number | undefined): void {
@@ -150,7 +194,10 @@ export class ClassLine extends HTMLElement {
 
   async #showDevice(link: string): Promise<void> {
     const [address = link] = await forOthers(new URL(link));
-    this.#device.replaceChildren(qrCode(address, "QR code for your other device"), h("p", {}, "Scan this with your other device. Show it to nobody: whoever has it is you in this class."));
+    this.#device.replaceChildren(
+      qrCode(address, "QR code for your other device"),
+      h("p", {}, "Scan this with your other device. Show it to nobody: whoever has it is you in this class."),
+    );
     this.#device.hidden = false;
     this.#device.scrollIntoView({ block: "nearest" });
   }

@@ -4,7 +4,15 @@ import { download, h } from "../ui/dom";
 import { marksTable } from "./board";
 import type { Classroom } from "./classroom";
 import {
-  codeOfClass, fileMost, forgetClass, keepClass, keptClass, keptClasses, newClass, readClass, writeClass,
+  codeOfClass,
+  fileMost,
+  forgetClass,
+  keepClass,
+  keptClass,
+  keptClasses,
+  newClass,
+  readClass,
+  writeClass,
 } from "./files";
 import { testsOf } from "./results";
 import { codeWords } from "./seal";
@@ -16,22 +24,30 @@ export function classMenu(room: Classroom, tell: (words: string) => void): { men
   const menu = h("select", { "aria-label": "Class" });
   const pick = h("input", { type: "file", accept: ".json,.txt", hidden: true });
   const option = (value: string, text: string) => h("option", { value }, text);
-  menu.replaceChildren(option("", "Class"),
-    option("save", "Save the class as a file"), option("open", "Open a class from a file"),
-    option("marks", "Save a table for the grades"), option("new", "Begin a new class"),
+  menu.replaceChildren(
+    option("", "Class"),
+    option("save", "Save the class as a file"),
+    option("open", "Open a class from a file"),
+    option("marks", "Save a table for the grades"),
+    option("new", "Begin a new class"),
     option("forget", "Delete this class from this browser"),
-    ...keptClasses().filter(({ code }) => code !== room.code)
-      .map(({ code, people }) => option(`code ${code}`, `Go to ${codeWords(code)}, ${people} people`)));
+    ...keptClasses()
+      .filter(({ code }) => code !== room.code)
+      .map(({ code, people }) => option(`code ${code}`, `Go to ${codeWords(code)}, ${people} people`)),
+  );
   menu.addEventListener("change", () => {
-    const [what, other] = menu.value.split(" "), name = `class-${room.code}-${new Date().toISOString().slice(0, 10)}`;
+    const [what, other] = menu.value.split(" "),
+      name = `class-${room.code}-${new Date().toISOString().slice(0, 10)}`;
     menu.value = "";
     if (what === "save") {
       download(`${name}.json`, writeClass(room.kept), "application/json");
-      tell("Saved. The file opens the class on any computer. It has the private key of the class, so give it to "
-        + "nobody.");
+      tell(
+        "Saved. The file opens the class on any computer. It has the private key of the class, so give it to " +
+          "nobody.",
+      );
     } else if (what === "open") pick.click();
-    else if (what === "marks") download(`${name}.csv`,
-      `\ufeff${marksTable(room.people, testsOf(room.kept))}`, "text/csv");
+    else if (what === "marks")
+      download(`${name}.csv`, `\ufeff${marksTable(room.people, testsOf(room.kept))}`, "text/csv");
     else if (what === "new") goTo(room);
     else if (what === "forget" && confirm(forgetWords)) {
       room.end();

@@ -4,8 +4,18 @@ import { test } from "node:test";
 import { toLink } from "../ui/bytes";
 import type { Lesson } from "../learn/stage";
 import {
-  answers, common, commonLesson, headline, labWords, marksTable, mistakeWords, mistakes, nameOnBoard, peopleOf,
-  situation, sums,
+  answers,
+  common,
+  commonLesson,
+  headline,
+  labWords,
+  marksTable,
+  mistakeWords,
+  mistakes,
+  nameOnBoard,
+  peopleOf,
+  situation,
+  sums,
 } from "./board";
 import type { Classroom } from "./classroom";
 import { merge, put, readFacts, word, type Facts } from "./facts";
@@ -18,19 +28,29 @@ import { peopleMost, Register, rowOf } from "./register";
 import { testsOf } from "./results";
 import { codeOf, codeWords, idOf, keysOf, Letters, readCode, readKey, sender, signed } from "./seal";
 
-const minute = 60_000, noon = 1.8e12;
-const ann = "00000000000000aa", bob = "00000000000000bb", cleo = "00000000000000cc";
+const minute = 60_000,
+  noon = 1.8e12;
+const ann = "00000000000000aa",
+  bob = "00000000000000bb",
+  cleo = "00000000000000cc";
 const page = (id: string, incarnation = "1") => ({ id, incarnation });
 
 /** The storage of a browser that has just joined. */
 function shelfOf(id: string): Shelf {
   let text = JSON.stringify(newMembership("k", "s", id));
-  return { read: () => text, write: (next) => { text = next; } };
+  return {
+    read: () => text,
+    write: (next) => {
+      text = next;
+    },
+  };
 }
 
 /** Facts that were told some minutes after noon. */
 const told = (words: Record<string, [minutes: number, word: string]>): Facts =>
-  Object.fromEntries(Object.entries(words).map(([subject, [minutes, word]]) => [subject, [noon + minutes * minute, word]]));
+  Object.fromEntries(
+    Object.entries(words).map(([subject, [minutes, word]]) => [subject, [noon + minutes * minute, word]]),
+  );
 
 function classOf(people: Record<string, Facts>): Register {
   const register = new Register({ secret: "", said: {}, people: {} });
@@ -39,7 +59,9 @@ function classOf(people: Record<string, Facts>): Register {
 }
 
 test("facts merge in any order, and again", () => {
-  const one = told({ name: [1, "Ann"], place: [5, "gap 1"], "lesson 1": [2, "done"] }), other = told({ name: [3, "Bob"], place: [4, "gap 2"] }), same = told({ name: [3, "Eve"] });
+  const one = told({ name: [1, "Ann"], place: [5, "gap 1"], "lesson 1": [2, "done"] }),
+    other = told({ name: [3, "Bob"], place: [4, "gap 2"] }),
+    same = told({ name: [3, "Eve"] });
   const all = merge(merge(one, other), same);
   assert.deepEqual(all, told({ name: [3, "Eve"], place: [5, "gap 1"], "lesson 1": [2, "done"] }));
   assert.deepEqual(merge(merge(same, one), other), all);
@@ -49,18 +71,35 @@ test("facts merge in any order, and again", () => {
 });
 
 test("facts of strangers are checked", () => {
-  const given = { name: [5, "Ann"], "lesson 1": [5, 7], "lesson 2": [99, "done"], "lesson 3": [1.5, "done"], "gap 1": "done", ".out": [1, ""], __proto__x: [1, ""], place: [1, "x".repeat(9999)] };
+  const given = {
+    name: [5, "Ann"],
+    "lesson 1": [5, 7],
+    "lesson 2": [99, "done"],
+    "lesson 3": [1.5, "done"],
+    "gap 1": "done",
+    ".out": [1, ""],
+    __proto__x: [1, ""],
+    place: [1, "x".repeat(9999)],
+  };
   assert.deepEqual(readFacts(given, studentTells, 50), { name: [5, "Ann"] });
   for (const nonsense of [null, 7, "x", [[1, 2]]]) assert.deepEqual(readFacts(nonsense, studentTells, 50), {});
   const register = classOf({});
   assert.equal(register.hear(page(ann), undefined, noon), undefined);
-  for (let n = 0; n < 9; n++) register.hear(page(ann), { told: Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`test T${n}x${i}`, [5, "done"]])) }, noon);
+  for (let n = 0; n < 9; n++)
+    register.hear(
+      page(ann),
+      { told: Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`test T${n}x${i}`, [5, "done"]])) },
+      noon,
+    );
   assert.ok(Object.keys(register.people[ann]!).length <= 200);
 });
 
 test("only teacher and student can open a letter", () => {
-  const teacher = keysOf(), student = keysOf(), other = keysOf();
-  const sealed = signed(student.publicKey, new Letters(student.secretKey, teacher.publicKey).seal({ told: "é" })), { publicKey, sealed: letter } = sender(sealed);
+  const teacher = keysOf(),
+    student = keysOf(),
+    other = keysOf();
+  const sealed = signed(student.publicKey, new Letters(student.secretKey, teacher.publicKey).seal({ told: "é" })),
+    { publicKey, sealed: letter } = sender(sealed);
   assert.equal(idOf(publicKey), idOf(student.publicKey));
   assert.deepEqual(new Letters(teacher.secretKey, publicKey).open(letter), { told: "é" });
   assert.equal(new Letters(other.secretKey, publicKey).open(letter), undefined);
@@ -71,21 +110,43 @@ test("only teacher and student can open a letter", () => {
 });
 
 test("a code is read as people type it", () => {
-  const { publicKey } = keysOf(), code = codeOf(publicKey);
+  const { publicKey } = keysOf(),
+    code = codeOf(publicKey);
   assert.equal(readCode(` ${codeWords(code).toLowerCase()}. `), code);
   assert.equal(readCode(`${code.slice(0, 3)}-${code.slice(3)}`), code);
   for (const wrong of ["", code.slice(1), `${code}B`, "ABCDEFGH"]) assert.equal(readCode(wrong), undefined);
   assert.deepEqual(readKey(toLink(publicKey)), publicKey);
-  for (const damaged of [undefined, "", toLink(publicKey).slice(1), `${toLink(publicKey)}A`, toLink(publicKey).replace(/.$/, "B")]) assert.equal(readKey(damaged), undefined);
+  for (const damaged of [
+    undefined,
+    "",
+    toLink(publicKey).slice(1),
+    `${toLink(publicKey)}A`,
+    toLink(publicKey).replace(/.$/, "B"),
+  ])
+    assert.equal(readKey(damaged), undefined);
 });
 
 test("names are tidy, and rude ones are refused", () => {
   assert.equal(tidyName("  Ann\u202e\n  Lee "), "Ann Lee");
   assert.equal(tidyName("😀".repeat(99)), "😀".repeat(30));
-  for (const rude of ["fuck", "Mr. F.u-c k", "ﬀuuuck you", "sh1t", "Sh!t head", "Arschloch", "puta"]) assert.ok(isRude(rude), rude);
-  for (const fine of ["Harshita", "Dick Hancock", "Scunthorpe", "Pornthip", "Essex", "Cassandra", "李小龙", "Zoë", "Nigerian", "Bashir"]) assert.ok(!isRude(fine), fine);
+  for (const rude of ["fuck", "Mr. F.u-c k", "ﬀuuuck you", "sh1t", "Sh!t head", "Arschloch", "puta"])
+    assert.ok(isRude(rude), rude);
+  for (const fine of [
+    "Harshita",
+    "Dick Hancock",
+    "Scunthorpe",
+    "Pornthip",
+    "Essex",
+    "Cassandra",
+    "李小龙",
+    "Zoë",
+    "Nigerian",
+    "Bashir",
+  ])
+    assert.ok(!isRude(fine), fine);
   for (let n = 0; n < 960; n++) assert.ok(!isRude(madeUpName(ann, n)));
-  const shelf = shelfOf(ann), member = new Member(shelf, () => noon);
+  const shelf = shelfOf(ann),
+    member = new Member(shelf, () => noon);
   assert.equal(member.name, madeUpName(ann));
   assert.notEqual(member.rename("fuck"), "");
   assert.equal(member.rename(" Zoë "), "");
@@ -94,9 +155,13 @@ test("names are tidy, and rude ones are refused", () => {
 });
 
 test("an order of the teacher is followed once", () => {
-  const register = classOf({}), shelf = shelfOf(ann);
-  const tab = new Member(shelf, () => noon), other = new Member(shelf, () => noon);
-  const hear = (at = noon) => { for (const one of [tab, other]) one.hear(register.hear(page(ann), one.letter(), at)); };
+  const register = classOf({}),
+    shelf = shelfOf(ann);
+  const tab = new Member(shelf, () => noon),
+    other = new Member(shelf, () => noon);
+  const hear = (at = noon) => {
+    for (const one of [tab, other]) one.hear(register.hear(page(ann), one.letter(), at));
+  };
   hear();
   assert.equal(tab.order(), undefined);
   register.say("go", "lesson 3", noon);
@@ -111,7 +176,9 @@ test("an order of the teacher is followed once", () => {
 });
 
 test("what the lab tells also counts while the teacher is away", () => {
-  const register = classOf({}), shelf = shelfOf(ann), plan = `[{"step":"result"}]`;
+  const register = classOf({}),
+    shelf = shelfOf(ann),
+    plan = `[{"step":"result"}]`;
   register.say("tells", plan, noon);
   const member = new Member(shelf, () => noon);
   member.hear(register.hear(page(ann), member.letter(), noon));
@@ -122,7 +189,8 @@ test("what the lab tells also counts while the teacher is away", () => {
 });
 
 test("students see the answer that the teacher shows", () => {
-  const register = classOf({}), member = new Member(shelfOf(ann), () => noon);
+  const register = classOf({}),
+    member = new Member(shelfOf(ann), () => noon);
   const question = { lesson: 3, about: "", text: "Who?", choices: ["a", "b"], right: 1, why: "Since." };
   register.say("answer", JSON.stringify(question), noon);
   member.hear(register.hear(page(ann), member.letter(), noon));
@@ -133,7 +201,10 @@ test("students see the answer that the teacher shows", () => {
 test("in one Raft people have the names of the board", () => {
   const named = (name: string) => told({ name: [1, name] });
   const register = classOf({ [ann]: named("Ann"), [bob]: named("Ann"), [cleo]: named("sh1t") });
-  assert.deepEqual([ann, bob, cleo].map((id) => nameOnBoard(register, id)), ["Ann", "Ann 2", madeUpName(cleo)]);
+  assert.deepEqual(
+    [ann, bob, cleo].map((id) => nameOnBoard(register, id)),
+    ["Ann", "Ann 2", madeUpName(cleo)],
+  );
   const member = new Member(shelfOf(bob), () => noon);
   register.say("go", "room room=amber-otter-42&key=k", noon);
   member.hear({ ...register.hear(page(bob), member.letter(), noon), called: "Ann 2" });
@@ -147,14 +218,16 @@ test("in one Raft people have the names of the board", () => {
 
 test("nobody is stuck in one Raft", () => {
   const register = classOf({ [ann]: told({ name: [0, "Ann"], place: [1, inOneRaft] }) });
-  const now = noon + 20 * minute, [person] = peopleOf(register, register.present, now);
+  const now = noon + 20 * minute,
+    [person] = peopleOf(register, register.present, now);
   assert.equal(headline([person!], now), "1 person here. Nobody is stuck.");
   assert.equal(situation(person!, now, [1]), "one Raft");
 });
 
 test("another device gets the name and the dots", () => {
   const register = classOf({ [ann]: told({ name: [1, "Ann"], "lesson 1": [1, "done"] }) });
-  const shelf = shelfOf(ann), phone = new Member(shelf, () => noon);
+  const shelf = shelfOf(ann),
+    phone = new Member(shelf, () => noon);
   phone.hear(register.hear(page(ann, "2"), phone.letter(), noon));
   assert.deepEqual([phone.name, phone.kept!.facts["lesson 1"]?.[1]], ["Ann", "done"]);
   assert.equal(phone.notice({ place: "lesson 2" }), true);
@@ -162,7 +235,11 @@ test("another device gets the name and the dots", () => {
 });
 
 test("the teacher merges, renames and removes", () => {
-  const register = classOf({ [ann]: told({ name: [1, "Ann"], "lesson 1": [1, "done"] }), [bob]: told({ name: [2, "Bob"], "lesson 2": [1, "done"] }), [cleo]: told({ name: [1, "Bob"] }) });
+  const register = classOf({
+    [ann]: told({ name: [1, "Ann"], "lesson 1": [1, "done"] }),
+    [bob]: told({ name: [2, "Bob"], "lesson 2": [1, "done"] }),
+    [cleo]: told({ name: [1, "Bob"] }),
+  });
   const rows = () => peopleOf(register, register.present, noon).map(({ name, lessons }) => `${name} ${lessons.join()}`);
   assert.deepEqual(rows(), ["Ann 1", "Bob 2", "Bob 2 "]);
   register.unite(ann, bob, noon);
@@ -179,7 +256,8 @@ test("the teacher merges, renames and removes", () => {
 });
 
 test("a full class has a place for somebody who is really there", () => {
-  const id = (n: number) => `f${n.toString(16).padStart(15, "0")}`, register = classOf({});
+  const id = (n: number) => `f${n.toString(16).padStart(15, "0")}`,
+    register = classOf({});
   for (let n = 1; n <= peopleMost; n++) register.hear(page(id(n)), { told: told({ "lesson 1": [1, "done"] }) }, noon);
   assert.equal(register.hear(page(ann), { told: {} }, noon), undefined);
   register.left(page(id(8)), noon);
@@ -190,7 +268,8 @@ test("a full class has a place for somebody who is really there", () => {
 });
 
 test("two laptops at a time load the lab", () => {
-  const laptop = told({ laptop: [1, "yes"] }), register = classOf({ [ann]: laptop, [bob]: laptop, [cleo]: laptop, dd: {} });
+  const laptop = told({ laptop: [1, "yes"] }),
+    register = classOf({ [ann]: laptop, [bob]: laptop, [cleo]: laptop, dd: {} });
   assert.deepEqual(register.nextToLoad(noon), []); // they still load the lessons
   assert.deepEqual(register.nextToLoad(noon + minute), [ann, bob]);
   assert.deepEqual(register.nextToLoad(noon + minute), []);
@@ -204,32 +283,68 @@ test("two laptops at a time load the lab", () => {
 });
 
 test("the board says who is stuck, and who is away", () => {
-  const register = classOf({ [ann]: told({ name: [0, "Ann"], place: [1, "lesson 4"], "lesson 3": [1, "done"] }), [bob]: told({ name: [0, "Bob"], place: [7, "lesson 105"] }), [cleo]: told({ name: [0, "Cleo"], place: [1, "lesson 1"] }) });
+  const register = classOf({
+    [ann]: told({ name: [0, "Ann"], place: [1, "lesson 4"], "lesson 3": [1, "done"] }),
+    [bob]: told({ name: [0, "Bob"], place: [7, "lesson 105"] }),
+    [cleo]: told({ name: [0, "Cleo"], place: [1, "lesson 1"] }),
+  });
   register.left(page(cleo), noon + 2 * minute);
   const at = (minutes: number) => {
-    const now = noon + minutes * minute, people = peopleOf(register, register.present, now);
+    const now = noon + minutes * minute,
+      people = peopleOf(register, register.present, now);
     return [headline(people, now), ...people.map((one) => situation(one, now, [1, 2, 105, 4]))];
   };
   assert.deepEqual(at(2.1), ["3 people here. Nobody is stuck.", "lesson 4", "lesson 3", "lesson 1"]);
-  assert.deepEqual(at(8), ["2 of 3 people here. Stuck: Ann.", "lesson 4, stuck for 7 min", "lesson 3", "away for 6 min"]);
+  assert.deepEqual(at(8), [
+    "2 of 3 people here. Stuck: Ann.",
+    "lesson 4, stuck for 7 min",
+    "lesson 3",
+    "away for 6 min",
+  ]);
   register.lost(noon + 9 * minute);
-  assert.equal(peopleOf(register, register.present, noon + 20 * minute, noon + 20 * minute).filter(({ here }) => here).length, 3); // the teacher's page has just come back
+  assert.equal(
+    peopleOf(register, register.present, noon + 20 * minute, noon + 20 * minute).filter(({ here }) => here).length,
+    3,
+  ); // the teacher's page has just come back
 });
 
 test("the projector says sums and common mistakes, without names", () => {
-  const at = (place: string, more: Record<string, [number, string]> = {}) => told({ name: [0, "Secret"], place: [1, place], ...more }), done: [number, string] = [1, "done"];
+  const at = (place: string, more: Record<string, [number, string]> = {}) =>
+      told({ name: [0, "Secret"], place: [1, place], ...more }),
+    done: [number, string] = [1, "done"];
   const register = classOf({
-    [ann]: at("lesson 2", { "lesson 1": done, "broken double-vote": done, "broken alone": done, "guess 2": [1, "0"], "gap 1": done }),
-    [bob]: at("lesson 2", { "lesson 1": done, "lesson 2": done, "broken double-vote": done, "broken insult": done, "guess 2": [1, "2"] }),
+    [ann]: at("lesson 2", {
+      "lesson 1": done,
+      "broken double-vote": done,
+      "broken alone": done,
+      "guess 2": [1, "0"],
+      "gap 1": done,
+    }),
+    [bob]: at("lesson 2", {
+      "lesson 1": done,
+      "lesson 2": done,
+      "broken double-vote": done,
+      "broken insult": done,
+      "guess 2": [1, "2"],
+    }),
     [cleo]: at("lesson 1", { "guess 2": [1, "2"] }),
   });
-  const people = peopleOf(register, register.present, noon), lessons = ["A leader appears", "A write"].map((title, i) => ({ number: i + 1, title }));
+  const people = peopleOf(register, register.present, noon),
+    lessons = ["A leader appears", "A write"].map((title, i) => ({ number: i + 1, title }));
   assert.equal(commonLesson(people), 2);
   assert.deepEqual(sums(people, lessons, 28), [
-    { text: "have done lesson 1: A leader appears", done: 2, of: 3 }, { text: "have done lesson 2: A write", done: 1, of: 3 }, { text: "have filled gap 1", done: 1, of: 3 },
+    { text: "have done lesson 1: A leader appears", done: 2, of: 3 },
+    { text: "have done lesson 2: A write", done: 1, of: 3 },
+    { text: "have filled gap 1", done: 1, of: 3 },
   ]);
-  const all = mistakes(people, { "double-vote": "A server votes for at most one candidate in a term: only a new term clears votedFor.", alone: "Only one." });
-  assert.deepEqual(all.map(mistakeWords), ["2 people: “A server votes for at most one candidate in a term”", "1 person: “Only one”"]);
+  const all = mistakes(people, {
+    "double-vote": "A server votes for at most one candidate in a term: only a new term clears votedFor.",
+    alone: "Only one.",
+  });
+  assert.deepEqual(all.map(mistakeWords), [
+    "2 people: “A server votes for at most one candidate in a term”",
+    "1 person: “Only one”",
+  ]);
   assert.equal(common(all).length, 1); // one person would know who is meant
   assert.deepEqual(answers(people, 2, 3), [1, 0, 2]);
 });
@@ -237,13 +352,21 @@ test("the projector says sums and common mistakes, without names", () => {
 test("the teacher asks a question, then shows the answer, then ends it", async () => {
   const register = classOf({ [ann]: told({ name: [0, "Ann"], "guess 3": [1, "1"] }) });
   const room = {
-    people: peopleOf(register, register.present, noon), said: (subject: string) => word(register.said, subject),
+    people: peopleOf(register, register.present, noon),
+    said: (subject: string) => word(register.said, subject),
     say: (subject: string, what: string) => register.say(subject, what, noon),
   };
   const question = { text: "Who leads?", choices: ["S1", "S2"], right: 1, why: "It has the votes." };
   const lesson = (number: number) => Promise.resolve({ number, text: ["", "S2 asks."], question } as unknown as Lesson);
   const lead = new Lead(room as unknown as Classroom, Promise.resolve({ lesson }));
-  const asked = { about: "S2 asks.", text: "Who leads?", choices: [{ text: "S1", people: 0 }, { text: "S2", people: 1 }] };
+  const asked = {
+    about: "S2 asks.",
+    text: "Who leads?",
+    choices: [
+      { text: "S1", people: 0 },
+      { text: "S2", people: 1 },
+    ],
+  };
   await lead.ask(3);
   assert.deepEqual(lead.question, asked);
   await lead.ask(9); // the class has gone on, and the answer is still that of its question
@@ -253,34 +376,57 @@ test("the teacher asks a question, then shows the answer, then ends it", async (
 });
 
 test("a class opens from its file, and nothing else does", () => {
-  const register = classOf({ [ann]: told({ name: [0, "Ann"], "lesson 1": [1, "done"] }) }), kept = { ...newClass(), people: register.people };
+  const register = classOf({ [ann]: told({ name: [0, "Ann"], "lesson 1": [1, "done"] }) }),
+    kept = { ...newClass(), people: register.people };
   register.remove(ann, true, noon);
   assert.deepEqual(readClass(`\ufeff${writeClass(kept)}\r\n`), kept);
   assert.equal(codeOfClass(readClass(writeClass(kept))), codeOfClass(kept));
-  const strange = readClass(writeClass({ ...kept, people: { nobody: {}, [bob]: { ...register.people[ann], "x y": [1, "z"] } } }));
+  const strange = readClass(
+    writeClass({ ...kept, people: { nobody: {}, [bob]: { ...register.people[ann], "x y": [1, "z"] } } }),
+  );
   assert.deepEqual([Object.keys(strange.people), strange.people[bob]!["x y"]], [[bob], undefined]);
-  for (const [text, why] of [["", "damaged"], ["null", "saved here"], ["{}", "saved here"], [writeClass({ ...kept, secret: "x" }), "saved here"], [writeClass(kept).replace('"version":1', '"version":2'), "newer version"]] as const) {
+  for (const [text, why] of [
+    ["", "damaged"],
+    ["null", "saved here"],
+    ["{}", "saved here"],
+    [writeClass({ ...kept, secret: "x" }), "saved here"],
+    [writeClass(kept).replace('"version":1', '"version":2'), "newer version"],
+  ] as const) {
     assert.throws(() => readClass(text), new RegExp(why), text);
   }
 });
 
 test("a name is no formula in the table of marks", () => {
-  const register = classOf({ [ann]: told({ name: [0, '=HYPERLINK("x")'], "lesson 1": [1, "done"], "lesson 12": [1, "done"], "test Backup2B": [1, "done"] }) });
-  assert.equal(marksTable(peopleOf(register, register.present, noon)).split("\r\n")[1],
-    `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","",""`);
+  const register = classOf({
+    [ann]: told({
+      name: [0, '=HYPERLINK("x")'],
+      "lesson 1": [1, "done"],
+      "lesson 12": [1, "done"],
+      "test Backup2B": [1, "done"],
+    }),
+  });
+  assert.equal(
+    marksTable(peopleOf(register, register.present, noon)).split("\r\n")[1],
+    `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","",""`,
+  );
 });
 
 /** What a student's page tells of a test that began some minutes after noon. */
-const examOf = (minutes: number, right: boolean) => told({
-  exam: [minutes + 1, JSON.stringify({ test: String(noon + minutes * minute), done: true, right: { votes: right } })],
-});
+const examOf = (minutes: number, right: boolean) =>
+  told({
+    exam: [minutes + 1, JSON.stringify({ test: String(noon + minutes * minute), done: true, right: { votes: right } })],
+  });
 const beginTest = (register: Register, minutes: number) => {
   const at = noon + minutes * minute;
   register.say("exam", JSON.stringify({ at, ends: at + minute }), at);
 };
 /** Returns the cells of the tests in each row of the table. */
-const testCells = (register: Register) => marksTable(peopleOf(register, register.present, noon), testsOf(register))
-  .trim().split("\r\n").slice(1).map((row) => row.replaceAll('"', "").split(",").slice(7).join());
+const testCells = (register: Register) =>
+  marksTable(peopleOf(register, register.present, noon), testsOf(register))
+    .trim()
+    .split("\r\n")
+    .slice(1)
+    .map((row) => row.replaceAll('"', "").split(",").slice(7).join());
 
 test("each test of a class keeps its own results, also in a file", () => {
   const register = classOf({ [ann]: told({ name: [0, "Ann"] }), [bob]: told({ name: [0, "Bob"] }) });
@@ -291,15 +437,20 @@ test("each test of a class keeps its own results, also in a file", () => {
   register.hear(page(ann), { told: examOf(20, false) }, noon);
   const want = ["1,1,0,1", "1,1,,", ",,,"];
   assert.deepEqual(testCells(register), want);
-  assert.deepEqual(testCells(new Register(readClass(writeClass({ ...register.kept, secret: newClass().secret })))),
-    want);
+  assert.deepEqual(
+    testCells(new Register(readClass(writeClass({ ...register.kept, secret: newClass().secret })))),
+    want,
+  );
 });
 
 test("a class of an earlier version keeps the results that it has", () => {
   const register = new Register({
-    secret: "", said: told({ exam: [20, JSON.stringify({ at: noon + 20 * minute, ends: noon + 21 * minute })] }),
-    people: { [ann]: { ...told({ name: [0, "Ann"] }), ...examOf(20, false) },
-      [bob]: { ...told({ name: [0, "Bob"] }), ...examOf(10, true) } },
+    secret: "",
+    said: told({ exam: [20, JSON.stringify({ at: noon + 20 * minute, ends: noon + 21 * minute })] }),
+    people: {
+      [ann]: { ...told({ name: [0, "Ann"] }), ...examOf(20, false) },
+      [bob]: { ...told({ name: [0, "Bob"] }), ...examOf(10, true) },
+    },
   });
   beginTest(register, 30);
   for (const id of [ann, bob]) register.hear(page(id), { told: examOf(30, true) }, noon);

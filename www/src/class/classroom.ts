@@ -49,31 +49,40 @@ export class Classroom {
     this.publicKey = keysOf(this.#secret).publicKey;
     this.code = codeOf(this.publicKey);
     const { token, teacher } = roomOf(this.code);
-    this.#signaling = new Signaling(signalAddress(), token, { id: teacher, incarnation: newIncarnation(), kind: "teacher" }, {
-      welcome: () => {
-        this.connected = true;
-        this.#opened = Date.now();
-        this.changed.emit();
+    this.#signaling = new Signaling(
+      signalAddress(),
+      token,
+      { id: teacher, incarnation: newIncarnation(), kind: "teacher" },
+      {
+        welcome: () => {
+          this.connected = true;
+          this.#opened = Date.now();
+          this.changed.emit();
+        },
+        joined: () => undefined, // whoever comes tells everything at once
+        left: (peer) => {
+          this.#register.left(peer, Date.now());
+          if (!this.#register.present.has(peer.id)) this.#letters.delete(peer.id);
+          this.#change();
+        },
+        signal: ({ id, incarnation }, payload) => this.#hear(id, incarnation, payload),
+        lost: () => {
+          this.connected = false;
+          this.#register.lost(Date.now());
+          this.changed.emit();
+        },
       },
-      joined: () => undefined, // whoever comes tells everything at once
-      left: (peer) => {
-        this.#register.left(peer, Date.now());
-        if (!this.#register.present.has(peer.id)) this.#letters.delete(peer.id);
-        this.#change();
-      },
-      signal: ({ id, incarnation }, payload) => this.#hear(id, incarnation, payload),
-      lost: () => {
-        this.connected = false;
-        this.#register.lost(Date.now());
-        this.changed.emit();
-      },
-    });
-    setInterval(() => { for (const id of this.#register.nextToLoad(Date.now())) this.#write(id); }, loadEvery);
+    );
+    setInterval(() => {
+      for (const id of this.#register.nextToLoad(Date.now())) this.#write(id);
+    }, loadEvery);
     addEventListener("pagehide", () => this.#keep());
     this.#keep();
   }
 
-  get kept(): KeptClass { return this.#register.kept; }
+  get kept(): KeptClass {
+    return this.#register.kept;
+  }
 
   /** Ends this page's part in the class. */
   end(): void {
@@ -82,14 +91,20 @@ export class Classroom {
     this.#signaling.end();
   }
 
-  get people(): Person[] { return peopleOf(this.#register, this.#register.present, Date.now(), this.#opened); }
+  get people(): Person[] {
+    return peopleOf(this.#register, this.#register.present, Date.now(), this.#opened);
+  }
   /** The names of those who were removed, by id. */
   get removed(): { id: string; name: string }[] {
-    return Object.entries(this.#register.people).filter(([, facts]) => word(facts, ".out") === "yes").map(([id, facts]) => ({ id, name: word(facts, "name") }));
+    return Object.entries(this.#register.people)
+      .filter(([, facts]) => word(facts, ".out") === "yes")
+      .map(([id, facts]) => ({ id, name: word(facts, "name") }));
   }
 
   /** Returns what was said to everybody on a subject: see teacherSays in member.ts. */
-  said(subject: string): string { return word(this.#register.said, subject); }
+  said(subject: string): string {
+    return word(this.#register.said, subject);
+  }
 
   say(subject: string, what: string): void {
     this.#register.say(subject, what, Date.now());
@@ -119,25 +134,32 @@ export class Classroom {
 
   /** Asks people who broke a rule for such a run. show gets undefined if nobody has one. */
   wantRun(rule: string, show: (story: Story | undefined) => void): void {
-    const wanted = this.#wanted = { rule, show };
-    const present = this.people.filter((one) => one.broken.includes(rule) && this.#register.present.has(one.id)).slice(0, askedMost);
+    const wanted = (this.#wanted = { rule, show });
+    const present = this.people
+      .filter((one) => one.broken.includes(rule) && this.#register.present.has(one.id))
+      .slice(0, askedMost);
     for (const { id } of present) this.#send(id, { ...this.#register.answer(id, Date.now()), want: rule }, "run");
-    setTimeout(() => {
-      if (this.#wanted !== wanted) return;
-      this.#wanted = undefined;
-      show(undefined);
-    }, present.length > 0 ? runWithin : 0);
+    setTimeout(
+      () => {
+        if (this.#wanted !== wanted) return;
+        this.#wanted = undefined;
+        show(undefined);
+      },
+      present.length > 0 ? runWithin : 0,
+    );
   }
 
   #hear(id: string, incarnation: string, payload: Uint8Array): void {
-    if (payload.length === 1) { // somebody has typed the code
+    if (payload.length === 1) {
+      // somebody has typed the code
       this.#signaling.send(id, () => this.publicKey, "key");
       return;
     }
-    const { publicKey, sealed } = sender(payload), key = publicKey.join();
+    const { publicKey, sealed } = sender(payload),
+      key = publicKey.join();
     if (idOf(publicKey) !== id) return;
     let known = this.#letters.get(id);
-    if (known?.key !== key) this.#letters.set(id, known = { key, letters: new Letters(this.#secret, publicKey) });
+    if (known?.key !== key) this.#letters.set(id, (known = { key, letters: new Letters(this.#secret, publicKey) }));
     const letter = known.letters.open(sealed);
     const run = (letter as { run?: { rule: unknown; story: unknown } } | undefined)?.run;
     if (run) {
@@ -153,8 +175,17 @@ export class Classroom {
   async #showRun(rule: unknown, packed: unknown): Promise<void> {
     const wanted = this.#wanted;
     if (!wanted || wanted.rule !== rule || typeof packed !== "string") return;
-    const story = await unpack(packed, runMost).then((text) => JSON.parse(text) as Story).catch(() => undefined);
-    if (this.#wanted !== wanted || !Array.isArray(story?.events) || !Array.isArray(story.servers) || story.events.length > eventsMost || story.servers.length > 9) return;
+    const story = await unpack(packed, runMost)
+      .then((text) => JSON.parse(text) as Story)
+      .catch(() => undefined);
+    if (
+      this.#wanted !== wanted ||
+      !Array.isArray(story?.events) ||
+      !Array.isArray(story.servers) ||
+      story.events.length > eventsMost ||
+      story.servers.length > 9
+    )
+      return;
     this.#wanted = undefined;
     wanted.show(story);
   }
@@ -166,7 +197,9 @@ export class Classroom {
     this.#signaling.send(id, () => letters.seal({ ...letter, ...called() }), about);
   }
 
-  #write(id: string, whole = false): void { this.#send(id, this.#register.answer(id, Date.now(), whole ? {} : undefined)); }
+  #write(id: string, whole = false): void {
+    this.#send(id, this.#register.answer(id, Date.now(), whole ? {} : undefined));
+  }
 
   #tellAll(whole = false): void {
     for (const id of this.#register.present) this.#write(id, whole);

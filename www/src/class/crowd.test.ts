@@ -9,34 +9,58 @@ import { Register, type KeptClass } from "./register";
 /** A generator of random numbers from 0 to 1 that is the same in each run (mulberry32). */
 function random(seed: number): () => number {
   return () => {
-    seed = seed + 0x6d2b79f5 | 0;
-    let mixed = Math.imul(seed ^ seed >>> 15, 1 | seed);
-    mixed = mixed + Math.imul(mixed ^ mixed >>> 7, 61 | mixed) ^ mixed;
-    return ((mixed ^ mixed >>> 14) >>> 0) / 2 ** 32;
+    seed = (seed + 0x6d2b79f5) | 0;
+    let mixed = Math.imul(seed ^ (seed >>> 15), 1 | seed);
+    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
+    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   };
 }
 
 const nothing: Progress = {
-  lessons: [], guesses: {}, gaps: [], gapsOf: 9, tests: 0, testsOf: 28, passed: [], broken: [], bugs: [],
-  inTabs: false, service: 0, serviceOf: 23, shards: 0, shardsOf: 23, work: "",
+  lessons: [],
+  guesses: {},
+  gaps: [],
+  gapsOf: 9,
+  tests: 0,
+  testsOf: 28,
+  passed: [],
+  broken: [],
+  bugs: [],
+  inTabs: false,
+  service: 0,
+  serviceOf: 23,
+  shards: 0,
+  shardsOf: 23,
+  work: "",
 };
 
 /** A browser of a student. Its storage and its progress survive a reload. */
-interface Device { id: string; shelf: Shelf; done: Progress; page: { incarnation: string; member: Member } | undefined; ahead: number }
+interface Device {
+  id: string;
+  shelf: Shelf;
+  done: Progress;
+  page: { incarnation: string; member: Member } | undefined;
+  ahead: number;
+}
 
 // In a lesson of 45 minutes, 200 people with 250 devices do lessons, gaps and tests. Pages are reloaded,
 // sleep and change their network at any moment, and the teacher's page does so, too. Letters come late, in
 // another order, twice, or never. In the end the board has each person once, with all that was done.
 test("no row is lost or doubled, and no dot is missing", () => {
-  const chance = random(Number(process.env["SEED"] ?? 1)), pick = <T>(all: readonly T[]): T => all[Math.floor(chance() * all.length)]!;
-  const people = 200, end = 45 * 60_000, start = 1.8e12;
-  let now = 0, pages = 0;
+  const chance = random(Number(process.env["SEED"] ?? 1)),
+    pick = <T>(all: readonly T[]): T => all[Math.floor(chance() * all.length)]!;
+  const people = 200,
+    end = 45 * 60_000,
+    start = 1.8e12;
+  let now = 0,
+    pages = 0;
   const clock = () => start + Math.floor(now);
   const due: { at: number; run: () => void }[] = [];
   /** Runs something after a delay. due is ordered, the next one last. */
   const later = (delay: number, run: () => void) => {
     const at = now + delay;
-    let low = 0, high = due.length;
+    let low = 0,
+      high = due.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (due[middle]!.at > at) low = middle + 1;
@@ -45,24 +69,42 @@ test("no row is lost or doubled, and no dot is missing", () => {
     due.splice(low, 0, { at, run });
   };
 
-  let kept: KeptClass = { secret: "s", said: {}, people: {} }, register: Register | undefined = new Register(kept), opened = clock();
+  let kept: KeptClass = { secret: "s", said: {}, people: {} },
+    register: Register | undefined = new Register(kept),
+    opened = clock();
   const devices: Device[] = Array.from({ length: 250 }, (_, i) => {
-    const id = (1 + i % people).toString(16).padStart(16, "0");
+    const id = (1 + (i % people)).toString(16).padStart(16, "0");
     let stored = JSON.stringify(newMembership("k", id, id));
-    return { id, shelf: { read: () => stored, write: (text) => { stored = text; } }, done: nothing, page: undefined, ahead: Math.floor((chance() - 0.5) * 6e6) };
+    return {
+      id,
+      shelf: {
+        read: () => stored,
+        write: (text) => {
+          stored = text;
+        },
+      },
+      done: nothing,
+      page: undefined,
+      ahead: Math.floor((chance() - 0.5) * 6e6),
+    };
   });
 
   // A letter travels for up to 3 seconds. One of ten comes twice, and what is on its way to a closed page is lost.
-  const travel = (run: () => void) => { for (let n = chance() < 0.1 ? 2 : 1; n > 0; n--) later(chance() * 3000, run); };
+  const travel = (run: () => void) => {
+    for (let n = chance() < 0.1 ? 2 : 1; n > 0; n--) later(chance() * 3000, run);
+  };
   const tell = (device: Device) => {
-    const { page, id } = device, to = register;
+    const { page, id } = device,
+      to = register;
     if (!page || !to) return;
     const letter = JSON.stringify(page.member.letter());
     travel(() => {
       if (register !== to || device.page !== page) return;
       const answer = JSON.stringify(to.hear({ id, incarnation: page.incarnation }, JSON.parse(letter), clock()));
       kept = to.kept;
-      travel(() => { if (device.page === page) page.member.hear(JSON.parse(answer)); });
+      travel(() => {
+        if (device.page === page) page.member.hear(JSON.parse(answer));
+      });
     });
   };
   const close = (device: Device) => {
@@ -76,11 +118,21 @@ test("no row is lost or doubled, and no dot is missing", () => {
     tell(device);
   };
   const work = (device: Device) => {
-    const { done } = device, next = 1 + Math.floor(chance() * 12);
+    const { done } = device,
+      next = 1 + Math.floor(chance() * 12);
     device.done = pick([
-      () => ({ ...done, lessons: [...new Set([...done.lessons, next])], work: `lesson ${next}`, guesses: { ...done.guesses, [next]: Math.floor(chance() * 3) } }),
-      () => ({ ...done, gaps: [...new Set([...done.gaps, 1 + next % 9])], work: `gap ${1 + next % 9}` }),
-      () => ({ ...done, passed: [...new Set([...done.passed, `Test${next}`])], broken: chance() < 0.5 ? ["double-vote"] : [] }),
+      () => ({
+        ...done,
+        lessons: [...new Set([...done.lessons, next])],
+        work: `lesson ${next}`,
+        guesses: { ...done.guesses, [next]: Math.floor(chance() * 3) },
+      }),
+      () => ({ ...done, gaps: [...new Set([...done.gaps, 1 + (next % 9)])], work: `gap ${1 + (next % 9)}` }),
+      () => ({
+        ...done,
+        passed: [...new Set([...done.passed, `Test${next}`])],
+        broken: chance() < 0.5 ? ["double-vote"] : [],
+      }),
     ])();
     if (device.page?.member.notice(wordsOf(device.done))) tell(device); // without a page, it is noted when one opens
   };
@@ -117,8 +169,17 @@ test("no row is lost or doubled, and no dot is missing", () => {
   const board = peopleOf(register, register.present, clock(), opened);
   assert.equal(board.length, people);
   for (const row of board) {
-    const mine = devices.filter(({ id }) => id === row.id), all = <T>(of: (done: Progress) => readonly T[]) => [...new Set(mine.flatMap(({ done }) => of(done)))].sort();
-    assert.deepEqual([row.here, row.lessons.map(String).sort(), row.gaps.map(String).sort(), row.tests],
-      [true, all(({ lessons }) => lessons.map(String)), all(({ gaps }) => gaps.map(String)), all(({ passed }) => passed)], row.id);
+    const mine = devices.filter(({ id }) => id === row.id),
+      all = <T>(of: (done: Progress) => readonly T[]) => [...new Set(mine.flatMap(({ done }) => of(done)))].sort();
+    assert.deepEqual(
+      [row.here, row.lessons.map(String).sort(), row.gaps.map(String).sort(), row.tests],
+      [
+        true,
+        all(({ lessons }) => lessons.map(String)),
+        all(({ gaps }) => gaps.map(String)),
+        all(({ passed }) => passed),
+      ],
+      row.id,
+    );
   }
 });

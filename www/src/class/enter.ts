@@ -17,13 +17,32 @@ leaveFrames();
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
 
-const field = h("input", { type: "text", "aria-label": "Code", placeholder: "KRMT BVGX", maxlength: 40, autocomplete: "off", autocapitalize: "characters", spellcheck: "false", autofocus: true });
+const field = h("input", {
+  type: "text",
+  "aria-label": "Code",
+  placeholder: "KRMT BVGX",
+  maxlength: 40,
+  autocomplete: "off",
+  autocapitalize: "characters",
+  spellcheck: "false",
+  autofocus: true,
+});
 const go = h("button", { type: "submit", class: "primary" }, "Join");
 const said = h("p", { role: "status" });
 const form = h("form", {}, field, go);
-document.body.append(h("main", {}, h("h1", {}, "Join your class"), h("p", {}, "Type the code on the screen in front of the class."), form, said));
+document.body.append(
+  h(
+    "main",
+    {},
+    h("h1", {}, "Join your class"),
+    h("p", {}, "Type the code on the screen in front of the class."),
+    form,
+    said,
+  ),
+);
 
-let signaling: Signaling | undefined, waiting = 0;
+let signaling: Signaling | undefined,
+  waiting = 0;
 
 form.addEventListener("submit", (event) => {
   event.preventDefault();
@@ -35,7 +54,8 @@ form.addEventListener("submit", (event) => {
 
 /** Asks the teacher's page for its key, and goes to the first lesson. */
 function look(code: string): void {
-  const { token, teacher } = roomOf(code), me = newIncarnation();
+  const { token, teacher } = roomOf(code),
+    me = newIncarnation();
   const ask = () => signaling!.send(teacher, () => new Uint8Array(1));
   signaling?.end();
   clearTimeout(waiting);
@@ -43,10 +63,23 @@ function look(code: string): void {
   say(said, "Looking for the class…");
   waiting = window.setTimeout(() => {
     set(form, "aria-busy", false);
-    say(said, `No class answers to ${codeWords(code)}. Compare the code with the screen. If it is right, your teacher's page is not open yet; this page goes on looking.`);
+    say(
+      said,
+      `No class answers to ${codeWords(code)}. Compare the code with the screen. If it is right, your teacher's page is not open yet; this page goes on looking.`,
+    );
   }, patience);
-  signaling = new Signaling(signalAddress(), token, { id: me, incarnation: me, kind: "student" }, {
-    welcome: ask, joined: ask, left: () => undefined, lost: () => undefined,
-    signal: (_, key) => { if (codeOf(key) === code) location.assign(at(`learn/#class=${toLink(key)}`)); },
-  });
+  signaling = new Signaling(
+    signalAddress(),
+    token,
+    { id: me, incarnation: me, kind: "student" },
+    {
+      welcome: ask,
+      joined: ask,
+      left: () => undefined,
+      lost: () => undefined,
+      signal: (_, key) => {
+        if (codeOf(key) === code) location.assign(at(`learn/#class=${toLink(key)}`));
+      },
+    },
+  );
 }

@@ -16,13 +16,23 @@ export function membership(): { tells?: string; exam?: string; ahead?: number } 
 }
 
 /** Reports whether this browser belongs to a student in a class. */
-export function inClass(): boolean { return Boolean(remembered(classKey)) || isInvited(); }
+export function inClass(): boolean {
+  return Boolean(remembered(classKey)) || isInvited();
+}
 
-function isInvited(): boolean { return linkFields(location.hash).has("class"); }
+function isInvited(): boolean {
+  return linkFields(location.hash).has("class");
+}
 
 /** Loads the class's part of the page for a student. */
 export function openDoor(): void {
-  addEventListener("hashchange", () => { if (isInvited()) location.reload(); }); // a link that was pasted into an open page
+  addEventListener("hashchange", () => {
+    if (isInvited()) location.reload();
+  }); // a link that was pasted into an open page
   const part = document.querySelector<HTMLMetaElement>('meta[name="tabraft-class"]');
-  if (part && inClass()) document.head.append(h("link", { rel: "stylesheet", href: part.dataset["sheet"]! }), h("script", { src: part.content }));
+  if (part && inClass())
+    document.head.append(
+      h("link", { rel: "stylesheet", href: part.dataset["sheet"]! }),
+      h("script", { src: part.content }),
+    );
 }

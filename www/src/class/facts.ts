@@ -19,7 +19,9 @@ export function put(facts: Facts, subject: string, word: string, now: number): F
 }
 
 /** Returns the latest word on a subject, or "". */
-export function word(facts: Facts, subject: string): string { return facts[subject]?.[1] ?? ""; }
+export function word(facts: Facts, subject: string): string {
+  return facts[subject]?.[1] ?? "";
+}
 
 /** Returns all facts of both. If more says nothing new, the result is facts itself. */
 export function merge(facts: Facts, more: Facts): Facts {
@@ -28,7 +30,7 @@ export function merge(facts: Facts, more: Facts): Facts {
 }
 
 function isLater([at, word]: Fact, than: Fact | undefined): boolean {
-  return !than || at > than[0] || at === than[0] && word > than[1];
+  return !than || at > than[0] || (at === than[0] && word > than[1]);
 }
 
 /** Reads facts that came from somebody else. It leaves out what is malformed, later than latest, or on
@@ -39,7 +41,14 @@ export function readFacts(given: unknown, subjects: RegExp, latest: number, most
   for (const [subject, fact] of Object.entries(given).slice(0, most)) {
     if (!subjects.test(subject) || !Array.isArray(fact)) continue;
     const [at, word] = fact as unknown[];
-    if (Number.isSafeInteger(at) && (at as number) > 0 && (at as number) <= latest && typeof word === "string" && word.length <= wordLongest) facts[subject] = [at as number, word];
+    if (
+      Number.isSafeInteger(at) &&
+      (at as number) > 0 &&
+      (at as number) <= latest &&
+      typeof word === "string" &&
+      word.length <= wordLongest
+    )
+      facts[subject] = [at as number, word];
   }
   return facts;
 }

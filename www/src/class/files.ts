@@ -16,7 +16,9 @@ export const fileMost = 8 << 20;
 const teacherKnows = new RegExp(`${studentTells.source}|^\\.(?:came|seen|same|out|exam \\d{1,16})$`);
 
 /** Writes a class as text. It has the private key. */
-export function writeClass({ secret, said, people }: KeptClass): string { return JSON.stringify({ tabraft: "class", version: 1, secret, said, people }); }
+export function writeClass({ secret, said, people }: KeptClass): string {
+  return JSON.stringify({ tabraft: "class", version: 1, secret, said, people });
+}
 
 /** Reads a result of writeClass. It throws an Error that ends the sentence "… cannot be opened:". */
 export function readClass(text: string): KeptClass {
@@ -28,17 +30,25 @@ export function readClass(text: string): KeptClass {
   }
   if (given?.tabraft !== "class" || !readKey(given.secret)) throw new Error("it is no class that was saved here");
   if (given.version !== 1) throw new Error("a newer version of tabraft has saved it");
-  const people = Object.entries(given.people ?? {}).filter(([id]) => /^[0-9a-f]{16}$/.test(id)).slice(0, peopleMost);
+  const people = Object.entries(given.people ?? {})
+    .filter(([id]) => /^[0-9a-f]{16}$/.test(id))
+    .slice(0, peopleMost);
   return {
-    secret: given.secret!, said: readFacts(given.said, teacherSays, Number.MAX_SAFE_INTEGER),
-    people: Object.fromEntries(people.map(([id, facts]) =>
-      [id, readFacts(facts, teacherKnows, Number.MAX_SAFE_INTEGER, factsMost + testsMost)])),
+    secret: given.secret!,
+    said: readFacts(given.said, teacherSays, Number.MAX_SAFE_INTEGER),
+    people: Object.fromEntries(
+      people.map(([id, facts]) => [id, readFacts(facts, teacherKnows, Number.MAX_SAFE_INTEGER, factsMost + testsMost)]),
+    ),
   };
 }
 
-export function newClass(): KeptClass { return { secret: toLink(keysOf().secretKey), said: {}, people: {} }; }
+export function newClass(): KeptClass {
+  return { secret: toLink(keysOf().secretKey), said: {}, people: {} };
+}
 
-export function codeOfClass({ secret }: Pick<KeptClass, "secret">): string { return codeOf(keysOf(readKey(secret)).publicKey); }
+export function codeOfClass({ secret }: Pick<KeptClass, "secret">): string {
+  return codeOf(keysOf(readKey(secret)).publicKey);
+}
 
 /** Returns a class that this browser keeps: the last one, unless a code says which. */
 export function keptClass(code = remembered(key)): KeptClass | undefined {
@@ -54,8 +64,13 @@ export function keptClasses(): { code: string; people: number }[] {
   let names: string[] = [];
   try {
     names = Object.keys(localStorage);
-  } catch { /* nothing is kept */ }
-  return names.filter((name) => name.startsWith(`${key}.`)).map((name) => name.slice(key.length + 1)).map((code) => ({ code, people: Object.keys(keptClass(code)?.people ?? {}).length }));
+  } catch {
+    /* nothing is kept */
+  }
+  return names
+    .filter((name) => name.startsWith(`${key}.`))
+    .map((name) => name.slice(key.length + 1))
+    .map((code) => ({ code, people: Object.keys(keptClass(code)?.people ?? {}).length }));
 }
 
 /** Keeps a class, with what another page has kept of it meanwhile. Returns false if the browser refuses. */
@@ -73,7 +88,8 @@ export function keepClass(kept: KeptClass, code: string): boolean {
 function merged(kept: KeptClass, other: KeptClass | undefined): KeptClass {
   if (!other) return kept;
   const people: Record<string, Facts> = {};
-  for (const id of new Set([...Object.keys(kept.people), ...Object.keys(other.people)])) people[id] = merge(kept.people[id] ?? {}, other.people[id] ?? {});
+  for (const id of new Set([...Object.keys(kept.people), ...Object.keys(other.people)]))
+    people[id] = merge(kept.people[id] ?? {}, other.people[id] ?? {});
   return { ...kept, said: merge(kept.said, other.said), people };
 }
 
@@ -82,5 +98,7 @@ export function forgetClass(code: string): void {
   remember(key, "");
   try {
     localStorage.removeItem(`${key}.${code}`);
-  } catch { /* nothing is kept */ }
+  } catch {
+    /* nothing is kept */
+  }
 }

@@ -13,7 +13,11 @@ import { testsOf } from "./results";
 import { codeWords } from "./seal";
 
 /** The part of lab.json that this page needs. */
-export interface Lab { tests: { id: string }[]; gaps: unknown[]; rules: Record<string, string> }
+export interface Lab {
+  tests: { id: string }[];
+  gaps: unknown[];
+  rules: Record<string, string>;
+}
 
 /** A test of the class lasts so many milliseconds. */
 const testLasts = 10 * 60_000;
@@ -26,7 +30,10 @@ export class Lead {
   readonly told = new Emitter<string>();
 
   /** stage has the lessons and their questions. */
-  constructor(readonly room: Classroom, readonly stage: Promise<Pick<Stage, "lesson">>) {}
+  constructor(
+    readonly room: Classroom,
+    readonly stage: Promise<Pick<Stage, "lesson">>,
+  ) {}
 
   /** Takes everybody to a lesson. */
   to(lesson: number): void {
@@ -34,27 +41,42 @@ export class Lead {
     this.told.emit("");
   }
 
-  get paused(): boolean { return this.room.said("pause") === "on"; }
+  get paused(): boolean {
+    return this.room.said("pause") === "on";
+  }
 
-  pause(): void { this.room.say("pause", this.paused ? "" : "on"); }
+  pause(): void {
+    this.room.say("pause", this.paused ? "" : "on");
+  }
 
   /** How much the lab tells the class. */
-  get plan(): Plan { return readPlan(this.room.said("tells")); }
+  get plan(): Plan {
+    return readPlan(this.room.said("tells"));
+  }
 
-  tells(plan: Plan): void { this.room.say("tells", plan.length > 0 ? JSON.stringify(plan) : ""); }
+  tells(plan: Plan): void {
+    this.room.say("tells", plan.length > 0 ? JSON.stringify(plan) : "");
+  }
 
   /** The test that the class has, or had last. */
-  get test(): ClassTest | undefined { return readTest(this.room.said("exam")); }
+  get test(): ClassTest | undefined {
+    return readTest(this.room.said("exam"));
+  }
 
   /** All tests of the class, the first one first. */
-  get tests(): string[] { return testsOf(this.room.kept); }
+  get tests(): string[] {
+    return testsOf(this.room.kept);
+  }
 
   /** The milliseconds that the class still has for its test. */
-  get timeLeft(): number { return Math.max(0, (this.test?.ends ?? 0) - Date.now()); }
+  get timeLeft(): number {
+    return Math.max(0, (this.test?.ends ?? 0) - Date.now());
+  }
 
   /** Begins a test for everybody, or ends it. */
   exam(): void {
-    const { test } = this, now = Date.now();
+    const { test } = this,
+      now = Date.now();
     if (test && this.timeLeft > 0) this.room.say("exam", JSON.stringify({ ...test, ends: now }));
     else {
       this.room.say("exam", JSON.stringify({ at: now, ends: now + testLasts }));
@@ -64,7 +86,8 @@ export class Lead {
 
   /** Asks a lesson's question. Another call shows the answer, and the next one ends it. */
   async ask(lesson: number): Promise<void> {
-    const { room } = this, asked = readQuestion(room.said("ask"));
+    const { room } = this,
+      asked = readQuestion(room.said("ask"));
     if (room.said("answer") && !asked) {
       room.say("answer", "");
       return;
@@ -81,12 +104,15 @@ export class Lead {
   get question(): Asked | undefined {
     const question = readQuestion(this.room.said("ask") || this.room.said("answer"));
     if (!question) return undefined;
-    const { lesson, choices, ...words } = question, given = answers(this.room.people, lesson, choices.length);
+    const { lesson, choices, ...words } = question,
+      given = answers(this.room.people, lesson, choices.length);
     return { ...words, choices: choices.map((text, i) => ({ text, people: given[i]! })) };
   }
 
   /** The rules that people of the class break now. */
-  get mistakes(): Mistake[] { return mistakes(this.room.people, this.lab.rules); }
+  get mistakes(): Mistake[] {
+    return mistakes(this.room.people, this.lab.rules);
+  }
 
   /** Finds a run that broke a rule, for everybody to see. */
   findRun(rule: string, show: (run: { title: string; story: Story }) => void): void {
@@ -99,12 +125,18 @@ export class Lead {
 
   /** Returns what the projector shows. link is for students, and address is what they can type. */
   picture(link: string, address: string): Picture {
-    const { room, question, test } = this, { people } = room;
+    const { room, question, test } = this,
+      { people } = room;
     const writing = people.filter((one) => one.here || one.results[String(test?.at)]);
     const done = writing.filter((one) => one.results[String(test?.at)]?.done).length;
     return {
-      code: codeWords(room.code), address, link, here: people.filter((one) => one.here).length, paused: this.paused,
-      sums: sums(people, this.lessons, this.lab.tests.length), mistakes: common(this.mistakes),
+      code: codeWords(room.code),
+      address,
+      link,
+      here: people.filter((one) => one.here).length,
+      paused: this.paused,
+      sums: sums(people, this.lessons, this.lab.tests.length),
+      mistakes: common(this.mistakes),
       ...(question && { question }),
       ...(test && this.timeLeft > 0 && { test: { ends: test.ends, done, of: writing.length } }),
     };

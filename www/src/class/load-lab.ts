@@ -5,7 +5,8 @@
 export async function loadLab(): Promise<boolean> {
   const files = [...document.querySelectorAll<HTMLMetaElement>("meta[name=ahead]")];
   for (const { content } of files) {
-    const answer = await fetch(new URL(content, location.href), { priority: "low" }), reader = answer.body?.getReader();
+    const answer = await fetch(new URL(content, location.href), { priority: "low" }),
+      reader = answer.body?.getReader();
     if (!answer.ok || !reader) throw new Error(answer.statusText);
     while (!(await reader.read()).done);
   }

@@ -29,7 +29,9 @@ export interface Membership {
 }
 
 /** A student's letter has all that is known, each time. */
-export interface StudentLetter { told: Facts }
+export interface StudentLetter {
+  told: Facts;
+}
 
 /** The teacher's answer. */
 export interface TeacherLetter {
@@ -73,7 +75,10 @@ const orderLasts = 60 * 60_000;
 const day = 24 * 60 * 60_000;
 
 /** Where a Membership is kept. */
-export interface Shelf { read(): string | null; write(text: string): void }
+export interface Shelf {
+  read(): string | null;
+  write(text: string): void;
+}
 
 export function newMembership(key: string, secret: string, id: string): Membership {
   return { key, secret, facts: put({}, "name", madeUpName(id), 0), noted: {}, followed: 0 };
@@ -83,8 +88,12 @@ export function newMembership(key: string, secret: string, id: string): Membersh
 export function wordsOf({ lessons, guesses, gaps, passed, broken, work, exam }: Progress): Record<string, string> {
   const all = (kind: string, which: readonly (number | string)[]) => which.map((one) => [`${kind} ${one}`, "done"]);
   return Object.fromEntries([
-    ...all("lesson", lessons), ...all("gap", gaps), ...all("test", passed), ...all("broken", broken),
-    ...Object.entries(guesses).map(([lesson, guess]) => [`guess ${lesson}`, String(guess)]), ["place", work],
+    ...all("lesson", lessons),
+    ...all("gap", gaps),
+    ...all("test", passed),
+    ...all("broken", broken),
+    ...Object.entries(guesses).map(([lesson, guess]) => [`guess ${lesson}`, String(guess)]),
+    ["place", work],
     ...(exam ? [["exam", exam]] : []),
   ]) as Record<string, string>;
 }
@@ -96,7 +105,10 @@ export class Member {
   #called = "";
 
   /** clock returns the time of this computer. */
-  constructor(private readonly shelf: Shelf, private readonly clock: () => number) {}
+  constructor(
+    private readonly shelf: Shelf,
+    private readonly clock: () => number,
+  ) {}
 
   /** Other tabs of the browser change it, too. It is undefined when the person has left the class. */
   get kept(): Membership | undefined {
@@ -108,22 +120,36 @@ export class Member {
     }
   }
 
-  get name(): string { return word(this.kept?.facts ?? {}, "name"); }
+  get name(): string {
+    return word(this.kept?.facts ?? {}, "name");
+  }
 
   /** What the class calls the person. The board gives numbers to people of the same name. */
-  get called(): string { return this.#called || this.name; }
+  get called(): string {
+    return this.#called || this.name;
+  }
 
   /** Returns a letter with all that is known of the person. */
-  letter(): StudentLetter { return { told: this.kept?.facts ?? {} }; }
+  letter(): StudentLetter {
+    return { told: this.kept?.facts ?? {} };
+  }
 
   /** Takes over what was done in this browser. Returns whether there is anything new to tell. */
   notice(words: Record<string, string>): boolean {
     return this.#change((kept) => {
       // A rule that is no longer broken is not in the list.
-      const mended = Object.keys(kept.noted).filter((subject) => subject.startsWith("broken ") && !(subject in words)).map((subject) => [subject, ""]);
-      const news = [...Object.entries(words), ...mended].filter(([subject, said]) => (kept.noted[subject!] ?? "") !== said) as [string, string][];
+      const mended = Object.keys(kept.noted)
+        .filter((subject) => subject.startsWith("broken ") && !(subject in words))
+        .map((subject) => [subject, ""]);
+      const news = [...Object.entries(words), ...mended].filter(
+        ([subject, said]) => (kept.noted[subject!] ?? "") !== said,
+      ) as [string, string][];
       if (news.length === 0) return kept;
-      return { ...kept, noted: { ...kept.noted, ...Object.fromEntries(news) }, facts: news.reduce((facts, [subject, said]) => put(facts, subject, said, this.#now(kept)), kept.facts) };
+      return {
+        ...kept,
+        noted: { ...kept.noted, ...Object.fromEntries(news) },
+        facts: news.reduce((facts, [subject, said]) => put(facts, subject, said, this.#now(kept)), kept.facts),
+      };
     });
   }
 
@@ -138,14 +164,17 @@ export class Member {
 
   /** Takes a letter of the teacher. Returns undefined if it is none. */
   hear(given: unknown): TeacherLetter | undefined {
-    const letter = given as TeacherLetter | undefined, now = this.clock();
+    const letter = given as TeacherLetter | undefined,
+      now = this.clock();
     if (!letter?.said || !Number.isSafeInteger(letter.at)) return undefined;
     this.said = merge(this.said, readFacts(letter.said, teacherSays, letter.at + day));
     this.out = letter.out === true;
     if (letter.called) this.#called = tidyName(String(letter.called)); // it stays until the next Raft
     this.#change((kept) => {
-      const facts = merge(kept.facts, readFacts(letter.you, studentTells, letter.at + day)), ahead = letter.at - now;
-      const tells = word(this.said, "tells"), exam = word(this.said, "exam");
+      const facts = merge(kept.facts, readFacts(letter.you, studentTells, letter.at + day)),
+        ahead = letter.at - now;
+      const tells = word(this.said, "tells"),
+        exam = word(this.said, "exam");
       const same = facts === kept.facts && tells === (kept.tells ?? "") && exam === (kept.exam ?? "");
       return same && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000 ? kept : { ...kept, facts, ahead, tells, exam };
     });
@@ -154,18 +183,22 @@ export class Member {
 
   /** Returns where the teacher has sent everybody. The browser's pages get each order only once. */
   order(): string | undefined {
-    const [at, where] = this.said["go"] ?? [0, ""], { kept } = this;
+    const [at, where] = this.said["go"] ?? [0, ""],
+      { kept } = this;
     if (!kept || where === "" || at <= kept.followed || this.#now(kept) - at > orderLasts) return undefined;
-    const room = where.startsWith("room ") ? linkFields(where.slice(5)).get("room") ?? "" : "";
+    const room = where.startsWith("room ") ? (linkFields(where.slice(5)).get("room") ?? "") : "";
     this.#change((now) => ({ ...now, followed: at, room }));
     return where;
   }
 
   /** The time by the teacher's clock. Until it is known, all that happened was "before". */
-  #now(kept: Membership): number { return kept.ahead === undefined ? 0 : this.clock() + kept.ahead; }
+  #now(kept: Membership): number {
+    return kept.ahead === undefined ? 0 : this.clock() + kept.ahead;
+  }
 
   #change(change: (kept: Membership) => Membership): boolean {
-    const { kept } = this, changed = kept && change(kept);
+    const { kept } = this,
+      changed = kept && change(kept);
     if (!changed || changed === kept) return false;
     this.shelf.write(JSON.stringify(changed));
     return true;

@@ -1,7 +1,11 @@
 // The pages of a class, as they know one another.
 
 /** An open page of a person. All pages of one person have the same id. */
-export interface Peer { id: string; incarnation: string; kind: "teacher" | "student" }
+export interface Peer {
+  id: string;
+  incarnation: string;
+  kind: "teacher" | "student";
+}
 
 /** Returns a new name for one run of a page. */
 export function newIncarnation(): string {

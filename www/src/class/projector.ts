@@ -15,15 +15,31 @@ customElements.define("story-diagram", StoryDiagram);
 
 const channel = new BroadcastChannel(projectorChannel);
 const ask = (message: ToTeacher) => channel.postMessage(message);
-const code = h("div", { class: "code" }), address = h("strong", { class: "address", translate: "no" }), letters = h("strong", { class: "letters", translate: "no" });
-const here = h("p", { class: "here", role: "status" }), content = h("section", { class: "content", "aria-live": "polite" }), run = h("section", { class: "run", hidden: true });
+const code = h("div", { class: "code" }),
+  address = h("strong", { class: "address", translate: "no" }),
+  letters = h("strong", { class: "letters", translate: "no" });
+const here = h("p", { class: "here", role: "status" }),
+  content = h("section", { class: "content", "aria-live": "polite" }),
+  run = h("section", { class: "run", hidden: true });
 const waiting = h("p", { class: "waiting" }, "Open the class on this computer, and press “Open the projector” there.");
 const clock = h("p", { class: "clock", role: "timer", "aria-live": "off", "aria-label": "Time left" });
-let linked = "", drawn = "", testEnds = 0;
+let linked = "",
+  drawn = "",
+  testEnds = 0;
 
-document.body.append(h("main", { hidden: true }, h("section", { class: "join", "aria-label": "How to join" }, code, h("p", {}, address, letters), here), content, run), waiting);
+document.body.append(
+  h(
+    "main",
+    { hidden: true },
+    h("section", { class: "join", "aria-label": "How to join" }, code, h("p", {}, address, letters), here),
+    content,
+    run,
+  ),
+  waiting,
+);
 document.addEventListener("keydown", ({ key }) => {
-  if (key === "f" || key === "F") void (document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen());
+  if (key === "f" || key === "F")
+    void (document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen());
   if (key === "Escape") closeRun();
 });
 
@@ -43,11 +59,14 @@ function draw(picture: Picture): void {
   waiting.hidden = true;
   document.querySelector("main")!.hidden = false;
   if (picture.link !== linked) {
-    code.replaceChildren(qrCode(linked = picture.link, "QR code to join the class"));
+    code.replaceChildren(qrCode((linked = picture.link), "QR code to join the class"));
     address.replaceChildren(...addressParts(picture.address));
   }
   say(letters, picture.code);
-  say(here, picture.here === 0 ? "Scan the code to join" : picture.here === 1 ? "1 is here" : `${picture.here} are here`);
+  say(
+    here,
+    picture.here === 0 ? "Scan the code to join" : picture.here === 1 ? "1 is here" : `${picture.here} are here`,
+  );
   set(document.body, "data-paused", picture.paused);
   const { sums, mistakes, question, paused, test } = picture;
   const now = JSON.stringify([sums, mistakes, question, paused, test]);
@@ -56,27 +75,47 @@ function draw(picture: Picture): void {
   testEnds = test?.ends ?? 0;
   drawClock();
   if (paused) content.replaceChildren(h("h1", {}, "Look up, please"));
-  else if (test) content.replaceChildren(h("h1", {}, "Test: time left"), clock,
-    sum({ ...test, text: "have handed in" }));
+  else if (test)
+    content.replaceChildren(h("h1", {}, "Test: time left"), clock, sum({ ...test, text: "have handed in" }));
   else if (question) content.replaceChildren(...bars(question));
   else {
     // Each further mistake takes the place of two sums.
     content.replaceChildren(
       ...sums.slice(0, 4 - 2 * Math.max(0, mistakes.length - 1)).map(sum),
-      ...mistakes.map((one) => button(mistakeWords(one), () => ask({ show: one.rule }), { class: "mistake", title: "Shows such a run" })));
+      ...mistakes.map((one) =>
+        button(mistakeWords(one), () => ask({ show: one.rule }), { class: "mistake", title: "Shows such a run" }),
+      ),
+    );
   }
 }
 
 function sum({ text, done, of }: Sum): HTMLElement {
-  return h("p", { class: "sum" }, h("strong", {}, `${done} of ${of}`), ` ${text}`,
-    h("progress", { max: Math.max(1, of), value: done, "aria-label": text }));
+  return h(
+    "p",
+    { class: "sum" },
+    h("strong", {}, `${done} of ${of}`),
+    ` ${text}`,
+    h("progress", { max: Math.max(1, of), value: done, "aria-label": text }),
+  );
 }
 
 function bars({ about, text, choices, right, why }: Asked): HTMLElement[] {
   const most = Math.max(1, ...choices.map(({ people }) => people));
   // The answer takes the place of what is said before the question.
-  return [...(why ? [] : [h("p", { class: "about" }, about)]), h("h1", {}, text), ...choices.map((choice, i) => h("p", { class: "choice", "data-right": right === i },
-    h("span", {}, choice.text), h("progress", { max: most, value: choice.people, "aria-label": choice.text }), h("strong", {}, String(choice.people)))), ...(why ? [h("p", { class: "why" }, why)] : [])];
+  return [
+    ...(why ? [] : [h("p", { class: "about" }, about)]),
+    h("h1", {}, text),
+    ...choices.map((choice, i) =>
+      h(
+        "p",
+        { class: "choice", "data-right": right === i },
+        h("span", {}, choice.text),
+        h("progress", { max: most, value: choice.people, "aria-label": choice.text }),
+        h("strong", {}, String(choice.people)),
+      ),
+    ),
+    ...(why ? [h("p", { class: "why" }, why)] : []),
+  ];
 }
 
 /** Shows what happened in a run, at the mistake. */

@@ -46,16 +46,23 @@ export class Register {
   /** Who loads the lab, and since when. */
   #loading = new Map<string, number>();
 
-  constructor({ secret, said, people }: KeptClass) { [this.secret, this.said, this.people] = [secret, said, people]; }
+  constructor({ secret, said, people }: KeptClass) {
+    [this.secret, this.said, this.people] = [secret, said, people];
+  }
 
-  get kept(): KeptClass { return { secret: this.secret, said: this.said, people: this.people }; }
-  get present(): ReadonlySet<string> { return new Set(this.#pages.keys()); }
+  get kept(): KeptClass {
+    return { secret: this.secret, said: this.said, people: this.people };
+  }
+  get present(): ReadonlySet<string> {
+    return new Set(this.#pages.keys());
+  }
 
   /** Takes a student's letter. Returns the answer, or undefined if the letter makes no sense. */
   hear({ id, incarnation }: Pick<Peer, "id" | "incarnation">, letter: unknown, now: number): TeacherLetter | undefined {
     const given = (letter as { told?: unknown } | undefined)?.told;
     if (!given) return undefined;
-    const told = readFacts(given, studentTells, now + day), before = this.people[id];
+    const told = readFacts(given, studentTells, now + day),
+      before = this.people[id];
     if (!before && !this.#makeRoom()) return undefined;
     const tests = testsOf(this);
     const facts = merge(withResultKept(before ?? put({}, ".came", "", now), tests), withResultKept(told, tests));
@@ -74,18 +81,26 @@ export class Register {
 
   /** The teacher's own connection is lost, so nobody is known to be here. */
   lost(now: number): void {
-    for (const [id, pages] of [...this.#pages]) for (const incarnation of [...pages]) this.left({ id, incarnation }, now);
+    for (const [id, pages] of [...this.#pages])
+      for (const incarnation of [...pages]) this.left({ id, incarnation }, now);
   }
 
   /** Returns a letter to a person. has are the facts that the person's page has, if they may have to be
    * completed. */
   answer(id: string, now: number, has?: Facts): TeacherLetter {
     const known = has && this.#told(id);
-    const out = word(this.people[id] ?? {}, ".out") === "yes", { go, ...others } = this.said;
-    const invited = !go?.[1].startsWith("room ") || this.#guests.has(id) || !out && this.#guests.size < roomPlaces && this.#guests.add(id);
+    const out = word(this.people[id] ?? {}, ".out") === "yes",
+      { go, ...others } = this.said;
+    const invited =
+      !go?.[1].startsWith("room ") ||
+      this.#guests.has(id) ||
+      (!out && this.#guests.size < roomPlaces && this.#guests.add(id));
     return {
-      at: now, said: invited ? this.said : others,
-      ...(known && merge(has, known) !== has && { you: known }), ...(out && { out }), ...(this.#loading.has(id) && { load: true }),
+      at: now,
+      said: invited ? this.said : others,
+      ...(known && merge(has, known) !== has && { you: known }),
+      ...(out && { out }),
+      ...(this.#loading.has(id) && { load: true }),
     };
   }
 
@@ -105,11 +120,14 @@ export class Register {
 
   /** Lists two people as one. */
   unite(id: string, other: string, now: number): void {
-    if (rowOf(this.people, id) !== rowOf(this.people, other)) this.#note(rowOf(this.people, id), ".same", rowOf(this.people, other), now);
+    if (rowOf(this.people, id) !== rowOf(this.people, other))
+      this.#note(rowOf(this.people, id), ".same", rowOf(this.people, other), now);
   }
 
   /** Removes a person, or brings the person back. */
-  remove(id: string, out: boolean, now: number): void { for (const one of this.#row(id)) this.#note(one, ".out", out ? "yes" : "", now); }
+  remove(id: string, out: boolean, now: number): void {
+    for (const one of this.#row(id)) this.#note(one, ".out", out ? "yes" : "", now);
+  }
 
   /** Adds what another page or a file knows of the same class. */
   add({ said, people }: KeptClass): void {
@@ -125,10 +143,17 @@ export class Register {
   nextToLoad(now: number): string[] {
     const needs = (id: string) => {
       const facts = this.people[id]!;
-      return this.#pages.has(id) && word(facts, "laptop") === "yes" && word(facts, "lab") !== "ready" && now - (facts[".came"]?.[0] ?? 0) >= settleLasts;
+      return (
+        this.#pages.has(id) &&
+        word(facts, "laptop") === "yes" &&
+        word(facts, "lab") !== "ready" &&
+        now - (facts[".came"]?.[0] ?? 0) >= settleLasts
+      );
     };
     for (const [id, since] of this.#loading) if (!needs(id) || now - since > loadLasts) this.#loading.delete(id);
-    const next = [...this.#pages.keys()].filter((id) => needs(id) && !this.#loading.has(id)).slice(0, Math.max(0, loadersMost - this.#loading.size));
+    const next = [...this.#pages.keys()]
+      .filter((id) => needs(id) && !this.#loading.has(id))
+      .slice(0, Math.max(0, loadersMost - this.#loading.size));
     for (const id of next) this.#loading.set(id, now);
     return next;
   }
@@ -145,16 +170,24 @@ export class Register {
     return Object.fromEntries(Object.entries(facts).filter(([subject]) => !subject.startsWith(".")));
   }
 
-  #note(id: string, subject: string, what: string, now: number): void { this.#know(id, put(this.people[id] ?? {}, subject, what, now)); }
+  #note(id: string, subject: string, what: string, now: number): void {
+    this.#know(id, put(this.people[id] ?? {}, subject, what, now));
+  }
 
-  #know(id: string, facts: Facts): void { if (facts !== this.people[id]) this.people = { ...this.people, [id]: facts }; }
+  #know(id: string, facts: Facts): void {
+    if (facts !== this.people[id]) this.people = { ...this.people, [id]: facts };
+  }
 
   /** Returns whether there is a place for one more person. If the class is full, somebody loses it who
    * is away and has done nothing, or was removed. */
   #makeRoom(): boolean {
     const all = Object.entries(this.people);
     if (all.length < peopleMost) return true;
-    const idle = all.find(([id, facts]) => !this.#pages.has(id) && (word(facts, ".out") === "yes" || !Object.keys(facts).some((subject) => /^(?:lesson|gap|test) /.test(subject))));
+    const idle = all.find(
+      ([id, facts]) =>
+        !this.#pages.has(id) &&
+        (word(facts, ".out") === "yes" || !Object.keys(facts).some((subject) => /^(?:lesson|gap|test) /.test(subject))),
+    );
     if (!idle) return false;
     const { [idle[0]]: _, ...rest } = this.people;
     this.people = rest;

@@ -23,10 +23,14 @@ export function readKey(text: string | undefined): Uint8Array | undefined {
 }
 
 /** Returns the keys that belong to a secret, or new ones. */
-export function keysOf(secret?: Uint8Array): Keys { return secret ? box.keyPair.fromSecretKey(secret) : box.keyPair(); }
+export function keysOf(secret?: Uint8Array): Keys {
+  return secret ? box.keyPair.fromSecretKey(secret) : box.keyPair();
+}
 
 /** Returns the id of the person with this public key. The signaling server knows it. */
-export function idOf(publicKey: Uint8Array): string { return hex(publicKey.subarray(0, 8)); }
+export function idOf(publicKey: Uint8Array): string {
+  return hex(publicKey.subarray(0, 8));
+}
 
 /** Returns the code of the class of the teacher with this public key. So whoever types a code can check
  * the key that comes for it. */
@@ -35,11 +39,16 @@ export function codeOf(publicKey: Uint8Array): string {
 }
 
 /** Writes a code as people read it out: KRMT BVGX. */
-export function codeWords(code: string): string { return `${code.slice(0, codeLength / 2)} ${code.slice(codeLength / 2)}`; }
+export function codeWords(code: string): string {
+  return `${code.slice(0, codeLength / 2)} ${code.slice(codeLength / 2)}`;
+}
 
 /** Reads a code as people type it, or returns undefined. */
 export function readCode(typed: string): string | undefined {
-  const code = typed.normalize("NFKC").toUpperCase().replace(/[^\p{L}\p{N}]/gu, "");
+  const code = typed
+    .normalize("NFKC")
+    .toUpperCase()
+    .replace(/[^\p{L}\p{N}]/gu, "");
   return code.length === codeLength && [...code].every((letter) => codeLetters.includes(letter)) ? code : undefined;
 }
 
@@ -54,7 +63,9 @@ export function roomOf(code: string): { token: string; teacher: string } {
 export class Letters {
   #shared: Uint8Array;
 
-  constructor(mySecret: Uint8Array, theirPublicKey: Uint8Array) { this.#shared = box.before(theirPublicKey, mySecret); }
+  constructor(mySecret: Uint8Array, theirPublicKey: Uint8Array) {
+    this.#shared = box.before(theirPublicKey, mySecret);
+  }
 
   /** Returns the nonce and the sealed letter. */
   seal(letter: object): Uint8Array {
@@ -64,9 +75,11 @@ export class Letters {
 
   /** Returns the letter, or undefined if it is not from the other person. */
   open(sealed: Uint8Array): unknown {
-    const text = sealed.length > nonceBytes && box.open.after(sealed.subarray(nonceBytes), sealed.subarray(0, nonceBytes), this.#shared);
+    const text =
+      sealed.length > nonceBytes &&
+      box.open.after(sealed.subarray(nonceBytes), sealed.subarray(0, nonceBytes), this.#shared);
     try {
-      return text ? JSON.parse(new TextDecoder().decode(text)) as unknown : undefined;
+      return text ? (JSON.parse(new TextDecoder().decode(text)) as unknown) : undefined;
     } catch {
       return undefined;
     }
@@ -74,7 +87,9 @@ export class Letters {
 }
 
 /** Puts the sender's public key before a sealed letter. */
-export function signed(publicKey: Uint8Array, sealed: Uint8Array): Uint8Array { return joined([publicKey, sealed]); }
+export function signed(publicKey: Uint8Array, sealed: Uint8Array): Uint8Array {
+  return joined([publicKey, sealed]);
+}
 
 /** Takes the result of signed apart. */
 export function sender(letter: Uint8Array): { publicKey: Uint8Array; sealed: Uint8Array } {

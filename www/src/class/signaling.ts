@@ -16,7 +16,12 @@ export interface Hearing {
   lost(): void;
 }
 
-interface Message { type: string; peer?: Peer; peers?: Peer[]; payload?: string }
+interface Message {
+  type: string;
+  peer?: Peer;
+  peers?: Peer[];
+  payload?: string;
+}
 
 /** The server speaks at least every 11 seconds. After this many milliseconds of silence it is gone. */
 const silence = 25_000;
@@ -44,12 +49,26 @@ export class Signaling {
   #end = new AbortController();
 
   /** address is empty if the site has no signaling server. Then there is never a connection. */
-  constructor(readonly address: string, readonly token: string, readonly me: Peer, readonly hearing: Hearing) {
+  constructor(
+    readonly address: string,
+    readonly token: string,
+    readonly me: Peer,
+    readonly hearing: Hearing,
+  ) {
     if (address === "") return;
-    const { signal } = this.#end, check = setInterval(() => { if (this.#socket && performance.now() > this.#deadline) this.#lose(); }, checkEvery);
+    const { signal } = this.#end,
+      check = setInterval(() => {
+        if (this.#socket && performance.now() > this.#deadline) this.#lose();
+      }, checkEvery);
     signal.addEventListener("abort", () => clearInterval(check));
     for (const event of ["online", "pageshow", "focus"]) addEventListener(event, () => this.#probe(), { signal });
-    document.addEventListener("visibilitychange", () => { if (!document.hidden) this.#probe(); }, { signal });
+    document.addEventListener(
+      "visibilitychange",
+      () => {
+        if (!document.hidden) this.#probe();
+      },
+      { signal },
+    );
     this.#connect();
   }
 
@@ -70,11 +89,14 @@ export class Signaling {
   #connect(): void {
     clearTimeout(this.#retry);
     const { id, incarnation, kind } = this.me;
-    const socket: Socket = this.address.startsWith("mqtt") ? openBroker(this.address, this.token, this.me)
+    const socket: Socket = this.address.startsWith("mqtt")
+      ? openBroker(this.address, this.token, this.me)
       : new WebSocket(this.address, `tabraft.1.${this.token}.${id}.${incarnation}.${kind}`);
     this.#socket = socket;
     this.#deadline = performance.now() + silence;
-    socket.onclose = () => { if (this.#socket === socket) this.#lose(); };
+    socket.onclose = () => {
+      if (this.#socket === socket) this.#lose();
+    };
     socket.onmessage = ({ data }) => {
       if (this.#socket !== socket || typeof data !== "string") return;
       this.#deadline = performance.now() + silence;
@@ -90,7 +112,10 @@ export class Signaling {
     this.#waiting.clear();
     socket?.close();
     if (this.#end.signal.aborted) return;
-    this.#retry = window.setTimeout(() => this.#connect(), Math.random() * Math.min(longestRetry, firstRetry * 2 ** this.#failures++));
+    this.#retry = window.setTimeout(
+      () => this.#connect(),
+      Math.random() * Math.min(longestRetry, firstRetry * 2 ** this.#failures++),
+    );
     this.hearing.lost();
   }
 
@@ -116,7 +141,7 @@ export class Signaling {
 
   #flush(): void {
     const now = performance.now();
-    this.#credit = Math.min(sendBurst, this.#credit + (now - this.#credited) / 1000 * sendsPerSecond);
+    this.#credit = Math.min(sendBurst, this.#credit + ((now - this.#credited) / 1000) * sendsPerSecond);
     this.#credited = now;
     for (const [about, { to, payload }] of this.#waiting) {
       if (this.#credit < 1) {

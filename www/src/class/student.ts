@@ -21,10 +21,16 @@ import { Signaling } from "./signaling";
 const runMost = 32_000;
 
 /** What the calls of the student's page give to scripts. */
-export interface Me { id: string; name: string; teacher: boolean }
+export interface Me {
+  id: string;
+  name: string;
+  teacher: boolean;
+}
 
 declare global {
-  interface Window { classroom?: object }
+  interface Window {
+    classroom?: object;
+  }
 }
 
 /** Phones are too small for the lab's compiler. */
@@ -35,12 +41,19 @@ begin();
 
 /** Enters the class that the address names. Returns the code of the browser's class. */
 function enter(): string | undefined {
-  const asked = linkFields(location.hash), teacher = readKey(asked.get("class")), mine = readKey(asked.get("me"));
+  const asked = linkFields(location.hash),
+    teacher = readKey(asked.get("class")),
+    mine = readKey(asked.get("me"));
   if (asked.has("class")) {
-    const rest = location.hash.slice(1).split("&").filter((field) => !/^(?:class|me)=/i.test(field)).join("&");
+    const rest = location.hash
+      .slice(1)
+      .split("&")
+      .filter((field) => !/^(?:class|me)=/i.test(field))
+      .join("&");
     history.replaceState(null, "", `${location.pathname}${location.search}${rest && `#${rest}`}`);
     if (!teacher) return undefined;
-    const code = codeOf(teacher), shelf = `${classKey}.${code}`;
+    const code = codeOf(teacher),
+      shelf = `${classKey}.${code}`;
     if (mine || !remembered(shelf)) {
       const { publicKey, secretKey } = keysOf(mine);
       remember(shelf, JSON.stringify(newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey))));
@@ -51,27 +64,40 @@ function enter(): string | undefined {
 }
 
 function begin(): void {
-  const line = document.createElement("class-line") as ClassLine, code = enter(), shelf = `${classKey}.${code}`;
+  const line = document.createElement("class-line") as ClassLine,
+    code = enter(),
+    shelf = `${classKey}.${code}`;
   document.querySelector("tabraft-header > .theme")!.before(line);
-  const member = new Member({ read: () => remembered(shelf), write: (text) => remember(shelf, text) }, () => Date.now());
-  const { kept } = member, key = readKey(kept?.key), secret = readKey(kept?.secret);
+  const member = new Member({ read: () => remembered(shelf), write: (text) => remember(shelf, text) }, () =>
+    Date.now(),
+  );
+  const { kept } = member,
+    key = readKey(kept?.key),
+    secret = readKey(kept?.secret);
   if (!code || !key || !secret) {
     line.damaged();
     return;
   }
-  const { publicKey } = keysOf(secret), id = idOf(publicKey), { token, teacher } = roomOf(code), letters = new Letters(secret, key);
+  const { publicKey } = keysOf(secret),
+    id = idOf(publicKey),
+    { token, teacher } = roomOf(code),
+    letters = new Letters(secret, key);
   /** The teacher's pages that have proved to be his or hers. */
   const teachers = new Set<string>();
-  let connected = false, loading = false;
+  let connected = false,
+    loading = false;
 
   const contact = (): Contact => (member.out ? "out" : !connected ? "offline" : teachers.size > 0 ? "here" : "away");
-  const send = (letter: object, about = "") => signaling.send(teacher, () => signed(publicKey, letters.seal(letter)), about);
+  const send = (letter: object, about = "") =>
+    signaling.send(teacher, () => signed(publicKey, letters.seal(letter)), about);
   const tell = () => send(member.letter());
   const draw = () => line.draw(member, contact());
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
   const notice = () => {
     const told = {
-      ...wordsOf(progress()), ...(laptop() && { laptop: "yes" }), ..."lab" in window && { lab: "ready" },
+      ...wordsOf(progress()),
+      ...(laptop() && { laptop: "yes" }),
+      ...("lab" in window && { lab: "ready" }),
     };
     if (member.notice(told)) tell();
     draw();
@@ -90,54 +116,65 @@ function begin(): void {
 
   /** Gives the page's server the person's name while all phones are one Raft. So the class sees whose phone leads. */
   const nameServer = () => {
-    const server = window.tabraft as Client | undefined, state = server?.state();
+    const server = window.tabraft as Client | undefined,
+      state = server?.state();
     if (!state || state.room.name !== member.kept?.room) return;
     noteWork(inOneRaft);
     if (state.name !== member.called) server!.tell("name", { name: member.called });
   };
 
-  const signaling = new Signaling(signalAddress(), token, { id, incarnation: newIncarnation(), kind: "student" }, {
-    welcome: (peers) => {
-      connected = true;
-      if (peers.some(isTeacher)) tell();
-      draw();
+  const signaling = new Signaling(
+    signalAddress(),
+    token,
+    { id, incarnation: newIncarnation(), kind: "student" },
+    {
+      welcome: (peers) => {
+        connected = true;
+        if (peers.some(isTeacher)) tell();
+        draw();
+      },
+      // After the teacher's page came back, not everybody tells at the same moment.
+      joined: (peer) => {
+        if (isTeacher(peer)) setTimeout(tell, Math.random() * 1000);
+      },
+      left: (peer) => {
+        teachers.delete(peer.incarnation);
+        draw();
+        obey();
+      },
+      signal: (from, payload) => {
+        const before = member.kept?.tells,
+          letter = member.hear(letters.open(payload));
+        if (!letter) return;
+        if (member.kept?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab's page draws what is open
+        teachers.add(from.incarnation);
+        if (letter.want) void showRun(letter.want);
+        if (letter.load && !loading) {
+          loading = true;
+          void loadLab()
+            .catch(() => false)
+            .then((done) => {
+              loading = false;
+              if (done && member.notice({ lab: "ready" })) tell();
+            });
+        }
+        draw();
+        nameServer();
+        obey();
+      },
+      lost: () => {
+        connected = false;
+        teachers.clear();
+        draw();
+        obey();
+      },
     },
-    // After the teacher's page came back, not everybody tells at the same moment.
-    joined: (peer) => { if (isTeacher(peer)) setTimeout(tell, Math.random() * 1000); },
-    left: (peer) => {
-      teachers.delete(peer.incarnation);
-      draw();
-      obey();
-    },
-    signal: (from, payload) => {
-      const before = member.kept?.tells, letter = member.hear(letters.open(payload));
-      if (!letter) return;
-      if (member.kept?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab's page draws what is open
-      teachers.add(from.incarnation);
-      if (letter.want) void showRun(letter.want);
-      if (letter.load && !loading) {
-        loading = true;
-        void loadLab().catch(() => false).then((done) => {
-          loading = false;
-          if (done && member.notice({ lab: "ready" })) tell();
-        });
-      }
-      draw();
-      nameServer();
-      obey();
-    },
-    lost: () => {
-      connected = false;
-      teachers.clear();
-      draw();
-      obey();
-    },
-  });
+  );
 
   /** Sends a run that broke this rule, for the projector. */
   async function showRun(rule: string): Promise<void> {
     const run = window.lab?.failures().find(({ finding, story }) => finding?.rule === rule && story);
-    const story = run && await pack(JSON.stringify(run.story));
+    const story = run && (await pack(JSON.stringify(run.story)));
     if (story && story.length <= runMost) send({ run: { rule, story } }, "run");
   }
 
@@ -148,7 +185,8 @@ function begin(): void {
       draw();
       return refused;
     },
-    id, link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
+    id,
+    link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
     leave: () => {
       remember(classKey, "");
       location.reload();

@@ -31,32 +31,55 @@ customElements.define("class-board", ClassBoard);
 
 const meta = (name: string) =>
   new URL(document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)!.content, location.href).href;
-const room = new Classroom(keptClass() ?? newClass()), channel = new BroadcastChannel(projectorChannel);
+const room = new Classroom(keptClass() ?? newClass()),
+  channel = new BroadcastChannel(projectorChannel);
 const stage = openStage({ worker: meta("stage-worker"), exec: meta("stage-exec"), program: meta("stage-program") });
 const lead = new Lead(room, stage);
 const board = document.createElement("class-board") as ClassBoard;
 const notice = h("p", { class: "notice-line", role: "status", hidden: true });
 const trouble = h("p", { class: "notice-line", role: "alert", hidden: true });
-let drawing = 0, sent = "";
+let drawing = 0,
+  sent = "";
 const invitation = new Invitation(room, drawSoon, inform);
 const panel = new LeadPanel(lead, () => void openRoom(room, inform), showRun);
 const results = new TestPanel(lead);
 const { menu, pick } = classMenu(room, inform);
 
 document.body.append(
-  h("tabraft-header" as "div", { here: "class", guide: "docs/class/" }, h("div", { class: "actions" }, menu,
-    button("Open the projector", openProjector, { class: "primary", title: "A window without names, for the class" }))),
-  trouble, notice,
-  h("main", {},
+  h(
+    "tabraft-header" as "div",
+    { here: "class", guide: "docs/class/" },
+    h(
+      "div",
+      { class: "actions" },
+      menu,
+      button("Open the projector", openProjector, { class: "primary", title: "A window without names, for the class" }),
+    ),
+  ),
+  trouble,
+  notice,
+  h(
+    "main",
+    {},
     h("div", { class: "side" }, invitation.element, panel.element),
-    h("div", { class: "people" }, panel.answers, results.element, board)),
-  pick);
+    h("div", { class: "people" }, panel.answers, results.element, board),
+  ),
+  pick,
+);
 
 window.classroom = {
   /** Returns what the QR code says. */
   link: () => invitation.link,
-  people: () => room.people.map(({ id, name, here, work, lessons, gaps, tests }) =>
-    ({ id, name, here, lesson: Number(/^lesson (\d+)$/.exec(work)?.[1] ?? 0), lessons, gaps, tests })),
+  people: () =>
+    room.people.map(({ id, name, here, work, lessons, gaps, tests }) => ({
+      id,
+      name,
+      here,
+      lesson: Number(/^lesson (\d+)$/.exec(work)?.[1] ?? 0),
+      lessons,
+      gaps,
+      tests,
+    })),
   to: (number: number) => lead.to(Math.floor(Number(number)) || 1),
   save: () => writeClass(room.kept),
 };
@@ -77,22 +100,34 @@ function drawSoon(): void {
 
 function draw(): void {
   const { lessons, lab } = lead;
-  const numbers = lessons.map(({ number }) => number), tests = lab.tests.map(({ id }) => id);
+  const numbers = lessons.map(({ number }) => number),
+    tests = lab.tests.map(({ id }) => id);
   board.draw(room.people, { lessons: numbers, gaps: lab.gaps.length, tests });
   panel.draw();
   results.draw();
-  inform(signalAddress() === ""
-    ? "This site has no classes, since nothing connects its pages. Start tabraft serve, and open its page /class/."
-    : !room.connected ? "There is no connection to the server that connects the class. The students work on, and this page tries again."
-    : !room.safe ? "This browser does not keep the class. Save it as a file before you leave." : "", trouble);
-  const picture = lead.picture(invitation.link, invitation.address), text = JSON.stringify(picture);
+  inform(
+    signalAddress() === ""
+      ? "This site has no classes, since nothing connects its pages. Start tabraft serve, and open its page /class/."
+      : !room.connected
+        ? "There is no connection to the server that connects the class. The students work on, and this page tries again."
+        : !room.safe
+          ? "This browser does not keep the class. Save it as a file before you leave."
+          : "",
+    trouble,
+  );
+  const picture = lead.picture(invitation.link, invitation.address),
+    text = JSON.stringify(picture);
   if (text !== sent) post({ picture });
   sent = text;
 }
 
-function post(message: ToProjector): void { channel.postMessage(message); }
+function post(message: ToProjector): void {
+  channel.postMessage(message);
+}
 
-function showRun(rule: string): void { lead.findRun(rule, (run) => post({ run })); }
+function showRun(rule: string): void {
+  lead.findRun(rule, (run) => post({ run }));
+}
 
 function openProjector(): void {
   const { availWidth, availHeight } = screen;
@@ -113,7 +148,7 @@ setInterval(draw, drawEvery);
 
 async function begin(): Promise<void> {
   const isMade = document.querySelector("meta[name=lab-about]");
-  if (isMade) lead.lab = await (await fetch(meta("lab-about"))).json() as Lab;
+  if (isMade) lead.lab = (await (await fetch(meta("lab-about"))).json()) as Lab;
   const { lessons, numbers } = await stage;
   lead.lessons = lessons.map((title, i) => ({ number: numbers[i]!, title }));
   panel.listLessons();

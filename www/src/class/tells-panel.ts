@@ -5,21 +5,32 @@ import { adds, stepAt, steps, type Plan, type Step } from "../ui/disclosure";
 import type { Lead } from "./lead";
 
 const titles: Record<Step, string> = {
-  result: "Passed or failed", seed: "The seed", diagram: "The diagram", rule: "The broken rule",
+  result: "Passed or failed",
+  seed: "The seed",
+  diagram: "The diagram",
+  rule: "The broken rule",
   everything: "Everything",
 };
 
 export class TellsPanel {
   #title = h("summary");
-  #now = h("select", { "aria-label": "What students see now" },
-    ...steps.map((step) => h("option", { value: step }, titles[step])));
+  #now = h(
+    "select",
+    { "aria-label": "What students see now" },
+    ...steps.map((step) => h("option", { value: step }, titles[step])),
+  );
   #days = steps.slice(1).map((step) => {
     const day = h("input", { type: "date", "aria-label": `${titles[step]} opens on` });
     return { step, day, row: h("label", { title: adds[step] }, `${titles[step]} from `, day) };
   });
-  readonly element = h("details", { class: "tells" }, this.#title,
-    h("label", {}, "Students see now ", this.#now), ...this.#days.map(({ row }) => row),
-    h("p", { class: "summary" }, "Each step has all before it. Without a day, it stays closed."));
+  readonly element = h(
+    "details",
+    { class: "tells" },
+    this.#title,
+    h("label", {}, "Students see now ", this.#now),
+    ...this.#days.map(({ row }) => row),
+    h("p", { class: "summary" }, "Each step has all before it. Without a day, it stays closed."),
+  );
 
   constructor(readonly lead: Lead) {
     this.element.addEventListener("change", () => {
@@ -38,7 +49,8 @@ export class TellsPanel {
   }
 
   draw(): void {
-    const { plan } = this.lead, now = stepAt(plan, Date.now());
+    const { plan } = this.lead,
+      now = stepAt(plan, Date.now());
     const next = plan.find(({ from }) => from && Date.parse(from) > Date.now());
     const day = next && new Date(next.from!).toLocaleDateString("en-GB", { day: "numeric", month: "long" });
     const later = day ? `, more from ${day}` : "";

@@ -7,7 +7,9 @@ import { Client } from "./client";
 function setUp() {
   const batches: string[][] = [];
   const client = new Client(() => {});
-  client.open((batch) => { batches.push(JSON.parse(batch)); });
+  client.open((batch) => {
+    batches.push(JSON.parse(batch));
+  });
   return { client, batches, hear: (told: object) => client.hear(JSON.stringify(told)) };
 }
 
@@ -18,7 +20,13 @@ test("the calls of one task go in one batch, and each gets its answer", async ()
   const gone = client.delete("k");
   await Promise.resolve();
   assert.deepEqual(batches, [["1", "put", "k", "1", "", "2", "get", "k", "", "", "3", "delete", "k", "", ""]]);
-  hear({ answers: [{ id: 2, code: "timeout", message: "too late" }, { id: 1, index: 7, term: 3 }, { id: 3, index: 8, term: 3 }] });
+  hear({
+    answers: [
+      { id: 2, code: "timeout", message: "too late" },
+      { id: 1, index: 7, term: 3 },
+      { id: 3, index: 8, term: 3 },
+    ],
+  });
   assert.deepEqual(await put, { value: "1", index: 7, term: 3 });
   await assert.rejects(get, { code: "timeout", message: "too late" });
   assert.deepEqual(await gone, { value: null, index: 8, term: 3 });
@@ -57,13 +65,18 @@ test("link() without a change, or with null, removes the fault", async () => {
 test("the server sends commit events only while the page listens", async () => {
   const { client, batches, hear } = setUp();
   const heard: number[] = [];
-  const ends = [client.on("commit", ({ index }) => heard.push(index)), client.on("commit", ({ index }) => heard.push(-index))];
+  const ends = [
+    client.on("commit", ({ index }) => heard.push(index)),
+    client.on("commit", ({ index }) => heard.push(-index)),
+  ];
   hear({ events: [{ kind: "commit", data: { index: 5 } }] });
   for (const end of ends) end();
   hear({ events: [{ kind: "commit", data: { index: 6 } }] });
   await Promise.resolve();
   assert.deepEqual(heard, [5, -5]);
-  assert.deepEqual(batches, [["1", "listen", `{"kind":"commit","on":true}`, "", "", "2", "listen", `{"kind":"commit","on":false}`, "", ""]]);
+  assert.deepEqual(batches, [
+    ["1", "listen", `{"kind":"commit","on":true}`, "", "", "2", "listen", `{"kind":"commit","on":false}`, "", ""],
+  ]);
 });
 
 test("a watch has the keys with its prefix, also when a new server takes over", async () => {
@@ -74,21 +87,34 @@ test("a watch has the keys with its prefix, also when a new server takes over", 
   hear({ map: { of: [{ id: 1, all: true, values: { "a/2": "two", "a/1": "one" } }] }, answers: [{ id: 1 }] });
   hear({ map: { of: [{ id: 1, values: { "a/1": null } }] } });
   hear({ map: { of: [{ id: 2, values: { b: "of a watch that has ended" } }] } });
-  assert.deepEqual(seen.map(Object.entries), [[["a/1", "one"], ["a/2", "two"]], [["a/2", "two"]]]);
+  assert.deepEqual(seen.map(Object.entries), [
+    [
+      ["a/1", "one"],
+      ["a/2", "two"],
+    ],
+    [["a/2", "two"]],
+  ]);
   for (const values of [{ "a/2": "two" }, {}]) {
-    client.open((batch) => { batches.push(JSON.parse(batch)); });
+    client.open((batch) => {
+      batches.push(JSON.parse(batch));
+    });
     await Promise.resolve();
     hear({ map: { of: [{ id: 1, all: true, values }] } });
   }
   assert.deepEqual(seen.slice(2), [{}]);
   end();
   await Promise.resolve();
-  assert.deepEqual(batches.flat().filter((text) => text.endsWith("watch")), ["watch", "watch", "watch", "unwatch"]);
+  assert.deepEqual(
+    batches.flat().filter((text) => text.endsWith("watch")),
+    ["watch", "watch", "watch", "unwatch"],
+  );
 });
 
 test("watches of one prefix share its keys, and one of them gets only the changes", async () => {
   const { client, batches, hear } = setUp();
-  const whole: object[] = [], changes: object[] = [], first = JSON.parse(`{"__proto__": "x", "a": "1"}`) as object;
+  const whole: object[] = [],
+    changes: object[] = [],
+    first = JSON.parse(`{"__proto__": "x", "a": "1"}`) as object;
   client.watch("", (entries) => whole.push(entries));
   hear({ map: { of: [{ id: 1, all: true, values: first }] } });
   client.watch("", (changed) => changes.push(changed), { changes: true });
@@ -96,15 +122,27 @@ test("watches of one prefix share its keys, and one of them gets only the change
   await Promise.resolve();
   hear({ map: { of: [{ id: 1, values: { a: null, b: "2", never: null } }] } });
   assert.deepEqual(changes, [first, { a: null, b: "2" }]);
-  assert.deepEqual(whole.map(Object.keys), [["__proto__", "a"], ["__proto__", "b"]]);
+  assert.deepEqual(whole.map(Object.keys), [
+    ["__proto__", "a"],
+    ["__proto__", "b"],
+  ]);
   assert.equal(batches.flat().filter((text) => text === "watch").length, 1);
 });
 
 test("calls work through a Proxy and when they are destructured", async () => {
-  const { client, hear } = setUp(), { get } = client;
+  const { client, hear } = setUp(),
+    { get } = client;
   const answers = [get("k"), new Proxy(client, {}).get("k")];
-  hear({ answers: [{ id: 1, value: "v" }, { id: 2, value: "v" }] });
-  assert.deepEqual((await Promise.all(answers)).map(({ value }) => value), ["v", "v"]);
+  hear({
+    answers: [
+      { id: 1, value: "v" },
+      { id: 2, value: "v" },
+    ],
+  });
+  assert.deepEqual(
+    (await Promise.all(answers)).map(({ value }) => value),
+    ["v", "v"],
+  );
 });
 
 test("calls are rejected once the server has ended, also earlier ones without an answer", async () => {
@@ -126,8 +164,10 @@ test("a large map comes in parts, and is told when it is complete", async () => 
   client.watch("", (entries) => seen.push(entries));
   const entries = client.entries();
   await Promise.resolve();
-  hear({ map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true },
-    answers: [{ id: 2, result: { a: "1" }, more: true }] });
+  hear({
+    map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true },
+    answers: [{ id: 2, result: { a: "1" }, more: true }],
+  });
   hear({ map: { of: [{ id: 1, all: true, values: { b: "2" } }], more: true } });
   assert.deepEqual(seen, []);
   hear({ map: { of: [{ id: 1, all: true, values: { c: "3" } }] }, answers: [{ id: 2, result: { b: "2", c: "3" } }] });
@@ -141,7 +181,10 @@ test("a large map comes in parts, and is told when it is complete", async () => 
 function setUpSlowly(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { client, batches, hear } = setUp();
-  const settled = () => new Promise((done) => { setImmediate(done); });
+  const settled = () =>
+    new Promise((done) => {
+      setImmediate(done);
+    });
   const answer = async (fields: object) => {
     await settled();
     hear({ answers: [{ id: Number(batches.at(-1)!.at(-5)), ...fields }] });
@@ -152,8 +195,11 @@ function setUpSlowly(t: TestContext) {
     await settled();
   };
   /** The keys and values of the updates so far. */
-  const updates = () => batches.flat().filter((text) => text.startsWith("{"))
-    .map((text) => JSON.parse(text) as { checks?: object; writes: object });
+  const updates = () =>
+    batches
+      .flat()
+      .filter((text) => text.startsWith("{"))
+      .map((text) => JSON.parse(text) as { checks?: object; writes: object });
   return { client, batches, answer, second, updates };
 }
 
@@ -189,13 +235,18 @@ test("a new server sets the keys again that end with the page, also if the clust
   const here = client.putWhileOpen("here", "yes");
   await answer({ index: 1, term: 1 });
   await here;
-  client.open((batch) => { batches.push(JSON.parse(batch)); });
+  client.open((batch) => {
+    batches.push(JSON.parse(batch));
+  });
   await answer({ code: "no-leader", message: "not let in yet" });
   await second();
   await answer({ code: "mismatch", message: "the former server's key has not ended yet" });
   await answer({ index: 5, term: 1 });
   await second();
-  assert.deepEqual(updates().map(({ checks }) => checks), [undefined, { here: null }, { here: null }, { here: "yes" }]);
+  assert.deepEqual(
+    updates().map(({ checks }) => checks),
+    [undefined, { here: null }, { here: null }, { here: "yes" }],
+  );
 });
 
 test("a seat that cas() has taken ends with the page, and one that is taken is left alone", async (t) => {
@@ -204,11 +255,15 @@ test("a seat that cas() has taken ends with the page, and one that is taken is l
   const refused = assert.rejects(take(), { code: "mismatch" });
   await answer({ code: "mismatch", message: "the value is “tom”" });
   await refused;
-  client.open((batch) => { batches.push(JSON.parse(batch)); });
+  client.open((batch) => {
+    batches.push(JSON.parse(batch));
+  });
   const seat = take();
   await answer({ index: 3, term: 1 });
   assert.deepEqual(await seat, { value: "mia", index: 3, term: 1 });
-  client.open((batch) => { batches.push(JSON.parse(batch)); });
+  client.open((batch) => {
+    batches.push(JSON.parse(batch));
+  });
   await answer({ index: 9, term: 1 });
   const update = { checks: { "seat/1": null }, writes: { "seat/1": "mia" }, whileOpen: true };
   assert.deepEqual(updates(), [update, update, update]);
@@ -216,7 +271,10 @@ test("a seat that cas() has taken ends with the page, and one that is taken is l
 
 test("lock() tells the server how long it waits", async (t) => {
   const { client, answer, batches } = setUpSlowly(t);
-  const refused = assert.rejects(client.lock("printer", () => assert.fail(), { waitMs: 0 }), { code: "taken" });
+  const refused = assert.rejects(
+    client.lock("printer", () => assert.fail(), { waitMs: 0 }),
+    { code: "taken" },
+  );
   await answer({ result: "key" });
   assert.deepEqual(batches.at(-1)!.slice(1, 3), ["held", `{"name":"key","waitMs":0}`]);
   await answer({ code: "taken", message: "another page has the lock" });

@@ -26,21 +26,23 @@ type Answer = { id: number; result?: unknown; more?: boolean } & Partial<Result 
 
 /** The beginning of the map: how many keys there are, and the first ones with their values. Long values
  * are shortened. */
-export interface Top { count: number; entries: [key: string, value: string][] }
+export interface Top {
+  count: number;
+  entries: [key: string, value: string][];
+}
 
 /** The server sends these events only while the page listens, since they come thousands of times a
  * second. `go generate ./wasm/cmd/tab` writes the list. */
-const frequent = [
-  "apply",
-  "commit",
-  "message",
-];
+const frequent = ["apply", "commit", "message"];
 
 /** How long a server may take to say goodbye, in milliseconds. Then its Worker is ended. */
 const longestLeave = 2000;
 
 /** A key that ends with this page. isSet is false until the cluster has it. */
-interface Kept { value: string; isSet: boolean }
+interface Kept {
+  value: string;
+  isSet: boolean;
+}
 
 /** Events between server and page, besides the public Events. */
 interface Inner extends Events {
@@ -92,7 +94,9 @@ export class Client implements Tabraft {
       const end = () => ended(failure("stopped", this.#over!));
       const all = [this.on("replaced", replaced), this.on("end", end)];
       if (this.#over !== undefined) queueMicrotask(end);
-      return () => { for (const off of all) off(); };
+      return () => {
+        for (const off of all) off();
+      };
     },
   };
   /** The reason why there are no more answers. */
@@ -120,12 +124,15 @@ export class Client implements Tabraft {
 
   /** Has a new server set a key of the one before, unless somebody else has set it. */
   async #setAgain(key: string, kept: Kept): Promise<void> {
-    const post = this.#post, { value } = kept;
+    const post = this.#post,
+      { value } = kept;
     const isWanted = () => this.#whileOpen.get(key) === kept && this.#post === post;
-    for (const old of [null, value]) { // the key of the server before may not have ended yet
+    for (const old of [null, value]) {
+      // the key of the server before may not have ended yet
       try {
         await persist(
-          () => this.#update({ checks: { [key]: old }, writes: { [key]: value }, whileOpen: true }), isWanted,
+          () => this.#update({ checks: { [key]: old }, writes: { [key]: value }, whileOpen: true }),
+          isWanted,
         );
         return;
       } catch {
@@ -154,7 +161,10 @@ export class Client implements Tabraft {
         }
         this.#parts.delete(answer.id);
       }
-      this.#questions.answer(answer.id, answer.code === undefined ? answer : failure(answer.code, answer.message ?? ""));
+      this.#questions.answer(
+        answer.id,
+        answer.code === undefined ? answer : failure(answer.code, answer.message ?? ""),
+      );
     }
   }
 
@@ -173,40 +183,64 @@ export class Client implements Tabraft {
     this.#parts.clear();
   }
 
-  state(): State { return this.#state!; }
+  state(): State {
+    return this.#state!;
+  }
   async fresh(): Promise<State> {
     await this.#call("fresh");
     return this.state();
   }
 
-  log(from = 1, to = Number.MAX_SAFE_INTEGER) { return this.#call("log", { from, to }) as ReturnType<Tabraft["log"]>; }
+  log(from = 1, to = Number.MAX_SAFE_INTEGER) {
+    return this.#call("log", { from, to }) as ReturnType<Tabraft["log"]>;
+  }
   /** Returns the entries from..to, both included, as the latest state has them. The newest ones came with it. */
   async entriesOf(from: number, to: number): Promise<LogEntry[]> {
-    const [first] = this.#newest, isHere = first !== undefined && first.index <= from && this.#newest.at(-1)!.index === to;
+    const [first] = this.#newest,
+      isHere = first !== undefined && first.index <= from && this.#newest.at(-1)!.index === to;
     return isHere ? this.#newest.slice(from - first.index) : this.log(from, to);
   }
-  entries() { return this.#call("entries") as ReturnType<Tabraft["entries"]>; }
-  first() { return this.#call("first") as Promise<Top>; }
+  entries() {
+    return this.#call("entries") as ReturnType<Tabraft["entries"]>;
+  }
+  first() {
+    return this.#call("first") as Promise<Top>;
+  }
 
-  put(key: unknown, value: unknown) { return this.#write("put", key, value); }
-  get(key: unknown) { return this.#command("get", key); }
+  put(key: unknown, value: unknown) {
+    return this.#write("put", key, value);
+  }
+  get(key: unknown) {
+    return this.#command("get", key);
+  }
   async cas(key: unknown, old: unknown, value: unknown, { whileOpen = false } = {}): Promise<Result> {
     if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
-    const seat = text(key), kept: Kept = { value: text(value), isSet: true };
+    const seat = text(key),
+      kept: Kept = { value: text(value), isSet: true };
     const checks = { [seat]: old == null ? null : text(old) };
     const result = await this.#server.write({ checks, writes: { [seat]: kept.value }, whileOpen });
     this.#whileOpen.set(seat, kept);
     return { ...result, value: kept.value };
   }
-  delete(key: unknown) { return this.#command("delete", key); }
-  update(key: unknown, fn: Parameters<Tabraft["update"]>[1]) { return update(this.#server, text(key), fn); }
-  updateAll(keys: unknown[], fn: Parameters<Tabraft["updateAll"]>[1]) { return updateAll(this.#server, keys.map(text), fn); }
+  delete(key: unknown) {
+    return this.#command("delete", key);
+  }
+  update(key: unknown, fn: Parameters<Tabraft["update"]>[1]) {
+    return update(this.#server, text(key), fn);
+  }
+  updateAll(keys: unknown[], fn: Parameters<Tabraft["updateAll"]>[1]) {
+    return updateAll(this.#server, keys.map(text), fn);
+  }
   lock<T>(name: unknown, fn: (held: Held) => T | Promise<T>, { waitMs }: { waitMs?: number } = {}) {
     return lock(this.#server, text(name), fn, { waitMs });
   }
-  lead(name: unknown, fn: (held: Held) => unknown) { return lead(this.#server, text(name), fn); }
+  lead(name: unknown, fn: (held: Held) => unknown) {
+    return lead(this.#server, text(name), fn);
+  }
   async putWhileOpen(given: unknown, is: unknown): Promise<Result> {
-    const key = text(given), value = text(is), kept: Kept = { value, isSet: false };
+    const key = text(given),
+      value = text(is),
+      kept: Kept = { value, isSet: false };
     this.#whileOpen.set(key, kept);
     const isWanted = () => this.#whileOpen.get(key) === kept && this.#over === undefined;
     try {
@@ -219,19 +253,45 @@ export class Client implements Tabraft {
     }
   }
 
-  async crash() { await this.#call("crash"); }
-  async restart() { await this.#call("restart"); }
-  async link(id: string, change?: unknown) { await this.#call("link", { id, change: change ?? undefined }); }
-  async isolate(cut: unknown = true) { await this.#call("isolate", { on: Boolean(cut) }); }
-  async teach(change: unknown = {}) { await this.#call("teach", { change }); }
-  async partition(groups: string[][] = []) { await this.#call("partition", { groups }); }
-  async campaign(...ids: string[]) { await this.#call("campaign", { ids }); }
-  async remove(id: string) { await this.#call("remove", { id }); }
-  async newLink() { await this.#call("newLink"); }
-  async found(id?: string) { await this.#call("found", { id }); }
-  async transfer(id: string) { await this.#call("transfer", { id }); }
-  snapshot() { return this.#call("snapshot") as ReturnType<Tabraft["snapshot"]>; }
-  settings(change?: unknown) { return this.#call("settings", { change }) as ReturnType<Tabraft["settings"]>; }
+  async crash() {
+    await this.#call("crash");
+  }
+  async restart() {
+    await this.#call("restart");
+  }
+  async link(id: string, change?: unknown) {
+    await this.#call("link", { id, change: change ?? undefined });
+  }
+  async isolate(cut: unknown = true) {
+    await this.#call("isolate", { on: Boolean(cut) });
+  }
+  async teach(change: unknown = {}) {
+    await this.#call("teach", { change });
+  }
+  async partition(groups: string[][] = []) {
+    await this.#call("partition", { groups });
+  }
+  async campaign(...ids: string[]) {
+    await this.#call("campaign", { ids });
+  }
+  async remove(id: string) {
+    await this.#call("remove", { id });
+  }
+  async newLink() {
+    await this.#call("newLink");
+  }
+  async found(id?: string) {
+    await this.#call("found", { id });
+  }
+  async transfer(id: string) {
+    await this.#call("transfer", { id });
+  }
+  snapshot() {
+    return this.#call("snapshot") as ReturnType<Tabraft["snapshot"]>;
+  }
+  settings(change?: unknown) {
+    return this.#call("settings", { change }) as ReturnType<Tabraft["settings"]>;
+  }
 
   on<K extends keyof Inner>(kind: K, fn: (event: Inner[K]) => void): () => void {
     const all = this.#listeners.get(kind) ?? new Set();
@@ -254,11 +314,15 @@ export class Client implements Tabraft {
   }
 
   /** Reports whether the watches show all that the server has sent. */
-  isSettled(): boolean { return this.#watches.isSettled; }
+  isSettled(): boolean {
+    return this.#watches.isSettled;
+  }
 
   async leave(): Promise<void> {
     let timer = 0;
-    const late = new Promise((done) => { timer = setTimeout(done, longestLeave); });
+    const late = new Promise((done) => {
+      timer = setTimeout(done, longestLeave);
+    });
     await Promise.race([this.#call("leave"), late]).finally(() => clearTimeout(timer));
     this.#stop();
     this.end("this page has left the cluster", "");
@@ -271,7 +335,9 @@ export class Client implements Tabraft {
   }
 
   /** Calls without waiting for the answer. */
-  #quietly(name: string, args?: object): void { this.#call(name, args).catch(() => {}); }
+  #quietly(name: string, args?: object): void {
+    this.#call(name, args).catch(() => {});
+  }
 
   #emit(kind: string, data: unknown): void {
     for (const fn of this.#listeners.get(kind) ?? []) guarded(() => fn(data as never));
@@ -305,7 +371,9 @@ export class Client implements Tabraft {
     this.#emit("stored", null);
   }
 
-  async #call(name: string, args = {}): Promise<unknown> { return (await this.#send(name, JSON.stringify(args), "", "")).result; }
+  async #call(name: string, args = {}): Promise<unknown> {
+    return (await this.#send(name, JSON.stringify(args), "", "")).result;
+  }
 
   #send(name: string, ...texts: [string, string, string]): Promise<Answer> {
     return this.#questions.ask((id) => {

@@ -28,13 +28,21 @@ export class Extras {
         this.#running.get(id)?.stop();
         this.#running.delete(id);
       };
-      this.#running.set(id, new Server<string>(this.parts, { ...page, memory: {}, extra: id }, (batch) => {
-        const { events = [] } = JSON.parse(batch) as { events?: { kind: string; data: unknown }[] };
-        for (const { kind, data } of events) {
-          if (kind === "extras") this.run(data as string[], page);
-          else if (kind === "over") end();
-        }
-      }, end));
+      this.#running.set(
+        id,
+        new Server<string>(
+          this.parts,
+          { ...page, memory: {}, extra: id },
+          (batch) => {
+            const { events = [] } = JSON.parse(batch) as { events?: { kind: string; data: unknown }[] };
+            for (const { kind, data } of events) {
+              if (kind === "extras") this.run(data as string[], page);
+              else if (kind === "over") end();
+            }
+          },
+          end,
+        ),
+      );
     }
   }
 

@@ -6,7 +6,9 @@ const lockOf = (run: string) => `tabraft/run/${run}`;
 /** Marks a run as living in this tab, until the returned function is called or the tab ends. */
 export function live(run: string): () => void {
   let over = (): void => {};
-  const lives = new Promise<void>((resolve) => { over = resolve; });
+  const lives = new Promise<void>((resolve) => {
+    over = resolve;
+  });
   navigator.locks?.request(lockOf(run), () => lives).catch(() => {});
   return over;
 }
@@ -22,13 +24,15 @@ export function onOver(run: string, over: () => void): () => void {
   const stop = new AbortController();
   const look = (pause: number): void => {
     if (stop.signal.aborted) return;
-    navigator.locks?.request(lockOf(run), { mode: "shared", ifAvailable: true }, (free) => {
-      if (free) {
-        if (pause < lastPause) setTimeout(look, pause, 2 * pause);
-        return;
-      }
-      navigator.locks.request(lockOf(run), { mode: "shared", signal: stop.signal }, over).catch(() => {});
-    }).catch(() => {});
+    navigator.locks
+      ?.request(lockOf(run), { mode: "shared", ifAvailable: true }, (free) => {
+        if (free) {
+          if (pause < lastPause) setTimeout(look, pause, 2 * pause);
+          return;
+        }
+        navigator.locks.request(lockOf(run), { mode: "shared", signal: stop.signal }, over).catch(() => {});
+      })
+      .catch(() => {});
   };
   look(firstPause);
   return () => stop.abort();

@@ -11,7 +11,8 @@ class Servers {
     const link = `http://localhost/#room=${++this.begun}&key=k`;
     assert.equal(++this.running, 1, "two servers of one page run at the same time");
     return {
-      state: () => ({ room: { link } }) as State, on: () => () => {},
+      state: () => ({ room: { link } }) as State,
+      on: () => () => {},
       leave: async () => {
         await new Promise((resolve) => setTimeout(resolve, 2));
         this.running--;

@@ -5,11 +5,18 @@ import type { Tabraft } from "./api";
 
 /** What join() was asked for. fragment names the room as an invitation does, or is "" for the room
  * used last. */
-interface Asked { fragment: string; storage: string }
+interface Asked {
+  fragment: string;
+  storage: string;
+}
 
 /** A server of this page. users is how many calls of join() have not been followed by one of
  * leave(). */
-interface Shared extends Asked { cluster: Promise<Tabraft>; room: () => string; users: number }
+interface Shared extends Asked {
+  cluster: Promise<Tabraft>;
+  room: () => string;
+  users: number;
+}
 
 const all = new Set<Shared>();
 
@@ -23,7 +30,12 @@ export async function share(asked: Asked, begin: () => Promise<Tabraft>): Promis
   const { fragment, storage } = asked;
   let shared = [...all].find((s) => s.storage === storage && (s.fragment === fragment || s.room() === fragment));
   if (!shared) {
-    shared = { ...asked, users: 0, room: () => fragment, cluster: ended.then(begin).then((cluster) => counted(shared!, cluster)) };
+    shared = {
+      ...asked,
+      users: 0,
+      room: () => fragment,
+      cluster: ended.then(begin).then((cluster) => counted(shared!, cluster)),
+    };
     all.add(shared);
     shared.cluster.catch(() => all.delete(shared!));
   }

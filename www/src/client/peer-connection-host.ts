@@ -26,9 +26,19 @@ const stuckAfter = 3000;
  * never gets names, even when the network is back. Its connections then gather for ever and find no
  * candidate (seen in Chromium 156). After such a connection, the window of an empty frame makes the
  * next ones. The page's own Maker has no frame. */
-interface Maker { frame?: HTMLIFrameElement; users: number; spent: boolean }
+interface Maker {
+  frame?: HTMLIFrameElement;
+  users: number;
+  spent: boolean;
+}
 
-interface Connection { real: RTCPeerConnection; maker: Maker; began: number; candidates: number; relayed: boolean }
+interface Connection {
+  real: RTCPeerConnection;
+  maker: Maker;
+  began: number;
+  candidates: number;
+  relayed: boolean;
+}
 
 export class Connections {
   #all = new Map<number, Connection>();
@@ -52,7 +62,8 @@ export class Connections {
       void this.#call(number, connection.real, order);
     } else {
       const channel = connection.real.createDataChannel(order.label, order.options);
-      const hand = (handed: RTCDataChannel | MessagePort) => this.tell({ connection: number, channel: order.channel, handed }, [handed as Transferable]);
+      const hand = (handed: RTCDataChannel | MessagePort) =>
+        this.tell({ connection: number, channel: order.channel, handed }, [handed as Transferable]);
       try {
         hand(channel);
       } catch {
@@ -98,12 +109,20 @@ export class Connections {
       if (candidate) connection.candidates++;
       this.tell({ connection: number, candidate: candidate && candidate.candidate }, []);
     };
-    connection.real.onconnectionstatechange = () => this.tell({ connection: number, state: connection.real.connectionState }, []);
+    connection.real.onconnectionstatechange = () =>
+      this.tell({ connection: number, state: connection.real.connectionState }, []);
   }
 
-  async #call(connection: number, real: RTCPeerConnection, { call, method, args }: Extract<ConnectionOrder, { method: Method }>): Promise<void> {
+  async #call(
+    connection: number,
+    real: RTCPeerConnection,
+    { call, method, args }: Extract<ConnectionOrder, { method: Method }>,
+  ): Promise<void> {
     try {
-      const value = await (real[method] as (...args: unknown[]) => Promise<RTCSessionDescriptionInit | void>).apply(real, args);
+      const value = await (real[method] as (...args: unknown[]) => Promise<RTCSessionDescriptionInit | void>).apply(
+        real,
+        args,
+      );
       this.tell({ connection, call, value: value && { type: value.type, sdp: value.sdp } }, []);
     } catch (error) {
       this.tell({ connection, call, error: String(error) }, []);
@@ -119,7 +138,9 @@ function relay(channel: RTCDataChannel): MessagePort {
   channel.onopen = () => port1.postMessage("open");
   channel.onclose = () => port1.postMessage("close");
   channel.onmessage = ({ data }) => port1.postMessage(data);
-  port1.onmessage = ({ data }) => { if (channel.readyState === "open") channel.send(data as ArrayBuffer); };
+  port1.onmessage = ({ data }) => {
+    if (channel.readyState === "open") channel.send(data as ArrayBuffer);
+  };
   return port2;
 }
 

@@ -13,9 +13,11 @@ export type ConnectionOrder = { connection: number } & (
   | { make: RTCConfiguration }
   | { channel: number; label: string; options: RTCDataChannelInit }
   | { call: number; method: Method; args: unknown[] }
-  | { close: true });
+  | { close: true }
+);
 
-export type Method = "createOffer" | "createAnswer" | "setLocalDescription" | "setRemoteDescription" | "addIceCandidate";
+export type Method =
+  "createOffer" | "createAnswer" | "setLocalDescription" | "setRemoteDescription" | "addIceCandidate";
 
 /** What the page reports about a connection. */
 export type ConnectionNews = { connection: number } & (
@@ -23,7 +25,8 @@ export type ConnectionNews = { connection: number } & (
   | { call: number; value: unknown }
   | { call: number; error: string }
   | { candidate: string | null }
-  | { state: RTCPeerConnectionState });
+  | { state: RTCPeerConnectionState }
+);
 
 const connections = new Map<number, Connection>();
 let last = 0;
@@ -36,7 +39,9 @@ export function provideConnections(send: (order: ConnectionOrder) => void): void
 }
 
 /** Handles a report of the page. Reports about a closed connection are dropped. */
-export function hearOfConnection(news: ConnectionNews): void { connections.get(news.connection)?.hear(news); }
+export function hearOfConnection(news: ConnectionNews): void {
+  connections.get(news.connection)?.hear(news);
+}
 
 class Connection {
   connectionState: RTCPeerConnectionState = "new";
@@ -58,11 +63,21 @@ class Connection {
     return channel;
   }
 
-  createOffer(...args: unknown[]) { return this.#call("createOffer", args); }
-  createAnswer(...args: unknown[]) { return this.#call("createAnswer", args); }
-  setLocalDescription(...args: unknown[]) { return this.#call("setLocalDescription", args); }
-  setRemoteDescription(...args: unknown[]) { return this.#call("setRemoteDescription", args); }
-  addIceCandidate(...args: unknown[]) { return this.#call("addIceCandidate", args); }
+  createOffer(...args: unknown[]) {
+    return this.#call("createOffer", args);
+  }
+  createAnswer(...args: unknown[]) {
+    return this.#call("createAnswer", args);
+  }
+  setLocalDescription(...args: unknown[]) {
+    return this.#call("setLocalDescription", args);
+  }
+  setRemoteDescription(...args: unknown[]) {
+    return this.#call("setRemoteDescription", args);
+  }
+  addIceCandidate(...args: unknown[]) {
+    return this.#call("addIceCandidate", args);
+  }
 
   close(): void {
     connections.delete(this.#number);
@@ -75,7 +90,8 @@ class Connection {
 
   hear(news: ConnectionNews): void {
     if ("handed" in news) this.#channels[news.channel]!.become(news.handed);
-    else if ("candidate" in news) this.onicecandidate?.({ candidate: news.candidate === null ? null : { candidate: news.candidate } });
+    else if ("candidate" in news)
+      this.onicecandidate?.({ candidate: news.candidate === null ? null : { candidate: news.candidate } });
     else if ("state" in news) {
       this.connectionState = news.state;
       this.onconnectionstatechange?.({});
@@ -85,20 +101,37 @@ class Connection {
   }
 }
 
-type RealChannel = Pick<RTCDataChannel, "bufferedAmount" | "onopen" | "onclose" | "onmessage"> & { send(data: Uint8Array<ArrayBuffer>): void };
+type RealChannel = Pick<RTCDataChannel, "bufferedAmount" | "onopen" | "onclose" | "onmessage"> & {
+  send(data: Uint8Array<ArrayBuffer>): void;
+};
 
 /** A channel that the page could not hand over. The page relays its messages (connections.ts). */
 function relayed(port: MessagePort): RealChannel {
-  const channel: RealChannel = { bufferedAmount: 0, onopen: null, onclose: null, onmessage: null, send: (data) => port.postMessage(data.slice().buffer) };
+  const channel: RealChannel = {
+    bufferedAmount: 0,
+    onopen: null,
+    onclose: null,
+    onmessage: null,
+    send: (data) => port.postMessage(data.slice().buffer),
+  };
   port.onmessage = (event) => {
-    const call = (event.data === "open" ? channel.onopen : event.data === "close" ? channel.onclose : channel.onmessage) as ((event: object) => void) | null;
+    const call = (
+      event.data === "open" ? channel.onopen : event.data === "close" ? channel.onclose : channel.onmessage
+    ) as ((event: object) => void) | null;
     call?.(event);
   };
   return channel;
 }
 
 /** The properties that the program sets on a channel, perhaps before the channel is here. */
-const settable = ["binaryType", "bufferedAmountLowThreshold", "onopen", "onclose", "onmessage", "onbufferedamountlow"] as const;
+const settable = [
+  "binaryType",
+  "bufferedAmountLowThreshold",
+  "onopen",
+  "onclose",
+  "onmessage",
+  "onbufferedamountlow",
+] as const;
 
 /** A data channel that the page has not handed over yet. */
 class Channel {
@@ -107,19 +140,23 @@ class Channel {
 
   constructor() {
     for (const name of settable) {
-      Object.defineProperty(this, name, { set: (value: unknown) => {
-        if (this.#real) Object.assign(this.#real, { [name]: value });
-        else this.#early.set(name, value);
-      } });
+      Object.defineProperty(this, name, {
+        set: (value: unknown) => {
+          if (this.#real) Object.assign(this.#real, { [name]: value });
+          else this.#early.set(name, value);
+        },
+      });
     }
   }
 
   become(handed: RTCDataChannel | MessagePort): void {
-    const real = this.#real = handed instanceof MessagePort ? relayed(handed) : handed;
+    const real = (this.#real = handed instanceof MessagePort ? relayed(handed) : handed);
     Object.assign(real, Object.fromEntries(this.#early));
   }
 
-  get bufferedAmount(): number { return this.#real?.bufferedAmount ?? 0; }
+  get bufferedAmount(): number {
+    return this.#real?.bufferedAmount ?? 0;
+  }
 
   send(data: Uint8Array<ArrayBuffer>): void {
     if (!this.#real) throw new Error("the channel is not open");

@@ -7,6 +7,6 @@ test("a program is compiled while it loads, whatever content type the server sen
   for (const type of ["application/wasm", "application/octet-stream", "application/wasm; charset=utf-8", ""]) {
     const response = new Response(empty, { headers: type ? { "Content-Type": type } : {} });
     assert.equal(asProgram(response) === response, type === "application/wasm", type);
-    assert.ok(await WebAssembly.compileStreaming(asProgram(response)) instanceof WebAssembly.Module, type);
+    assert.ok((await WebAssembly.compileStreaming(asProgram(response))) instanceof WebAssembly.Module, type);
   }
 });

@@ -5,7 +5,11 @@ export const patience = 250;
 
 /** Compiles the program at an address while it loads. After this many milliseconds, arrived gets the number
  * of bytes so far. */
-export async function loadProgram(address: string, arrived?: (bytes: number) => void, after = patience): Promise<WebAssembly.Module> {
+export async function loadProgram(
+  address: string,
+  arrived?: (bytes: number) => void,
+  after = patience,
+): Promise<WebAssembly.Module> {
   const response = await fetchFile(address);
   if (response.headers.get("Content-Type")?.startsWith("text/html")) {
     // Hosts of single-page applications answer so for files that they do not have.
@@ -27,7 +31,9 @@ export async function loadProgram(address: string, arrived?: (bytes: number) => 
  * then can the browser reuse the machine code of an earlier visit. */
 export function asProgram(response: Response): Response {
   const type = "application/wasm";
-  return response.headers.get("Content-Type") === type ? response : new Response(response.body, { headers: { "Content-Type": type } });
+  return response.headers.get("Content-Type") === type
+    ? response
+    : new Response(response.body, { headers: { "Content-Type": type } });
 }
 
 /** Joins the scripts at these addresses, and returns an address of the result: see scriptOf. */
@@ -42,7 +48,9 @@ export function scriptOf(text: string): string {
   return URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
 }
 
-interface Policy { createScriptURL(address: string): string }
+interface Policy {
+  createScriptURL(address: string): string;
+}
 declare const trustedTypes: { createPolicy(name: string, rules: Policy): Policy };
 
 /** Our Trusted Types policy. No other code gets it, and all addresses come from scriptOf. */

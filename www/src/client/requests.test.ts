@@ -21,5 +21,10 @@ test("each question gets its own answer, in any order", async () => {
 
 test("a question that cannot be sent rejects, and waits for no answer", async () => {
   const questions = new Questions<string>();
-  await assert.rejects(questions.ask(() => { throw new Error("cannot be cloned"); }), { message: "cannot be cloned" });
+  await assert.rejects(
+    questions.ask(() => {
+      throw new Error("cannot be cloned");
+    }),
+    { message: "cannot be cloned" },
+  );
 });

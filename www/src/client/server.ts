@@ -7,10 +7,14 @@ import type { Begin, Said } from "./server.worker";
 
 /** The parts of a server: the address of its Worker's script (loadScript), and the compiled
  * program. The Worker starts while the program loads. */
-export interface Parts { script: string; program: Promise<WebAssembly.Module> | WebAssembly.Module }
+export interface Parts {
+  script: string;
+  program: Promise<WebAssembly.Module> | WebAssembly.Module;
+}
 
 /** Why a Worker does not load although its script is in memory. */
-const blocked = "The browser did not start its Worker. " +
+const blocked =
+  "The browser did not start its Worker. " +
   "If the page has a Content-Security-Policy, this must allow worker-src blob:";
 
 /** Message is the type of the program's messages. */
@@ -33,16 +37,21 @@ export class Server<Message extends string | unknown[]> {
       else ended(data.ended);
     };
     const connects = hasWebRTC();
-    const begin = (program: WebAssembly.Module) => this.#worker.postMessage({ program, page, connects } satisfies Begin);
+    const begin = (program: WebAssembly.Module) =>
+      this.#worker.postMessage({ program, page, connects } satisfies Begin);
     if (parts.program instanceof Promise) parts.program.then(begin, () => this.stop());
     else begin(parts.program);
   }
 
   /** Sends the program a message. The objects in hand move to its Worker. */
-  tell(message: string | unknown[], hand: Transferable[] = []): void { this.#worker.postMessage(message, hand); }
+  tell(message: string | unknown[], hand: Transferable[] = []): void {
+    this.#worker.postMessage(message, hand);
+  }
 
   /** Prepares the program for a page that stands still until it closes. */
-  standStill(): void { this.#connections.closeRelayed(); }
+  standStill(): void {
+    this.#connections.closeRelayed();
+  }
 
   /** Ends the program. The other servers see its connections close at once. */
   stop(): void {

@@ -8,7 +8,11 @@ import { keepOutput } from "./output";
 import * as runs from "./incarnations";
 
 /** The page's first message. connects says whether the page can make WebRTC connections. */
-export interface Begin { program: WebAssembly.Module; page: object; connects: boolean }
+export interface Begin {
+  program: WebAssembly.Module;
+  page: object;
+  connects: boolean;
+}
 
 /** What the page receives besides the program's messages: an order for a connection, or the reason
  * why the program has ended. */
@@ -19,7 +23,11 @@ type Message = string | unknown[];
 
 /** The interface of the program to this Worker. The program calls up when it is ready for
  * messages. */
-interface Host { page: string; tell(message: Message): void; up(hear: (message: Message) => void): void }
+interface Host {
+  page: string;
+  tell(message: Message): void;
+  up(hear: (message: Message) => void): void;
+}
 
 const world = globalThis as unknown as { Go: new () => GoRuntime; tabraftHost: Host };
 const say = (message: Message | Said) => (postMessage as (message: unknown) => void)(message);
@@ -28,7 +36,9 @@ const say = (message: Message | Said) => (postMessage as (message: unknown) => v
 const outputKept = 12;
 
 const early: Message[] = [];
-let hear = (message: Message): void => { early.push(message); };
+let hear = (message: Message): void => {
+  early.push(message);
+};
 
 onmessage = ({ data }: MessageEvent<Message | Begin | ConnectionNews>) => {
   if (typeof data === "string" || Array.isArray(data)) hear(data);
@@ -42,7 +52,9 @@ async function run({ program, page, connects }: Begin): Promise<void> {
   const go = new world.Go();
   const output = keepOutput(outputKept, true);
   let code = 0;
-  go.exit = (exitCode) => { code = exitCode; };
+  go.exit = (exitCode) => {
+    code = exitCode;
+  };
   world.tabraftHost = {
     page: JSON.stringify(page),
     tell: say,

@@ -4,7 +4,13 @@ import type { Held } from "./api";
 import { failure, lead, lock, update, updateAll, type Server } from "./store";
 
 /** A page's place in the queue for a lock. */
-interface Place { key: string; held: () => void; lost: () => void; isHeld: Promise<void>; isLost: Promise<void> }
+interface Place {
+  key: string;
+  held: () => void;
+  lost: () => void;
+  isHeld: Promise<void>;
+  isLost: Promise<void>;
+}
 
 /** A server with its map and one queue for each lock, as all pages see them. */
 class Cluster {
@@ -41,9 +47,14 @@ class Cluster {
   }
 
   #wait(name: string): string {
-    const key = `${name} ${++this.#index}`, place = { key, held() {}, lost() {} } as Place;
-    place.isHeld = new Promise((done) => { place.held = done; });
-    place.isLost = new Promise((done) => { place.lost = done; });
+    const key = `${name} ${++this.#index}`,
+      place = { key, held() {}, lost() {} } as Place;
+    place.isHeld = new Promise((done) => {
+      place.held = done;
+    });
+    place.isLost = new Promise((done) => {
+      place.lost = done;
+    });
     this.values.set(key, "");
     this.#queue.push(place);
     this.#queue[0]!.held();
@@ -61,7 +72,8 @@ class Cluster {
 }
 
 test("update() calls its function again if somebody else was faster", async () => {
-  const cluster = new Cluster(), server = cluster.server();
+  const cluster = new Cluster(),
+    server = cluster.server();
   const seen: (string | null)[] = [];
   const result = await update(server, "n", (n) => {
     seen.push(n);
@@ -77,7 +89,7 @@ test("update() calls its function again if somebody else was faster", async () =
 
 test("numbers that update() is given become text", async () => {
   const cluster = new Cluster();
-  const result = await update(cluster.server(), "n", (n) => Number(n) + 1 as unknown as string);
+  const result = await update(cluster.server(), "n", (n) => (Number(n) + 1) as unknown as string);
   assert.deepEqual([result.value, cluster.values.get("n")], ["1", "1"]);
 });
 
@@ -88,7 +100,8 @@ test("many updates at once lose none", async () => {
 });
 
 test("updateAll() writes all keys or none, and other errors reach the caller", async () => {
-  const cluster = new Cluster(), server = cluster.server();
+  const cluster = new Cluster(),
+    server = cluster.server();
   cluster.set("from", "10");
   let calls = 0;
   const { values } = await updateAll(server, ["from", "to"], ({ from, to }) => {
@@ -97,7 +110,10 @@ test("updateAll() writes all keys or none, and other errors reach the caller", a
   });
   assert.deepEqual(values, { from: "5", to: "3" });
   assert.deepEqual(Object.fromEntries(cluster.values), { from: "5", to: "3" });
-  await assert.rejects(updateAll({ ...server, write: () => Promise.reject(failure("no-leader", "")) }, ["a"], () => ({ a: "1" })), { code: "no-leader" });
+  await assert.rejects(
+    updateAll({ ...server, write: () => Promise.reject(failure("no-leader", "")) }, ["a"], () => ({ a: "1" })),
+    { code: "no-leader" },
+  );
 });
 
 test("lock() lets one page in at a time, and gives the lock back after an error", async () => {
@@ -107,26 +123,40 @@ test("lock() lets one page in at a time, and gives the lock back after an error"
   const use = async ({ fence }: Held) => {
     assert.equal(++inside, 1);
     fences.push(fence);
-    await new Promise((done) => { setTimeout(done, 1); });
+    await new Promise((done) => {
+      setTimeout(done, 1);
+    });
     inside--;
     if (fences.length === 2) throw new Error("my own");
   };
   const results = await Promise.allSettled(Array.from({ length: 5 }, () => lock(cluster.server(), "l", use)));
-  assert.deepEqual(results.map((r) => r.status), ["fulfilled", "rejected", "fulfilled", "fulfilled", "fulfilled"]);
-  assert.deepEqual(fences, [...fences].sort((a, b) => a - b));
+  assert.deepEqual(
+    results.map((r) => r.status),
+    ["fulfilled", "rejected", "fulfilled", "fulfilled", "fulfilled"],
+  );
+  assert.deepEqual(
+    fences,
+    [...fences].sort((a, b) => a - b),
+  );
   assert.equal(cluster.values.size, 0);
 });
 
 test("a page that has lost its lock learns it, and writes nothing", async () => {
   const cluster = new Cluster();
   cluster.set("job", "1");
-  await assert.rejects(lock(cluster.server(), "l", async ({ signal, update }) => {
-    await update("job", () => "2");
-    cluster.end();
-    await assert.rejects(update("job", () => "3"), { code: "lost" });
-    assert.equal(signal.aborted, true);
-    signal.throwIfAborted();
-  }), { code: "lost" });
+  await assert.rejects(
+    lock(cluster.server(), "l", async ({ signal, update }) => {
+      await update("job", () => "2");
+      cluster.end();
+      await assert.rejects(
+        update("job", () => "3"),
+        { code: "lost" },
+      );
+      assert.equal(signal.aborted, true);
+      signal.throwIfAborted();
+    }),
+    { code: "lost" },
+  );
   assert.equal(cluster.values.get("job"), "2");
 });
 
@@ -134,12 +164,16 @@ test("lead() works in one page at a time, and in the next one when that ends", a
   const cluster = new Cluster();
   const log: string[] = [];
   let tell = (): void => {};
-  const next = () => new Promise<void>((done) => { tell = done; });
-  const page = (name: string) => lead(cluster.server(), "poll", ({ signal }) => {
-    log.push(name);
-    signal.addEventListener("abort", () => log.push(`${name} ends`));
-    tell();
-  });
+  const next = () =>
+    new Promise<void>((done) => {
+      tell = done;
+    });
+  const page = (name: string) =>
+    lead(cluster.server(), "poll", ({ signal }) => {
+      log.push(name);
+      signal.addEventListener("abort", () => log.push(`${name} ends`));
+      tell();
+    });
   let changed = next();
   const endA = page("a");
   const endB = page("b");
@@ -151,7 +185,9 @@ test("lead() works in one page at a time, and in the next one when that ends", a
   endB();
   await changed;
   endA();
-  await new Promise((done) => { setTimeout(done); });
+  await new Promise((done) => {
+    setTimeout(done);
+  });
   assert.deepEqual(log, ["a", "a ends", "b", "b ends", "a", "a ends"]);
   assert.equal(cluster.values.size, 0);
 });
@@ -160,9 +196,13 @@ test("lead() goes on after an impossible write of its function", async (t) => {
   const told = t.mock.method(console, "error", () => undefined);
   t.mock.timers.enable({ apis: ["setTimeout"] });
   let calls = 0;
-  const end = lead(new Cluster().server(), "poll", () => { if (++calls === 1) throw failure("invalid", "no key"); });
+  const end = lead(new Cluster().server(), "poll", () => {
+    if (++calls === 1) throw failure("invalid", "no key");
+  });
   while (calls < 2) {
-    await new Promise((done) => { setImmediate(done); });
+    await new Promise((done) => {
+      setImmediate(done);
+    });
     t.mock.timers.tick(1000);
   }
   assert.ok(told.mock.calls.some(({ arguments: [error] }) => (error as Error).message === "no key"));

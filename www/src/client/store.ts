@@ -7,7 +7,11 @@ type Values = Record<string, string | null>;
 
 /** Writes of several keys. They take effect if each key in checks has this value; null means that there is
  * no such key. A write of null removes the key. */
-export interface Update { checks?: Values; writes: Values; whileOpen?: boolean }
+export interface Update {
+  checks?: Values;
+  writes: Values;
+  whileOpen?: boolean;
+}
 
 /** The calls that this needs of a server. */
 export interface Server {
@@ -17,7 +21,10 @@ export interface Server {
 }
 
 /** The lock under which an update is made, with its key in the lock's queue. */
-interface Mine { key: string; signal: AbortSignal }
+interface Mine {
+  key: string;
+  signal: AbortSignal;
+}
 
 /** After some attempts of others were faster, an update pauses for up to this many milliseconds. */
 const longestPause = 200;
@@ -52,7 +59,10 @@ export function guarded(call: () => void): void {
   }
 }
 
-export const sleep = (ms: number): Promise<void> => new Promise((done) => { setTimeout(done, ms); });
+export const sleep = (ms: number): Promise<void> =>
+  new Promise((done) => {
+    setTimeout(done, ms);
+  });
 
 /** Asks until that works, as lead() does. If it cannot work, or is not wanted any more, this rejects with the
  * last failure. */
@@ -75,17 +85,26 @@ export async function persist<T>(ask: () => Promise<T>, isWanted: () => boolean)
 
 /** Reads keys, and writes what fn returns for them. If somebody else was faster, it begins again. It
  * writes only while the page has the lock held. */
-export async function updateAll(server: Server, keys: string[], fn: (values: Values) => Change<Values>, held?: Mine): Promise<Updated> {
+export async function updateAll(
+  server: Server,
+  keys: string[],
+  fn: (values: Values) => Change<Values>,
+  held?: Mine,
+): Promise<Updated> {
   for (let attempt = 0; ; attempt++) {
     if (held?.signal.aborted) throw failure("lost", "this page has lost the lock; nothing was changed");
     const found = await Promise.all(keys.map((key) => server.get(key)));
     const before = Object.fromEntries(keys.map((key, i) => [key, found[i]!.value]));
-    const writes = Object.fromEntries(Object.entries(await fn({ ...before }) ?? {}).map(([key, value]) => [text(key), value === null ? null : text(value)] as const).filter(([key, value]) => !(key in before) || before[key] !== value));
+    const writes = Object.fromEntries(
+      Object.entries((await fn({ ...before })) ?? {})
+        .map(([key, value]) => [text(key), value === null ? null : text(value)] as const)
+        .filter(([key, value]) => !(key in before) || before[key] !== value),
+    );
     const values = { ...before, ...writes };
-    const { index, term } = found.reduce((a, b) => a.index > b.index ? a : b, { index: 0, term: 0 });
+    const { index, term } = found.reduce((a, b) => (a.index > b.index ? a : b), { index: 0, term: 0 });
     if (Object.keys(writes).length === 0) return { values, index, term };
     try {
-      return { values, ...await server.write({ checks: held ? { ...before, [held.key]: "" } : before, writes }) };
+      return { values, ...(await server.write({ checks: held ? { ...before, [held.key]: "" } : before, writes })) };
     } catch (error) {
       if ((error as { code?: string }).code !== "mismatch") throw error;
       await sleep(Math.random() * Math.min(longestPause, 2 ** attempt));
@@ -93,37 +112,55 @@ export async function updateAll(server: Server, keys: string[], fn: (values: Val
   }
 }
 
-export async function update(server: Server, key: string, fn: (value: string | null) => Change<string | null>, held?: Mine): Promise<Result> {
-  const { values, index, term } = await updateAll(server, [key], async (now) => {
-    const next = await fn(now[key]!);
-    return next === undefined ? undefined : { [key]: next };
-  }, held);
+export async function update(
+  server: Server,
+  key: string,
+  fn: (value: string | null) => Change<string | null>,
+  held?: Mine,
+): Promise<Result> {
+  const { values, index, term } = await updateAll(
+    server,
+    [key],
+    async (now) => {
+      const next = await fn(now[key]!);
+      return next === undefined ? undefined : { [key]: next };
+    },
+    held,
+  );
   return { value: values[key]!, index, term };
 }
 
 /** How long to wait for a lock: for some milliseconds, or until end is aborted. A leased lock ends if the page
  * is blocked for long: see wasm/tab/lock.go. */
-interface Patience { waitMs?: number | undefined; end?: AbortSignal; leased?: boolean }
+interface Patience {
+  waitMs?: number | undefined;
+  end?: AbortSignal;
+  leased?: boolean;
+}
 
 /** Gets a lock and calls fn with it. The lock is given back when what fn returns has settled. If it does not get
  * the lock in time, it rejects. */
 export async function lock<T>(
-  server: Server, name: string, fn: (held: Held) => T | Promise<T>, { waitMs, end, leased }: Patience = {},
+  server: Server,
+  name: string,
+  fn: (held: Held) => T | Promise<T>,
+  { waitMs, end, leased }: Patience = {},
 ): Promise<T> {
-  const key = await server.call("lock", { name, on: leased }) as string;
+  const key = (await server.call("lock", { name, on: leased })) as string;
   if (leased) renew(server, key).catch(() => {});
   const unlock = () => server.call("unlock", { name: key }).catch(() => {}); // without a server it has ended
   end?.addEventListener("abort", unlock);
   if (end?.aborted) await unlock();
   try {
-    const fence = await server.call("held", { name: key, waitMs }) as number;
+    const fence = (await server.call("held", { name: key, waitMs })) as number;
     const lost = new AbortController();
     const { signal } = lost;
     const abort = () => lost.abort(failure("lost", "this page has lost the lock"));
     server.call("lost", { name: key }).then(abort, abort);
     const mine = { key, signal };
     return await fn({
-      fence, signal,
+      fence,
+      signal,
       update: (of, change) => update(server, of, change, mine),
       updateAll: (of, change) => updateAll(server, of, change, mine),
     });
@@ -141,11 +178,15 @@ async function renew(server: Server, key: string): Promise<void> {
  * function that it returns ends this. */
 export function lead(server: Server, name: string, fn: (held: Held) => unknown): () => void {
   const end = new AbortController();
-  const ended = new Promise<void>((done) => { end.signal.addEventListener("abort", () => done()); });
+  const ended = new Promise<void>((done) => {
+    end.signal.addEventListener("abort", () => done());
+  });
   let begun = false;
   const keep = async (held: Held) => {
     const signal = AbortSignal.any([held.signal, end.signal]);
-    const over = new Promise<void>((done) => { signal.addEventListener("abort", () => done()); });
+    const over = new Promise<void>((done) => {
+      signal.addEventListener("abort", () => done());
+    });
     begun = true;
     await fn({ ...held, signal });
     await over;
@@ -161,7 +202,7 @@ export function lead(server: Server, name: string, fn: (held: Held) => unknown):
         if (code === "invalid" && !begun) throw error; // no lock can have this name
         const { message } = error as Error;
         // An error of fn: another page may do better. Or people have to reload an old page first.
-        if (code === undefined || code === "invalid" || forPeople.includes(code) && message !== reported) {
+        if (code === undefined || code === "invalid" || (forPeople.includes(code) && message !== reported)) {
           console.error(error);
         }
         reported = message;

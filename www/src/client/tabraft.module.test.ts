@@ -7,21 +7,36 @@ class IdleWorker {
   onerror: (event: { message: string }) => void = () => {};
   onmessage: (event: { data: unknown }) => void = () => {};
   ended = false;
-  constructor() { IdleWorker.last = this; }
+  constructor() {
+    IdleWorker.last = this;
+  }
   postMessage(): void {}
-  terminate(): void { this.ended = true; }
-  tell(told: object): void { this.onmessage({ data: JSON.stringify(told) }); }
+  terminate(): void {
+    this.ended = true;
+  }
+  tell(told: object): void {
+    this.onmessage({ data: JSON.stringify(told) });
+  }
 }
 
 const page = Object.assign(new EventTarget(), { location: { origin: "http://localhost", pathname: "/" } });
 Object.assign(globalThis, {
-  PROGRAM: "./tab.wasm", WORKER: "", SIGNAL: "", Worker: IdleWorker, window: page, location: page.location,
-  document: Object.assign(new EventTarget(), { hidden: false }), sessionStorage: {},
+  PROGRAM: "./tab.wasm",
+  WORKER: "",
+  SIGNAL: "",
+  Worker: IdleWorker,
+  window: page,
+  location: page.location,
+  document: Object.assign(new EventTarget(), { hidden: false }),
+  sessionStorage: {},
 });
 const { join } = await import("./tabraft.module");
 
 const empty = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0);
-const settled = () => new Promise((done) => { setImmediate(done); });
+const settled = () =>
+  new Promise((done) => {
+    setImmediate(done);
+  });
 
 /** Joins while the program comes, never comes, or cannot come. */
 async function begin(t: TestContext, program: Promise<Response>) {

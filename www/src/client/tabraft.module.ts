@@ -17,7 +17,9 @@ function programHere(): string {
   try {
     return new URL(PROGRAM, import.meta.url).href.replace("/.vite/deps/", "/tabraft/build/npm/");
   } catch {
-    throw new Error("tabraft does not know where its file tab.wasm is, since this bundle is no module. Tell join(): join({ program: ADDRESS })");
+    throw new Error(
+      "tabraft does not know where its file tab.wasm is, since this bundle is no module. Tell join(): join({ program: ADDRESS })",
+    );
   }
 }
 
@@ -29,17 +31,25 @@ export async function join(options: Options = {}): Promise<Tabraft> {
   return share({ fragment, storage }, async () => {
     const loading = loadProgram(program?.toString() ?? programHere());
     loading.catch(() => {}); // start may throw first
-    const cluster = start({ program: loading, script: scriptOf(WORKER) }, {
-      signal: signal.startsWith("mqtt") ? signal : signal && new URL("signal", signal).href.replace(/^http/, "ws"), storage, settings: {}, extrasAtStart: false,
-      base: location.origin + location.pathname, fragment,
-    });
+    const cluster = start(
+      { program: loading, script: scriptOf(WORKER) },
+      {
+        signal: signal.startsWith("mqtt") ? signal : signal && new URL("signal", signal).href.replace(/^http/, "ws"),
+        storage,
+        settings: {},
+        extrasAtStart: false,
+        base: location.origin + location.pathname,
+        fragment,
+      },
+    );
     const runs = running(cluster, loading);
     await Promise.race([loading, runs]); // the error of loading tells why there is no program
     return runs;
   });
 }
 
-const needsPage = "join() needs a browser page, since only pages can make WebRTC connections. " +
+const needsPage =
+  "join() needs a browser page, since only pages can make WebRTC connections. " +
   "It does not work in Node, in a Worker or during server-side rendering. " +
   'For tests in Node, import { createRoom } from "tabraft/testing". For a server without a page, run `tabraft peer`.';
 
@@ -74,18 +84,22 @@ function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> 
         }
       }),
     ];
-    loading.then(() => {
-      clearTimeout(timer);
-      timer = setTimeout(refuse, longestStart, late, "storage");
-    }, () => {
-      over();
-      cluster.leave().catch(() => {});
-    });
+    loading.then(
+      () => {
+        clearTimeout(timer);
+        timer = setTimeout(refuse, longestStart, late, "storage");
+      },
+      () => {
+        over();
+        cluster.leave().catch(() => {});
+      },
+    );
   });
 }
 
 const lost = `tab.wasm has not come within ${longestLoad / 60_000} minutes. Check the network, then call join() again.`;
-const late = `The browser's storage has not answered for ${longestStart / 1000} s. ` +
+const late =
+  `The browser's storage has not answered for ${longestStart / 1000} s. ` +
   "Probably a debugger has stopped another tab of this site. " +
   "Close that tab or let it go on, then call join() again.";
 

@@ -9,27 +9,61 @@ class IdleWorker {
   onmessage: (event: { data: unknown }) => void = () => {};
   heard: unknown[] = [];
   ended = false;
-  constructor() { IdleWorker.all.push(this); }
-  postMessage(message: unknown): void { this.heard.push(message); }
-  terminate(): void { this.ended = true; }
+  constructor() {
+    IdleWorker.all.push(this);
+  }
+  postMessage(message: unknown): void {
+    this.heard.push(message);
+  }
+  terminate(): void {
+    this.ended = true;
+  }
   /** The page's first message. */
-  get page() { return (this.heard[0] as { page: Page }).page; }
-  tell(told: object): void { this.onmessage({ data: JSON.stringify(told) }); }
+  get page() {
+    return (this.heard[0] as { page: Page }).page;
+  }
+  tell(told: object): void {
+    this.onmessage({ data: JSON.stringify(told) });
+  }
 }
 
 const stored: Record<string, string> = {};
 const sessionStorage = Object.defineProperties(stored, {
-  setItem: { value: (key: string, value: string) => { stored[key] = value; } },
-  removeItem: { value: (key: string) => { delete stored[key]; } },
+  setItem: {
+    value: (key: string, value: string) => {
+      stored[key] = value;
+    },
+  },
+  removeItem: {
+    value: (key: string) => {
+      delete stored[key];
+    },
+  },
 });
 const page = new EventTarget();
-Object.assign(globalThis, { Worker: IdleWorker, window: page, document: Object.assign(new EventTarget(), { hidden: false }), sessionStorage, matchMedia: () => ({ matches: false }) });
+Object.assign(globalThis, {
+  Worker: IdleWorker,
+  window: page,
+  document: Object.assign(new EventTarget(), { hidden: false }),
+  sessionStorage,
+  matchMedia: () => ({ matches: false }),
+});
 
 const begin = () => {
   IdleWorker.all = [];
-  const server = start({ script: "blob:", program: {} as WebAssembly.Module },
-    { signal: "", base: "http://localhost/", fragment: "#new", storage: "tabraft", settings: {}, extrasAtStart: false });
-  IdleWorker.all[0]!.tell({ state: { id: "a", role: "follower", leader: "", members: [{ id: "a", self: true }], room: { name: "r", link: "http://localhost/#room=r&key=k" } } as State });
+  const server = start(
+    { script: "blob:", program: {} as WebAssembly.Module },
+    { signal: "", base: "http://localhost/", fragment: "#new", storage: "tabraft", settings: {}, extrasAtStart: false },
+  );
+  IdleWorker.all[0]!.tell({
+    state: {
+      id: "a",
+      role: "follower",
+      leader: "",
+      members: [{ id: "a", self: true }],
+      room: { name: "r", link: "http://localhost/#room=r&key=k" },
+    } as State,
+  });
   return server;
 };
 
@@ -40,7 +74,10 @@ test("after leave() no new server starts, even if the page comes back from the b
   await left;
   page.dispatchEvent(new Event("pagehide"));
   page.dispatchEvent(new Event("pageshow"));
-  assert.deepEqual(IdleWorker.all.map(({ ended }) => ended), [true]);
+  assert.deepEqual(
+    IdleWorker.all.map(({ ended }) => ended),
+    [true],
+  );
 });
 
 test("a page that comes back from the browser's cache starts its server again, in the same room", () => {
@@ -62,7 +99,17 @@ for (const [how, write] of Object.entries({
 })) {
   test(`the first successful write asks the browser to keep the site's data: ${how}`, async () => {
     let asked = 0;
-    Object.defineProperty(globalThis, "navigator", { value: { storage: { persist: async () => { asked++; return true; } } }, configurable: true });
+    Object.defineProperty(globalThis, "navigator", {
+      value: {
+        storage: {
+          persist: async () => {
+            asked++;
+            return true;
+          },
+        },
+      },
+      configurable: true,
+    });
     const server = begin();
     const answered = async (command: Promise<unknown>, id: number, code?: string) => {
       await Promise.resolve();
@@ -81,9 +128,17 @@ for (const [how, write] of Object.entries({
 test("a server that fails to begin does not change the room or the settings of the next one", () => {
   begin();
   const again = (server: number) => IdleWorker.all[server]!.tell({ events: [{ kind: "again", data: null }] });
-  IdleWorker.all[0]!.tell({ state: { members: [], room: { link: "http://localhost/#room=r&key=k" }, settings: { removeAfterMs: 0, handOver: false } } });
+  IdleWorker.all[0]!.tell({
+    state: {
+      members: [],
+      room: { link: "http://localhost/#room=r&key=k" },
+      settings: { removeAfterMs: 0, handOver: false },
+    },
+  });
   again(0);
-  IdleWorker.all[1]!.tell({ state: { role: "stopped", members: [], room: { link: "" }, settings: { removeAfterMs: 60_000, handOver: true } } });
+  IdleWorker.all[1]!.tell({
+    state: { role: "stopped", members: [], room: { link: "" }, settings: { removeAfterMs: 60_000, handOver: true } },
+  });
   again(1);
   const { fragment, settings } = IdleWorker.all[2]!.page;
   assert.deepEqual([fragment, settings], ["#room=r&key=k", { removeAfterMs: 0, handOver: false }]);
@@ -93,7 +148,10 @@ test("a server that fails to begin does not change the room or the settings of t
 test("a server that cannot go on is replaced by a new one", () => {
   begin();
   IdleWorker.all[0]!.tell({ events: [{ kind: "again", data: null }] });
-  assert.deepEqual(IdleWorker.all.map(({ ended }) => ended), [true, false]);
+  assert.deepEqual(
+    IdleWorker.all.map(({ ended }) => ended),
+    [true, false],
+  );
   page.dispatchEvent(new Event("pagehide"));
 });
 
@@ -102,20 +160,34 @@ test("the page runs servers of closed tabs until other tabs take them", () => {
   const [own] = IdleWorker.all;
   own!.tell({ events: [{ kind: "extras", data: ["b", "c"] }] });
   own!.tell({ events: [{ kind: "extras", data: ["b", "c", "d", "e", "f"] }] });
-  const pages = () => IdleWorker.all.slice(1).map(({ page: { extra, host, fragment } }) => `${extra} of ${host} in ${fragment}`);
-  assert.deepEqual(pages(), ["b", "c", "d", "e"].map((id) => `${id} of a in #room=r&key=k`));
+  const pages = () =>
+    IdleWorker.all.slice(1).map(({ page: { extra, host, fragment } }) => `${extra} of ${host} in ${fragment}`);
+  assert.deepEqual(
+    pages(),
+    ["b", "c", "d", "e"].map((id) => `${id} of a in #room=r&key=k`),
+  );
   IdleWorker.all[1]!.tell({ events: [{ kind: "over", data: null }] });
-  assert.deepEqual(IdleWorker.all.map(({ ended }) => ended), [false, true, false, false, false]);
+  assert.deepEqual(
+    IdleWorker.all.map(({ ended }) => ended),
+    [false, true, false, false, false],
+  );
   page.dispatchEvent(new Event("pagehide"));
-  assert.deepEqual(IdleWorker.all.map(({ ended }) => ended), [true, true, true, true, true]);
+  assert.deepEqual(
+    IdleWorker.all.map(({ ended }) => ended),
+    [true, true, true, true, true],
+  );
   assert.match(String(IdleWorker.all[2]!.heard.at(-1)), /"leave"/);
 });
 
 /** A connection that tells when it is closed. */
 class Connection extends EventTarget {
   static closed = (): void => {};
-  createDataChannel() { return {}; }
-  close(): void { Connection.closed(); }
+  createDataChannel() {
+    return {};
+  }
+  close(): void {
+    Connection.closed();
+  }
 }
 
 for (const [how, transferable, want] of [
@@ -127,13 +199,21 @@ for (const [how, transferable, want] of [
     begin();
     const [own] = IdleWorker.all;
     const ports: MessagePort[] = [];
-    context.after(() => { for (const port of ports) port.close(); }); // an open port keeps Node running
+    context.after(() => {
+      for (const port of ports) port.close();
+    }); // an open port keeps Node running
     const done: string[] = [];
     own!.postMessage = (message: string | { state?: string }, hand: unknown[] = []) => {
       const relays = hand.filter((one) => one instanceof MessagePort);
       if (!transferable && relays.length < hand.length) throw new Error("a channel cannot be transferred");
       ports.push(...relays);
-      done.push(typeof message !== "string" ? message.state ?? "handed over" : message.includes('"leave"') ? "leave" : message);
+      done.push(
+        typeof message !== "string"
+          ? (message.state ?? "handed over")
+          : message.includes('"leave"')
+            ? "leave"
+            : message,
+      );
     };
     own!.onmessage({ data: { order: { connection: 1, make: {} } } });
     own!.onmessage({ data: { order: { connection: 1, channel: 0, label: "raft", options: {} } } });

@@ -30,16 +30,20 @@ export function start(parts: Parts, page: Omit<Page, "hidden" | "memory">): Clie
     [document, "visibilitychange", () => tell("hidden", { on: document.hidden })],
     [window, "online", () => tell("retry")],
     [document, "resume", () => tell("retry")], // the page was frozen
-    [window, "pagehide", () => {
-      server.standStill();
-      extras.standStill();
-      tell("leave");
-      const until = performance.now() + (leadsHere(client.state()) ? lastWordsOfLeader : lastWords);
-      while (performance.now() < until); // the servers go on in their Workers
-      stop();
-      extras.stop();
-      window.addEventListener("pageshow", begin, { once: true }); // the page comes back from the browser's cache
-    }],
+    [
+      window,
+      "pagehide",
+      () => {
+        server.standStill();
+        extras.standStill();
+        tell("leave");
+        const until = performance.now() + (leadsHere(client.state()) ? lastWordsOfLeader : lastWords);
+        while (performance.now() < until); // the servers go on in their Workers
+        stop();
+        extras.stop();
+        window.addEventListener("pageshow", begin, { once: true }); // the page comes back from the browser's cache
+      },
+    ],
   ];
 
   /** Returns the page as the next server has to know it. */
@@ -50,13 +54,19 @@ export function start(parts: Parts, page: Omit<Page, "hidden" | "memory">): Clie
   }
 
   function begin(): void {
-    server = new Server<string>(parts, now(), (batch) => client.hear(batch), (details) => {
-      stop();
-      extras.tell("leave");
-      const was = client.state() ?
-        "stopped: its program ended. What it stored is safe; reload the tab to restart it." : "could not start.";
-      client.end(`This server ${was}`, details);
-    });
+    server = new Server<string>(
+      parts,
+      now(),
+      (batch) => client.hear(batch),
+      (details) => {
+        stop();
+        extras.tell("leave");
+        const was = client.state()
+          ? "stopped: its program ended. What it stored is safe; reload the tab to restart it."
+          : "could not start.";
+        client.end(`This server ${was}`, details);
+      },
+    );
     stop = () => {
       server.stop();
       for (const [target, event, fn] of followed) target.removeEventListener(event, fn);

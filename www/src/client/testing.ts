@@ -25,7 +25,10 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
     throw failure("invalid", `write createRoom({ members: 3 }), with 1 to ${maxMembers} members`);
   }
   const module = await (program ??= readFile(new URL("./tab.wasm", import.meta.url)).then(WebAssembly.compile));
-  const members: Tabraft[] = [], away = new Set<Tabraft>(), isolated = new Set<Tabraft>(), ends: (() => void)[] = [];
+  const members: Tabraft[] = [],
+    away = new Set<Tabraft>(),
+    isolated = new Set<Tabraft>(),
+    ends: (() => void)[] = [];
   const network = new Network();
   const connected = () => members.filter((member) => !away.has(member) && !isolated.has(member));
   let fragment = "";
@@ -40,12 +43,19 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
   }
 
   /** Waits until the connected members are in the cluster, and as many vote as will. */
-  const admitted = () => until("the members to join", async () => {
-    const states = await Promise.all(connected().map((member) => member.fresh()));
-    return states.every(({ leader, role, configuration: { voters, outgoing, committed } }) => leader !== "" &&
-      committed && outgoing.length === 0 && voters.length >= Math.min(maxVoters, states.length) &&
-      role !== "joining" && role !== "learner");
-  });
+  const admitted = () =>
+    until("the members to join", async () => {
+      const states = await Promise.all(connected().map((member) => member.fresh()));
+      return states.every(
+        ({ leader, role, configuration: { voters, outgoing, committed } }) =>
+          leader !== "" &&
+          committed &&
+          outgoing.length === 0 &&
+          voters.length >= Math.min(maxVoters, states.length) &&
+          role !== "joining" &&
+          role !== "learner",
+      );
+    });
 
   const known = (member: Tabraft) => {
     if (!members.includes(member)) throw failure("invalid", "this is not one of room.members");
@@ -62,7 +72,8 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
     async leader() {
       let found: Tabraft | undefined;
       await until("a leader", async () => {
-        const all = connected(), states = await Promise.all(all.map((member) => member.fresh()));
+        const all = connected(),
+          states = await Promise.all(all.map((member) => member.fresh()));
         found = all.find((_, i) => states.every(({ leader }) => leader === states[i]!.id));
         return found !== undefined;
       });
@@ -88,8 +99,12 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
     async settled() {
       // A read is answered when its member has applied all that was committed before. The watches may still be
       // busy with an earlier change then, so it takes two reads.
-      const read = (member: Client) => member.get("settled").then(() => member.isSettled(), () => false);
-      const isSettled = async (member: Tabraft) => await read(member as Client) && read(member as Client);
+      const read = (member: Client) =>
+        member.get("settled").then(
+          () => member.isSettled(),
+          () => false,
+        );
+      const isSettled = async (member: Tabraft) => (await read(member as Client)) && read(member as Client);
       await until("the members to settle", async () => (await Promise.all(connected().map(isSettled))).every(Boolean));
     },
     async close() {
@@ -107,7 +122,13 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
 }
 
 async function until(what: string, done: () => Promise<boolean>): Promise<void> {
-  for (const began = now(); !await done(); await new Promise<void>((next) => { setTimeout(next, 5); })) {
+  for (
+    const began = now();
+    !(await done());
+    await new Promise<void>((next) => {
+      setTimeout(next, 5);
+    })
+  ) {
     if (now() - began > patience) {
       throw failure("no-leader", `waited ${patience / 1000} s for ${what}: are most members connected?`);
     }
@@ -118,9 +139,15 @@ const now = performance.now.bind(performance);
 
 /** Starts a server, with global variables of its own. */
 async function startMember(module: WebAssembly.Module, network: Network, fragment: string) {
-  let isOver = false, hear: (calls: string) => void = () => {};
-  const timers = new Set<unknown>(), channels = new Set<Channel>();
-  const later = (run: () => void) => { setImmediate(() => { if (!isOver) run(); }); };
+  let isOver = false,
+    hear: (calls: string) => void = () => {};
+  const timers = new Set<unknown>(),
+    channels = new Set<Channel>();
+  const later = (run: () => void) => {
+    setImmediate(() => {
+      if (!isOver) run();
+    });
+  };
   const end = (why = "the room is closed") => {
     if (isOver) return;
     isOver = true;
@@ -131,7 +158,16 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
   const client = new Client(() => end("this member has left the cluster"));
   const page = { signal: "", base: "memory:", fragment, volatile: true, settings: { removeAfterMs: 0 } };
   const world = {
-    Object, Array, Uint8Array, JSON, Date, TextEncoder, TextDecoder, console, crypto, performance: { now },
+    Object,
+    Array,
+    Uint8Array,
+    JSON,
+    Date,
+    TextEncoder,
+    TextDecoder,
+    console,
+    crypto,
+    performance: { now },
     BroadcastChannel: function (name: string) {
       const channel = network.open(name, later);
       channels.add(channel);
@@ -141,7 +177,9 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
     tabraftHost: {
       page: JSON.stringify(page),
       tell: (batch: string) => later(() => client.hear(batch)),
-      up: (take: typeof hear) => { hear = take; },
+      up: (take: typeof hear) => {
+        hear = take;
+      },
     },
   } as object as { Go: new () => GoRuntime };
   const set = (run: () => void, ms: number) => {
@@ -157,12 +195,16 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
     clearTimeout(timer);
   };
   new Function("globalThis", "setTimeout", "clearTimeout", `with (globalThis) { ${RUNTIME} }`)(world, set, clear);
-  const go = new world.Go(), instance = await WebAssembly.instantiate(module, go.importObject);
+  const go = new world.Go(),
+    instance = await WebAssembly.instantiate(module, go.importObject);
   client.open((calls) => later(() => hear(calls)));
   await new Promise<void>((resolve, reject) => {
     client.on("state", () => resolve());
     client.on("end", ({ message }) => reject(failure("failed", message)));
-    runGo(go, instance).then(() => end("the member's program has ended"), (error) => end(String(error)));
+    runGo(go, instance).then(
+      () => end("the member's program has ended"),
+      (error) => end(String(error)),
+    );
   });
   return { client, end };
 }
@@ -185,7 +227,9 @@ class Network {
     const receive = (data: unknown) => later(() => channel.onmessage?.({ data }));
     const channel: Channel = {
       onmessage: null,
-      postMessage: (data) => { for (const other of all) if (other !== receive) other(data); },
+      postMessage: (data) => {
+        for (const other of all) if (other !== receive) other(data);
+      },
       close: () => void all.delete(receive),
     };
     all.add(receive);

@@ -35,7 +35,8 @@ export class Watches {
 
   /** Calls a listener as soon as the keys are known, but never before this returns, and after each change. */
   add(prefix: string, listener: Listener): () => void {
-    const feed = this.#byPrefix.get(prefix) ?? this.#open(prefix), entry = { listener, called: false };
+    const feed = this.#byPrefix.get(prefix) ?? this.#open(prefix),
+      entry = { listener, called: false };
     feed.listeners.add(entry);
     if (feed.loaded) queueMicrotask(() => notify(feed, new Map()));
     return () => {
@@ -55,7 +56,9 @@ export class Watches {
   }
 
   /** All keys are here, and no round is arriving. */
-  get isSettled(): boolean { return this.#round.size === 0 && [...this.#byID.values()].every(({ loaded }) => loaded); }
+  get isSettled(): boolean {
+    return this.#round.size === 0 && [...this.#byID.values()].every(({ loaded }) => loaded);
+  }
 
   /** Asks a new server for all keys. Listeners hear only of those that differ. */
   reopen(): void {
@@ -97,7 +100,7 @@ function apply(feed: Feed, all: boolean, changed: Map<string, string | null>): v
 function notify(feed: Feed, changed: ReadonlyMap<string, string | null>): void {
   for (const entry of [...feed.listeners]) {
     const { listener, called } = entry;
-    if (!feed.loaded || !feed.listeners.has(entry) || called && changed.size === 0) continue;
+    if (!feed.loaded || !feed.listeners.has(entry) || (called && changed.size === 0)) continue;
     entry.called = true;
     guarded(() => listener(feed.values, called ? changed : feed.values));
   }

@@ -16,7 +16,7 @@ export function remembered(name: string): string | null {
 export function rememberedAs<T extends object>(name: string, otherwise: T): T {
   try {
     const found = JSON.parse(remembered(name) ?? "null") as unknown;
-    return typeof found === "object" && found !== null ? found as T : otherwise;
+    return typeof found === "object" && found !== null ? (found as T) : otherwise;
   } catch {
     return otherwise;
   }
@@ -37,7 +37,9 @@ const prefix = "tabraft/";
 /** Returns what this tab remembers over a reload. A duplicated tab begins with a copy of it. */
 export function rememberedInTab(): Record<string, string> {
   try {
-    return Object.fromEntries(Object.entries(sessionStorage).filter(([name]) => name.startsWith(prefix)) as [string, string][]);
+    return Object.fromEntries(
+      Object.entries(sessionStorage).filter(([name]) => name.startsWith(prefix)) as [string, string][],
+    );
   } catch {
     return {}; // storage is forbidden
   }

@@ -4,11 +4,20 @@
 import { at } from "../ui/site";
 import { failed, startPage } from "../learn/page";
 
-startPage().then(({ stage }) => {
-  const whole = document.querySelector<HTMLAnchorElement>(".whole")!;
-  whole.addEventListener("pointerdown", () => void stage.link().then((hash) => { whole.href = at("learn/") + hash; }));
-  whole.href = at("learn/") + location.hash;
-}, (error) => {
-  if (origin === "null") document.querySelector(".locked")!.className = "notice";
-  else failed(error);
-});
+startPage().then(
+  ({ stage }) => {
+    const whole = document.querySelector<HTMLAnchorElement>(".whole")!;
+    whole.addEventListener(
+      "pointerdown",
+      () =>
+        void stage.link().then((hash) => {
+          whole.href = at("learn/") + hash;
+        }),
+    );
+    whole.href = at("learn/") + location.hash;
+  },
+  (error) => {
+    if (origin === "null") document.querySelector(".locked")!.className = "notice";
+    else failed(error);
+  },
+);

@@ -25,5 +25,7 @@ export interface LabApi {
 }
 
 declare global {
-  interface Window { lab?: LabApi }
+  interface Window {
+    lab?: LabApi;
+  }
 }

@@ -42,11 +42,16 @@ async function begin(): Promise<void> {
   // The given Raft needs the base at once, and a Raft of one's own the compiler. The given one passes no test.
   const own = showsFolder() || progress().tests > 0;
   if (!own) void sandbox.prepare();
-  const lab = await (await fetch(address("about"))).json() as Lab;
+  const lab = (await (await fetch(address("about"))).json()) as Lab;
   const model = new Model(lab, {
-    sandbox, width: inClass() && cores <= smallMachine ? 1 : cores,
-    compiler: (progress) => new Compiler([address("exec"), address("compiler")],
-      { program: large("go"), packages: large("packages"), shards: address("shards"), lab }, progress),
+    sandbox,
+    width: inClass() && cores <= smallMachine ? 1 : cores,
+    compiler: (progress) =>
+      new Compiler(
+        [address("exec"), address("compiler")],
+        { program: large("go"), packages: large("packages"), shards: address("shards"), lab },
+        progress,
+      ),
     first: { text: writeArchive(lab.starts[0]!.files), load: () => fetchBytes("first") },
   });
   if (own) await model.builds.prepare(); // to draw the page takes a moment
@@ -61,21 +66,32 @@ async function begin(): Promise<void> {
 }
 
 /** Returns the element of index.html that has the address of a file. */
-function named(name: string): HTMLMetaElement { return document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!; }
-function address(name: string): string { return new URL(named(name).content, location.href).href; }
-async function fetchBytes(name: string): Promise<ArrayBuffer> { return (await fetch(address(name))).arrayBuffer(); }
-function large(name: string): Large { return { address: address(name), size: Number(named(name).dataset["bytes"]) }; }
+function named(name: string): HTMLMetaElement {
+  return document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!;
+}
+function address(name: string): string {
+  return new URL(named(name).content, location.href).href;
+}
+async function fetchBytes(name: string): Promise<ArrayBuffer> {
+  return (await fetch(address(name))).arrayBuffer();
+}
+function large(name: string): Large {
+  return { address: address(name), size: Number(named(name).dataset["bytes"]) };
+}
 
 /** Opens the Raft and runs the test that the address names. */
 async function followLink({ files, runs, gaps, builds }: Model, desk: Desk): Promise<void> {
-  const asked = linkFields(location.hash), run = asked.get("test") ?? "", seed = Number.parseInt(asked.get("seed") ?? "", 10);
+  const asked = linkFields(location.hash),
+    run = asked.get("test") ?? "",
+    seed = Number.parseInt(asked.get("seed") ?? "", 10);
   if (asked.has("work")) {
     try {
       const given = await desk.reader.readText(location.hash);
       // The link is opened only once, so that later changes survive a reload.
       const what = asked.get("what");
       history.replaceState(null, "", run ? `#test=${run}&seed=${seed}${what ? `&what=${what}` : ""}` : "#");
-      if (writeArchive(given) !== files.text) await desk.replace(given, "before a link was opened", "This Raft came with a link.");
+      if (writeArchive(given) !== files.text)
+        await desk.replace(given, "before a link was opened", "This Raft came with a link.");
     } catch (error) {
       desk.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }
@@ -99,7 +115,8 @@ async function followLink({ files, runs, gaps, builds }: Model, desk: Desk): Pro
  * about another one. */
 async function makeExam(builds: Builds, desk: Desk): Promise<void> {
   desk.say("Your Raft runs, and the questions are made from that…");
-  const program = await builds.program(), seed = 1 + Math.floor(Math.random() * 1e6);
+  const program = await builds.program(),
+    seed = 1 + Math.floor(Math.random() * 1e6);
   const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examWithin)).catch(() => []));
   if (own.length >= enough) keepPaper(newPaper(own, true));
   history.replaceState(null, "", "#"); // so that Back leads to the lab
@@ -109,14 +126,22 @@ async function makeExam(builds: Builds, desk: Desk): Promise<void> {
 /** Runs the Raft in tabs, one server in each. */
 async function runInTabs({ files, builds, gaps }: Model, desk: Desk): Promise<void> {
   const open = gaps.steps().filter(({ changed }) => !changed).length;
-  const warning = open > 0 ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still open, so it can lose what it has confirmed.` : "";
-  if (builds.problems.length > 0 && !await builds.program()) return;
+  const warning =
+    open > 0
+      ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still open, so it can lose what it has confirmed.`
+      : "";
+  if (builds.problems.length > 0 && !(await builds.program())) return;
   try {
     const seats = files.service === sharded ? 6 : 3; // with shards, three for each of two groups
     // Browsers open a tab only right after a click, and the compiler may take longer.
     const { room, opened } = await openRoom(seats);
-    if (opened) desk.say(`Your Raft runs in a new tab.${warning} `, true, h("a", { href: opened, target: "_blank", rel: "noopener" }, "Open the tab here if your browser did not."));
-    if (!await builds.program()) return;
+    if (opened)
+      desk.say(
+        `Your Raft runs in a new tab.${warning} `,
+        true,
+        h("a", { href: opened, target: "_blank", rel: "noopener" }, "Open the tab here if your browser did not."),
+      );
+    if (!(await builds.program())) return;
     await sendProgram(joinPrograms(await fetchBytes("base"), builds.bytes!).buffer, room);
     noteLab({ inTabs: true });
     if (!opened) desk.say(`The tabs of your room run this version now, with an empty log.${warning}`, true);

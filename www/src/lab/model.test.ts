@@ -10,72 +10,111 @@ import type { Problem, SourceFile } from "./editor/source";
 import type { Kept } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
 
-const gap = (number: number, title: string, run: string, text: string) => `func gap${number}() {\n\t// GAP ${number}: ${title}. Then run ${run}.\n\t${text}\n}\n`;
+const gap = (number: number, title: string, run: string, text: string) =>
+  `func gap${number}() {\n\t// GAP ${number}: ${title}. Then run ${run}.\n\t${text}\n}\n`;
 const given = [
   { name: "election.go", text: `package raft\n\n${gap(1, "When to vote", "First", "grant := false")}` },
   { name: "leader.go", text: `package raft\n\n${gap(2, "Commit", "Third", "commit()")}` },
 ];
 const lab = {
-  tests: [["First", "A"], ["Second", "A"], ["Third", "B"]].map(([name, part]) => ({ id: `${name}2${part}`, name: name!, part: part!, title: "", servers: 3 })),
+  tests: [
+    ["First", "A"],
+    ["Second", "A"],
+    ["Third", "B"],
+  ].map(([name, part]) => ({ id: `${name}2${part}`, name: name!, part: part!, title: "", servers: 3 })),
   starts: [{ title: "The Raft with gaps", files: given }],
-  services: { kvraft: {
-    title: "a database with gaps", program: "", files: [{ name: "kvraft/server.go", text: `package kvraft\n\n${gap(3, "Ask again", "Basic4A", "return")}` }],
-    tests: ["Basic4A", "Speed4A"].map((name) => ({ id: name, name, part: "E", title: "", servers: 5 })), gaps: [{ rule: "Ask again.", kinds: ["no answer"] }],
-  } },
+  services: {
+    kvraft: {
+      title: "a database with gaps",
+      program: "",
+      files: [{ name: "kvraft/server.go", text: `package kvraft\n\n${gap(3, "Ask again", "Basic4A", "return")}` }],
+      tests: ["Basic4A", "Speed4A"].map((name) => ({ id: name, name, part: "E", title: "", servers: 5 })),
+      gaps: [{ rule: "Ask again.", kinds: ["no answer"] }],
+    },
+  },
   gaps: [["vote-refused"], ["not-committed"]],
-  figure: [["Vote once.", "vote-refused"], ["Commit what a majority has.", "not-committed"]].map(([text, rule]) => ({ part: "", text: text!, rules: [rule!], trials: [] })),
+  figure: [
+    ["Vote once.", "vote-refused"],
+    ["Commit what a majority has.", "not-committed"],
+  ].map(([text, rule]) => ({ part: "", text: text!, rules: [rule!], trials: [] })),
 };
 
 /** A compiler that refuses the word "wrong", and programs whose runs end as verdict says. Its program
  * is the text of the files. */
 function begin(
   verdict: (order: Order, program: string) => object | "loops" = () => ({ verdict: "passed" }),
-  first?: First, help: Help[] = [],
+  first?: First,
+  help: Help[] = [],
 ) {
   mock.timers.reset();
   mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
-  const compiled: string[] = [], runs: Order[] = [];
+  const compiled: string[] = [],
+    runs: Order[] = [];
   let program = "";
-  const problemsIn = (files: readonly SourceFile[]): Problem[] => files.flatMap(({ name, text }) =>
-    text.split("\n").flatMap((line, i) => (line.includes("wrong") ? [{ file: name, line: i + 1, column: 1, message: "wrong", plain: "" }] : [])));
-  const model = new Model({ ...lab, help }, {
-    width: 2,
-    ...(first && { first }),
-    compiler: () => ({
-      begun: Promise.resolve(),
-      loaded: Promise.resolve(),
-      wake: () => undefined,
-      compile: async (files, link, textbook) => {
-        const text = files.map((file) => file.text).join("") + (textbook ? "on the textbook" : ""), problems = problemsIn(files);
-        if (link) compiled.push(text);
-        return { problems, took: 0, ...(link && problems.length === 0 && { program: new TextEncoder().encode(text).buffer as ArrayBuffer }) };
-      },
-    }),
-    sandbox: {
-      prepare: async () => undefined,
-      load: async (bytes) => { program = new TextDecoder().decode(bytes); },
-      aside: async (bytes, own, start) => {
-        program = new TextDecoder().decode(bytes);
-        const begun = start();
-        program = new TextDecoder().decode(own);
-        return begun;
-      },
-      start: (order, hear) => {
-        runs.push(order as Order);
-        const end = verdict(order as Order, program);
-        void Promise.resolve().then(() => {
-          if ((order as Order).rows) hear({ kind: "told", what: "rows", json: JSON.stringify(end) });
-          else hear({ kind: "told", what: "result", json: JSON.stringify({
-            line: "", text: "", digest: "",
-            ...(end === "loops" ?
-              { verdict: "failed", failure: { kind: "endless loop", message: "a loop never waits" } } : end),
-          }) });
-          hear({ kind: "exit", code: 0 });
-        });
-        return () => undefined;
+  const problemsIn = (files: readonly SourceFile[]): Problem[] =>
+    files.flatMap(({ name, text }) =>
+      text
+        .split("\n")
+        .flatMap((line, i) =>
+          line.includes("wrong") ? [{ file: name, line: i + 1, column: 1, message: "wrong", plain: "" }] : [],
+        ),
+    );
+  const model = new Model(
+    { ...lab, help },
+    {
+      width: 2,
+      ...(first && { first }),
+      compiler: () => ({
+        begun: Promise.resolve(),
+        loaded: Promise.resolve(),
+        wake: () => undefined,
+        compile: async (files, link, textbook) => {
+          const text = files.map((file) => file.text).join("") + (textbook ? "on the textbook" : ""),
+            problems = problemsIn(files);
+          if (link) compiled.push(text);
+          return {
+            problems,
+            took: 0,
+            ...(link && problems.length === 0 && { program: new TextEncoder().encode(text).buffer as ArrayBuffer }),
+          };
+        },
+      }),
+      sandbox: {
+        prepare: async () => undefined,
+        load: async (bytes) => {
+          program = new TextDecoder().decode(bytes);
+        },
+        aside: async (bytes, own, start) => {
+          program = new TextDecoder().decode(bytes);
+          const begun = start();
+          program = new TextDecoder().decode(own);
+          return begun;
+        },
+        start: (order, hear) => {
+          runs.push(order as Order);
+          const end = verdict(order as Order, program);
+          void Promise.resolve().then(() => {
+            if ((order as Order).rows) hear({ kind: "told", what: "rows", json: JSON.stringify(end) });
+            else
+              hear({
+                kind: "told",
+                what: "result",
+                json: JSON.stringify({
+                  line: "",
+                  text: "",
+                  digest: "",
+                  ...(end === "loops"
+                    ? { verdict: "failed", failure: { kind: "endless loop", message: "a loop never waits" } }
+                    : end),
+                }),
+              });
+            hear({ kind: "exit", code: 0 });
+          });
+          return () => undefined;
+        },
       },
     },
-  });
+  );
   model.files.replace(given);
   model.runs.choose("A");
   return { model, compiled, runs };
@@ -83,9 +122,16 @@ function begin(
 
 const failed = (rule: string, end = 1000) => ({
   verdict: "failed",
-  failure: { kind: "", message: "it failed", finding: { rule, certain: true, sentence: "", where: "", text: "", hints: ["one", "two"], at: 0 }, story: { end, events: [], servers: [] } },
+  failure: {
+    kind: "",
+    message: "it failed",
+    finding: { rule, certain: true, sentence: "", where: "", text: "", hints: ["one", "two"], at: 0 },
+    story: { end, events: [], servers: [] },
+  },
 });
-const settle = async () => { for (let i = 0; i < 50; i++) await Promise.resolve(); };
+const settle = async () => {
+  for (let i = 0; i < 50; i++) await Promise.resolve();
+};
 
 test("a run gets the present files, and each text is compiled once", async () => {
   const { model, compiled } = begin();
@@ -99,7 +145,10 @@ test("a run gets the present files, and each text is compiled once", async () =>
 });
 
 test("the files to begin with run before the compiler is there", async () => {
-  const { model, compiled, runs } = begin(undefined, { text: writeArchive(given), load: async () => new ArrayBuffer(0) });
+  const { model, compiled, runs } = begin(undefined, {
+    text: writeArchive(given),
+    load: async () => new ArrayBuffer(0),
+  });
   await model.runs.runPart();
   assert.deepEqual([runs.length > 0, compiled.length, model.builds.loaded], [true, 0, false]);
   model.files.write("leader.go", "package raft\n");
@@ -128,12 +177,15 @@ test("the compiler does not load while somebody runs the files to begin with", a
 
 test("files that Go does not accept do not run, and the cursor stays", async () => {
   const { model, runs } = begin();
-  const places: unknown[] = [], { open } = model.files;
+  const places: unknown[] = [],
+    { open } = model.files;
   model.files.shown.on(({ file, line }) => places.push([file, line]));
   model.files.write("leader.go", "package raft\nwrong\n");
   assert.deepEqual(await model.runs.runPart(), []);
-  assert.deepEqual([runs.length, model.builds.refused, places, model.files.open],
-    [0, "Go does not accept leader.go:2.", [], open]);
+  assert.deepEqual(
+    [runs.length, model.builds.refused, places, model.files.open],
+    [0, "Go does not accept leader.go:2.", [], open],
+  );
   model.files.write("leader.go", "package raft\n");
   assert.equal(model.builds.refused, "");
 });
@@ -145,7 +197,10 @@ test("types are checked when the student rests", async () => {
   assert.deepEqual(model.builds.problems, []);
   mock.timers.tick(300);
   await settle();
-  assert.deepEqual([model.builds.problems.length, model.builds.status, compiled.length], [1, "Go does not accept one thing.", 0]);
+  assert.deepEqual(
+    [model.builds.problems.length, model.builds.status, compiled.length],
+    [1, "Go does not accept one thing.", 0],
+  );
 });
 
 test("a missing import is added to its file", () => {
@@ -155,7 +210,9 @@ test("a missing import is added to its file", () => {
 });
 
 test("a gap is done when it was changed, its test passes, and no failure points to it", async () => {
-  const { model } = begin(({ test }, program) => (test === "Second2A" && program.includes("grant := maybe") ? failed("vote-refused") : { verdict: "passed" }));
+  const { model } = begin(({ test }, program) =>
+    test === "Second2A" && program.includes("grant := maybe") ? failed("vote-refused") : { verdict: "passed" },
+  );
   const done = () => model.gaps.steps().map((step) => step.done);
   await model.runs.runAll(1);
   assert.deepEqual(done(), [false, false]);
@@ -170,7 +227,11 @@ test("a gap is done when it was changed, its test passes, and no failure points 
 
 /** Rows for both gaps. The second one also needs the first. */
 const help: Help[] = [1, 2].map((gap) => ({
-  gap, you: "You say %s.", rows: [{ case: "S1 asks.", paper: "yes" }], hint: "Say yes.", answer: "yes()",
+  gap,
+  you: "You say %s.",
+  rows: [{ case: "S1 asks.", paper: "yes" }],
+  hint: "Say yes.",
+  answer: "yes()",
   ...(gap === 2 && { needs: [1] }),
 }));
 /** What a program does in the rows: what stands in its gaps. */
@@ -189,9 +250,9 @@ test("rows decide about a gap, although its test passes", async () => {
     return [model.gaps.steps().map(({ done }) => done), model.gaps.current()?.number, model.gaps.wrong?.number];
   };
   assert.deepEqual(await write("half", "yes"), [[false, true], 1, 1]);
-  assert.deepEqual(
-    model.gaps.cases(model.gaps.current()!), [{ case: "S1 asks.", paper: "yes", you: "half", right: false }],
-  );
+  assert.deepEqual(model.gaps.cases(model.gaps.current()!), [
+    { case: "S1 asks.", paper: "yes", you: "half", right: false },
+  ]);
   assert.deepEqual(await write("yes", "no"), [[true, false], 2, 2]);
   assert.deepEqual(await write("half", "no"), [[false, false], 1, 1]);
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
@@ -268,7 +329,16 @@ test("the path leads from gap to gap, and shows the rule of each", async () => {
   assert.deepEqual(now(), ["Vote once.", "A"]);
   model.gaps.go(2);
   model.gaps.go(1);
-  assert.deepEqual([now(), places], [["Vote once.", "A"], [["leader.go", 5, 2, 0], ["election.go", 5, 11, 5]]]);
+  assert.deepEqual(
+    [now(), places],
+    [
+      ["Vote once.", "A"],
+      [
+        ["leader.go", 5, 2, 0],
+        ["election.go", 5, 11, 5],
+      ],
+    ],
+  );
   model.gaps.go(2);
   assert.deepEqual([now(), model.files.open], [["Commit what a majority has.", "B"], "leader.go"]);
 });
@@ -287,14 +357,18 @@ test("the first failure is shown, and stays until the next gap's test has run", 
 test("results belong to the files that ran, also after a reload", async () => {
   const { model } = begin();
   await model.runs.runPart();
-  const first = model.runs.find("First")!, stored = model.runs.results;
+  const first = model.runs.find("First")!,
+    stored = model.runs.results;
   assert.deepEqual([first.state, first.earlier, stored.length], ["passed", false, 2]);
   model.files.write("leader.go", "package raft\n");
   assert.equal(first.earlier, true);
   const { model: again } = begin();
   again.runs.restore(stored, "Second2A");
   assert.equal(again.runs.selected?.test.name, "Second");
-  assert.deepEqual([again.runs.find("First2A")!.state, again.runs.find("First2A")!.earlier, again.runs.find("Third")!.state], ["passed", false, "idle"]);
+  assert.deepEqual(
+    [again.runs.find("First2A")!.state, again.runs.find("First2A")!.earlier, again.runs.find("Third")!.state],
+    ["passed", false, "idle"],
+  );
 });
 
 test("results of an older page open, which stored no seeds of passed runs", async () => {
@@ -303,12 +377,17 @@ test("results of an older page open, which stored no seeds of passed runs", asyn
   const [{ ended: _, ...old }] = model.runs.results as [Kept];
   model.runs.restore([{ ...old, runs: 3, passed: 2, failing: [7] }]);
   const first = model.runs.find("First")!;
-  assert.deepEqual([first.state, first.runs, first.passed, first.failing, model.runs.selected], ["failed", 3, 2, [7], first]);
+  assert.deepEqual(
+    [first.state, first.runs, first.passed, first.failing, model.runs.selected],
+    ["failed", 3, 2, [7], first],
+  );
 });
 
 test("of many failures the shortest one is shown, and hints stay as long as the rule", async () => {
   const lengths = [3000, 1000, 2000];
-  const { model } = begin(({ seed }) => failed(Number(seed) < 9 ? "vote-refused" : "not-committed", lengths[Number(seed) % 3]));
+  const { model } = begin(({ seed }) =>
+    failed(Number(seed) < 9 ? "vote-refused" : "not-committed", lengths[Number(seed) % 3]),
+  );
   const first = model.runs.find("First")!;
   await model.runs.run(first, 3);
   first.hint();
@@ -323,7 +402,10 @@ test("of many failures the shortest one is shown, and hints stay as long as the 
 test("a failure leads to the method at first, and then to the line that broke the rule", async () => {
   const { model } = begin(({ lines }) => {
     const end = failed("vote-refused");
-    return { ...end, failure: { ...end.failure, code: { file: "election.go", line: lines ? 147 : 124, func: "RequestVote" } } };
+    return {
+      ...end,
+      failure: { ...end.failure, code: { file: "election.go", line: lines ? 147 : 124, func: "RequestVote" } },
+    };
   });
   const first = model.runs.find("First")!;
   await model.runs.runPart();
@@ -364,28 +446,55 @@ test("a new build ends the runs of the old program", async () => {
 });
 
 test("a service brings a part with its own tests and gaps, and the results of the Raft stay", async () => {
-  const { model } = begin(({ test }, program) => (test === "Basic4A" && !program.includes("retry()")
-    ? { verdict: "failed", service: true, failure: { kind: "no answer", message: "client 0 has waited" } } : { verdict: "passed" }));
-  const { runs, gaps, files } = model, [{ name, text }] = lab.services.kvraft.files as [SourceFile];
-  for (const file of given) files.write(file.name, file.text.replace("false", "true").replace("commit()", "commitAll()"));
+  const { model } = begin(({ test }, program) =>
+    test === "Basic4A" && !program.includes("retry()")
+      ? { verdict: "failed", service: true, failure: { kind: "no answer", message: "client 0 has waited" } }
+      : { verdict: "passed" },
+  );
+  const { runs, gaps, files } = model,
+    [{ name, text }] = lab.services.kvraft.files as [SourceFile];
+  for (const file of given)
+    files.write(file.name, file.text.replace("false", "true").replace("commit()", "commitAll()"));
   await runs.runAll(1);
   assert.deepEqual([runs.parts, gaps.next()], [["A", "B"], undefined]);
   files.write(name, text);
-  assert.deepEqual([runs.parts, runs.all.length, runs.find("First")!.earlier, gaps.next()?.rule], [["A", "B", "E"], 5, false, "Ask again."]);
+  assert.deepEqual(
+    [runs.parts, runs.all.length, runs.find("First")!.earlier, gaps.next()?.rule],
+    [["A", "B", "E"], 5, false, "Ask again."],
+  );
   gaps.go(3);
   await runs.runPart();
-  assert.deepEqual([runs.part, runs.selected?.test.name, gaps.suspect(runs.breaches[0]!)?.number, gaps.steps().map(({ done }) => done)], ["E", "Basic4A", 3, [true, true, false]]);
+  assert.deepEqual(
+    [
+      runs.part,
+      runs.selected?.test.name,
+      gaps.suspect(runs.breaches[0]!)?.number,
+      gaps.steps().map(({ done }) => done),
+    ],
+    ["E", "Basic4A", 3, [true, true, false]],
+  );
   files.write(name, text.replace("return", "retry()"));
   await runs.runPart();
-  assert.deepEqual([gaps.steps().every(({ done }) => done), runs.find("Speed4A")!.state, runs.find("First")!.earlier], [true, "passed", false]);
+  assert.deepEqual(
+    [gaps.steps().every(({ done }) => done), runs.find("Speed4A")!.state, runs.find("First")!.earlier],
+    [true, "passed", false],
+  );
   files.replace(given);
   assert.deepEqual([runs.parts, runs.part, runs.selected], [["A", "B"], "A", undefined]);
 });
 
 test("a failed test of a service runs on another Raft, to find out which of the two is at fault", async () => {
   const fails = { verdict: "failed", service: true, failure: { kind: "no answer", message: "" } };
-  for (const [bad, words] of [["raft", /^On a Raft that is known to be right the service passes with 4 seeds. On yours it fails with 4 of them: look/], ["service", /^It is the service: .* with 4 of 4 seeds/]] as const) {
-    const { model } = begin((_, program) => (bad === "raft" && program.includes("on the textbook") ? { verdict: "passed" } : fails));
+  for (const [bad, words] of [
+    [
+      "raft",
+      /^On a Raft that is known to be right the service passes with 4 seeds. On yours it fails with 4 of them: look/,
+    ],
+    ["service", /^It is the service: .* with 4 of 4 seeds/],
+  ] as const) {
+    const { model } = begin((_, program) =>
+      bad === "raft" && program.includes("on the textbook") ? { verdict: "passed" } : fails,
+    );
     model.files.write("kvraft/server.go", "package kvraft\n");
     const test = model.runs.find("Basic4A")!;
     await model.runs.run(test, 3);
@@ -411,9 +520,12 @@ test("a run that has passed gets its story when another one stands beside it, as
     const note = (at: number) => ({ at, kind: "note", server: null, text: "", by: "test" });
     return { servers: [], events: [note(0), note(second)], end: 9 };
   };
-  const { model } = begin(({ story, changes }) =>
-    ({ verdict: "passed", ...(story && { story: told(changes ? 2 : 1) }) }));
-  const test = model.runs.find("First")!, beside = model.runs.beside(test);
+  const { model } = begin(({ story, changes }) => ({
+    verdict: "passed",
+    ...(story && { story: told(changes ? 2 : 1) }),
+  }));
+  const test = model.runs.find("First")!,
+    beside = model.runs.beside(test);
   await model.runs.run(test, 3);
   await beside.show({ test: test.test.id, seed: 3, changes: [{ call: 1, lost: true }] });
   assert.deepEqual([test.shown?.story?.events[1]?.at, beside.first?.at], [1, 2]);

@@ -42,7 +42,8 @@ export class Model {
    * take three times as long if the compiler loaded meanwhile. */
   async warmUp(): Promise<void> {
     await this.builds.build();
-    do await new Promise((resolve) => setTimeout(resolve, lookAround)); while (!this.runs.idle);
+    do await new Promise((resolve) => setTimeout(resolve, lookAround));
+    while (!this.runs.idle);
     await this.builds.warmUp();
   }
 }

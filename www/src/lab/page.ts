@@ -28,27 +28,65 @@ customElements.define("lab-bench", LabBench);
 customElements.define("code-editor", CodeEditor);
 customElements.define("story-diagram", StoryDiagram);
 
-export function drawPage(model: Model, lab: Lab, reader: Reader, runInTabs: () => void): { desk: Desk; editor: CodeEditor; figure: Figure } {
-  const editor = document.createElement("code-editor") as CodeEditor, bench = document.createElement("lab-bench") as LabBench;
-  const figure = new Figure(model.runs), desk = new Desk(model, lab, editor, reader);
+export function drawPage(
+  model: Model,
+  lab: Lab,
+  reader: Reader,
+  runInTabs: () => void,
+): { desk: Desk; editor: CodeEditor; figure: Figure } {
+  const editor = document.createElement("code-editor") as CodeEditor,
+    bench = document.createElement("lab-bench") as LabBench;
+  const figure = new Figure(model.runs),
+    desk = new Desk(model, lab, editor, reader);
   editor.begin(model.files);
   bench.begin(model);
   figure.begin(lab.figure);
   model.runs.changed.on(() => figure.draw());
-  const main = h("main", {},
-    h("section", { class: "write", "aria-label": "Your Raft" }, gapPath(model), editor, compilerLine(model, editor), figure.element), bench);
+  const main = h(
+    "main",
+    {},
+    h(
+      "section",
+      { class: "write", "aria-label": "Your Raft" },
+      gapPath(model),
+      editor,
+      compilerLine(model, editor),
+      figure.element,
+    ),
+    bench,
+  );
   document.body.append(
-    h("tabraft-header" as "div", { here: "lab", guide: "docs/lab/" }, h("header", {},
-      h("h1", { class: "offscreen" }, "Write your Raft"),
-      h("nav", { class: "actions" }, desk.menu, button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
-        h("a", { href: at("lab/bugs/") }, "Find the bug"),
-        h("a", { href: "#exam", title: "Ten questions about a run of your own Raft" }, "Questions"),
-        h("a", {
-          href: at("lab/room/#new&n=6&shards"), target: "_blank", rel: "noopener",
-          title: "A database of two groups, in real tabs",
-        }, "Shards")))),
-    desk.notice, h("safari-note" as "div", { for: "lab" }),
-    main);
+    h(
+      "tabraft-header" as "div",
+      { here: "lab", guide: "docs/lab/" },
+      h(
+        "header",
+        {},
+        h("h1", { class: "offscreen" }, "Write your Raft"),
+        h(
+          "nav",
+          { class: "actions" },
+          desk.menu,
+          button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
+          h("a", { href: at("lab/bugs/") }, "Find the bug"),
+          h("a", { href: "#exam", title: "Ten questions about a run of your own Raft" }, "Questions"),
+          h(
+            "a",
+            {
+              href: at("lab/room/#new&n=6&shards"),
+              target: "_blank",
+              rel: "noopener",
+              title: "A database of two groups, in real tabs",
+            },
+            "Shards",
+          ),
+        ),
+      ),
+    ),
+    desk.notice,
+    h("safari-note" as "div", { for: "lab" }),
+    main,
+  );
   shareWidth(main, model);
   noteProgress(model);
   bench.addEventListener("copylink", (event) => void desk.copyLink((event as CustomEvent<string>).detail));
@@ -57,15 +95,19 @@ export function drawPage(model: Model, lab: Lab, reader: Reader, runInTabs: () =
     const next = nextService(lab.services, model.files.service);
     if (next) void desk.addService(next.folder);
   });
-  onKey(document, (event) => {
-    if (!(event.ctrlKey || event.metaKey) || event.altKey) return;
-    const cyrillic = event.key > "~"; // or other letters, which have no s
-    const saves = event.key.toLowerCase() === "s" || cyrillic && event.code === "KeyS";
-    if (event.key !== "Enter" && !saves) return;
-    event.preventDefault();
-    event.stopPropagation(); // otherwise the editor would add a line
-    void (saves ? desk.save() : model.runs.runPart());
-  }, { capture: true });
+  onKey(
+    document,
+    (event) => {
+      if (!(event.ctrlKey || event.metaKey) || event.altKey) return;
+      const cyrillic = event.key > "~"; // or other letters, which have no s
+      const saves = event.key.toLowerCase() === "s" || (cyrillic && event.code === "KeyS");
+      if (event.key !== "Enter" && !saves) return;
+      event.preventDefault();
+      event.stopPropagation(); // otherwise the editor would add a line
+      void (saves ? desk.save() : model.runs.runPart());
+    },
+    { capture: true },
+  );
   return { desk, editor, figure };
 }
 
@@ -76,7 +118,9 @@ function shareWidth(main: HTMLElement, { runs, files }: Model): void {
     seen = runs.selected?.shown;
     set(main, "data-failed", seen?.verdict === "failed");
   };
-  runs.changed.on(() => { if (runs.selected?.shown !== seen) show(); });
+  runs.changed.on(() => {
+    if (runs.selected?.shown !== seen) show();
+  });
   runs.asked.on(show);
   main.addEventListener("seek", show);
   files.shown.on(() => set(main, "data-failed", false));
@@ -87,14 +131,20 @@ function noteProgress({ runs, gaps, files }: Model): void {
   const note = () => noteWork(gaps.current() ? `gap ${gaps.current()!.number}` : "lab");
   gaps.changed.on(note);
   runs.ended.on(note);
-  for (const emitter of [runs.ended, gaps.changed]) emitter.on(() => {
-    const steps = gaps.steps().filter(({ test }) => !runs.find(test)?.service);
-    const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
-    const broken = new Set(runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])));
-    noteLab({ tests: passed.length, testsOf: runs.raft.length, passed, broken: [...broken] });
-    const service = runs.all.slice(runs.raft.length);
-    const of = service.length, done = service.filter((test) => test.passedEveryTime).length;
-    if (of > 0) noteLab(files.service === sharded ? { shards: done, shardsOf: of } : { service: done, serviceOf: of });
-    if (steps.length > 0) noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: steps.length });
-  });
+  for (const emitter of [runs.ended, gaps.changed])
+    emitter.on(() => {
+      const steps = gaps.steps().filter(({ test }) => !runs.find(test)?.service);
+      const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
+      const broken = new Set(
+        runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])),
+      );
+      noteLab({ tests: passed.length, testsOf: runs.raft.length, passed, broken: [...broken] });
+      const service = runs.all.slice(runs.raft.length);
+      const of = service.length,
+        done = service.filter((test) => test.passedEveryTime).length;
+      if (of > 0)
+        noteLab(files.service === sharded ? { shards: done, shardsOf: of } : { service: done, serviceOf: of });
+      if (steps.length > 0)
+        noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: steps.length });
+    });
 }

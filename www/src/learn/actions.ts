@@ -2,7 +2,11 @@
 
 import type { Flight, Moment, ServerNow } from "../pictures/story";
 
-export interface Action { label: string; command: string; title?: string }
+export interface Action {
+  label: string;
+  command: string;
+  title?: string;
+}
 
 /** Returns the actions for a server, the most useful one first. */
 export function serverActions(server: ServerNow, index: number, moment: Moment): Action[] {
@@ -35,5 +39,8 @@ export function messageActions(flight: Flight): Action[] {
 
 /** Returns the greatest n in the entries x=n. */
 function writes(moment: Moment): number {
-  return Math.max(0, ...moment.servers.flatMap((server) => server.log.map((entry) => Number(/^x=(\d+)$/.exec(entry.text)?.[1] ?? 0))));
+  return Math.max(
+    0,
+    ...moment.servers.flatMap((server) => server.log.map((entry) => Number(/^x=(\d+)$/.exec(entry.text)?.[1] ?? 0))),
+  );
 }

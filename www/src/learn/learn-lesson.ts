@@ -47,10 +47,15 @@ export class LearnLesson extends HTMLElement {
   /** Shows a lesson, or the title and text of a story. */
   show({ lesson, title, text }: Opened, around: Around): void {
     const [first = title, ...more] = text;
-    this.replaceChildren(h("section", { class: "say", "aria-labelledby": "lesson-title" },
-      h("p", { class: "which" }, lesson ? `Lesson ${around.nth} of ${around.last}: ${title}` : title),
-      h("h1", { id: "lesson-title" }, first),
-      ...more.map((paragraph) => h("p", {}, paragraph))));
+    this.replaceChildren(
+      h(
+        "section",
+        { class: "say", "aria-labelledby": "lesson-title" },
+        h("p", { class: "which" }, lesson ? `Lesson ${around.nth} of ${around.last}: ${title}` : title),
+        h("h1", { id: "lesson-title" }, first),
+        ...more.map((paragraph) => h("p", {}, paragraph)),
+      ),
+    );
     this.#lesson = lesson;
     if (lesson) this.append(this.#tasks(lesson, around));
   }
@@ -59,24 +64,33 @@ export class LearnLesson extends HTMLElement {
     this.#guess = around.guess;
     this.#done = around.done;
     const choices = h("div", { class: "choices" });
-    this.#choices = lesson.question.choices.map((text, i) => button(text, () => {
-      // A phone has room for the guess only. Another tap on it brings the other choices back.
-      set(choices, "data-all", i === this.#guess && !choices.hasAttribute("data-all"));
-      this.#guess = i;
-      around.guessed(i);
-      this.#answer(false);
-    }));
+    this.#choices = lesson.question.choices.map((text, i) =>
+      button(text, () => {
+        // A phone has room for the guess only. Another tap on it brings the other choices back.
+        set(choices, "data-all", i === this.#guess && !choices.hasAttribute("data-all"));
+        this.#guess = i;
+        around.guessed(i);
+        this.#answer(false);
+      }),
+    );
     this.#goals = lesson.goals.map(() => h("li", {}, h("span")));
     this.#reached = 0;
     this.#hints = 0;
     say(this.#hinted, "");
-    this.#hint = button("Hint", () => {
-      const { hints } = lesson.goals[this.#reached]!;
-      say(this.#hinted, byHand(hints[this.#hints++ % hints.length]!));
-      if (hints.length > 1) say(this.#hint, "Another hint");
-    }, { class: "quiet" });
+    this.#hint = button(
+      "Hint",
+      () => {
+        const { hints } = lesson.goals[this.#reached]!;
+        say(this.#hinted, byHand(hints[this.#hints++ % hints.length]!));
+        if (hints.length > 1) say(this.#hint, "Another hint");
+      },
+      { class: "quiet" },
+    );
     this.#actions = lesson.actions.map(({ label, commands }, i) =>
-      button(label, () => around.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${commands} off` : commands)));
+      button(label, () =>
+        around.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${commands} off` : commands),
+      ),
+    );
     choices.append(...this.#choices);
     const gap = gapOfLesson(lesson.number, around.gap);
     this.#end.replaceChildren(
@@ -84,14 +98,26 @@ export class LearnLesson extends HTMLElement {
         ? h("a", { href: `#${around.nth + 1}`, class: "next" }, "Next lesson")
         : h("a", { href: at("lab/bugs/"), class: "next" }, "Find the bug"),
       ...(gap > 0 ? [h("a", { href: at(`lab/#gap=${gap}`), title: `Gap ${gap} of the lab` }, "Program it")] : []),
-      ...(lesson.realTabs ? [h("a", { href: around.realTabs, class: "real", title: lesson.realTabs }, "In real tabs")] : []));
-    const tasks = h("section", { class: "tasks", "aria-label": "Question and goals" },
+      ...(lesson.realTabs
+        ? [h("a", { href: around.realTabs, class: "real", title: lesson.realTabs }, "In real tabs")]
+        : []),
+    );
+    const tasks = h(
+      "section",
+      { class: "tasks", "aria-label": "Question and goals" },
       h("fieldset", {}, h("legend", {}, lesson.question.text), choices, this.#why),
-      this.#stuck, this.#hinted,
+      this.#stuck,
+      this.#hinted,
       h("ul", { class: "goals", "aria-label": "Goals" }, ...this.#goals),
-      h("div", { class: "actions" },
-        ...this.#actions, button("Start over", around.back, { title: "To the beginning of this lesson" }), this.#hint),
-      this.#end);
+      h(
+        "div",
+        { class: "actions" },
+        ...this.#actions,
+        button("Start over", around.back, { title: "To the beginning of this lesson" }),
+        this.#hint,
+      ),
+      this.#end,
+    );
     this.goals(lesson.goals, "");
     return tasks;
   }
@@ -109,18 +135,22 @@ export class LearnLesson extends HTMLElement {
       set(element, "data-next", i === next);
       set(element, "aria-label", text ? `${text}${goals[i]?.done ? ", reached" : ""}` : `Goal ${i + 1}`);
     });
-    const all = next < 0 && goals.length > 0, reached = all ? goals.length : Math.max(0, next);
-    this.#lesson?.actions.forEach(({ commands }, i) => { this.#actions[i]!.hidden = commands.startsWith("flaw ") && !goals[0]?.done; });
+    const all = next < 0 && goals.length > 0,
+      reached = all ? goals.length : Math.max(0, next);
+    this.#lesson?.actions.forEach(({ commands }, i) => {
+      this.#actions[i]!.hidden = commands.startsWith("flaw ") && !goals[0]?.done;
+    });
     this.#end.hidden = !all && !this.#done;
     set(this.#end, "data-again", !all);
     this.#hint.hidden = this.#hinted.hidden = all;
     say(this.#stuck, stuck);
-    if (reached !== this.#reached) { // the hints were for another goal
+    if (reached !== this.#reached) {
+      // the hints were for another goal
       this.#hints = 0;
       say(this.#hinted, "");
       say(this.#hint, "Hint");
     }
-    this.#answer(this.#done && this.#guess !== undefined || reached >= (this.#lesson?.question.seen ?? Infinity));
+    this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
     if (reached > this.#reached) {
       // A small screen shows a part of the lesson only. The logs above it can grow until the step is shown.
       const ahead = all ? this.#end : this.#goals[next]!;
@@ -156,7 +186,8 @@ export class LearnLesson extends HTMLElement {
     });
     const news = revealed && this.#why.hidden;
     this.#why.hidden = !revealed;
-    const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "You guessed right. " : "Not quite. ";
+    const verdict =
+      this.#guess === undefined ? "" : this.#guess === question.right ? "You guessed right. " : "Not quite. ";
     if (revealed) say(this.#why, verdict + question.why);
     if (news) this.#why.scrollIntoView({ block: "nearest" }); // on a small screen the question has little room, and scrolls
   }

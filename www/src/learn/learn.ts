@@ -23,26 +23,32 @@ if (location.hash !== "") say(document.querySelector(".say h1")!, "One moment â€
 startPage(kept).then(lead, failed);
 
 /** Returns a link to the story in which some goals of a lesson were reached. */
-function kept(lesson: number): string | undefined { return lessonProgress()[lesson]?.story; }
+function kept(lesson: number): string | undefined {
+  return lessonProgress()[lesson]?.story;
+}
 
 function lead({ stage, player, opened, hash, help }: Page): void {
   const panel = document.querySelector<LearnLesson>("learn-lesson")!;
-  let progress = lessonProgress(), number = 0, reached = 0;
+  let progress = lessonProgress(),
+    number = 0,
+    reached = 0;
   const sent = location.hash !== "" && location.hash !== hash; // the teacher has sent the class to another lesson
-  const steps = stage.lessons.map((title, i) => h("li", {},
-    h("a", { href: `#${i + 1}`, title, "aria-label": `Lesson ${i + 1}: ${title}` }, String(i + 1))));
+  const steps = stage.lessons.map((title, i) =>
+    h("li", {}, h("a", { href: `#${i + 1}`, title, "aria-label": `Lesson ${i + 1}: ${title}` }, String(i + 1))),
+  );
   const note = (change: LessonProgress) => {
     noteLesson(number, change);
     progress = lessonProgress(); // another tab may have changed it, too
     mark();
     ahead();
   };
-  const mark = () => steps.forEach((step, i) => {
-    const its = stage.numbers[i]!;
-    set(step, "data-done", progress[its]?.done === true);
-    set(step.firstElementChild!, "aria-current", its === number ? "step" : false);
-    if (its === number) step.parentElement?.scrollTo({ left: step.offsetLeft - 100 });
-  });
+  const mark = () =>
+    steps.forEach((step, i) => {
+      const its = stage.numbers[i]!;
+      set(step, "data-done", progress[its]?.done === true);
+      set(step.firstElementChild!, "aria-current", its === number ? "step" : false);
+      if (its === number) step.parentElement?.scrollTo({ left: step.offsetLeft - 100 });
+    });
   const ahead = () => loadAhead(Object.values(progress).filter(({ done }) => done).length);
   const goalsReached = () => stage.goals().filter(({ done }) => done).length;
   const show = (now: Opened) => {
@@ -52,7 +58,8 @@ function lead({ stage, player, opened, hash, help }: Page): void {
     if (number > 0) {
       noteWork(`lesson ${number}`);
       // The address shows the number that people see, unless a teacher has sent the class elsewhere meanwhile.
-      const { hash } = location, fields = linkFields(hash);
+      const { hash } = location,
+        fields = linkFields(hash);
       if (!fields.has("s") && stage.lessonIn(fields) === number) {
         history.replaceState(null, "", hash.replace(/lesson=\d+/i, String(nth)));
       }
@@ -82,7 +89,8 @@ function lead({ stage, player, opened, hash, help }: Page): void {
   stage.listen(() => {
     panel.flaws(stage.flaws);
     if (number === 0) return;
-    const all = panel.goals(stage.goals(), stage.stuck), before = reached;
+    const all = panel.goals(stage.goals(), stage.stuck),
+      before = reached;
     reached = goalsReached();
     if (all && !progress[number]?.done) note({ done: true, story: undefined });
     else if (reached !== before && !progress[number]?.done) void keep(number);
@@ -93,9 +101,11 @@ function lead({ stage, player, opened, hash, help }: Page): void {
     if (lesson === number) note({ story });
   };
   show(opened);
-  keepForOffline(document.querySelector<HTMLMetaElement>("meta[name=service-worker]")!.content).catch(() => {
-    // The browser forbids it or has no space. The page still works with a network.
-  }).finally(ahead);
+  keepForOffline(document.querySelector<HTMLMetaElement>("meta[name=service-worker]")!.content)
+    .catch(() => {
+      // The browser forbids it or has no space. The page still works with a network.
+    })
+    .finally(ahead);
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
   const follow = () => {
     number = 0; // until the next lesson is shown, no goal counts

@@ -7,7 +7,9 @@ import { deflate, fromText, inflate, toLink } from "../ui/bytes";
  * maxText in raft/stage/story.go. */
 const longest = 64 * 1024;
 
-export async function pack(text: string): Promise<string> { return toLink(await deflate(text)); }
+export async function pack(text: string): Promise<string> {
+  return toLink(await deflate(text));
+}
 
 /** Rejects if packed does not begin with a result of pack, or if the text has more than `most` bytes. */
 export async function unpack(packed: string, most = longest): Promise<string> {

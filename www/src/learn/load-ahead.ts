@@ -6,7 +6,10 @@ import { inClass } from "../class/entry";
 /** After this many lessons a user will probably go on to /lab/. */
 const enough = 3;
 
-interface Connection { saveData?: boolean; type?: string }
+interface Connection {
+  saveData?: boolean;
+  type?: string;
+}
 
 let begun = false;
 
@@ -14,7 +17,15 @@ let begun = false;
  * code, on connections where data costs money, or in a class, which takes turns (class/load-lab.ts). */
 export function loadAhead(lessonsDone: number): void {
   const { saveData, type } = (navigator as Navigator & { connection?: Connection }).connection ?? {};
-  if (begun || inClass() || lessonsDone < enough || saveData || type === "cellular" || matchMedia("(pointer: coarse)").matches) return;
+  if (
+    begun ||
+    inClass() ||
+    lessonsDone < enough ||
+    saveData ||
+    type === "cellular" ||
+    matchMedia("(pointer: coarse)").matches
+  )
+    return;
   begun = true;
   for (const { content } of document.querySelectorAll<HTMLMetaElement>("meta[name=ahead]")) {
     // The link must not be in the head, since offline.ts stores everything that the head names.

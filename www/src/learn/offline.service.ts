@@ -1,7 +1,10 @@
 // The service worker of /learn/. Without a network it answers with the files that offline.ts has
 // stored. Assets never change, so a stored asset is always used.
 
-interface FetchEvent extends Event { request: Request; respondWith(response: Promise<Response>): void }
+interface FetchEvent extends Event {
+  request: Request;
+  respondWith(response: Promise<Response>): void;
+}
 
 addEventListener("fetch", (event) => {
   const { request, respondWith } = event as FetchEvent;

@@ -8,10 +8,14 @@ export async function keepForOffline(service: string): Promise<void> {
   const cache = await caches.open("tabraft-learn");
   const page = location.href.replace(/[?#].*/, "");
   const parts = document.head.querySelectorAll<HTMLElement>("link[href], script[src], meta[name^=stage]");
-  const named = [...new Set([...parts].map((element) => {
-    const address = element.getAttribute("href") ?? element.getAttribute("src") ?? element.getAttribute("content")!;
-    return new URL(address, page).href;
-  }))];
+  const named = [
+    ...new Set(
+      [...parts].map((element) => {
+        const address = element.getAttribute("href") ?? element.getAttribute("src") ?? element.getAttribute("content")!;
+        return new URL(address, page).href;
+      }),
+    ),
+  ];
   const kept = (await cache.keys()).map((request) => request.url);
   await cache.addAll([page, ...named.filter((address) => !kept.includes(address))]); // fails without a network
   const old = kept.filter((address) => address !== page && !named.includes(address));

@@ -12,11 +12,19 @@ import { StageScene } from "./stage-scene";
 
 declare global {
   /** For people's scripts, and for tests. */
-  interface Window { stage?: Stage }
+  interface Window {
+    stage?: Stage;
+  }
 }
 
 /** hash is the part of the address that was opened. The address may have changed since. */
-export interface Page { stage: Stage; player: Player; opened: Opened; hash: string; help: () => void }
+export interface Page {
+  stage: Stage;
+  player: Player;
+  opened: Opened;
+  hash: string;
+  help: () => void;
+}
 
 const element = <E extends Element>(name: string) => document.querySelector<E>(name)!;
 
@@ -31,14 +39,19 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
   const meta = (name: string) => element<HTMLMetaElement>(`meta[name="${name}"]`).content;
   const scene = element<StageScene>("stage-scene");
   if (location.hash === "") scene.expect();
-  const stage = await openStage({ worker: meta("stage-worker"), exec: meta("stage-exec"), program: meta("stage-program") });
+  const stage = await openStage({
+    worker: meta("stage-worker"),
+    exec: meta("stage-exec"),
+    program: meta("stage-program"),
+  });
   const player = new Player(stage);
   const controls = element<StageControls>("stage-controls");
   scene.start(player);
   controls.start(player);
   element<StageHistory>("stage-history").start(player);
   window.stage = stage;
-  const { hash } = location, opened = await player.open(hash, kept);
+  const { hash } = location,
+    opened = await player.open(hash, kept);
   document.addEventListener("visibilitychange", () => void player.putAside());
   return { stage, player, opened, hash, ...listenToKeys(scene, controls) };
 }

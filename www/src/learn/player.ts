@@ -30,7 +30,11 @@ const longestStep = 400;
 
 /** What a tab remembers of its story while it is hidden: the page's address, and a result of Stage.link. When memory is
  * short, browsers discard hidden tabs, and load them again when people return. */
-interface PutAside { hash: string; link: string; playing: boolean }
+interface PutAside {
+  hash: string;
+  link: string;
+  playing: boolean;
+}
 const asideKey = "tabraft/story";
 
 export class Player {
@@ -83,7 +87,8 @@ export class Player {
 
   /** Remembers the story in this tab while it is hidden. */
   async putAside(): Promise<void> {
-    const link = document.hidden ? await this.stage.link() : "", { playing } = this.stage;
+    const link = document.hidden ? await this.stage.link() : "",
+      { playing } = this.stage;
     if (document.hidden !== (link !== "")) return; // somebody has returned
     rememberInTab(asideKey, link && JSON.stringify({ hash: location.hash, link, playing } satisfies PutAside));
   }
@@ -137,11 +142,24 @@ export class Player {
   #draw(): void {
     const { story, playing } = this.stage;
     const now = this.#between(this.stage.now());
-    if (now.at === this.#shown.at && now.place === this.#shown.place && this.#from === Infinity && playing === this.#playing) return;
+    if (
+      now.at === this.#shown.at &&
+      now.place === this.#shown.place &&
+      this.#from === Infinity &&
+      playing === this.#playing
+    )
+      return;
     this.#shown = now;
     this.#playing = playing;
     this.#moment = momentOf(story, now.place, this.#moment);
-    const scene = { story, moment: this.#moment, at: now.at, moving: this.#calm.matches ? null : now.at, playing, from: this.#from };
+    const scene = {
+      story,
+      moment: this.#moment,
+      at: now.at,
+      moving: this.#calm.matches ? null : now.at,
+      playing,
+      from: this.#from,
+    };
     this.#from = Infinity;
     for (const fn of this.#watchers) fn(scene);
   }

@@ -14,13 +14,18 @@ export async function share(hash: string): Promise<void> {
   };
   const [link, embedded] = await Promise.all([address("learn/"), address("embed/")]);
   const copied = await copy(link);
-  const field = (label: string, value: string) => h("label", {}, label, h("input", { type: "text", readonly: true, value }));
-  const shown = dialog({ class: "share", "aria-labelledby": "share-title" },
+  const field = (label: string, value: string) =>
+    h("label", {}, label, h("input", { type: "text", readonly: true, value }));
+  const shown = dialog(
+    { class: "share", "aria-labelledby": "share-title" },
     h("h2", { id: "share-title" }, copied ? "Copied" : "Copy this link"),
     qrCode(link, "The link as a QR code"),
     field("Opens this story at this moment", link),
     field("Shows it in a page of your own", `<iframe src="${embedded}" width="900" height="560"></iframe>`),
-    button("Done", () => shown.close(), { class: "primary" }));
-  shown.addEventListener("focusin", ({ target }) => { if (target instanceof HTMLInputElement) target.select(); });
+    button("Done", () => shown.close(), { class: "primary" }),
+  );
+  shown.addEventListener("focusin", ({ target }) => {
+    if (target instanceof HTMLInputElement) target.select();
+  });
   showOnce(shown);
 }

@@ -12,17 +12,31 @@ const speeds = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 1
 export class StageControls extends HTMLElement {
   #player!: Player;
   #play = button("", () => this.toggle(), { class: "primary play" });
-  #back = button("", () => this.step(-1), { title: "One event back (←)", "aria-label": "One event back", class: "icon back" });
+  #back = button("", () => this.step(-1), {
+    title: "One event back (←)",
+    "aria-label": "One event back",
+    class: "icon back",
+  });
   #on = button("", () => this.step(1), { title: "One event on (→)", "aria-label": "One event on", class: "icon on" });
   #slider = h("input", { type: "range", min: 0, max: 1, step: "any", value: 0, "aria-label": "Time of the story" });
   #time = h("output", { class: "time" });
-  #speed = h("select", { title: "As a share of real time (+ and −)", "aria-label": "Speed" }, ...speeds.map((speed) => h("option", { value: speed }, speedText(speed))));
+  #speed = h(
+    "select",
+    { title: "As a share of real time (+ and −)", "aria-label": "Speed" },
+    ...speeds.map((speed) => h("option", { value: speed }, speedText(speed))),
+  );
   #other = button("Earlier attempt", () => void this.#player.stage.goBackTo(0), { class: "other", hidden: true });
   #reigns = new Reigns();
 
   start(player: Player): void {
     this.#player = player;
-    this.append(h("div", { class: "buttons" }, this.#back, this.#play, this.#on), h("div", { class: "track" }, this.#slider), this.#time, h("label", {}, h("span", {}, "Speed "), this.#speed), this.#other);
+    this.append(
+      h("div", { class: "buttons" }, this.#back, this.#play, this.#on),
+      h("div", { class: "track" }, this.#slider),
+      this.#time,
+      h("label", {}, h("span", {}, "Speed "), this.#speed),
+      this.#other,
+    );
     this.#slider.addEventListener("input", () => {
       player.stage.pause();
       player.stage.seek(this.#slider.valueAsNumber);
@@ -52,7 +66,9 @@ export class StageControls extends HTMLElement {
     this.#setSpeed(speeds[Math.max(0, Math.min(speeds.length - 1, now + by))]!);
   }
 
-  otherStory(): void { if (!this.#other.hidden) this.#other.click(); }
+  otherStory(): void {
+    if (!this.#other.hidden) this.#other.click();
+  }
 
   #setSpeed(speed: number): void {
     const { stage } = this.#player;
@@ -80,7 +96,9 @@ export class StageControls extends HTMLElement {
   }
 }
 
-function speedText(speed: number): string { return speed < 1 ? `1/${Math.round(1 / speed)}` : String(speed); }
+function speedText(speed: number): string {
+  return speed < 1 ? `1/${Math.round(1 / speed)}` : String(speed);
+}
 
 /** Remembers when there was a leader, and its term. Of several leaders the greatest term counts. */
 class Reigns {
@@ -111,8 +129,10 @@ class Reigns {
   /** Returns the colours of a slider that ends at a time. */
   gradient(end: number): string {
     const colour = (term: number) => (term === 0 ? "var(--line)" : `var(--term-${term % 6})`);
-    const stops = this.#list.map(({ at, term }, i) =>
-      `${colour(term)} ${((100 * at) / end).toFixed(2)}% ${((100 * (this.#list[i + 1]?.at ?? end)) / end).toFixed(2)}%`);
+    const stops = this.#list.map(
+      ({ at, term }, i) =>
+        `${colour(term)} ${((100 * at) / end).toFixed(2)}% ${((100 * (this.#list[i + 1]?.at ?? end)) / end).toFixed(2)}%`,
+    );
     return `linear-gradient(90deg, var(--line) ${((100 * (this.#list[0]?.at ?? end)) / end).toFixed(2)}%${stops.map((stop) => `, ${stop}`).join("")})`;
   }
 }

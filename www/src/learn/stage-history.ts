@@ -26,7 +26,10 @@ export class StageHistory extends HTMLElement {
       if (from < Infinity) this.#diagram.setStory(story, from);
       this.#diagram.show(at, !playing);
       const { clientHeight: height } = this;
-      this.#logs.most = height === 0 ? phoneRows : Math.max(3, Math.floor((height * logsShare) / (1.62 * parseFloat(getComputedStyle(this).fontSize))) - 1);
+      this.#logs.most =
+        height === 0
+          ? phoneRows
+          : Math.max(3, Math.floor((height * logsShare) / (1.62 * parseFloat(getComputedStyle(this).fontSize))) - 1);
       this.#logs.draw(story.servers, moment);
       if (!playing && read !== moment.place) this.#diagram.read();
       read = moment.place;

@@ -11,8 +11,19 @@ export class StageRules extends HTMLElement {
 
   start(player: Player): void {
     const { stage } = player;
-    this.append(h("details", {}, h("summary", { title: "What Raft promises, and ways to break it" }, this.#sum), h("div", { class: "all" }, this.#names,
-      h("fieldset", {}, h("legend", {}, "Take a rule away, and see what it was for"), this.#flaws))));
+    this.append(
+      h(
+        "details",
+        {},
+        h("summary", { title: "What Raft promises, and ways to break it" }, this.#sum),
+        h(
+          "div",
+          { class: "all" },
+          this.#names,
+          h("fieldset", {}, h("legend", {}, "Take a rule away, and see what it was for"), this.#flaws),
+        ),
+      ),
+    );
     let drawn = "";
     const boxes = new Map<string, HTMLInputElement>();
     player.watch(() => {
@@ -22,8 +33,11 @@ export class StageRules extends HTMLElement {
       const broken = stage.lights.some((light) => !light.holds);
       set(this, "data-broken", broken);
       say(this.#sum, broken ? "✕ Rules" : "✓ Rules");
-      this.#names.replaceChildren(...stage.lights.map((light) =>
-        h("li", { "data-holds": light.holds }, h("strong", {}, light.name), ` ${light.text}`)));
+      this.#names.replaceChildren(
+        ...stage.lights.map((light) =>
+          h("li", { "data-holds": light.holds }, h("strong", {}, light.name), ` ${light.text}`),
+        ),
+      );
       for (const flaw of stage.flaws) {
         let box = boxes.get(flaw.name);
         if (!box) {

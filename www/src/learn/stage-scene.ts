@@ -14,7 +14,12 @@ export class StageScene extends HTMLElement {
   #ring = h("story-ring");
   #said = h("p", { class: "said", role: "status" });
   #why = h("p");
-  #broken = h("div", { class: "broken", role: "alert", hidden: true }, this.#why, button("Start over", () => void this.#player.back()));
+  #broken = h(
+    "div",
+    { class: "broken", role: "alert", hidden: true },
+    this.#why,
+    button("Start over", () => void this.#player.back()),
+  );
   #menu = h("div", { class: "menu", role: "menu", hidden: true });
   #player!: Player;
   #scene: Scene | undefined;
@@ -40,7 +45,12 @@ export class StageScene extends HTMLElement {
     this.#ring.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail));
     onKey(this.#menu, (event) => this.#key(event));
     document.addEventListener("pointerdown", (event) => {
-      if (!this.#menu.hidden && !this.#menu.contains(event.target as Node) && !this.#ring.contains(event.target as Node)) this.#close();
+      if (
+        !this.#menu.hidden &&
+        !this.#menu.contains(event.target as Node) &&
+        !this.#ring.contains(event.target as Node)
+      )
+        this.#close();
     });
     addEventListener("hashchange", () => this.#close(false)); // another lesson
     this.#ring.addEventListener("click", (event) => {
@@ -78,7 +88,12 @@ export class StageScene extends HTMLElement {
     this.#last = place;
     if (same || this.#trouble > 0) return;
     const { stands } = this.#player.stage;
-    const lines = playing || stands ? [] : sentences(story, Math.max(0, first), place, (event) => event.kind !== "note" || event.by !== "person").slice(-2);
+    const lines =
+      playing || stands
+        ? []
+        : sentences(story, Math.max(0, first), place, (event) => event.kind !== "note" || event.by !== "person").slice(
+            -2,
+          );
     const words = lines.join(". ") || lastSentence(story, place, matters);
     const invite = !this.#tried && words.endsWith("leads") ? ` ${byHand("Click it.")}` : "";
     if (stands) say(this.#said, words === "" ? stands : `${words}. ${stands}`);
@@ -109,8 +124,15 @@ export class StageScene extends HTMLElement {
     this.#goOn = this.#player.stage.playing;
     this.#player.stage.pause();
     this.#picked = what;
-    this.#menu.replaceChildren(h("p", {}, h("strong", {}, title[0]), ` ${title[1]}`), ...actions.map((action) =>
-      button(action.label, () => void this.#run(action), { role: "menuitem", ...(action.title ? { title: action.title } : {}) })));
+    this.#menu.replaceChildren(
+      h("p", {}, h("strong", {}, title[0]), ` ${title[1]}`),
+      ...actions.map((action) =>
+        button(action.label, () => void this.#run(action), {
+          role: "menuitem",
+          ...(action.title ? { title: action.title } : {}),
+        }),
+      ),
+    );
     this.#menu.hidden = false;
     this.#putMenu(what);
     this.#menu.querySelector("button")?.focus({ preventScroll: true });
@@ -167,10 +189,14 @@ export class StageScene extends HTMLElement {
 
 function matters(event: Story["events"][number]): boolean {
   switch (event.kind) {
-    case "server": return event.up !== undefined || event.cut !== undefined || event.role === "leader" || event.role === "candidate";
-    case "sent": return event.type.includes("Vote") && event.yes === false;
+    case "server":
+      return event.up !== undefined || event.cut !== undefined || event.role === "leader" || event.role === "candidate";
+    case "sent":
+      return event.type.includes("Vote") && event.yes === false;
     case "note":
-    case "broken": return true;
-    default: return false;
+    case "broken":
+      return true;
+    default:
+      return false;
   }
 }

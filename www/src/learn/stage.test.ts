@@ -24,8 +24,20 @@ class FakeWorker {
       if (verb === "open") this.opened = text;
       if (verb === "run") this.end = at + (text.startsWith("play ") ? parseFloat(text.slice(5)) : 1);
       const reply = {
-        from: 0, events: [{ at: this.end, kind: "received", message: 1 }], end: this.end, servers: [{ id: "1", name: "S1" }, { id: "2", name: "S2" }], out: text, text: "",
-        lights: [], flaws: [], branches: [], done: [], stands: this.stands,
+        from: 0,
+        events: [{ at: this.end, kind: "received", message: 1 }],
+        end: this.end,
+        servers: [
+          { id: "1", name: "S1" },
+          { id: "2", name: "S2" },
+        ],
+        out: text,
+        text: "",
+        lights: [],
+        flaws: [],
+        branches: [],
+        done: [],
+        stands: this.stands,
       };
       this.onmessage({ data: { call, reply: JSON.stringify(reply) } });
     }, 2);
@@ -49,7 +61,8 @@ test("a lesson that waits for an act does not play before it, and then plays by 
 });
 
 test("a story beside a student's code counts servers from S0", async () => {
-  const stage = new Stage(new FakeWorker() as unknown as Worker), names = () => stage.story.servers.map(({ name }) => name).join(" ");
+  const stage = new Stage(new FakeWorker() as unknown as Worker),
+    names = () => stage.story.servers.map(({ name }) => name).join(" ");
   const link = await pack("new 1 2");
   await stage.open(`#s=${link}&first=0&at=5`);
   assert.equal(names(), "S0 S1");
@@ -81,7 +94,8 @@ test("a command after going back runs at the playhead, and makes a branch", asyn
 
 test("the pictures follow the playhead, and ask for no frame while it stands", async () => {
   Object.assign(globalThis, { matchMedia: () => ({ matches: true }) });
-  const worker = new FakeWorker(), player = new Player(new Stage(worker as unknown as Worker));
+  const worker = new FakeWorker(),
+    player = new Player(new Stage(worker as unknown as Worker));
   const shown: number[] = [];
   player.watch(({ at }) => shown.push(at));
   await player.run("crash 1\ncrash 2");
@@ -91,7 +105,10 @@ test("the pictures follow the playhead, and ask for no frame while it stands", a
     asked++;
     return ask(frame);
   };
-  const rest = () => new Promise((resolve) => { setTimeout(resolve, 20); });
+  const rest = () =>
+    new Promise((resolve) => {
+      setTimeout(resolve, 20);
+    });
   await rest();
   assert.equal(shown.at(-1), 2);
   assert.equal(asked, 0);
@@ -106,8 +123,12 @@ test("a link opens its story, however it was copied", async () => {
   const story = "new 1 2 3 timeout=150ms\nplay 512.345ms\ncrash 2\n";
   const fields = `at=1&s=${await pack(story)}`;
   for (const form of [...forms, "{page}#{first}{rest} and a word"].filter((some) => some.startsWith("{page}#"))) {
-    const link = form.replaceAll("{page}", "http://localhost:8080/learn/").replaceAll("{first}", fields.slice(0, 20)).replaceAll("{rest}", fields.slice(20));
-    const worker = new FakeWorker(), stage = new Stage(worker as unknown as Worker);
+    const link = form
+      .replaceAll("{page}", "http://localhost:8080/learn/")
+      .replaceAll("{first}", fields.slice(0, 20))
+      .replaceAll("{rest}", fields.slice(20));
+    const worker = new FakeWorker(),
+      stage = new Stage(worker as unknown as Worker);
     await stage.open(new URL(link).hash);
     assert.equal(worker.opened, story, link);
   }
@@ -117,8 +138,14 @@ test("people name a lesson by its place, and links by its number", () => {
   const stage = new Stage(new FakeWorker() as unknown as Worker);
   stage.numbers = [1, 2, 3, 105, 4];
   const lessons = {
-    "#4": 105, "#lesson=4": 4, "#lesson=5": 4, "#5&gap=2": 4, "#lesson=105&gap=2": 105, "#9": 9,
-    "": undefined, "#story=figure8": undefined,
+    "#4": 105,
+    "#lesson=4": 4,
+    "#lesson=5": 4,
+    "#5&gap=2": 4,
+    "#lesson=105&gap=2": 105,
+    "#9": 9,
+    "": undefined,
+    "#story=figure8": undefined,
   };
   for (const [hash, lesson] of Object.entries(lessons)) assert.equal(stage.lessonIn(linkFields(hash)), lesson, hash);
 });

@@ -24,20 +24,38 @@ export interface StageFiles {
 }
 
 /** The playhead: a time of the story in milliseconds, and the number of events up to it. */
-export interface Playhead { at: number; place: number }
+export interface Playhead {
+  at: number;
+  place: number;
+}
 
 /** A story that was left at a time, when another one began there. */
-export interface Branch { label: string; at: number }
+export interface Branch {
+  label: string;
+  at: number;
+}
 
 /** A property that must always hold. */
-export interface Light { name: string; text: string; holds: boolean }
+export interface Light {
+  name: string;
+  text: string;
+  holds: boolean;
+}
 
 /** A rule of Raft that can be switched off. The command "flaw NAME" does so, and "flaw NAME off"
  * switches it on again. */
-export interface Flaw { name: string; label: string; on: boolean }
+export interface Flaw {
+  name: string;
+  label: string;
+  on: boolean;
+}
 
 /** Each hint says more than the previous one. */
-export interface Goal { text: string; done: boolean; hints: string[] }
+export interface Goal {
+  text: string;
+  done: boolean;
+  hints: string[];
+}
 
 export interface Lesson {
   number: number;
@@ -54,28 +72,58 @@ export interface Lesson {
 }
 
 /** The story or lesson that a link has opened. `lesson` has the other parts of a lesson. */
-export interface Opened { lesson: Lesson | null; title: string; text: string[] }
+export interface Opened {
+  lesson: Lesson | null;
+  title: string;
+  text: string[];
+}
 
 /** `from` is the place of the first new event. */
-export interface StageChange { from: number }
+export interface StageChange {
+  from: number;
+}
 
 /** The state of the stage at the playhead, for scripts. Servers have the same numbers as in
  * commands. */
 export interface StageState {
   at: number;
   servers: {
-    id: number; up: boolean; cut: boolean; role: string; term: number; votedFor: number | null; leader: number | null;
-    log: { index: number; term: number; text: string }[]; commitIndex: number; lastApplied: number;
+    id: number;
+    up: boolean;
+    cut: boolean;
+    role: string;
+    term: number;
+    votedFor: number | null;
+    leader: number | null;
+    log: { index: number; term: number; text: string }[];
+    commitIndex: number;
+    lastApplied: number;
   }[];
   /** The messages on their way. */
-  messages: { number: number; from: number; to: number; type: string; reply: boolean; term: number; text: string; due: number }[];
+  messages: {
+    number: number;
+    from: number;
+    to: number;
+    type: string;
+    reply: boolean;
+    term: number;
+    text: string;
+    due: number;
+  }[];
 }
 
 /** The program's answer: see raft/stage/reply.go. */
 interface Reply {
   error?: string;
-  from: number; events: StoryEvent[]; end: number; servers: StoryServer[]; out: string; text: string;
-  lights: Light[]; flaws: Flaw[]; branches: Branch[];
+  from: number;
+  events: StoryEvent[];
+  end: number;
+  servers: StoryServer[];
+  out: string;
+  text: string;
+  lights: Light[];
+  flaws: Flaw[];
+  branches: Branch[];
   /** Whether each goal is reached. */
   done: boolean[];
   stands: string;
@@ -148,11 +196,15 @@ export class Stage {
     await this.#call("start", 0, "");
   }
 
-  get playing(): boolean { return this.#frame !== undefined; }
+  get playing(): boolean {
+    return this.#frame !== undefined;
+  }
 
   /** Returns the playhead. Call it for each frame, since the playhead moves while the stage
    * plays. */
-  now(): Playhead { return { at: this.#at, place: this.#place }; }
+  now(): Playhead {
+    return { at: this.#at, place: this.#place };
+  }
 
   play(speed = this.speed): void {
     this.speed = Math.min(fastest, Math.max(slowest, speed));
@@ -194,7 +246,9 @@ export class Stage {
   }
 
   /** True at the end of a story that does not go on by itself. */
-  get #waits(): boolean { return this.stands !== "" && this.#place === this.story.events.length; }
+  get #waits(): boolean {
+    return this.stands !== "" && this.#place === this.story.events.length;
+  }
 
   /** Moves the playhead to a time, at most to the end of the story. */
   seek(at: number): void {
@@ -237,12 +291,14 @@ export class Stage {
    * these, it opens lesson 1. */
   open(hash: string): Promise<Opened> {
     const what = linkFields(hash);
-    const named = /^[\w-]+/.exec(what.get("story") ?? "")?.[0] ?? null, own = what.get("s"), at = what.get("at");
+    const named = /^[\w-]+/.exec(what.get("story") ?? "")?.[0] ?? null,
+      own = what.get("s"),
+      at = what.get("at");
     this.#first = what.get("first") === "0" ? 0 : 1;
     this.pause();
     return this.#inTurn(async () => {
       // Words may follow the link.
-      const text = own && await unpack(own).catch(() => unpack(linkFields(hash.split("%20")[0]!).get("s")!));
+      const text = own && (await unpack(own).catch(() => unpack(linkFields(hash.split("%20")[0]!).get("s")!)));
       if (named) await this.#call("story", 0, named);
       else await this.#call("lesson", this.lessonIn(what) ?? Number(own === undefined), "");
       if (text) await this.#call("open", 0, text);
@@ -254,7 +310,8 @@ export class Stage {
   /** Returns the number of the lesson that a link names, if it names one. People type a lesson's place, and some
    * type it after "lesson=". No lesson's number is the place of another one that has no such number. */
   lessonIn(fields: Map<string, string>): number | undefined {
-    const [first = ""] = fields.keys(), named = fields.get("lesson");
+    const [first = ""] = fields.keys(),
+      named = fields.get("lesson");
     const typed = Number.parseInt(named ?? first, 10);
     if (Number.isNaN(typed) || (named !== undefined && this.numbers.includes(typed))) return typed || undefined;
     return this.numbers[typed - 1] ?? typed;
@@ -282,7 +339,9 @@ export class Stage {
     return this.#lesson!;
   }
 
-  goals(): readonly Goal[] { return this.#lesson?.goals ?? []; }
+  goals(): readonly Goal[] {
+    return this.#lesson?.goals ?? [];
+  }
 
   /** Returns the state at the playhead. */
   state(): StageState {
@@ -292,12 +351,26 @@ export class Stage {
     return {
       at: this.#at,
       servers: this.#moment.servers.map((s, index) => ({
-        id: name(index)!, up: s.up, cut: s.cut, role: s.role, term: s.term, votedFor: name(s.votedFor), leader: name(s.leader),
+        id: name(index)!,
+        up: s.up,
+        cut: s.cut,
+        role: s.role,
+        term: s.term,
+        votedFor: name(s.votedFor),
+        leader: name(s.leader),
         log: s.log.map(({ term, text }, i) => ({ index: s.firstIndex + i, term, text })),
-        commitIndex: s.commitIndex, lastApplied: s.lastApplied,
+        commitIndex: s.commitIndex,
+        lastApplied: s.lastApplied,
       })),
       messages: [...this.#moment.flights.values()].map((f) => ({
-        number: f.message, from: name(f.from)!, to: name(f.to)!, type: f.type, reply: f.reply ?? false, term: f.term, text: f.text, due: f.due ?? 0,
+        number: f.message,
+        from: name(f.from)!,
+        to: name(f.to)!,
+        type: f.type,
+        reply: f.reply ?? false,
+        term: f.term,
+        text: f.text,
+        due: f.due ?? 0,
       })),
     };
   }
@@ -375,7 +448,9 @@ export class Stage {
       this.#lesson = { ...reply.lesson, goals: reply.lesson.goals.map((goal) => ({ ...goal, done: false })) };
     }
     if (reply.done.length === 0) this.#lesson = undefined;
-    reply.done.forEach((done, i) => { this.#lesson!.goals[i]!.done = done; });
+    reply.done.forEach((done, i) => {
+      this.#lesson!.goals[i]!.done = done;
+    });
     this.stands = reply.stands;
     this.stuck = reply.stuck;
     this.lights = reply.lights;

@@ -5,16 +5,27 @@
 import { asProgram } from "../client/program";
 
 /** The absolute address of the program. */
-export interface Start { program: string }
+export interface Start {
+  program: string;
+}
 
-export interface Call { call: number; verb: string; at: number; text: string }
+export interface Call {
+  call: number;
+  verb: string;
+  at: number;
+  text: string;
+}
 
-export type Answer =
-  | { call: number; reply: string }
-  | { failed: string };
+export type Answer = { call: number; reply: string } | { failed: string };
 
-interface GoProgram { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> }
-const world = globalThis as unknown as { Go: new () => GoProgram; stage?: (verb: string, at: number, text: string) => string };
+interface GoProgram {
+  importObject: WebAssembly.Imports;
+  run(instance: WebAssembly.Instance): Promise<void>;
+}
+const world = globalThis as unknown as {
+  Go: new () => GoProgram;
+  stage?: (verb: string, at: number, text: string) => string;
+};
 const answer = (a: Answer) => (postMessage as (message: Answer) => void)(a);
 
 const waiting: Call[] = [];

@@ -10,11 +10,17 @@ const mostWide = 4;
 const share = 0.42;
 
 /** Returns the columns of all clients. Those whose operations belong to the proof are wide. */
-export function lanesFor(bars: readonly Bar[], proof: ReadonlySet<number>, room: { from: number; to: number; em: number }): Lane[] {
+export function lanesFor(
+  bars: readonly Bar[],
+  proof: ReadonlySet<number>,
+  room: { from: number; to: number; em: number },
+): Lane[] {
   const clients = [...new Set(bars.map((bar) => bar.client))].sort((a, b) => a - b);
   const proving = new Set(bars.filter((bar) => proof.has(bar.place)).map((bar) => bar.client));
   const wide = (client: number) => (proving.size > 0 ? proving.has(client) : clients.length <= mostWide);
-  const many = clients.filter(wide).length, few = clients.length - many, all = (room.to - room.from) * share;
+  const many = clients.filter(wide).length,
+    few = clients.length - many,
+    all = (room.to - room.from) * share;
   const thin = Math.min(room.em * 0.7, (all * (many > 0 ? 0.3 : 1)) / Math.max(1, few));
   const broad = Math.min(room.em * 7.5, (all - few * thin) / Math.max(1, many));
   let x = room.from;
@@ -27,17 +33,22 @@ export function lanesFor(bars: readonly Bar[], proof: ReadonlySet<number>, room:
 
 /** Paints the operations that shown chooses. */
 export function operations(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (bar: Bar) => boolean): void {
-  const lanes = new Map(view.lanes.map((lane) => [lane.client, lane])), bottom = layout.yAt(Math.max(view.end, view.playhead));
+  const lanes = new Map(view.lanes.map((lane) => [lane.client, lane])),
+    bottom = layout.yAt(Math.max(view.end, view.playhead));
   for (const bar of layout.bars) {
     if (bar.y > view.top + view.height) return;
-    if (bar.end >= view.top && shown(bar)) operation(pen, bar, lanes.get(bar.client)!, Math.min(bar.end, Math.max(bottom, bar.y + ink.em)), view, ink);
+    if (bar.end >= view.top && shown(bar))
+      operation(pen, bar, lanes.get(bar.client)!, Math.min(bar.end, Math.max(bottom, bar.y + ink.em)), view, ink);
   }
 }
 
 function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, ink: Ink): void {
   // An operation that was answered at once has room for its text, too.
   const end = until - bar.y < 2 ? bar.y + ink.em : until;
-  const proves = view.proof.has(bar.place), x = lane.x + 2, width = lane.width - 4, tall = end - bar.y;
+  const proves = view.proof.has(bar.place),
+    x = lane.x + 2,
+    width = lane.width - 4,
+    tall = end - bar.y;
   pen.beginPath();
   pen.roundRect(x, bar.y, width, tall, Math.min(4, width / 2));
   pen.fillStyle = lane.wide ? ink.ground : ink.soft;
@@ -49,7 +60,10 @@ function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, in
   pen.setLineDash([]);
   if (!lane.wide) return;
   // The question stands at the upper end, and the answer at the lower one if there is room for both.
-  const line = ink.em * 0.95, room = width - 6, middle = x + width / 2, answer = bar.answer ?? "no answer";
+  const line = ink.em * 0.95,
+    room = width - 6,
+    middle = x + width / 2,
+    answer = bar.answer ?? "no answer";
   const write = (text: string, y: number, weight: number) => {
     font(pen, ink, 0.7, weight);
     pen.fillText(cut(pen, text, room), middle, y);

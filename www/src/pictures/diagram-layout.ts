@@ -8,24 +8,59 @@ import type { Entry, Role, Story, StoryEvent } from "./story";
 import { briefEntries, entryText, isHeartbeat } from "./words";
 
 /** The state of a server from one row on: the background of its column. */
-export interface Band { y: number; term: number; role: Role; up: boolean; cut: boolean }
+export interface Band {
+  y: number;
+  term: number;
+  role: Role;
+  up: boolean;
+  cut: boolean;
+}
 
 /** Something that happened at one server, or at no server in particular, with a short text beside
  * it. */
-export interface Mark { y: number; place: number; server: number | null; kind: "state" | "entry" | "commit" | "note" | "broken"; text: string; brief?: string; term: number }
+export interface Mark {
+  y: number;
+  place: number;
+  server: number | null;
+  kind: "state" | "entry" | "commit" | "note" | "broken";
+  text: string;
+  brief?: string;
+  term: number;
+}
 
 /** A message. end is the row where it arrived or was lost, or Infinity. */
 export interface Arrow {
-  place: number; from: number; to: number; y: number; end: number; fate: "under way" | "received" | "lost";
-  at: number; due: number; term: number; reply: boolean; yes: boolean; entries: readonly number[];
+  place: number;
+  from: number;
+  to: number;
+  y: number;
+  end: number;
+  fate: "under way" | "received" | "lost";
+  at: number;
+  due: number;
+  term: number;
+  reply: boolean;
+  yes: boolean;
+  entries: readonly number[];
 }
 
 /** An operation of a client, from its call to its answer. end is Infinity, and answer null, while there
  * is none. */
-export interface Bar { place: number; client: number; y: number; end: number; text: string; answer: string | null }
+export interface Bar {
+  place: number;
+  client: number;
+  y: number;
+  end: number;
+  text: string;
+  answer: string | null;
+}
 
 /** A gap in which servers sent only heartbeats. */
-export interface Fold { y: number; beats: number; ms: number }
+export interface Fold {
+  y: number;
+  beats: number;
+  ms: number;
+}
 
 const firstRow = 18;
 /** Servers that start within this time, in milliseconds, begin the story together. So short a time has no
@@ -36,7 +71,9 @@ const together = 0.1;
 export const closest = 9;
 
 /** Returns the distance between two rows for a time in milliseconds. */
-export function gap(ms: number, least = closest): number { return Math.max(least, closest + 9 * Math.log2(1 + Math.max(0, ms))); }
+export function gap(ms: number, least = closest): number {
+  return Math.max(least, closest + 9 * Math.log2(1 + Math.max(0, ms)));
+}
 
 export class DiagramLayout {
   /** Each row's time and position. */
@@ -55,7 +92,10 @@ export class DiagramLayout {
   place = 0;
 
   /** least is the smallest distance of two rows. */
-  constructor(readonly servers: number, readonly least = closest) {
+  constructor(
+    readonly servers: number,
+    readonly least = closest,
+  ) {
     this.bands = Array.from({ length: servers }, () => [{ y: 0, term: 0, role: "follower", up: true, cut: false }]);
     this.#logs = Array.from({ length: servers }, () => []);
   }
@@ -75,7 +115,9 @@ export class DiagramLayout {
   }
 
   /** Returns the index of the last row at or before a time. */
-  rowAt(at: number): number { return Math.max(0, after(this.rows, (row) => row.at <= at) - 1); }
+  rowAt(at: number): number {
+    return Math.max(0, after(this.rows, (row) => row.at <= at) - 1);
+  }
 
   #event(event: StoryEvent, place: number): void {
     switch (event.kind) {
@@ -97,17 +139,28 @@ export class DiagramLayout {
         if (event.kind === "lost") arrow.due = Math.max(arrow.due, event.at);
         return;
       }
-      case "server": return this.#change(event, place);
+      case "server":
+        return this.#change(event, place);
       case "log": {
         const text = event.entries.map(entryText).join(", ");
         const log = this.#logs[event.server]!;
         log.length = event.from;
         log.push(...event.entries);
-        if (text !== "" && event.at > (event.from === 1 ? together : 0)) this.#mark(event.at, place, event.server, "entry", text, event.entries.at(-1)!.term, briefEntries(event.entries));
+        if (text !== "" && event.at > (event.from === 1 ? together : 0))
+          this.#mark(
+            event.at,
+            place,
+            event.server,
+            "entry",
+            text,
+            event.entries.at(-1)!.term,
+            briefEntries(event.entries),
+          );
         return;
       }
       case "asked": {
-        const y = this.#row(event.at), bar = { place, client: event.client, y, end: Infinity, text: event.text, answer: null };
+        const y = this.#row(event.at),
+          bar = { place, client: event.client, y, end: Infinity, text: event.text, answer: null };
         // A client that asks something else has given up.
         for (const old of this.#asked.values()) if (old.client === bar.client) old.end = Math.min(old.end, y);
         this.#asked.set(event.operation, bar);
@@ -120,16 +173,28 @@ export class DiagramLayout {
         if (bar) Object.assign(bar, { end: this.#row(event.at), answer: event.text });
         return;
       }
-      case "note": return this.#mark(event.at, place, event.server, "note", event.text, 0);
-      case "broken": return this.#mark(event.at, place, event.server, "broken", event.rule, 0);
+      case "note":
+        return this.#mark(event.at, place, event.server, "note", event.text, 0);
+      case "broken":
+        return this.#mark(event.at, place, event.server, "broken", event.rule, 0);
     }
   }
 
   #send(event: StoryEvent & { kind: "sent" }, place: number): Arrow {
     const y = this.#row(event.at);
     const arrow: Arrow = {
-      place, from: event.from, to: event.to, y, end: Infinity, fate: "under way", at: event.at, due: event.due ?? event.at + 10, term: event.term,
-      reply: event.reply === true, yes: event.yes === true, entries: event.entries ?? [],
+      place,
+      from: event.from,
+      to: event.to,
+      y,
+      end: Infinity,
+      fate: "under way",
+      at: event.at,
+      due: event.due ?? event.at + 10,
+      term: event.term,
+      reply: event.reply === true,
+      yes: event.yes === true,
+      entries: event.entries ?? [],
     };
     this.arrows.push(arrow);
     return arrow;
@@ -141,7 +206,10 @@ export class DiagramLayout {
     if (!bands || !was) return;
     const at = was.term === 0 && event.at < together ? 0 : event.at;
     const is = {
-      term: event.term ?? was.term, role: event.role ?? was.role, up: event.up ?? was.up, cut: event.cut ?? was.cut,
+      term: event.term ?? was.term,
+      role: event.role ?? was.role,
+      up: event.up ?? was.up,
+      cut: event.cut ?? was.cut,
     };
     if (is.term !== was.term || is.role !== was.role || is.up !== was.up || is.cut !== was.cut) {
       const y = at === 0 ? 0 : this.#row(at);
@@ -156,11 +224,29 @@ export class DiagramLayout {
    * nobody waits for it. */
   #commit({ at, server }: StoryEvent & { kind: "server" }, index: number, place: number, term: number): void {
     const entry = this.#logs[server]![index];
-    if (entry?.kind !== "noop") this.#mark(at, place, server, "commit", `✓ ${entry ? entryText(entry) : index}`, term, `✓ ${entry ? briefEntries([entry]) : index}`);
+    if (entry?.kind !== "noop")
+      this.#mark(
+        at,
+        place,
+        server,
+        "commit",
+        `✓ ${entry ? entryText(entry) : index}`,
+        term,
+        `✓ ${entry ? briefEntries([entry]) : index}`,
+      );
   }
 
-  #mark(at: number, place: number, server: number | null, kind: Mark["kind"], text: string, term: number, brief?: string): void {
-    if (text !== "") this.marks.push({ y: this.#row(at), place, server, kind, text, term, ...(brief === undefined ? {} : { brief }) });
+  #mark(
+    at: number,
+    place: number,
+    server: number | null,
+    kind: Mark["kind"],
+    text: string,
+    term: number,
+    brief?: string,
+  ): void {
+    if (text !== "")
+      this.marks.push({ y: this.#row(at), place, server, kind, text, term, ...(brief === undefined ? {} : { brief }) });
   }
 
   /** Returns the position of the row for a time. If there is no such row yet, it adds one. */
@@ -175,7 +261,9 @@ export class DiagramLayout {
   }
 
   /** The number of heartbeats since the last row. */
-  get beats(): number { return this.#beats; }
+  get beats(): number {
+    return this.#beats;
+  }
 }
 
 function stateText(was: Omit<Band, "y">, is: Omit<Band, "y">): string {

@@ -20,7 +20,9 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): vo
   for (let server = 0; server < layout.servers; server++) bands(pen, layout, server, bottom, view, ink);
   folds(pen, layout, view, ink, end);
   // What proves a mistake stands out, before and after the playhead.
-  const { proof } = view, fades = proof.size > 0, stands = ({ place, kind }: Mark) => proof.has(place) || kind === "broken";
+  const { proof } = view,
+    fades = proof.size > 0,
+    stands = ({ place, kind }: Mark) => proof.has(place) || kind === "broken";
   if (fades) pen.globalAlpha = faded;
   messages(pen, layout, view, ink, ({ place }) => !proof.has(place));
   marks(pen, layout, view, ink, (mark) => !fades || !stands(mark));
@@ -91,9 +93,17 @@ function again(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): void {
   font(pen, ink, 0.7);
   pen.textAlign = "center";
   layout.bands.forEach((list, server) => {
-    const next = after(list, (band) => band.y <= view.top), band = list[next - 1];
-    if (!band?.up || band.term === 0 || band.y >= view.top - 0.6 * ink.em || (list[next]?.y ?? Infinity) - view.top < 2 * ink.em) return;
-    const x = view.left + (server + 0.5) * view.column, text = `term ${band.term}`;
+    const next = after(list, (band) => band.y <= view.top),
+      band = list[next - 1];
+    if (
+      !band?.up ||
+      band.term === 0 ||
+      band.y >= view.top - 0.6 * ink.em ||
+      (list[next]?.y ?? Infinity) - view.top < 2 * ink.em
+    )
+      return;
+    const x = view.left + (server + 0.5) * view.column,
+      text = `term ${band.term}`;
     outlined(pen, text, x, y, ink.terms[band.term % 6]!.tint, ink.soft);
   });
 }
@@ -150,7 +160,11 @@ function folds(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, bottom: nu
     pen.fillStyle = ink.soft;
     pen.fillText(text, centre, middle + 0.5);
   };
-  for (let i = after(list, (fold) => fold.y < view.top - 150); i < list.length && list[i]!.y < view.top + view.height; i++) {
+  for (
+    let i = after(list, (fold) => fold.y < view.top - 150);
+    i < list.length && list[i]!.y < view.top + view.height;
+    i++
+  ) {
     const fold = list[i]!;
     draw(fold.y, layout.yAt(layout.rows[after(layout.rows, (row) => row.y <= fold.y)]?.at ?? 0), fold.beats);
   }
@@ -168,7 +182,10 @@ function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink:
   let share = 1;
   if (arrow.fate !== "received") {
     // The arrow ends where the message was lost, or where it is now.
-    const now = arrow.fate === "lost" ? layout.rows[after(layout.rows, (row) => row.y <= arrow.end + 0.5) - 1]!.at : Math.max(view.end, view.playhead);
+    const now =
+      arrow.fate === "lost"
+        ? layout.rows[after(layout.rows, (row) => row.y <= arrow.end + 0.5) - 1]!.at
+        : Math.max(view.end, view.playhead);
     share = Math.max(0.12, Math.min(0.88, (now - arrow.at) / (arrow.due - arrow.at || 1)));
     // What is overdue goes to a server that nobody reaches, and would only cover what happened since.
     y1 = arrow.fate === "lost" ? arrow.end : layout.yAt(Math.min(now, arrow.due));
@@ -182,13 +199,19 @@ function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink:
     pen.globalAlpha = 1;
   }
   pen.strokeStyle = pen.fillStyle = arrow.fate === "lost" ? ink.soft : colours.line;
-  line(pen, [x0, y0, x, y1], arrow.fate === "lost" ? 1.2 : arrow.entries.length > 0 && !arrow.reply ? 3 : 2, refused ? [4, 4] : []);
+  line(
+    pen,
+    [x0, y0, x, y1],
+    arrow.fate === "lost" ? 1.2 : arrow.entries.length > 0 && !arrow.reply ? 3 : 2,
+    refused ? [4, 4] : [],
+  );
   pen.beginPath();
   pen.arc(x0, y0, 2.5, 0, 7);
   pen.fill();
   if (arrow.fate === "lost") return cross(pen, x, y1, 5, ink.bad);
   if (arrow.fate === "received") tip(pen, x0, y0, x, y1);
-  if (arrow.reply && arrow.fate === "received") sign(pen, x0 + (x - x0) * 0.78, y0 + (y1 - y0) * 0.78, refused ? "✕" : "✓", colours, ink);
+  if (arrow.reply && arrow.fate === "received")
+    sign(pen, x0 + (x - x0) * 0.78, y0 + (y1 - y0) * 0.78, refused ? "✕" : "✓", colours, ink);
 }
 
 function tip(pen: Pen, x0: number, y0: number, x: number, y: number): void {
@@ -259,8 +282,13 @@ function write(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
   pen.textAlign = "center";
   font(pen, ink, 0.7, mark.kind === "state" ? 650 : 500);
   const fits = (words: string) => pen.measureText(words).width <= room;
-  const text = fits(mark.text) ? mark.text : fits(brief(mark)) ? brief(mark) : cut(pen, brief(mark).replace(/^(\d+) entries$/, "+$1"), room);
-  const wide = pen.measureText(text).width + ink.em * 0.6, isPale = pen.globalAlpha < 1;
+  const text = fits(mark.text)
+    ? mark.text
+    : fits(brief(mark))
+      ? brief(mark)
+      : cut(pen, brief(mark).replace(/^(\d+) entries$/, "+$1"), room);
+  const wide = pen.measureText(text).width + ink.em * 0.6,
+    isPale = pen.globalAlpha < 1;
   const middle = mark.server === null ? (view.left + view.width) / 2 : view.left + (mark.server + 0.5) * view.column;
   const centre = Math.max(view.left + wide / 2, Math.min(view.width - wide / 2, middle));
   if (mark.kind === "entry" || (wordy && !isPale)) {
@@ -277,7 +305,7 @@ function write(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
 function brief({ kind, text, brief }: Mark): string {
   if (brief !== undefined) return brief;
   const words: Record<string, string> = { candidate: "cand.", connected: "uncut", stopped: "down", "cut off": "cut" };
-  return kind === "state" ? words[text] ?? text.replace("term ", "T") : text;
+  return kind === "state" ? (words[text] ?? text.replace("term ", "T")) : text;
 }
 
 function ring(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
@@ -285,15 +313,23 @@ function ring(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
   pen.strokeStyle = ink.bad;
   pen.lineWidth = 3;
   pen.beginPath();
-  pen.roundRect(x + 4, y - ink.em * 0.75, (mark.server === null ? view.width - view.left : view.column) - 8, ink.em * 1.5, 8);
+  pen.roundRect(
+    x + 4,
+    y - ink.em * 0.75,
+    (mark.server === null ? view.width - view.left : view.column) - 8,
+    ink.em * 1.5,
+    8,
+  );
   pen.stroke();
 }
 
 /** Writes the times at the left. Each time is written once, and there is enough space between
  * them. */
 function times(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, playhead: number): void {
-  let free = -Infinity, said = "";
-  const now = clock(view.playhead), left = view.lanes[0]?.x ?? view.left;
+  let free = -Infinity,
+    said = "";
+  const now = clock(view.playhead),
+    left = view.lanes[0]?.x ?? view.left;
   pen.textAlign = "right";
   pen.fillStyle = ink.soft;
   font(pen, ink, 0.72);
@@ -301,7 +337,14 @@ function times(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, playhead: 
     const row = layout.rows[i]!;
     if (row.y > view.top + view.height) return;
     const text = clock(row.at);
-    if (row.y < free || row.y < view.top + ink.em * 0.5 || Math.abs(row.y - playhead) < ink.em * 1.3 || text === said || text === now) continue;
+    if (
+      row.y < free ||
+      row.y < view.top + ink.em * 0.5 ||
+      Math.abs(row.y - playhead) < ink.em * 1.3 ||
+      text === said ||
+      text === now
+    )
+      continue;
     free = row.y + ink.em * 1.6;
     said = text;
     pen.fillText(text, left - 8, row.y);

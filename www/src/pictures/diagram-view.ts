@@ -1,7 +1,12 @@
 // What of a diagram is visible.
 
 /** The column of a client. Only a wide one has texts. */
-export interface Lane { client: number; x: number; width: number; wide: boolean }
+export interface Lane {
+  client: number;
+  x: number;
+  width: number;
+  wide: boolean;
+}
 
 /** The visible part of the diagram, and how to paint it. */
 export interface View {

@@ -20,7 +20,12 @@ import { sentences } from "./words";
 
 /** The new place of the playhead: the time, and the number of events up to it. server is the chosen
  * server, or null. sent is the place of the message whose arrow was clicked, if there was one. */
-export interface Seek { at: number; place: number; server: number | null; sent?: number }
+export interface Seek {
+  at: number;
+  place: number;
+  server: number | null;
+  sent?: number;
+}
 
 /** A click so near to an arrow, in pixels, means its message. */
 const near = 10;
@@ -33,7 +38,11 @@ const farthest = 45;
 /** The number of sentences about the story for screen readers. */
 const readAloud = 12;
 
-declare global { interface HTMLElementTagNameMap { "story-diagram": StoryDiagram } }
+declare global {
+  interface HTMLElementTagNameMap {
+    "story-diagram": StoryDiagram;
+  }
+}
 
 export class StoryDiagram extends HTMLElement {
   #band = new ShardBand();
@@ -41,7 +50,11 @@ export class StoryDiagram extends HTMLElement {
   #canvas = h("canvas");
   /** This element is as high as the whole story. The canvas stays in the visible part of it. */
   #length = h("div", {}, this.#canvas);
-  #scroller = h("div", { class: "scroller", tabindex: 0, role: "application", "aria-label": "Diagram: arrow keys step through the story" }, this.#length);
+  #scroller = h(
+    "div",
+    { class: "scroller", tabindex: 0, role: "application", "aria-label": "Diagram: arrow keys step through the story" },
+    this.#length,
+  );
   #text = h("ol", { class: "offscreen", "aria-label": "The story around this moment" });
   #probes = Array.from({ length: 6 }, (_, i) => h("i", { "data-tint": i }));
   #inks = h("div", { class: "inks", hidden: true }, ...this.#probes);
@@ -62,7 +75,9 @@ export class StoryDiagram extends HTMLElement {
     this.#canvas.addEventListener("click", (event) => this.#click(event));
     new ResizeObserver(() => this.show(this.#at, true)).observe(this.#scroller);
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.#soon());
-    new MutationObserver(() => this.#soon()).observe(document.documentElement, { attributeFilter: ["data-theme", "data-hall"] });
+    new MutationObserver(() => this.#soon()).observe(document.documentElement, {
+      attributeFilter: ["data-theme", "data-hall"],
+    });
   }
 
   /** Sets the story. If only events from a place on are new, from is that place. */
@@ -87,7 +102,8 @@ export class StoryDiagram extends HTMLElement {
     const low = at >= this.#story.end ? restAtEnd : rest;
     const away = y > scrollTop + clientHeight * low || y < scrollTop + clientHeight * 0.12;
     this.#stretch();
-    if ((inSight || reveal) && away) this.#scroller.scrollTop = Math.max(0, y - clientHeight * (y < scrollTop ? 0.3 : low));
+    if ((inSight || reveal) && away)
+      this.#scroller.scrollTop = Math.max(0, y - clientHeight * (y < scrollTop ? 0.3 : low));
     this.#soon();
   }
 
@@ -95,7 +111,10 @@ export class StoryDiagram extends HTMLElement {
   centre(at: number): void {
     const free = this.#scroller.clientHeight * rest - this.#layout.yAt(this.#story.end);
     if (free > 0) {
-      this.#layout = new DiagramLayout(this.#layout.servers, Math.min(farthest, closest + free / this.#layout.rows.length));
+      this.#layout = new DiagramLayout(
+        this.#layout.servers,
+        Math.min(farthest, closest + free / this.#layout.rows.length),
+      );
       this.#layout.add(this.#story);
     }
     this.show(at, true);
@@ -145,32 +164,50 @@ export class StoryDiagram extends HTMLElement {
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     const columns = this.#columns();
     this.#head(columns.lanes);
-    const view: View = { ...columns, width, height, top: this.#scroller.scrollTop, playhead: this.#at, end: this.#story.end, pale: this.pale, proof: this.#proof };
+    const view: View = {
+      ...columns,
+      width,
+      height,
+      top: this.#scroller.scrollTop,
+      playhead: this.#at,
+      end: this.#story.end,
+      pale: this.pale,
+      proof: this.#proof,
+    };
     paint(context, this.#layout, view, this.#ink());
   }
 
   /** Returns the position and width of the servers' columns, which are the same as in the logs, and those of
    * the clients. */
   #columns(): { left: number; column: number; lanes: Lane[] } {
-    const { paddingLeft, fontSize } = getComputedStyle(this.#names), from = parseFloat(paddingLeft);
-    const lanes = lanesFor(this.#layout.bars, this.#proof, { from, to: this.#scroller.clientWidth, em: parseFloat(fontSize) });
-    const last = lanes.at(-1), left = last ? last.x + last.width : from;
+    const { paddingLeft, fontSize } = getComputedStyle(this.#names),
+      from = parseFloat(paddingLeft);
+    const lanes = lanesFor(this.#layout.bars, this.#proof, {
+      from,
+      to: this.#scroller.clientWidth,
+      em: parseFloat(fontSize),
+    });
+    const last = lanes.at(-1),
+      left = last ? last.x + last.width : from;
     return { left, column: (this.#scroller.clientWidth - left) / Math.max(1, this.#layout.servers), lanes };
   }
 
   /** Writes the clients' names above their columns. */
   #head(lanes: readonly Lane[]): void {
-    const names = lanes.map(({ client, wide }) => (wide ? `client ${client}` : "")), shape = lanes.map(({ width }) => Math.round(width)).join();
+    const names = lanes.map(({ client, wide }) => (wide ? `client ${client}` : "")),
+      shape = lanes.map(({ width }) => Math.round(width)).join();
     if (this.#names.dataset["lanes"] === shape + names.join()) return;
     this.#names.dataset["lanes"] = shape + names.join();
     // The logs below leave the same room.
     this.parentElement?.style.setProperty("--clients", `${lanes.reduce((sum, { width }) => sum + width, 0)}px`);
     this.#names.querySelectorAll(".client").forEach((name) => name.remove());
-    this.#names.prepend(...names.map((name, i) => {
-      const head = h("span", { class: "client" }, name);
-      head.style.width = `${lanes[i]!.width}px`; // the page's policy forbids the attribute
-      return head;
-    }));
+    this.#names.prepend(
+      ...names.map((name, i) => {
+        const head = h("span", { class: "client" }, name);
+        head.style.width = `${lanes[i]!.width}px`; // the page's policy forbids the attribute
+        return head;
+      }),
+    );
   }
 
   /** Returns the present colours of the page. */
@@ -179,11 +216,25 @@ export class StoryDiagram extends HTMLElement {
     this.#inks.hidden = false;
     const terms = this.#probes.map((probe) => {
       const style = getComputedStyle(probe);
-      return { solid: style.color, line: style.textDecorationColor, tint: style.backgroundColor, on: style.borderTopColor };
+      return {
+        solid: style.color,
+        line: style.textDecorationColor,
+        tint: style.backgroundColor,
+        on: style.borderTopColor,
+      };
     });
     const inks = getComputedStyle(this.#inks);
     this.#inks.hidden = true;
-    return { terms, text: page.color, soft: inks.color, ground: inks.backgroundColor, bad: inks.borderTopColor, font: page.fontFamily, em: parseFloat(page.fontSize), smallest: smallest() };
+    return {
+      terms,
+      text: page.color,
+      soft: inks.color,
+      ground: inks.backgroundColor,
+      bad: inks.borderTopColor,
+      font: page.fontFamily,
+      em: parseFloat(page.fontSize),
+      smallest: smallest(),
+    };
   }
 
   #click(event: MouseEvent): void {
@@ -197,11 +248,15 @@ export class StoryDiagram extends HTMLElement {
 
   /** Returns the place of the message whose arrow is the nearest one to a point, if it is near. */
   #arrowAt(x: number, y: number): number | undefined {
-    const { left, column } = this.#columns(), centre = (server: number) => left + (server + 0.5) * column;
-    let best = near, place: number | undefined;
+    const { left, column } = this.#columns(),
+      centre = (server: number) => left + (server + 0.5) * column;
+    let best = near,
+      place: number | undefined;
     for (const arrow of this.#layout.arrows) {
       if (arrow.fate !== "received" || y < arrow.y - near || y > arrow.end + near) continue;
-      const from = centre(arrow.from), across = centre(arrow.to) - from, down = arrow.end - arrow.y;
+      const from = centre(arrow.from),
+        across = centre(arrow.to) - from,
+        down = arrow.end - arrow.y;
       const share = Math.max(0, Math.min(1, ((x - from) * across + (y - arrow.y) * down) / (across ** 2 + down ** 2)));
       const away = Math.hypot(x - from - share * across, y - arrow.y - share * down);
       if (away < best) [best, place] = [away, arrow.place];
@@ -238,7 +293,10 @@ export class StoryDiagram extends HTMLElement {
     const now = this.#layout.yAt(this.#at);
     let best: number | undefined;
     const consider = (y: number) => {
-      if (by > 0 ? y > now + 0.5 && (best === undefined || y < best) : y < now - 0.5 && (best === undefined || y > best)) best = y;
+      if (
+        by > 0 ? y > now + 0.5 && (best === undefined || y < best) : y < now - 0.5 && (best === undefined || y > best)
+      )
+        best = y;
     };
     for (const mark of marks) if (mark.server === server) consider(mark.y);
     for (const arrow of arrows) {

@@ -9,9 +9,16 @@ import { briefEntries, entryText } from "./words";
 /** The width of "new leader", in units of the text size. */
 const wordy = 5.6;
 
-interface Row { index: HTMLElement; cells: HTMLElement[] }
+interface Row {
+  index: HTMLElement;
+  cells: HTMLElement[];
+}
 
-declare global { interface HTMLElementTagNameMap { "story-logs": StoryLogs } }
+declare global {
+  interface HTMLElementTagNameMap {
+    "story-logs": StoryLogs;
+  }
+}
 
 export class StoryLogs extends HTMLElement {
   #names = h("div", { class: "names", role: "row" });
@@ -41,7 +48,10 @@ export class StoryLogs extends HTMLElement {
   draw(servers: readonly StoryServer[], moment: Moment): void {
     this.#last = () => this.draw(servers, moment);
     if (this.#names.childElementCount !== servers.length + 1) {
-      this.#names.replaceChildren(h("span", { role: "columnheader" }, "log"), ...servers.map((server) => h("span", { role: "columnheader" }, server.name)));
+      this.#names.replaceChildren(
+        h("span", { role: "columnheader" }, "log"),
+        ...servers.map((server) => h("span", { role: "columnheader" }, server.name)),
+      );
       this.style.setProperty("--columns", String(servers.length));
       this.#body.replaceChildren();
       this.#rows = [];
@@ -58,7 +68,10 @@ export class StoryLogs extends HTMLElement {
   }
 
   #add(servers: number): void {
-    const row: Row = { index: h("span", { class: "index", role: "rowheader" }), cells: Array.from({ length: servers }, () => h("span", { role: "cell" })) };
+    const row: Row = {
+      index: h("span", { class: "index", role: "rowheader" }),
+      cells: Array.from({ length: servers }, () => h("span", { role: "cell" })),
+    };
     const [first] = row.cells;
     if (this.#rows.length === 0 && first) {
       this.#sizes.disconnect();
@@ -69,15 +82,35 @@ export class StoryLogs extends HTMLElement {
   }
 }
 
-function lastIndex(server: ServerNow): number { return server.firstIndex + server.log.length - 1; }
+function lastIndex(server: ServerNow): number {
+  return server.firstIndex + server.log.length - 1;
+}
 
 function draw(cell: HTMLElement, server: ServerNow, index: number, narrow: boolean): void {
   const entry = server.log[index - server.firstIndex];
   const compacted = index < server.firstIndex;
-  set(cell, "data-state", compacted ? "snapshot" : !entry ? "none" : index <= server.lastApplied ? "applied" : index <= server.commitIndex ? "committed" : "stored");
+  set(
+    cell,
+    "data-state",
+    compacted
+      ? "snapshot"
+      : !entry
+        ? "none"
+        : index <= server.lastApplied
+          ? "applied"
+          : index <= server.commitIndex
+            ? "committed"
+            : "stored",
+  );
   set(cell, "data-tint", entry ? entry.term % 6 : false);
   set(cell, "data-down", !server.up);
   const text = compacted ? "snapshot" : entry ? entryText(entry) : "";
   say(cell, entry && narrow ? briefEntries([entry]) : text);
-  set(cell, "title", entry ? `${text}, term ${entry.term}${index <= server.commitIndex ? ", committed" : ", not known yet to be committed"}` : text);
+  set(
+    cell,
+    "title",
+    entry
+      ? `${text}, term ${entry.term}${index <= server.commitIndex ? ", committed" : ", not known yet to be committed"}`
+      : text,
+  );
 }

@@ -15,9 +15,16 @@ export interface Ink {
   smallest: number;
 }
 
-export function font(pen: Pen, ink: Ink, size: number, weight = 500): void { pen.font = `${weight} ${Math.max(ink.smallest, size * ink.em).toFixed(1)}px ${ink.font}`; }
+export function font(pen: Pen, ink: Ink, size: number, weight = 500): void {
+  pen.font = `${weight} ${Math.max(ink.smallest, size * ink.em).toFixed(1)}px ${ink.font}`;
+}
 
-export function line(pen: Pen, [x0, y0, x1, y1]: [number, number, number, number], width: number, dash: number[] = []): void {
+export function line(
+  pen: Pen,
+  [x0, y0, x1, y1]: [number, number, number, number],
+  width: number,
+  dash: number[] = [],
+): void {
   pen.lineWidth = width;
   pen.setLineDash(dash);
   pen.beginPath();

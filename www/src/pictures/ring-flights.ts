@@ -19,7 +19,9 @@ export class RingFlights {
   #geometry: Geometry | undefined;
 
   draw({ flights, lost }: Moment, geometry: Geometry): void {
-    const seen = new Set(geometry === this.#geometry ? [...flights.keys(), ...lost.map(({ flight }) => flight.message)] : []);
+    const seen = new Set(
+      geometry === this.#geometry ? [...flights.keys(), ...lost.map(({ flight }) => flight.message)] : [],
+    );
     this.#geometry = geometry;
     for (const [message, { element, motion }] of this.#drawn) {
       if (seen.has(message)) continue;
@@ -38,14 +40,29 @@ export class RingFlights {
   }
 
   #start(flight: Flight, geometry: Geometry): void {
-    const from = geometry.spots[flight.from], to = geometry.spots[flight.to];
+    const from = geometry.spots[flight.from],
+      to = geometry.spots[flight.to];
     if (!from || !to) return;
-    const size = messageSize(geometry), path = way(from, to, geometry.radius + size, size * 0.8), time = flight.due! - flight.at;
-    const element = svg("svg", { class: "message", "data-tint": flight.term % 6, "data-reply": flight.reply === true }, ...picture(flight, size, isHeartbeat(flight)));
+    const size = messageSize(geometry),
+      path = way(from, to, geometry.radius + size, size * 0.8),
+      time = flight.due! - flight.at;
+    const element = svg(
+      "svg",
+      { class: "message", "data-tint": flight.term % 6, "data-reply": flight.reply === true },
+      ...picture(flight, size, isHeartbeat(flight)),
+    );
     this.layer.append(element);
     const at = ({ x, y }: Point): Keyframe => ({ transform: `translate(${x.toFixed(1)}px, ${y.toFixed(1)}px)` });
-    const steps = Math.ceil(time / step), duration = steps * step + rest;
-    const motion = element.animate([{ ...at(path.from), easing: `steps(${steps})` }, { ...at(path.to), offset: steps * step / duration }, at(path.to)], duration);
+    const steps = Math.ceil(time / step),
+      duration = steps * step + rest;
+    const motion = element.animate(
+      [
+        { ...at(path.from), easing: `steps(${steps})` },
+        { ...at(path.to), offset: (steps * step) / duration },
+        at(path.to),
+      ],
+      duration,
+    );
     motion.startTime = Math.floor(flight.at / step) * step;
     this.#drawn.set(flight.message, { element, motion });
   }

@@ -3,8 +3,17 @@ import { test } from "node:test";
 import { labelBox, layOut, meet, way } from "./ring-geometry";
 
 // With short and long names.
-const boxes = [[370, 320], [700, 240], [330, 330], [360, 420], [520, 400], [520, 520], [640, 300], [760, 620], [1100, 800]]
-  .flatMap(([width, height]) => [0, 8].map((name) => [width!, height!, name] as const));
+const boxes = [
+  [370, 320],
+  [700, 240],
+  [330, 330],
+  [360, 420],
+  [520, 400],
+  [520, 520],
+  [640, 300],
+  [760, 620],
+  [1100, 800],
+].flatMap(([width, height]) => [0, 8].map((name) => [width!, height!, name] as const));
 
 test("no label leaves the panel, and none touches another label or disc", () => {
   for (const [width, height, name] of boxes) {
@@ -14,10 +23,18 @@ test("no label leaves the panel, and none touches another label or disc", () => 
       labels.forEach((box, i) => {
         const where = `server ${i + 1} of ${n} in ${width} x ${height}`;
         if (spots[i]!.lines === 0) return;
-        assert.ok(box.left >= 0 && box.top >= 0 && box.right <= width && box.bottom <= height, `${where} leaves the panel`);
+        assert.ok(
+          box.left >= 0 && box.top >= 0 && box.right <= width && box.bottom <= height,
+          `${where} leaves the panel`,
+        );
         spots.forEach((other, j) => {
           if (j === i) return;
-          const disc = { left: other.x - radius, right: other.x + radius, top: other.y - radius, bottom: other.y + radius };
+          const disc = {
+            left: other.x - radius,
+            right: other.x + radius,
+            top: other.y - radius,
+            bottom: other.y + radius,
+          };
           assert.ok(!meet(box, disc), `${where} touches disc ${j + 1}`);
           assert.ok(other.lines === 0 || !meet(box, labels[j]!), `${where} touches label ${j + 1}`);
         });
@@ -30,7 +47,10 @@ test("up to seven servers have their name and role beside them, on a phone too",
   for (const [width, height, name] of boxes) {
     for (let n = 1; n <= 7; n++) {
       for (const spot of layOut(n, width, height, 16, name).spots) {
-        assert.ok(spot.lines >= (n <= 5 ? 2 : 1) && spot.room >= (n <= 5 ? 4 : 2.8) * 16, `${n} servers in ${width} x ${height}: ${JSON.stringify(spot)}`);
+        assert.ok(
+          spot.lines >= (n <= 5 ? 2 : 1) && spot.room >= (n <= 5 ? 4 : 2.8) * 16,
+          `${n} servers in ${width} x ${height}: ${JSON.stringify(spot)}`,
+        );
       }
     }
   }
@@ -45,7 +65,10 @@ test("the ring does not leave the panel", () => {
   for (const [width, height, name] of boxes) {
     for (let n = 1; n <= 40; n++) {
       const { centre, rx, ry } = layOut(n, width, height, 16, name);
-      assert.ok(centre.y - ry >= 0 && centre.y + ry <= height && centre.x - rx >= 0 && centre.x + rx <= width, `${n} servers in ${width} x ${height}`);
+      assert.ok(
+        centre.y - ry >= 0 && centre.y + ry <= height && centre.x - rx >= 0 && centre.x + rx <= width,
+        `${n} servers in ${width} x ${height}`,
+      );
     }
   }
 });

@@ -1,12 +1,19 @@
 // Calculates positions on the ring, in pixels.
 
-export interface Point { x: number; y: number }
+export interface Point {
+  x: number;
+  y: number;
+}
 
 /** The side of a server's disc where its label is, outside the ring. */
 export type Side = "above" | "below" | "left" | "right";
 
 /** A server's spot, and the room for its label: the number of lines, and the width. */
-export interface Spot extends Point { side: Side; lines: number; room: number }
+export interface Spot extends Point {
+  side: Side;
+  lines: number;
+  room: number;
+}
 
 /** The measures of a ring of servers in a box. */
 export interface Geometry {
@@ -32,7 +39,12 @@ const widest = 11;
  * disc. */
 const narrow = 27;
 
-interface Box { left: number; right: number; top: number; bottom: number }
+interface Box {
+  left: number;
+  right: number;
+  top: number;
+  bottom: number;
+}
 
 /** Places n servers in a box. em is the size of the text, and name the width of the longest name in
  * units of em. No label leaves the box or touches another label or disc. So with many servers,
@@ -46,7 +58,11 @@ export function layOut(n: number, width: number, height: number, em: number, nam
     const spot = n === 1 ? { cos: 0, sin: 0 } : { cos: Math.cos(angle), sin: Math.sin(angle) };
     return { ...spot, side: sideOf(spot.cos, spot.sin, beside) };
   });
-  const radius = clamp(Math.min(width, height * 1.15) * clamp((beside ? 0.47 : 0.54) / (n + 1.2), 0.025, 0.112), 0.8 * em, 5 * em);
+  const radius = clamp(
+    Math.min(width, height * 1.15) * clamp((beside ? 0.47 : 0.54) / (n + 1.2), 0.025, 0.112),
+    0.8 * em,
+    5 * em,
+  );
   const outer = radius + 0.95 * em; // the timer's arc and some space
   const lines = n <= 7 ? wanted : 1;
   const text = outer + (labelGap + lines * lineHeight) * em;
@@ -56,12 +72,20 @@ export function layOut(n: number, width: number, height: number, em: number, nam
   const lowest = Math.max(0.01, Math.max(...spots.map((s) => s.sin)));
   const aside = outer + Math.min(widest * em, clamp((name + 0.2) * em, width * 0.185, width * 0.24));
   const below = Math.max(outer, clamp((name + 0.4) / 2, 2.8, n <= 5 ? 4 : 2.8) * em); // or above
-  const room = spots.map((s) => (width / 2 - (s.side === "left" || s.side === "right" ? aside : below)) / Math.max(0.01, Math.abs(s.cos)));
+  const room = spots.map(
+    (s) => (width / 2 - (s.side === "left" || s.side === "right" ? aside : below)) / Math.max(0.01, Math.abs(s.cos)),
+  );
   let ry = Math.max(0, (height - top - bottom) / (highest + lowest));
   const rx = n === 1 ? 0 : Math.max(0, Math.min(ry * 2.2 + radius, width / 2 - 1, ...room));
   // The ring itself must stay in the box, too. It can go further up or down than the servers on it.
   const lean = highest - lowest;
-  ry = n === 1 ? 0 : Math.max(0, Math.min(ry, rx * 1.25, (height - top + bottom - 2) / (2 + lean), (height + top - bottom - 2) / (2 - lean)));
+  ry =
+    n === 1
+      ? 0
+      : Math.max(
+          0,
+          Math.min(ry, rx * 1.25, (height - top + bottom - 2) / (2 + lean), (height + top - bottom - 2) / (2 - lean)),
+        );
   const spare = Math.max(0, height - top - bottom - (highest + lowest) * ry);
   const centre = { x: width / 2, y: top + highest * ry + spare / 2 };
   const discs = spots.map((s) => ({ x: centre.x + rx * s.cos, y: centre.y + ry * s.sin, side: s.side }));
@@ -81,9 +105,16 @@ function label(discs: (Point & { side: Side })[], radius: number, width: number,
   const spots = discs.map((disc) => ({ ...disc, lines: 0, room: roomOf(disc, discs, radius, width, em) }));
   const free = (spot: Spot, lines: number, others: readonly Spot[]): boolean => {
     const box = labelBox(spot, lines, radius, em);
-    return box.left >= 0 && box.right <= width && box.top >= 0 && box.bottom <= height &&
-      discs.every((disc) => disc.x === spot.x && disc.y === spot.y || !meet(box, discBox(disc, radius + 0.3 * em))) &&
-      others.every((other) => other === spot || other.lines === 0 || !meet(box, labelBox(other, other.lines, radius, em)));
+    return (
+      box.left >= 0 &&
+      box.right <= width &&
+      box.top >= 0 &&
+      box.bottom <= height &&
+      discs.every((disc) => (disc.x === spot.x && disc.y === spot.y) || !meet(box, discBox(disc, radius + 0.3 * em))) &&
+      others.every(
+        (other) => other === spot || other.lines === 0 || !meet(box, labelBox(other, other.lines, radius, em)),
+      )
+    );
   };
   for (let lines = mostLines; lines > 0; lines--) {
     for (const spot of spots) spot.lines = lines;
@@ -96,12 +127,22 @@ function label(discs: (Point & { side: Side })[], radius: number, width: number,
 
 /** Returns the largest width of a label. It ends at the box's edge, or half way to a neighbour at
  * the same height. */
-function roomOf(disc: Point & { side: Side }, discs: readonly (Point & { side: Side })[], radius: number, width: number, em: number): number {
+function roomOf(
+  disc: Point & { side: Side },
+  discs: readonly (Point & { side: Side })[],
+  radius: number,
+  width: number,
+  em: number,
+): number {
   const edge = disc.side === "left" ? disc.x : width - disc.x;
   if (disc.side === "left" || disc.side === "right") return clamp(edge - radius - labelGap * em - 1, 0, widest * em);
   const away = (other: Point) => (disc.side === "above" ? disc.y - other.y : other.y - disc.y);
-  const neighbours = discs.filter((other) => other.x !== disc.x && away(other) > -radius && away(other) < 2 * radius + 4 * em)
-    .map((other) => (other.side === disc.side ? Math.abs(other.x - disc.x) : 2 * (Math.abs(other.x - disc.x) - radius)) - 0.8 * em);
+  const neighbours = discs
+    .filter((other) => other.x !== disc.x && away(other) > -radius && away(other) < 2 * radius + 4 * em)
+    .map(
+      (other) =>
+        (other.side === disc.side ? Math.abs(other.x - disc.x) : 2 * (Math.abs(other.x - disc.x) - radius)) - 0.8 * em,
+    );
   return clamp(Math.min(2 * disc.x - 1, 2 * (width - disc.x) - 1, ...neighbours), 0, 1.4 * widest * em);
 }
 
@@ -114,10 +155,14 @@ export function labelBox({ x, y, side, room }: Spot, lines: number, radius: numb
   const away = radius + labelGap * em;
   const tall = lines * lineHeight * em;
   switch (side) {
-    case "above": return { left: x - room / 2, right: x + room / 2, top: y - away - tall, bottom: y - away };
-    case "below": return { left: x - room / 2, right: x + room / 2, top: y + away, bottom: y + away + tall };
-    case "left": return { left: x - away - room, right: x - away, top: y - tall / 2, bottom: y + tall / 2 };
-    case "right": return { left: x + away, right: x + away + room, top: y - tall / 2, bottom: y + tall / 2 };
+    case "above":
+      return { left: x - room / 2, right: x + room / 2, top: y - away - tall, bottom: y - away };
+    case "below":
+      return { left: x - room / 2, right: x + room / 2, top: y + away, bottom: y + away + tall };
+    case "left":
+      return { left: x - away - room, right: x - away, top: y - tall / 2, bottom: y + tall / 2 };
+    case "right":
+      return { left: x + away, right: x + away + room, top: y - tall / 2, bottom: y + tall / 2 };
   }
 }
 

@@ -24,7 +24,8 @@ export class RingMessages {
   constructor(private clicked: (message: number) => void) {}
 
   draw(moment: Moment, at: number | null, geometry: Geometry, picked: number | undefined): void {
-    const size = messageSize(geometry), grip = Math.max(size * 1.7, phone.matches ? 22 : 0);
+    const size = messageSize(geometry),
+      grip = Math.max(size * 1.7, phone.matches ? 22 : 0);
     const seen = new Set<number>();
     const show = (flight: Flight, now: number | null, lost: boolean) => {
       const from = geometry.spots[flight.from];
@@ -41,7 +42,8 @@ export class RingMessages {
       set(element.firstElementChild!, "r", grip); // the phone may have been turned
     };
     for (const flight of moment.flights.values()) show(flight, at, false);
-    for (const { flight, at: end } of moment.lost) if (at === null || at - end < ((flight.due ?? flight.at + travel) - flight.at)) show(flight, end, true);
+    for (const { flight, at: end } of moment.lost)
+      if (at === null || at - end < (flight.due ?? flight.at + travel) - flight.at) show(flight, end, true);
     for (const [message, element] of this.#drawn) {
       if (seen.has(message)) continue;
       element.remove();
@@ -50,14 +52,25 @@ export class RingMessages {
     }
   }
 
-  positionOf(message: number): Point { return this.#positions.get(message) ?? { x: 0, y: 0 }; }
+  positionOf(message: number): Point {
+    return this.#positions.get(message) ?? { x: 0, y: 0 };
+  }
 
   #make(flight: Flight, size: number): SVGGElement {
     const heartbeat = isHeartbeat(flight);
-    const element = svg("g", {
-      class: "message", role: "button", tabindex: heartbeat ? -1 : 0, "data-tint": flight.term % 6, "data-reply": flight.reply === true,
-      "aria-label": `${kindOf(flight)}, term ${flight.term}, on its way`,
-    }, svg("circle", { class: "grip" }), ...picture(flight, size, heartbeat));
+    const element = svg(
+      "g",
+      {
+        class: "message",
+        role: "button",
+        tabindex: heartbeat ? -1 : 0,
+        "data-tint": flight.term % 6,
+        "data-reply": flight.reply === true,
+        "aria-label": `${kindOf(flight)}, term ${flight.term}, on its way`,
+      },
+      svg("circle", { class: "grip" }),
+      ...picture(flight, size, heartbeat),
+    );
     const clicked = () => this.clicked(flight.message);
     element.addEventListener("click", clicked);
     onKey(element, (event) => {
@@ -73,11 +86,16 @@ export class RingMessages {
 }
 
 /** Returns half the height of a message. */
-export function messageSize({ radius }: Geometry): number { return clamp(radius * 0.3, 7, 17); }
+export function messageSize({ radius }: Geometry): number {
+  return clamp(radius * 0.3, 7, 17);
+}
 
 /** Returns the parts of a message around its middle. The last one is the cross, which only a lost message shows. */
 export function picture(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
-  return [...shape(flight, size, heartbeat), svg("path", { class: "cross", d: `M${-size} ${-size}L${size} ${size}M${size} ${-size}L${-size} ${size}` })];
+  return [
+    ...shape(flight, size, heartbeat),
+    svg("path", { class: "cross", d: `M${-size} ${-size}L${size} ${size}M${size} ${-size}L${-size} ${size}` }),
+  ];
 }
 
 function shape(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
@@ -85,9 +103,17 @@ function shape(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
   if (flight.entries?.length) {
     const terms = flight.entries.slice(0, mostBlocks);
     const wide = size * 1.15;
-    return terms.map((term, i) => svg("rect", {
-      class: "block", "data-tint": term % 6, x: (i - terms.length / 2) * wide + 1, y: -size * 0.75, width: wide - 2, height: size * 1.5, rx: size * 0.25,
-    }));
+    return terms.map((term, i) =>
+      svg("rect", {
+        class: "block",
+        "data-tint": term % 6,
+        x: (i - terms.length / 2) * wide + 1,
+        y: -size * 0.75,
+        width: wide - 2,
+        height: size * 1.5,
+        rx: size * 0.25,
+      }),
+    );
   }
   const sign = svg("text", { dy: "0.36em" });
   sign.style.fontSize = `${(size * 1.35).toFixed(1)}px`;

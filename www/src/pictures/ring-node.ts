@@ -33,7 +33,8 @@ export type Square = { term: number | null; state: "stored" | "committed" | "app
 const captionShare = 0.3;
 
 /** The side of a square and the distance between two, in units of the text size. */
-const squareSide = 0.85, squareStep = 1.1;
+const squareSide = 0.85,
+  squareStep = 1.1;
 
 export class RingNode {
   readonly element: SVGGElement;
@@ -52,8 +53,19 @@ export class RingNode {
   #written = "";
 
   constructor(clicked: () => void) {
-    this.element = svg("g", { class: "server", role: "button", tabindex: 0 },
-      this.#focus, this.#edge, this.#disc, this.#hatch, this.#arc, this.#caption, this.#term, ...this.#texts, this.#squares);
+    this.element = svg(
+      "g",
+      { class: "server", role: "button", tabindex: 0 },
+      this.#focus,
+      this.#edge,
+      this.#disc,
+      this.#hatch,
+      this.#arc,
+      this.#caption,
+      this.#term,
+      ...this.#texts,
+      this.#squares,
+    );
     this.element.addEventListener("click", clicked);
     onKey(this.element, (event) => {
       if (event.key !== "Enter" && event.key !== " ") return;
@@ -95,7 +107,7 @@ export class RingNode {
     say(this.#caption, now.term > 0 ? "term" : "");
     set(this.element, "aria-label", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
     const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" is the otter, but "Ann 2" is not the 2
-    this.#write([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : server.entries?.length ?? 0);
+    this.#write([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : (server.entries?.length ?? 0));
     this.#colour(server.entries ?? []);
     this.wait(now, at);
   }
@@ -108,7 +120,8 @@ export class RingNode {
     this.#written = written;
     const { lines, room } = this.#spot;
     const shown = texts.filter((text) => text[0] !== "").length + (squares > 0 ? 1 : 0);
-    const rows = Math.min(lines, shown), { x, top, anchor } = this.#label(rows);
+    const rows = Math.min(lines, shown),
+      { x, top, anchor } = this.#label(rows);
     let row = 0;
     this.#texts.forEach((element, i) => {
       const nameless = i > 0 && row === 0; // where the name does not fit, a part of the role only confuses
@@ -126,21 +139,36 @@ export class RingNode {
 
   /** Returns where a label with this number of lines begins, and how it is aligned. */
   #label(rows: number): { x: number; top: number; anchor: "middle" | "end" | "start" } {
-    const tall = rows * lineHeight * this.#em, away = this.#radius + labelGap * this.#em;
+    const tall = rows * lineHeight * this.#em,
+      away = this.#radius + labelGap * this.#em;
     switch (this.#spot.side) {
-      case "above": return { x: 0, top: -away - tall, anchor: "middle" };
-      case "below": return { x: 0, top: away, anchor: "middle" };
-      case "left": return { x: -away, top: -tall / 2, anchor: "end" };
-      case "right": return { x: away, top: -tall / 2, anchor: "start" };
+      case "above":
+        return { x: 0, top: -away - tall, anchor: "middle" };
+      case "below":
+        return { x: 0, top: away, anchor: "middle" };
+      case "left":
+        return { x: -away, top: -tall / 2, anchor: "end" };
+      case "right":
+        return { x: away, top: -tall / 2, anchor: "start" };
     }
   }
 
   /** Makes n squares. */
   #fill(n: number, x: number, y: number, anchor: "middle" | "end" | "start"): void {
-    const step = squareStep * this.#em, side = squareSide * this.#em;
+    const step = squareStep * this.#em,
+      side = squareSide * this.#em;
     const from = x - { middle: n / 2, end: n, start: 0 }[anchor] * step;
-    this.#squares.replaceChildren(...Array.from({ length: n }, (_, i) =>
-      svg("rect", { x: (from + i * step).toFixed(1), y: y.toFixed(1), width: side, height: side, rx: 0.15 * this.#em })));
+    this.#squares.replaceChildren(
+      ...Array.from({ length: n }, (_, i) =>
+        svg("rect", {
+          x: (from + i * step).toFixed(1),
+          y: y.toFixed(1),
+          width: side,
+          height: side,
+          rx: 0.15 * this.#em,
+        }),
+      ),
+    );
   }
 
   /** Colours the squares. */
@@ -156,7 +184,11 @@ export class RingNode {
   /** Draws the time that is left until the election timeout. */
   wait(now: ServerNow, at: number | null): void {
     const timer = now.up && now.role !== "leader" && now.timer?.kind === "election" ? now.timer : null;
-    const left = timer ? timer.full ? 1 : Math.max(0, Math.min(1, (timer.to - (at ?? timer.from)) / (timer.to - timer.from || 1))) : 0;
+    const left = timer
+      ? timer.full
+        ? 1
+        : Math.max(0, Math.min(1, (timer.to - (at ?? timer.from)) / (timer.to - timer.from || 1)))
+      : 0;
     set(this.#arc, "stroke-dasharray", `${(100 * left).toFixed(1)} 100`);
     set(this.#arc, "visibility", left > 0.005 ? "visible" : "hidden");
     set(this.#arc, "data-soon", left < 0.25);

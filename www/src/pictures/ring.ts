@@ -23,7 +23,11 @@ const letter = 0.58;
 /** The label of a real server has room for at least so many letters, since it says more than its name. */
 const talkative = 13;
 
-declare global { interface HTMLElementTagNameMap { "story-ring": StoryRing } }
+declare global {
+  interface HTMLElementTagNameMap {
+    "story-ring": StoryRing;
+  }
+}
 
 export class StoryRing extends HTMLElement {
   #picture = svg("svg", { role: "group", "aria-label": "Servers" });
@@ -44,12 +48,28 @@ export class StoryRing extends HTMLElement {
     if (this.childElementCount > 0) return;
     this.translate = false; // names, terms and entries
     this.#picture.append(
-      svg("defs", {}, svg("pattern", { id: "cut-off", width: 7, height: 7, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" },
-        svg("rect", { width: 2.5, height: 7 }))),
-      this.#ring, this.#lines, this.#cuts, this.#nodes, this.#messages.layer);
+      svg(
+        "defs",
+        {},
+        svg(
+          "pattern",
+          { id: "cut-off", width: 7, height: 7, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" },
+          svg("rect", { width: 2.5, height: 7 }),
+        ),
+      ),
+      this.#ring,
+      this.#lines,
+      this.#cuts,
+      this.#nodes,
+      this.#messages.layer,
+    );
     this.append(h("div", { class: "box" }, this.#picture, this.#flights.layer));
     new ResizeObserver(() => {
-      this.#size = { width: this.clientWidth, height: this.clientHeight, em: parseFloat(getComputedStyle(this).fontSize) };
+      this.#size = {
+        width: this.clientWidth,
+        height: this.clientHeight,
+        em: parseFloat(getComputedStyle(this).fontSize),
+      };
       this.#last?.();
     }).observe(this);
   }
@@ -58,23 +78,35 @@ export class StoryRing extends HTMLElement {
    * null, they stand still half way. */
   draw(servers: readonly RingServer[], moment: Moment, at: number | null, picked?: Pick): void {
     this.#last = () => this.draw(servers, moment, at, picked);
-    const lines = servers.some(({ entries }) => entries) ? 3
-      : servers.some(({ standing }) => standing?.length !== 0) ? 2 : 1;
+    const lines = servers.some(({ entries }) => entries)
+      ? 3
+      : servers.some(({ standing }) => standing?.length !== 0)
+        ? 2
+        : 1;
     const widths = servers.map(({ name, standing }) => Math.max(name.length, standing?.length ? talkative : 0));
     const geometry = this.#layOut(servers.length, Math.max(...widths), lines);
     if (!geometry) return;
     const name = (index: number) => servers[index]?.name ?? "?";
     // Between real tabs, messages begin and end far more often than anything else changes.
-    const same = moment.live && geometry === this.#drawn?.geometry && servers === this.#drawn.servers && moment.servers === this.#drawn.now;
+    const same =
+      moment.live &&
+      geometry === this.#drawn?.geometry &&
+      servers === this.#drawn.servers &&
+      moment.servers === this.#drawn.now;
     this.#drawn = { geometry, servers, now: moment.servers };
     if (same) this.#list.forEach(({ node }, i) => node.wait(moment.servers[i]!, at));
-    else servers.forEach((server, i) => {
-      const { node, line } = this.#list[i]!;
-      node.draw(server, moment.servers[i]!, i, name, at);
-      set(node.element, "aria-pressed", String(picked !== undefined && "server" in picked && picked.server === i));
-      this.#connect(line, i, moment);
-    });
-    set(this.#cuts, "d", (moment.cuts ?? []).map(([a, b]) => cross(geometry.spots[a]!, geometry.spots[b]!, geometry.radius)).join(""));
+    else
+      servers.forEach((server, i) => {
+        const { node, line } = this.#list[i]!;
+        node.draw(server, moment.servers[i]!, i, name, at);
+        set(node.element, "aria-pressed", String(picked !== undefined && "server" in picked && picked.server === i));
+        this.#connect(line, i, moment);
+      });
+    set(
+      this.#cuts,
+      "d",
+      (moment.cuts ?? []).map(([a, b]) => cross(geometry.spots[a]!, geometry.spots[b]!, geometry.radius)).join(""),
+    );
     if (moment.live) this.#flights.draw(moment, geometry);
     else this.#messages.draw(moment, at, geometry, picked && "message" in picked ? picked.message : undefined);
   }
@@ -90,7 +122,9 @@ export class StoryRing extends HTMLElement {
     if ("server" in what) this.#list[what.server]?.node.element.focus({ preventScroll: true });
   }
 
-  #pick(what: Pick): void { this.dispatchEvent(new CustomEvent<Pick>("pick", { detail: what, bubbles: true })); }
+  #pick(what: Pick): void {
+    this.dispatchEvent(new CustomEvent<Pick>("pick", { detail: what, bubbles: true }));
+  }
 
   /** Moves the servers to their spots if their number, the longest name or the size of the ring
    * has changed. */
@@ -100,9 +134,14 @@ export class StoryRing extends HTMLElement {
     const now = `${n} ${longest} ${width} ${height} ${em} ${lines}`;
     if (now === this.#laidOut) return this.#geometry;
     this.#laidOut = now;
-    const geometry = this.#geometry = layOut(n, width, height, em, longest * letter, lines);
+    const geometry = (this.#geometry = layOut(n, width, height, em, longest * letter, lines));
     set(this.#picture, "viewBox", `0 0 ${width} ${height}`);
-    for (const [key, value] of Object.entries({ cx: geometry.centre.x, cy: geometry.centre.y, rx: geometry.rx, ry: geometry.ry })) {
+    for (const [key, value] of Object.entries({
+      cx: geometry.centre.x,
+      cy: geometry.centre.y,
+      rx: geometry.rx,
+      ry: geometry.ry,
+    })) {
       set(this.#ring, key, value.toFixed(1));
     }
     while (this.#list.length < n) this.#add(this.#list.length);
@@ -130,14 +169,24 @@ export class StoryRing extends HTMLElement {
     const other = target === null ? undefined : servers[target];
     const vote = server.leader === null;
     const isCut = cuts?.some((link) => link.includes(index) && link.includes(target!)) ?? false; // the cut is drawn instead
-    const shown = !isCut && server.up && other !== undefined && target !== index && !(vote && (!other.up || other.term !== server.term));
+    const shown =
+      !isCut &&
+      server.up &&
+      other !== undefined &&
+      target !== index &&
+      !(vote && (!other.up || other.term !== server.term));
     set(line, "visibility", shown ? "visible" : "hidden");
     if (!shown) return;
     const { spots, radius } = this.#geometry!;
     const { from, to } = way(spots[index]!, spots[target!]!, radius + 0.55 * this.#size.em, 0);
-    for (const [key, value] of Object.entries({ x1: from.x, y1: from.y, x2: to.x, y2: to.y })) set(line, key, value.toFixed(1));
+    for (const [key, value] of Object.entries({ x1: from.x, y1: from.y, x2: to.x, y2: to.y }))
+      set(line, key, value.toFixed(1));
     set(line, "data-tint", server.term % 6);
-    const heard = other!.up && (cuts !== undefined || !other!.cut && !server.cut) && other!.role === "leader" && other!.term === server.term;
+    const heard =
+      other!.up &&
+      (cuts !== undefined || (!other!.cut && !server.cut)) &&
+      other!.role === "leader" &&
+      other!.term === server.term;
     set(line, "data-kind", vote ? "vote" : heard ? "follows" : "believes");
   }
 }
@@ -145,6 +194,8 @@ export class StoryRing extends HTMLElement {
 /** Returns the path of a cut link: a line between two servers, with a cross in its middle. */
 function cross(a: Point, b: Point, radius: number): string {
   const { from, to } = way(a, b, radius * 1.3, 0);
-  const x = (a.x + b.x) / 2, y = (a.y + b.y) / 2, arm = radius * 0.3;
+  const x = (a.x + b.x) / 2,
+    y = (a.y + b.y) / 2,
+    arm = radius * 0.3;
   return `M${from.x} ${from.y}L${to.x} ${to.y}M${x - arm} ${y - arm}l${2 * arm} ${2 * arm}m0 ${-2 * arm}l${-2 * arm} ${2 * arm}`;
 }

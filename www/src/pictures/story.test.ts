@@ -3,10 +3,22 @@ import { test } from "node:test";
 import { momentOf, placeAt, type Story } from "./story";
 
 const story: Story = {
-  servers: [{ id: "1", name: "S1" }, { id: "2", name: "S2" }],
+  servers: [
+    { id: "1", name: "S1" },
+    { id: "2", name: "S2" },
+  ],
   end: 50,
   events: [
-    { at: 0, kind: "log", server: 0, from: 1, entries: [{ term: 1, text: "x=1" }, { term: 1, text: "x=2" }] },
+    {
+      at: 0,
+      kind: "log",
+      server: 0,
+      from: 1,
+      entries: [
+        { term: 1, text: "x=1" },
+        { term: 1, text: "x=2" },
+      ],
+    },
     { at: 10, kind: "sent", message: 7, from: 0, to: 1, type: "RequestVote", term: 2, text: "" },
     { at: 20, kind: "server", server: 0, role: "leader", term: 2 },
     { at: 20, kind: "received", message: 7 },
@@ -33,5 +45,8 @@ test("momentOf returns the same with and without an earlier moment", () => {
 });
 
 test("placeAt counts all events of the same time", () => {
-  assert.deepEqual([-1, 0, 19, 20, 99].map((at) => placeAt(story, at)), [0, 1, 2, 4, 6]);
+  assert.deepEqual(
+    [-1, 0, 19, 20, 99].map((at) => placeAt(story, at)),
+    [0, 1, 2, 4, 6],
+  );
 });

@@ -6,10 +6,17 @@
 /** Role of a server. A stopped server keeps the role that it had. */
 export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";
 
-export interface StoryServer { id: string; name: string }
+export interface StoryServer {
+  id: string;
+  name: string;
+}
 
 /** An entry of a log. Without a kind it is a command. */
-export interface Entry { term: number; text: string; kind?: "command" | "noop" | "configuration" }
+export interface Entry {
+  term: number;
+  text: string;
+  kind?: "command" | "noop" | "configuration";
+}
 
 /** The timer that runs in a server. from and to are times of the story. */
 export interface Timer {
@@ -83,15 +90,25 @@ export type StoryEvent = { at: number } & (
 );
 
 /** From a time on, these groups serve a shard. There is none while it travels. */
-export interface ShardChange { at: number; shard: number; groups: number[] }
+export interface ShardChange {
+  at: number;
+  shard: number;
+  groups: number[];
+}
 
 /** shards is there for a service with shards. */
-export interface Story { servers: StoryServer[]; events: StoryEvent[]; end: number; shards?: ShardChange[] }
+export interface Story {
+  servers: StoryServer[];
+  events: StoryEvent[];
+  end: number;
+  shards?: ShardChange[];
+}
 
 /** Returns the events that prove the broken rule at the end of a story, and the time of the last one.
  * Without a proof it is the time of the story's last event. */
 export function causeIn({ events }: Story): { proof: readonly number[]; at: number } {
-  const last = events.at(-1), proof = last?.kind === "broken" ? last.proof ?? [] : [];
+  const last = events.at(-1),
+    proof = last?.kind === "broken" ? (last.proof ?? []) : [];
   return { proof, at: (events[Math.max(...proof)] ?? last)?.at ?? 0 };
 }
 
@@ -114,7 +131,9 @@ export interface ServerNow {
 }
 
 /** A message that is on its way. */
-export interface Flight extends MessageSent { at: number }
+export interface Flight extends MessageSent {
+  at: number;
+}
 
 /** The cluster after the first `place` events of a story. The ring and the logs draw it. */
 export interface Moment {
@@ -138,9 +157,10 @@ const mostLost = 12;
 /** Returns the cluster after the first `place` events. If earlier is a moment of the same story,
  * and not a later one, it is changed and returned. So playing a story handles each event once. */
 export function momentOf(story: Story, place: number, earlier?: Moment): Moment {
-  const moment = earlier && earlier.place <= place && earlier.servers.length === story.servers.length
-    ? earlier
-    : { place: 0, servers: story.servers.map(newServer), flights: new Map<number, Flight>(), lost: [], broken: null };
+  const moment =
+    earlier && earlier.place <= place && earlier.servers.length === story.servers.length
+      ? earlier
+      : { place: 0, servers: story.servers.map(newServer), flights: new Map<number, Flight>(), lost: [], broken: null };
   const last = Math.min(place, story.events.length);
   for (; moment.place < last; moment.place++) happen(moment, story.events[moment.place]!);
   return moment;
@@ -148,8 +168,19 @@ export function momentOf(story: Story, place: number, earlier?: Moment): Moment 
 
 function newServer(): ServerNow {
   return {
-    up: true, cut: false, role: "follower", term: 0, votedFor: null, leader: null, votes: [], commitIndex: 0,
-    lastApplied: 0, firstIndex: 1, timer: null, variables: {}, log: [],
+    up: true,
+    cut: false,
+    role: "follower",
+    term: 0,
+    votedFor: null,
+    leader: null,
+    votes: [],
+    commitIndex: 0,
+    lastApplied: 0,
+    firstIndex: 1,
+    timer: null,
+    variables: {},
+    log: [],
   };
 }
 

@@ -2,7 +2,9 @@
 
 /** Returns the smallest size of text, in pixels. The last row of a hall has to read it, too: there it grows with
  * the window, like all text (style/hall.css). */
-export function smallest(): number { return document.documentElement.hasAttribute("data-hall") ? Math.max(17, (28 / 1920) * innerWidth) : 12; }
+export function smallest(): number {
+  return document.documentElement.hasAttribute("data-hall") ? Math.max(17, (28 / 1920) * innerWidth) : 12;
+}
 
 const context = document.createElement("canvas").getContext("2d");
 

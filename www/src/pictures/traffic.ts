@@ -66,9 +66,11 @@ export class Traffic {
     const flight: Flight = { ...message, message: ++this.#message, at, due: at + (travelMs || travel), text: "" };
     if (flight.type.startsWith("AppendEntries") && travelMs === 0) {
       if (isHeartbeat(flight) && at - this.#pulse >= pulseEvery) this.#pulse = at;
-      const way = `${flight.from} ${flight.to} ${flight.reply}`, { shown, during } = this.#ways.get(way) ?? { shown: -Infinity, during: 0 };
+      const way = `${flight.from} ${flight.to} ${flight.reply}`,
+        { shown, during } = this.#ways.get(way) ?? { shown: -Infinity, during: 0 };
       const isBusy = at - shown < travel;
-      const isHidden = isBusy || (during > flood && at - shown < floodGap) || (isHeartbeat(flight) && at - this.#pulse > moment);
+      const isHidden =
+        isBusy || (during > flood && at - shown < floodGap) || (isHeartbeat(flight) && at - this.#pulse > moment);
       this.#ways.set(way, isHidden ? { shown, during: during + Number(isBusy) } : { shown: at, during: 0 });
       if (isHidden) return;
     }
@@ -90,7 +92,7 @@ export class Traffic {
   /** Draws now, and then when a message begins or ends its way, or an arc becomes empty. Nothing moves in a hidden
    * tab, or if the user prefers reduced motion. */
   show(): void {
-    const at = this.#drawnAt = performance.now();
+    const at = (this.#drawnAt = performance.now());
     this.#isNew = false;
     const { flights, lost, servers } = this.moment;
     for (const [message, flight] of flights) {
@@ -106,14 +108,23 @@ export class Traffic {
   }
 
   /** Returns when a message arrives. A lost one travels half way. */
-  #endOf({ message, at, due }: Flight): number { return this.#lost.has(message) ? (at + due!) / 2 : due!; }
+  #endOf({ message, at, due }: Flight): number {
+    return this.#lost.has(message) ? (at + due!) / 2 : due!;
+  }
 
   /** Returns when the ring changes by itself. */
   #next(): number {
     const { flights, lost, servers } = this.moment;
-    return Math.min(this.#isNew ? 0 : Infinity, ...[...flights.values()].map((flight) => this.#endOf(flight) + together), ...lost.map(crossEnd),
-      ...servers.flatMap(({ timer }) => (timer?.kind === "election" && timer.to > this.#drawnAt
-        ? [Math.max(emptyFrom(timer), this.#drawnAt + Math.max(arcEvery, arcStep * (timer.to - timer.from)))] : [])));
+    return Math.min(
+      this.#isNew ? 0 : Infinity,
+      ...[...flights.values()].map((flight) => this.#endOf(flight) + together),
+      ...lost.map(crossEnd),
+      ...servers.flatMap(({ timer }) =>
+        timer?.kind === "election" && timer.to > this.#drawnAt
+          ? [Math.max(emptyFrom(timer), this.#drawnAt + Math.max(arcEvery, arcStep * (timer.to - timer.from)))]
+          : [],
+      ),
+    );
   }
 
   #wait(): void {
@@ -128,7 +139,11 @@ export class Traffic {
 }
 
 /** Returns when the cross of a lost message ends. */
-function crossEnd({ flight, at }: Moment["lost"][number]): number { return at + flight.due! - flight.at; }
+function crossEnd({ flight, at }: Moment["lost"][number]): number {
+  return at + flight.due! - flight.at;
+}
 
 /** Returns from when on the arc of a timer is not full. */
-function emptyFrom({ from, to }: Timer): number { return to - from < shortTimeout ? to - calmShare * (to - from) : from; }
+function emptyFrom({ from, to }: Timer): number {
+  return to - from < shortTimeout ? to - calmShare * (to - from) : from;
+}

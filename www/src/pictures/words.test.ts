@@ -4,38 +4,64 @@ import type { Story } from "./story";
 import { lastSentence, sentences } from "./words";
 
 const story: Story = {
-  servers: [{ id: "1", name: "S1" }, { id: "2", name: "S2" }],
+  servers: [
+    { id: "1", name: "S1" },
+    { id: "2", name: "S2" },
+  ],
   end: 40,
   events: [
     { at: 1, kind: "server", server: 0, role: "candidate", term: 2, votedFor: 0 },
     { at: 1, kind: "sent", message: 1, from: 0, to: 1, type: "RequestVote", term: 2, text: "" },
     { at: 11, kind: "received", message: 1 },
-    { at: 11, kind: "sent", message: 2, from: 1, to: 0, type: "RequestVote", term: 2, reply: true, yes: true, text: "" },
+    {
+      at: 11,
+      kind: "sent",
+      message: 2,
+      from: 1,
+      to: 0,
+      type: "RequestVote",
+      term: 2,
+      reply: true,
+      yes: true,
+      text: "",
+    },
     { at: 20, kind: "sent", message: 3, from: 0, to: 1, type: "AppendEntries", term: 2, text: "" },
     { at: 21, kind: "lost", message: 2, why: "S1 is down" },
   ],
 };
 
 test("events become sentences, but heartbeats do not", () => {
-  assert.deepEqual(sentences(story, 0, 6, () => true), [
-    "S1 asks for votes in term 2",
-    "S1 asks S2 for its vote in term 2",
-    "S1's request gets to S2",
-    "S2 says yes to S1",
-    "S2's answer to S1 is lost: S1 is down",
-  ]);
+  assert.deepEqual(
+    sentences(story, 0, 6, () => true),
+    [
+      "S1 asks for votes in term 2",
+      "S1 asks S2 for its vote in term 2",
+      "S1's request gets to S2",
+      "S2 says yes to S1",
+      "S2's answer to S1 is lost: S1 is down",
+    ],
+  );
 });
 
 test("a sentence names the sender of a message that was sent much earlier", () => {
-  assert.deepEqual(sentences(story, 5, 6, () => true), ["S2's answer to S1 is lost: S1 is down"]);
+  assert.deepEqual(
+    sentences(story, 5, 6, () => true),
+    ["S2's answer to S1 is lost: S1 is down"],
+  );
 });
 
 test("lastSentence finds the last chosen event before a place", () => {
   const matters = (event: Story["events"][number]) => event.kind === "server";
   assert.equal(lastSentence(story, 6, matters), "S1 asks for votes in term 2");
   assert.equal(lastSentence(story, 0, matters), "");
-  assert.equal(lastSentence(story, 6, () => false), "");
+  assert.equal(
+    lastSentence(story, 6, () => false),
+    "",
+  );
   const beat = { at: 9, kind: "sent", message: 99, from: 0, to: 1, type: "AppendEntries", term: 2, text: "" } as const;
   const after = { ...story, events: [...story.events.slice(0, 6), beat] };
-  assert.equal(lastSentence(after, 7, (event) => event === beat || matters(event)), "S1 asks for votes in term 2");
+  assert.equal(
+    lastSentence(after, 7, (event) => event === beat || matters(event)),
+    "S1 asks for votes in term 2",
+  );
 });

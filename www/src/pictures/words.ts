@@ -2,19 +2,31 @@
 
 import type { Entry, MessageSent, ServerChange, ServerNow, Story, StoryEvent } from "./story";
 
-const roles = { follower: "follower", precandidate: "pre-candidate", candidate: "candidate", leader: "leader", learner: "learner" };
+const roles = {
+  follower: "follower",
+  precandidate: "pre-candidate",
+  candidate: "candidate",
+  leader: "leader",
+  learner: "learner",
+};
 
 /** Returns what a server is doing, and then shorter forms for less room. */
 export function standing(server: ServerNow, index: number, name: (index: number) => string): string[] {
   if (!server.up) return ["stopped"];
-  const voted = server.role === "follower" && server.leader === null && server.votedFor !== null && server.votedFor !== index;
-  const does = server.role === "candidate" ? [`candidate, ${votes(server.votes.length)}`, votes(server.votes.length)]
-    : voted ? [`voted for ${name(server.votedFor!)}`, `for ${name(server.votedFor!)}`]
-    : [roles[server.role]];
+  const voted =
+    server.role === "follower" && server.leader === null && server.votedFor !== null && server.votedFor !== index;
+  const does =
+    server.role === "candidate"
+      ? [`candidate, ${votes(server.votes.length)}`, votes(server.votes.length)]
+      : voted
+        ? [`voted for ${name(server.votedFor!)}`, `for ${name(server.votedFor!)}`]
+        : [roles[server.role]];
   return server.cut ? [...does.map((words) => `${words}, cut off`), "cut off"] : does;
 }
 
-function votes(n: number): string { return n === 1 ? "1 vote" : `${n} votes`; }
+function votes(n: number): string {
+  return n === 1 ? "1 vote" : `${n} votes`;
+}
 
 /** Reports whether a message is an AppendEntries without entries, or its successful reply. Such
  * messages only show that the leader is there. */
@@ -25,9 +37,16 @@ export function isHeartbeat(message: MessageSent): boolean {
 /** Returns what happened from one place of a story to another, as sentences without full stops.
  * worth chooses the events. */
 export function sentences(story: Story, from: number, to: number, worth: (event: StoryEvent) => boolean): string[] {
-  const flights = new Map(story.events.slice(Math.max(0, from - 400), to).flatMap((event) => (event.kind === "sent" ? [[event.message, event] as const] : [])));
-  return story.events.slice(from, to).filter((event) => event.at > 0 && worth(event))
-    .map((event) => sentence(story, event, flights)).filter((line) => line !== "")
+  const flights = new Map(
+    story.events
+      .slice(Math.max(0, from - 400), to)
+      .flatMap((event) => (event.kind === "sent" ? [[event.message, event] as const] : [])),
+  );
+  return story.events
+    .slice(from, to)
+    .filter((event) => event.at > 0 && worth(event))
+    .map((event) => sentence(story, event, flights))
+    .filter((line) => line !== "")
     .map((line) => line[0]!.toUpperCase() + line.slice(1));
 }
 
@@ -46,27 +65,41 @@ export function lastSentence(story: Story, place: number, worth: (event: StoryEv
 function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, MessageSent>): string {
   const name = (index: number) => story.servers[index]?.name ?? "?";
   switch (event.kind) {
-    case "server": return change(event, name(event.server), name);
+    case "server":
+      return change(event, name(event.server), name);
     case "log": {
-      const { entries: [first, ...more], from } = event;
-      return first ? `${name(event.server)} stores ${more.length > 0 ? count(more.length + 1) : `entry ${from}: ${entryText(first)}`}` : "";
+      const {
+        entries: [first, ...more],
+        from,
+      } = event;
+      return first
+        ? `${name(event.server)} stores ${more.length > 0 ? count(more.length + 1) : `entry ${from}: ${entryText(first)}`}`
+        : "";
     }
-    case "sent": return isHeartbeat(event) ? "" : sending(event, name);
+    case "sent":
+      return isHeartbeat(event) ? "" : sending(event, name);
     case "received": {
       const message = flights.get(event.message);
-      return message && !isHeartbeat(message) ? `${name(message.from)}'s ${plainly(message)} gets to ${name(message.to)}` : "";
+      return message && !isHeartbeat(message)
+        ? `${name(message.from)}'s ${plainly(message)} gets to ${name(message.to)}`
+        : "";
     }
     case "lost": {
       const message = flights.get(event.message);
-      return message && !isHeartbeat(message) ? `${name(message.from)}'s ${plainly(message)} to ${name(message.to)} is lost${event.why ? `: ${event.why}` : ""}` : "";
+      return message && !isHeartbeat(message)
+        ? `${name(message.from)}'s ${plainly(message)} to ${name(message.to)} is lost${event.why ? `: ${event.why}` : ""}`
+        : "";
     }
-    case "asked": return `client ${event.client} asks: ${event.text}`;
+    case "asked":
+      return `client ${event.client} asks: ${event.text}`;
     case "answered": {
       const asked = story.events.find((other) => other.kind === "asked" && other.operation === event.operation);
       return asked?.kind === "asked" ? `client ${asked.client} is answered: ${asked.text}: ${event.text}` : "";
     }
-    case "note": return event.by === "person" ? `done: ${event.text}` : event.text; // "write x=1" reads like an order
-    case "broken": return event.text;
+    case "note":
+      return event.by === "person" ? `done: ${event.text}` : event.text; // "write x=1" reads like an order
+    case "broken":
+      return event.text;
   }
 }
 
@@ -86,7 +119,8 @@ export function briefEntries(entries: readonly Entry[]): string {
 }
 
 function change(is: ServerChange, who: string, name: (index: number) => string): string {
-  const said: string[] = [], asks = is.role === "candidate"; // then it has voted for itself
+  const said: string[] = [],
+    asks = is.role === "candidate"; // then it has voted for itself
   if (is.up !== undefined) return is.up ? `${who} is back` : `${who} stops`;
   if (is.cut !== undefined) said.push(is.cut ? "is cut off" : "is connected again");
   if (is.role === "leader") said.push("leads");
@@ -106,12 +140,16 @@ function sending(message: MessageSent, name: (index: number) => string): string 
   const vote = message.type === "RequestVote" || message.type === "RequestPreVote";
   if (vote && !message.reply) return `${from} asks ${to} for its vote in term ${message.term}`;
   if (vote) return message.yes ? `${from} says yes to ${to}` : `${from} says no to ${to}`;
-  if (message.type === "AppendEntries" && !message.reply) return `${from} sends ${count(message.entries!.length)} to ${to}`;
-  if (message.type === "AppendEntries") return message.yes ? `${from} tells ${to} what it has` : `${from} lacks what comes before, and tells ${to}`;
+  if (message.type === "AppendEntries" && !message.reply)
+    return `${from} sends ${count(message.entries!.length)} to ${to}`;
+  if (message.type === "AppendEntries")
+    return message.yes ? `${from} tells ${to} what it has` : `${from} lacks what comes before, and tells ${to}`;
   return `${from} sends ${kindOf(message)} to ${to}`;
 }
 
-function count(entries: number): string { return entries === 1 ? "an entry" : `${entries} entries`; }
+function count(entries: number): string {
+  return entries === 1 ? "an entry" : `${entries} entries`;
+}
 
 /** Returns what a message is for somebody who has not read the paper. */
 function plainly({ reply, entries, type }: MessageSent): string {
@@ -121,10 +159,16 @@ function plainly({ reply, entries, type }: MessageSent): string {
 /** Returns which message of a story it is, and the server that it goes to: "S1's request for a vote in term 2" and
  * "S0". */
 export function whichMessage({ servers }: Story, message: MessageSent): [string, string] {
-  const { type, term, reply, entries } = message, name = (index: number) => servers[index]?.name ?? "?";
-  const request = type === "RequestVote" ? `request for a vote in term ${term}`
-    : type !== "AppendEntries" ? type
-    : entries?.length ? `message with entries in term ${term}` : `heartbeat in term ${term}`;
+  const { type, term, reply, entries } = message,
+    name = (index: number) => servers[index]?.name ?? "?";
+  const request =
+    type === "RequestVote"
+      ? `request for a vote in term ${term}`
+      : type !== "AppendEntries"
+        ? type
+        : entries?.length
+          ? `message with entries in term ${term}`
+          : `heartbeat in term ${term}`;
   return [`${name(message.from)}'s ${reply ? `answer to the ${request}` : request}`, name(message.to)];
 }
 

@@ -20,10 +20,11 @@ export interface BootReport {
 
 /** What the program needs, and the text to show if it is missing. */
 const needs: readonly [has: () => boolean, missing: string][] = [
-  [() => typeof WebAssembly === "object" && typeof WebAssembly.instantiate === "function",
-    "WebAssembly, which runs the server (some browsers switch it off in a strict security mode)"],
-  [() => hasIndexedDB(),
-    "IndexedDB, where the server keeps its log (some private windows have none)"],
+  [
+    () => typeof WebAssembly === "object" && typeof WebAssembly.instantiate === "function",
+    "WebAssembly, which runs the server (some browsers switch it off in a strict security mode)",
+  ],
+  [() => hasIndexedDB(), "IndexedDB, where the server keeps its log (some private windows have none)"],
   [() => typeof Worker === "function", "Workers, in which the server runs"],
   [() => typeof WebSocket === "function", "WebSockets, by which tabs find one another"],
 ];
@@ -42,16 +43,27 @@ export async function boot(report: BootReport): Promise<void> {
   const missing = needs.filter(([has]) => !has()).map(([, what]) => what);
   if (missing.length > 0) {
     await null; // the page has no elements yet
-    report.failed(`This browser lacks ${missing.join("; and ")}. Open the page in a current Chrome, Edge, Firefox or Safari window.`, "");
+    report.failed(
+      `This browser lacks ${missing.join("; and ")}. Open the page in a current Chrome, Edge, Firefox or Safari window.`,
+      "",
+    );
     return;
   }
   const meta = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="tabraft-${name}"]`)!;
   const address = (name: string) => new URL(meta(name).content, location.href).href;
   const size = Number(meta("wasm").dataset["bytes"]); // after decompression
-  const page = { signal: signalAddress(), storage: "tabraft", base: location.origin + location.pathname, fragment: location.hash, settings: storedSettings(), extrasAtStart: true };
+  const page = {
+    signal: signalAddress(),
+    storage: "tabraft",
+    base: location.origin + location.pathname,
+    fragment: location.hash,
+    settings: storedSettings(),
+    extrasAtStart: true,
+  };
   const program = loadProgram(address("wasm"), (arrived) => {
     if (arrived === size) report.progress("Compiling the server program", 1);
-    else report.progress(`Loading the server program, ${bytes(arrived)} of ${bytes(size)}`, Math.min(1, arrived / size));
+    else
+      report.progress(`Loading the server program, ${bytes(arrived)} of ${bytes(size)}`, Math.min(1, arrived / size));
   });
   const scripts = [address("exec"), address("worker")];
   // The Worker loads its scripts itself, while this page is busy with the program.
@@ -62,13 +74,21 @@ export async function boot(report: BootReport): Promise<void> {
   const first = server.on("state", () => {
     first();
     report.up(server);
-    loadScript(...scripts).then((script) => { parts.script = script; }, () => {}); // for another Worker after the network has gone
+    loadScript(...scripts).then(
+      (script) => {
+        parts.script = script;
+      },
+      () => {},
+    ); // for another Worker after the network has gone
   });
   try {
     await program;
     report.progress("Starting the server");
   } catch (error) {
-    report.failed("The server program could not be loaded. Check the connection to the page's server and reload.", String(error));
+    report.failed(
+      "The server program could not be loaded. Check the connection to the page's server and reload.",
+      String(error),
+    );
   }
 }
 

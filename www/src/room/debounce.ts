@@ -14,7 +14,9 @@ export class Lasting {
       this.#since.delete(about);
       return usual;
     }
-    const at = performance.now(), before = this.#since.get(about), since = before?.mark === mark ? before : { at, mark };
+    const at = performance.now(),
+      before = this.#since.get(about),
+      since = before?.mark === mark ? before : { at, mark };
     this.#since.set(about, since);
     return at - since.at < patience ? usual : now;
   }

@@ -4,11 +4,18 @@ import type { State } from "../client/api";
 import { beginAnew, goBack, isClassRoom, leftRoom, noteClassRoom } from "./left-room";
 
 const stored = new Map<string, string>();
-const localStorage = { getItem: (name: string) => stored.get(name) ?? null, setItem: (name: string, value: string) => stored.set(name, value) };
+const localStorage = {
+  getItem: (name: string) => stored.get(name) ?? null,
+  setItem: (name: string, value: string) => stored.set(name, value),
+};
 const location = { hash: "" };
 Object.assign(globalThis, { localStorage, location });
 
-const room = (name: string, guest = false): State["room"] => ({ name, guest, link: `http://localhost/#room=${name}&key=k` });
+const room = (name: string, guest = false): State["room"] => ({
+  name,
+  guest,
+  link: `http://localhost/#room=${name}&key=k`,
+});
 
 test("a room that people leave has a way back, until they take it", () => {
   beginAnew(room("yesterday"));

@@ -48,7 +48,9 @@ class Live {
   }
 
   /** Calls fn at each message while the tab is visible. */
-  watchMessages(fn: (message: MessageEvent) => void): void { this.#messageWatchers.add(fn); }
+  watchMessages(fn: (message: MessageEvent) => void): void {
+    this.#messageWatchers.add(fn);
+  }
 
   /** Starts when the server is up. */
   start(api: Client): void {
@@ -60,7 +62,9 @@ class Live {
   }
 
   /** Stops drawing, since the program has ended. */
-  halt(): void { this.#halted = true; }
+  halt(): void {
+    this.#halted = true;
+  }
 
   /** Draws the state again at once, since time has passed or the user has done something. */
   stale(): void {
@@ -93,17 +97,21 @@ class Live {
     this.at = performance.now();
     if (!document.hidden) this.#drawLater();
     else if (!this.#drawn) void this.#draw();
-    else if (state.role !== this.#drawn.role) this.#hiddenTimer ||= window.setTimeout(() => {
-      this.#hiddenTimer = 0;
-      void this.#draw();
-    }, hiddenGap);
+    else if (state.role !== this.#drawn.role)
+      this.#hiddenTimer ||= window.setTimeout(() => {
+        this.#hiddenTimer = 0;
+        void this.#draw();
+      }, hiddenGap);
   }
 
   /** Listens to messages only while the tab is visible. */
   #shown(): void {
     this.#deaf?.();
-    this.#deaf = document.hidden ? undefined
-      : this.api!.on("message", (message) => { for (const fn of this.#messageWatchers) fn(message); });
+    this.#deaf = document.hidden
+      ? undefined
+      : this.api!.on("message", (message) => {
+          for (const fn of this.#messageWatchers) fn(message);
+        });
     this.stale();
     if (!document.hidden) this.#drawNow(); // the tab may show an old state, and people click at once
   }

@@ -11,9 +11,17 @@ export function cutOff(groups: Groups, id: string): string[][] {
 
 /** Returns the links that are cut. A link is given by the indexes of its two servers. These are the
  * links between different groups, and the other blocked links of this tab's server. */
-export function cutLinks(members: readonly Member[], { teaching: { groups } }: Pick<State, "teaching">): [number, number][] {
+export function cutLinks(
+  members: readonly Member[],
+  { teaching: { groups } }: Pick<State, "teaching">,
+): [number, number][] {
   const largest = groups.reduce((most, group) => (group.length > most.length ? group : most), groups[0] ?? []);
   const groupOf = ({ id }: Member) => groups.find((group) => group.includes(id)) ?? largest; // a new server is in the largest group
-  return members.flatMap((a, i) => members.slice(0, i).flatMap((b, j): [number, number][] =>
-    groupOf(a) !== groupOf(b) || (a.self && b.blocked) || (b.self && a.blocked) ? [[i, j]] : []));
+  return members.flatMap((a, i) =>
+    members
+      .slice(0, i)
+      .flatMap((b, j): [number, number][] =>
+        groupOf(a) !== groupOf(b) || (a.self && b.blocked) || (b.self && a.blocked) ? [[i, j]] : [],
+      ),
+  );
 }

@@ -8,7 +8,9 @@ export function toBase64(bytes: Uint8Array): string {
 }
 
 /** Writes bytes with letters that are allowed in addresses. */
-export function toLink(bytes: Uint8Array): string { return toBase64(bytes).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, ""); }
+export function toLink(bytes: Uint8Array): string {
+  return toBase64(bytes).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
+}
 
 /** Reads a result of toBase64 or toLink. Throws if the text is none. */
 export function fromText(text: string): Uint8Array<ArrayBuffer> {

@@ -32,7 +32,7 @@ test("every command is understood", () => {
   assert.equal(parse("   "), undefined);
 });
 
-test("cas takes nothing as an absent key, and \"nothing\" as a text", () => {
+test('cas takes nothing as an absent key, and "nothing" as a text', () => {
   assert.deepEqual(parse("cas k nothing v"), { name: "cas", key: "k", old: null, value: "v" });
   assert.deepEqual(parse(`cas k "nothing" v`), { name: "cas", key: "k", old: "nothing", value: "v" });
 });
@@ -49,7 +49,10 @@ test("the error for an invalid command says what to write", () => {
 });
 
 test("a server is found by name or by the start of its id", () => {
-  const servers = [{ id: "aa01", name: "Brave Otter" }, { id: "aa02", name: "Calm Lynx" }];
+  const servers = [
+    { id: "aa01", name: "Brave Otter" },
+    { id: "aa02", name: "Calm Lynx" },
+  ];
   assert.equal(findServer(servers, "brave otter").id, "aa01");
   assert.equal(findServer(servers, "aa02").id, "aa02");
   assert.throws(() => findServer(servers, "aa"), /fits several/);
@@ -59,11 +62,22 @@ test("a server is found by name or by the start of its id", () => {
 
 test("the quotes of phones and slides are quotes", () => {
   const value = (text: string) => (parse(`put k ${text}`) as { value: string }).value;
-  for (const quoted of ["“bright green”", "„bright green“", "”bright green”", "«bright green»", "»bright green«", "‘bright green’", "‚bright green‘", "‹bright green›", "\"bright green”", "“bright green\""]) {
+  for (const quoted of [
+    "“bright green”",
+    "„bright green“",
+    "”bright green”",
+    "«bright green»",
+    "»bright green«",
+    "‘bright green’",
+    "‚bright green‘",
+    "‹bright green›",
+    '"bright green”',
+    '“bright green"',
+  ]) {
     assert.equal(value(quoted), "bright green", quoted);
   }
   assert.equal(value("«\u00a0bright green\u202f»"), "bright green");
-  assert.equal(value("\"say “hi” now\""), "say “hi” now");
+  assert.equal(value('"say “hi” now"'), "say “hi” now");
   assert.deepEqual(parse("cas k “nothing” v"), { name: "cas", key: "k", old: "nothing", value: "v" });
 });
 
@@ -85,7 +99,8 @@ test("wide letters and spaces of a Japanese keyboard are understood", () => {
 });
 
 test("a letter with an accent is the same, however it was typed", () => {
-  const composed = "caf\u00e9", decomposed = "cafe\u0301";
+  const composed = "caf\u00e9",
+    decomposed = "cafe\u0301";
   assert.equal(lookalike(decomposed, []), composed);
   assert.equal(lookalike(composed, ["a", decomposed]), decomposed);
   assert.equal(lookalike(decomposed, [composed, decomposed]), decomposed);

@@ -2,7 +2,10 @@
 // word with spaces.
 
 /** A word of a line. quoted is true if it was in quotes. */
-export interface Word { text: string; quoted: boolean }
+export interface Word {
+  text: string;
+  quoted: boolean;
+}
 
 /** A valid command, either for the server or for the console itself. */
 export type Command = ServerCommand | { name: "clear" } | { name: "help" };
@@ -38,7 +41,8 @@ const forms = new Map(manual.map(([form]) => [form.split(" ", 1)[0]!, form]));
 
 /** Quotes that phones, word processors and slides write. A word can begin with one of them, and ends
  * at one of the same kind. In it's, as a phone writes it, the sign is an apostrophe. */
-const doubleQuotes = "\"“”„‟«»＂", singleQuotes = "'‘’‚‛‹›＇";
+const doubleQuotes = '"“”„‟«»＂',
+  singleQuotes = "'‘’‚‛‹›＇";
 
 /** Splits a line into words. Both kinds of quotes work: "a 'b' c" has single quotes in it. Inside
  * double quotes, a backslash keeps the next character as it is. In it's, the sign is an apostrophe. */
@@ -52,10 +56,9 @@ export function words(line: string): Word[] {
       if (closes(line, i, quote)) {
         if (quote === "«") current!.text = current!.text.replace(/^\s|\s$/g, ""); // French has a space on both sides
         quote = "";
-      }
-      else if (c === "\\" && doubleQuotes.includes(quote) && i + 1 < line.length) current!.text += line[++i]!;
+      } else if (c === "\\" && doubleQuotes.includes(quote) && i + 1 < line.length) current!.text += line[++i]!;
       else current!.text += c;
-    } else if (c === '"' || !current && opens(line, i)) {
+    } else if (c === '"' || (!current && opens(line, i))) {
       current ??= { text: "", quoted: true };
       current.quoted = true;
       quote = c;
@@ -78,13 +81,14 @@ function opens(line: string, at: number): boolean {
   const c = line[at]!;
   let end = at + 1;
   while (end < line.length && !closes(line, end, c)) end++;
-  return doubleQuotes.includes(c) || singleQuotes.includes(c) && end < line.length;
+  return doubleQuotes.includes(c) || (singleQuotes.includes(c) && end < line.length);
 }
 
 /** Reports whether the character at an index ends a text that began with a quote. A straight double quote
  * ends at the next one. Others end where a word ends, since a text can have quotes in it. */
 function closes(line: string, at: number, quote: string): boolean {
-  const c = line[at]!, straight = quote === '"';
+  const c = line[at]!,
+    straight = quote === '"';
   if (straight && c === quote) return true;
   if (!(doubleQuotes.includes(quote) ? doubleQuotes : singleQuotes).includes(c)) return false;
   return !(straight && line.includes(quote, at)) && /^(?:\s|$)/.test(line.slice(at + 1));
@@ -148,9 +152,11 @@ export function findServer<S extends { id: string; name: string }>(servers: read
   const matching = named.length > 0 ? named : servers.filter((server) => text !== "" && server.id.startsWith(text));
   if (matching.length === 1) return matching[0]!;
   const names = servers.map((server) => server.name).join(", ");
-  throw new Error(matching.length === 0
-    ? `no server is called "${text}"; there are ${names}`
-    : `"${text}" fits several servers; write more of the id: ${matching.map((server) => server.id).join(", ")}`);
+  throw new Error(
+    matching.length === 0
+      ? `no server is called "${text}"; there are ${names}`
+      : `"${text}" fits several servers; write more of the id: ${matching.map((server) => server.id).join(", ")}`,
+  );
 }
 
 /** Returns the text among known that looks like a typed one, or else the typed one. A letter with an

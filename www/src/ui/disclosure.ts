@@ -22,7 +22,9 @@ export type Plan = readonly { step: Step; from?: string }[];
 /** The plan of `tabraft lab serve`. */
 let served: Plan = [];
 
-export function servePlan(plan: Plan): void { served = plan; }
+export function servePlan(plan: Plan): void {
+  served = plan;
+}
 
 /** Reads a plan that came from somebody else. */
 export function readPlan(text: string): Plan {
@@ -45,7 +47,11 @@ export function stepAt(plan: Plan, now: number): Step {
 export function planWords(plan: Plan, now: number): string {
   let at = steps.indexOf(stepAt(plan, now)) + 1;
   if (at === steps.length) return "";
-  const gives = (from: number, to: number) => steps.slice(from, to).map((step) => adds[step]).join("; ");
+  const gives = (from: number, to: number) =>
+    steps
+      .slice(from, to)
+      .map((step) => adds[step])
+      .join("; ");
   let text = `Your teacher lets you see ${gives(0, at)}.`;
   const coming = plan.filter(({ from }) => Date.parse(from ?? "") > now);
   for (const { step, from } of coming.sort((a, b) => Date.parse(a.from!) - Date.parse(b.from!))) {
@@ -64,8 +70,14 @@ function present(): [Plan, number] {
   return [tells ? readPlan(tells) : served, Date.now() + ahead];
 }
 
-export function openStep(): Step { return stepAt(...present()); }
-export function openWords(): string { return planWords(...present()); }
+export function openStep(): Step {
+  return stepAt(...present());
+}
+export function openWords(): string {
+  return planWords(...present());
+}
 
 /** Reports whether students see what a step adds. */
-export function isOpen(step: Step): boolean { return steps.indexOf(openStep()) >= steps.indexOf(step); }
+export function isOpen(step: Step): boolean {
+  return steps.indexOf(openStep()) >= steps.indexOf(step);
+}

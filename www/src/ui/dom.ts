@@ -16,7 +16,10 @@ let names: RegExp | undefined;
 /** Sets the names of servers. In later texts a browser does not translate them. */
 export function keepNames(all: readonly string[]): void {
   const known = all.filter((name) => name !== "").map((name) => name.replace(/[^\w ]/g, "\\$&"));
-  names = known.length > 0 ? new RegExp(`(?<![\\w-])(${known.sort((a, b) => b.length - a.length).join("|")})(?![\\w-])`) : undefined;
+  names =
+    known.length > 0
+      ? new RegExp(`(?<![\\w-])(${known.sort((a, b) => b.length - a.length).join("|")})(?![\\w-])`)
+      : undefined;
 }
 
 /** Returns the parts of a text, with its names apart. */
@@ -35,13 +38,17 @@ function fill<E extends Element>(element: E, attributes: Attributes, children: C
   if (data.has(element.localName)) set(element, "translate", "no");
   for (const [name, value] of Object.entries(attributes)) set(element, name, value);
   const plain = element instanceof SVGElement || element instanceof HTMLOptionElement; // they have no elements in their text
-  element.append(...plain ? children : children.flatMap((child) => (typeof child === "string" ? parts(child) : [child])));
+  element.append(
+    ...(plain ? children : children.flatMap((child) => (typeof child === "string" ? parts(child) : [child]))),
+  );
   return element;
 }
 
 /** An HTML element with attributes and children. */
 export function h<K extends keyof HTMLElementTagNameMap>(
-  tag: K, attributes: Attributes = {}, ...children: Child[]
+  tag: K,
+  attributes: Attributes = {},
+  ...children: Child[]
 ): HTMLElementTagNameMap[K] {
   return fill(document.createElement(tag), attributes, children);
 }
@@ -53,7 +60,9 @@ export function addressParts(address: string): Child[] {
 
 /** An SVG element with attributes and children. */
 export function svg<K extends keyof SVGElementTagNameMap>(
-  tag: K, attributes: Attributes = {}, ...children: Child[]
+  tag: K,
+  attributes: Attributes = {},
+  ...children: Child[]
 ): SVGElementTagNameMap[K] {
   return fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
 }
@@ -90,9 +99,11 @@ export function say(element: Element, text: string): void {
 /** Replaces the children of an element, from the first one on whose text differs. The others keep
  * the focus, and a click that has begun. */
 export function renew(element: Element, ...children: Child[]): void {
-  const old = [...element.childNodes], before = renewed.get(element) ?? [];
-  const now = children.map((child) => (typeof child === "string" ? child : child.textContent ?? ""));
-  const differs = now.findIndex((text, i) => text !== before[i] || !old[i]), same = differs < 0 ? children.length : differs;
+  const old = [...element.childNodes],
+    before = renewed.get(element) ?? [];
+  const now = children.map((child) => (typeof child === "string" ? child : (child.textContent ?? "")));
+  const differs = now.findIndex((text, i) => text !== before[i] || !old[i]),
+    same = differs < 0 ? children.length : differs;
   renewed.set(element, now);
   for (const gone of old.slice(same)) gone.remove();
   element.append(...children.slice(same));
@@ -116,7 +127,9 @@ export function drawOnce(element: Element, shows: unknown, children: () => Child
 /** A dialog that a click beside it closes. */
 export function dialog(attributes: Attributes, ...children: Child[]): HTMLDialogElement {
   const element = h("dialog", attributes, ...children);
-  element.addEventListener("click", ({ target }) => { if (target === element) element.close(); });
+  element.addEventListener("click", ({ target }) => {
+    if (target === element) element.close();
+  });
   return element;
 }
 
@@ -136,15 +149,25 @@ export function download(name: string, text: string, type: string): void {
 
 /** Calls fn for each key that is pressed in a target. While people choose among the words of an input
  * method, as for Japanese and Chinese, the keys belong to it. */
-export function onKey(target: EventTarget, fn: (event: KeyboardEvent) => void, options?: AddEventListenerOptions): void {
+export function onKey(
+  target: EventTarget,
+  fn: (event: KeyboardEvent) => void,
+  options?: AddEventListenerOptions,
+): void {
   const inputMethod = 229; // Safari's code for the key that ends the choice
-  target.addEventListener("keydown", (event) => {
-    const key = event as KeyboardEvent;
-    if (!key.isComposing && key.keyCode !== inputMethod) fn(key);
-  }, options);
+  target.addEventListener(
+    "keydown",
+    (event) => {
+      const key = event as KeyboardEvent;
+      if (!key.isComposing && key.keyCode !== inputMethod) fn(key);
+    },
+    options,
+  );
 }
 
 /** Returns a text with "tap" in place of "click" on a touch screen. */
 export function byHand(text: string): string {
-  return matchMedia("(pointer: coarse)").matches ? text.replace(/\bClick\b/g, "Tap").replace(/\bclick\b/g, "tap") : text;
+  return matchMedia("(pointer: coarse)").matches
+    ? text.replace(/\bClick\b/g, "Tap").replace(/\bclick\b/g, "tap")
+    : text;
 }

@@ -3,6 +3,10 @@
 export class Emitter<T = void> {
   #listeners: ((what: T) => void)[] = [];
 
-  on(listener: (what: T) => void): void { this.#listeners.push(listener); }
-  emit(what: T): void { for (const listener of this.#listeners) listener(what); }
+  on(listener: (what: T) => void): void {
+    this.#listeners.push(listener);
+  }
+  emit(what: T): void {
+    for (const listener of this.#listeners) listener(what);
+  }
 }

@@ -2,36 +2,114 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member, State } from "../client/api";
 import {
-  backWords, bytes, compactedWords, count, duration, grouped, hostWords, linkWords, logSentence, logWords, lostLeader, membersOf, nameOf, newLinkWords, progressWords, removalWords, replicationWords, roomWords, serversWords, staleWords,
-  standing, taughtWords, voteWords, wellWords,
+  backWords,
+  bytes,
+  compactedWords,
+  count,
+  duration,
+  grouped,
+  hostWords,
+  linkWords,
+  logSentence,
+  logWords,
+  lostLeader,
+  membersOf,
+  nameOf,
+  newLinkWords,
+  progressWords,
+  removalWords,
+  replicationWords,
+  roomWords,
+  serversWords,
+  staleWords,
+  standing,
+  taughtWords,
+  voteWords,
+  wellWords,
 } from "./labels";
 
 function member(id: string, name: string, more: Partial<Member> = {}): Member {
   return {
-    id, name, role: "follower", voter: true, self: false, reachable: true,
-    term: 3, matchIndex: null, nextIndex: null, progress: null, removalMs: null, rttMs: 1, link: "open",
-    transport: "webrtc", via: "", blocked: false,
-    leader: "a1", votedFor: "a1", commitIndex: 9, lastApplied: 9, lastIndex: 9, durableIndex: 9, snapshotIndex: 0,
-    appliedPerSecond: 0, hidden: false, host: "", ageMs: 40, stale: false, ...more,
+    id,
+    name,
+    role: "follower",
+    voter: true,
+    self: false,
+    reachable: true,
+    term: 3,
+    matchIndex: null,
+    nextIndex: null,
+    progress: null,
+    removalMs: null,
+    rttMs: 1,
+    link: "open",
+    transport: "webrtc",
+    via: "",
+    blocked: false,
+    leader: "a1",
+    votedFor: "a1",
+    commitIndex: 9,
+    lastApplied: 9,
+    lastIndex: 9,
+    durableIndex: 9,
+    snapshotIndex: 0,
+    appliedPerSecond: 0,
+    hidden: false,
+    host: "",
+    ageMs: 40,
+    stale: false,
+    ...more,
   };
 }
 
 function state(more: Partial<State> = {}): State {
   return {
-    id: "b2", name: "otter", room: { name: "meadow", link: "", guest: false }, cluster: "c", role: "follower", term: 3,
-    hidden: false, host: "", votedFor: "a1", durableIndex: 9, leader: "a1", transfer: "", votes: null, commitIndex: 9, lastApplied: 9, lastIndex: 9, firstIndex: 1, snapshotIndex: 0,
+    id: "b2",
+    name: "otter",
+    room: { name: "meadow", link: "", guest: false },
+    cluster: "c",
+    role: "follower",
+    term: 3,
+    hidden: false,
+    host: "",
+    votedFor: "a1",
+    durableIndex: 9,
+    leader: "a1",
+    transfer: "",
+    votes: null,
+    commitIndex: 9,
+    lastApplied: 9,
+    lastIndex: 9,
+    firstIndex: 1,
+    snapshotIndex: 0,
     configuration: { index: 3, committed: true, voters: ["a1", "b2", "c3"], outgoing: [], learners: [], text: "" },
     settings: { removeAfterMs: 60_000, handOver: true },
-    members: [member("c3", "lynx"), member("b2", "otter", { self: true, link: "self" }), member("a1", "heron", { role: "leader" })],
-    timer: { kind: "election", remainingMs: 100, totalMs: 300 }, signaling: "connected",
-    quorum: { alive: 3, needed: 2, voters: 3 }, storage: { kind: "IndexedDB", error: null, cause: "" }, gone: [], kept: [], lastOpened: 0, refused: "",
-    teaching: { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true }, reason: "", problem: "", ...more,
+    members: [
+      member("c3", "lynx"),
+      member("b2", "otter", { self: true, link: "self" }),
+      member("a1", "heron", { role: "leader" }),
+    ],
+    timer: { kind: "election", remainingMs: 100, totalMs: 300 },
+    signaling: "connected",
+    quorum: { alive: 3, needed: 2, voters: 3 },
+    storage: { kind: "IndexedDB", error: null, cause: "" },
+    gone: [],
+    kept: [],
+    lastOpened: 0,
+    refused: "",
+    teaching: { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true },
+    reason: "",
+    problem: "",
+    ...more,
   };
 }
 
 test("a link, in words", () => {
   assert.equal(linkWords(member("a", "heron")), "connected by WebRTC");
-  assert.equal(linkWords(member("a", "heron", { transport: "broadcast" })), "connected inside this browser, by BroadcastChannel");
+  assert.equal(
+    linkWords(member("a", "heron", { transport: "broadcast" })),
+    "connected inside this browser, by BroadcastChannel",
+  );
   assert.equal(linkWords(member("a", "heron", { link: "connecting", transport: "" })), "connecting");
   assert.match(linkWords(member("a", "heron", { via: "b" })), /^no direct link/);
   assert.equal(linkWords(member("a", "heron", { blocked: true })), "cut off from this tab");
@@ -42,12 +120,24 @@ test("all is well, in words", () => {
   assert.equal(wellWords(state()), "3 servers, heron leads.");
   assert.equal(wellWords(state({ leader: "b2", role: "leader" })), "3 servers, this tab leads.");
   assert.equal(wellWords(state({ leader: "", role: "candidate" })), "3 servers, no leader known yet.");
-  assert.equal(wellWords(state({ role: "learner" })), "3 servers, heron leads; this tab is catching up, then it votes.");
-  assert.equal(wellWords(state({ quorum: { alive: 2, needed: 2, voters: 3 } })), "2 of 3 servers connected, heron leads.");
-  assert.equal(wellWords(state({ leader: "", quorum: { alive: 1, needed: 2, voters: 3 } })), "Looking for the room's other servers.");
+  assert.equal(
+    wellWords(state({ role: "learner" })),
+    "3 servers, heron leads; this tab is catching up, then it votes.",
+  );
+  assert.equal(
+    wellWords(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
+    "2 of 3 servers connected, heron leads.",
+  );
+  assert.equal(
+    wellWords(state({ leader: "", quorum: { alive: 1, needed: 2, voters: 3 } })),
+    "Looking for the room's other servers.",
+  );
   assert.equal(wellWords(state({ role: "joining" })), "Looking for the room's other servers.");
   const teaching = { ...state().teaching, groups: [["c3"], ["b2", "a1"]] };
-  assert.equal(wellWords(state({ quorum: { alive: 2, needed: 2, voters: 3 }, teaching })), "2 of 3 servers connected, heron leads.");
+  assert.equal(
+    wellWords(state({ quorum: { alive: 2, needed: 2, voters: 3 }, teaching })),
+    "2 of 3 servers connected, heron leads.",
+  );
 });
 
 /** What the page says of a cluster, and what must be so when it says it. */
@@ -62,8 +152,14 @@ const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => b
   [/^; this tab is catching up, then it votes/, (s) => s.role === "learner"],
   [/^; this tab stands by, in case one of the 3 that vote is lost/, (s) => s.role === "standby"],
   [/^\.$/, () => true],
-  [/^The leader is beyond the cut\. .* asks for votes\./, (s) => s.members.some((member) => member.id === s.leader && member.blocked)],
-  [/^The leader cannot be reached\. .* asks for votes\./, (s, reached) => s.leader !== "" && !reached.some((member) => member.id === s.leader)],
+  [
+    /^The leader is beyond the cut\. .* asks for votes\./,
+    (s) => s.members.some((member) => member.id === s.leader && member.blocked),
+  ],
+  [
+    /^The leader cannot be reached\. .* asks for votes\./,
+    (s, reached) => s.leader !== "" && !reached.some((member) => member.id === s.leader),
+  ],
   [/^Leadership is being handed to lynx\./, (s) => s.transfer === "c3"],
   [/^The members are changing\./, (s) => s.configuration.outgoing.length > 0],
   [/^1 entry not known to be committed yet\./, (s) => s.lastIndex === s.commitIndex + 1],
@@ -75,30 +171,52 @@ test("each sentence about a cluster is true when it is said, and each is said at
   const said = new Set<RegExp>();
   const each = <T>(...values: T[]) => values;
   for (const role of each<State["role"]>("joining", "learner", "standby", "follower", "leader"))
-  for (const leader of each("", "a1", "b2"))
-  for (const [heron, lynx] of each<[Partial<Member>, Partial<Member>]>([{}, {}], [{}, { reachable: false }], [{ reachable: false }, {}],
-    [{ reachable: false, blocked: true }, {}], [{ reachable: false }, { reachable: false }], [{}, { host: "b2" }], [{}, { matchIndex: 4 }]))
-  for (const more of each<Partial<State>>({}, { lastIndex: 10 }, { transfer: "c3" }, { configuration: { ...state().configuration, outgoing: ["a1"] } })) {
-    const members = [member("a1", "heron", heron), member("b2", "otter", { self: true }), member("c3", "lynx", lynx)];
-    const reached = members.filter((one) => one.reachable);
-    const s = state({ role, leader, members, quorum: { alive: reached.length, needed: 2, voters: 3 }, ...more });
-    for (let rest of [wellWords(s), replicationWords(s)]) {
-      while (rest !== "") {
-        const claim = claims.find(([says]) => says.test(rest));
-        assert.ok(claim, `nothing tells when this is true: ${rest}`);
-        assert.ok(claim[1](s, reached), `${rest} ${JSON.stringify(s)}`);
-        said.add(claim[0]);
-        rest = rest.replace(claim[0], "").trimStart();
-      }
-    }
-  }
-  assert.deepEqual(claims.filter(([says]) => !said.has(says)), []);
+    for (const leader of each("", "a1", "b2"))
+      for (const [heron, lynx] of each<[Partial<Member>, Partial<Member>]>(
+        [{}, {}],
+        [{}, { reachable: false }],
+        [{ reachable: false }, {}],
+        [{ reachable: false, blocked: true }, {}],
+        [{ reachable: false }, { reachable: false }],
+        [{}, { host: "b2" }],
+        [{}, { matchIndex: 4 }],
+      ))
+        for (const more of each<Partial<State>>(
+          {},
+          { lastIndex: 10 },
+          { transfer: "c3" },
+          { configuration: { ...state().configuration, outgoing: ["a1"] } },
+        )) {
+          const members = [
+            member("a1", "heron", heron),
+            member("b2", "otter", { self: true }),
+            member("c3", "lynx", lynx),
+          ];
+          const reached = members.filter((one) => one.reachable);
+          const s = state({ role, leader, members, quorum: { alive: reached.length, needed: 2, voters: 3 }, ...more });
+          for (let rest of [wellWords(s), replicationWords(s)]) {
+            while (rest !== "") {
+              const claim = claims.find(([says]) => says.test(rest));
+              assert.ok(claim, `nothing tells when this is true: ${rest}`);
+              assert.ok(claim[1](s, reached), `${rest} ${JSON.stringify(s)}`);
+              said.add(claim[0]);
+              rest = rest.replace(claim[0], "").trimStart();
+            }
+          }
+        }
+  assert.deepEqual(
+    claims.filter(([says]) => !said.has(says)),
+    [],
+  );
 });
 
 test("servers of closed tabs run in another tab", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const back = state({ members: [{ ...lynx, host: "b2" }, otter, { ...heron, host: "b2" }] });
-  assert.deepEqual(back.members.map((member) => hostWords(member, back)), ["in this tab", "", "in this tab"]);
+  assert.deepEqual(
+    back.members.map((member) => hostWords(member, back)),
+    ["in this tab", "", "in this tab"],
+  );
   assert.equal(hostWords({ ...lynx, host: "a1" }, back), "in heron's tab");
   assert.equal(hostWords({ ...lynx, host: "b2", reachable: false }, back), "");
   assert.equal(wellWords(back), "3 servers, 3 in this tab, heron leads.");
@@ -106,10 +224,14 @@ test("servers of closed tabs run in another tab", () => {
 
 test("people who come back hear whose servers these are", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
-  const now = new Date(2026, 11, 20, 9), lastOpened = new Date(2026, 11, 19, 17, 32).getTime();
+  const now = new Date(2026, 11, 20, 9),
+    lastOpened = new Date(2026, 11, 19, 17, 32).getTime();
   const back = state({ lastOpened, members: [{ ...lynx, host: "b2" }, otter, { ...heron, host: "b2" }] });
   assert.equal(backWords(back, now), "Welcome back, nothing is lost: these 3 servers are yours, from December 19.");
-  assert.equal(backWords({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)), "Welcome back, nothing is lost: this server is yours, from 5:32 PM.");
+  assert.equal(
+    backWords({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)),
+    "Welcome back, nothing is lost: this server is yours, from 5:32 PM.",
+  );
   assert.equal(backWords({ ...back, lastOpened: 0 }, now), "", "a new server");
   assert.equal(backWords({ ...back, members: [lynx, otter] }, now), "", "another tab is open");
 });
@@ -117,7 +239,8 @@ test("people who come back hear whose servers these are", () => {
 test("a leader on the other side of a cut does not lead here", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const cut = state({
-    quorum: { alive: 2, needed: 2, voters: 3 }, teaching: { ...state().teaching, groups: [["a1"], ["b2", "c3"]] },
+    quorum: { alive: 2, needed: 2, voters: 3 },
+    teaching: { ...state().teaching, groups: [["a1"], ["b2", "c3"]] },
     members: [lynx, otter, { ...heron, reachable: false, blocked: true }],
   });
   assert.ok(lostLeader(cut) && !lostLeader(state()) && !lostLeader(state({ leader: "b2" })));
@@ -131,45 +254,83 @@ test("a guest sees that the room was made elsewhere", () => {
 
 test("the words for a new link name the servers that are away", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
-  assert.equal(newLinkWords(state()), "The link above then opens nothing any more. Everybody who is in the room then gets the new link. If somebody should not stay, remove their servers first and make the link at once: until then they can come back.");
-  const away = newLinkWords(state({ members: [{ ...lynx, reachable: false }, otter, { ...heron, reachable: false, blocked: true }] }));
+  assert.equal(
+    newLinkWords(state()),
+    "The link above then opens nothing any more. Everybody who is in the room then gets the new link. If somebody should not stay, remove their servers first and make the link at once: until then they can come back.",
+  );
+  const away = newLinkWords(
+    state({ members: [{ ...lynx, reachable: false }, otter, { ...heron, reachable: false, blocked: true }] }),
+  );
   assert.match(away, /come back\. Away: lynx\. Give their people the new link/);
 });
 
 test("how many servers there are", () => {
   assert.equal(serversWords(state()), "3 of 3 connected, 2 needed");
-  assert.equal(serversWords(state({ role: "stopped", quorum: { alive: 0, needed: 2, voters: 3 } })), "3 servers when it stopped");
+  assert.equal(
+    serversWords(state({ role: "stopped", quorum: { alive: 0, needed: 2, voters: 3 } })),
+    "3 servers when it stopped",
+  );
   assert.equal(serversWords(state({ role: "joining", quorum: { alive: 0, needed: 0, voters: 0 } })), "no cluster yet");
 });
 
 test("the progress of replication, in words", () => {
   assert.equal(replicationWords(state()), "All changes here are committed.");
   assert.equal(replicationWords(state({ lastIndex: 10 })), "1 entry not known to be committed yet.");
-  assert.equal(replicationWords(state({ quorum: { alive: 2, needed: 2, voters: 3 } })), "All changes here are committed.");
-  const lagging = state({ members: [member("c3", "lynx", { matchIndex: 4 }), member("a1", "heron", { matchIndex: 9 })] });
+  assert.equal(
+    replicationWords(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
+    "All changes here are committed.",
+  );
+  const lagging = state({
+    members: [member("c3", "lynx", { matchIndex: 4 }), member("a1", "heron", { matchIndex: 9 })],
+  });
   assert.equal(replicationWords(lagging), "lynx catching up.");
-  const closed = state({ members: [member("c3", "lynx", { matchIndex: 4, reachable: false })], quorum: { alive: 2, needed: 2, voters: 3 } });
+  const closed = state({
+    members: [member("c3", "lynx", { matchIndex: 4, reachable: false })],
+    quorum: { alive: 2, needed: 2, voters: 3 },
+  });
   assert.equal(replicationWords(closed), "All changes here are committed.");
-  assert.equal(replicationWords(state({ quorum: { alive: 1, needed: 1, voters: 1 } })), "All changes here are committed.");
+  assert.equal(
+    replicationWords(state({ quorum: { alive: 1, needed: 1, voters: 1 } })),
+    "All changes here are committed.",
+  );
 });
 
 test("a change of members and of the leader, in words", () => {
-  const configuration = { ...state().configuration, outgoing: ["a1", "b2"], text: "joint: to commit takes 2 of x, y and 2 of x, y, z" };
+  const configuration = {
+    ...state().configuration,
+    outgoing: ["a1", "b2"],
+    text: "joint: to commit takes 2 of x, y and 2 of x, y, z",
+  };
   assert.equal(replicationWords(state({ configuration })), "The members are changing.");
   assert.equal(replicationWords(state({ configuration, transfer: "c3" })), "Leadership is being handed to lynx.");
 });
 
 test("how a member's log is brought up to date", () => {
-  const progress = { state: "snapshot" as const, inflight: 0, snapshotIndex: 7, snapshotReceived: 419, snapshotSize: 1000 };
+  const progress = {
+    state: "snapshot" as const,
+    inflight: 0,
+    snapshotIndex: 7,
+    snapshotReceived: 419,
+    snapshotSize: 1000,
+  };
   assert.equal(progressWords(member("c3", "lynx", { progress }), state()), "snapshot 41 %");
-  assert.equal(progressWords(member("c3", "lynx", { progress: { ...progress, snapshotSize: 0 } }), state()), "snapshot 0 %");
+  assert.equal(
+    progressWords(member("c3", "lynx", { progress: { ...progress, snapshotSize: 0 } }), state()),
+    "snapshot 0 %",
+  );
   assert.equal(progressWords(member("c3", "lynx", { progress, reachable: false }), state()), "");
   const receiving = state({ members: [member("c3", "lynx", { progress, matchIndex: 0 })] });
   assert.equal(replicationWords(receiving), "lynx is receiving the snapshot, 41 %.");
-  assert.equal(progressWords(member("c3", "lynx", { progress: { ...progress, state: "probe" } }), state()), "comparing logs");
+  assert.equal(
+    progressWords(member("c3", "lynx", { progress: { ...progress, state: "probe" } }), state()),
+    "comparing logs",
+  );
   const replicate = { ...progress, state: "replicate" as const };
   assert.equal(progressWords(member("c3", "lynx", { progress: replicate, matchIndex: 9 }), state()), "");
-  assert.equal(progressWords(member("c3", "lynx", { progress: replicate, matchIndex: 4 }), state({ lastIndex: 10 })), "log 4 of 10");
+  assert.equal(
+    progressWords(member("c3", "lynx", { progress: replicate, matchIndex: 4 }), state({ lastIndex: 10 })),
+    "log 4 of 10",
+  );
 });
 
 test("how far a member's log is, and how old that is", () => {
@@ -190,22 +351,39 @@ test("removal, votes and the snapshot, in words", () => {
   assert.equal(removalWords(member("c3", "lynx", { removalMs: 0 })), "being removed");
   const votes = { granted: ["b2", "c3"], refused: ["a1"] };
   const campaigning = state({ role: "candidate", votes });
-  assert.deepEqual(campaigning.members.map((m) => voteWords(m, campaigning)), ["for this tab", "2 votes of 2", "refused"]);
+  assert.deepEqual(
+    campaigning.members.map((m) => voteWords(m, campaigning)),
+    ["for this tab", "2 votes of 2", "refused"],
+  );
   assert.equal(voteWords(member("d4", "owl"), campaigning), "no answer yet");
   assert.equal(voteWords(member("d4", "owl"), state()), "");
   assert.equal(compactedWords(state()), "");
   assert.equal(compactedWords(state({ firstIndex: 2, snapshotIndex: 1 })), "Entry 1 is in the snapshot.");
-  assert.equal(compactedWords(state({ firstIndex: 4813, snapshotIndex: 4812 })), "Entries 1–4,812 are in the snapshot.");
-  assert.equal(compactedWords(state({ firstIndex: 4813, snapshotIndex: 5000 })),
-    "Entries 1–4,812 are in the snapshot. It goes up to 5,000; the newest are kept for servers that are a little behind.");
-  assert.equal(compactedWords(state({ snapshotIndex: 7 })), "Entries 1–7 are in the snapshot, and kept in the log for servers that are a little behind.");
+  assert.equal(
+    compactedWords(state({ firstIndex: 4813, snapshotIndex: 4812 })),
+    "Entries 1–4,812 are in the snapshot.",
+  );
+  assert.equal(
+    compactedWords(state({ firstIndex: 4813, snapshotIndex: 5000 })),
+    "Entries 1–4,812 are in the snapshot. It goes up to 5,000; the newest are kept for servers that are a little behind.",
+  );
+  assert.equal(
+    compactedWords(state({ snapshotIndex: 7 })),
+    "Entries 1–7 are in the snapshot, and kept in the log for servers that are a little behind.",
+  );
   assert.equal(grouped(1234567), "1,234,567");
 });
 
 test("members are in the same order on every tab, this server among them", () => {
-  assert.deepEqual(membersOf(state()).map((m) => m.id), ["a1", "b2", "c3"]);
+  assert.deepEqual(
+    membersOf(state()).map((m) => m.id),
+    ["a1", "b2", "c3"],
+  );
   const alone = membersOf(state({ members: [], role: "joining" }));
-  assert.deepEqual(alone.map((m) => [m.id, m.self, m.role]), [["b2", true, "joining"]]);
+  assert.deepEqual(
+    alone.map((m) => [m.id, m.self, m.role]),
+    [["b2", true, "joining"]],
+  );
 });
 
 test("a server that cannot be reached is shown as away, and an unknown server by its id", () => {
@@ -225,7 +403,10 @@ test("numbers have units and plurals", () => {
 test("what a lesson has changed, in words", () => {
   const normal = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
   assert.equal(taughtWords(normal), "");
-  assert.equal(taughtWords({ ...normal, slow: 10, groups: [["a1"], ["b2"]], preVote: false, checkQuorum: false }), "Slow motion ×10 · Without pre-vote, check-quorum");
+  assert.equal(
+    taughtWords({ ...normal, slow: 10, groups: [["a1"], ["b2"]], preVote: false, checkQuorum: false }),
+    "Slow motion ×10 · Without pre-vote, check-quorum",
+  );
   // A server behind a partition still reports its role. A server behind a cut link does not.
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true })), "leader");
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true, stale: true })), "away");

@@ -14,7 +14,9 @@ const roles: Record<Role, string> = {
 };
 
 /** Returns the page's word for a role. */
-export function roleWord(role: Role): string { return roles[role] ?? role; }
+export function roleWord(role: Role): string {
+  return roles[role] ?? role;
+}
 
 const links: Record<Link, string> = {
   self: "this tab",
@@ -46,9 +48,22 @@ export function membersOf(state: State): Member[] {
   const members = [...state.members];
   if (!members.some((member) => member.self)) {
     members.push({
-      ...state, voter: false, self: true, reachable: true, matchIndex: null, nextIndex: null, progress: null,
-      removalMs: null, rttMs: null, link: "self", transport: "", via: "", blocked: false, appliedPerSecond: 0,
-      ageMs: 0, stale: false,
+      ...state,
+      voter: false,
+      self: true,
+      reachable: true,
+      matchIndex: null,
+      nextIndex: null,
+      progress: null,
+      removalMs: null,
+      rttMs: null,
+      link: "self",
+      transport: "",
+      via: "",
+      blocked: false,
+      appliedPerSecond: 0,
+      ageMs: 0,
+      stale: false,
     });
   }
   return members.sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
@@ -84,17 +99,27 @@ export const untaught: Omit<Teaching, "groups"> = { slow: 1, preVote: true, chec
 /** Describes what a lesson has changed for the whole room; empty if nothing. The ring shows
  * partitions. */
 export function taughtWords({ slow, preVote, checkQuorum, stickiness }: Teaching): string {
-  const off = [preVote || "pre-vote", checkQuorum || "check-quorum", stickiness || "stickiness"].filter((name) => name !== true);
-  return [slow > 1 && `Slow motion ×${slow}`, off.length > 0 && `Without ${off.join(", ")}`].filter((words) => words !== false).join(" · ");
+  const off = [preVote || "pre-vote", checkQuorum || "check-quorum", stickiness || "stickiness"].filter(
+    (name) => name !== true,
+  );
+  return [slow > 1 && `Slow motion ×${slow}`, off.length > 0 && `Without ${off.join(", ")}`]
+    .filter((words) => words !== false)
+    .join(" · ");
 }
 
 /** 12345 as "12,345". */
-export function grouped(n: number): string { return n.toLocaleString("en"); }
+export function grouped(n: number): string {
+  return n.toLocaleString("en");
+}
 
 /** Returns 12345 as "12 KB". 1 KB is 1000 bytes. */
 export function bytes(n: number): string {
   if (n < 1000) return `${n} bytes`;
-  for (const [unit, size] of [["GB", 1e9], ["MB", 1e6], ["KB", 1e3]] as const) {
+  for (const [unit, size] of [
+    ["GB", 1e9],
+    ["MB", 1e6],
+    ["KB", 1e3],
+  ] as const) {
     if (n >= size) return `${(n / size).toFixed(n / size < 10 ? 1 : 0)} ${unit}`;
   }
   return "";
@@ -122,7 +147,9 @@ export function progressWords(member: Member, state: State): string {
     case "probe":
       return "comparing logs";
     case "replicate":
-      return member.matchIndex !== null && member.matchIndex < state.commitIndex ? `log ${member.matchIndex} of ${state.lastIndex}` : "";
+      return member.matchIndex !== null && member.matchIndex < state.commitIndex
+        ? `log ${member.matchIndex} of ${state.lastIndex}`
+        : "";
   }
 }
 
@@ -176,7 +203,9 @@ export function compactedWords(state: State): string {
 export function serversWords(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (voters === 0) return "no cluster yet";
-  return state.role === "stopped" ? `${count(voters, "server")} when it stopped` : `${alive} of ${voters} connected, ${needed} needed`;
+  return state.role === "stopped"
+    ? `${count(voters, "server")} when it stopped`
+    : `${alive} of ${voters} connected, ${needed} needed`;
 }
 
 /** Returns the leader that this server follows but cannot reach. It knows no other leader until its
@@ -192,27 +221,38 @@ export function roomWords({ room }: State): string {
 
 /** Explains what a new link does, before people make one. */
 export function newLinkWords(state: State): string {
-  const away = state.members.filter((member) => !member.self && !member.reachable && !member.blocked).map((member) => member.name);
-  const missing = away.length === 0 ? "" : ` Away: ${away.join(", ")}. Give their people the new link, then these servers come back.`;
+  const away = state.members
+    .filter((member) => !member.self && !member.reachable && !member.blocked)
+    .map((member) => member.name);
+  const missing =
+    away.length === 0 ? "" : ` Away: ${away.join(", ")}. Give their people the new link, then these servers come back.`;
   return `The link above then opens nothing any more. Everybody who is in the room then gets the new link. If somebody should not stay, remove their servers first and make the link at once: until then they can come back.${missing}`;
 }
 
 /** The line that the page shows if nothing is wrong. */
 export function wellWords(state: State): string {
   const { alive, needed, voters } = state.quorum;
-  if (state.role === "joining" || (alive < needed && state.teaching.groups.length === 0)) return "Looking for the room's other servers.";
+  if (state.role === "joining" || (alive < needed && state.teaching.groups.length === 0))
+    return "Looking for the room's other servers.";
   const here = state.members.filter((member) => hostWords(member, state) === "in this tab").length; // besides its own
   const standbys = state.members.filter((member) => member.role === "standby" && member.reachable).length;
   const all = standbys > 0 ? `${voters + standbys} servers (${voters} vote)` : count(voters, "server");
-  const servers = (alive < voters ? `${alive} of ${voters} servers connected` : all) +
-    (here > 0 ? `, ${here + 1} in this tab` : "");
+  const servers =
+    (alive < voters ? `${alive} of ${voters} servers connected` : all) + (here > 0 ? `, ${here + 1} in this tab` : "");
   const lost = lostLeader(state);
-  if (lost) return `The leader ${lost.blocked ? "is beyond the cut" : "cannot be reached"}. The first server to lose its patience asks for votes.`;
+  if (lost)
+    return `The leader ${lost.blocked ? "is beyond the cut" : "cannot be reached"}. The first server to lose its patience asks for votes.`;
   const leader = state.leader
-    ? state.leader === state.id ? "this tab leads" : `${nameOf(state, state.leader)} leads`
+    ? state.leader === state.id
+      ? "this tab leads"
+      : `${nameOf(state, state.leader)} leads`
     : "no leader known yet";
-  const learning = state.role === "learner" ? "; this tab is catching up, then it votes"
-    : state.role === "standby" ? `; this tab stands by, in case one of the ${voters} that vote is lost` : "";
+  const learning =
+    state.role === "learner"
+      ? "; this tab is catching up, then it votes"
+      : state.role === "standby"
+        ? `; this tab stands by, in case one of the ${voters} that vote is lost`
+        : "";
   return `${servers}, ${leader}${learning}.`;
 }
 
@@ -223,7 +263,9 @@ export const allCommitted = "All changes here are committed.";
 export function replicationWords(state: State): string {
   if (state.transfer) return `Leadership is being handed to ${nameOf(state, state.transfer)}.`;
   if (state.configuration.outgoing.length > 0) return "The members are changing.";
-  const behind = state.members.filter((m) => m.matchIndex !== null && m.matchIndex < state.commitIndex && m.reachable && !m.self);
+  const behind = state.members.filter(
+    (m) => m.matchIndex !== null && m.matchIndex < state.commitIndex && m.reachable && !m.self,
+  );
   if (state.lastIndex > state.commitIndex) {
     return `${count(state.lastIndex - state.commitIndex, "entry", "entries")} not known to be committed yet.`;
   }
@@ -240,7 +282,9 @@ export function backWords(state: State, now: Date): string {
   const here = there.filter((member) => member.self || hostWords(member, state) === "in this tab");
   if (state.lastOpened === 0 || here.length < there.length) return "";
   const last = new Date(state.lastOpened);
-  const when = last.toDateString() === now.toDateString() ? last.toLocaleTimeString("en", { hour: "numeric", minute: "2-digit" })
-    : last.toLocaleDateString("en", { day: "numeric", month: "long" });
+  const when =
+    last.toDateString() === now.toDateString()
+      ? last.toLocaleTimeString("en", { hour: "numeric", minute: "2-digit" })
+      : last.toLocaleDateString("en", { day: "numeric", month: "long" });
   return `Welcome back, nothing is lost: ${here.length === 1 ? "this server is" : `these ${here.length} servers are`} yours, from ${when}.`;
 }

@@ -7,7 +7,8 @@ const around = /^["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+|["
 
 /** Returns the fields of the part of an address after # or ?. */
 export function linkFields(part: string): Map<string, string> {
-  const text = part.replace(/^[#?]/, "")
+  const text = part
+    .replace(/^[#?]/, "")
     .replace(/(?:%[0-9a-f]{2})+/gi, (codes) => {
       try {
         return decodeURIComponent(codes);

@@ -14,11 +14,16 @@ export const firstOfShards = lessonOfGap.length + 1;
 
 /** Returns the gap in which people write the rule of a lesson, or 0. Of several gaps it is the one from which
  * they came. */
-export function gapOfLesson(lesson: number, from = 0): number { return lessonOfGap[from - 1] === lesson ? from : lessonOfGap.indexOf(lesson) + 1; }
+export function gapOfLesson(lesson: number, from = 0): number {
+  return lessonOfGap[from - 1] === lesson ? from : lessonOfGap.indexOf(lesson) + 1;
+}
 
 /** Where the pages note what was done. Browsers have these keys, so they stay. */
 const keys = {
-  lessons: "tabraft.learn", bugs: "tabraft.bugs", lab: "tabraft.lab", place: "tabraft.place",
+  lessons: "tabraft.learn",
+  bugs: "tabraft.bugs",
+  lab: "tabraft.lab",
+  place: "tabraft.place",
   exam: "tabraft.exam.result",
 };
 
@@ -28,18 +33,29 @@ export const noted = "tabraft-noted";
 /** What the lab notes: the filled gaps and the passed tests, the number of all of them, and whether
  * the own Raft has run in tabs. */
 export interface LabProgress {
-  gaps: number[]; gapsOf: number; tests: number; testsOf: number; inTabs: boolean;
+  gaps: number[];
+  gapsOf: number;
+  tests: number;
+  testsOf: number;
+  inTabs: boolean;
   /** The passed tests of a service on the own Raft, and the number of all of them. */
-  service: number; serviceOf: number;
+  service: number;
+  serviceOf: number;
   /** The same of the service with shards. */
-  shards: number; shardsOf: number;
+  shards: number;
+  shardsOf: number;
   /** The ids of the passed tests, and the rules that the last runs certainly broke. */
-  passed: string[]; broken: string[];
+  passed: string[];
+  broken: string[];
 }
 
 /** What is noted of a lesson: the guess, whether all goals were reached, and a link to the story in which some
  * of them were. */
-export interface LessonProgress { guess?: number; done?: boolean; story?: string | undefined }
+export interface LessonProgress {
+  guess?: number;
+  done?: boolean;
+  story?: string | undefined;
+}
 
 export interface Progress extends LabProgress {
   lessons: number[];
@@ -64,10 +80,14 @@ export function noteLesson(number: number, change: LessonProgress): void {
 }
 
 /** Notes where the person works: "lesson 3" or "gap 2". */
-export function noteWork(work: string): void { if (remembered(keys.place) !== work) note(keys.place, work); }
+export function noteWork(work: string): void {
+  if (remembered(keys.place) !== work) note(keys.place, work);
+}
 
 /** Notes how far a test of the class is. */
-export function noteExam(result: string): void { note(keys.exam, result); }
+export function noteExam(result: string): void {
+  note(keys.exam, result);
+}
 
 function note(key: string, value: object | string): void {
   remember(key, typeof value === "string" ? value : JSON.stringify(value));
@@ -75,21 +95,39 @@ function note(key: string, value: object | string): void {
 }
 
 /** Returns what is noted of each lesson, by its number. */
-export function lessonProgress(): Record<number, LessonProgress> { return rememberedAs(keys.lessons, {}); }
+export function lessonProgress(): Record<number, LessonProgress> {
+  return rememberedAs(keys.lessons, {});
+}
 
 /** Returns all that was done in this browser. */
 export function progress(): Progress {
-  const lab = rememberedAs<Partial<LabProgress>>(keys.lab, {}), lessons = Object.entries(lessonProgress());
+  const lab = rememberedAs<Partial<LabProgress>>(keys.lab, {}),
+    lessons = Object.entries(lessonProgress());
   return {
     lessons: lessons.filter(([, its]) => its?.done).map(([number]) => Number(number)),
-    guesses: Object.fromEntries(lessons.flatMap(([number, its]) => (typeof its?.guess === "number" ? [[number, its.guess]] : []))),
-    bugs: list(rememberedAs(keys.bugs, [])), work: remembered(keys.place) ?? "", exam: remembered(keys.exam) ?? "",
-    gaps: list(lab.gaps), gapsOf: Number(lab.gapsOf) || 9, tests: Number(lab.tests) || 0, testsOf: Number(lab.testsOf) || 28, inTabs: lab.inTabs === true,
-    service: Number(lab.service) || 0, serviceOf: Number(lab.serviceOf) || 23,
-    shards: Number(lab.shards) || 0, shardsOf: Number(lab.shardsOf) || 23,
-    passed: names(lab.passed), broken: names(lab.broken),
+    guesses: Object.fromEntries(
+      lessons.flatMap(([number, its]) => (typeof its?.guess === "number" ? [[number, its.guess]] : [])),
+    ),
+    bugs: list(rememberedAs(keys.bugs, [])),
+    work: remembered(keys.place) ?? "",
+    exam: remembered(keys.exam) ?? "",
+    gaps: list(lab.gaps),
+    gapsOf: Number(lab.gapsOf) || 9,
+    tests: Number(lab.tests) || 0,
+    testsOf: Number(lab.testsOf) || 28,
+    inTabs: lab.inTabs === true,
+    service: Number(lab.service) || 0,
+    serviceOf: Number(lab.serviceOf) || 23,
+    shards: Number(lab.shards) || 0,
+    shardsOf: Number(lab.shardsOf) || 23,
+    passed: names(lab.passed),
+    broken: names(lab.broken),
   };
 }
 
-function list(found: unknown): number[] { return Array.isArray(found) ? found.filter((n): n is number => typeof n === "number") : []; }
-function names(found: unknown): string[] { return Array.isArray(found) ? found.filter((name): name is string => typeof name === "string") : []; }
+function list(found: unknown): number[] {
+  return Array.isArray(found) ? found.filter((n): n is number => typeof n === "number") : [];
+}
+function names(found: unknown): string[] {
+  return Array.isArray(found) ? found.filter((name): name is string => typeof name === "string") : [];
+}

@@ -37,7 +37,8 @@ const read = `
 test("a text becomes its QR code, with a margin", () => {
   const { path, size } = qrPath("tabraft");
   const rows = Array.from({ length: size }, () => new Array<string>(size).fill("."));
-  for (const [, x, y, width] of path.matchAll(/M(\d+) (\d+)h(\d+)v1h-\3z/g)) rows[Number(y)]!.fill("#", Number(x), Number(x) + Number(width));
+  for (const [, x, y, width] of path.matchAll(/M(\d+) (\d+)h(\d+)v1h-\3z/g))
+    rows[Number(y)]!.fill("#", Number(x), Number(x) + Number(width));
   assert.equal(size, 29);
   assert.equal(rows.map((row) => row.join("")).join("\n"), read.trim());
   assert.throws(() => qrPath("x".repeat(3000)));

@@ -27,7 +27,7 @@ export async function forOthers(link: URL): Promise<string[]> {
   if (!/^(localhost|127\..*|\[::1\])$/.test(link.hostname)) return [link.href];
   try {
     const answer = await fetch(at("addresses"));
-    const addresses = answer.ok ? (await answer.json()) as string[] : [];
+    const addresses = answer.ok ? ((await answer.json()) as string[]) : [];
     return addresses.map((address) => new URL(link.pathname + link.hash, address).href);
   } catch {
     return [];

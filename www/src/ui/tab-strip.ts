@@ -35,9 +35,13 @@ function colourOf(term: number): string {
 /** The icon looks like the server on the ring: the leader's disc is full, that of a stopped server
  * is grey. */
 function drawing(role: Role, colour: string): string {
-  const inside = role === "leader" ? '<path d="M16 6.5l2.9 6.2 6.6.8-4.9 4.6 1.3 6.6-5.9-3.3-5.9 3.3 1.3-6.6-4.9-4.6 6.6-.8z" fill="#fff"/>'
-    : role === "stopped" ? '<path d="M10.5 10.5l11 11m0-11l-11 11" stroke="#fff" stroke-width="3.5"/>'
-    : '<circle cx="16" cy="16" r="9" fill="#fff"/>';
+  const inside =
+    role === "leader"
+      ? '<path d="M16 6.5l2.9 6.2 6.6.8-4.9 4.6 1.3 6.6-5.9-3.3-5.9 3.3 1.3-6.6-4.9-4.6 6.6-.8z" fill="#fff"/>'
+      : role === "stopped"
+        ? '<path d="M10.5 10.5l11 11m0-11l-11 11" stroke="#fff" stroke-width="3.5"/>'
+        : '<circle cx="16" cy="16" r="9" fill="#fff"/>';
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><circle cx="16" cy="16" r="15" fill="${
-    role === "stopped" ? "#7a8694" : colour}"/>${inside}</svg>`;
+    role === "stopped" ? "#7a8694" : colour
+  }"/>${inside}</svg>`;
 }

@@ -19,12 +19,15 @@ export function isDark(): boolean {
   return chosen === "auto" ? systemIsDark() : chosen === "dark";
 }
 
-function systemIsDark(): boolean { return matchMedia("(prefers-color-scheme: dark)").matches; }
+function systemIsDark(): boolean {
+  return matchMedia("(prefers-color-scheme: dark)").matches;
+}
 
 /** Changes from light to dark, or back. If that is what the system has, the page follows the system
  * again. */
 export function nextTheme(): Theme {
-  const dark = !isDark(), next = dark === systemIsDark() ? "auto" : dark ? "dark" : "light";
+  const dark = !isDark(),
+    next = dark === systemIsDark() ? "auto" : dark ? "dark" : "light";
   remember(key, next);
   applyTheme();
   return next;

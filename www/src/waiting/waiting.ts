@@ -9,5 +9,10 @@ async function version(): Promise<string | null> {
 const shown = version();
 setInterval(() => {
   // The server may be away for a moment.
-  Promise.all([shown, version()]).then(([before, now]) => { if (now !== before) location.reload(); }, () => undefined);
+  Promise.all([shown, version()]).then(
+    ([before, now]) => {
+      if (now !== before) location.reload();
+    },
+    () => undefined,
+  );
 }, 2000);

@@ -17,7 +17,10 @@ const known = new WeakSet<object>();
 export function frozen<T>(name: string, value: T, before?: unknown): T {
   const path: (string | number)[] = [];
   const refuse = (what: string) => {
-    const where = path.slice(0, 8).map((key) => typeof key === "number" ? `[${key}]` : `.${key}`).join("");
+    const where = path
+      .slice(0, 8)
+      .map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`))
+      .join("");
     return failure("invalid", `${name}${where} is ${what}, which is not JSON; nothing was changed`);
   };
   const child = (key: string | number, value: unknown, before: unknown): unknown => {
@@ -36,15 +39,18 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
     let result: object;
     if (Array.isArray(value)) {
       // Copying is much faster than reading a frozen array item by item.
-      const items = [...value] as unknown[], old = Array.isArray(before) ? [...before] as unknown[] : [];
+      const items = [...value] as unknown[],
+        old = Array.isArray(before) ? ([...before] as unknown[]) : [];
       for (let i = sharedLength(items, old); i < items.length; i++) {
         if (i >= old.length || !Object.is(items[i], old[i])) items[i] = child(i, items[i], old[i]);
       }
       result = items;
     } else if (isPlain(value)) {
-      const fields: Fields = { ...value }, old = (before ?? {}) as Fields;
+      const fields: Fields = { ...value },
+        old = (before ?? {}) as Fields;
       for (const key of Object.keys(fields)) {
-        const item = fields[key], was = Object.hasOwn(old, key) ? old[key] : undefined;
+        const item = fields[key],
+          was = Object.hasOwn(old, key) ? old[key] : undefined;
         if (item === undefined) delete fields[key];
         else if (!Object.is(item, was)) fields[key] = child(key, item, was);
       }

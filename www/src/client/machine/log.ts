@@ -13,13 +13,29 @@
 import type { Update } from "../store";
 
 /** An entry of the log: the actions that one page has dispatched together. The page knows it by its token. */
-export interface Entry { version: number; by: string; token: string; actions: unknown[] }
+export interface Entry {
+  version: number;
+  by: string;
+  token: string;
+  actions: unknown[];
+}
 
 /** The state after the entry at, and after seq accepted actions. */
-export interface Position<S = unknown> { at: number; seq: number; state: S }
+export interface Position<S = unknown> {
+  at: number;
+  seq: number;
+  state: S;
+}
 
 /** What describes a stored state. seed is that of the machine's random numbers. */
-export interface Snapshot { at: number; seq: number; version: number; seed: number; slot: number; parts: number }
+export interface Snapshot {
+  at: number;
+  seq: number;
+  version: number;
+  seed: number;
+  slot: number;
+  parts: number;
+}
 
 /** The longest entry without its first line, and the longest part of a snapshot, in bytes. */
 export const maxActions = 65_000;
@@ -50,10 +66,11 @@ export class Log {
   }
 
   /** Returns the nth entry and its size, unless it is yet to come or was compacted. */
-  entry(n: number): Entry & { size: number } | undefined {
+  entry(n: number): (Entry & { size: number }) | undefined {
     const text = this.values.get(this.key + String(n).padStart(16, "0"));
     if (text === undefined) return undefined;
-    const end = text.indexOf("\n"), [version, by = "", token = ""] = text.slice(0, end).split(" ");
+    const end = text.indexOf("\n"),
+      [version, by = "", token = ""] = text.slice(0, end).split(" ");
     const actions = JSON.parse(`[${text.slice(end + 1)}]`) as unknown[];
     return { version: Number(version), by, token, actions, size: text.length };
   }
@@ -61,11 +78,13 @@ export class Log {
   /** The latest snapshot. There is none before the first page has stored the initial state. */
   get snapshot(): Snapshot | undefined {
     const text = this.#get("snapshot");
-    return text === null ? undefined : JSON.parse(text) as Snapshot;
+    return text === null ? undefined : (JSON.parse(text) as Snapshot);
   }
 
   /** Changes with each command of a page that writes a snapshot of several commands. */
-  get writer(): string | null { return this.#get("writer"); }
+  get writer(): string | null {
+    return this.#get("writer");
+  }
 
   /** Returns the state of the latest snapshot, as JSON. */
   text({ slot, parts }: Snapshot): string {
@@ -76,41 +95,47 @@ export class Log {
    * delete the entries before the previous snapshot. Later ones stay, so that a page that lags behind can still
    * find out what has become of its own actions. */
   commands({ at, seq, state }: Position, version: number, seed: number): Update[] {
-    const previous = this.snapshot, slot = previous?.slot === 0 ? 1 : 0, parts = split(JSON.stringify(state));
+    const previous = this.snapshot,
+      slot = previous?.slot === 0 ? 1 : 0,
+      parts = split(JSON.stringify(state));
     const [head, writer, part] = [`${this.prefix}snapshot`, `${this.prefix}writer`, `${this.prefix}part/${slot}/`];
     const writes: [string, string | null][] = [];
     for (const key of this.values.keys()) {
-      const isCompacted = key.startsWith(this.key) && key !== this.key &&
-        Number(key.slice(this.key.length)) <= (previous?.at ?? 0);
+      const isCompacted =
+        key.startsWith(this.key) && key !== this.key && Number(key.slice(this.key.length)) <= (previous?.at ?? 0);
       const isSurplus = key.startsWith(part) && Number(key.slice(part.length)) >= parts.length;
       if (isCompacted || isSurplus) writes.push([key, null]);
     }
     writes.push(...parts.map((text, i): [string, string] => [part + i, text]));
     writes.push([head, JSON.stringify({ at, seq, version, seed, slot, parts: parts.length } satisfies Snapshot)]);
 
-    const token = newToken(), all = group(writes);
+    const token = newToken(),
+      all = group(writes);
     return all.map((some, i) => ({
       checks: i === 0 ? { [head]: this.#get("snapshot"), [writer]: this.writer } : { [writer]: token + (i - 1) },
       writes: { ...Object.fromEntries(some), [writer]: i === all.length - 1 ? null : token + i },
     }));
   }
 
-  #get(name: string): string | null { return this.values.get(this.prefix + name) ?? null; }
+  #get(name: string): string | null {
+    return this.values.get(this.prefix + name) ?? null;
+  }
 }
 
 /** Cuts a text into values, between characters. */
 function split(text: string): string[] {
-  const parts: string[] = [], buffer = new Uint8Array(60_000);
+  const parts: string[] = [],
+    buffer = new Uint8Array(60_000);
   for (let at = 0; at < text.length;) {
     const { read } = encoder.encodeInto(text.slice(at, at + buffer.length + 1), buffer);
-    parts.push(text.slice(at, at += read));
+    parts.push(text.slice(at, (at += read)));
   }
   return parts;
 }
 
 /** Divides writes into commands. */
 function group(writes: [string, string | null][]): [string, string | null][][] {
-  const all: typeof writes[] = [];
+  const all: (typeof writes)[] = [];
   let bytes = Infinity;
   for (const write of writes) {
     const size = 8 + byteLength(write[0] + (write[1] ?? ""));

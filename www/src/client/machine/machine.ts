@@ -21,20 +21,33 @@ export interface Host {
   follow(replaced: () => void, ended: (why: Error) => void): () => void;
 }
 
-interface Subscriber<S> { changed(state: S): void; failed: ((error: Error) => void) | undefined; called: boolean }
+interface Subscriber<S> {
+  changed(state: S): void;
+  failed: ((error: Error) => void) | undefined;
+  called: boolean;
+}
 
 /** The result has no methods that need `this`, so it works behind a Proxy and when it is destructured. */
 export function machine<S, A>(host: Host, name: string, definition: Definition<S, A>): Machine<S, A> {
-  const rules = checked(name, definition), subscribers = new Set<Subscriber<S>>(), log = new Log(name);
-  let state = rules.initial, isLoaded = false, error: Error | undefined;
-  let loaded = (): void => {}, notLoaded: (why: Error) => void = () => {};
-  const ready = new Promise<void>((resolve, reject) => { [loaded, notLoaded] = [resolve, reject]; });
+  const rules = checked(name, definition),
+    subscribers = new Set<Subscriber<S>>(),
+    log = new Log(name);
+  let state = rules.initial,
+    isLoaded = false,
+    error: Error | undefined;
+  let loaded = (): void => {},
+    notLoaded: (why: Error) => void = () => {};
+  const ready = new Promise<void>((resolve, reject) => {
+    [loaded, notLoaded] = [resolve, reject];
+  });
   ready.catch(() => {}); // nobody has to wait for it
 
   const append = (token: string, actions: string[]) =>
     host.append(log.key, encodeEntry({ version: rules.version, by: host.id(), token }, actions));
   let isClosed = false;
-  const outbox = new Outbox<S>(append, () => { if (isClosed) release(); });
+  const outbox = new Outbox<S>(append, () => {
+    if (isClosed) release();
+  });
 
   function notify(subscriber: Subscriber<S>): void {
     if (!subscribers.has(subscriber)) return;
@@ -74,15 +87,18 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
   }
 
   let end = open();
-  const unfollow = host.follow(() => {
-    end();
-    outbox.pass(0);
-    if (outbox.isStored) outbox.doubt();
-    if (!error) end = open();
-  }, (why) => {
-    fail(why, true);
-    release();
-  });
+  const unfollow = host.follow(
+    () => {
+      end();
+      outbox.pass(0);
+      if (outbox.isStored) outbox.doubt();
+      if (!error) end = open();
+    },
+    (why) => {
+      fail(why, true);
+      release();
+    },
+  );
 
   function release(): void {
     end();
@@ -91,13 +107,18 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
 
   const closed = () => failure("stopped", `the machine "${name}" is closed`);
   return {
-    get state() { return state; },
-    get error() { return error; },
+    get state() {
+      return state;
+    },
+    get error() {
+      return error;
+    },
     ready,
-    dispatch: (action) => error || isClosed ? Promise.reject(error ?? closed()) : outbox.add(action),
+    dispatch: (action) => (error || isClosed ? Promise.reject(error ?? closed()) : outbox.add(action)),
     subscribe(changed, failed) {
       if (typeof changed !== "function") throw failure("invalid", "subscribe() needs a function");
-      const subscriber = { changed, failed, called: false }, earlier = error;
+      const subscriber = { changed, failed, called: false },
+        earlier = error;
       subscribers.add(subscriber);
       queueMicrotask(() => {
         if (isLoaded && !subscriber.called) notify(subscriber);

@@ -8,10 +8,19 @@ import { frozen } from "./json";
 import { byteLength, maxActions, newToken } from "./log";
 import type { Outcome } from "./rules";
 
-interface Pending<S> { text: string; bytes: number; resolve(state: S): void; reject(why: Error): void }
+interface Pending<S> {
+  text: string;
+  bytes: number;
+  resolve(state: S): void;
+  reject(why: Error): void;
+}
 
 /** An entry in flight. at is its number, once the log has it. */
-interface Sent<S> { token: string; actions: Pending<S>[]; at?: number }
+interface Sent<S> {
+  token: string;
+  actions: Pending<S>[];
+  at?: number;
+}
 
 /** How many bytes of actions may wait. */
 const maxWaiting = 16 << 20;
@@ -27,16 +36,24 @@ export class Outbox<S> {
   #passed = 0;
 
   /** append adds an entry to the log, and resolves to its number. idle is called when no action is left. */
-  constructor(private append: (token: string, actions: string[]) => Promise<number>, private idle: () => void) {}
+  constructor(
+    private append: (token: string, actions: string[]) => Promise<number>,
+    private idle: () => void,
+  ) {}
 
-  get isIdle(): boolean { return !this.#sent && this.#waiting.length === 0; }
+  get isIdle(): boolean {
+    return !this.#sent && this.#waiting.length === 0;
+  }
 
   add(action: unknown): Promise<S> {
     return new Promise((resolve, reject) => {
-      const text = JSON.stringify(frozen("action", action)), bytes = byteLength(text) + 1;
+      const text = JSON.stringify(frozen("action", action)),
+        bytes = byteLength(text) + 1;
       if (bytes > maxActions + 1) {
-        throw failure("invalid",
-          `the action has ${bytes - 1} bytes as JSON, at most ${maxActions}; nothing was changed`);
+        throw failure(
+          "invalid",
+          `the action has ${bytes - 1} bytes as JSON, at most ${maxActions}; nothing was changed`,
+        );
       }
       if (this.#bytes + bytes > maxWaiting) {
         throw failure("overloaded", "too many actions are waiting; try again when some have been answered");
@@ -48,7 +65,9 @@ export class Outbox<S> {
   }
 
   /** Reports whether an entry is the one in flight. */
-  owns(token: string): boolean { return this.#sent?.token === token; }
+  owns(token: string): boolean {
+    return this.#sent?.token === token;
+  }
 
   /** Settles the actions of the entry in flight. */
   settle(outcomes: Outcome<S>[]): void {
@@ -72,7 +91,9 @@ export class Outbox<S> {
   }
 
   /** Reports whether the log has the entry in flight. */
-  get isStored(): boolean { return this.#sent?.at !== undefined; }
+  get isStored(): boolean {
+    return this.#sent?.at !== undefined;
+  }
 
   /** Rejects all actions. */
   drop(why: Error): void {
@@ -98,7 +119,8 @@ export class Outbox<S> {
   }
 
   async #send(): Promise<void> {
-    let count = 0, bytes = 0;
+    let count = 0,
+      bytes = 0;
     while (count < this.#waiting.length && bytes + this.#waiting[count]!.bytes <= maxActions + 1) {
       bytes += this.#waiting[count++]!.bytes;
     }
@@ -107,7 +129,10 @@ export class Outbox<S> {
     const sent: Sent<S> = { token, actions: this.#waiting.splice(0, count) };
     this.#sent = sent;
     try {
-      sent.at = await this.append(sent.token, sent.actions.map(({ text }) => text));
+      sent.at = await this.append(
+        sent.token,
+        sent.actions.map(({ text }) => text),
+      );
       this.pass(this.#passed);
     } catch (error) {
       if (this.#sent !== sent) return;

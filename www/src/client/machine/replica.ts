@@ -24,14 +24,18 @@ export interface Owner<S> {
 }
 
 /** A replica remembers its latest states and some earlier ones, to compare them with snapshots. */
-const recentStates = 32, strideStates = 16, stride = 64;
+const recentStates = 32,
+  strideStates = 16,
+  stride = 64;
 
 /** A snapshot is due this many milliseconds after an entry, or later if the state is large: then at this many
  * characters a millisecond. */
-const snapshotDelay = 500, snapshotRate = 100;
+const snapshotDelay = 500,
+  snapshotRate = 100;
 /** It is due at once when the entries since the last one are longer than this, and than the state. Each counts
  * entryOverhead more than its characters. */
-const maxTail = 512 << 10, entryOverhead = 128;
+const maxTail = 512 << 10,
+  entryOverhead = 128;
 /** How long a page waits for a snapshot that another one should write, in milliseconds. */
 const takeOverAfter = 3000;
 const retryAfter = 1000;
@@ -58,7 +62,10 @@ export class Replica<S, A> {
   #reported = "";
 
   constructor(
-    private name: string, private rules: Required<Definition<S, A>>, private log: Log, private outbox: Outbox<S>,
+    private name: string,
+    private rules: Required<Definition<S, A>>,
+    private log: Log,
+    private outbox: Outbox<S>,
     private owner: Owner<S>,
   ) {}
 
@@ -130,25 +137,32 @@ export class Replica<S, A> {
 
   /** Compares a snapshot with this page's state, or loads it if the page lacks entries before it. */
   #check(snapshot: Snapshot): void {
-    const { at, seq, seed } = snapshot, text = this.log.text(snapshot), mine = this.#history.get(at);
+    const { at, seq, seed } = snapshot,
+      text = this.log.text(snapshot),
+      mine = this.#history.get(at);
     [this.#checked, this.#stateSize, this.#tailSize, this.#seed] = [at, text.length, 0, seed];
     if (!this.#now || this.#now.at < at) {
       this.#history.clear();
       this.#moveTo({ at, seq, state: frozen("state", JSON.parse(text) as S) });
     } else if (mine && (mine.seq !== seq || JSON.stringify(mine.state) !== text)) {
-      throw this.#failure("diverged", `has another state in this page than in another one, after action ${seq}. ` +
-        "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change. " +
-        "If the pages have different rules, raise the version. Reload this page to go on with the room's state.");
+      throw this.#failure(
+        "diverged",
+        `has another state in this page than in another one, after action ${seq}. ` +
+          "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change. " +
+          "If the pages have different rules, raise the version. Reload this page to go on with the room's state.",
+      );
     }
   }
 
   #planSnapshot({ at }: Snapshot): void {
-    const isMine = this.#responsible > at, limit = Math.max(maxTail, this.#stateSize) * (isMine ? 1 : 2);
+    const isMine = this.#responsible > at,
+      limit = Math.max(maxTail, this.#stateSize) * (isMine ? 1 : 2);
     const delay = Math.max(snapshotDelay, this.#stateSize / snapshotRate) * (Math.random() / 2 + (isMine ? 1 : 3));
     const isUrgent = this.#isRetired || this.#tailSize > limit;
     this.#plan(`snapshot ${at} ${isMine} ${isUrgent}`, isUrgent ? 0 : delay, () => {
       // In a busy room the others would have forgotten the latest state by the time that the snapshot comes.
-      const now = this.#now!, remembered = this.#history.get(now.at - now.at % stride);
+      const now = this.#now!,
+        remembered = this.#history.get(now.at - (now.at % stride));
       const isBusy = !this.#isRetired && performance.now() - this.#appliedAt < snapshotDelay / 5;
       return this.#store(isBusy && remembered && remembered.at > at ? remembered : now);
     });
@@ -157,17 +171,20 @@ export class Replica<S, A> {
   /** Takes the machine over from an older version. */
   #upgrade(snapshot: Snapshot): void {
     let end = snapshot.at; // of the older version
-    while (this.log.entry(end + 1)?.version as number <= snapshot.version) end++;
+    while ((this.log.entry(end + 1)?.version as number) <= snapshot.version) end++;
     if (!this.log.entry(end + 1)) {
       this.#plan("announce", 0, () => this.owner.announce());
       return;
     }
     this.#plan(`upgrade ${snapshot.at}`, end === snapshot.at ? 0 : takeOverAfter, () => {
-      const { at, seq, seed, version } = snapshot, old = JSON.parse(this.log.text(snapshot)) as unknown;
+      const { at, seq, seed, version } = snapshot,
+        old = JSON.parse(this.log.text(snapshot)) as unknown;
       let now = { at, seq, state: this.#migrate(old, version) };
       if (end > at) {
-        console.warn(`tabraft: no page with version ${version} of the machine "${this.name}" is open, so version ` +
-          `${this.rules.version} applies its last actions`);
+        console.warn(
+          `tabraft: no page with version ${version} of the machine "${this.name}" is open, so version ` +
+            `${this.rules.version} applies its last actions`,
+        );
       }
       while (now.at < end) {
         const entry = this.log.entry(now.at + 1)!;
@@ -190,12 +207,14 @@ export class Replica<S, A> {
   /** Runs a write after a delay, unless another one is planned first. A page that writes a large snapshot gets
    * time to finish. */
   #plan(what: string, delay: number, write: () => Promise<unknown>): void {
-    const { writer } = this.log, awaited = `${what} ${writer}`;
+    const { writer } = this.log,
+      awaited = `${what} ${writer}`;
     if (this.#isWriting || this.#awaited === awaited) return;
     this.#cancel();
     this.#awaited = awaited;
     if (writer !== null) delay = Math.max(delay, takeOverAfter);
-    if (delay === 0) void this.#run(write); // timers are slow in hidden tabs
+    if (delay === 0)
+      void this.#run(write); // timers are slow in hidden tabs
     else this.#timer = setTimeout(() => void this.#run(write), delay);
   }
 
@@ -208,7 +227,8 @@ export class Replica<S, A> {
     let written: Promise<unknown>;
     try {
       written = write();
-    } catch (error) { // of migrate
+    } catch (error) {
+      // of migrate
       this.#abort(error);
       return;
     }
@@ -218,11 +238,13 @@ export class Replica<S, A> {
     } catch (error) {
       const { code, message } = error as Failure;
       if (["outdated", "refused"].includes(code) && message !== this.#reported) {
-        console.error(this.#failure(code, `cannot store its state: ${this.#reported = message}`));
+        console.error(this.#failure(code, `cannot store its state: ${(this.#reported = message)}`));
       }
       if (code !== "mismatch" && !this.#isClosed) {
         if (!this.#now && this.outbox.isStored) this.outbox.doubt();
-        await new Promise((done) => { setTimeout(done, retryAfter); });
+        await new Promise((done) => {
+          setTimeout(done, retryAfter);
+        });
         this.#cancel();
       }
     }
@@ -235,9 +257,13 @@ export class Replica<S, A> {
   }
 
   #outdated(version: number): Error {
-    return this.#failure("outdated", `has version ${version} in this room and version ${this.rules.version} in this ` +
-      "page: reload the page");
+    return this.#failure(
+      "outdated",
+      `has version ${version} in this room and version ${this.rules.version} in this ` + "page: reload the page",
+    );
   }
 
-  #failure(code: string, what: string): Error { return failure(code, `the machine "${this.name}" ${what}`); }
+  #failure(code: string, what: string): Error {
+    return failure(code, `the machine "${this.name}" ${what}`);
+  }
 }

@@ -25,7 +25,10 @@ export function checked<S, A>(name: unknown, definition: Definition<S, A>): Requ
 
 /** Applies the actions of the entry that follows a position. outcomes gets one item for each. */
 export function applyEntry<S, A>(
-  { reduce }: Definition<S, A>, seed: number, { at, seq, state }: Position<S>, { by, version, actions }: Entry,
+  { reduce }: Definition<S, A>,
+  seed: number,
+  { at, seq, state }: Position<S>,
+  { by, version, actions }: Entry,
   outcomes?: Outcome<S>[],
 ): Position<S> {
   for (const action of actions) {
@@ -68,12 +71,12 @@ function rejection(thrown: unknown): Error {
 /** Returns the random numbers of one action: a Weyl sequence, hashed. Stored logs depend on them. */
 function randomOf(seed: number, seq: number): () => number {
   let counter = mix(seed ^ mix(seq));
-  return () => mix(counter = counter + 0x9e3779b9 | 0) / 2 ** 32;
+  return () => mix((counter = (counter + 0x9e3779b9) | 0)) / 2 ** 32;
 }
 
 /** The finalizer of MurmurHash3. */
 function mix(n: number): number {
-  n = Math.imul(n ^ n >>> 16, 0x85ebca6b);
-  n = Math.imul(n ^ n >>> 13, 0xc2b2ae35);
-  return (n ^ n >>> 16) >>> 0;
+  n = Math.imul(n ^ (n >>> 16), 0x85ebca6b);
+  n = Math.imul(n ^ (n >>> 13), 0xc2b2ae35);
+  return (n ^ (n >>> 16)) >>> 0;
 }

@@ -3,7 +3,11 @@
 import type { Story, StoryEvent } from "../../pictures/story";
 import { sentences } from "../../pictures/words";
 
-export interface Act { at: number; server: number; text: string }
+export interface Act {
+  at: number;
+  server: number;
+  text: string;
+}
 
 /** Returns all acts of a story, in order. Heartbeats and their answers are not acts. */
 export function actsOf(story: Story): Act[] {
@@ -33,18 +37,32 @@ function claim(event: StoryEvent): string {
 /** Returns the server that an event is about, or null. */
 export function actor(event: StoryEvent, takes: ReadonlyMap<number, number>): number | null {
   switch (event.kind) {
-    case "sent": return event.from;
-    case "received": return takes.get(event.message) ?? null;
-    case "lost": case "asked": case "answered": return null;
-    default: return event.server;
+    case "sent":
+      return event.from;
+    case "received":
+      return takes.get(event.message) ?? null;
+    case "lost":
+    case "asked":
+    case "answered":
+      return null;
+    default:
+      return event.server;
   }
 }
 
 /** Returns the acts around a time, of one server or of all, and the nearest of them. */
-export function around(acts: readonly Act[], at: number, server: number | null, aside: number): { acts: Act[]; nearest: Act | undefined } {
+export function around(
+  acts: readonly Act[],
+  at: number,
+  server: number | null,
+  aside: number,
+): { acts: Act[]; nearest: Act | undefined } {
   const candidates = acts.filter((act) => server === null || act.server === server);
   const far = (act: Act) => Math.abs(act.at - at);
-  const nearest = candidates.reduce<Act | undefined>((best, act) => (best && far(best) <= far(act) ? best : act), undefined);
+  const nearest = candidates.reduce<Act | undefined>(
+    (best, act) => (best && far(best) <= far(act) ? best : act),
+    undefined,
+  );
   const i = nearest ? candidates.indexOf(nearest) : 0;
   return { acts: candidates.slice(Math.max(0, i - aside), i + aside + 1), nearest };
 }

@@ -13,11 +13,23 @@ import type { Finding } from "../run/program";
 import { type Act, actor, actsOf, around } from "./acts";
 
 /** broken.Puzzle of raft/lab. The last event of the story is the answer. */
-interface Puzzle { test: string; story: Story; finding: Finding; belief: string; code: Wrong }
+interface Puzzle {
+  test: string;
+  story: Story;
+  finding: Finding;
+  belief: string;
+  code: Wrong;
+}
 
 /** A function. Its lines from `from` up to, but not including, `to` are wrong. If there are none,
  * lines are missing there. */
-interface Wrong { file: string; lines: string[]; from: number; to: number; right: string[] }
+interface Wrong {
+  file: string;
+  lines: string[];
+  from: number;
+  to: number;
+  right: string[];
+}
 
 const key = "tabraft.bugs";
 /** The number of acts that are offered before and after the clicked one. */
@@ -38,9 +50,13 @@ diagram.pale = false;
 logs.most = 6;
 
 async function begin(): Promise<void> {
-  const puzzles = await (await fetch(document.querySelector<HTMLMetaElement>("meta[name=bugs]")!.content)).json() as Puzzle[];
+  const puzzles = (await (
+    await fetch(document.querySelector<HTMLMetaElement>("meta[name=bugs]")!.content)
+  ).json()) as Puzzle[];
   const found = new Set<number>(rememberedAs<number[]>(key, []));
-  const steps = puzzles.map((_, i) => h("li", {}, h("a", { href: `#${i + 1}`, "aria-label": `Run ${i + 1}` }, String(i + 1))));
+  const steps = puzzles.map((_, i) =>
+    h("li", {}, h("a", { href: `#${i + 1}`, "aria-label": `Run ${i + 1}` }, String(i + 1))),
+  );
   document.querySelector(".steps ol")!.append(...steps);
   document.body.append(h("main", {}, h("section", { class: "run", "aria-label": "The run" }, diagram, logs), panel));
   let over = new AbortController(); // of the previous search
@@ -48,10 +64,11 @@ async function begin(): Promise<void> {
     over.abort();
     over = new AbortController();
     const number = Math.min(Math.max(1, Number.parseInt(location.hash.slice(1), 10) || 1), puzzles.length);
-    const mark = () => steps.forEach((step, i) => {
-      set(step, "data-done", found.has(i + 1));
-      set(step.firstElementChild!, "aria-current", i + 1 === number ? "step" : false);
-    });
+    const mark = () =>
+      steps.forEach((step, i) => {
+        set(step, "data-done", found.has(i + 1));
+        set(step.firstElementChild!, "aria-current", i + 1 === number ? "step" : false);
+      });
     mark();
     new Search(puzzles, number - 1, over, () => {
       found.add(number);
@@ -82,7 +99,12 @@ class Search {
   #help = h("div");
   #misses = 0;
 
-  constructor(readonly puzzles: readonly Puzzle[], readonly index: number, over: AbortController, readonly done: () => void) {
+  constructor(
+    readonly puzzles: readonly Puzzle[],
+    readonly index: number,
+    over: AbortController,
+    readonly done: () => void,
+  ) {
     this.#puzzle = puzzles[index]!;
     const { story, test } = this.#puzzle;
     this.#broken = story.events.at(-1) as StoryEvent & { kind: "broken" };
@@ -95,18 +117,36 @@ class Search {
     diagram.setStory(open);
     diagram.prove([]);
     diagram.show(this.#events[0]!.at, true);
-    diagram.addEventListener("seek", (event) => this.#look(open, (event as CustomEvent<Seek>).detail), { signal: over.signal });
+    diagram.addEventListener("seek", (event) => this.#look(open, (event as CustomEvent<Seek>).detail), {
+      signal: over.signal,
+    });
     logs.draw(story.servers, momentOf(open, 0));
     panel.replaceChildren(
       h("h2", {}, `Run ${index + 1} of ${puzzles.length}`),
       h("p", { class: "test" }, `The test: ${test}.`),
-      h("p", {}, "All servers run the same Raft, with one mistake in it. Sooner or later one of them does what Raft forbids."));
-    this.#ask("Who does it first, and when?", this.#list, h("p", {}, "Click in the server's column of the diagram, then choose what is wrong."));
+      h(
+        "p",
+        {},
+        "All servers run the same Raft, with one mistake in it. Sooner or later one of them does what Raft forbids.",
+      ),
+    );
+    this.#ask(
+      "Who does it first, and when?",
+      this.#list,
+      h("p", {}, "Click in the server's column of the diagram, then choose what is wrong."),
+    );
   }
 
   /** Adds a question. */
   #ask(question: string, ...content: Node[]): void {
-    const section = h("section", {}, h("h3", {}, question), ...content, this.#said = h("p", { role: "status", class: "said" }), this.#help = h("div", { class: "actions" }));
+    const section = h(
+      "section",
+      {},
+      h("h3", {}, question),
+      ...content,
+      (this.#said = h("p", { role: "status", class: "said" })),
+      (this.#help = h("div", { class: "actions" })),
+    );
     panel.append(section);
     if (panel.querySelectorAll("section").length > 1) section.scrollIntoView({ block: "nearest" });
     this.#misses = 0;
@@ -117,10 +157,13 @@ class Search {
   #miss(words: string, answer: () => void): void {
     say(this.#said, words);
     set(this.#said, "data-state", "failed");
-    if (++this.#misses === enough) this.#help.append(button("Show me", () => {
-      this.#alone = false;
-      answer();
-    }));
+    if (++this.#misses === enough)
+      this.#help.append(
+        button("Show me", () => {
+          this.#alone = false;
+          answer();
+        }),
+      );
   }
 
   #hit(words: string): void {
@@ -129,14 +172,24 @@ class Search {
     this.#help.remove();
   }
 
-  #name(server: number): string { return this.#puzzle.story.servers[server]!.name; }
+  #name(server: number): string {
+    return this.#puzzle.story.servers[server]!.name;
+  }
 
   /** Returns the act to which an event belongs. */
   #actOf(place: number): Act {
     const event = this.#events[place]!;
-    const takes = new Map(this.#events.flatMap((sent) => (sent.kind === "sent" ? [[sent.message, sent.to] as const] : [])));
+    const takes = new Map(
+      this.#events.flatMap((sent) => (sent.kind === "sent" ? [[sent.message, sent.to] as const] : [])),
+    );
     const server = actor(event, takes);
-    return this.#acts.find((act) => act.at === event.at && act.server === server) ?? { at: event.at, server: server ?? -1, text: "" };
+    return (
+      this.#acts.find((act) => act.at === event.at && act.server === server) ?? {
+        at: event.at,
+        server: server ?? -1,
+        text: "",
+      }
+    );
   }
 
   /** Shows the events at the place that was clicked. */
@@ -144,19 +197,34 @@ class Search {
     logs.draw(story.servers, momentOf(story, place));
     if (this.#isCaught) return;
     const near = around(this.#acts, at, server, aside);
-    this.#list.replaceChildren(...near.acts.map((act) => {
-      const choice = button("", () => this.#judge(act), { class: "quiet", "aria-current": act === near.nearest && "true" });
-      choice.append(h("small", {}, `${(act.at / 1000).toFixed(3)} s`), act.text);
-      return h("li", {}, choice);
-    }));
+    this.#list.replaceChildren(
+      ...near.acts.map((act) => {
+        const choice = button("", () => this.#judge(act), {
+          class: "quiet",
+          "aria-current": act === near.nearest && "true",
+        });
+        choice.append(h("small", {}, `${(act.at / 1000).toFixed(3)} s`), act.text);
+        return h("li", {}, choice);
+      }),
+    );
   }
 
   #judge(act: Act): void {
     const guilty = this.#name(this.#deed.server);
     if (act === this.#deed) this.#caught();
-    else if (this.#proof.includes(act)) this.#miss(`That belongs to it, and is still allowed. What happens later that does not go with it?`, () => this.#caught());
-    else if (act.server === this.#deed.server) this.#miss(`${guilty} may do that here. But it is the right server: look ${act.at < this.#deed.at ? "further down" : "further up"}.`, () => this.#caught());
-    else this.#miss(`${this.#name(act.server)} may do that here.${this.#misses > 0 ? ` Look at ${guilty}.` : ""}`, () => this.#caught());
+    else if (this.#proof.includes(act))
+      this.#miss(`That belongs to it, and is still allowed. What happens later that does not go with it?`, () =>
+        this.#caught(),
+      );
+    else if (act.server === this.#deed.server)
+      this.#miss(
+        `${guilty} may do that here. But it is the right server: look ${act.at < this.#deed.at ? "further down" : "further up"}.`,
+        () => this.#caught(),
+      );
+    else
+      this.#miss(`${this.#name(act.server)} may do that here.${this.#misses > 0 ? ` Look at ${guilty}.` : ""}`, () =>
+        this.#caught(),
+      );
   }
 
   #caught(): void {
@@ -173,27 +241,55 @@ class Search {
   #askRule(): void {
     const { finding } = this.#puzzle;
     // The other answers are rules of other runs. They are always the same ones.
-    const others = [...new Set(this.puzzles.map((_, i) => this.puzzles[(this.index + 3 * i) % this.puzzles.length]!.finding.sentence))]
-      .filter((sentence) => sentence !== finding.sentence).slice(0, choices - 1);
+    const others = [
+      ...new Set(
+        this.puzzles.map((_, i) => this.puzzles[(this.index + 3 * i) % this.puzzles.length]!.finding.sentence),
+      ),
+    ]
+      .filter((sentence) => sentence !== finding.sentence)
+      .slice(0, choices - 1);
     others.splice(this.index % choices, 0, finding.sentence);
     const right = () => {
       list.replaceChildren(h("li", {}, finding.sentence));
       this.#hit(`Yes. In the paper: ${finding.where}.`);
       this.#askLine();
     };
-    const list = h("ol", { class: "acts" }, ...others.map((sentence) => h("li", {}, button(sentence, () => {
-      if (sentence === finding.sentence) right();
-      else this.#miss("That rule was kept here.", right);
-    }, { class: "quiet" }))));
+    const list = h(
+      "ol",
+      { class: "acts" },
+      ...others.map((sentence) =>
+        h(
+          "li",
+          {},
+          button(
+            sentence,
+            () => {
+              if (sentence === finding.sentence) right();
+              else this.#miss("That rule was kept here.", right);
+            },
+            { class: "quiet" },
+          ),
+        ),
+      ),
+    );
     this.#ask("Which rule does that break?", list);
   }
 
   #askLine(): void {
-    const { belief, finding, code: { file, lines, from, to, right } } = this.#puzzle;
+    const {
+      belief,
+      finding,
+      code: { file, lines, from, to, right },
+    } = this.#puzzle;
     const missing = from === to;
     const isWrong = (i: number) => (missing ? i === from - 1 || i === from : i >= from && i < to);
     const rows = lines.map((text, i) => {
-      const row = button(text || " ", () => (isWrong(i) ? end() : this.#miss(`Not that one. ${finding.hints[this.#misses % finding.hints.length]}`, end)), { class: "quiet" });
+      const row = button(
+        text || " ",
+        () =>
+          isWrong(i) ? end() : this.#miss(`Not that one. ${finding.hints[this.#misses % finding.hints.length]}`, end),
+        { class: "quiet" },
+      );
       return h("li", {}, row);
     });
     const end = () => {
@@ -204,12 +300,18 @@ class Search {
       for (const row of rows) (row.firstElementChild as HTMLButtonElement).disabled = true;
       this.#hit(`${missing ? "Here something is missing." : "This is it."} What the author thought: “${belief}”`);
       if (this.#alone) this.done();
-      panel.lastElementChild!.append(this.index + 1 < this.puzzles.length
-        ? h("a", { href: `#${this.index + 2}`, class: "next" }, "Next run")
-        : h("a", { href: "../", class: "next" }, "Now write your own Raft"));
+      panel.lastElementChild!.append(
+        this.index + 1 < this.puzzles.length
+          ? h("a", { href: `#${this.index + 2}`, class: "next" }, "Next run")
+          : h("a", { href: "../", class: "next" }, "Now write your own Raft"),
+      );
       panel.lastElementChild!.scrollIntoView({ block: "end" });
     };
-    this.#ask("Which line did it, or where is one missing?", h("p", { class: "file" }, file), h("ol", { class: "code" }, ...rows));
+    this.#ask(
+      "Which line did it, or where is one missing?",
+      h("p", { class: "file" }, file),
+      h("ol", { class: "code" }, ...rows),
+    );
   }
 }
 

@@ -21,13 +21,21 @@ export interface CompilerCalls {
 }
 
 /** A program that was built before the page opened, and the text of its files. */
-export interface First { text: string; load(): Promise<ArrayBuffer> }
+export interface First {
+  text: string;
+  load(): Promise<ArrayBuffer>;
+}
 
 /** If a check takes longer than this many milliseconds, the page says so. */
 const checkSlow = 1000;
 
 /** The latest build: the text of its files and, if they compiled, the program. */
-interface Build { text: string; problems: Problem[]; program?: Program; bytes?: ArrayBuffer }
+interface Build {
+  text: string;
+  problems: Problem[];
+  program?: Program;
+  bytes?: ArrayBuffer;
+}
 
 export class Builds {
   /** What Go does not accept. */
@@ -54,28 +62,40 @@ export class Builds {
   #refused = { text: "", why: "" };
 
   /** load begins to load the compiler. first is a program that needs none. */
-  constructor(readonly files: Files, readonly sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "aside">,
-    readonly load: (progress: (came: number, of: number) => void) => CompilerCalls, readonly first?: First) {
+  constructor(
+    readonly files: Files,
+    readonly sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "aside">,
+    readonly load: (progress: (came: number, of: number) => void) => CompilerCalls,
+    readonly first?: First,
+  ) {
     files.changed.on(() => this.#loading?.wake());
     files.rested.on(() => void this.check());
   }
 
   /** The compiler, which loads when it is needed first. */
   get #compiler(): CompilerCalls {
-    return this.#loading ??= this.load((came, of) => {
+    return (this.#loading ??= this.load((came, of) => {
       this.arrived = came / of;
-      this.#say(`Loading Go's compiler: ${Math.round(100 * came / of)} %. You can write meanwhile; next time it is there at once.`);
-    });
+      this.#say(
+        `Loading Go's compiler: ${Math.round((100 * came) / of)} %. You can write meanwhile; next time it is there at once.`,
+      );
+    }));
   }
 
   /** Begins to load the compiler. */
-  prepare(): Promise<void> { return this.#compiler.begun; }
+  prepare(): Promise<void> {
+    return this.#compiler.begun;
+  }
 
   /** The program as it is sent to other tabs. */
-  get bytes(): ArrayBuffer | undefined { return this.#built?.bytes; }
+  get bytes(): ArrayBuffer | undefined {
+    return this.#built?.bytes;
+  }
 
   /** The reason why the present files did not run; "" if there is none. */
-  get refused(): string { return this.#refused.text === this.files.text ? this.#refused.why : ""; }
+  get refused(): string {
+    return this.#refused.text === this.files.text ? this.#refused.why : "";
+  }
 
   /** Builds the present files, unless this was done already. */
   build(): Promise<Problem[]> {
@@ -95,7 +115,8 @@ export class Builds {
       if (this.loaded) return;
       this.loaded = true;
       this.#say("Go's compiler is there.");
-      const { list, text } = this.files, { problems } = await this.#compiler.compile(list, true);
+      const { list, text } = this.files,
+        { problems } = await this.#compiler.compile(list, true);
       if (this.files.text === text) this.#found(problems);
     } catch (error) {
       this.#fail(error);
@@ -115,11 +136,14 @@ export class Builds {
   /** Runs a test of the service on the textbook's Raft, once with each seed. Returns no outcomes if the
    * service does not compile with it. */
   async onTextbook(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
-    const own = this.bytes, { list, text } = this.files;
+    const own = this.bytes,
+      { list, text } = this.files;
     const { program } = await this.#compiler.compile(list, true, true);
     if (!program || !own || own !== this.bytes) return [];
     const other = new Program(this.sandbox, text);
-    return Promise.all(await this.sandbox.aside(program, own, () => seeds.map((seed) => other.run(test, seed, signal))));
+    return Promise.all(
+      await this.sandbox.aside(program, own, () => seeds.map((seed) => other.run(test, seed, signal))),
+    );
   }
 
   /** Adds the import that a file lacks. */
@@ -164,7 +188,10 @@ export class Builds {
 
   /** Takes the program that was built before the page opened, if it is that of the present files. */
   async #takeFirst(): Promise<void> {
-    const { first, files: { text, raft } } = this;
+    const {
+      first,
+      files: { text, raft },
+    } = this;
     if (text !== first?.text || text === this.#built?.text) return;
     const program = await first.load().catch(() => undefined); // the compiler can build it, too
     if (!program) return;
@@ -182,7 +209,10 @@ export class Builds {
   }
 
   #fail(error: unknown): void {
-    this.#say(`Go's compiler could not be loaded or has ended: ${String(error)}. Reload the page to try again; your work is safe.`, true);
+    this.#say(
+      `Go's compiler could not be loaded or has ended: ${String(error)}. Reload the page to try again; your work is safe.`,
+      true,
+    );
   }
 
   /** Checks the types in the present files. */
@@ -196,7 +226,9 @@ export class Builds {
       this.#found(this.#built.problems);
       return;
     }
-    const slow = setTimeout(() => { if (!this.#compiling && this.loaded) this.#say("Checking what you typed…"); }, checkSlow);
+    const slow = setTimeout(() => {
+      if (!this.#compiling && this.loaded) this.#say("Checking what you typed…");
+    }, checkSlow);
     try {
       const { problems } = await this.#compiler.compile(list, false);
       if (this.files.text === text && this.#built?.text !== text) this.#found(problems);
@@ -218,7 +250,11 @@ export class Builds {
 
   #show(problems: readonly Problem[]): void {
     this.problems = problems;
-    if (problems.length > 0) this.#say(problems.length === 1 ? "Go does not accept one thing." : `Go does not accept ${problems.length} things.`, true);
+    if (problems.length > 0)
+      this.#say(
+        problems.length === 1 ? "Go does not accept one thing." : `Go does not accept ${problems.length} things.`,
+        true,
+      );
     else this.changed.emit();
   }
 

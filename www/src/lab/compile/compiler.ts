@@ -32,10 +32,20 @@ export interface Lab {
 /** gaps.Help of raft/lab/tool/gaps: the cases that show whether the answer to a gap is right, a hint, and a right answer.
  * you has %s for what the student's code does in a case. A mistake in one of the gaps needs can also fail the
  * cases. */
-export interface Help { gap: number; you: string; needs?: number[]; rows: Row[]; hint: string; answer: string }
+export interface Help {
+  gap: number;
+  you: string;
+  needs?: number[];
+  rows: Row[];
+  hint: string;
+  answer: string;
+}
 
 /** A case in a sentence, and what must follow. */
-export interface Row { case: string; paper: string }
+export interface Row {
+  case: string;
+  paper: string;
+}
 
 /** A service on the student's Raft, with the files to begin with. */
 export interface Service {
@@ -53,31 +63,66 @@ export interface Service {
 
 /** A statement of Figure 2: see raft/lab/tool/mutants. A breach is reported as one of the rules. trials has
  * the situations that show whether a Raft keeps it, each with a test that brings it about. */
-export interface Statement { part: string; text: string; rules: string[]; trials: { trial: string; test: string }[] }
+export interface Statement {
+  part: string;
+  text: string;
+  rules: string[];
+  trials: { trial: string; test: string }[];
+}
 
 /** An explanation of a compiler error: see raft/lab/tool/submission. */
-export interface Meaning { pattern: string; text: string }
+export interface Meaning {
+  pattern: string;
+  text: string;
+}
 
 /** One test of the suite. */
-export interface Test { id: string; name: string; part: string; title: string; servers: number }
+export interface Test {
+  id: string;
+  name: string;
+  part: string;
+  title: string;
+  servers: number;
+}
 
 /** A file to load, with its size in bytes before compression. */
-export interface Large { address: string; size: number }
+export interface Large {
+  address: string;
+  size: number;
+}
 
 /** modules has both files after another Worker has compiled them. shards is the address of shards.wasm, which the
  * Worker loads for the first service that needs it. */
 export interface Load {
-  kind: "load"; number: number; lab: Lab;
-  program: Large; packages: Large; shards: string; modules?: WebAssembly.Module[];
+  kind: "load";
+  number: number;
+  lab: Lab;
+  program: Large;
+  packages: Large;
+  shards: string;
+  modules?: WebAssembly.Module[];
 }
 
 /** Without link, the compiler only checks types. With textbook, the service gets the textbook's Raft in place
  * of the student's. */
-export interface Task { kind: "task"; number: number; files: SourceFile[]; link: boolean; textbook: boolean }
+export interface Task {
+  kind: "task";
+  number: number;
+  files: SourceFile[];
+  link: boolean;
+  textbook: boolean;
+}
 
 export type Answer =
   | { kind: "came"; bytes: number }
-  | { kind: "done"; number: number; problems: Problem[]; program?: ArrayBuffer; took: number; modules?: WebAssembly.Module[] }
+  | {
+      kind: "done";
+      number: number;
+      problems: Problem[];
+      program?: ArrayBuffer;
+      took: number;
+      modules?: WebAssembly.Module[];
+    }
   | { kind: "failed"; number: number; why: string };
 
 /** Parses messages such as "clock/clock.go:12:3: message". A line that begins with a tab belongs to
@@ -95,8 +140,11 @@ export function readProblems(said: string, meanings: readonly Meaning[]): Proble
     const own = position && position[1] !== "main.go";
     const message = position ? position[4]! : line;
     problems.push({
-      file: own ? position[1]! : "", line: own ? Number(position[2]) : 0, column: own ? Number(position[3] ?? 1) : 0,
-      message, plain: explain(message, meanings),
+      file: own ? position[1]! : "",
+      line: own ? Number(position[2]) : 0,
+      column: own ? Number(position[3] ?? 1) : 0,
+      message,
+      plain: explain(message, meanings),
     });
   }
   return problems;
@@ -111,7 +159,9 @@ function explain(message: string, meanings: readonly Meaning[]): string {
     if (found) return text.replace(/\$(\d)/g, (_, group: string) => found[Number(group)] ?? "");
   }
   const missing = notHere.exec(message)?.[1];
-  return missing ? `${missing} is not there in the page, which has what a Raft needs: no files, no network. With your own Go it works: tabraft lab run.` : "";
+  return missing
+    ? `${missing} is not there in the page, which has what a Raft needs: no files, no network. With your own Go it works: tabraft lab run.`
+    : "";
 }
 
 /** The compiler's Worker ends when it had nothing to do for this many milliseconds. */
@@ -131,10 +181,16 @@ export class Compiler {
   readonly loaded: Promise<unknown>;
   #begin = () => {};
   /** Resolves when the Worker has begun to load the compiler, or cannot. */
-  readonly begun = new Promise<void>((resolve) => { this.#begin = resolve; });
+  readonly begun = new Promise<void>((resolve) => {
+    this.#begin = resolve;
+  });
 
   /** scripts are those of the Worker. progress gets the number of bytes that have arrived, and of all bytes. */
-  constructor(scripts: string[], readonly load: Omit<Load, "kind" | "number">, readonly progress: (came: number, of: number) => void) {
+  constructor(
+    scripts: string[],
+    readonly load: Omit<Load, "kind" | "number">,
+    readonly progress: (came: number, of: number) => void,
+  ) {
     this.#packages = packagesByName([...load.lab.standard, ...load.lab.lab]);
     this.#script = loadScript(...scripts);
     this.loaded = new Promise((resolve, reject) => {
@@ -157,23 +213,30 @@ export class Compiler {
     return { ...result, problems: explainNames(joinImports(result.problems, files, this.#packages), files) };
   }
 
-  async #start(loaded: (value?: unknown) => void = () => {}, failed: (why: unknown) => void = () => {}): Promise<Worker> {
-    const worker = new Worker(await this.#script), of = this.load.program.size + this.load.packages.size;
+  async #start(
+    loaded: (value?: unknown) => void = () => {},
+    failed: (why: unknown) => void = () => {},
+  ): Promise<Worker> {
+    const worker = new Worker(await this.#script),
+      of = this.load.program.size + this.load.packages.size;
     let came = 0;
     worker.onmessage = ({ data }: MessageEvent<Answer>) => {
       if (data.kind === "came") {
         this.#begin();
-        this.progress(came += data.bytes, of);
+        this.progress((came += data.bytes), of);
       } else this.#questions.answer(data.number, data.kind === "failed" ? new Error(data.why) : data);
     };
     worker.onerror = (event) => {
       event.preventDefault();
       this.#questions.drop(new Error(event.message || "its script did not load"));
     };
-    this.#ask(worker, { kind: "load", ...this.load, ...(this.#modules && { modules: this.#modules }) }).then((result) => {
-      this.#modules = result.modules;
-      loaded();
-    }, failed);
+    this.#ask(worker, { kind: "load", ...this.load, ...(this.#modules && { modules: this.#modules }) }).then(
+      (result) => {
+        this.#modules = result.modules;
+        loaded();
+      },
+      failed,
+    );
     return worker;
   }
 
@@ -198,4 +261,9 @@ export class Compiler {
 }
 
 /** The result of a compilation: problems, or a program if link was set. */
-export interface Result { problems: Problem[]; program?: ArrayBuffer; took: number; modules?: WebAssembly.Module[] }
+export interface Result {
+  problems: Problem[];
+  program?: ArrayBuffer;
+  took: number;
+  modules?: WebAssembly.Module[];
+}

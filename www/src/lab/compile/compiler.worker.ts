@@ -10,13 +10,15 @@ import { loadProgram } from "../../client/program";
 
 const folder = "/work";
 /** The folder of the student's compiled packages. built has the sources of each file there, as text. */
-const archives = "/built", built = new Map<string, string>();
+const archives = "/built",
+  built = new Map<string, string>();
 /** A compiler that loads in fewer milliseconds shows no progress. */
 const patience = 1000;
 /** The linker's result. */
 const program = `${archives}/program.wasm`;
 /** Where the compiler and the linker find the lab's packages. The linker only adds to a program that has them. */
-let config = "", linked = "";
+let config = "",
+  linked = "";
 /** The Raft that Task.textbook puts below a service. */
 const textbook = "tabraft/raft/lab/textbook";
 /** This file has an error in its types. So the compiler stops after checking types. */
@@ -24,35 +26,61 @@ const stopFile = "zz_stop.go";
 
 const files = new MemoryFiles(folder);
 const world = globalThis as unknown as { fs: unknown; process: unknown; path: unknown };
-const tell = (answer: Answer, transfer: Transferable[] = []) => (postMessage as (message: Answer, transfer: Transferable[]) => void)(answer, transfer);
+const tell = (answer: Answer, transfer: Transferable[] = []) =>
+  (postMessage as (message: Answer, transfer: Transferable[]) => void)(answer, transfer);
 
-let lab: Lab, shards = "";
+let lab: Lab,
+  shards = "";
 let compiler: Tool, linker: Tool;
 
 // Tasks run one after another, since they share the memory of the programs.
 let last: Promise<unknown> = Promise.resolve();
 onmessage = ({ data }: MessageEvent<Load | Task>) => {
-  last = last.then(() => (data.kind === "load" ? load(data) : work(data)))
+  last = last
+    .then(() => (data.kind === "load" ? load(data) : work(data)))
     .catch((error: unknown) => tell({ kind: "failed", number: data.number, why: String(error) }))
-    .then(() => { for (const tool of [compiler, linker]) tool?.reset(); }); // while the page goes on
+    .then(() => {
+      for (const tool of [compiler, linker]) tool?.reset();
+    }); // while the page goes on
 };
 
 async function load(order: Load): Promise<void> {
-  const unused = () => { throw Object.assign(new Error("not here"), { code: "ENOSYS" }); };
+  const unused = () => {
+    throw Object.assign(new Error("not here"), { code: "ENOSYS" });
+  };
   world.fs = files;
-  world.process = { pid: 1, ppid: 0, cwd: () => folder, getuid: () => 0, getgid: () => 0, geteuid: () => 0, getegid: () => 0, getgroups: unused, umask: () => 0, chdir: unused };
+  world.process = {
+    pid: 1,
+    ppid: 0,
+    cwd: () => folder,
+    getuid: () => 0,
+    getgid: () => 0,
+    geteuid: () => 0,
+    getegid: () => 0,
+    getgroups: unused,
+    umask: () => 0,
+    chdir: unused,
+  };
   world.path = files;
   ({ lab, shards } = order);
 
   const came = (bytes: number) => tell({ kind: "came", bytes });
   if (!order.modules) came(0); // the page waits until the compiler begins to load
-  const modules = order.modules ?? await Promise.all([order.program, order.packages].map(({ address }) => {
-    let before = 0;
-    return loadProgram(address, (bytes) => {
-      came(bytes - before);
-      before = bytes;
-    }, patience);
-  }));
+  const modules =
+    order.modules ??
+    (await Promise.all(
+      [order.program, order.packages].map(({ address }) => {
+        let before = 0;
+        return loadProgram(
+          address,
+          (bytes) => {
+            came(bytes - before);
+            before = bytes;
+          },
+          patience,
+        );
+      }),
+    ));
   const [go, packages] = modules as [WebAssembly.Module, WebAssembly.Module];
   for (const name of [...lab.standard, ...lab.lab]) {
     unpack(packages, name);
@@ -61,7 +89,17 @@ async function load(order: Load): Promise<void> {
   }
   files.put("/packages/symbols", section(packages, "symbols"));
   compiler = new Tool(go, files, ["compile"]);
-  linker = new Tool(go, files, ["link", "-on", "/packages/symbols", "-o", program, "-s", "-w", "-buildmode=exe", "main.a"]);
+  linker = new Tool(go, files, [
+    "link",
+    "-on",
+    "/packages/symbols",
+    "-o",
+    program,
+    "-s",
+    "-w",
+    "-buildmode=exe",
+    "main.a",
+  ]);
   tell({ kind: "done", number: order.number, problems: [], took: 0, modules });
 }
 
@@ -82,17 +120,22 @@ const archiveOf = (name: string) => `/packages/${name}.a`;
 function section(of: WebAssembly.Module, name: string): Uint8Array {
   return new Uint8Array(WebAssembly.Module.customSections(of, name)[0]!);
 }
-function unpack(from: WebAssembly.Module, name: string): void { files.put(archiveOf(name), section(from, name)); }
+function unpack(from: WebAssembly.Module, name: string): void {
+  files.put(archiveOf(name), section(from, name));
+}
 
 async function work(task: Task): Promise<void> {
   const begun = performance.now();
-  const end = (problems: Problem[]) => tell({ kind: "done", number: task.number, problems, took: performance.now() - begun });
+  const end = (problems: Problem[]) =>
+    tell({ kind: "done", number: task.number, problems, took: performance.now() - begun });
   files.clear(`${folder}/`);
   for (const file of task.files) files.put(`${folder}/${file.name}`, file.text);
-  const service = serviceIn(task.files, Object.keys(lab.services)), map = task.textbook ? `importmap ${student}=${textbook}\n` : "";
+  const service = serviceIn(task.files, Object.keys(lab.services)),
+    map = task.textbook ? `importmap ${student}=${textbook}\n` : "";
   await addPackages(lab.services[service]?.packages ?? []);
   const packages = inOrder(task.files, service).filter(({ path }) => !task.textbook || path !== student);
-  let before = map, own = "";
+  let before = map,
+    own = "";
   for (const each of packages) {
     files.put(`${folder}/config`, map + config + own);
     if (!task.link && each === packages.at(-1)) return end(await checkTypes(each));
@@ -110,7 +153,7 @@ async function work(task: Task): Promise<void> {
   files.put(`${folder}/main.go`, service ? importPackages(lab.services[service]!.program, packages) : lab.program);
   files.put(`${folder}/linked`, linked + own);
   files.put(program, "");
-  const said = await compile("main.a", "main", ["main.go"]) || await run(linker);
+  const said = (await compile("main.a", "main", ["main.go"])) || (await run(linker));
   const bytes = files.get(program)?.slice().buffer;
   if (!bytes?.byteLength) return end(readProblems(said, lab.meanings));
   tell({ kind: "done", number: task.number, problems: [], program: bytes, took: performance.now() - begun }, [bytes]);
@@ -119,7 +162,8 @@ async function work(task: Task): Promise<void> {
 /** Compiles a package together with what it offers to the rows of the gaps. Where the student has changed that so much
  * that it does not fit, there are no rows. */
 async function compilePackage(out: string, each: Package): Promise<Problem[]> {
-  const names = each.sources.map(({ name }) => name), offered = offer(each, lab.offered);
+  const names = each.sources.map(({ name }) => name),
+    offered = offer(each, lab.offered);
   if (offered) {
     files.put(`${folder}/${offerFile}`, offered);
     const problems = readProblems(await compile(out, each.path, [...names, offerFile]), lab.meanings);
@@ -138,8 +182,27 @@ async function checkTypes({ path, sources }: Package): Promise<Problem[]> {
 
 /** Compiles a package. -N and -l switch Go's optimiser off: it takes longer than it saves, since a Raft computes little. */
 function compile(out: string, path: string, sources: readonly string[]): Promise<string> {
-  files.put(taskFile, ["compile", "-o", out, "-p", path, `-lang=${lab.go}`,
-    "-N", "-l", "-complete", "-pack", "-c=1", "-e", `-trimpath=${folder}=>${student}`, "-importcfg", "config", ...sources].join("\0"));
+  files.put(
+    taskFile,
+    [
+      "compile",
+      "-o",
+      out,
+      "-p",
+      path,
+      `-lang=${lab.go}`,
+      "-N",
+      "-l",
+      "-complete",
+      "-pack",
+      "-c=1",
+      "-e",
+      `-trimpath=${folder}=>${student}`,
+      "-importcfg",
+      "config",
+      ...sources,
+    ].join("\0"),
+  );
   return run(compiler);
 }
 

@@ -10,13 +10,26 @@ test("a file belongs to the program, unless Go leaves it out", () => {
   assert.ok(uses("/*\npackage of mine\n*/\n\n// +build ignore\npackage raft\n")); // part of the package's comment
   assert.ok(!uses("package raft\n", "raft_test.go"));
   assert.ok(!uses("module myraft\n", "go.mod"));
-  for (const before of ["//go:build ignore", "// My first attempt.\n\n//go:build ignore", "// +build ignore", "//+build ignore,gc", "// +build gc\n// +build !js", "//go:build never\n// +build gc"]) {
+  for (const before of [
+    "//go:build ignore",
+    "// My first attempt.\n\n//go:build ignore",
+    "// +build ignore",
+    "//+build ignore,gc",
+    "// +build gc\n// +build !js",
+    "//go:build never\n// +build gc",
+  ]) {
     assert.ok(!uses(`${before}\n\npackage raft\n`), before);
   }
 });
 
 test("a condition can have brackets", () => {
   for (const [condition, want] of Object.entries({
-    "js && wasm": true, "!js": false, "!!js": true, "ignore || gc": true, "(linux || js) && !(ignore || race)": true, "gc && (linux || !(js && go1.21))": false,
-  })) assert.equal(uses(`//go:build ${condition}\n\npackage raft\n`), want, condition);
+    "js && wasm": true,
+    "!js": false,
+    "!!js": true,
+    "ignore || gc": true,
+    "(linux || js) && !(ignore || race)": true,
+    "gc && (linux || !(js && go1.21))": false,
+  }))
+    assert.equal(uses(`//go:build ${condition}\n\npackage raft\n`), want, condition);
 });

@@ -16,15 +16,19 @@ export function isUsed({ name, text }: SourceFile): boolean {
   const condition = /^\/\/go:build (.*)$/m.exec(before);
   if (condition) return isTrue(condition[1]!);
   // The form until 2021: a space means "or", a comma "and". An empty line follows.
-  return [...before.slice(0, before.lastIndexOf("\n\n") + 1).matchAll(/^\/\/\s*\+build (.*)$/gm)]
-    .every(([, line]) => isTrue(line!.trim().replaceAll(",", "&&").replaceAll(/\s+/g, "||")));
+  return [...before.slice(0, before.lastIndexOf("\n\n") + 1).matchAll(/^\/\/\s*\+build (.*)$/gm)].every(([, line]) =>
+    isTrue(line!.trim().replaceAll(",", "&&").replaceAll(/\s+/g, "||")),
+  );
 }
 
 function isTrue(condition: string): boolean {
   let text = condition;
   while (inner.test(text)) text = text.replace(inner, (_, part: string) => String(isTrue(part)));
-  return text.split("||").some((all) => all.split("&&").every((term) => {
-    const word = term.replaceAll(/[\s!]/g, ""), negated = term.split("!").length % 2 === 0;
-    return holds.test(word) !== negated;
-  }));
+  return text.split("||").some((all) =>
+    all.split("&&").every((term) => {
+      const word = term.replaceAll(/[\s!]/g, ""),
+        negated = term.split("!").length % 2 === 0;
+      return holds.test(word) !== negated;
+    }),
+  );
 }

@@ -5,9 +5,15 @@ import { importPackages, serviceIn } from "./packages";
 
 test("a service with shards may have its packages where the course has them", () => {
   const at = (path: string) => ({ path, sources: [] });
-  const program = 'import (\n\t"myraft/shardkv1"\n\tof "myraft/shardkv1/kvsrv1"\n\t"tabraft/raft/lab/harness/runner"\n)';
-  assert.equal(importPackages(program, [at("myraft/shardkv1"), at("myraft/kvsrv1")]),
-    program.replace("shardkv1/kvsrv1", "kvsrv1"));
-  const files = [{ name: "kvraft1/rsm/rsm.go", text: "" }, { name: "shardkv1/client.go", text: "" }];
+  const program =
+    'import (\n\t"myraft/shardkv1"\n\tof "myraft/shardkv1/kvsrv1"\n\t"tabraft/raft/lab/harness/runner"\n)';
+  assert.equal(
+    importPackages(program, [at("myraft/shardkv1"), at("myraft/kvsrv1")]),
+    program.replace("shardkv1/kvsrv1", "kvsrv1"),
+  );
+  const files = [
+    { name: "kvraft1/rsm/rsm.go", text: "" },
+    { name: "shardkv1/client.go", text: "" },
+  ];
   assert.equal(serviceIn(files, ["kvraft", "kvraft1", "shardkv1"]), "shardkv1");
 });

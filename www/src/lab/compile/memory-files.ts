@@ -3,11 +3,16 @@
 
 type Callback = (error: Error | null, result?: unknown) => void;
 
-interface Opened { name: string; appends: boolean; at: number }
+interface Opened {
+  name: string;
+  appends: boolean;
+  at: number;
+}
 
 /** The flags with which syscall/fs_js.go opens a file. */
 const flags = { O_WRONLY: 1, O_RDWR: 2, O_CREAT: 64, O_EXCL: 128, O_TRUNC: 512, O_APPEND: 1024, O_DIRECTORY: 65536 };
-const fileMode = 0o100644, folderMode = 0o040755;
+const fileMode = 0o100644,
+  folderMode = 0o040755;
 /** A file that grows gets room for at least this many bytes. */
 const growth = 1 << 20;
 /** A program waits when it opens a file with such a name, and gets taskFile: see tool.ts. */
@@ -15,7 +20,10 @@ const waits = /^\/(task|exit)\//;
 export const taskFile = "/task";
 
 /** A file. bytes is longer than length, so that the file is not copied each time that it grows. */
-interface Content { bytes: Uint8Array; length: number }
+interface Content {
+  bytes: Uint8Array;
+  length: number;
+}
 
 export class MemoryFiles {
   #files = new Map<string, Content>();
@@ -57,7 +65,7 @@ export class MemoryFiles {
     let file = this.#files.get(name);
     if (!file && !this.#isFolder(name)) {
       if (!(how & flags.O_CREAT)) return done(failure("ENOENT"));
-      this.#files.set(name, file = { bytes: new Uint8Array(0), length: 0 });
+      this.#files.set(name, (file = { bytes: new Uint8Array(0), length: 0 }));
     } else if (how & flags.O_EXCL) return done(failure("EEXIST"));
     if (file && how & flags.O_TRUNC) file.length = 0;
     this.#open.set(this.#next, { name, appends: (how & flags.O_APPEND) !== 0, at: 0 });
@@ -70,7 +78,8 @@ export class MemoryFiles {
   }
 
   read(fd: number, buffer: Uint8Array, offset: number, length: number, position: number | null, done: Callback): void {
-    const opened = this.#open.get(fd), file = opened && this.#files.get(opened.name);
+    const opened = this.#open.get(fd),
+      file = opened && this.#files.get(opened.name);
     if (!opened || !file) return done(failure("EBADF"));
     const from = Number(position ?? opened.at);
     const part = file.bytes.subarray(from, Math.min(from + length, file.length));
@@ -85,7 +94,8 @@ export class MemoryFiles {
       this.said += this.#decoder.decode(part, { stream: true });
       return done(null, length);
     }
-    const opened = this.#open.get(fd), file = opened && this.#files.get(opened.name);
+    const opened = this.#open.get(fd),
+      file = opened && this.#files.get(opened.name);
     if (!opened || !file) return done(failure("EBADF"));
     const from = Number(position ?? (opened.appends ? file.length : opened.at));
     this.#resize(file, Math.max(file.length, from + length));
@@ -105,7 +115,8 @@ export class MemoryFiles {
   }
 
   ftruncate(fd: number, length: number, done: Callback): void {
-    const opened = this.#open.get(fd), file = opened && this.#files.get(opened.name);
+    const opened = this.#open.get(fd),
+      file = opened && this.#files.get(opened.name);
     if (!file) return done(failure("EBADF"));
     this.#resize(file, Number(length));
     done(null);
@@ -119,13 +130,16 @@ export class MemoryFiles {
   }
 
   stat(path: string, done: Callback): void {
-    const name = this.resolve(path), file = this.#files.get(name);
+    const name = this.resolve(path),
+      file = this.#files.get(name);
     if (file) done(null, stat(file.length, false));
     else if (this.#isFolder(name)) done(null, stat(0, true));
     else done(failure("ENOENT"));
   }
 
-  lstat(path: string, done: Callback): void { this.stat(path, done); }
+  lstat(path: string, done: Callback): void {
+    this.stat(path, done);
+  }
 
   unlink(path: string, done: Callback): void {
     done(this.#files.delete(this.resolve(path)) ? null : failure("ENOENT"));
@@ -141,17 +155,31 @@ export class MemoryFiles {
 
   readdir(path: string, done: Callback): void {
     const folder = `${this.resolve(path)}/`;
-    const names = [...this.#files.keys()].filter((name) => name.startsWith(folder)).map((name) => name.slice(folder.length).split("/")[0]!);
+    const names = [...this.#files.keys()]
+      .filter((name) => name.startsWith(folder))
+      .map((name) => name.slice(folder.length).split("/")[0]!);
     done(null, [...new Set(names)]);
   }
 
   // These do nothing. A folder exists if a file is in it, and /tmp always exists.
-  mkdir(_path: string, _mode: number, done: Callback): void { done(null); }
-  rmdir(_path: string, done: Callback): void { done(null); }
-  chmod(_path: string, _mode: number, done: Callback): void { done(null); }
-  fchmod(_fd: number, _mode: number, done: Callback): void { done(null); }
-  fsync(_fd: number, done: Callback): void { done(null); }
-  utimes(_path: string, _atime: number, _mtime: number, done: Callback): void { done(null); }
+  mkdir(_path: string, _mode: number, done: Callback): void {
+    done(null);
+  }
+  rmdir(_path: string, done: Callback): void {
+    done(null);
+  }
+  chmod(_path: string, _mode: number, done: Callback): void {
+    done(null);
+  }
+  fchmod(_fd: number, _mode: number, done: Callback): void {
+    done(null);
+  }
+  fsync(_fd: number, done: Callback): void {
+    done(null);
+  }
+  utimes(_path: string, _atime: number, _mtime: number, done: Callback): void {
+    done(null);
+  }
 
   /** Returns the absolute name: in /work, "a/../b" is /work/b. */
   resolve(path: string): string {
@@ -164,14 +192,28 @@ export class MemoryFiles {
   }
 
   #isFolder(name: string): boolean {
-    return name === "" || name.startsWith("/tmp") || [...this.#files.keys()].some((other) => other.startsWith(`${name}/`));
+    return (
+      name === "" || name.startsWith("/tmp") || [...this.#files.keys()].some((other) => other.startsWith(`${name}/`))
+    );
   }
 }
 
 function stat(size: number, folder: boolean) {
   return {
-    dev: 0, ino: 0, mode: folder ? folderMode : fileMode, nlink: 1, uid: 0, gid: 0, rdev: 0,
-    size, blksize: 4096, blocks: Math.ceil(size / 512), atimeMs: 0, mtimeMs: 0, ctimeMs: 0, isDirectory: () => folder,
+    dev: 0,
+    ino: 0,
+    mode: folder ? folderMode : fileMode,
+    nlink: 1,
+    uid: 0,
+    gid: 0,
+    rdev: 0,
+    size,
+    blksize: 4096,
+    blocks: Math.ceil(size / 512),
+    atimeMs: 0,
+    mtimeMs: 0,
+    ctimeMs: 0,
+    isDirectory: () => folder,
   };
 }
 

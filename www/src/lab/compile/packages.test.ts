@@ -13,7 +13,12 @@ const files = [
 
 test("a service is compiled after the Raft below it, and only if it is there", () => {
   const paths = (service: string) => inOrder(files, service).map(({ path }) => path);
-  assert.deepEqual(paths(serviceIn(files, ["kvraft1", "kvraft"])), ["myraft/clock", "myraft", "myraft/kvraft/codec", "myraft/kvraft"]);
+  assert.deepEqual(paths(serviceIn(files, ["kvraft1", "kvraft"])), [
+    "myraft/clock",
+    "myraft",
+    "myraft/kvraft/codec",
+    "myraft/kvraft",
+  ]);
   assert.equal(serviceIn(files.slice(2), ["kvraft"]), "");
   assert.deepEqual(paths(""), ["myraft/clock", "myraft"]);
 });

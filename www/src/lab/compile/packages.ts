@@ -15,7 +15,8 @@ export function serviceIn(files: readonly SourceFile[], folders: readonly string
  * shardkv1, and not in it. */
 export function importPackages(program: string, packages: readonly Package[]): string {
   return program.replace(/"(myraft\/[^"]+)"/g, (all, path: string) => {
-    const found = packages.find((known) => known.path === path) ??
+    const found =
+      packages.find((known) => known.path === path) ??
       packages.find((known) => known.path.endsWith(path.slice(path.lastIndexOf("/"))));
     return found ? `"${found.path}"` : all;
   });
@@ -27,10 +28,12 @@ export const offerFile = "zz_tabraft_rows.go";
 /** Returns the file that offers the functions of a package to the rows of the gaps, or undefined if it has none of
  * them. rows.File of raft/lab/harness/gapcases does the same. */
 export function offer(
-  { path, sources }: Package, offered: Readonly<Record<string, readonly string[]>>,
+  { path, sources }: Package,
+  offered: Readonly<Record<string, readonly string[]>>,
 ): string | undefined {
   const lines = (offered[path.slice(student.length + 1)] ?? []).flatMap((called) => {
-    const [, receiver, method] = /^\(\*(\w+)\)\.(\w+)$/.exec(called) ?? [], name = method ?? called;
+    const [, receiver, method] = /^\(\*(\w+)\)\.(\w+)$/.exec(called) ?? [],
+      name = method ?? called;
     const declared = new RegExp(`^func ${receiver ? `\\(\\w+ \\*${receiver}\\) ` : ""}${name}\\(`, "m");
     return sources.some(({ text }) => declared.test(text)) ? [`\ttabraftRows.Offer("${name}", ${called})\n`] : [];
   });
@@ -39,7 +42,10 @@ export function offer(
   return `package ${name}\n\nimport tabraftRows "tabraft/raft/lab/harness/gapcases"\n\nfunc init() {\n${lines.join("")}}\n`;
 }
 
-export interface Package { path: string; sources: SourceFile[] }
+export interface Package {
+  path: string;
+  sources: SourceFile[];
+}
 
 /** Returns the packages of the files. Packages that others import come first, and the service comes
  * last. */
@@ -47,13 +53,14 @@ export function inOrder(all: readonly SourceFile[], service: string): Package[] 
   const packages = new Map<string, SourceFile[]>([[student, []]]);
   for (const file of all) {
     const path = [student, ...file.name.split("/").slice(0, -1)].join("/");
-    packages.set(path, [...packages.get(path) ?? [], file]);
+    packages.set(path, [...(packages.get(path) ?? []), file]);
   }
   const ordered = new Set<string>();
   const add = (path: string, above: readonly string[]) => {
     if (above.includes(path)) return; // a cycle of imports, which the compiler reports
     for (const { text } of packages.get(path) ?? []) {
-      for (const [, imported] of text.matchAll(/"(myraft(?:\/[\w/.-]+)?)"/g)) if (packages.has(imported!)) add(imported!, [...above, path]);
+      for (const [, imported] of text.matchAll(/"(myraft(?:\/[\w/.-]+)?)"/g))
+        if (packages.has(imported!)) add(imported!, [...above, path]);
     }
     ordered.add(path);
   };

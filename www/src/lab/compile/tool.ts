@@ -18,16 +18,33 @@ import type { MemoryFiles } from "./memory-files";
 const pages = 1024;
 
 /** Go's runtime, with the values of JavaScript to which a program's memory refers. */
-type Runtime = GoRuntime & { argv: string[]; env: Record<string, string>; _values: unknown[]; _ids: Map<unknown, number>; _goRefCounts: number[] };
+type Runtime = GoRuntime & {
+  argv: string[];
+  env: Record<string, string>;
+  _values: unknown[];
+  _ids: Map<unknown, number>;
+  _goRefCounts: number[];
+};
 
 /** A program that waits for its task, and the memory that it had when it began to wait. */
-interface Ready { go: Runtime; memory: WebAssembly.Memory; end: number; begun: Uint8Array; values: number; goOn(): void }
+interface Ready {
+  go: Runtime;
+  memory: WebAssembly.Memory;
+  end: number;
+  begun: Uint8Array;
+  values: number;
+  goOn(): void;
+}
 
 export class Tool {
   #ready: Ready | undefined;
   #used = false;
 
-  constructor(readonly program: WebAssembly.Module, readonly files: MemoryFiles, readonly argv: string[]) {}
+  constructor(
+    readonly program: WebAssembly.Module,
+    readonly files: MemoryFiles,
+    readonly argv: string[],
+  ) {}
 
   /** Runs a task, which the program finds in the files. Returns the exit status. */
   async run(): Promise<number> {
@@ -46,7 +63,8 @@ export class Tool {
   /** Makes the program ready for the next task. This takes a moment, so do it when nobody waits. */
   reset(): void {
     if (!this.#ready || !this.#used) return;
-    const { go, memory, end, begun, values } = this.#ready, bytes = new Uint8Array(memory.buffer);
+    const { go, memory, end, begun, values } = this.#ready,
+      bytes = new Uint8Array(memory.buffer);
     bytes.fill(0, begun.length, usedOf(memory, end));
     bytes.set(begun);
     this.#used = false;
@@ -58,11 +76,13 @@ export class Tool {
   /** Starts the program, unless it is ready. */
   async start(): Promise<void> {
     if (this.#ready) return;
-    const { Go } = globalThis as unknown as { Go: new () => Runtime }, go = new Go();
+    const { Go } = globalThis as unknown as { Go: new () => Runtime },
+      go = new Go();
     go.argv = this.argv;
     // A task takes a second or less. That is too short for garbage collection to pay.
     go.env = { GOOS: "js", GOARCH: "wasm", GOGC: "off", GOROOT: "/go", TMPDIR: "/tmp" };
-    const instance = await WebAssembly.instantiate(this.program, go.importObject), memory = instance.exports["mem"] as WebAssembly.Memory;
+    const instance = await WebAssembly.instantiate(this.program, go.importObject),
+      memory = instance.exports["mem"] as WebAssembly.Memory;
     memory.grow(pages - memory.buffer.byteLength / 2 ** 16);
     const waits = this.#waitFor(() => void go.run(instance));
     if (!waits) throw new Error(this.files.said);
@@ -72,7 +92,8 @@ export class Tool {
       go._values[id] = null;
       go._ids.delete(value);
     }
-    const { number: end, goOn } = waits, begun = new Uint8Array(memory.buffer).slice(0, usedOf(memory, end));
+    const { number: end, goOn } = waits,
+      begun = new Uint8Array(memory.buffer).slice(0, usedOf(memory, end));
     this.#ready = { go, memory, end, begun, values: go._values.length, goOn };
   }
 
@@ -87,4 +108,6 @@ export class Tool {
 }
 
 /** Returns the length of the part of its memory that a program uses. */
-function usedOf(memory: WebAssembly.Memory, end: number): number { return new DataView(memory.buffer).getUint32(end, true); }
+function usedOf(memory: WebAssembly.Memory, end: number): number {
+  return new DataView(memory.buffer).getUint32(end, true);
+}

@@ -5,21 +5,26 @@ import { joined } from "../../ui/bytes";
 
 const header = 8; // "\0asm" and the version
 /** Sections of a module. */
-const imports = 2, functions = 3, elements = 9;
+const imports = 2,
+  functions = 3,
+  elements = 9;
 
 /** Joins two modules, whose functions call one another by a table. The types and the memory of the base are
  * those of both. */
 export function joinPrograms(base: ArrayBuffer, added: ArrayBuffer): Uint8Array<ArrayBuffer> {
-  const more = new Map(sections(new Uint8Array(added))), all: Uint8Array[] = [new Uint8Array(base, 0, header)];
+  const more = new Map(sections(new Uint8Array(added))),
+    all: Uint8Array[] = [new Uint8Array(base, 0, header)];
   let first = 0; // the number of functions so far
   for (const [id, body] of sections(new Uint8Array(base))) {
-    const other = more.get(id), [count, at] = number(body, 0);
+    const other = more.get(id),
+      [count, at] = number(body, 0);
     if (id === imports || id === functions) first += count; // all imports are functions
     if (!other || id === imports || id < functions) {
       all.push(Uint8Array.of(id), varint(body.length), body);
       continue;
     }
-    const [added, from] = number(other, 0), rest = id === elements ? [shift(other, from, first)] : [other.subarray(from)];
+    const [added, from] = number(other, 0),
+      rest = id === elements ? [shift(other, from, first)] : [other.subarray(from)];
     const parts = [varint(count + added), body.subarray(at), ...rest];
     all.push(Uint8Array.of(id), varint(parts.reduce((size, part) => size + part.length, 0)), ...parts);
   }
@@ -65,6 +70,6 @@ function number(bytes: Uint8Array, at: number): [value: number, next: number] {
 
 function varint(value: number): Uint8Array {
   const bytes = [];
-  for (; value >= 0x80; value = Math.floor(value / 0x80)) bytes.push(value % 0x80 | 0x80);
+  for (; value >= 0x80; value = Math.floor(value / 0x80)) bytes.push((value % 0x80) | 0x80);
   return Uint8Array.from([...bytes, value]);
 }

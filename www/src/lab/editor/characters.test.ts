@@ -11,15 +11,15 @@ test("characters of other keyboards and of word processors become those of Go", 
     ["len(log) – 1 − 2", "len(log) - 1 - 2"],
     ["for ; i > 0; i— {", "for ; i > 0; i-- {"],
     ["a — b", "a - b"],
-    ["say(“hello — ‘you’”)", "say(\"hello — ‘you’\")"],
-    ["say(”hello\")", "say(\"hello\")"],
+    ["say(“hello — ‘you’”)", 'say("hello — ‘you’")'],
+    ['say(”hello")', 'say("hello")'],
     ["‘a’ ≤ ‘b’", "'a' <= 'b'"],
     ["all…", "all..."],
-  ]) assert.equal(mend(typed!), right);
+  ])
+    assert.equal(mend(typed!), right);
 });
 
 test("comments, texts and names stay as they are", () => {
-  for (const code of [
-    "x := 1 // früher — “so”\n/* ；\n */", "`“”\n；`", "\"“\\\"；\" + '；'", "größe, 票 := 1, 2", "",
-  ]) assert.equal(mend(code), code);
+  for (const code of ["x := 1 // früher — “so”\n/* ；\n */", "`“”\n；`", '"“\\"；" + \'；\'', "größe, 票 := 1, 2", ""])
+    assert.equal(mend(code), code);
 });

@@ -1,15 +1,19 @@
 // Mends characters that Go does not accept in code. They come from word processors, web pages, books, and keyboards of
 // other languages. Comments and texts stay as they are.
 
-const comment = /\/\/.*|\/\*[^]*?\*\//, text = /`[^`]*`|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/;
+const comment = /\/\/.*|\/\*[^]*?\*\//,
+  text = /`[^`]*`|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/;
 /** A text in the quotes of a word processor. */
 const quoted = /[“”„‟«»＂〝〞]([^“”„‟«»＂〝〞"\n]*)[“”„‟«»＂〝〞"]/;
 const parts = new RegExp([comment, text, quoted, /[^\0-\x7f]/].map(({ source }) => source).join("|"), "gu");
 
 /** What Go writes for signs, in pairs. */
-const written = new Map([
-  "“\" ”\" „\" ‟\" «\" »\" ‘' ’' ‚' ‛' ‹' ›' ´' ′' ″\"", "−- ×* ÷/ ≤<= ≥>= ≠!= …... 。. 、, 【[ 】] 《< 》> ￥$",
-].join(" ").split(" ").map((pair) => [pair[0]!, pair.slice(1)]));
+const written = new Map(
+  ["“\" ”\" „\" ‟\" «\" »\" ‘' ’' ‚' ‛' ‹' ›' ´' ′' ″\"", "−- ×* ÷/ ≤<= ≥>= ≠!= …... 。. 、, 【[ 】] 《< 》> ￥$"]
+    .join(" ")
+    .split(" ")
+    .map((pair) => [pair[0]!, pair.slice(1)]),
+);
 
 /** Returns the code with the characters of an English keyboard. */
 export function mend(code: string): string {

@@ -23,7 +23,12 @@ const colours = cm.HighlightStyle.define([
 ]);
 
 const look = cm.EditorView.theme({
-  "&": { height: "100%", fontSize: "var(--code, max(0.8rem, 13px))", background: "var(--surface)", color: "var(--ink)" },
+  "&": {
+    height: "100%",
+    fontSize: "var(--code, max(0.8rem, 13px))",
+    background: "var(--surface)",
+    color: "var(--ink)",
+  },
   "&.cm-focused": { outline: "none" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
   // The list of problems covers the end of the code. The padding leaves room to scroll it into
@@ -32,8 +37,13 @@ const look = cm.EditorView.theme({
   ".cm-cursor": { borderLeftColor: "var(--ink)", borderLeftWidth: "2px" },
   ".cm-gutters": { background: "var(--sunken)", color: "var(--soft)", border: "none" },
   ".cm-activeLine, .cm-activeLineGutter": { background: "color-mix(in srgb, var(--accent) 8%, transparent)" },
-  "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": { background: "color-mix(in srgb, var(--accent) 28%, transparent)" },
-  ".cm-matchingBracket, &.cm-focused .cm-matchingBracket": { background: "color-mix(in srgb, var(--accent) 22%, transparent)", color: "inherit" },
+  "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": {
+    background: "color-mix(in srgb, var(--accent) 28%, transparent)",
+  },
+  ".cm-matchingBracket, &.cm-focused .cm-matchingBracket": {
+    background: "color-mix(in srgb, var(--accent) 22%, transparent)",
+    color: "inherit",
+  },
   ".cm-panels, .cm-tooltip": { background: "var(--surface)", color: "var(--ink)", border: "1px solid var(--line)" },
   ".cm-diagnostic": { whiteSpace: "pre-wrap", maxWidth: "32rem", fontFamily: "system-ui, sans-serif" },
   ".cm-textfield, .cm-button": { background: "var(--sunken)", color: "var(--ink)", border: "1px solid var(--line)" },
@@ -61,12 +71,15 @@ export class CodeEditor extends HTMLElement {
     });
     files.changed.on(() => this.#draw());
     files.shown.on((position) => this.#show(position));
-    new ResizeObserver(() => this.#uncover(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]")))
-      .observe(this.#tabs);
+    new ResizeObserver(() => this.#uncover(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]"))).observe(
+      this.#tabs,
+    );
   }
 
   /** True if the files cannot be edited here. */
-  get readOnly(): boolean { return this.#files.readOnly || onPhone.matches; }
+  get readOnly(): boolean {
+    return this.#files.readOnly || onPhone.matches;
+  }
 
   /** The files to be stored, with their cursors and the changes that can be undone. */
   get edited(): EditedFile[] {
@@ -90,7 +103,8 @@ export class CodeEditor extends HTMLElement {
       else old.state = old.state.update({ changes }).state;
     }
     this.#drawTabs();
-    const { open } = this.#files, shown = this.#states.get(open);
+    const { open } = this.#files,
+      shown = this.#states.get(open);
     if (open === this.#open || !shown) return;
     this.#open = open;
     this.#view.setState(shown.state);
@@ -113,7 +127,8 @@ export class CodeEditor extends HTMLElement {
    * which is wrong on a narrow screen. So it scrolls again when it has drawn them. */
   #reveal(at: number): void {
     const reveal = () => {
-      if (at <= this.#view.state.doc.length) this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(at, { y: "center" }) });
+      if (at <= this.#view.state.doc.length)
+        this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(at, { y: "center" }) });
     };
     reveal();
     requestAnimationFrame(reveal);
@@ -124,24 +139,39 @@ export class CodeEditor extends HTMLElement {
   cover(height: number): void {
     if (height === this.#covered) return;
     this.#covered = height;
-    if (height > 0) this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(this.#view.state.selection.main.head, { y: "nearest" }) });
+    if (height > 0)
+      this.#view.dispatch({
+        effects: cm.EditorView.scrollIntoView(this.#view.state.selection.main.head, { y: "nearest" }),
+      });
   }
 
   /** Marks problems at their places. */
   mark(problems: readonly Problem[]): void {
     this.#remember();
     for (const [name, { state, text }] of this.#states) {
-      const found = problems.filter((problem) => problem.file === name).map((problem): cm.Diagnostic => {
-        const line = state.doc.line(Math.max(1, Math.min(problem.line, state.doc.lines)));
-        const from = Math.min(line.from + problem.column - 1, line.to);
-        const word = /^\w+/.exec(line.text.slice(from - line.from))?.[0].length ?? 1;
-        return { from, to: Math.min(from + word, line.to), severity: "error", message: problem.plain ? `${problem.plain}\n\n${problem.message}` : problem.message };
-      });
+      const found = problems
+        .filter((problem) => problem.file === name)
+        .map((problem): cm.Diagnostic => {
+          const line = state.doc.line(Math.max(1, Math.min(problem.line, state.doc.lines)));
+          const from = Math.min(line.from + problem.column - 1, line.to);
+          const word = /^\w+/.exec(line.text.slice(from - line.from))?.[0].length ?? 1;
+          return {
+            from,
+            to: Math.min(from + word, line.to),
+            severity: "error",
+            message: problem.plain ? `${problem.plain}\n\n${problem.message}` : problem.message,
+          };
+        });
       const marked = cm.setDiagnostics(state, found);
       if (name === this.#open) this.#view.dispatch(marked);
       else this.#states.set(name, { state: state.update(marked).state, text });
     }
-    for (const tab of this.#tabs.children) set(tab, "data-wrong", problems.some((problem) => problem.file === tab.textContent));
+    for (const tab of this.#tabs.children)
+      set(
+        tab,
+        "data-wrong",
+        problems.some((problem) => problem.file === tab.textContent),
+      );
   }
 
   #remember(): void {
@@ -157,10 +187,18 @@ export class CodeEditor extends HTMLElement {
   #drawTabs(): void {
     const names = [...this.#states.keys()];
     if (names.join() !== [...this.#tabs.children].map((tab) => tab.textContent).join()) {
-      this.#tabs.replaceChildren(...names.map((name) => button(name, () => {
-        this.#files.choose(name);
-        this.#view.focus();
-      }, { role: "tab", class: "quiet" })));
+      this.#tabs.replaceChildren(
+        ...names.map((name) =>
+          button(
+            name,
+            () => {
+              this.#files.choose(name);
+              this.#view.focus();
+            },
+            { role: "tab", class: "quiet" },
+          ),
+        ),
+      );
     }
     for (const tab of this.#tabs.children) {
       const open = tab.textContent === this.#open;
@@ -175,19 +213,36 @@ export class CodeEditor extends HTMLElement {
     const { offsetLeft, offsetWidth } = tab;
     const left = offsetLeft - this.#tabs.offsetLeft;
     const { clientWidth, scrollLeft } = this.#tabs;
-    if (left < scrollLeft || left + offsetWidth > scrollLeft + clientWidth) this.#tabs.scrollLeft = left - (clientWidth - offsetWidth) / 2;
+    if (left < scrollLeft || left + offsetWidth > scrollLeft + clientWidth)
+      this.#tabs.scrollLeft = left - (clientWidth - offsetWidth) / 2;
   }
 
   #state(file: EditedFile): cm.EditorState {
     const extensions: cm.Extension = [
-      cm.lineNumbers(), cm.highlightActiveLine(), cm.highlightActiveLineGutter(), cm.highlightSpecialChars(), cm.drawSelection(),
-      cm.EditorView.lineWrapping, cm.EditorView.scrollMargins.of(() => ({ bottom: this.#covered })),
-      cm.history(), cm.indentOnInput(), cm.bracketMatching(), cm.search({ top: true }), cm.lintGutter(),
-      cm.goLanguage, cm.syntaxHighlighting(colours), cm.indentUnit.of("\t"), cm.EditorState.tabSize.of(4), look,
+      cm.lineNumbers(),
+      cm.highlightActiveLine(),
+      cm.highlightActiveLineGutter(),
+      cm.highlightSpecialChars(),
+      cm.drawSelection(),
+      cm.EditorView.lineWrapping,
+      cm.EditorView.scrollMargins.of(() => ({ bottom: this.#covered })),
+      cm.history(),
+      cm.indentOnInput(),
+      cm.bracketMatching(),
+      cm.search({ top: true }),
+      cm.lintGutter(),
+      cm.goLanguage,
+      cm.syntaxHighlighting(colours),
+      cm.indentUnit.of("\t"),
+      cm.EditorState.tabSize.of(4),
+      look,
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.searchKeymap, ...cm.lintKeymap, cm.indentWithTab]),
       cm.EditorView.contentAttributes.of({ "aria-label": label, autocapitalize: "off", spellcheck: "false" }),
-      cm.EditorState.readOnly.of(this.readOnly), cm.EditorView.editable.of(!this.readOnly),
-      cm.EditorView.updateListener.of((update) => { if (update.docChanged) this.#typed(this.#view.state.doc.toString()); }),
+      cm.EditorState.readOnly.of(this.readOnly),
+      cm.EditorView.editable.of(!this.readOnly),
+      cm.EditorView.updateListener.of((update) => {
+        if (update.docChanged) this.#typed(this.#view.state.doc.toString());
+      }),
     ];
     if (file.editor) {
       try {
@@ -203,7 +258,8 @@ export class CodeEditor extends HTMLElement {
 /** Returns the change that makes one text into another. The cursor stays where it can. */
 function difference(old: string, now: string): { from: number; to: number; insert: string } {
   const most = Math.min(old.length, now.length);
-  let from = 0, end = 0;
+  let from = 0,
+    end = 0;
   while (from < most && old[from] === now[from]) from++;
   while (end < most - from && old[old.length - 1 - end] === now[now.length - 1 - end]) end++;
   return { from, to: old.length - end, insert: now.slice(from, now.length - end) };

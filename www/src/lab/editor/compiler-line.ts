@@ -13,12 +13,22 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
   const status = h("p", { class: "build", role: "status" });
   const bar = h("progress", { max: 1, value: 0, "aria-label": "Loaded" });
   const list = h("ol", { class: "problems", hidden: true, "aria-label": "What the compiler says" });
-  const line = (problem: Problem) => h("li", {},
-    button(problem.file ? `${problem.file}:${problem.line}` : "all files", () => files.show(problem), { class: "quiet" }),
-    h("span", {}, problem.plain || problem.message),
-    problem.lacks ? button("Add the import", () => builds.addImport(problem))
-      : strange(problem) ? button("Mend such characters", () => mendFile(problem))
-      : problem.plain ? h("code", {}, problem.message) : "");
+  const line = (problem: Problem) =>
+    h(
+      "li",
+      {},
+      button(problem.file ? `${problem.file}:${problem.line}` : "all files", () => files.show(problem), {
+        class: "quiet",
+      }),
+      h("span", {}, problem.plain || problem.message),
+      problem.lacks
+        ? button("Add the import", () => builds.addImport(problem))
+        : strange(problem)
+          ? button("Mend such characters", () => mendFile(problem))
+          : problem.plain
+            ? h("code", {}, problem.message)
+            : "",
+    );
   const mendFile = ({ file }: Problem) => files.write(file, mend(files.read(file)!));
   const strange = ({ file, line }: Problem) => {
     const text = files.read(file)?.split("\n")[line - 1] ?? "";

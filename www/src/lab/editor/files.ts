@@ -6,10 +6,17 @@ import type { SourceFile } from "./source";
 import { writeArchive } from "../workspace/work";
 
 /** A file, and its state in the editor: the cursor, and the changes that can be undone. */
-export interface EditedFile extends SourceFile { editor?: unknown }
+export interface EditedFile extends SourceFile {
+  editor?: unknown;
+}
 
 /** A position in a file. Lines and columns count from 1. length characters from there on are selected. */
-export interface Position { file: string; line: number; column?: number; length?: number }
+export interface Position {
+  file: string;
+  line: number;
+  column?: number;
+  length?: number;
+}
 
 /** The editor knows only this line end. */
 const withLineEnds = (text: string) => text.replace(/\r\n?/g, "\n");
@@ -40,21 +47,33 @@ export class Files {
   /** services are the folders that a service can have. */
   constructor(readonly services: readonly string[] = []) {}
 
-  get list(): SourceFile[] { return [...this.#texts].map(([name, text]) => ({ name, text })); }
-  get empty(): boolean { return this.#texts.size === 0; }
+  get list(): SourceFile[] {
+    return [...this.#texts].map(([name, text]) => ({ name, text }));
+  }
+  get empty(): boolean {
+    return this.#texts.size === 0;
+  }
   /** All files as one text. */
-  get text(): string { return this.#text ??= writeArchive(this.list); }
+  get text(): string {
+    return (this.#text ??= writeArchive(this.list));
+  }
   /** The files without those of the service, as one text. The results of a Raft's tests depend on it. */
-  get raft(): string { return this.#raft ??= this.service ? writeArchive(this.withoutService) : this.text; }
-  get withoutService(): SourceFile[] { return this.list.filter(({ name }) => !this.service || !name.startsWith(`${this.service}/`)); }
+  get raft(): string {
+    return (this.#raft ??= this.service ? writeArchive(this.withoutService) : this.text);
+  }
+  get withoutService(): SourceFile[] {
+    return this.list.filter(({ name }) => !this.service || !name.startsWith(`${this.service}/`));
+  }
 
-  read(name: string): string | undefined { return this.#texts.get(name); }
+  read(name: string): string | undefined {
+    return this.#texts.get(name);
+  }
 
   replace(files: readonly EditedFile[], open = "", readOnly = false): void {
     this.given = files.map((file) => ({ ...file, text: withLineEnds(file.text) }));
     this.readOnly = readOnly;
     this.#texts = new Map(this.given.map(({ name, text }) => [name, text]));
-    this.open = this.#texts.has(open) ? open : files[0]?.name ?? "";
+    this.open = this.#texts.has(open) ? open : (files[0]?.name ?? "");
     this.replaced.emit();
     this.#change();
   }
@@ -78,7 +97,9 @@ export class Files {
   show(position: Position): void {
     const names = [...this.#texts.keys()];
     // A stack has names without their folders.
-    const name = names.find((known) => position.file === known || position.file.endsWith(`/${known}`)) ?? names.find((known) => known.endsWith(`/${position.file}`));
+    const name =
+      names.find((known) => position.file === known || position.file.endsWith(`/${known}`)) ??
+      names.find((known) => known.endsWith(`/${position.file}`));
     if (!name) return;
     this.choose(name);
     this.shown.emit({ ...position, file: name });

@@ -4,10 +4,23 @@ import { test } from "node:test";
 import { joinImports, packagesByName, placeOfImport } from "./imports";
 import type { Problem } from "./source";
 
-const packages = packagesByName(["crypto/rand", "math/rand", "math/rand/v2", "internal/fmt", "fmt", "sort", "bytes", "tabraft/raft/lab/labgob", "tabraft/raft/lab/suite"]);
+const packages = packagesByName([
+  "crypto/rand",
+  "math/rand",
+  "math/rand/v2",
+  "internal/fmt",
+  "fmt",
+  "sort",
+  "bytes",
+  "tabraft/raft/lab/labgob",
+  "tabraft/raft/lab/suite",
+]);
 
 test("a package is found by its name", () => {
-  assert.deepEqual(["rand", "fmt", "labgob", "suite", "v2"].map((name) => packages.get(name)), ["math/rand", "fmt", "tabraft/raft/lab/labgob", undefined, undefined]);
+  assert.deepEqual(
+    ["rand", "fmt", "labgob", "suite", "v2"].map((name) => packages.get(name)),
+    ["math/rand", "fmt", "tabraft/raft/lab/labgob", undefined, undefined],
+  );
 });
 
 test("a missing import is explained once in each file", () => {
@@ -16,9 +29,24 @@ test("a missing import is explained once in each file", () => {
     { name: "a.go", text: "package raft\nfunc f() {\n\tfmt.Println()\n\tfmt.Println(sort)\n}\n" },
     { name: "b.go", text: "package raft\nvar x = fmt.Sprint()\n" },
   ];
-  const joined = joinImports([at("a.go", 3, "undefined: fmt"), at("a.go", 4, "undefined: fmt"), at("a.go", 4, "undefined: sort"), at("b.go", 2, "undefined: fmt")], files, packages);
-  assert.deepEqual(joined.map((problem) => [problem.file, problem.line, problem.lacks ?? problem.message]),
-    [["a.go", 3, "fmt"], ["a.go", 4, "undefined: sort"], ["b.go", 2, "fmt"]]);
+  const joined = joinImports(
+    [
+      at("a.go", 3, "undefined: fmt"),
+      at("a.go", 4, "undefined: fmt"),
+      at("a.go", 4, "undefined: sort"),
+      at("b.go", 2, "undefined: fmt"),
+    ],
+    files,
+    packages,
+  );
+  assert.deepEqual(
+    joined.map((problem) => [problem.file, problem.line, problem.lacks ?? problem.message]),
+    [
+      ["a.go", 3, "fmt"],
+      ["a.go", 4, "undefined: sort"],
+      ["b.go", 2, "fmt"],
+    ],
+  );
   assert.match(joined[0]!.plain, /This line belongs at its top: import "fmt"$/);
 });
 
@@ -31,9 +59,18 @@ test("an import is added where gofmt would have it", () => {
   const group = 'package raft\n\nimport (\n\t"bytes"\n\t"sync"\n\n\t"tabraft/raft/lab/labrpc"\n)\n\nfunc f() {}\n';
   assert.equal(added(group, "fmt"), group.replace('\t"sync"\n', '\t"fmt"\n\t"sync"\n'));
   assert.equal(added(group, "time"), group.replace('\t"sync"\n', '\t"sync"\n\t"time"\n'));
-  assert.equal(added(group, "tabraft/raft/lab/labgob"), group.replace('\t"tabraft', '\t"tabraft/raft/lab/labgob"\n\t"tabraft'));
-  assert.equal(added('package raft\n\nimport "sync"\n\nvar x int\n', "time"), 'package raft\n\nimport "sync"\nimport "time"\n\nvar x int\n');
-  assert.equal(added("// A comment.\npackage raft\n\nvar x int\n", "fmt"), '// A comment.\npackage raft\n\nimport "fmt"\n\nvar x int\n');
+  assert.equal(
+    added(group, "tabraft/raft/lab/labgob"),
+    group.replace('\t"tabraft', '\t"tabraft/raft/lab/labgob"\n\t"tabraft'),
+  );
+  assert.equal(
+    added('package raft\n\nimport "sync"\n\nvar x int\n', "time"),
+    'package raft\n\nimport "sync"\nimport "time"\n\nvar x int\n',
+  );
+  assert.equal(
+    added("// A comment.\npackage raft\n\nvar x int\n", "fmt"),
+    '// A comment.\npackage raft\n\nimport "fmt"\n\nvar x int\n',
+  );
   assert.equal(added("package raft", "fmt"), 'package raft\n\nimport "fmt"\n');
   assert.equal(added("package raft\n\nimport (\n)\n", "fmt"), 'package raft\n\nimport (\n\t"fmt"\n)\n');
 });

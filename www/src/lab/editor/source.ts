@@ -1,6 +1,9 @@
 // The files of a Raft, and what is wrong in them.
 
-export interface SourceFile { name: string; text: string }
+export interface SourceFile {
+  name: string;
+  text: string;
+}
 
 /** An error that the compiler reports. Without a file it concerns all files. */
 export interface Problem {

@@ -6,12 +6,14 @@ import { explainNames } from "./suggest-receiver";
 const files = [
   {
     name: "raft.go",
-    text: "package raft\n\ntype Raft struct {\n\tme int\n\tcurrentTerm, votedFor int\n}\n\n" +
+    text:
+      "package raft\n\ntype Raft struct {\n\tme int\n\tcurrentTerm, votedFor int\n}\n\n" +
       "type LogEntry struct {\n\tTerm int\n}\n",
   },
   {
     name: "log.go",
-    text: "package raft\n\nfunc (rf *Raft) lastIndex() int { return 0 }\n\n" +
+    text:
+      "package raft\n\nfunc (rf *Raft) lastIndex() int { return 0 }\n\n" +
       "func (rf *Raft) vote() {\n\tvotedFor = lastIndex()\n}\n\nfunc other() {\n\tvotedFor = 1\n}\n",
   },
 ];

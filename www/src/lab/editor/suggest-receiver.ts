@@ -8,7 +8,11 @@ export function explainNames(problems: readonly Problem[], files: readonly Sourc
     const name = /^undefined: (\w+)$/.exec(problem.message)?.[1];
     const lines = files.find((file) => file.name === problem.file)?.text.split("\n");
     if (!name || !lines) return problem;
-    const head = lines.slice(0, problem.line).reverse().find((line) => line.startsWith("func ")) ?? "";
+    const head =
+      lines
+        .slice(0, problem.line)
+        .reverse()
+        .find((line) => line.startsWith("func ")) ?? "";
     const [, receiver, type] = /^func \((\w+) \*?(\w+)\)/.exec(head) ?? [];
     const field = `^type ${type} struct \\{(?:\\n(?!\\}).*)*?\\n\\t(?:\\w+, )*${name}\\b`;
     const method = `^func \\(\\w+ \\*?${type}\\) ${name}\\(`;

@@ -11,7 +11,15 @@ import { noteWork } from "../../ui/progress";
 import { at } from "../../ui/site";
 import { applyTheme } from "../../ui/theme";
 import {
-  classTest, choose, keepPaper, keptPaper, newPaper, poolMost, readQuestions, timeLeft, type Paper,
+  classTest,
+  choose,
+  keepPaper,
+  keptPaper,
+  newPaper,
+  poolMost,
+  readQuestions,
+  timeLeft,
+  type Paper,
 } from "./paper";
 import { printable, type Sheet } from "./print";
 
@@ -34,8 +42,14 @@ class Exam {
     this.#place = Math.max(0, paper.given.indexOf(null));
     this.#logs.most = 8;
     document.body.append(
-      h("main", {}, h("section", { class: "run", "aria-label": "The run so far" }, this.#diagram, this.#logs),
-        h("div", { class: "side" }, this.#steps, this.#clock, this.#panel)), this.#print);
+      h(
+        "main",
+        {},
+        h("section", { class: "run", "aria-label": "The run so far" }, this.#diagram, this.#logs),
+        h("div", { class: "side" }, this.#steps, this.#clock, this.#panel),
+      ),
+      this.#print,
+    );
     noteWork(""); // the teacher's board says how far the test is, and not who is stuck in a lesson
     setInterval(() => this.#tick(), 1000);
     this.#tick();
@@ -43,15 +57,19 @@ class Exam {
 
   /** The milliseconds that a test of the class still has. Otherwise there is no limit. */
   get #left(): number {
-    const { test } = this.paper, now = classTest();
+    const { test } = this.paper,
+      now = classTest();
     return test === "" ? Infinity : String(now?.at) === test ? timeLeft(now) : 0;
   }
 
   /** The right answers are there when nobody else answers any more. */
-  get #isOpen(): boolean { return this.paper.done && (this.paper.test === "" || this.#left === 0); }
+  get #isOpen(): boolean {
+    return this.paper.done && (this.paper.test === "" || this.#left === 0);
+  }
 
   #tick(): void {
-    const left = this.#left, seconds = Math.ceil(left / 1000);
+    const left = this.#left,
+      seconds = Math.ceil(left / 1000);
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
     say(this.#clock, this.paper.test === "" ? "" : left > 0 ? `${clock} left` : "The time is up.");
     if (left === 0 && !this.paper.done) this.#handIn();
@@ -67,14 +85,19 @@ class Exam {
   }
 
   #draw(): void {
-    const { questions, given, done } = this.paper, question = questions[this.#place]!;
-    this.#steps.replaceChildren(...questions.map((one, i) => {
-      const step = button(String(i + 1), () => this.#go(i),
-        { "aria-label": `Question ${i + 1}`, "aria-current": i === this.#place && "step" });
-      set(step, "data-given", given[i] !== null);
-      if (this.#isOpen) set(step, "data-right", String(given[i] === one.right));
-      return h("li", {}, step);
-    }));
+    const { questions, given, done } = this.paper,
+      question = questions[this.#place]!;
+    this.#steps.replaceChildren(
+      ...questions.map((one, i) => {
+        const step = button(String(i + 1), () => this.#go(i), {
+          "aria-label": `Question ${i + 1}`,
+          "aria-current": i === this.#place && "step",
+        });
+        set(step, "data-given", given[i] !== null);
+        if (this.#isOpen) set(step, "data-right", String(given[i] === one.right));
+        return h("li", {}, step);
+      }),
+    );
     this.#diagram.setStory({ servers: [], events: [], end: 0 });
     this.#diagram.setStory(question.story);
     this.#diagram.show(question.story.end, true);
@@ -82,40 +105,55 @@ class Exam {
     this.#panel.replaceChildren(
       ...(this.#isOpen ? [h("p", { class: "sum", role: "status" }, this.#sum)] : []),
       h("h2", { tabindex: -1 }, question.text),
-      h("div", { class: "choices" }, ...question.choices.map((choice, i) => {
-        const isGiven = given[this.#place] === i;
-        const one = button(choice, () => this.#choose(i), { "aria-pressed": String(isGiven) });
-        one.disabled = done;
-        if (this.#isOpen) set(one, "data-right", i === question.right ? "true" : isGiven ? "false" : "");
-        return one;
-      })),
+      h(
+        "div",
+        { class: "choices" },
+        ...question.choices.map((choice, i) => {
+          const isGiven = given[this.#place] === i;
+          const one = button(choice, () => this.#choose(i), { "aria-pressed": String(isGiven) });
+          one.disabled = done;
+          if (this.#isOpen) set(one, "data-right", i === question.right ? "true" : isGiven ? "false" : "");
+          return one;
+        }),
+      ),
       ...(this.#isOpen ? [h("p", { class: "why" }, question.why)] : []),
-      h("div", { class: "actions" }, ...this.#actions()));
+      h("div", { class: "actions" }, ...this.#actions()),
+    );
   }
 
   get #sum(): string {
-    const { questions, given, own } = this.paper, right = questions.filter((one, i) => one.right === given[i]).length;
+    const { questions, given, own } = this.paper,
+      right = questions.filter((one, i) => one.right === given[i]).length;
     const whose = own ? "This was a run of your own Raft." : "This was a run of the textbook's Raft.";
     return `${right} of ${questions.length} are right. ${whose}`;
   }
 
   #actions(): HTMLElement[] {
-    const { done, given, test } = this.paper, last = this.#place === given.length - 1;
-    const next = button("Next", () => this.#go(this.#place + 1),
-      { class: given[this.#place] === null && !done ? "" : "primary" });
+    const { done, given, test } = this.paper,
+      last = this.#place === given.length - 1;
+    const next = button("Next", () => this.#go(this.#place + 1), {
+      class: given[this.#place] === null && !done ? "" : "primary",
+    });
     const open = given.filter((one) => one === null).length;
     if (!done) {
       const handIn = button("Hand in", () => this.#handIn(), { class: open === 0 ? "primary" : "" });
-      return [...(last ? [] : [next]), ...(last || open === 0 ? [handIn] : []),
-        ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} without an answer`)] : [])];
+      return [
+        ...(last ? [] : [next]),
+        ...(last || open === 0 ? [handIn] : []),
+        ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} without an answer`)] : []),
+      ];
     }
     if (!this.#isOpen) return [h("p", {}, "Handed in. The answers are here when the time is up.")];
-    return [...(last ? [] : [next]),
-      ...(test === "" || this.#left === 0 ? [
-        h("a", { class: "quiet", href: at("lab/#exam") }, "Another one, about your own Raft"),
-        button("Another one", () => void this.#another()),
-      ] : []),
-      button("Print", () => this.#printAll())];
+    return [
+      ...(last ? [] : [next]),
+      ...(test === "" || this.#left === 0
+        ? [
+            h("a", { class: "quiet", href: at("lab/#exam") }, "Another one, about your own Raft"),
+            button("Another one", () => void this.#another()),
+          ]
+        : []),
+      button("Print", () => this.#printAll()),
+    ];
   }
 
   #go(place: number): void {
@@ -152,14 +190,16 @@ async function anyPaper(): Promise<Paper> {
 
 async function begin(): Promise<void> {
   const data = document.getElementById("data")?.textContent;
-  if (data) { // `tabraft lab grade` has written an exam for each person into the page
+  if (data) {
+    // `tabraft lab grade` has written an exam for each person into the page
     const { sheets } = JSON.parse(data) as { sheets: Sheet[] };
     const read = sheets.map(({ name, questions }) => ({ name, questions: readQuestions(questions) }));
     document.body.append(printable(read));
     return;
   }
-  const kept = keptPaper(), test = classTest();
-  const isOld = location.hash === "#new" || timeLeft(test) > 0 && kept?.test !== String(test!.at);
+  const kept = keptPaper(),
+    test = classTest();
+  const isOld = location.hash === "#new" || (timeLeft(test) > 0 && kept?.test !== String(test!.at));
   if (isOld) history.replaceState(null, "", location.pathname);
   new Exam(kept && !isOld ? kept : await anyPaper());
 }

@@ -3,18 +3,32 @@ import { test } from "node:test";
 import { choose, readQuestions, readResult, readTest, resultOf, type Question } from "./paper";
 
 const story = { servers: [], events: [], end: 0 };
-const question = (kind: string, text: string): Question =>
-  ({ kind, story, text, choices: ["a", "b"], right: 1, why: "" });
+const question = (kind: string, text: string): Question => ({
+  kind,
+  story,
+  text,
+  choices: ["a", "b"],
+  right: 1,
+  why: "",
+});
 
 test("an exam has one question of each kind", () => {
   const pool = [question("votes", "1"), question("logs", "2"), question("votes", "3")];
-  assert.deepEqual(choose(pool, () => 0.9).map(({ text }) => text), ["3", "2"]);
+  assert.deepEqual(
+    choose(pool, () => 0.9).map(({ text }) => text),
+    ["3", "2"],
+  );
 });
 
 test("a student's program cannot break the page with its questions", () => {
   const whole = question("votes", "?");
   const wrong = [
-    null, 7, {}, { ...whole, right: 2 }, { ...whole, choices: "ab" }, { ...whole, story: null },
+    null,
+    7,
+    {},
+    { ...whole, right: 2 },
+    { ...whole, choices: "ab" },
+    { ...whole, story: null },
     { ...whole, choices: Array(99).fill("a") },
   ];
   assert.deepEqual(readQuestions([...wrong, whole]), [whole]);

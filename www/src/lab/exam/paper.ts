@@ -7,7 +7,13 @@ import type { Story } from "../../pictures/story";
 
 /** exam.Question of raft/lab/harness/exam. */
 export interface Question {
-  kind: string; story: Story; text: string; choices: string[]; right: number; why: string; own?: boolean;
+  kind: string;
+  story: Story;
+  text: string;
+  choices: string[];
+  right: number;
+  why: string;
+  own?: boolean;
 }
 
 export interface Paper {
@@ -22,11 +28,19 @@ export interface Paper {
 }
 
 /** What the teacher says of a test of the class: when it began and when it ends, by the teacher's clock. */
-export interface ClassTest { at: number; ends: number }
+export interface ClassTest {
+  at: number;
+  ends: number;
+}
 
 /** What the teacher learns of a person's test: which kinds of questions were answered rightly, and which not at
  * all. */
-export interface Result { test: string; done: boolean; right: Record<string, boolean>; open?: string[] }
+export interface Result {
+  test: string;
+  done: boolean;
+  right: Record<string, boolean>;
+  open?: string[];
+}
 
 const key = "tabraft.exam";
 const choicesMost = 8;
@@ -39,13 +53,23 @@ export function readQuestions(given: unknown, most = questionsMost): Question[] 
   if (!Array.isArray(given)) return [];
   return (given as Question[]).slice(0, most).flatMap((q) => {
     const { kind, story, text, choices, right, why, own } = q ?? {};
-    const isWhole = Array.isArray(choices) && choices.length <= choicesMost &&
-      Number.isInteger(right) && choices[right] !== undefined;
+    const isWhole =
+      Array.isArray(choices) &&
+      choices.length <= choicesMost &&
+      Number.isInteger(right) &&
+      choices[right] !== undefined;
     if (!isWhole || !Array.isArray(story?.events) || !Array.isArray(story.servers)) return [];
-    return [{
-      kind: String(kind), story, text: String(text), choices: choices.map(String), right, why: String(why),
-      ...(own && { own }),
-    }];
+    return [
+      {
+        kind: String(kind),
+        story,
+        text: String(text),
+        choices: choices.map(String),
+        right,
+        why: String(why),
+        ...(own && { own }),
+      },
+    ];
   });
 }
 
@@ -58,7 +82,9 @@ export function choose(pool: readonly Question[], chance: () => number): Questio
 }
 
 /** Returns the test that the class has now, or had last. */
-export function classTest(): ClassTest | undefined { return readTest(membership().exam ?? ""); }
+export function classTest(): ClassTest | undefined {
+  return readTest(membership().exam ?? "");
+}
 
 export function readTest(text: string): ClassTest | undefined {
   try {
@@ -78,16 +104,21 @@ export function timeLeft(test: ClassTest | undefined): number {
 export function newPaper(questions: Question[], own: boolean): Paper {
   const test = classTest();
   return {
-    test: test && timeLeft(test) > 0 ? String(test.at) : "", own,
-    questions, given: questions.map(() => null), done: false,
+    test: test && timeLeft(test) > 0 ? String(test.at) : "",
+    own,
+    questions,
+    given: questions.map(() => null),
+    done: false,
   };
 }
 
 export function keptPaper(): Paper | undefined {
   try {
-    const kept = JSON.parse(remembered(key) ?? "null") as Paper | null, questions = readQuestions(kept?.questions);
+    const kept = JSON.parse(remembered(key) ?? "null") as Paper | null,
+      questions = readQuestions(kept?.questions);
     return kept && questions.length > 0 && questions.length === kept.questions.length && Array.isArray(kept.given)
-      ? { ...kept, questions } : undefined;
+      ? { ...kept, questions }
+      : undefined;
   } catch {
     return undefined;
   }
@@ -111,7 +142,8 @@ export function readResult(text: string): Result | undefined {
   try {
     const { test, done, right, open } = JSON.parse(text) as Result;
     return {
-      test: String(test), done: done === true,
+      test: String(test),
+      done: done === true,
       right: Object.fromEntries(Object.entries(right).map(([kind, is]) => [kind, is === true])),
       ...(Array.isArray(open) && { open: open.map(String) }),
     };

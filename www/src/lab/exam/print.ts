@@ -5,7 +5,10 @@ import { momentOf, type Story } from "../../pictures/story";
 import { sentences } from "../../pictures/words";
 import type { Question } from "./paper";
 
-export interface Sheet { name: string; questions: Question[] }
+export interface Sheet {
+  name: string;
+  questions: Question[];
+}
 
 /** So many sentences tell what has happened before a question. */
 const told = 14;
@@ -14,39 +17,95 @@ const entriesMost = 8;
 const letters = "abcdefgh";
 
 export function printable(sheets: readonly Sheet[]): HTMLElement {
-  return h("div", { class: "sheets" }, ...sheets.map(sheet), h("section", { class: "key" },
-    h("h2", {}, "Answers, for the teacher"),
-    ...sheets.map(({ name, questions }) => h("p", {}, h("strong", {}, name || "All"), " ",
-      questions.map(({ right }, i) => `${i + 1}${letters[right]}`).join("  ")))));
+  return h(
+    "div",
+    { class: "sheets" },
+    ...sheets.map(sheet),
+    h(
+      "section",
+      { class: "key" },
+      h("h2", {}, "Answers, for the teacher"),
+      ...sheets.map(({ name, questions }) =>
+        h(
+          "p",
+          {},
+          h("strong", {}, name || "All"),
+          " ",
+          questions.map(({ right }, i) => `${i + 1}${letters[right]}`).join("  "),
+        ),
+      ),
+    ),
+  );
 }
 
 function sheet({ name, questions }: Sheet): HTMLElement {
-  return h("article", {},
+  return h(
+    "article",
+    {},
     h("h1", {}, "Questions about a run of Raft"),
     h("p", { class: "name" }, `Name: ${name || "______________________________"}`),
-    h("ol", {}, ...questions.map(({ story, text, choices }) => h("li", {},
-      h("ul", { class: "before" },
-        ...sentences(story, 0, story.events.length, () => true).slice(-told).map((line) => h("li", {}, line))),
-      logs(story),
-      h("p", {}, text),
-      h("ol", { class: "boxes", type: "a" }, ...choices.map((choice) => h("li", {}, choice)))))));
+    h(
+      "ol",
+      {},
+      ...questions.map(({ story, text, choices }) =>
+        h(
+          "li",
+          {},
+          h(
+            "ul",
+            { class: "before" },
+            ...sentences(story, 0, story.events.length, () => true)
+              .slice(-told)
+              .map((line) => h("li", {}, line)),
+          ),
+          logs(story),
+          h("p", {}, text),
+          h("ol", { class: "boxes", type: "a" }, ...choices.map((choice) => h("li", {}, choice))),
+        ),
+      ),
+    ),
+  );
 }
 
 /** What each server has at the end of a story: on the screen, pictures show it. */
 function logs(story: Story): HTMLElement {
   const { servers } = momentOf(story, story.events.length);
   const most = Math.max(...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
-  const shown = Math.min(most, entriesMost), indexes = Array.from({ length: shown }, (_, i) => most - shown + i + 1);
-  return h("table", { class: "logs" },
-    h("thead", {}, h("tr", {},
-      ...["", "role", "term", "vote", "commit"].map((title) => h("th", { scope: "col" }, title)),
-      ...indexes.map((index) => h("th", { scope: "col" }, `entry ${index}`)))),
-    h("tbody", {}, ...servers.map(({ up, role, term, votedFor, commitIndex, firstIndex, log }, i) => h("tr", {},
-      h("th", { scope: "row" }, story.servers[i]!.name),
-      ...[up ? role : "stopped", term, votedFor === null ? "–" : story.servers[votedFor]?.name ?? "?", commitIndex]
-        .map((value) => h("td", {}, String(value))),
-      ...indexes.map((index) => {
-        const entry = log[index - firstIndex];
-        return h("td", {}, entry ? `term ${entry.term}` : index < firstIndex ? "snapshot" : "");
-      })))));
+  const shown = Math.min(most, entriesMost),
+    indexes = Array.from({ length: shown }, (_, i) => most - shown + i + 1);
+  return h(
+    "table",
+    { class: "logs" },
+    h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        ...["", "role", "term", "vote", "commit"].map((title) => h("th", { scope: "col" }, title)),
+        ...indexes.map((index) => h("th", { scope: "col" }, `entry ${index}`)),
+      ),
+    ),
+    h(
+      "tbody",
+      {},
+      ...servers.map(({ up, role, term, votedFor, commitIndex, firstIndex, log }, i) =>
+        h(
+          "tr",
+          {},
+          h("th", { scope: "row" }, story.servers[i]!.name),
+          ...[
+            up ? role : "stopped",
+            term,
+            votedFor === null ? "–" : (story.servers[votedFor]?.name ?? "?"),
+            commitIndex,
+          ].map((value) => h("td", {}, String(value))),
+          ...indexes.map((index) => {
+            const entry = log[index - firstIndex];
+            return h("td", {}, entry ? `term ${entry.term}` : index < firstIndex ? "snapshot" : "");
+          }),
+        ),
+      ),
+    ),
+  );
 }

@@ -8,16 +8,31 @@ import type { Model } from "../model";
 
 export function gapPath({ gaps, files, runs }: Model): HTMLElement {
   const steps = h("ol", { class: "gaps", "aria-label": "Gaps to fill" });
-  const title = h("strong"), rule = h("span"), test = h("span", { class: "test" }), lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" });
-  const element = h("section", { class: "path", "aria-label": "Your way" }, steps, h("p", {}, title, " ", rule, " ", test, " ", lesson));
+  const title = h("strong"),
+    rule = h("span"),
+    test = h("span", { class: "test" }),
+    lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" });
+  const element = h(
+    "section",
+    { class: "path", "aria-label": "Your way" },
+    steps,
+    h("p", {}, title, " ", rule, " ", test, " ", lesson),
+  );
   let shown = 0;
   const draw = () => {
-    const all = gaps.steps(), current = gaps.current(all);
+    const all = gaps.steps(),
+      current = gaps.current(all);
     element.hidden = !current;
     if (!current) return;
     while (steps.childElementCount < all.length) {
       const i = steps.childElementCount; // other files have other gaps here
-      steps.append(h("li", {}, button("", () => gaps.go(gaps.steps()[i]!.number))));
+      steps.append(
+        h(
+          "li",
+          {},
+          button("", () => gaps.go(gaps.steps()[i]!.number)),
+        ),
+      );
     }
     while (steps.childElementCount > all.length) steps.lastElementChild!.remove();
     all.forEach(({ number, title, done }, i) => {
@@ -29,7 +44,8 @@ export function gapPath({ gaps, files, runs }: Model): HTMLElement {
       set(step, "data-done", done);
     });
     const now = steps.children[all.indexOf(current)] as HTMLElement | undefined;
-    if (now && current.number !== shown) steps.scrollLeft = now.offsetLeft - steps.offsetLeft - (steps.clientWidth - now.offsetWidth) / 2; // on a phone
+    if (now && current.number !== shown)
+      steps.scrollLeft = now.offsetLeft - steps.offsetLeft - (steps.clientWidth - now.offsetWidth) / 2; // on a phone
     shown = current.number;
     say(title, `${current.number} ${current.title}`);
     say(rule, current.rule);

@@ -4,7 +4,9 @@ import { test } from "node:test";
 import { findGaps, GapList } from "./gaps";
 
 const file = (vote: string, term: string, count: string) => [
-  { name: "election.go", text: `package raft
+  {
+    name: "election.go",
+    text: `package raft
 
 func (rf *Raft) becomeLeaderWith(votes int) {
 	// GAP 3: Count the votes. Then run ManyElections.
@@ -16,14 +18,18 @@ func (rf *Raft) RequestVote() {
 	// GAP 1: When to vote. Then run InitialElection.
 ${vote}
 }
-` },
-  { name: "raft.go", text: `package raft
+`,
+  },
+  {
+    name: "raft.go",
+    text: `package raft
 
 func (rf *Raft) observeTerm() {
 	// GAP 2: A new term. Then run ReElection.
 ${term}
 }
-` },
+`,
+  },
 ];
 const given = findGaps(file("\tgrant := false", "\treturn true", "\tif votes < 2 {"));
 const rules = [["vote-refused", "double-vote"], ["vote-refused"], ["elected-without-majority"]];
@@ -32,16 +38,30 @@ const suspects = (of: GapList, test: string, rule: string) => of.suspects({ test
 
 test("a gap counts as changed only if the code below its own comment differs", () => {
   const some = list("\tgrant := args.Term == rf.currentTerm", "\treturn  true\n", "\tif votes < 2 {");
-  assert.deepEqual(some.gaps.map((gap) => [gap.number, gap.file, gap.line, some.changed(gap)]),
-    [[1, "election.go", 10, true], [2, "raft.go", 4, false], [3, "election.go", 4, false]]);
+  assert.deepEqual(
+    some.gaps.map((gap) => [gap.number, gap.file, gap.line, some.changed(gap)]),
+    [
+      [1, "election.go", 10, true],
+      [2, "raft.go", 4, false],
+      [3, "election.go", 4, false],
+    ],
+  );
 });
 
 test("a gap stays if somebody deletes its comment with the task", () => {
-  const tidy = file("\tgrant := true", "\treturn true", "\tif votes < 2 {")
-    .map(({ name, text }) => ({ name, text: text.replace(/.*GAP 1.*\n/, "") }));
+  const tidy = file("\tgrant := true", "\treturn true", "\tif votes < 2 {").map(({ name, text }) => ({
+    name,
+    text: text.replace(/.*GAP 1.*\n/, ""),
+  }));
   const some = new GapList(tidy, given, rules);
-  assert.deepEqual(some.gaps.map((gap) => [gap.number, gap.file, gap.line, some.changed(gap)]),
-    [[1, "election.go", 9, true], [2, "raft.go", 4, false], [3, "election.go", 4, false]]);
+  assert.deepEqual(
+    some.gaps.map((gap) => [gap.number, gap.file, gap.line, some.changed(gap)]),
+    [
+      [1, "election.go", 9, true],
+      [2, "raft.go", 4, false],
+      [3, "election.go", 4, false],
+    ],
+  );
   const own = [{ name: "election.go", text: "package raft\n\nfunc (rf *Raft) RequestVote() {\n}\n" }];
   assert.deepEqual(new GapList(own, given, rules).gaps, []);
 });

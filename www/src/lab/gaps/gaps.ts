@@ -36,7 +36,11 @@ export function findGaps(files: readonly SourceFile[]): Gap[] {
     for (const [i, line] of lines.entries()) {
       const found = comment.exec(line);
       if (!found) continue;
-      const within = lines.slice(0, i).reverse().find((earlier) => earlier.startsWith("func ")) ?? "";
+      const within =
+        lines
+          .slice(0, i)
+          .reverse()
+          .find((earlier) => earlier.startsWith("func ")) ?? "";
       gaps.push({ number: Number(found[1]), title: found[2]!, test: found[3]!, within, ...placeOf(name, lines, i) });
     }
   }
@@ -72,17 +76,24 @@ export class GapList {
 
   /** given has the gaps of the files that the student began with. rules has the rules that a
    * mistake in each gap can break. */
-  constructor(files: readonly SourceFile[], readonly given: readonly Gap[], readonly rules: readonly (readonly string[])[]) {
+  constructor(
+    files: readonly SourceFile[],
+    readonly given: readonly Gap[],
+    readonly rules: readonly (readonly string[])[],
+  ) {
     const found = findGaps(files);
     this.gaps = [...found, ...withoutComment(files, found, given)].sort((a, b) => a.number - b.number);
   }
 
-  changed({ number, text }: Gap): boolean { return this.given.find((gap) => gap.number === number)?.text !== text; }
+  changed({ number, text }: Gap): boolean {
+    return this.given.find((gap) => gap.number === number)?.text !== text;
+  }
 
   /** Returns the gap in which a line is. */
   at({ file, line }: Code): Gap | undefined {
-    return this.gaps.find((gap) =>
-      (gap.file === file || gap.file.endsWith(`/${file}`)) && gap.line <= line && line <= gap.end);
+    return this.gaps.find(
+      (gap) => (gap.file === file || gap.file.endsWith(`/${file}`)) && gap.line <= line && line <= gap.end,
+    );
   }
 
   /** Returns the gaps that can have broken the rule. A gap that is right has not. If one of them is not changed
@@ -90,23 +101,37 @@ export class GapList {
    * them. A gap's test needs no later gap. */
   suspects({ test, rule }: Breach, isRight: (gap: Gap) => boolean = () => false): Gap[] {
     const last = this.gaps.find((gap) => gap.test === test)?.number ?? Infinity;
-    const able = this.gaps.filter((gap) =>
-      gap.number <= last && this.rules[gap.number - 1]?.includes(rule) && !isRight(gap));
+    const able = this.gaps.filter(
+      (gap) => gap.number <= last && this.rules[gap.number - 1]?.includes(rule) && !isRight(gap),
+    );
     const likely = able.find((gap) => !this.changed(gap)) ?? able.find((gap) => gap.test === test);
     return likely ? [likely] : able;
   }
 }
 
 /** A gap as a step of the student's way. rule is its rule in one sentence. */
-export interface Step extends Gap { changed: boolean; done: boolean; rule: string }
+export interface Step extends Gap {
+  changed: boolean;
+  done: boolean;
+  rule: string;
+}
 
 /** A row of a gap, and what the student's code does in it, if the present answer has run. was has the same of an
  * earlier answer. */
-export interface Case extends Row { you?: string; why?: string; right?: boolean; code?: Code; was?: Case }
+export interface Case extends Row {
+  you?: string;
+  why?: string;
+  right?: boolean;
+  code?: Code;
+  was?: Case;
+}
 
 /** What is stored about the gaps: the answers that are right, by the number of the gap, and the gap where the student
  * is. */
-export interface KeptGaps { right: Record<number, string>; chosen: number }
+export interface KeptGaps {
+  right: Record<number, string>;
+  chosen: number;
+}
 
 /** After so many tries at a gap, the last hint shows a right answer. */
 const triesMost = 3;
@@ -134,16 +159,21 @@ export class Gaps {
 
   /** The lab has the files with all gaps open, and the rules that a mistake in each gap can break. */
   constructor(
-    readonly files: Files, readonly runs: Runs,
+    readonly files: Files,
+    readonly runs: Runs,
     readonly lab: Pick<Lab, "starts" | "services" | "gaps" | "help" | "figure">,
   ) {
-    const services = Object.values(lab.services), ofServices = services.flatMap((service) => service.gaps);
+    const services = Object.values(lab.services),
+      ofServices = services.flatMap((service) => service.gaps);
     this.#given = findGaps([lab.starts[0]!, ...services].flatMap(({ files }) => files));
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
-    this.#sentences = [...lab.gaps.map((rules) => {
-      const about = (statement: Statement) => rules.filter((rule) => statement.rules.includes(rule)).length;
-      return lab.figure.reduce((best, next) => (about(next) > about(best) ? next : best)).text;
-    }), ...ofServices.map(({ rule }) => rule)];
+    this.#sentences = [
+      ...lab.gaps.map((rules) => {
+        const about = (statement: Statement) => rules.filter((rule) => statement.rules.includes(rule)).length;
+        return lab.figure.reduce((best, next) => (about(next) > about(best) ? next : best)).text;
+      }),
+      ...ofServices.map(({ rule }) => rule),
+    ];
     runs.due = (tests) => this.#due(tests);
     runs.begun.on(() => {
       const { number } = this.current() ?? { number: 0 };
@@ -162,10 +192,14 @@ export class Gaps {
   /** Reports whether rows decide about a gap. If not, its test does. */
   #hasRows = ({ number }: Gap): boolean => Boolean(this.helpOf(number)?.rows.length) && !this.#without.has(number);
 
-  helpOf(number: number): Help | undefined { return this.lab.help.find(({ gap }) => gap === number); }
+  helpOf(number: number): Help | undefined {
+    return this.lab.help.find(({ gap }) => gap === number);
+  }
 
   /** What is stored. */
-  get kept(): KeptGaps { return { right: this.#right, chosen: this.#chosen }; }
+  get kept(): KeptGaps {
+    return { right: this.#right, chosen: this.#chosen };
+  }
 
   /** Goes on with what was stored. Older pages stored nothing about gaps: there the tests decide at first. */
   restore(kept: KeptGaps | undefined): void {
@@ -192,14 +226,22 @@ export class Gaps {
   }
 
   /** The first gap that is not done. */
-  next(steps = this.steps()): Step | undefined { return steps.find(({ done }) => !done); }
+  next(steps = this.steps()): Step | undefined {
+    return steps.find(({ done }) => !done);
+  }
 
   /** Leaves out the tests that fail only because a gap is open to which the student has not come yet: those
    * of such gaps, and those without a gap of their own that come later. If none is left, it returns all. */
   #due(tests: readonly TestRuns[]): readonly TestRuns[] {
-    const steps = this.steps(), now = this.current(steps), open = steps.filter((gap) => !gap.changed && gap !== now);
+    const steps = this.steps(),
+      now = this.current(steps),
+      open = steps.filter((gap) => !gap.changed && gap !== now);
     const part = (gap: Gap) => this.runs.find(gap.test)?.test.part ?? "";
-    const due = tests.filter(({ test }) => (steps.some((gap) => gap.test === test.name) ? !open.some((gap) => gap.test === test.name) : !open.some((gap) => part(gap) <= test.part)));
+    const due = tests.filter(({ test }) =>
+      steps.some((gap) => gap.test === test.name)
+        ? !open.some((gap) => gap.test === test.name)
+        : !open.some((gap) => part(gap) <= test.part),
+    );
     return due.length > 0 ? due : tests;
   }
 
@@ -220,12 +262,19 @@ export class Gaps {
     this.#asking = new AbortController();
     const { signal } = this.#asking;
     if (gaps.length === 0) return;
-    const answers = await program.rows(gaps.map(({ number }) => number), signal).catch(() => undefined);
+    const answers = await program
+      .rows(
+        gaps.map(({ number }) => number),
+        signal,
+      )
+      .catch(() => undefined);
     if (!answers || signal.aborted) return;
-    this.#answers = new Map(gaps.flatMap(({ number, text }) => {
-      const found = answers.find(({ gap, rows }) => gap === number && rows.length === this.helpOf(gap)!.rows.length);
-      return found ? [[number, { ...found, text }]] : [];
-    }));
+    this.#answers = new Map(
+      gaps.flatMap(({ number, text }) => {
+        const found = answers.find(({ gap, rows }) => gap === number && rows.length === this.helpOf(gap)!.rows.length);
+        return found ? [[number, { ...found, text }]] : [];
+      }),
+    );
     this.#without = new Set(gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number)));
     const wrong = list.gaps.filter((gap) => this.#wrongRow(gap));
     for (const gap of gaps) {
@@ -235,15 +284,16 @@ export class Gaps {
       if (!this.#answers.has(gap.number)) continue;
       if (!row) this.#right[gap.number] = gap.text;
       // A mistake in another gap can fail the rows of this one.
-      else if (!wrong.some(({ number }) => needs.includes(number)) &&
-        (!elsewhere || elsewhere.number === gap.number)) delete this.#right[gap.number];
+      else if (!wrong.some(({ number }) => needs.includes(number)) && (!elsewhere || elsewhere.number === gap.number))
+        delete this.#right[gap.number];
     }
     this.#judgeByTests();
   }
 
   /** Without rows, an answer is right if its test passes, and no failed test points to it. */
   #judgeByTests(): void {
-    const list = this.#list, suspects = this.runs.breaches.flatMap((breach) => this.#suspects(breach, list));
+    const list = this.#list,
+      suspects = this.runs.breaches.flatMap((breach) => this.#suspects(breach, list));
     for (const gap of list.gaps) {
       if (this.#hasRows(gap)) continue;
       if (suspects.some(({ number }) => number === gap.number)) delete this.#right[gap.number];
@@ -254,7 +304,8 @@ export class Gaps {
 
   /** Returns the rows of a gap. If its present answer has run, they have what the student's code does. */
   cases(gap: Gap): Case[] {
-    const help = this.helpOf(gap.number), answers = this.#answers.get(gap.number);
+    const help = this.helpOf(gap.number),
+      answers = this.#answers.get(gap.number);
     return (help?.rows ?? []).map((row, i) => {
       const answer = answers?.rows[i];
       if (!answer) return row;
@@ -263,10 +314,14 @@ export class Gaps {
     });
   }
 
-  #wrongRow(gap: Gap): Case | undefined { return this.cases(gap).find(({ right }) => right === false); }
+  #wrongRow(gap: Gap): Case | undefined {
+    return this.cases(gap).find(({ right }) => right === false);
+  }
 
   /** Returns the gap whose answer is wrong in a row, if there is one. */
-  get wrong(): Gap | undefined { return this.#list.gaps.find((gap) => !this.#isRight(gap) && this.#wrongRow(gap)); }
+  get wrong(): Gap | undefined {
+    return this.#list.gaps.find((gap) => !this.#isRight(gap) && this.#wrongRow(gap));
+  }
 
   /** The hints so far for a gap, and whether there is another one. The last one is a right answer. */
   hints(gap: Gap): { hints: readonly string[]; answer: string; more: boolean } {
@@ -278,7 +333,7 @@ export class Gaps {
     return {
       hints: help && asked > 0 ? [now + help.hint] : [],
       answer: help && asked > 1 ? help.answer : "",
-      more: help !== undefined && (asked < 1 || asked < 2 && stuck),
+      more: help !== undefined && (asked < 1 || (asked < 2 && stuck)),
     };
   }
 
@@ -287,8 +342,12 @@ export class Gaps {
     this.changed.emit();
   }
 
-  isOpen(gap: Gap): boolean { return !this.#list.changed(gap); }
-  ruleOf({ number }: Gap): string { return this.#sentences[number - 1] ?? ""; }
+  isOpen(gap: Gap): boolean {
+    return !this.#list.changed(gap);
+  }
+  ruleOf({ number }: Gap): string {
+    return this.#sentences[number - 1] ?? "";
+  }
 
   #suspects(breach: Breach, list = this.#list): Gap[] {
     return list.suspects(breach, (gap) => this.#hasRows(gap) && this.#isRight(gap));
@@ -303,7 +362,8 @@ export class Gaps {
   /** Returns the gap to which a failed test points: one that is wrong in a row, the one where the code has panicked or
    * waits, or the one that has broken the rule. */
   blamed({ test, shown, broken }: Pick<TestRuns, "test" | "shown" | "broken">): Gap | undefined {
-    const { wrong } = this, stands = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
+    const { wrong } = this,
+      stands = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
     if (wrong) return wrong;
     if (stands && !(this.#hasRows(stands) && this.#isRight(stands))) return stands;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
@@ -317,12 +377,18 @@ export class Gaps {
     const lines = this.files.read(gap.file)!.split("\n");
     let line = gap.line;
     while (lines[line]?.trim().startsWith("//")) line++;
-    const given = lines[line] ?? "", guess = /false$/.exec(given);
+    const given = lines[line] ?? "",
+      guess = /false$/.exec(given);
     this.#chosen = number;
     const test = this.runs.find(gap.test);
     if (test) this.runs.choose(test.test.part);
     if (test?.state === "idle" && this.runs.selected?.state !== "failed") this.runs.select(undefined);
-    this.files.show({ file: gap.file, line: line + 1, column: guess ? guess.index + 1 : given.length - given.trimStart().length + 1, length: guess ? guess[0].length : 0 });
+    this.files.show({
+      file: gap.file,
+      line: line + 1,
+      column: guess ? guess.index + 1 : given.length - given.trimStart().length + 1,
+      length: guess ? guess[0].length : 0,
+    });
     this.changed.emit();
   }
 }

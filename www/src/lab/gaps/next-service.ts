@@ -12,7 +12,11 @@ export function partOf(services: Lab["services"], folder: string): string {
 }
 
 /** A service with gaps. name says in two words what it is. */
-export interface NextService { folder: string; part: string; name: string }
+export interface NextService {
+  folder: string;
+  part: string;
+  name: string;
+}
 
 const names: Record<string, string> = { E: "a database", F: "shards" };
 
@@ -24,11 +28,13 @@ export function nextService(services: Lab["services"], present: string): NextSer
 /** Returns the service in which a gap is. */
 export function serviceOfGap(services: Lab["services"], gap: number): NextService | undefined {
   return withGaps(services).find(({ folder }) =>
-    findGaps(services[folder]!.files).some(({ number }) => number === gap));
+    findGaps(services[folder]!.files).some(({ number }) => number === gap),
+  );
 }
 
 function withGaps(services: Lab["services"]): NextService[] {
-  return Object.entries(services).filter(([, { gaps }]) => gaps.length > 0)
+  return Object.entries(services)
+    .filter(([, { gaps }]) => gaps.length > 0)
     .map(([folder]) => ({ folder, part: partOf(services, folder) }))
     .map(({ folder, part }) => ({ folder, part, name: names[part] ?? folder }));
 }

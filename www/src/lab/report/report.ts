@@ -9,21 +9,52 @@ import type { Finding } from "../run/program";
 
 /** grade.Report of raft/lab/tool/grade. */
 interface Report {
-  title: string; mistakes?: { rule: string; people: number }[]; people: Marks[];
-  pages?: string[]; rows?: { remark: string; beyond: string }[];
-  closed?: string; students?: string;
+  title: string;
+  mistakes?: { rule: string; people: number }[];
+  people: Marks[];
+  pages?: string[];
+  rows?: { remark: string; beyond: string }[];
+  closed?: string;
+  students?: string;
 }
 interface Marks {
-  name: string; id?: string; why?: string; decide?: string; source?: string; note?: string; unused?: string[];
-  points: number; of: number; ours?: number; tests: Test[] | null; lines?: Record<string, string>; link?: string;
+  name: string;
+  id?: string;
+  why?: string;
+  decide?: string;
+  source?: string;
+  note?: string;
+  unused?: string[];
+  points: number;
+  of: number;
+  ours?: number;
+  tests: Test[] | null;
+  lines?: Record<string, string>;
+  link?: string;
 }
 interface Test {
-  test: string; title: string; runs: number; passed: number; points: number; of: number;
-  failure?: Run; beyond?: Run; blame?: { text: string };
+  test: string;
+  title: string;
+  runs: number;
+  passed: number;
+  points: number;
+  of: number;
+  failure?: Run;
+  beyond?: Run;
+  blame?: { text: string };
 }
-interface Run { seed: number; failure?: Failure; beyond?: Failure; output?: string }
+interface Run {
+  seed: number;
+  failure?: Failure;
+  beyond?: Failure;
+  output?: string;
+}
 interface Failure {
-  message: string; harm?: string; finding?: Finding; story?: Story; stacks?: string;
+  message: string;
+  harm?: string;
+  finding?: Finding;
+  story?: Story;
+  stacks?: string;
   code?: { file: string; line: number; func: string };
 }
 
@@ -39,77 +70,171 @@ if (data) {
 
 function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: string[]): HTMLElement[] {
   const tested = people.filter(({ tests, decide }) => tests?.length && !decide);
-  const open = people.filter(({ decide }) => decide).length, hasBeyond = rows.some(({ beyond }) => beyond);
+  const open = people.filter(({ decide }) => decide).length,
+    hasBeyond = rows.some(({ beyond }) => beyond);
   const mean = tested.reduce((sum, { points }) => sum + points, 0) / Math.max(1, tested.length);
   const runs = tested.flatMap(({ tests }) => tests!.map((test) => test.runs));
-  const least = Math.min(...runs), most = Math.max(...runs);
-  const often = most === 1 ? "only once, so chance decides some grades"
-    : least === most ? `${most} times` : `${least} to ${most} times`;
+  const least = Math.min(...runs),
+    most = Math.max(...runs);
+  const often =
+    most === 1
+      ? "only once, so chance decides some grades"
+      : least === most
+        ? `${most} times`
+        : `${least} to ${most} times`;
   const average = ` On average ${shown(mean)} of ${shown(people[0]?.of ?? 0)} points. Each test ran ${often}.`;
   return [
     h("h1", {}, title),
-    h("p", { class: "sum" },
-      `${count(people.length, "submission")}, ${tested.length} tested.${runs.length ? average : ""}`),
+    h(
+      "p",
+      { class: "sum" },
+      `${count(people.length, "submission")}, ${tested.length} tested.${runs.length ? average : ""}`,
+    ),
     ...(open === 0 ? [] : [h("p", { class: "note" }, `${open} without a grade. Their notes say what decides it.`)]),
-    ...(mistakes.length === 0 ? [] : [
-      h("h2", {}, "What people got wrong"),
-      h("p", { class: "sum" }, "One mistake can break several rules, so a person can be in several lines."),
-      h("ol", { class: "mistakes" }, ...mistakes.map(({ rule, people: n }) =>
-        h("li", {}, h("strong", {}, `${n} of ${tested.length}`), h("span", {}, `“${rule}”`)))),
-    ]),
+    ...(mistakes.length === 0
+      ? []
+      : [
+          h("h2", {}, "What people got wrong"),
+          h("p", { class: "sum" }, "One mistake can break several rules, so a person can be in several lines."),
+          h(
+            "ol",
+            { class: "mistakes" },
+            ...mistakes.map(({ rule, people: n }) =>
+              h("li", {}, h("strong", {}, `${n} of ${tested.length}`), h("span", {}, `“${rule}”`)),
+            ),
+          ),
+        ]),
     h("h2", {}, "Everybody"),
-    h("div", { class: "wide" }, h("table", { class: "everybody" },
-      h("thead", {}, h("tr", {}, h("th", {}, "name"), h("th", { class: "number" }, "points"), h("th", {}, "tests"),
-        ...(hasBeyond ? [h("th", {}, "beyond the course")] : []), h("th", {}, "note"))),
-      h("tbody", {}, ...people.map((one, i) => h("tr", {},
-        h("td", {}, h("a", { href: address(pages[i]!) }, one.name),
-          ...(one.id && !one.name.endsWith(one.id) ? [" ", h("small", {}, one.id)] : [])),
-        h("td", { class: "number" }, one.decide ? "none" : shown(one.points)),
-        h("td", {}, squares(one.tests ?? [])),
-        ...(hasBeyond ? [h("td", {}, h("small", {}, rows[i]?.beyond ?? ""))] : []),
-        h("td", {}, h("small", {}, rows[i]?.remark ?? ""))))))),
+    h(
+      "div",
+      { class: "wide" },
+      h(
+        "table",
+        { class: "everybody" },
+        h(
+          "thead",
+          {},
+          h(
+            "tr",
+            {},
+            h("th", {}, "name"),
+            h("th", { class: "number" }, "points"),
+            h("th", {}, "tests"),
+            ...(hasBeyond ? [h("th", {}, "beyond the course")] : []),
+            h("th", {}, "note"),
+          ),
+        ),
+        h(
+          "tbody",
+          {},
+          ...people.map((one, i) =>
+            h(
+              "tr",
+              {},
+              h(
+                "td",
+                {},
+                h("a", { href: address(pages[i]!) }, one.name),
+                ...(one.id && !one.name.endsWith(one.id) ? [" ", h("small", {}, one.id)] : []),
+              ),
+              h("td", { class: "number" }, one.decide ? "none" : shown(one.points)),
+              h("td", {}, squares(one.tests ?? [])),
+              ...(hasBeyond ? [h("td", {}, h("small", {}, rows[i]?.beyond ?? ""))] : []),
+              h("td", {}, h("small", {}, rows[i]?.remark ?? "")),
+            ),
+          ),
+        ),
+      ),
+    ),
   ];
 }
 
-function address(path: string): string { return path.split("/").map(encodeURIComponent).join("/"); }
+function address(path: string): string {
+  return path.split("/").map(encodeURIComponent).join("/");
+}
 
 /** A square for each test: all runs passed, some, or none. */
 function squares(tests: Test[]): HTMLElement {
   const state = ({ passed, runs }: Test) => (passed === 0 ? "none" : passed === runs ? "all" : "some");
   const label = `${tests.filter((test) => state(test) === "all").length} of ${tests.length} tests passed always`;
-  return h("span", { class: "squares", role: "img", "aria-label": label },
-    ...tests.map((test) => h("i", { "data-state": state(test), title: `${test.title}: ${test.passed} of ${test.runs}` })));
+  return h(
+    "span",
+    { class: "squares", role: "img", "aria-label": label },
+    ...tests.map((test) =>
+      h("i", { "data-state": state(test), title: `${test.title}: ${test.passed} of ${test.runs}` }),
+    ),
+  );
 }
 
 function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
-  const { name, why, decide, source, note, unused, ours } = marks, tests = marks.tests ?? [];
+  const { name, why, decide, source, note, unused, ours } = marks,
+    tests = marks.tests ?? [];
   const onOurs = ours && `On tabraft's own Raft, this service would have ${shown(ours)} points.`;
   const notes = [why, decide && `No grade yet: ${decide}`, onOurs, closed].filter((text) => text);
   const files = [source && source !== "." && `Graded: ${source}`, note, unused && `Not used: ${unused.join(", ")}`];
-  const failures = reports(marks, tests.flatMap((test) =>
-    (test.failure?.failure ? [[test, test.failure, test.failure.failure]] : [])));
-  const beyond = reports(marks, tests.flatMap((test) =>
-    (test.beyond?.beyond ? [[test, test.beyond, test.beyond.beyond]] : [])));
+  const failures = reports(
+    marks,
+    tests.flatMap((test) => (test.failure?.failure ? [[test, test.failure, test.failure.failure]] : [])),
+  );
+  const beyond = reports(
+    marks,
+    tests.flatMap((test) => (test.beyond?.beyond ? [[test, test.beyond, test.beyond.beyond]] : [])),
+  );
   ([...failures, ...beyond][0] ?? { open: false }).open = true;
   return [
     h("h1", {}, name),
     h("p", { class: "sum" }, decide ? "No grade" : `${shown(marks.points)} of ${shown(marks.of)} points`),
-    ...(students ? [h("p", { class: "sum" }, "This page is yours: it has everything. ",
-      h("a", { href: address(students) }, `What ${name} gets`))] : []),
+    ...(students
+      ? [
+          h(
+            "p",
+            { class: "sum" },
+            "This page is yours: it has everything. ",
+            h("a", { href: address(students) }, `What ${name} gets`),
+          ),
+        ]
+      : []),
     ...notes.map((text) => h("p", { class: "note" }, String(text))),
     ...files.filter((text) => text).map((text) => h("p", { class: "files" }, String(text))),
     ...(failures.length === 0 ? [] : [h("h2", {}, "Tests with a failed run"), ...failures]),
     ...(beyond.length === 0 ? [] : [h("h2", {}, "Found beyond the course's tests"), ...beyond]),
-    ...(tests.length === 0 ? [] : [
-      h("h2", {}, "All tests"),
-      h("div", { class: "wide" }, h("table", {},
-        h("thead", {}, h("tr", {},
-          h("th", {}, "test"), h("th", { class: "number" }, "runs that passed"),
-            h("th", { class: "number" }, "points"))),
-        h("tbody", {}, ...tests.map(({ title, passed, runs, points, of }) => h("tr", {},
-          h("td", {}, title), h("td", { class: "number" }, `${passed} of ${runs}`),
-          h("td", { class: "number" }, `${shown(points)} of ${shown(of)}`)))))),
-    ]),
+    ...(tests.length === 0
+      ? []
+      : [
+          h("h2", {}, "All tests"),
+          h(
+            "div",
+            { class: "wide" },
+            h(
+              "table",
+              {},
+              h(
+                "thead",
+                {},
+                h(
+                  "tr",
+                  {},
+                  h("th", {}, "test"),
+                  h("th", { class: "number" }, "runs that passed"),
+                  h("th", { class: "number" }, "points"),
+                ),
+              ),
+              h(
+                "tbody",
+                {},
+                ...tests.map(({ title, passed, runs, points, of }) =>
+                  h(
+                    "tr",
+                    {},
+                    h("td", {}, title),
+                    h("td", { class: "number" }, `${passed} of ${runs}`),
+                    h("td", { class: "number" }, `${shown(points)} of ${shown(of)}`),
+                  ),
+                ),
+              ),
+            ),
+          ),
+        ]),
   ];
 }
 
@@ -118,13 +243,28 @@ function reports(marks: Marks, runs: [Test, Run, Failure][]): HTMLDetailsElement
   return runs.map(([test, run, failure]) => {
     const [first] = runs.find(([, , other]) => other.finding && other.finding.rule === failure.finding?.rule) ?? [test];
     const same = first === test ? "" : `; apparently for the same reason as “${first.title}”`;
-    const element = h("details", {},
+    const element = h(
+      "details",
+      {},
       h("summary", {}, `${test.title} `, h("small", {}, `${test.passed} of ${test.runs} runs passed${same}`)),
       ...explanation(marks, failure),
       ...(test.blame && run === test.failure ? [h("p", {}, test.blame.text)] : []),
-      h("p", {}, marks.link ? h("a", {
-        href: marks.link.replace("#", `#test=${test.test}&seed=${run.seed}&`), target: "_blank", rel: "noopener",
-      }, `Run it again, with seed ${run.seed}`) : `Seed ${run.seed} repeats this run.`));
+      h(
+        "p",
+        {},
+        marks.link
+          ? h(
+              "a",
+              {
+                href: marks.link.replace("#", `#test=${test.test}&seed=${run.seed}&`),
+                target: "_blank",
+                rel: "noopener",
+              },
+              `Run it again, with seed ${run.seed}`,
+            )
+          : `Seed ${run.seed} repeats this run.`,
+      ),
+    );
     if (failure.story) element.append(diagramIn(element, failure.story));
     if (failure.stacks) element.append(h("pre", {}, failure.stacks));
     if (run.output) element.append(h("p", {}, "Printed by the Raft:"), h("pre", {}, run.output));
@@ -136,15 +276,26 @@ function reports(marks: Marks, runs: [Test, Run, Failure][]): HTMLDetailsElement
 function explanation({ lines }: Marks, { message, harm, finding, code }: Failure): HTMLElement[] {
   const parts: HTMLElement[] = [];
   if (finding) {
-    parts.push(h("p", { class: "rule" }, `${harm ? "Broken" : "Suspected"}: ${finding.sentence}`),
-      h("p", {}, `${finding.text}. The rule: ${finding.where}.`));
+    parts.push(
+      h("p", { class: "rule" }, `${harm ? "Broken" : "Suspected"}: ${finding.sentence}`),
+      h("p", {}, `${finding.text}. The rule: ${finding.where}.`),
+    );
   }
   if (!finding || !message.includes(finding.text)) parts.push(h("p", {}, message));
   if (harm && !message.includes(harm)) parts.push(h("p", {}, `The harm: ${harm}`));
   if (code) {
     const text = lines?.[`${code.file}:${code.line}`];
-    parts.push(h("p", {}, "In your code: ", h("code", {}, `${code.file.split("/").at(-1)}:${code.line}`), ", in ",
-      h("code", {}, code.func)), ...(text ? [h("pre", {}, text)] : []));
+    parts.push(
+      h(
+        "p",
+        {},
+        "In your code: ",
+        h("code", {}, `${code.file.split("/").at(-1)}:${code.line}`),
+        ", in ",
+        h("code", {}, code.func),
+      ),
+      ...(text ? [h("pre", {}, text)] : []),
+    );
   }
   const hints = finding?.hints ?? [];
   if (hints.length > 0) {
@@ -166,4 +317,6 @@ function diagramIn(report: HTMLDetailsElement, story: Story): HTMLElement {
   return diagram;
 }
 
-function shown(points: number): string { return String(Math.round(points * 100) / 100); }
+function shown(points: number): string {
+  return String(Math.round(points * 100) / 100);
+}

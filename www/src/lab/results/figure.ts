@@ -22,10 +22,19 @@ export class Figure {
 
   begin(statements: readonly Statement[]): void {
     this.#statements = statements;
-    this.#lines = statements.map((statement) => h("li", {}, button("", () => this.#open(statement), { class: "quiet" })));
+    this.#lines = statements.map((statement) =>
+      h(
+        "li",
+        {},
+        button("", () => this.#open(statement), { class: "quiet" }),
+      ),
+    );
     const parts = [...new Set(statements.map(({ part }) => part))];
-    this.#list.replaceChildren(...parts.map((part) => h("section", {}, h("h3", {}, part),
-      h("ul", {}, ...this.#lines.filter((_, i) => statements[i]!.part === part)))));
+    this.#list.replaceChildren(
+      ...parts.map((part) =>
+        h("section", {}, h("h3", {}, part), h("ul", {}, ...this.#lines.filter((_, i) => statements[i]!.part === part))),
+      ),
+    );
     this.draw();
   }
 
@@ -39,18 +48,27 @@ export class Figure {
 
   draw(): void {
     this.element.hidden = !isOpen("rule");
-    const lines = this.states(), seen = this.runs.trials;
-    const counts = (Object.keys(signs) as RuleState[]).map((state) => `${signs[state]} ${lines.filter((line) => line.state === state).length} ${state}`);
+    const lines = this.states(),
+      seen = this.runs.trials;
+    const counts = (Object.keys(signs) as RuleState[]).map(
+      (state) => `${signs[state]} ${lines.filter((line) => line.state === state).length} ${state}`,
+    );
     say(this.#title, `Figure 2: ${counts.join(", ")}`);
     lines.forEach(({ text, state }, i) => {
-      const line = this.#lines[i]!, left = untried(this.#statements[i]!, seen);
+      const line = this.#lines[i]!,
+        left = untried(this.#statements[i]!, seen);
       set(line, "data-state", state);
       say(line.firstElementChild as HTMLElement, `${signs[state]} ${text}`);
-      line.title = state === "not tried" ? `No run has shown yet what your Raft does here:\n${left.map(({ trial, test }) => `${trial} (${test})`).join("\n")}` : "";
+      line.title =
+        state === "not tried"
+          ? `No run has shown yet what your Raft does here:\n${left.map(({ trial, test }) => `${trial} (${test})`).join("\n")}`
+          : "";
     });
   }
 
-  #breach({ rules }: Statement): Breach | undefined { return this.runs.breaches.find(({ rule }) => rules.includes(rule)); }
+  #breach({ rules }: Statement): Breach | undefined {
+    return this.runs.breaches.find(({ rule }) => rules.includes(rule));
+  }
 
   /** Shows the failure that broke a statement, or a test that puts it to the test. */
   #open(statement: Statement): void {

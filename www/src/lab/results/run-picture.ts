@@ -12,12 +12,22 @@ export class RunPicture {
   #moment = h("p", { class: "moment", role: "status" });
   /** Names the message that the questions mean. */
   #about = h("p");
-  #questions = h("div", { class: "actions", hidden: true }, this.#about,
+  #questions = h(
+    "div",
+    { class: "actions", hidden: true },
+    this.#about,
     button("What if it had come later?", () => this.#ask(false)),
-    button("Or never?", () => this.#ask(true), { "aria-label": "What if it had never come?" }));
+    button("Or never?", () => this.#ask(true), { "aria-label": "What if it had never come?" }),
+  );
   readonly element = h("div", { class: "picture", hidden: true }, this.#diagram, this.#moment, this.#questions);
   /** The servers' variables at the end. */
-  readonly variables = h("div", { class: "variables", tabindex: 0, role: "region", "aria-label": "The servers' variables when the test ended", hidden: true });
+  readonly variables = h("div", {
+    class: "variables",
+    tabindex: 0,
+    role: "region",
+    "aria-label": "The servers' variables when the test ended",
+    hidden: true,
+  });
   /** The chosen message. */
   #message: Sent | undefined;
   #drawn: Story | undefined;
@@ -27,8 +37,10 @@ export class RunPicture {
   /** ask is called if somebody wants to know what would happen without a message, or if it came later. */
   constructor(readonly ask: (message: MessageSent, never: boolean) => void) {
     this.#diagram.addEventListener("seek", (event) => {
-      const { at, place, sent = -1 } = (event as CustomEvent<Seek>).detail, story = this.#shown!;
-      const clicked = messageOf(story, sent), end = clicked ? sent + 1 : place;
+      const { at, place, sent = -1 } = (event as CustomEvent<Seek>).detail,
+        story = this.#shown!;
+      const clicked = messageOf(story, sent),
+        end = clicked ? sent + 1 : place;
       this.#choose(clicked ?? messageAt(story, at, place));
       say(this.#moment, `${seconds(clicked ? story.events[sent]!.at : at)}: ${lastSentence(story, end, () => true)}.`);
     });
@@ -39,18 +51,25 @@ export class RunPicture {
     this.element.hidden = this.variables.hidden = !story;
     if (!story || story === this.#drawn) return;
     this.#drawn = story;
-    const { story: shown, proof, at } = evidenceIn(story, certain), from = failed ? at : first?.at ?? 0;
+    const { story: shown, proof, at } = evidenceIn(story, certain),
+      from = failed ? at : (first?.at ?? 0);
     this.#shown = shown;
     this.#choose(undefined);
     this.#diagram.setStory({ servers: [], events: [], end: 0 });
     this.#diagram.setStory(shown);
-    this.#diagram.prove([...failed ? proof : [], ...first ? [shown.events.indexOf(first)] : []]);
+    this.#diagram.prove([...(failed ? proof : []), ...(first ? [shown.events.indexOf(first)] : [])]);
     this.#diagram.centre(from);
     const place = failed ? ", at the mistake" : first ? ", where this run begins to differ" : "";
-    say(this.#moment, byHand(`${place ? `The line is at ${seconds(from)}${place}.` : "This is the beginning."} Click in the diagram, or use the arrow keys, to go through what happened.`));
+    say(
+      this.#moment,
+      byHand(
+        `${place ? `The line is at ${seconds(from)}${place}.` : "This is the beginning."} Click in the diagram, or use the arrow keys, to go through what happened.`,
+      ),
+    );
     const { servers } = momentOf(story, story.events.length);
     // The server that broke the rule comes first.
-    const last = story.events.at(-1), guilty = last?.kind === "broken" ? last.server : null;
+    const last = story.events.at(-1),
+      guilty = last?.kind === "broken" ? last.server : null;
     const order = story.servers.map((_, i) => i).sort((a, b) => Number(b === guilty) - Number(a === guilty));
     const all = order.map((i) => ({ server: story.servers[i]!.name, values: servers[i]!.variables }));
     this.variables.replaceChildren(variablesTable("Your variables when the test ended", all));
@@ -63,7 +82,9 @@ export class RunPicture {
     say(this.#about, `${whichMessage(this.#shown!, message).join(" to ")}, sent at ${seconds(message.at)}:`);
   }
 
-  #ask(never: boolean): void { if (this.#message) this.ask(this.#message, never); }
+  #ask(never: boolean): void {
+    if (this.#message) this.ask(this.#message, never);
+  }
 }
 
 type Sent = StoryEvent & { kind: "sent" };
@@ -88,4 +109,6 @@ function messageOf({ events }: Story, place: number): Sent | undefined {
   return sent?.kind === "sent" && !isHeartbeat(sent) && has("received") ? sent : undefined;
 }
 
-function seconds(ms: number): string { return `${(ms / 1000).toFixed(3)} s`; }
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
+}

@@ -6,9 +6,17 @@ import type { TestRuns } from "../run/test-runs";
 export class SeedField {
   #count = h("strong", { class: "rate" });
   #squares = h("div", { class: "squares", role: "group", "aria-label": "The runs by seed" });
-  readonly element = h("section", { class: "seeds", "aria-label": "Many seeds" }, h("p", {}, this.#count, " ", byClick), this.#squares);
+  readonly element = h(
+    "section",
+    { class: "seeds", "aria-label": "Many seeds" },
+    h("p", {}, this.#count, " ", byClick),
+    this.#squares,
+  );
 
-  constructor(readonly runs: TestRuns, again: (seed: number) => void) {
+  constructor(
+    readonly runs: TestRuns,
+    again: (seed: number) => void,
+  ) {
     this.#squares.addEventListener("click", ({ target }) => {
       const seed = Number((target as HTMLElement).dataset["seed"]);
       if (seed) again(seed);
@@ -18,7 +26,14 @@ export class SeedField {
   draw(): void {
     const { ended, failing, passed, shown } = this.runs;
     this.element.hidden = ended.length < 2;
-    say(this.#count, ended.length < 2 ? "" : failing.length > 0 ? `${failing.length} of ${ended.length} fail` : `${passed} of ${ended.length} passed`);
+    say(
+      this.#count,
+      ended.length < 2
+        ? ""
+        : failing.length > 0
+          ? `${failing.length} of ${ended.length} fail`
+          : `${passed} of ${ended.length} passed`,
+    );
     if (ended.length < 2) return;
     while (this.#squares.childElementCount > ended.length) this.#squares.lastElementChild!.remove();
     while (this.#squares.childElementCount < ended.length) this.#squares.append(h("button", { type: "button" }));

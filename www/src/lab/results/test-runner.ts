@@ -25,7 +25,11 @@ export const cores = Math.max(1, Math.min(navigator.hardwareConcurrency || 1, 16
 
 export class LabBench extends HTMLElement {
   #model!: Model;
-  #run = button("", () => void this.#model.runs.runPart(), { class: "primary run", title: "Ctrl-Enter", "aria-keyshortcuts": "Control+Enter" });
+  #run = button("", () => void this.#model.runs.runPart(), {
+    class: "primary run",
+    title: "Ctrl-Enter",
+    "aria-keyshortcuts": "Control+Enter",
+  });
   #keys = h("kbd", {}, "Ctrl-Enter");
   #all = button("", () => void this.#model.runs.runAll(1));
   #stop = button("Stop", () => this.#model.runs.stop(), { class: "danger" });
@@ -42,8 +46,13 @@ export class LabBench extends HTMLElement {
     this.#model = model;
     const { runs, files } = model;
     const panels = new Map<TestRuns, TestPanel>();
-    const tests = h("div", { class: "tests" },
-      allPassed(model, () => this.dispatchEvent(new CustomEvent("runintabs"))), gapRows(model), expected(model));
+    const tests = h(
+      "div",
+      { class: "tests" },
+      allPassed(model, () => this.dispatchEvent(new CustomEvent("runintabs"))),
+      gapRows(model),
+      expected(model),
+    );
     /** A service brings its own tests. */
     const fit = () => {
       for (const [test, panel] of panels) {
@@ -63,11 +72,23 @@ export class LabBench extends HTMLElement {
     let shown: readonly TestRuns[] = [];
     this.#seeds = this.#chooseSeeds();
     this.append(
-      h("section", { class: "controls", "aria-label": "Runs" },
-        h("div", { class: "start" }, h("div", { class: "actions" }, this.#run, this.#stop, this.#keys, this.#all),
-          this.#summary, this.#closed, this.#bar, this.#next, this.#seeds),
-        testSquares(model, () => this.#addService())),
-      tests);
+      h(
+        "section",
+        { class: "controls", "aria-label": "Runs" },
+        h(
+          "div",
+          { class: "start" },
+          h("div", { class: "actions" }, this.#run, this.#stop, this.#keys, this.#all),
+          this.#summary,
+          this.#closed,
+          this.#bar,
+          this.#next,
+          this.#seeds,
+        ),
+        testSquares(model, () => this.#addService()),
+      ),
+      tests,
+    );
     const draw = () => {
       if (runs.all !== shown) fit();
       shown = runs.all;
@@ -76,7 +97,9 @@ export class LabBench extends HTMLElement {
       set(this, "data-result", runs.selected?.state ?? false);
       this.#draw();
     };
-    setInterval(() => { if (runs.selected?.state === "running") draw(); }, drawEvery);
+    setInterval(() => {
+      if (runs.selected?.state === "running") draw();
+    }, drawEvery);
     runs.changed.on(draw);
     for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have opened something
     model.gaps.changed.on(draw);
@@ -85,32 +108,71 @@ export class LabBench extends HTMLElement {
     draw();
   }
 
-  #addService(): void { this.dispatchEvent(new CustomEvent("addservice")); }
+  #addService(): void {
+    this.dispatchEvent(new CustomEvent("addservice"));
+  }
 
   #chooseSeeds(): HTMLElement {
     const { runs } = this.#model;
-    const count = h("input", { type: "number", min: 1, max: manyMost, value: runs.times, "aria-label": "Runs of each test for Many seeds" });
+    const count = h("input", {
+      type: "number",
+      min: 1,
+      max: manyMost,
+      value: runs.times,
+      "aria-label": "Runs of each test for Many seeds",
+    });
     const width = h("input", { type: "number", min: 1, max: cores, value: runs.width, "aria-label": "Workers" });
-    const seed = h("input", { type: "number", min: 1, max: Number.MAX_SAFE_INTEGER, placeholder: "any", "aria-label": "First seed" });
+    const seed = h("input", {
+      type: "number",
+      min: 1,
+      max: Number.MAX_SAFE_INTEGER,
+      placeholder: "any",
+      "aria-label": "First seed",
+    });
     const title = h("summary", {}, "Many seeds");
-    const bounded = (input: HTMLInputElement, most: number) => Math.max(1, Math.min(Math.floor(input.valueAsNumber) || 1, most));
-    count.addEventListener("input", () => { runs.times = bounded(count, manyMost); });
-    width.addEventListener("input", () => { runs.width = bounded(width, cores); });
+    const bounded = (input: HTMLInputElement, most: number) =>
+      Math.max(1, Math.min(Math.floor(input.valueAsNumber) || 1, most));
+    count.addEventListener("input", () => {
+      runs.times = bounded(count, manyMost);
+    });
+    width.addEventListener("input", () => {
+      runs.width = bounded(width, cores);
+    });
     seed.addEventListener("input", () => {
       const typed = seed.valueAsNumber;
       runs.seed = Number.isSafeInteger(typed) && typed >= 1 ? typed : undefined;
       say(title, runs.seed ? `Many seeds, from ${runs.seed} on` : "Many seeds");
     });
-    return h("details", { class: "many" }, title,
-      h("p", {}, "A seed is a number that decides all chance in a run: delays, losses, timeouts. The same seed gives the same run, and many seeds find the rare bugs."),
-      h("div", { class: "actions" }, button("Many seeds", () => void runs.many()),
-        h("label", {}, count, " runs of each test"), h("label", {}, "from seed ", seed), h("label", {}, "with ", width, ` of ${cores} Workers`)),
-      h("p", {}, `A run is stopped after ${silenceLimit / 1000} s without a sign of life, and after ${runLimit / 1000} s in any case. `,
-        "Tests run in virtual time. A native run of the same seed can differ. Here all goroutines share one thread, which hides data races: go test -race finds those."));
+    return h(
+      "details",
+      { class: "many" },
+      title,
+      h(
+        "p",
+        {},
+        "A seed is a number that decides all chance in a run: delays, losses, timeouts. The same seed gives the same run, and many seeds find the rare bugs.",
+      ),
+      h(
+        "div",
+        { class: "actions" },
+        button("Many seeds", () => void runs.many()),
+        h("label", {}, count, " runs of each test"),
+        h("label", {}, "from seed ", seed),
+        h("label", {}, "with ", width, ` of ${cores} Workers`),
+      ),
+      h(
+        "p",
+        {},
+        `A run is stopped after ${silenceLimit / 1000} s without a sign of life, and after ${runLimit / 1000} s in any case. `,
+        "Tests run in virtual time. A native run of the same seed can differ. Here all goroutines share one thread, which hides data races: go test -race finds those.",
+      ),
+    );
   }
 
   #draw(): void {
-    const { runs } = this.#model, { part, chosen, idle, planned, done, compiling } = runs, refused = !compiling && this.#model.builds.refused;
+    const { runs } = this.#model,
+      { part, chosen, idle, planned, done, compiling } = runs,
+      refused = !compiling && this.#model.builds.refused;
     say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
     this.#all.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
     this.#keys.hidden = !idle;
@@ -138,14 +200,24 @@ export class LabBench extends HTMLElement {
     const all = runs.all.every((test) => test.passedEveryTime);
     const here = this.#step !== undefined && this.#step.number === gaps.current()?.number;
     const service = this.#nextService;
-    this.#next.hidden = !passed || here || all && !service && runs.all.some((test) => test.runs > 1);
-    say(this.#next, this.#step ? `Next: gap ${this.#step.number}, ${this.#step.title}`
-      : all ? `Next: ${service?.name ?? "many seeds"}`
-      : runs.next ? `Next: part ${runs.next}` : "Next: run all parts");
+    this.#next.hidden = !passed || here || (all && !service && runs.all.some((test) => test.runs > 1));
+    say(
+      this.#next,
+      this.#step
+        ? `Next: gap ${this.#step.number}, ${this.#step.title}`
+        : all
+          ? `Next: ${service?.name ?? "many seeds"}`
+          : runs.next
+            ? `Next: part ${runs.next}`
+            : "Next: run all parts",
+    );
   }
 
   get #nextService(): NextService | undefined {
-    const { files: { service, readOnly }, gaps } = this.#model;
+    const {
+      files: { service, readOnly },
+      gaps,
+    } = this.#model;
     return readOnly ? undefined : nextService(gaps.lab.services, service);
   }
 
@@ -155,18 +227,21 @@ export class LabBench extends HTMLElement {
     else if (runs.all.every((test) => test.passedEveryTime)) {
       if (this.#nextService) this.#addService();
       else void runs.many(runs.all);
-    }
-    else if (runs.next) runs.choose(runs.next);
+    } else if (runs.next) runs.choose(runs.next);
     else void runs.runAll(1);
   }
 
   #results(): string {
-    const { runs: all } = this.#model, { chosen, idle, left, looped } = all, later = chosen.length - all.due(chosen).length;
-    const ran = chosen.filter(({ runs }) => runs > 0), failed = ran.filter((test) => test.failed);
-    const runs = ran.reduce((n, test) => n + test.runs, 0), passed = ran.reduce((n, test) => n + test.passed, 0);
+    const { runs: all } = this.#model,
+      { chosen, idle, left, looped } = all,
+      later = chosen.length - all.due(chosen).length;
+    const ran = chosen.filter(({ runs }) => runs > 0),
+      failed = ran.filter((test) => test.failed);
+    const runs = ran.reduce((n, test) => n + test.runs, 0),
+      passed = ran.reduce((n, test) => n + test.passed, 0);
     if (runs === 0) return "";
     let text = `${ran.length - failed.length} of ${ran.length} tests passed`;
-    if (runs > ran.length) text += `, ${passed} of ${runs} runs (${(100 * passed / runs).toFixed(1)}%)`;
+    if (runs > ran.length) text += `, ${passed} of ${runs} runs (${((100 * passed) / runs).toFixed(1)}%)`;
     if (!idle) return `${text}; ${left} to go`;
     if (looped) return `${text}. Stopped: 2 runs in a row ended in a loop that never waits.`;
     return later > 0 ? `${text}. ${later} more ${later === 1 ? "comes" : "come"} with later gaps.` : `${text}.`;

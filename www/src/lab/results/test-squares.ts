@@ -6,17 +6,33 @@ import type { Model } from "../model";
 import { nextService } from "../gaps/next-service";
 import type { TestRuns, TestState } from "../run/test-runs";
 
-const signs: Record<TestState, string> = { idle: "", waiting: "·", running: "…", passed: "✓", failed: "✗", skipped: "–" };
+const signs: Record<TestState, string> = {
+  idle: "",
+  waiting: "·",
+  running: "…",
+  passed: "✓",
+  failed: "✗",
+  skipped: "–",
+};
 
 export function testSquares({ runs, files, gaps }: Model, addService: () => void): HTMLElement {
   const element = h("div", { class: "parts", role: "group", "aria-label": "Tests" });
-  const add = button("", addService), offer = h("div", { class: "offer" }, add);
-  let all: readonly TestRuns[] = [], parts: readonly string[] = [], letters: HTMLElement[] = [], squares: HTMLElement[] = [];
+  const add = button("", addService),
+    offer = h("div", { class: "offer" }, add);
+  let all: readonly TestRuns[] = [],
+    parts: readonly string[] = [],
+    letters: HTMLElement[] = [],
+    squares: HTMLElement[] = [];
   const build = () => {
     ({ all, parts } = runs);
-    letters = parts.map((part) => button(part, () => runs.choose(part), { class: "quiet", title: `Part ${part}`, "aria-label": `Part ${part}` }));
+    letters = parts.map((part) =>
+      button(part, () => runs.choose(part), { class: "quiet", title: `Part ${part}`, "aria-label": `Part ${part}` }),
+    );
     squares = all.map((test) => button("", () => runs.select(test), { class: "square" }));
-    element.replaceChildren(...parts.map((part, i) => h("div", {}, letters[i]!, ...squares.filter((_, k) => all[k]!.test.part === part))), offer);
+    element.replaceChildren(
+      ...parts.map((part, i) => h("div", {}, letters[i]!, ...squares.filter((_, k) => all[k]!.test.part === part))),
+      offer,
+    );
   };
   const draw = () => {
     if (runs.all !== all) build();

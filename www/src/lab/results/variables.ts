@@ -2,13 +2,29 @@
 
 import { h } from "../../ui/dom";
 
-export interface Variables { server: string; values: Record<string, string> }
+export interface Variables {
+  server: string;
+  values: Record<string, string>;
+}
 
 export function variablesTable(caption: string, all: readonly Variables[]): HTMLTableElement {
   const names = [...new Set(all.flatMap(({ values }) => Object.keys(values)))];
-  return h("table", { hidden: names.length === 0, translate: "no" },
+  return h(
+    "table",
+    { hidden: names.length === 0, translate: "no" },
     h("caption", {}, caption),
     h("thead", {}, h("tr", {}, h("th", {}), ...all.map(({ server }) => h("th", { scope: "col" }, server)))),
-    h("tbody", {}, ...names.map((name) => h("tr", {}, h("th", { scope: "row" }, name),
-      ...all.map(({ values }) => h("td", {}, String(values[name] ?? "")))))));
+    h(
+      "tbody",
+      {},
+      ...names.map((name) =>
+        h(
+          "tr",
+          {},
+          h("th", { scope: "row" }, name),
+          ...all.map(({ values }) => h("td", {}, String(values[name] ?? ""))),
+        ),
+      ),
+    ),
+  );
 }

@@ -6,30 +6,38 @@
 
 /** A message of the page. */
 export type ToProgram =
-  | ["retry"]                                              // the network is back
-  | ["offer", number: number, packed: Uint8Array]          // puts a program into the room
-  | ["begin", number: number, port: MessagePort]           // the student's program runs, behind this port
-  | ["end", why: string]                                   // the student's program has ended
+  | ["retry"] // the network is back
+  | ["offer", number: number, packed: Uint8Array] // puts a program into the room
+  | ["begin", number: number, port: MessagePort] // the student's program runs, behind this port
+  | ["end", why: string] // the student's program has ended
   | ["start" | "snapshot", number: number, command: string] // calls the student's method
-  | ["ask", number: number, operation: string]             // lets the student's Clerk carry out an Asked, as JSON
-  | ["cut", a: number, b: number, on: boolean];            // cuts the link between two servers, or mends it
+  | ["ask", number: number, operation: string] // lets the student's Clerk carry out an Asked, as JSON
+  | ["cut", a: number, b: number, on: boolean]; // cuts the link between two servers, or mends it
 
 /** A message of the program. */
 export type FromProgram =
-  | ["state", state: string]                                       // a RoomState as JSON, again and again
-  | ["run", number: number, packed: Uint8Array<ArrayBuffer>]       // the page has to run this program from now on
-  | ["refused", why: string]                                       // the reason why an offer was refused
-  | ["broken", why: string]                                        // the server in this tab cannot go on
-  | ["answer", number: number, text: string, failed: boolean]      // the answer to start, snapshot or ask
+  | ["state", state: string] // a RoomState as JSON, again and again
+  | ["run", number: number, packed: Uint8Array<ArrayBuffer>] // the page has to run this program from now on
+  | ["refused", why: string] // the reason why an offer was refused
+  | ["broken", why: string] // the server in this tab cannot go on
+  | ["answer", number: number, text: string, failed: boolean] // the answer to start, snapshot or ask
   | ["seen", from: number, to: number, method: string, reply: boolean, term: number, entries: number, lost: boolean] // a frame
-  | ["remember", key: string, value: string]                       // for the time after a reload
-  | ["again"];                                                     // this tab needs another seat
+  | ["remember", key: string, value: string] // for the time after a reload
+  | ["again"]; // this tab needs another seat
 
-export interface Count { sent: number; answered: number; handled: number }
+export interface Count {
+  sent: number;
+  answered: number;
+  handled: number;
+}
 
 /** What a client of a database can do. With shards it can also change the configuration: key is the number of the group
  * that joins or leaves, or that of the shard that moves to the group value. */
-export interface Asked { kind: "get" | "put" | "append" | "join" | "leave" | "move"; key: string; value: string }
+export interface Asked {
+  kind: "get" | "put" | "append" | "join" | "leave" | "move";
+  key: string;
+  value: string;
+}
 
 /** An operation of the client in a tab. value is the answer to a get, and the end of a long text. */
 export interface Operation extends Asked {
@@ -70,7 +78,11 @@ export interface Shards {
 }
 
 /** Which group has which shard. */
-export interface Configuration { number: number; shards: number[]; joined: number[] | null }
+export interface Configuration {
+  number: number;
+  shards: number[];
+  joined: number[] | null;
+}
 
 /** The visible state of a server: room.Digest of raft/lab/harness/room. A student's program has written
  * it. */
@@ -106,7 +118,11 @@ export interface Digest {
   trouble: string;
 }
 
-export interface Seat { up: boolean; ageMs: number; digest: Digest | null }
+export interface Seat {
+  up: boolean;
+  ageMs: number;
+  digest: Digest | null;
+}
 
 export interface RoomState {
   /** This tab's seat, -1 if it has none. */
@@ -144,5 +160,7 @@ export interface RoomApi {
 }
 
 declare global {
-  interface Window { room?: RoomApi }
+  interface Window {
+    room?: RoomApi;
+  }
 }

@@ -15,8 +15,10 @@ export class RoomConsole extends CommandLine {
       if (now === this.#offered) return;
       this.#offered = now;
       if (now === "shards") {
-        this.offer(["put x 1", "get x", "join 2", "move 7 2", "leave 2", "help"],
-          "each key belongs to one of twelve shards");
+        this.offer(
+          ["put x 1", "get x", "join 2", "move 7 2", "leave 2", "help"],
+          "each key belongs to one of twelve shards",
+        );
       } else if (now === "database") {
         this.offer(["put x 1", "append x 2", "get x", "help"], "your Clerk in this tab carries it out");
       } else {
@@ -27,5 +29,7 @@ export class RoomConsole extends CommandLine {
     draw();
   }
 
-  protected override carryOut(line: string): Promise<string> { return this.#model!.carryOut(line); }
+  protected override carryOut(line: string): Promise<string> {
+    return this.#model!.carryOut(line);
+  }
 }

@@ -26,7 +26,9 @@ export class RoomGroups extends HTMLElement {
   #squares: HTMLLIElement[] = [];
   #drawn = "";
 
-  begin(hands: Hands): void { this.#hands = hands; }
+  begin(hands: Hands): void {
+    this.#hands = hands;
+  }
 
   draw(state: RoomState, sharding: Sharding | undefined): void {
     const groups = JSON.stringify(sharding?.groups.map(({ seats }) => seats));
@@ -40,7 +42,9 @@ export class RoomGroups extends HTMLElement {
     this.#place(sharding);
   }
 
-  send(...frame: Parameters<RoomRing["send"]>): void { for (const ring of this.#rings) ring.send(...frame); }
+  send(...frame: Parameters<RoomRing["send"]>): void {
+    for (const ring of this.#rings) ring.send(...frame);
+  }
 
   #make(groups: readonly Group[] | undefined): void {
     const picked = (seat: number) => this.#hands!.picked(seat);
@@ -61,7 +65,7 @@ export class RoomGroups extends HTMLElement {
   #place({ groups, shards }: Sharding): void {
     const flying: { square: HTMLElement; from: DOMRect }[] = [];
     for (const shard of shards) {
-      const square = this.#squares[shard.number] ??= this.#square(shard.number);
+      const square = (this.#squares[shard.number] ??= this.#square(shard.number));
       const list = this.#views[shard.group - 1]?.list;
       drawSquare(square, shard, groups);
       if (!list || square.parentElement === list) continue;
@@ -75,24 +79,35 @@ export class RoomGroups extends HTMLElement {
     for (const [i, { square, from }] of flying.entries()) {
       const to = square.getBoundingClientRect();
       square.animate(
-        [{ translate: `${from.x - to.x}px ${from.y - to.y}px`, zIndex: 1 }, { translate: "0 0", zIndex: 1 }],
-        { duration: flight, delay: i * apart, easing: "ease-in-out", fill: "backwards" });
+        [
+          { translate: `${from.x - to.x}px ${from.y - to.y}px`, zIndex: 1 },
+          { translate: "0 0", zIndex: 1 },
+        ],
+        { duration: flight, delay: i * apart, easing: "ease-in-out", fill: "backwards" },
+      );
     }
   }
 
   #square(number: number): HTMLLIElement {
-    return h("li", {}, button("", () => {
-      const to = this.#squares[number]!.dataset["to"];
-      if (to) this.#hands!.command(`move ${number} ${to}`);
-    }));
+    return h(
+      "li",
+      {},
+      button("", () => {
+        const to = this.#squares[number]!.dataset["to"];
+        if (to) this.#hands!.command(`move ${number} ${to}`);
+      }),
+    );
   }
 }
 
 /** Draws a shard. A click moves it to the next group that has joined. Its key and value come from other tabs. */
 function drawSquare(
-  square: HTMLLIElement, { number, group, to, waits, latest }: Shard, groups: readonly Group[]
+  square: HTMLLIElement,
+  { number, group, to, waits, latest }: Shard,
+  groups: readonly Group[],
 ): void {
-  const press = square.querySelector("button")!, pair = latest ? `${latest.key}=${latest.value}` : "";
+  const press = square.querySelector("button")!,
+    pair = latest ? `${latest.key}=${latest.value}` : "";
   const others = groups.filter((other) => other.joined && other.number !== group);
   const target = others.find((other) => other.number > group) ?? others[0];
   if (press.childElementCount === 0) press.replaceChildren(h("b", {}, String(number)), h("span", { translate: "no" }));
@@ -101,8 +116,11 @@ function drawSquare(
   set(square, "data-to", target ? target.number : false);
   const state = waits ? `waits: ${waits}` : to ? `moves to group ${to}` : `group ${group} serves it`;
   set(press, "title", `Shard ${number}: ${state}${target ? `. Press to move it to group ${target.number}` : ""}`);
-  set(press, "aria-label",
-    `Shard ${number}, ${state}${pair ? `, ${pair}` : ""}${target ? `. Move it to group ${target.number}` : ""}`);
+  set(
+    press,
+    "aria-label",
+    `Shard ${number}, ${state}${pair ? `, ${pair}` : ""}${target ? `. Move it to group ${target.number}` : ""}`,
+  );
 }
 
 /** A group: its name, its ring and its shards. */
@@ -111,10 +129,18 @@ class GroupView {
   readonly element: HTMLElement;
   #state = h("span");
 
-  constructor(readonly number: number, ring: RoomRing) {
+  constructor(
+    readonly number: number,
+    ring: RoomRing,
+  ) {
     set(this.list, "aria-label", `Shards of group ${number}`);
-    this.element = h("section", { "aria-label": `Group ${number}`, "data-tint": number % 6 },
-      h("h2", {}, `Group ${number} `, this.#state), ring.ring, this.list);
+    this.element = h(
+      "section",
+      { "aria-label": `Group ${number}`, "data-tint": number % 6 },
+      h("h2", {}, `Group ${number} `, this.#state),
+      ring.ring,
+      this.list,
+    );
   }
 
   draw({ seats, up, works, joined }: Group, shards: readonly Shard[]): void {

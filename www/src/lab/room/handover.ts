@@ -19,7 +19,10 @@ export interface Packed {
 
 /** A message of the editor. If sent is false, it asks whether a tab is in the room, and the tab
  * answers "here". If sent is true, it has sent a program to the room. */
-interface Word { room: string; sent: boolean }
+interface Word {
+  room: string;
+  sent: boolean;
+}
 
 /** How long a tab of the room has to answer, in milliseconds. This is used on plain http, which has
  * no Web Locks. */
@@ -29,7 +32,9 @@ const database = new Database("tabraft-program", "program");
 const openChannel = () => new BroadcastChannel("tabraft-lab");
 
 export function keepProgram(program: Packed): Promise<void> {
-  return database.run("readwrite", (store) => { store.put(program, program.own ? "last" : "guest"); });
+  return database.run("readwrite", (store) => {
+    store.put(program, program.own ? "last" : "guest");
+  });
 }
 
 /** Returns the stored programs, the newest first. */
@@ -37,7 +42,9 @@ export async function keptPrograms(): Promise<Packed[]> {
   let found: Packed[] = [];
   await database.run("readonly", (store) => {
     const request = store.getAll();
-    request.onsuccess = () => { found = request.result as typeof found; };
+    request.onsuccess = () => {
+      found = request.result as typeof found;
+    };
   });
   return found.sort((a, b) => b.number - a.number);
 }
@@ -46,7 +53,7 @@ export async function keptPrograms(): Promise<Packed[]> {
  * room and, if a tab was opened, its address. */
 export async function openRoom(seats: number): Promise<{ room: string; opened?: string }> {
   const room = (await keptPrograms()).find(({ own }) => own)?.room ?? "";
-  if (room && await isOpen(room)) return { room };
+  if (room && (await isOpen(room))) return { room };
   const opened = at(`lab/room/#${room || `new&wait&n=${seats}`}`);
   window.open(opened, "_blank", "noopener"); // noopener gives the tab its own process, so that tabs do not slow one another down
   return { room, opened };
@@ -60,7 +67,9 @@ async function isOpen(room: string): Promise<boolean> {
   if (navigator.locks) return (await navigator.locks.query()).held!.some(({ name }) => name === lockOf(room));
   const channel = openChannel();
   const answer = new Promise<boolean>((resolve) => {
-    channel.onmessage = ({ data }) => { if (data === "here") resolve(true); };
+    channel.onmessage = ({ data }) => {
+      if (data === "here") resolve(true);
+    };
     setTimeout(() => resolve(false), answerWithin);
   });
   channel.postMessage({ room, sent: false } satisfies Word);
@@ -74,7 +83,12 @@ async function isOpen(room: string): Promise<boolean> {
 /** Sends a program of the editor to a room. */
 export async function sendProgram(program: ArrayBuffer, room: string): Promise<void> {
   const [last] = await keptPrograms();
-  await keepProgram({ number: Math.max(Date.now(), (last?.number ?? 0) + 1), bytes: await deflate(program), room, own: true });
+  await keepProgram({
+    number: Math.max(Date.now(), (last?.number ?? 0) + 1),
+    bytes: await deflate(program),
+    room,
+    own: true,
+  });
   const channel = openChannel();
   channel.postMessage({ room, sent: true } satisfies Word);
   channel.close();

@@ -14,5 +14,8 @@ test("a leader whose Start returns false hears that Start is not written yet, an
 
 test("beside a server on the ring stands the end of a long value", () => {
   const last = (key: string, value: string) => newest({ database: { keys: 1, latest: [{ key, value }] } } as Raft);
-  assert.deepEqual([last("x", "12"), last("S0", "1 2 3 4 5 6"), last("my favourite", "green")], ["x = 12", "S0 = …3 4 5 6", "my favourite = …een"]);
+  assert.deepEqual(
+    [last("x", "12"), last("S0", "1 2 3 4 5 6"), last("my favourite", "green")],
+    ["x = 12", "S0 = …3 4 5 6", "my favourite = …een"],
+  );
 });

@@ -10,8 +10,19 @@ export class RoomOperations extends HTMLElement {
   #rows = h("tbody");
 
   connectedCallback(): void {
-    this.append(h("table", {}, h("caption", {}, "The last operations"),
-      h("thead", {}, h("tr", {}, ...["client", "asked", "answered by", "waited"].map((text) => h("th", { scope: "col" }, text)))), this.#rows));
+    this.append(
+      h(
+        "table",
+        {},
+        h("caption", {}, "The last operations"),
+        h(
+          "thead",
+          {},
+          h("tr", {}, ...["client", "asked", "answered by", "waited"].map((text) => h("th", { scope: "col" }, text))),
+        ),
+        this.#rows,
+      ),
+    );
   }
 
   /** Draws the operations, the newest first. Their texts come from other tabs. */
@@ -21,7 +32,12 @@ export class RoomOperations extends HTMLElement {
     for (const [i, op] of operations.entries()) {
       const row = rows[i] ?? this.#rows.insertRow();
       set(row, "data-state", op.failed ? "failed" : op.done ? "done" : "waiting");
-      const texts = [`S${op.client}`, operationWords(op), op.failed ?? (op.done ? op.by < 0 ? "" : `S${op.by}` : "nobody yet"), op.done ? duration(op.waitedMs) : `${Math.round(op.waitedMs / 1000)} s`];
+      const texts = [
+        `S${op.client}`,
+        operationWords(op),
+        op.failed ?? (op.done ? (op.by < 0 ? "" : `S${op.by}`) : "nobody yet"),
+        op.done ? duration(op.waitedMs) : `${Math.round(op.waitedMs / 1000)} s`,
+      ];
       for (const [k, text] of texts.entries()) say(row.cells[k] ?? row.insertCell(), text);
     }
   }

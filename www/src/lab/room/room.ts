@@ -20,22 +20,32 @@ import { joinPrograms } from "../compile/whole-program";
 leaveFrames();
 applyTheme();
 
-const meta = (name: string) => new URL(document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!.content, location.href).href;
+const meta = (name: string) =>
+  new URL(document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!.content, location.href).href;
 const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(meta(name))).text()));
 
 /** fresh: this tab makes a new room. awaited: the editor is about to send it a program. plain: it is for the plain
  * service with shards. */
-const fresh = location.hash === "" || location.hash.startsWith("#new"), asked = linkFields(location.hash);
-const awaited = asked.has("wait"), plain = asked.has("shards");
-const coming = awaited ? "Your program is coming from the editor. If it does not, look there: Go may not accept it."
-  : plain ? "The service with shards is coming…" : "";
+const fresh = location.hash === "" || location.hash.startsWith("#new"),
+  asked = linkFields(location.hash);
+const awaited = asked.has("wait"),
+  plain = asked.has("shards");
+const coming = awaited
+  ? "Your program is coming from the editor. If it does not, look there: Go may not accept it."
+  : plain
+    ? "The service with shards is coming…"
+    : "";
 
 /** The room's program. */
 let program: Server<FromProgram> | undefined;
 const tell = (asked: ToProgram, hand?: Transferable[]): void => program?.tell(asked, hand);
 const server: RoomServer = new RoomServer(scripts, tell, () => ({ me: model.state!.me, seats: model.seats.length }));
 const model: RoomModel = new RoomModel({
-  server, tell, coming, signaling: signalAddress() !== "", webRTC: hasWebRTC(),
+  server,
+  tell,
+  coming,
+  signaling: signalAddress() !== "",
+  webRTC: hasWebRTC(),
 });
 const groups = drawRoom(model, server);
 
@@ -44,17 +54,23 @@ async function enter({ link, ended }: RoomState): Promise<void> {
   if (link) history.replaceState(null, "", link);
   if (ended) return;
   if (plain) {
-    plainService().then((program) => tell(["offer", Date.now(), program]))
+    plainService()
+      .then((program) => tell(["offer", Date.now(), program]))
       .catch((error: unknown) =>
-        server.stop(`the service could not be loaded: ${String(error)}. Reload the tab to try again`));
+        server.stop(`the service could not be loaded: ${String(error)}. Reload the tab to try again`),
+      );
   }
   const take = async (program: Packed) => {
     if (program.room !== room()) await keepProgram({ ...program, room: room(), own: true });
     tell(["offer", program.number, program.bytes]);
   };
-  awaitProgram(() => (awaited && !server.canRun ? [room(), ""] : [room()]), (program) => void take(program));
-  const last = (await keptPrograms())
-    .find((kept) => kept.room === room() || (awaited ? kept.room === "" : fresh && !plain));
+  awaitProgram(
+    () => (awaited && !server.canRun ? [room(), ""] : [room()]),
+    (program) => void take(program),
+  );
+  const last = (await keptPrograms()).find(
+    (kept) => kept.room === room() || (awaited ? kept.room === "" : fresh && !plain),
+  );
   if (last) await take(last);
 }
 
@@ -72,7 +88,8 @@ const room = () => location.hash.slice(1);
 function hear(message: FromProgram): void {
   switch (message[0]) {
     case "state": {
-      const first = model.state === undefined, state = JSON.parse(message[1]) as RoomState;
+      const first = model.state === undefined,
+        state = JSON.parse(message[1]) as RoomState;
       model.learn(state);
       if (first) void enter(state);
       break;
@@ -81,7 +98,10 @@ function hear(message: FromProgram): void {
       const [, number, packed] = message;
       void server.run(number, packed);
       // Stored for a reload without other tabs that have the program.
-      void keptPrograms().then((kept) => { if (!kept.some((other) => other.number === number)) return keepProgram({ number, bytes: packed, room: room(), own: false }); });
+      void keptPrograms().then((kept) => {
+        if (!kept.some((other) => other.number === number))
+          return keepProgram({ number, bytes: packed, room: room(), own: false });
+      });
       break;
     }
     case "refused":
@@ -119,12 +139,26 @@ window.room = {
 
 async function boot(): Promise<void> {
   const parts = { script: await loadScript(meta("exec"), meta("worker")), program: await loadProgram(meta("room")) };
-  const page = { signal: signalAddress(), base: location.origin + location.pathname, fragment: location.hash, memory: rememberedInTab() };
+  const page = {
+    signal: signalAddress(),
+    base: location.origin + location.pathname,
+    fragment: location.hash,
+    memory: rememberedInTab(),
+  };
   program = new Server<FromProgram>(parts, page, hear, (details) =>
-    model.learn({ text: "The program that connects this tab has ended. Reload the tab.", details, failed: true }));
+    model.learn({ text: "The program that connects this tab has ended. Reload the tab.", details, failed: true }),
+  );
   window.addEventListener("pagehide", () => program!.stop());
-  window.addEventListener("pageshow", ({ persisted }) => { if (persisted) location.reload(); });
+  window.addEventListener("pageshow", ({ persisted }) => {
+    if (persisted) location.reload();
+  });
   window.addEventListener("hashchange", () => location.reload());
   window.addEventListener("online", () => tell(["retry"]));
 }
-void boot().catch((error: unknown) => model.learn({ text: "The page's program could not be loaded. Reload the tab to try again.", details: String(error), failed: true }));
+void boot().catch((error: unknown) =>
+  model.learn({
+    text: "The page's program could not be loaded. Reload the tab to try again.",
+    details: String(error),
+    failed: true,
+  }),
+);

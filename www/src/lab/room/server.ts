@@ -22,12 +22,20 @@ export class RoomServer {
   printed: Printed = { text: "", dropped: 0 };
 
   /** tell sends a message to the room's program. seats returns the seat of this tab. */
-  constructor(scripts: Promise<string[]>, readonly tell: (asked: ToProgram, hand?: Transferable[]) => void, readonly seats: () => Seats) {
+  constructor(
+    scripts: Promise<string[]>,
+    readonly tell: (asked: ToProgram, hand?: Transferable[]) => void,
+    readonly seats: () => Seats,
+  ) {
     this.#sandbox = new Sandbox(scripts);
   }
 
-  get runs(): boolean { return this.#running !== undefined; }
-  get canRun(): boolean { return this.#program !== undefined; }
+  get runs(): boolean {
+    return this.#running !== undefined;
+  }
+  get canRun(): boolean {
+    return this.#program !== undefined;
+  }
 
   /** Replaces the program, and starts it. */
   async run(number: number, packed: Uint8Array<ArrayBuffer>): Promise<void> {
@@ -49,13 +57,21 @@ export class RoomServer {
   async start(): Promise<void> {
     const program = this.#program;
     if (this.#running || !program) return;
-    const running = this.#running = new AbortController();
+    const running = (this.#running = new AbortController());
     const { port1, port2 } = new MessageChannel();
     this.tell(["begin", this.#number, port1], [port1]);
     try {
-      const why = await program.serve(this.seats(), {
-        port: port2, printed: (output) => { this.printed = output; }, ended: () => this.#end("its program has ended"),
-      }, running.signal);
+      const why = await program.serve(
+        this.seats(),
+        {
+          port: port2,
+          printed: (output) => {
+            this.printed = output;
+          },
+          ended: () => this.#end("its program has ended"),
+        },
+        running.signal,
+      );
       if (!this.runs) this.#end(why.line, why.text);
     } catch (error) {
       if (!running.signal.aborted) this.#end(String(error));
@@ -63,7 +79,9 @@ export class RoomServer {
   }
 
   /** Ends the server because a person wants it to crash. */
-  crash(): void { this.stop("you crashed it"); }
+  crash(): void {
+    this.stop("you crashed it");
+  }
 
   /** Ends the server as a crash would. */
   stop(why: string): void {

@@ -38,17 +38,22 @@ export interface Sharding {
 
 /** Returns what is known of the shards, or undefined in a room without shards. */
 export function shardingOf(state: RoomState | undefined): Sharding | undefined {
-  const seats = state?.seats ?? [], known = seats.map(({ digest }) => digest?.raft?.database?.shards ?? undefined);
+  const seats = state?.seats ?? [],
+    known = seats.map(({ digest }) => digest?.raft?.database?.shards ?? undefined);
   const some = known.find((shards) => shards);
   if (!state || !some) return undefined;
-  const now = known.find((shards) => shards?.now)?.now, next = known.find((shards) => shards?.next)?.next;
+  const now = known.find((shards) => shards?.now)?.now,
+    next = known.find((shards) => shards?.next)?.next;
   const groups = some.groups.map((members, i) => groupOf(state, members, i + 1, now));
   const shards = (now?.shards ?? []).map((_, number) => shardOf(number, groups, now!, next, known));
   return { groups, shards, store: Boolean(seats[0]?.up && known[0]) };
 }
 
 function groupOf(
-  state: RoomState, seats: readonly number[], number: number, now: Configuration | null | undefined
+  state: RoomState,
+  seats: readonly number[],
+  number: number,
+  now: Configuration | null | undefined,
 ): Group {
   const running = seats.filter((seat) => state.seats![seat]?.up && state.seats![seat]!.digest?.raft);
   const works = running.some((a) => 2 * running.filter((b) => !isCut(state, a, b)).length > seats.length);
@@ -60,10 +65,15 @@ function groupOf(
 }
 
 function shardOf(
-  number: number, groups: readonly Group[], now: Configuration, next: Configuration | null | undefined,
-  known: readonly (Shards | undefined)[]
+  number: number,
+  groups: readonly Group[],
+  now: Configuration,
+  next: Configuration | null | undefined,
+  known: readonly (Shards | undefined)[],
 ): Shard {
-  const group = now.shards[number]!, later = next?.shards[number] ?? group, to = later === group ? 0 : later;
+  const group = now.shards[number]!,
+    later = next?.shards[number] ?? group,
+    to = later === group ? 0 : later;
   const stuck = [group, to].map((n) => groups[n - 1]).find((one) => one && !one.works);
   const has = groups[group - 1]?.seats.map((seat) => known[seat]?.latest[number]).find((pair) => pair);
   return { number, group, to, waits: stuck ? whyStuck(stuck) : "", latest: has ?? null };
@@ -74,7 +84,8 @@ export const missingTabs = ({ seats, up, ended }: Group): number => seats.length
 
 /** Says why a group does not serve its shards. */
 export function whyStuck({ number, seats, up }: Group): string {
-  return 2 * up > seats.length ? `the links of group ${number} are cut`
+  return 2 * up > seats.length
+    ? `the links of group ${number} are cut`
     : `group ${number} has ${up} of ${seats.length} servers`;
 }
 
@@ -85,9 +96,10 @@ export function shardNotice({ groups, shards, store }: Sharding): string {
     return `The store of configurations is in the tab of S0. ${next}`;
   }
   const reasons = new Map<string, number[]>();
-  for (const { number, waits } of shards) if (waits) reasons.set(waits, [...reasons.get(waits) ?? [], number]);
-  const said = [...reasons].map(([why, numbers]) =>
-    `${shardNames(numbers)} ${numbers.length === 1 ? "waits" : "wait"}: ${why}.`);
+  for (const { number, waits } of shards) if (waits) reasons.set(waits, [...(reasons.get(waits) ?? []), number]);
+  const said = [...reasons].map(
+    ([why, numbers]) => `${shardNames(numbers)} ${numbers.length === 1 ? "waits" : "wait"}: ${why}.`,
+  );
   if (!store) said.push("S0 is closed, and with it the store of configurations: no group can join or leave.");
   const missing = groups.reduce((sum, group) => sum + (group.joined ? missingTabs(group) : 0), 0);
   if (said.length > 0) {
@@ -99,10 +111,12 @@ export function shardNotice({ groups, shards, store }: Sharding): string {
   const coming = groups.find(({ joined }) => !joined);
   if (groups.length === 1) return "The only group serves all shards. New room, with shards, has two groups.";
   if (!coming) {
-    const { number, seats } = groups.at(-1)!, half = count(Math.ceil(seats.length / 2), "tab");
+    const { number, seats } = groups.at(-1)!,
+      half = count(Math.ceil(seats.length / 2), "tab");
     return `Each group serves its shards. Close ${half} of group ${number}: its shards wait, and the others go on.`;
   }
-  const { number } = coming, more = missingTabs(coming);
+  const { number } = coming,
+    more = missingTabs(coming);
   if (more === 0) {
     return `Group ${number} is here, and has no shards yet. Write join ${number} in the console, and some fly over.`;
   }

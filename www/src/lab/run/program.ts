@@ -5,7 +5,11 @@ import { isOpen, openStep, type Step } from "../../ui/disclosure";
 import type { Sandbox } from "./sandbox";
 
 /** What a Worker has to run. With a base, the module only has what is added to it. */
-export interface Job { module: WebAssembly.Module; base?: WebAssembly.Module; order: Order }
+export interface Job {
+  module: WebAssembly.Module;
+  base?: WebAssembly.Module;
+  order: Order;
+}
 
 /** runner.Order of raft/lab/harness/runner. */
 export interface Order {
@@ -36,12 +40,22 @@ export interface Change {
 }
 
 /** A test, its seed, and what happens to single messages: suite.Short. */
-export interface Variant { test: string; seed: number; changes: readonly Change[] }
+export interface Variant {
+  test: string;
+  seed: number;
+  changes: readonly Change[];
+}
 
 /** runner.Seat: how many servers a room has, and which one this is. */
-export interface Seats { seats: number; me: number }
+export interface Seats {
+  seats: number;
+  me: number;
+}
 
-export interface Printed { text: string; dropped: number }
+export interface Printed {
+  text: string;
+  dropped: number;
+}
 
 /** A message of a Worker. */
 export type News =
@@ -87,7 +101,11 @@ export interface Outcome {
 }
 
 /** A line of the student's Raft, and its function. */
-export interface Code { file: string; line: number; func: string }
+export interface Code {
+  file: string;
+  line: number;
+  func: string;
+}
 
 /** The broken rule that explains a failure: rules.Finding of raft/lab/suite. */
 export interface Finding {
@@ -132,10 +150,20 @@ interface Told {
   trials?: string[];
   course?: "passed" | "failed";
   failure?: {
-    kind: string; message: string; harm?: string; finding?: Finding; story?: Story; code?: Code; stacks?: string;
+    kind: string;
+    message: string;
+    harm?: string;
+    finding?: Finding;
+    story?: Story;
+    code?: Code;
+    stacks?: string;
   };
 }
-interface Explained { found: boolean; text: string; code?: Code }
+interface Explained {
+  found: boolean;
+  text: string;
+  code?: Code;
+}
 
 /** The connections of a server of a room. */
 export interface Around {
@@ -149,21 +177,39 @@ export interface Around {
 
 /** What the student's code does in each row of a gap, and where it stands if it has panicked or waits for ever:
  * rows.Answers of raft/lab/harness/gapcases. */
-export interface Answers { gap: number; rows: { you: string; why?: string; code?: Code }[] }
+export interface Answers {
+  gap: number;
+  rows: { you: string; why?: string; code?: Code }[];
+}
 
 /** The program of a build. */
 export class Program {
   /** text is that of the files from which the program was built, and raft that of the files without a
    * service. */
-  constructor(readonly sandbox: Pick<Sandbox, "start">, readonly text: string, readonly raft = text) {}
+  constructor(
+    readonly sandbox: Pick<Sandbox, "start">,
+    readonly text: string,
+    readonly raft = text,
+  ) {}
 
   /** Runs a test. If the signal stops it, the promise rejects. With changes, the outcome always has a story. */
   async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
-    const begun = performance.now(), replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
-    const end = await this.#start({ test, seed: String(seed), replay, ...(changes && { changes, story: true }) }, signal);
+    const begun = performance.now(),
+      replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
+    const end = await this.#start(
+      { test, seed: String(seed), replay, ...(changes && { changes, story: true }) },
+      signal,
+    );
     const outcome: Outcome = {
-      test, seed: isOpen("seed") ? seed : 0, verdict: "failed", line: "", report: "", digest: "", loops: end.loops,
-      output: join(end.output, end.errors), took: (performance.now() - begun) / 1000,
+      test,
+      seed: isOpen("seed") ? seed : 0,
+      verdict: "failed",
+      line: "",
+      report: "",
+      digest: "",
+      loops: end.loops,
+      output: join(end.output, end.errors),
+      took: (performance.now() - begun) / 1000,
     };
     const result = read<Told>(end, "result");
     if (result) {
@@ -180,15 +226,18 @@ export class Program {
       if (result.failure?.code) outcome.code = result.failure.code;
       outcome.located = Boolean(result.failure?.stacks) || !isOpen("everything"); // the stacks name the line
       outcome.report = shorten(result.text);
-      outcome.line = result.verdict === "failed" ? firstLine(result.failure?.message || "it fails")
-        : (result.line || result.text).trim();
+      outcome.line =
+        result.verdict === "failed"
+          ? firstLine(result.failure?.message || "it fails")
+          : (result.line || result.text).trim();
       return outcome;
     }
     const refused = read<string>(end, "refused");
     if (refused) return { ...outcome, line: refused };
     if (end.stopped) {
       const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // advice follows
-      const again = isOpen("seed") ? `  Test ${test}, seed ${seed}. Its Worker was ended.\n  Again:    ${replay}\n`
+      const again = isOpen("seed")
+        ? `  Test ${test}, seed ${seed}. Its Worker was ended.\n  Again:    ${replay}\n`
         : "";
       return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}` };
     }
@@ -256,7 +305,8 @@ export class Program {
   }
 
   async #explain(outcome: Outcome, end: End, replay: string, signal: AbortSignal): Promise<Outcome> {
-    const last = await this.#lastWords(end, signal), { text, code } = last;
+    const last = await this.#lastWords(end, signal),
+      { text, code } = last;
     return {
       ...outcome,
       line: `the program ended: ${headline(last)}`,
@@ -268,8 +318,10 @@ export class Program {
   #start(order: Order, signal: AbortSignal, room?: Around, heard?: (what: string, json: string) => void): Promise<End> {
     return new Promise((resolve, reject) => {
       const end: End = { told: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
-      let checked = performance.now(), ran = 0;
-      let alive = Infinity, strikes = 0; // the limit counts from the program's first sign of life on
+      let checked = performance.now(),
+        ran = 0;
+      let alive = Infinity,
+        strikes = 0; // the limit counts from the program's first sign of life on
       const finish = (stopped: string) => {
         clearInterval(timer);
         signal.removeEventListener("abort", abort);
@@ -291,36 +343,42 @@ export class Program {
         strikes = now - alive > limit ? strikes + 1 : 0;
         if (strikes >= 2) {
           end.loops = true;
-          finish(`stopped after ${limit / 1000} s without a sign of life: ` +
-            `${room ? "this computer has too much to do, or " : ""}a loop never ends. ` +
-            "If it should run only once, write if in place of for. If it waits for something, " +
-            "put time.Sleep(10 * time.Millisecond) into it");
+          finish(
+            `stopped after ${limit / 1000} s without a sign of life: ` +
+              `${room ? "this computer has too much to do, or " : ""}a loop never ends. ` +
+              "If it should run only once, write if in place of for. If it waits for something, " +
+              "put time.Sleep(10 * time.Millisecond) into it",
+          );
         } else if (!room && ran > runLimit) finish(`stopped after ${runLimit / 1000} s of real time`);
       }, checkEvery);
       const tells = openStep();
-      const stop = this.sandbox.start({ ...order, ...(tells !== "everything" && { tells }) }, (said) => {
-        const news = said as News;
-        switch (news?.kind) {
-          case "alive":
-            alive = performance.now();
-            break;
-          case "told":
-            alive = performance.now();
-            end.told.set(String(news.what), String(news.json));
-            heard?.(String(news.what), String(news.json));
-            break;
-          case "output":
-            [end.output, end.errors] = [printed(news.output), printed(news.errors)];
-            room?.printed(join(end.output, end.errors));
-            break;
-          case "exit":
-            [end.code, end.output, end.errors] = [Number(news.code), printed(news.output), printed(news.errors)];
-            finish("");
-            break;
-          case "broken":
-            finish(`the Worker failed: ${news.why}`);
-        }
-      }, room?.port);
+      const stop = this.sandbox.start(
+        { ...order, ...(tells !== "everything" && { tells }) },
+        (said) => {
+          const news = said as News;
+          switch (news?.kind) {
+            case "alive":
+              alive = performance.now();
+              break;
+            case "told":
+              alive = performance.now();
+              end.told.set(String(news.what), String(news.json));
+              heard?.(String(news.what), String(news.json));
+              break;
+            case "output":
+              [end.output, end.errors] = [printed(news.output), printed(news.errors)];
+              room?.printed(join(end.output, end.errors));
+              break;
+            case "exit":
+              [end.code, end.output, end.errors] = [Number(news.code), printed(news.output), printed(news.errors)];
+              finish("");
+              break;
+            case "broken":
+              finish(`the Worker failed: ${news.why}`);
+          }
+        },
+        room?.port,
+      );
       signal.addEventListener("abort", abort);
       if (signal.aborted) abort();
     });
@@ -347,7 +405,7 @@ function printed(said: Printed | undefined): Printed {
 
 function read<T>(end: End, what: string): T | undefined {
   try {
-    return JSON.parse(end.told.get(what) ?? "null") as T | null ?? undefined;
+    return (JSON.parse(end.told.get(what) ?? "null") as T | null) ?? undefined;
   } catch {
     return undefined;
   }
@@ -358,7 +416,9 @@ function join(a: Printed, b: Printed): Printed {
 }
 
 /** Reports whether a Raft has certainly broken a rule. */
-function breaksRaft(finding: Finding | undefined): boolean { return finding !== undefined && finding.certain && !finding.service; }
+function breaksRaft(finding: Finding | undefined): boolean {
+  return finding !== undefined && finding.certain && !finding.service;
+}
 
 /** Returns the line that says why a program ended. Without a panic it is the last one, as after log.Fatal. */
 function headline({ found, text }: Explained): string {

@@ -6,12 +6,21 @@ export class Queue {
   #running = 0;
   #stop = new AbortController();
 
-  constructor(public width: number, readonly changed: () => void) {}
+  constructor(
+    public width: number,
+    readonly changed: () => void,
+  ) {}
 
   /** Tasks must end at this signal, which stop gives. */
-  get signal(): AbortSignal { return this.#stop.signal; }
-  get idle(): boolean { return this.#running === 0 && this.#waiting.length === 0; }
-  get left(): number { return this.#running + this.#waiting.length; }
+  get signal(): AbortSignal {
+    return this.#stop.signal;
+  }
+  get idle(): boolean {
+    return this.#running === 0 && this.#waiting.length === 0;
+  }
+  get left(): number {
+    return this.#running + this.#waiting.length;
+  }
 
   add(task: () => Promise<void>): void {
     this.#waiting.push(task);
@@ -30,11 +39,13 @@ export class Queue {
     while (this.#running < this.width && this.#waiting.length > 0) {
       const task = this.#waiting.shift()!;
       this.#running++;
-      void task().catch(() => undefined).finally(() => {
-        this.#running--;
-        this.#next();
-        this.changed();
-      });
+      void task()
+        .catch(() => undefined)
+        .finally(() => {
+          this.#running--;
+          this.#next();
+          this.changed();
+        });
     }
     this.changed();
   }

@@ -11,7 +11,10 @@ import { Queue } from "./queue";
 import { type Kept, TestRuns } from "./test-runs";
 
 /** A failed test, and the rule that it found broken. */
-export interface Breach { test: string; rule: string }
+export interface Breach {
+  test: string;
+  rule: string;
+}
 
 /** The largest seed that the page chooses, so that people can read seeds out. With half of them, goroutines run in any
  * order: suite.AnyOrder. */
@@ -23,7 +26,8 @@ const loopsMost = 2;
 const moreRuns = 20;
 /** The number of seeds with which a test of a service runs on another Raft, and how many of them must fail on
  * the student's before that says something. */
-const blameRuns = 4, blameOften = 2;
+const blameRuns = 4,
+  blameOften = 2;
 /** The storage key for the part that is shown. */
 const partKey = "tabraft.lab.part";
 
@@ -66,9 +70,19 @@ export class Runs {
   #besides = new Map<TestRuns, Beside>();
 
   /** width is the number of tests that run at once. */
-  constructor(lab: Pick<Lab, "tests" | "services">, files: Files, builds: Builds, public width: number) {
+  constructor(
+    lab: Pick<Lab, "tests" | "services">,
+    files: Files,
+    builds: Builds,
+    public width: number,
+  ) {
     this.raft = lab.tests.map((test) => new TestRuns(test, files));
-    this.#labs = new Map(Object.entries(lab.services).map(([folder, { tests }]) => [folder, [...this.raft, ...tests.map((test) => new TestRuns(test, files, true))]]));
+    this.#labs = new Map(
+      Object.entries(lab.services).map(([folder, { tests }]) => [
+        folder,
+        [...this.raft, ...tests.map((test) => new TestRuns(test, files, true))],
+      ]),
+    );
     this.#part = remembered(partKey);
     this.#files = files;
     this.#builds = builds;
@@ -83,9 +97,13 @@ export class Runs {
   }
 
   /** All tests. Those of a service follow those of the Raft. */
-  get all(): readonly TestRuns[] { return this.#labs.get(this.#files.service) ?? this.raft; }
+  get all(): readonly TestRuns[] {
+    return this.#labs.get(this.#files.service) ?? this.raft;
+  }
   /** The names of the parts, in order. */
-  get parts(): readonly string[] { return [...new Set(this.all.map(({ test }) => test.part))]; }
+  get parts(): readonly string[] {
+    return [...new Set(this.all.map(({ test }) => test.part))];
+  }
   /** The part that is shown, or "" for all parts. */
   get part(): string {
     const { parts } = this;
@@ -97,15 +115,25 @@ export class Runs {
     const { part } = this;
     return this.all.filter(({ test }) => part === "" || test.part === part);
   }
-  get idle(): boolean { return this.#queue.idle; }
+  get idle(): boolean {
+    return this.#queue.idle;
+  }
   /** The number of runs that have not ended. */
-  get left(): number { return this.#queue.left; }
+  get left(): number {
+    return this.#queue.left;
+  }
   /** True while runs wait for the compiler. */
-  get compiling(): boolean { return this.#compiling > 0; }
+  get compiling(): boolean {
+    return this.#compiling > 0;
+  }
   /** True if the runs were stopped because each of them ended in a loop that never waits. */
-  get looped(): boolean { return this.#loops >= loopsMost; }
+  get looped(): boolean {
+    return this.#loops >= loopsMost;
+  }
   /** The next part after the one that is shown. */
-  get next(): string | undefined { return this.part === "" ? undefined : this.parts[this.parts.indexOf(this.part) + 1] ?? ""; }
+  get next(): string | undefined {
+    return this.part === "" ? undefined : (this.parts[this.parts.indexOf(this.part) + 1] ?? "");
+  }
 
   /** Returns what shows another run beside that of a test. */
   beside(runs: TestRuns): Beside {
@@ -116,18 +144,28 @@ export class Runs {
 
   /** Returns the test with a name, such as "InitialElection" or, as in `go test`,
    * "InitialElection2A". */
-  find(name: string): TestRuns | undefined { return this.all.find(({ test }) => test.id === name || test.name === name); }
+  find(name: string): TestRuns | undefined {
+    return this.all.find(({ test }) => test.id === name || test.name === name);
+  }
 
-  passed(name: string): boolean { return this.find(name)?.passedEveryTime ?? false; }
+  passed(name: string): boolean {
+    return this.find(name)?.passedEveryTime ?? false;
+  }
 
   /** The situations that passed runs have put to the test. */
-  get trials(): Set<string> { return new Set(this.all.flatMap(({ trials }) => [...trials])); }
+  get trials(): Set<string> {
+    return new Set(this.all.flatMap(({ trials }) => [...trials]));
+  }
 
   /** The rules that the tests found broken. */
-  get breaches(): Breach[] { return this.all.flatMap(({ test, broken }) => (broken ? [{ test: test.name, rule: broken }] : [])); }
+  get breaches(): Breach[] {
+    return this.all.flatMap(({ test, broken }) => (broken ? [{ test: test.name, rule: broken }] : []));
+  }
 
   /** The results of the tests, to be stored. */
-  get results(): Kept[] { return this.all.flatMap((runs) => runs.kept ?? []); }
+  get results(): Kept[] {
+    return this.all.flatMap((runs) => runs.kept ?? []);
+  }
 
   /** Replaces the results by those that were stored with the present files. selected is the id of the test that was
    * shown; without it, the first failure is. */
@@ -184,7 +222,9 @@ export class Runs {
   }
 
   /** Runs these tests with many seeds. */
-  many(tests = this.due(this.chosen)): Promise<Outcome[]> { return this.#run(tests, this.times); }
+  many(tests = this.due(this.chosen)): Promise<Outcome[]> {
+    return this.#run(tests, this.times);
+  }
 
   /** Runs a test once. */
   async run(runs: TestRuns, seed = this.#first): Promise<Outcome | undefined> {
@@ -210,20 +250,26 @@ export class Runs {
 
   /** Looks for a run that fails sooner. */
   async shorten(runs: TestRuns): Promise<void> {
-    const before = runs.length, outcomes = await this.#run([runs], moreRuns, randomSeed(), runs.earlier);
+    const before = runs.length,
+      outcomes = await this.#run([runs], moreRuns, randomSeed(), runs.earlier);
     if (outcomes.length === 0) return;
     const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
-    runs.shorter = runs.length < before ? `Shorter: it fails after ${seconds(runs.length)} instead of ${seconds(before)}.` : `None of ${outcomes.length} more runs fails sooner.`;
+    runs.shorter =
+      runs.length < before
+        ? `Shorter: it fails after ${seconds(runs.length)} instead of ${seconds(before)}.`
+        : `None of ${outcomes.length} more runs fails sooner.`;
     runs.changed.emit();
   }
 
   /** Finds out more about the shown run: the line that broke a rule, or what happened in a run that
    * has passed. Runs keep no story, unless they fail. */
   async search(runs: TestRuns): Promise<void> {
-    const { shown } = runs, known = shown?.verdict === "passed" ? shown.story : !shown?.finding || shown.kind;
+    const { shown } = runs,
+      known = shown?.verdict === "passed" ? shown.story : !shown?.finding || shown.kind;
     if (!shown || known) return;
     await runs.search(shown, async () => {
-      const program = await this.#builds.program(), { signal } = this.#queue;
+      const program = await this.#builds.program(),
+        { signal } = this.#queue;
       if (shown.verdict === "passed") {
         const story = await program?.retell(shown, signal);
         return story ? { story } : {};
@@ -245,19 +291,34 @@ export class Runs {
   /** Finds out whether the service or the student's Raft has made the shown run fail: the test runs again, on a
    * Raft that is known to be right and on the student's. */
   async blame(runs: TestRuns): Promise<void> {
-    const { shown } = runs, seeds = Array.from({ length: blameRuns }, (_, i) => shown!.seed + i), { signal } = this.#queue, { test } = shown!;
+    const { shown } = runs,
+      seeds = Array.from({ length: blameRuns }, (_, i) => shown!.seed + i),
+      { signal } = this.#queue,
+      { test } = shown!;
     const failed = (outcomes: readonly Outcome[]) => outcomes.filter(({ verdict }) => verdict === "failed").length;
     await runs.ask(shown!, async () => {
-      const program = await this.#builds.program(), others = program ? await this.#builds.onTextbook(test, seeds, signal) : [];
-      if (!program || others.length === 0) return { blame: "It cannot be said whether it is the service or the Raft: the service uses more of your Raft than another one has." };
-      if (failed(others) > 0) return { blame: `It is the service: it also fails on a Raft that is known to be right, with ${failed(others)} of ${blameRuns} seeds.` };
+      const program = await this.#builds.program(),
+        others = program ? await this.#builds.onTextbook(test, seeds, signal) : [];
+      if (!program || others.length === 0)
+        return {
+          blame:
+            "It cannot be said whether it is the service or the Raft: the service uses more of your Raft than another one has.",
+        };
+      if (failed(others) > 0)
+        return {
+          blame: `It is the service: it also fails on a Raft that is known to be right, with ${failed(others)} of ${blameRuns} seeds.`,
+        };
       const own = failed(await Promise.all(seeds.map((seed) => program.run(test, seed, signal))));
-      return { blame: `On a Raft that is known to be right the service passes with ${blameRuns} seeds. On yours it fails with ${own} of them${own >= blameOften ? ": look at your Raft first." : ", which is too seldom to say more."}` };
+      return {
+        blame: `On a Raft that is known to be right the service passes with ${blameRuns} seeds. On yours it fails with ${own} of them${own >= blameOften ? ": look at your Raft first." : ", which is too seldom to say more."}`,
+      };
     });
   }
 
   /** The seed of the next run: the one that the student has chosen, or any. */
-  get #first(): number { return this.seed ?? randomSeed(); }
+  get #first(): number {
+    return this.seed ?? randomSeed();
+  }
 
   /** Returns the program. Meanwhile the page says that the tests wait for it. */
   async #compile(): Promise<Program | undefined> {

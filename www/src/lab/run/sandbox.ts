@@ -6,14 +6,22 @@ import { h } from "../../ui/dom";
 import { at } from "../../ui/site";
 
 export class Sandbox {
-  #frame = h("iframe", { sandbox: "allow-scripts", src: at("lab/frame/"), title: "The program under test", hidden: true });
+  #frame = h("iframe", {
+    sandbox: "allow-scripts",
+    src: at("lab/frame/"),
+    title: "The program under test",
+    hidden: true,
+  });
   #framed: Promise<unknown>;
   #ready: Promise<void> | undefined;
   #runs = new Map<number, (news: unknown) => void>();
   #last = 0;
 
   /** scripts are the texts with which each Worker begins. With a base, each program is only what is added to it. */
-  constructor(readonly scripts: Promise<string[]>, readonly base?: () => Promise<Blob>) {
+  constructor(
+    readonly scripts: Promise<string[]>,
+    readonly base?: () => Promise<Blob>,
+  ) {
     window.addEventListener("message", ({ source, data }: MessageEvent<{ id: number; news: unknown }>) => {
       if (source === this.#frame.contentWindow) this.#runs.get(data.id)?.(data.news);
     });
@@ -23,8 +31,9 @@ export class Sandbox {
 
   /** Loads the base. Without this call, it loads with the first program. */
   prepare(): Promise<void> {
-    return this.#ready ??= Promise.all([this.scripts, this.base?.(), this.#framed])
-      .then(([scripts, base]) => this.#post({ scripts, base }));
+    return (this.#ready ??= Promise.all([this.scripts, this.base?.(), this.#framed]).then(([scripts, base]) =>
+      this.#post({ scripts, base }),
+    ));
   }
 
   /** Sets the program for later runs. */
@@ -57,5 +66,7 @@ export class Sandbox {
 
   // "*" is needed, since the frame's origin has no name. No other site can get the message: the
   // page's policy allows only frames of this site.
-  #post(message: object, given: Transferable[] = []): void { this.#frame.contentWindow?.postMessage(message, "*", given); }
+  #post(message: object, given: Transferable[] = []): void {
+    this.#frame.contentWindow?.postMessage(message, "*", given);
+  }
 }

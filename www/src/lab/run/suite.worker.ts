@@ -17,8 +17,15 @@ const outputKept = 64 * 1024;
 
 type Call = (...args: unknown[]) => unknown;
 /** The files that wasm_exec.js has made: there are none, so nearly every call gives an error. */
-interface Files extends Record<string, unknown> { writeSync(fd: number, data: Uint8Array): number; constants: Record<string, number> }
-interface GoProgram { importObject: WebAssembly.Imports; exit(code: number): void; run(instance: WebAssembly.Instance): Promise<void> }
+interface Files extends Record<string, unknown> {
+  writeSync(fd: number, data: Uint8Array): number;
+  constants: Record<string, number>;
+}
+interface GoProgram {
+  importObject: WebAssembly.Imports;
+  exit(code: number): void;
+  run(instance: WebAssembly.Instance): Promise<void>;
+}
 const world = globalThis as unknown as {
   fs: Files;
   process: { umask(): number };
@@ -31,11 +38,15 @@ const tell = (news: News) => (postMessage as (message: News) => void)(news);
 // The real clock. seeded.js replaces it.
 const realNow = performance.now.bind(performance);
 
-onmessage = (event: MessageEvent<Job>) => { void run(event.data, event.ports[0]); };
+onmessage = (event: MessageEvent<Job>) => {
+  void run(event.data, event.ports[0]);
+};
 
 async function run(job: Job, port: MessagePort | undefined): Promise<void> {
-  const output = new Output(1), errors = new Output(2);
-  let sent = -Infinity, unsent = false;
+  const output = new Output(1),
+    errors = new Output(2);
+  let sent = -Infinity,
+    unsent = false;
   const flush = () => {
     if (!unsent || realNow() - sent <= outputEvery) return;
     [sent, unsent] = [realNow(), false];
@@ -49,12 +60,21 @@ async function run(job: Job, port: MessagePort | undefined): Promise<void> {
   };
   answerLater(world.fs);
   world.fs.writeSync = write;
-  world.tabraftLab = { order: JSON.stringify(job.order), port, get now() { return realNow(); }, tell: (kind, json) => tell({ kind: "told", what: kind, json }) };
+  world.tabraftLab = {
+    order: JSON.stringify(job.order),
+    port,
+    get now() {
+      return realNow();
+    },
+    tell: (kind, json) => tell({ kind: "told", what: kind, json }),
+  };
   if (!job.order.room) world.seedEverything(job.order.seed ?? "1");
   watchClock(flush);
   const go = new world.Go();
   let code = 0;
-  go.exit = (status) => { code = status; };
+  go.exit = (status) => {
+    code = status;
+  };
   try {
     const instance = await WebAssembly.instantiate(job.base ?? job.module, go.importObject);
     if (job.base) await WebAssembly.instantiate(job.module, { base: instance.exports });
@@ -116,5 +136,7 @@ class Output {
     this.#text = this.#text.slice(cut);
   }
 
-  all(): { text: string; dropped: number } { return { text: this.#text, dropped: this.#dropped }; }
+  all(): { text: string; dropped: number } {
+    return { text: this.#text, dropped: this.#dropped };
+  }
 }

@@ -7,14 +7,32 @@ import type { Outcome, Program } from "./program";
 
 /** The results of a test that are stored: everything except large data. Older pages stored no
  * seeds of the runs that have passed. */
-export interface Kept { shown: Outcome; runs: number; passed: number; failing: number[]; earlier: boolean; ended?: Run[]; trials?: string[] }
+export interface Kept {
+  shown: Outcome;
+  runs: number;
+  passed: number;
+  failing: number[];
+  earlier: boolean;
+  ended?: Run[];
+  trials?: string[];
+}
 
 /** A run that has ended. */
-export interface Run { seed: number; passed: boolean }
+export interface Run {
+  seed: number;
+  passed: boolean;
+}
 
 export type TestState = "idle" | "waiting" | "running" | "passed" | "failed" | "skipped";
 
-const words: Record<TestState, string> = { idle: "not run", waiting: "waiting", running: "running", passed: "passed", failed: "failed", skipped: "skipped" };
+const words: Record<TestState, string> = {
+  idle: "not run",
+  waiting: "waiting",
+  running: "running",
+  passed: "passed",
+  failed: "failed",
+  skipped: "skipped",
+};
 
 export class TestRuns {
   /** The runs that have ended, in order. */
@@ -39,7 +57,11 @@ export class TestRuns {
   #text = "";
 
   /** service is true for a test of a service. */
-  constructor(readonly test: Test, readonly files: Files, readonly service = false) {}
+  constructor(
+    readonly test: Test,
+    readonly files: Files,
+    readonly service = false,
+  ) {}
 
   get state(): TestState {
     if (this.#running > 0) return "running";
@@ -48,22 +70,42 @@ export class TestRuns {
     return this.passed < this.runs ? "failed" : this.shown.verdict;
   }
 
-  get runs(): number { return this.ended.length; }
-  get passed(): number { return this.ended.filter(({ passed }) => passed).length; }
+  get runs(): number {
+    return this.ended.length;
+  }
+  get passed(): number {
+    return this.ended.filter(({ passed }) => passed).length;
+  }
   /** The seeds of the failed runs. */
-  get failing(): number[] { return this.ended.filter(({ passed }) => !passed).map(({ seed }) => seed); }
-  get passedEveryTime(): boolean { return this.runs > 0 && this.passed === this.runs; }
-  get failed(): boolean { return this.runs > this.passed && this.shown?.verdict !== "skipped"; }
+  get failing(): number[] {
+    return this.ended.filter(({ passed }) => !passed).map(({ seed }) => seed);
+  }
+  get passedEveryTime(): boolean {
+    return this.runs > 0 && this.passed === this.runs;
+  }
+  get failed(): boolean {
+    return this.runs > this.passed && this.shown?.verdict !== "skipped";
+  }
   /** The rule that the shown run has broken, or the way in which it failed, or undefined. */
-  get broken(): string | undefined { return this.shown?.kind ?? this.shown?.finding?.rule; }
+  get broken(): string | undefined {
+    return this.shown?.kind ?? this.shown?.finding?.rule;
+  }
   /** True if the results belong to other files than the present ones. */
-  get earlier(): boolean { return this.#text !== this.#textOf(this.files); }
+  get earlier(): boolean {
+    return this.#text !== this.#textOf(this.files);
+  }
   /** True for a verdict on earlier files. */
-  get outdated(): boolean { return this.earlier && (this.state === "passed" || this.state === "failed"); }
+  get outdated(): boolean {
+    return this.earlier && (this.state === "passed" || this.state === "failed");
+  }
   /** The state in words. */
-  get words(): string { return words[this.state] + (this.outdated ? " before your last change" : ""); }
+  get words(): string {
+    return words[this.state] + (this.outdated ? " before your last change" : "");
+  }
   /** The time in the test at which the shown run failed, in milliseconds. */
-  get length(): number { return this.shown ? length(this.shown) : Infinity; }
+  get length(): number {
+    return this.shown ? length(this.shown) : Infinity;
+  }
 
   /** The results, to be stored; undefined if there are none. */
   get kept(): Kept | undefined {
@@ -71,7 +113,12 @@ export class TestRuns {
     const { story: _, ...shown } = this.shown;
     return {
       shown: { ...shown, report: "", output: { text: "", dropped: 0 } },
-      runs: this.runs, passed: this.passed, failing: this.failing, earlier: this.earlier, ended: this.ended, trials: [...this.trials],
+      runs: this.runs,
+      passed: this.passed,
+      failing: this.failing,
+      earlier: this.earlier,
+      ended: this.ended,
+      trials: [...this.trials],
     };
   }
 
@@ -117,7 +164,7 @@ export class TestRuns {
     if (outcome) {
       if (count) {
         this.ended.push({ seed: outcome.seed, passed: outcome.verdict !== "failed" });
-        this.trials = new Set([...this.trials, ...outcome.trials ?? []]);
+        this.trials = new Set([...this.trials, ...(outcome.trials ?? [])]);
       }
       // The shortest failure is the easiest to read.
       if (!this.shown || length(outcome) < this.length) this.#show(outcome);
@@ -154,7 +201,9 @@ export class TestRuns {
   }
 
   /** A change of the service does not concern the tests of the Raft. */
-  #textOf({ text, raft }: { text: string; raft: string }): string { return this.service ? text : raft; }
+  #textOf({ text, raft }: { text: string; raft: string }): string {
+    return this.service ? text : raft;
+  }
 
   #show(outcome: Outcome): void {
     // Hints are about the rule, so a shorter run keeps them.
@@ -170,5 +219,5 @@ export class TestRuns {
 
 /** Returns the time in the test at which a run failed, in milliseconds. */
 function length(outcome: Outcome): number {
-  return outcome.verdict === "failed" ? outcome.story?.end ?? Number.MAX_VALUE : Infinity;
+  return outcome.verdict === "failed" ? (outcome.story?.end ?? Number.MAX_VALUE) : Infinity;
 }

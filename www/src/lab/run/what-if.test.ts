@@ -5,11 +5,18 @@ import { difference, readVariant, told, writeVariant } from "./what-if";
 
 const vote = (at: number, message: number) =>
   ({ at, kind: "sent", message, from: 1, to: 0, type: "RequestVote", term: 2, text: "" }) as const;
-const story = (...events: Story["events"]): Story =>
-  ({ servers: [{ id: "0", name: "S0" }, { id: "1", name: "S1" }], events, end: 9 });
+const story = (...events: Story["events"]): Story => ({
+  servers: [
+    { id: "0", name: "S0" },
+    { id: "1", name: "S1" },
+  ],
+  events,
+  end: 9,
+});
 
 test("two runs differ from the first event on that only one has", () => {
-  const late = vote(5, 8), before = story(vote(1, 2), vote(2, 4), vote(3, 6));
+  const late = vote(5, 8),
+    before = story(vote(1, 2), vote(2, 4), vote(3, 6));
   assert.equal(difference(before, story(vote(1, 2), vote(2, 4), late)), late);
   assert.equal(difference(before, before), undefined);
   // One of them begins later.
@@ -23,7 +30,10 @@ test("what happens to messages is told in words", () => {
 });
 
 test("a link has the run and its changes", () => {
-  const changes = [{ call: 12, reply: false, late: 4e8 }, { call: 3, reply: true, lost: true }];
+  const changes = [
+    { call: 12, reply: false, late: 4e8 },
+    { call: 3, reply: true, lost: true },
+  ];
   const variant = { test: "SceneCut2C", seed: 7, changes };
   assert.equal(writeVariant(variant), "SceneCut2C.7.12q400.3rnever");
   assert.deepEqual(readVariant(writeVariant(variant)), variant);

@@ -22,13 +22,19 @@ export class Beside {
   #stop = new AbortController();
 
   /** retell finds out what happened in the shown run, if that is not known yet. */
-  constructor(readonly runs: TestRuns, readonly builds: Builds, readonly retell: () => Promise<void>) {}
+  constructor(
+    readonly runs: TestRuns,
+    readonly builds: Builds,
+    readonly retell: () => Promise<void>,
+  ) {}
 
   /** Runs the test again with one message that comes later, or never. of is the run in which somebody has chosen
    * it. */
   async ask(message: MessageSent, never: boolean, of: Outcome): Promise<void> {
-    const { test, seed } = of, changes = of === this.outcome ? this.variant!.changes : [];
-    const call = Math.floor(message.message / 2), reply = message.message % 2 === 1;
+    const { test, seed } = of,
+      changes = of === this.outcome ? this.variant!.changes : [];
+    const call = Math.floor(message.message / 2),
+      reply = message.message % 2 === 1;
     const change = { call, ...(reply && { reply }), ...(never ? { lost: true } : { late: later }) };
     await this.show({ test, seed, changes: [...changes, change] });
   }
@@ -37,7 +43,8 @@ export class Beside {
   async show(variant: Variant): Promise<void> {
     if (this.runs.shown?.verdict === "passed") await this.retell();
     await this.#begin("The test runs again…", async (program, signal) => {
-      const outcome = await program.run(variant.test, variant.seed, signal, variant.changes), { shown } = this.runs;
+      const outcome = await program.run(variant.test, variant.seed, signal, variant.changes),
+        { shown } = this.runs;
       this.#found(variant, outcome);
       if (shown?.test !== variant.test || !shown.story || !outcome.story) return;
       this.first = difference(shown.story, outcome.story);
@@ -70,7 +77,7 @@ export class Beside {
 
   async #begin(words: string, find: (program: Program, signal: AbortSignal) => Promise<void>): Promise<void> {
     this.clear();
-    const { signal } = this.#stop = new AbortController();
+    const { signal } = (this.#stop = new AbortController());
     this.words = words;
     this.changed.emit();
     const program = await this.builds.program();
@@ -106,8 +113,9 @@ export function told(changes: readonly Change[], story: Story | undefined): stri
 
 /** Returns a variant as a field of a link, and back. Late messages have their time in milliseconds. */
 export function writeVariant({ test, seed, changes }: Variant): string {
-  const parts = changes.map(({ call, reply, late, lost }) =>
-    `${call}${reply ? "r" : "q"}${lost ? "never" : (late ?? 0) / 1e6}`);
+  const parts = changes.map(
+    ({ call, reply, late, lost }) => `${call}${reply ? "r" : "q"}${lost ? "never" : (late ?? 0) / 1e6}`,
+  );
   return [test, seed, ...parts].join(".");
 }
 

@@ -3,17 +3,22 @@
 
 /** Is thrown if a newer version of the page has stored the data. */
 export class NewerData extends Error {
-  override message = "a newer tabraft has stored this data. Use a newer tabraft: reload the page. If that does not help, ask the people who serve it to update it";
+  override message =
+    "a newer tabraft has stored this data. Use a newer tabraft: reload the page. If that does not help, ask the people who serve it to update it";
 }
 
 export class Database {
   #opened: Promise<IDBDatabase> | undefined;
 
-  constructor(readonly name: string, readonly store: string) {}
+  constructor(
+    readonly name: string,
+    readonly store: string,
+  ) {}
 
   /** Runs a transaction. Resolves when its changes are durable. */
   async run(mode: IDBTransactionMode, body: (store: IDBObjectStore) => void): Promise<void> {
-    const begin = async () => (await (this.#opened ??= this.#open())).transaction(this.store, mode, { durability: "strict" });
+    const begin = async () =>
+      (await (this.#opened ??= this.#open())).transaction(this.store, mode, { durability: "strict" });
     const transaction = await begin().catch(() => {
       this.#opened = undefined; // the browser may have closed the database
       return begin();
@@ -28,7 +33,9 @@ export class Database {
   #open(): Promise<IDBDatabase> {
     return new Promise((resolve, reject) => {
       const request = indexedDB.open(this.name, 1);
-      request.onupgradeneeded = () => { request.result.createObjectStore(this.store); };
+      request.onupgradeneeded = () => {
+        request.result.createObjectStore(this.store);
+      };
       request.onerror = () => reject(request.error?.name === "VersionError" ? new NewerData() : request.error);
       request.onblocked = () => reject(new Error("another tab holds an older version of the storage open"));
       request.onsuccess = () => {

@@ -4,7 +4,10 @@
 import { loadProgram, loadScript } from "../../client/program";
 import type { SourceFile } from "../editor/source";
 
-export interface Given { name: string; content: Uint8Array }
+export interface Given {
+  name: string;
+  content: Uint8Array;
+}
 
 export interface Brought {
   files: SourceFile[];
@@ -18,7 +21,11 @@ export interface Brought {
 export const fileMost = 16 << 20;
 
 /** Addresses of the parts of the program. */
-interface Parts { exec: string; worker: string; program: string }
+interface Parts {
+  exec: string;
+  worker: string;
+  program: string;
+}
 
 export class Reader {
   #loaded: Promise<[string, WebAssembly.Module]> | undefined;
@@ -27,11 +34,13 @@ export class Reader {
 
   /** Loads the program. After that, files can also be read without a network. */
   load(): Promise<[string, WebAssembly.Module]> {
-    this.#loaded ??= Promise.all([loadScript(this.parts.exec, this.parts.worker), loadProgram(this.parts.program)])
-      .catch((error: unknown) => {
-        this.#loaded = undefined; // the next file tries again
-        throw error;
-      });
+    this.#loaded ??= Promise.all([
+      loadScript(this.parts.exec, this.parts.worker),
+      loadProgram(this.parts.program),
+    ]).catch((error: unknown) => {
+      this.#loaded = undefined; // the next file tries again
+      throw error;
+    });
     return this.#loaded;
   }
 

@@ -4,11 +4,21 @@
 import type { GoRuntime } from "../../client/go";
 import type { Given } from "./reader";
 
-const world = globalThis as unknown as { Go: new () => GoRuntime; labFiles: { files: readonly Given[]; answer(text: string): void } };
+const world = globalThis as unknown as {
+  Go: new () => GoRuntime;
+  labFiles: { files: readonly Given[]; answer(text: string): void };
+};
 
-onmessage = async ({ data: { program, given } }: MessageEvent<{ program: WebAssembly.Module; given: readonly Given[] }>) => {
+onmessage = async ({
+  data: { program, given },
+}: MessageEvent<{ program: WebAssembly.Module; given: readonly Given[] }>) => {
   let answer = JSON.stringify({ problem: "the program that reads files has failed" });
-  world.labFiles = { files: given, answer: (text) => { answer = text; } };
+  world.labFiles = {
+    files: given,
+    answer: (text) => {
+      answer = text;
+    },
+  };
   const go = new world.Go();
   await go.run(await WebAssembly.instantiate(program, go.importObject));
   (postMessage as (message: string) => void)(answer);

@@ -3,9 +3,13 @@ import { test } from "node:test";
 import { isWholeRaft } from "./whole-raft";
 
 test("a whole Raft in one file is told from one of its files", () => {
-  const make = "package raft\n\nfunc Make() {}\n", vote = "func (rf *Raft) vote() {}\n";
+  const make = "package raft\n\nfunc Make() {}\n",
+    vote = "func (rf *Raft) vote() {}\n";
   const args = "type Args struct {\n}\n\nvar votes int\n";
-  const mine = [{ name: "raft.go", text: make }, { name: "election.go", text: vote + args }];
+  const mine = [
+    { name: "raft.go", text: make },
+    { name: "election.go", text: vote + args },
+  ];
   const whole = (text: string, name = "raft.go") => isWholeRaft([{ name, text }], mine);
   assert.equal(whole(make + vote + args), true);
   assert.equal(whole(make + vote + args, "mine.go"), true);

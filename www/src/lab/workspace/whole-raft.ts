@@ -16,6 +16,7 @@ const mistakes = 2;
  * refuse them. */
 export function isWholeRaft(found: readonly SourceFile[], present: readonly SourceFile[]): boolean {
   const kept = present.filter(({ name }) => !found.some((file) => file.name === name));
-  const brought = declared(found), others = declared(kept);
+  const brought = declared(found),
+    others = declared(kept);
   return brought.has(".Make") && [...others].filter((name) => brought.has(name)).length > mistakes;
 }

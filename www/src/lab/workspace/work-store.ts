@@ -29,10 +29,16 @@ export interface Work {
 }
 
 /** An earlier state of the work, as text. */
-export interface Version { at: number; why: string; archive: string }
+export interface Version {
+  at: number;
+  why: string;
+  archive: string;
+}
 
 /** The stored work, and the number of the page that stored it. */
-interface Stored extends Work { page: number }
+interface Stored extends Work {
+  page: number;
+}
 
 /** What a page knows of the stored work. */
 export interface Known {
@@ -83,7 +89,9 @@ export class WorkStore {
 
   /** Notes the files with which a page begins if it has no work. Until they are changed, they
    * replace no work that is found later. */
-  begins(files: readonly EditedFile[]): void { this.#known.text = writeArchive(files); }
+  begins(files: readonly EditedFile[]): void {
+    this.#known.text = writeArchive(files);
+  }
 
   /** Returns the stored work if another tab has changed it, and this page has changed nothing. */
   async look(text: () => string): Promise<Work | undefined> {
@@ -105,7 +113,8 @@ export class WorkStore {
         if (stored) choice = newer(text, this.#known, stored);
         if (!changed && stored?.page !== this.#known.page) choice = "theirs";
         if (choice === "theirs") return;
-        if (choice === "both") keep(store, { at: Date.now(), why: "from another tab", archive: writeArchive(stored!.files) });
+        if (choice === "both")
+          keep(store, { at: Date.now(), why: "from another tab", archive: writeArchive(stored!.files) });
         store.put({ ...work, page: this.#known.page } satisfies Stored, "now");
       };
     });
@@ -133,7 +142,9 @@ export class WorkStore {
     let found: Version[] = [];
     await this.#database.run("readonly", (store) => {
       const request = store.getAll(versions());
-      request.onsuccess = () => { found = request.result as Version[]; };
+      request.onsuccess = () => {
+        found = request.result as Version[];
+      };
     });
     return found.reverse();
   }
@@ -142,7 +153,9 @@ export class WorkStore {
     let found: Stored | undefined;
     await this.#database.run("readonly", (store) => {
       const request = store.get("now");
-      request.onsuccess = () => { found = request.result as typeof found; };
+      request.onsuccess = () => {
+        found = request.result as typeof found;
+      };
     });
     return found;
   }

@@ -10,7 +10,10 @@ test("a saved Raft has all lines, also those that look like the name of a file",
 });
 
 test("a Raft without such lines is a plain txtar archive", () => {
-  const files = [{ name: "raft.go", text: "package raft\n\n// -- not a file --\n\\-- x --\n" }, { name: "empty.go", text: "" }];
+  const files = [
+    { name: "raft.go", text: "package raft\n\n// -- not a file --\n\\-- x --\n" },
+    { name: "empty.go", text: "" },
+  ];
   assert.equal(writeArchive(files), "-- raft.go --\npackage raft\n\n// -- not a file --\n\\-- x --\n-- empty.go --\n");
 });
 

@@ -18,12 +18,26 @@ const nameLine = /^\\*-- .*\S.* --[ \t]*$/s;
  *     package raft
  */
 export function writeArchive(files: readonly SourceFile[]): string {
-  const escaping = files.some(({ text }) => text.includes("-- ") && text.split("\n").some((line) => line.startsWith("-- ") && nameLine.test(line)));
-  const written = (text: string) => escaping ? text.split("\n").map((line) => (nameLine.test(line) ? `\\${line}` : line)).join("\n") : text;
+  const escaping = files.some(
+    ({ text }) =>
+      text.includes("-- ") && text.split("\n").some((line) => line.startsWith("-- ") && nameLine.test(line)),
+  );
+  const written = (text: string) =>
+    escaping
+      ? text
+          .split("\n")
+          .map((line) => (nameLine.test(line) ? `\\${line}` : line))
+          .join("\n")
+      : text;
   const open = files.filter(({ text }) => text !== "" && !text.endsWith("\n"));
-  return (escaping ? `${escapes}\n` : "") + open.map(({ name }) => `${unended}${name}\n`).join("") +
-    files.map((file) => `-- ${file.name} --\n${written(file.text)}${open.includes(file) ? "\n" : ""}`).join("");
+  return (
+    (escaping ? `${escapes}\n` : "") +
+    open.map(({ name }) => `${unended}${name}\n`).join("") +
+    files.map((file) => `-- ${file.name} --\n${written(file.text)}${open.includes(file) ? "\n" : ""}`).join("")
+  );
 }
 
 /** Packs files for the end of a link. */
-export async function pack(files: readonly SourceFile[]): Promise<string> { return toLink(await deflate(writeArchive(files))); }
+export async function pack(files: readonly SourceFile[]): Promise<string> {
+  return toLink(await deflate(writeArchive(files)));
+}

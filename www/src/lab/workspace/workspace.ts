@@ -26,10 +26,17 @@ const readWithin = 8000;
 const fileName = "myraft.txtar";
 
 /** What `tabraft lab serve` reports about the folder that it serves. */
-interface Folder { folder: string; files: SourceFile[]; problem: string; tells?: Plan }
+interface Folder {
+  folder: string;
+  files: SourceFile[];
+  problem: string;
+  tells?: Plan;
+}
 
 /** Reports whether `tabraft lab serve` shows the files of a folder here. */
-export function showsFolder(): boolean { return location.search === "?folder"; }
+export function showsFolder(): boolean {
+  return location.search === "?folder";
+}
 
 export class Desk {
   /** The folder of the files, if they are edited in another program. Otherwise "". */
@@ -48,7 +55,12 @@ export class Desk {
   #words = h("span");
   readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#words);
 
-  constructor(readonly model: Model, readonly lab: Pick<Lab, "starts" | "services">, readonly editor: CodeEditor, readonly reader: Reader) {
+  constructor(
+    readonly model: Model,
+    readonly lab: Pick<Lab, "starts" | "services">,
+    readonly editor: CodeEditor,
+    readonly reader: Reader,
+  ) {
     this.menu.addEventListener("change", () => void this.#chosen());
     this.#pick.addEventListener("change", () => void this.#take(this.#pick.files));
     document.addEventListener("dragover", (event) => event.preventDefault());
@@ -74,7 +86,10 @@ export class Desk {
   get #work(): Work {
     const { files, runs, gaps } = this.model;
     return {
-      files: this.editor.edited, open: files.open, results: runs.results, gaps: gaps.kept,
+      files: this.editor.edited,
+      open: files.open,
+      results: runs.results,
+      gaps: gaps.kept,
       selected: runs.selected?.test.id ?? "",
       ...(this.#replaced && { replaced: this.#replaced }),
     };
@@ -93,7 +108,8 @@ export class Desk {
     } catch (error) {
       this.#complain(error);
     }
-    const { files } = this.model, first = files.empty;
+    const { files } = this.model,
+      first = files.empty;
     if (first) {
       files.replace(this.lab.starts[0]!.files);
       this.#store.begins(files.list);
@@ -103,9 +119,11 @@ export class Desk {
   }
 
   async #begin(): Promise<void> {
-    const { files } = this.model, { list: before, text } = files;
+    const { files } = this.model,
+      { list: before, text } = files;
     const work = await this.#store.open();
-    if (files.text !== text) this.#store.begins(before); // the student has already gone on
+    if (files.text !== text)
+      this.#store.begins(before); // the student has already gone on
     else if (work && writeArchive(work.files) !== text) this.#show(work);
   }
 
@@ -135,24 +153,34 @@ export class Desk {
 
   /** Adds the beginning of a service to the Raft, in place of any other one, and goes to its first gap. */
   async addService(folder: string): Promise<void> {
-    const { files, gaps, runs } = this.model, { title, files: given } = this.lab.services[folder]!;
-    const written = await this.#makeVersion(`before ${title}`), raft = files.withoutService.map(({ name }) => name);
+    const { files, gaps, runs } = this.model,
+      { title, files: given } = this.lab.services[folder]!;
+    const written = await this.#makeVersion(`before ${title}`),
+      raft = files.withoutService.map(({ name }) => name);
     files.replace([...this.editor.edited.filter(({ name }) => raft.includes(name)), ...given], given[0]!.name);
     runs.choose(runs.parts.at(-1)!);
-    const [first] = findGaps(given), open = gaps.next();
+    const [first] = findGaps(given),
+      open = gaps.next();
     if (first) gaps.go(first.number);
-    const advice = open && open.number <= gaps.lab.gaps.length
-      ? ` Your Raft is not finished: fill gap ${open.number} first, or tests fail because of it.` : "";
+    const advice =
+      open && open.number <= gaps.lab.gaps.length
+        ? ` Your Raft is not finished: fill gap ${open.number} first, or tests fail because of it.`
+        : "";
     this.#sayReplaced(
-      `Part ${partOf(this.lab.services, folder)} is in the folder ${folder}, beside your Raft.${advice}`, written);
+      `Part ${partOf(this.lab.services, folder)} is in the folder ${folder}, beside your Raft.${advice}`,
+      written,
+    );
   }
 
   /** Offers the service in which a gap is. */
   offerService(gap: number): void {
     const found = serviceOfGap(this.lab.services, gap);
     if (!found) return;
-    this.say(`Gap ${gap} is in part ${found.part}: ${found.name} on your Raft. `, false,
-      button(`Begin part ${found.part}`, () => void this.addService(found.folder).then(() => this.model.gaps.go(gap))));
+    this.say(
+      `Gap ${gap} is in part ${found.part}: ${found.name} on your Raft. `,
+      false,
+      button(`Begin part ${found.part}`, () => void this.addService(found.folder).then(() => this.model.gaps.go(gap))),
+    );
   }
 
   /** Makes the present files a version, if the student had written anything. */
@@ -173,7 +201,10 @@ export class Desk {
   /** Shows a notice above the code. If passing is true, it disappears after a while. */
   say(words: string, passing = false, ...more: Node[]): void {
     clearTimeout(this.#reading);
-    if (passing) this.#reading = window.setTimeout(() => { this.notice.hidden = true; }, readWithin);
+    if (passing)
+      this.#reading = window.setTimeout(() => {
+        this.notice.hidden = true;
+      }, readWithin);
     this.#words.replaceChildren(words, ...more);
     this.notice.hidden = words === "";
     set(this.notice, "data-passing", passing);
@@ -206,12 +237,20 @@ export class Desk {
   #complain(error: unknown): void {
     this.#failed = true;
     if (error instanceof NewerData) {
-      this.say(`This page cannot open the Raft that this browser keeps: ${error.message}. The page does not keep what you write here: choose “Save as a file” before you leave.`,
-        false, button("Reload", () => location.reload()));
+      this.say(
+        `This page cannot open the Raft that this browser keeps: ${error.message}. The page does not keep what you write here: choose “Save as a file” before you leave.`,
+        false,
+        button("Reload", () => location.reload()),
+      );
       return;
     }
-    const why = error instanceof DOMException && error.name === "QuotaExceededError" ? "its storage or the disk is full" : String(error);
-    this.say(`This browser does not keep your work: ${why}. Choose “Save as a file” in the menu before you leave. The page goes on trying.`);
+    const why =
+      error instanceof DOMException && error.name === "QuotaExceededError"
+        ? "its storage or the disk is full"
+        : String(error);
+    this.say(
+      `This browser does not keep your work: ${why}. Choose “Save as a file” in the menu before you leave. The page goes on trying.`,
+    );
   }
 
   /** Loads the work again if another tab has changed it. If it has replaced all files, people are told. */
@@ -219,42 +258,75 @@ export class Desk {
     if (this.folder) return;
     const work = await this.#store.look(() => this.model.files.text).catch(() => undefined);
     if (!work) return;
-    const { replaced } = work, known = this.#replaced?.at;
+    const { replaced } = work,
+      known = this.#replaced?.at;
     this.#show(work);
     if (!replaced || replaced.at === known) return;
     this.#versions = await this.#store.versions().catch(() => this.#versions);
     this.#list();
-    this.say(`Another tab has replaced your files. There it says: “${replaced.words}” ` +
-      "What you had is under File, Earlier versions.");
+    this.say(
+      `Another tab has replaced your files. There it says: “${replaced.words}” ` +
+        "What you had is under File, Earlier versions.",
+    );
   }
 
   async #follow(reloaded: () => void): Promise<void> {
     this.#list();
-    await new Promise<void>((resolve) => void follow<Folder>(at("lab/files"), (now) => {
-      if (!now || now.problem) {
-        this.say(now ? now.problem : "The lab's server does not answer. Is tabraft lab serve still running?");
-        return;
-      }
-      this.folder = now.folder;
-      servePlan(now.tells ?? []);
-      this.model.files.replace(now.files, this.model.files.open, true);
-      this.say(`These are the files in ${now.folder}. Change them there, in your own editor: each save is compiled here at once.`);
-      resolve();
-      reloaded();
-    }));
+    await new Promise<void>(
+      (resolve) =>
+        void follow<Folder>(at("lab/files"), (now) => {
+          if (!now || now.problem) {
+            this.say(now ? now.problem : "The lab's server does not answer. Is tabraft lab serve still running?");
+            return;
+          }
+          this.folder = now.folder;
+          servePlan(now.tells ?? []);
+          this.model.files.replace(now.files, this.model.files.open, true);
+          this.say(
+            `These are the files in ${now.folder}. Change them there, in your own editor: each save is compiled here at once.`,
+          );
+          resolve();
+          reloaded();
+        }),
+    );
   }
 
   /** Fills the menu. The value of an option is a kind and an index. */
   #list(): void {
     const group = (label: string, options: [string, string][]) =>
       h("optgroup", { label }, ...options.map(([value, text]) => h("option", { value }, text)));
-    const brought: [string, string][] = [["file", `Open ${fileName}, a .zip or .go files`], ["save", "Save as a file"]];
+    const brought: [string, string][] = [
+      ["file", `Open ${fileName}, a .zip or .go files`],
+      ["save", "Save as a file"],
+    ];
     const mine = group("Your Raft", [...(showsFolder() ? [] : brought), ["link", "Copy a link that holds it"]]);
-    this.menu.replaceChildren(h("option", { value: "" }, "File"), mine, ...(showsFolder() ? [] : [
-      group("Begin with", this.lab.starts.map((start, i) => [`start ${i}`, start.title])),
-      group("On your Raft", Object.entries(this.lab.services).map(([folder, { title }]) =>
-        [`service ${folder}`, `Part ${partOf(this.lab.services, folder)}: ${title}`]))]),
-      ...(this.#versions.length > 0 ? [group("Earlier versions", this.#versions.map(({ at, why }, i) => [`version ${i}`, `${new Date(at).toLocaleString()}, ${why}`]))] : []));
+    this.menu.replaceChildren(
+      h("option", { value: "" }, "File"),
+      mine,
+      ...(showsFolder()
+        ? []
+        : [
+            group(
+              "Begin with",
+              this.lab.starts.map((start, i) => [`start ${i}`, start.title]),
+            ),
+            group(
+              "On your Raft",
+              Object.entries(this.lab.services).map(([folder, { title }]) => [
+                `service ${folder}`,
+                `Part ${partOf(this.lab.services, folder)}: ${title}`,
+              ]),
+            ),
+          ]),
+      ...(this.#versions.length > 0
+        ? [
+            group(
+              "Earlier versions",
+              this.#versions.map(({ at, why }, i) => [`version ${i}`, `${new Date(at).toLocaleString()}, ${why}`]),
+            ),
+          ]
+        : []),
+    );
   }
 
   async #chosen(): Promise<void> {
@@ -268,7 +340,8 @@ export class Desk {
     if (kind === "service") await this.addService(index!);
     const version = kind === "version" ? this.#versions[Number(index)] : undefined;
     if (version) {
-      await this.reader.readText(version.archive)
+      await this.reader
+        .readText(version.archive)
         .then((files) => this.replace(files, "before an earlier version", "This is the earlier version."))
         .catch((error: unknown) => this.say(`This version cannot be opened now: ${(error as Error).message}.`));
     }
@@ -276,7 +349,8 @@ export class Desk {
 
   /** Opens files of this computer. */
   async #take(list: FileList | null | undefined): Promise<void> {
-    const files = [...list ?? []], tooLarge = files.reduce((size, file) => size + file.size, 0) > fileMost;
+    const files = [...(list ?? [])],
+      tooLarge = files.reduce((size, file) => size + file.size, 0) > fileMost;
     this.#pick.value = "";
     if (files.length === 0) return;
     const read = async (file: File) => ({ name: file.name, content: new Uint8Array(await file.arrayBuffer()) });
@@ -287,7 +361,8 @@ export class Desk {
   /** Takes what somebody brings. A whole Raft replaces the work, and so do Go files that are taken alone. Others are
    * added to it. */
   async #bring(given: readonly Given[], alone = false): Promise<void> {
-    const { files } = this.model, { name } = given[0]!;
+    const { files } = this.model,
+      { name } = given[0]!;
     try {
       const { files: found, whole, notes } = await this.reader.read(given);
       const add = () => {
@@ -313,7 +388,9 @@ export class Desk {
 
   /** Somebody may have pasted a whole Raft into one of several files. */
   #offerWhole(): void {
-    const { files } = this.model, { open: name } = files, text = () => files.read(name) ?? "";
+    const { files } = this.model,
+      { open: name } = files,
+      text = () => files.read(name) ?? "";
     const whole = !this.folder && isWholeRaft([{ name, text: text() }], files.withoutService);
     if (whole && !this.#whole) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
     if (!whole && this.#whole) this.say(""); // the question is answered
@@ -321,28 +398,43 @@ export class Desk {
   }
 
   #askWhole(name: string, given: () => readonly Given[], ...more: Node[]): void {
-    this.say(`${name} is a whole Raft, and your other files declare the same. `, false,
-      button("Take it in their place", () => void this.#bring(given(), true)), ...more);
+    this.say(
+      `${name} is a whole Raft, and your other files declare the same. `,
+      false,
+      button("Take it in their place", () => void this.#bring(given(), true)),
+      ...more,
+    );
   }
 
   /** Answers Ctrl-S. */
   async save(): Promise<void> {
     await this.#keep();
     if (this.#failed) return;
-    this.say(this.folder ? `This page shows the files in ${this.folder}. Save them in your own editor.`
-      : "Saved already: this browser keeps what you write. “Save as a file” in the menu makes a copy.", true);
+    this.say(
+      this.folder
+        ? `This page shows the files in ${this.folder}. Save them in your own editor.`
+        : "Saved already: this browser keeps what you write. “Save as a file” in the menu makes a copy.",
+      true,
+    );
   }
 
   #download(): void {
     download(fileName, this.model.files.text, "text/plain");
-    this.say(`Saved. Drop ${fileName} on this page to go on elsewhere, or run it with your own Go: tabraft lab run ${fileName}`, true);
+    this.say(
+      `Saved. Drop ${fileName} on this page to go on elsewhere, or run it with your own Go: tabraft lab run ${fileName}`,
+      true,
+    );
   }
 
   /** Copies a link to all files. run adds a test to the link, as "test=Backup2B&seed=3&". */
   async copyLink(run = ""): Promise<void> {
     const link = `${at("lab/")}#${run}work=${await pack(this.model.files.list)}`;
     const held = run ? "your files, this test and its seed" : "all of your files";
-    if (await copy(link)) this.say(`The link is copied. It holds ${held} in ${link.length} characters. Where that is too long, save it as a file and send the file.`, true);
+    if (await copy(link))
+      this.say(
+        `The link is copied. It holds ${held} in ${link.length} characters. Where that is too long, save it as a file and send the file.`,
+        true,
+      );
     else this.say("This browser does not let the page copy. Save your work as a file instead.");
   }
 }

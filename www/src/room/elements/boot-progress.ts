@@ -11,7 +11,9 @@ export class BootProgress extends HTMLElement {
   connectedCallback(): void {
     this.hidden = true;
     this.append(this.#text, this.#bar);
-    this.#timer = window.setTimeout(() => { this.hidden = false; }, patience);
+    this.#timer = window.setTimeout(() => {
+      this.hidden = false;
+    }, patience);
   }
 
   /** Shows a step. share is from 0 to 1, or undefined if it is not known. */

@@ -14,8 +14,12 @@ import type { ThreeDoors } from "./three-doors";
 export class CommandConsole extends CommandLine {
   override connectedCallback(): void {
     super.connectedCallback();
-    this.offer(["put colour green", "get colour", "cas colour green blue", "help"],
-      h("span", { class: "keyboard" }, h("kbd", {}, "/"), " to write, "), h("kbd", {}, "help"), " for commands");
+    this.offer(
+      ["put colour green", "get colour", "cas colour green blue", "help"],
+      h("span", { class: "keyboard" }, h("kbd", {}, "/"), " to write, "),
+      h("kbd", {}, "help"),
+      " for commands",
+    );
   }
 
   override focusInput(): void {
@@ -24,7 +28,8 @@ export class CommandConsole extends CommandLine {
   }
 
   protected async carryOut(line: string): Promise<string | undefined> {
-    const began = performance.now(), command = parse(line);
+    const began = performance.now(),
+      command = parse(line);
     if (!command) return undefined;
     if (command.name === "clear") {
       this.clear();
@@ -46,7 +51,9 @@ export class CommandConsole extends CommandLine {
 /** Returns the command with the key as the map has it, and for cas with the value as the key has it. */
 async function known(command: ServerCommand): Promise<ServerCommand> {
   if (!("key" in command) || !live.api || !/[^\x00-\x7f]/.test(JSON.stringify(command))) return command;
-  const entries = await live.api.entries().catch(() => ({})) as Record<string, string>, key = lookalike(command.key, Object.keys(entries)), value = entries[key];
+  const entries = (await live.api.entries().catch(() => ({}))) as Record<string, string>,
+    key = lookalike(command.key, Object.keys(entries)),
+    value = entries[key];
   if (command.name !== "cas" || command.old === null || value === undefined) return { ...command, key };
   return { ...command, key, old: lookalike(command.old, [value]) };
 }
@@ -65,7 +72,11 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     }
     case "get": {
       const result = await api.get(command.key);
-      return outcome(result.value === null ? `${command.key} is absent` : `${command.key} = ${shown(result.value)}`, result, "as of");
+      return outcome(
+        result.value === null ? `${command.key} is absent` : `${command.key} = ${shown(result.value)}`,
+        result,
+        "as of",
+      );
     }
     case "cas": {
       const result = await api.cas(command.key, command.old, command.value); // it rejects if the old value is another one
@@ -73,7 +84,10 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     }
     case "delete": {
       const result = await api.delete(command.key);
-      return outcome(result.value === null ? `${command.key} was absent` : `${command.key} deleted, it was ${shown(result.value)}`, result);
+      return outcome(
+        result.value === null ? `${command.key} was absent` : `${command.key} deleted, it was ${shown(result.value)}`,
+        result,
+      );
     }
     case "crash":
       await api.crash();
@@ -100,7 +114,8 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     }
     case "removal": {
       const { removeAfterMs } = await api.settings({ removeAfterMs: command.seconds * 1000 });
-      return removeAfterMs === 0 ? "servers that are away are not removed"
+      return removeAfterMs === 0
+        ? "servers that are away are not removed"
         : `servers that are away for ${duration(removeAfterMs)} are removed, where fewer are needed for a majority afterwards`;
     }
     case "remove": {

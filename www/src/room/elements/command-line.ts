@@ -11,8 +11,14 @@ const historyKept = 200;
 
 export abstract class CommandLine extends HTMLElement {
   #input = h("input", {
-    type: "text", id: "command", autocomplete: "off", autocapitalize: "off",
-    spellcheck: "false", enterkeyhint: "send", "aria-keyshortcuts": "/", maxlength: 100_000,
+    type: "text",
+    id: "command",
+    autocomplete: "off",
+    autocapitalize: "off",
+    spellcheck: "false",
+    enterkeyhint: "send",
+    "aria-keyshortcuts": "/",
+    maxlength: 100_000,
   });
   #summary = h("p", { class: "summary" });
   #output = h("div", { class: "scroller", role: "log", "aria-live": "polite", "aria-label": "Answers", tabindex: 0 });
@@ -23,8 +29,14 @@ export abstract class CommandLine extends HTMLElement {
   #draft = "";
 
   connectedCallback(): void {
-    const form = h("form", {}, h("label", { for: "command", class: "offscreen" }, "Command"),
-      h("span", { class: "prompt", "aria-hidden": "true" }, "›"), this.#input, button("Send", () => this.#submit()));
+    const form = h(
+      "form",
+      {},
+      h("label", { for: "command", class: "offscreen" }, "Command"),
+      h("span", { class: "prompt", "aria-hidden": "true" }, "›"),
+      this.#input,
+      button("Send", () => this.#submit()),
+    );
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#submit();
@@ -53,10 +65,14 @@ export abstract class CommandLine extends HTMLElement {
   }
 
   /** Removes all answers. */
-  protected clear(): void { this.#output.replaceChildren(); }
+  protected clear(): void {
+    this.#output.replaceChildren();
+  }
 
   /** Puts the cursor into the line. */
-  focusInput(): void { this.#input.focus(); }
+  focusInput(): void {
+    this.#input.focus();
+  }
 
   #key(event: KeyboardEvent): void {
     if (event.key === "ArrowUp") this.#recall(this.#recalled - 1);
@@ -91,7 +107,12 @@ export abstract class CommandLine extends HTMLElement {
   /** Shows what was asked, and its answer when it has come. */
   async show(line: string, coming: Promise<string | undefined>): Promise<void> {
     const text = h("p", { class: "answer" }, "…");
-    const item = h("div", { class: "item", "data-kind": "waiting", translate: "no" }, h("p", { class: "line" }, line), text);
+    const item = h(
+      "div",
+      { class: "item", "data-kind": "waiting", translate: "no" },
+      h("p", { class: "line" }, line),
+      text,
+    );
     this.#output.append(item);
     while (this.#output.childElementCount > answersKept) this.#output.firstElementChild!.remove();
     this.#showAnswer(item);
@@ -108,5 +129,7 @@ export abstract class CommandLine extends HTMLElement {
   }
 
   /** Scrolls to an answer, so that a long one is read from its beginning. */
-  #showAnswer(item: HTMLElement): void { this.#output.scrollTop += item.getBoundingClientRect().top - this.#output.getBoundingClientRect().top; }
+  #showAnswer(item: HTMLElement): void {
+    this.#output.scrollTop += item.getBoundingClientRect().top - this.#output.getBoundingClientRect().top;
+  }
 }

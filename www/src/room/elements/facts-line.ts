@@ -30,11 +30,11 @@ export class FactsLine extends HTMLElement {
     const { storage } = state;
     set(this.#home, "hidden", !state.room.guest);
     const facts: Record<string, string> = {
-      "cluster": state.cluster.slice(0, 8) || "none yet",
-      "snapshot": state.snapshotIndex === 0 ? "none" : grouped(state.snapshotIndex),
-      "signaling": state.signaling === "none" ? "none: tabs of this browser only" : state.signaling,
-      "storage": storage.error ?? storage.kind,
-      "refused": state.refused,
+      cluster: state.cluster.slice(0, 8) || "none yet",
+      snapshot: state.snapshotIndex === 0 ? "none" : grouped(state.snapshotIndex),
+      signaling: state.signaling === "none" ? "none: tabs of this browser only" : state.signaling,
+      storage: storage.error ?? storage.kind,
+      refused: state.refused,
     };
     set(this.#values.get("refused")!.parentElement!, "hidden", state.refused === "");
     for (const [name, text] of Object.entries(facts)) say(this.#values.get(name)!, text);

@@ -33,13 +33,33 @@ export class FoundAnew extends HTMLElement {
   #which = h("select", { "aria-label": "What to take back" });
   #trouble = h("p", { class: "trouble", role: "alert" });
   #go = button("", () => void this.#found(), { class: "danger" });
-  #dialog = h("dialog", { "aria-labelledby": "anew-title" }, h("header", {}, this.#title), this.#points, this.#which, this.#trouble,
-    h("div", { class: "actions" }, button("Cancel", () => this.#dialog.close(), { autofocus: true }), this.#go));
+  #dialog = h(
+    "dialog",
+    { "aria-labelledby": "anew-title" },
+    h("header", {}, this.#title),
+    this.#points,
+    this.#which,
+    this.#trouble,
+    h(
+      "div",
+      { class: "actions" },
+      button("Cancel", () => this.#dialog.close(), { autofocus: true }),
+      this.#go,
+    ),
+  );
   #happened = h("h3", { id: "kept-title" });
   #kept = h("p");
-  #note = h("div", { class: "note", role: "region", "aria-labelledby": "kept-title" },
+  #note = h(
+    "div",
+    { class: "note", role: "region", "aria-labelledby": "kept-title" },
     h("div", { role: "status" }, this.#happened, this.#kept),
-    h("div", { class: "actions" }, button("Take it back…", () => this.askBack()), button("Dismiss", () => this.#dismiss())));
+    h(
+      "div",
+      { class: "actions" },
+      button("Take it back…", () => this.askBack()),
+      button("Dismiss", () => this.#dismiss()),
+    ),
+  );
   /** The server that the note is about. */
   #newest = "";
   /** The server to found the cluster from. If it is undefined, the connected servers choose the
@@ -49,7 +69,9 @@ export class FoundAnew extends HTMLElement {
   connectedCallback(): void {
     this.#note.hidden = true;
     this.append(this.#note, this.#dialog);
-    this.#which.addEventListener("change", () => { this.#from = this.#which.value; });
+    this.#which.addEventListener("change", () => {
+      this.#from = this.#which.value;
+    });
     live.watch((state) => this.#draw(state));
   }
 
@@ -59,7 +81,10 @@ export class FoundAnew extends HTMLElement {
     if (!newest || this.#note.hidden) return;
     this.#newest = newest.id;
     say(this.#happened, `${reasons[newest.why] ?? "A server of this browser was put aside"}. `);
-    say(this.#kept, `What this browser had stored before is kept until ${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be taken back.`);
+    say(
+      this.#kept,
+      `What this browser had stored before is kept until ${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be taken back.`,
+    );
   }
 
   #dismiss(): void {
@@ -74,13 +99,15 @@ export class FoundAnew extends HTMLElement {
     if (gone === "") {
       this.#show(undefined, "Keep this cluster?", "Keep this one", [
         "The room is founded anew from this side, with all that it has stored.",
-        "The servers of the other side join as new ones. What they have stored is not merged: it is kept aside for a week, in their browsers."]);
+        "The servers of the other side join as new ones. What they have stored is not merged: it is kept aside for a week, in their browsers.",
+      ]);
       return;
     }
     this.#show(undefined, `Go on without ${gone}?`, "Go on without them", [
       "Do this only if they are gone for good. Otherwise open their tabs again or, if the room got a new link, open that link. Then nothing is lost.",
       "The servers that are here become a new cluster, with new names and the longest log that one of them has. The newest changes are lost if only the others had stored them.",
-      "If the others come back, they join as new servers. What they have written meanwhile is not merged, even if they are the majority: it is kept aside for a week, in their browsers."]);
+      "If the others come back, they join as new servers. What they have written meanwhile is not merged, even if they are the majority: it is kept aside for a week, in their browsers.",
+    ]);
   }
 
   /** Asks whether to go back to a server that was put aside, and to which one. */
@@ -89,7 +116,8 @@ export class FoundAnew extends HTMLElement {
     this.#which.replaceChildren(...kept.map((one) => h("option", { value: one.id }, keptWords(one))));
     this.#show(kept[0]!.id, "Take back what was put aside?", "Take it back", [
       "The room is founded anew from what this browser had stored, for everybody in it.",
-      "What was written in the room since then is not merged: it is kept aside for a week, in each browser."]);
+      "What was written in the room since then is not merged: it is kept aside for a week, in each browser.",
+    ]);
   }
 
   #show(from: string | undefined, title: string, act: string, points: string[]): void {

@@ -17,18 +17,36 @@ export class InviteDialog extends HTMLElement {
   #words = h("p");
   #said = h("p", { role: "status" });
   #consequence = h("p");
-  #renew = h("details", {}, h("summary", {}, "Did the link get to the wrong people?"), this.#consequence,
-    button("Make a new link", () => void this.#newLink()));
+  #renew = h(
+    "details",
+    {},
+    h("summary", {}, "Did the link get to the wrong people?"),
+    this.#consequence,
+    button("Make a new link", () => void this.#newLink()),
+  );
   /** The invitation from which the dialog was made. */
   #own = "";
 
   connectedCallback(): void {
     this.#dialog.append(
-      h("header", {}, h("h2", { id: "invite-title" }, "Invite others"),
-        button("✕", () => this.#dialog.close(), { class: "quiet", "aria-label": "Close" })),
-      this.#code, this.#words, this.#addresses,
-      this.#link, h("div", { class: "actions" }, button("Copy link", () => void this.#copy(), { class: "primary", autofocus: true }), this.#said),
-      this.#renew);
+      h(
+        "header",
+        {},
+        h("h2", { id: "invite-title" }, "Invite others"),
+        button("✕", () => this.#dialog.close(), { class: "quiet", "aria-label": "Close" }),
+      ),
+      this.#code,
+      this.#words,
+      this.#addresses,
+      this.#link,
+      h(
+        "div",
+        { class: "actions" },
+        button("Copy link", () => void this.#copy(), { class: "primary", autofocus: true }),
+        this.#said,
+      ),
+      this.#renew,
+    );
     this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
     this.append(this.#dialog);
     this.#renew.addEventListener("toggle", () => this.#renew.scrollIntoView({ block: "nearest" }));
@@ -55,10 +73,16 @@ export class InviteDialog extends HTMLElement {
     this.#addresses.replaceChildren(...links.map((link) => h("option", { value: link }, new URL(link).host)));
     this.#addresses.hidden = links.length < 2;
     this.#show(links[0] ?? own);
-    say(this.#words, signalAddress() === "" ? "This page connects the tabs of one browser only. The link opens the room in another tab."
-      : !hasWebRTC() ? "This browser has no WebRTC, so the link opens the room in other tabs of this browser only."
-      : links.length === 0 ? "The link works on this computer only. To invite others, open this page by the computer's address in its network, such as http://192.168.1.5:8080/, and press Invite there."
-      : "Scan the code or open the link: the tab joins this room as one more server.");
+    say(
+      this.#words,
+      signalAddress() === ""
+        ? "This page connects the tabs of one browser only. The link opens the room in another tab."
+        : !hasWebRTC()
+          ? "This browser has no WebRTC, so the link opens the room in other tabs of this browser only."
+          : links.length === 0
+            ? "The link works on this computer only. To invite others, open this page by the computer's address in its network, such as http://192.168.1.5:8080/, and press Invite there."
+            : "Scan the code or open the link: the tab joins this room as one more server.",
+    );
   }
 
   async #newLink(): Promise<void> {

@@ -39,19 +39,48 @@ export class KeysHelp extends HTMLElement {
   #dialog = dialog({ "aria-labelledby": "keys-title" });
 
   connectedCallback(): void {
-    const table = (rows: readonly [string, string][], mark: "kbd" | "code" | "span") => h("table", { role: "presentation" },
-      h("tbody", {}, ...rows.map(([name, meaning]) => h("tr", {}, h("td", {}, h(mark, {}, name)), h("td", {}, meaning)))));
+    const table = (rows: readonly [string, string][], mark: "kbd" | "code" | "span") =>
+      h(
+        "table",
+        { role: "presentation" },
+        h(
+          "tbody",
+          {},
+          ...rows.map(([name, meaning]) => h("tr", {}, h("td", {}, h(mark, {}, name)), h("td", {}, meaning))),
+        ),
+      );
     this.#dialog.append(
-      h("header", {}, h("h2", { id: "keys-title" }, "Keys and help"),
-        button("✕", () => this.#dialog.close(), { class: "quiet", "aria-label": "Close" })),
-      h("div", { class: "columns" },
+      h(
+        "header",
+        {},
+        h("h2", { id: "keys-title" }, "Keys and help"),
+        button("✕", () => this.#dialog.close(), { class: "quiet", "aria-label": "Close" }),
+      ),
+      h(
+        "div",
+        { class: "columns" },
         h("section", {}, h("h3", {}, "Commands"), table(manual, "code"), h("h3", {}, "Keys"), table(keys, "kbd")),
-        h("section", {}, h("h3", {}, "The picture"), table(picture, "span"), h("h3", {}, "Words"), table(terms, "span"))),
-      h("p", {}, "Scripts use the same calls as this page: try ", h("code", {}, "tabraft.state()"), " in the browser's own console."),
+        h(
+          "section",
+          {},
+          h("h3", {}, "The picture"),
+          table(picture, "span"),
+          h("h3", {}, "Words"),
+          table(terms, "span"),
+        ),
+      ),
+      h(
+        "p",
+        {},
+        "Scripts use the same calls as this page: try ",
+        h("code", {}, "tabraft.state()"),
+        " in the browser's own console.",
+      ),
     );
     // A user who goes on typing wants to write a command, so the dialog closes.
     onKey(this.#dialog, (event) => {
-      if (event.key.length === 1 && event.key !== " " && !event.ctrlKey && !event.metaKey && !event.altKey) this.#dialog.close();
+      if (event.key.length === 1 && event.key !== " " && !event.ctrlKey && !event.metaKey && !event.altKey)
+        this.#dialog.close();
     });
     this.append(this.#dialog);
   }

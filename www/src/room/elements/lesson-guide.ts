@@ -28,10 +28,18 @@ export class LessonGuide extends HTMLElement {
     this.#back.href = at(`learn/#lesson=${this.#number}`);
     this.#steps.append(...this.#lesson.steps.map((_, i) => h("li", {}, `${i + 1}`)));
     this.append(
-      h("header", {},
+      h(
+        "header",
+        {},
         h("h2", { id: "lesson-title" }, `In real tabs: ${this.#lesson.title}`),
         this.#steps,
-        h("div", { class: "actions" }, this.#back, button("✕", () => this.#end(), { class: "quiet", "aria-label": "End the lesson" }))),
+        h(
+          "div",
+          { class: "actions" },
+          this.#back,
+          button("✕", () => this.#end(), { class: "quiet", "aria-label": "End the lesson" }),
+        ),
+      ),
       h("div", { class: "step" }, this.#text, this.#act),
       this.#answer,
     );
@@ -40,7 +48,8 @@ export class LessonGuide extends HTMLElement {
 
   async #follow(state: State): Promise<void> {
     await this.#walk.follow(state, () => live.api!.entries());
-    const { steps, at: place } = this.#walk, now = steps[place];
+    const { steps, at: place } = this.#walk,
+      now = steps[place];
     say(this.#text, now?.text ?? this.#lesson!.seen);
     this.#act.hidden = !now?.act;
     say(this.#act, now?.act?.label ?? "");
@@ -67,8 +76,13 @@ export class LessonGuide extends HTMLElement {
     // Most answers come at once. If one takes longer, the page says so.
     const waiting = window.setTimeout(() => say(this.#answer, `${name}: no answer yet.`), 300);
     try {
-      const result = await step.act.run(api, state) as Result | undefined;
-      say(this.#answer, result ? `${name}: answered, ${result.value === null ? "no value" : `“${result.value}”`}, entry ${result.index}.` : "");
+      const result = (await step.act.run(api, state)) as Result | undefined;
+      say(
+        this.#answer,
+        result
+          ? `${name}: answered, ${result.value === null ? "no value" : `“${result.value}”`}, entry ${result.index}.`
+          : "",
+      );
     } catch (error) {
       say(this.#answer, `${name}: ${(error as Error).message}`);
     }

@@ -18,13 +18,19 @@ const rowHeight = 24;
 /** What people who do not know Raft cannot guess of an entry: see wasm/tab/view/log.go. */
 const meanings: Readonly<Record<string, string>> = {
   "new leader": "Each leader begins with an entry of its own. When it is committed, so are all entries before it.",
-  "a tab begins to write": "It is the tab's first write since it was opened. With this entry, a command that arrives twice takes effect once.",
+  "a tab begins to write":
+    "It is the tab's first write since it was opened. With this entry, a command that arrives twice takes effect once.",
 };
 /** The number of colours for terms, which repeat. */
 const termTints = 6;
 
 /** final is true if the entry was committed when it was fetched. Then it never changes. */
-interface Row { entry: string; element: HTMLTableRowElement; final: boolean; mark: string }
+interface Row {
+  entry: string;
+  element: HTMLTableRowElement;
+  final: boolean;
+  mark: string;
+}
 
 export class LogTable extends HTMLElement {
   #rows = new Map<number, Row>();
@@ -32,7 +38,13 @@ export class LogTable extends HTMLElement {
   #scroller = h("div", { class: "scroller", tabindex: 0, role: "region", "aria-label": "Log of this server" });
   #summary = h("p", { class: "summary" });
   #before = h("p", { class: "before" });
-  #newer = button("Newest ↓", () => { this.#scroller.scrollTop = 0; }, { class: "newer", hidden: true });
+  #newer = button(
+    "Newest ↓",
+    () => {
+      this.#scroller.scrollTop = 0;
+    },
+    { class: "newer", hidden: true },
+  );
   #drawn = "";
   #last = 0;
   /** The number of entries in view. */
@@ -42,18 +54,33 @@ export class LogTable extends HTMLElement {
 
   connectedCallback(): void {
     const heading = ["Index", "Term", "Entry", "State"].map((name) => h("th", { scope: "col" }, name));
-    this.#scroller.append(h("div", {}, this.#before, h("table", { role: "table" },
-      h("caption", { class: "offscreen" }, "Newest entries of this server's log"),
-      h("thead", {}, h("tr", {}, ...heading)), this.#body)));
+    this.#scroller.append(
+      h(
+        "div",
+        {},
+        this.#before,
+        h(
+          "table",
+          { role: "table" },
+          h("caption", { class: "offscreen" }, "Newest entries of this server's log"),
+          h("thead", {}, h("tr", {}, ...heading)),
+          this.#body,
+        ),
+      ),
+    );
     this.#before.hidden = true;
     this.append(this.#summary, this.#scroller, this.#newer);
     // The scroller is upside down (tables.css): 0 is its end, where it stays while the log grows.
-    this.#scroller.addEventListener("scroll", () => {
-      const follows = this.#scroller.scrollTop >= -nearEnd;
-      if (follows === this.#newer.hidden) return;
-      this.#newer.hidden = follows;
-      live.stale();
-    }, { passive: true });
+    this.#scroller.addEventListener(
+      "scroll",
+      () => {
+        const follows = this.#scroller.scrollTop >= -nearEnd;
+        if (follows === this.#newer.hidden) return;
+        this.#newer.hidden = follows;
+        live.stale();
+      },
+      { passive: true },
+    );
     new ResizeObserver(([entry]) => {
       this.#inView = Math.ceil(entry!.contentRect.height / rowHeight);
       live.stale();
@@ -63,7 +90,8 @@ export class LogTable extends HTMLElement {
 
   async #draw(state: State): Promise<void> {
     if (this.hidden) return;
-    const unread = state.lastIndex - this.#last, many = unread > this.#inView / 2;
+    const unread = state.lastIndex - this.#last,
+      many = unread > this.#inView / 2;
     const most = !this.#newer.hidden && unread <= shown ? shown : this.#inView + (many ? fewBefore : this.#inView);
     const names = state.members.map((member) => member.name).join("\n");
     const { cluster, role, term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied } = state;
@@ -73,7 +101,7 @@ export class LogTable extends HTMLElement {
     this.#drawn = now;
     this.#last = state.lastIndex;
     // Another cluster has another log. Other names change its texts.
-    if (state.cluster && state.cluster !== this.#cluster || names !== this.#names) {
+    if ((state.cluster && state.cluster !== this.#cluster) || names !== this.#names) {
       this.#cluster = state.cluster || this.#cluster;
       this.#names = names;
       this.#forget(0, 0);
@@ -106,11 +134,18 @@ export class LogTable extends HTMLElement {
   }
 
   #put(entry: LogEntry, final: boolean): void {
-    const { index, term, text } = entry, same = JSON.stringify(entry);
+    const { index, term, text } = entry,
+      same = JSON.stringify(entry);
     let row = this.#rows.get(index);
     if (!row) {
-      const element = h("tr", {}, h("td", { class: "number" }, " "), h("td", { class: "number" }, h("span", { class: "term" }, " ")),
-        h("td", { class: "entry", translate: "no" }, " "), h("td", { class: "state" }));
+      const element = h(
+        "tr",
+        {},
+        h("td", { class: "number" }, " "),
+        h("td", { class: "number" }, h("span", { class: "term" }, " ")),
+        h("td", { class: "entry", translate: "no" }, " "),
+        h("td", { class: "state" }),
+      );
       row = { entry: "", element, final, mark: "" };
       const before = this.#rows.get(index - 1);
       if (before) before.element.after(element);
@@ -120,7 +155,8 @@ export class LogTable extends HTMLElement {
     row.final = final;
     if (row.entry === same) return;
     row.entry = same;
-    const { cells } = row.element, tint = cells[1]!.firstElementChild!;
+    const { cells } = row.element,
+      tint = cells[1]!.firstElementChild!;
     set(row.element, "data-kind", meanings[text] ? "noop" : entry.kind);
     set(tint, "data-tint", term % termTints);
     set(cells[2]!, "title", meanings[text] ?? text);
@@ -132,18 +168,42 @@ export class LogTable extends HTMLElement {
   #mark(row: Row, index: number, state: State): void {
     // A crashed server has only the log in its storage. An entry can be committed before this server
     // knows it: after a start, it knows that of no entry.
-    const mark = state.role === "stopped" ? "stored" : index <= state.lastApplied ? "applied" : index <= state.commitIndex ? "committed" : "open";
+    const mark =
+      state.role === "stopped"
+        ? "stored"
+        : index <= state.lastApplied
+          ? "applied"
+          : index <= state.commitIndex
+            ? "committed"
+            : "open";
     if (row.mark === mark) return;
     row.mark = row.element.dataset["mark"] = mark;
-    const [sign, word] = { stored: ["", "stored"], applied: ["✓", " applied"], committed: ["●", " committed"], open: ["○", " not known yet"] }[mark] as [string, string];
+    const [sign, word] = {
+      stored: ["", "stored"],
+      applied: ["✓", " applied"],
+      committed: ["●", " committed"],
+      open: ["○", " not known yet"],
+    }[mark] as [string, string];
     row.element.cells[3]!.replaceChildren(sign, h("span", {}, word));
   }
 
   #summarise(state: State, first: number): void {
-    const open = state.lastIndex - state.commitIndex, unread = state.lastIndex - Math.max(0, ...this.#rows.keys());
-    say(this.#summary, state.lastIndex === 0 ? "empty" : state.role === "stopped" ? unread > 0 ? `${count(state.lastIndex, "entry", "entries")}, ${unread} not shown` : `${count(state.lastIndex, "entry", "entries")} in storage`
-      : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ${open <= 0 ? "all committed" : `${open} not known yet`}`);
-    const hidden = first > Math.max(1, state.firstIndex) ? `Entries ${grouped(state.firstIndex)}–${grouped(first - 1)} are not shown.` : "";
+    const open = state.lastIndex - state.commitIndex,
+      unread = state.lastIndex - Math.max(0, ...this.#rows.keys());
+    say(
+      this.#summary,
+      state.lastIndex === 0
+        ? "empty"
+        : state.role === "stopped"
+          ? unread > 0
+            ? `${count(state.lastIndex, "entry", "entries")}, ${unread} not shown`
+            : `${count(state.lastIndex, "entry", "entries")} in storage`
+          : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ${open <= 0 ? "all committed" : `${open} not known yet`}`,
+    );
+    const hidden =
+      first > Math.max(1, state.firstIndex)
+        ? `Entries ${grouped(state.firstIndex)}–${grouped(first - 1)} are not shown.`
+        : "";
     say(this.#before, [compactedWords(state), hidden].filter(Boolean).join(" "));
     set(this.#before, "hidden", this.#before.textContent === "");
   }

@@ -14,7 +14,11 @@ const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=
 type Operation = keyof typeof operations;
 
 /** steps has the last operations, each with the value after it. */
-interface Calculator { value: number; seq: number; steps: string[] }
+interface Calculator {
+  value: number;
+  seq: number;
+  steps: string[];
+}
 
 function reduce({ value, steps }: Calculator, operation: Operation, { seq }: ActionContext): Calculator {
   value = operations[operation](value);
@@ -26,25 +30,46 @@ export class MachinePanel extends HTMLElement {
   #machine: Machine<Calculator, Operation> | undefined;
   #steps = h("p", { role: "status", class: "steps" });
   #body = h("tbody");
-  #table = h("table", { hidden: true }, h("caption", { class: "offscreen" }, "The result that each tab has computed"),
+  #table = h(
+    "table",
+    { hidden: true },
+    h("caption", { class: "offscreen" }, "The result that each tab has computed"),
     h("thead", {}, h("tr", {}, ...["Tab", "Actions", "Value"].map((text) => h("th", { scope: "col" }, text)))),
-    this.#body);
+    this.#body,
+  );
 
   connectedCallback(): void {
     const labels: Record<Operation, string> = { "+1": "Add 1", "×2": "Double", "=0": "Reset" };
-    const buttons = Object.entries(labels).map(([operation, label]) => button(label, () => {
-      if (live.api) this.#open(live.api).dispatch(operation as Operation).catch(this.#report);
-    }));
-    this.append(h("div", { class: "scroller", tabindex: 0, role: "region", "aria-label": "A state machine" },
-      h("p", {}, "Every tab applies the same log, and so computes the same value."),
-      h("p", { class: "actions" }, ...buttons), this.#steps, this.#table));
-    window.addEventListener("tabraft", () => {
-      const api = live.api!, end = api.watch(`${new Log(name).prefix}snapshot`, (found: object) => {
-        if (Object.keys(found).length === 0) return;
-        this.#open(api);
-        end();
-      });
-    }, { once: true });
+    const buttons = Object.entries(labels).map(([operation, label]) =>
+      button(label, () => {
+        if (live.api)
+          this.#open(live.api)
+            .dispatch(operation as Operation)
+            .catch(this.#report);
+      }),
+    );
+    this.append(
+      h(
+        "div",
+        { class: "scroller", tabindex: 0, role: "region", "aria-label": "A state machine" },
+        h("p", {}, "Every tab applies the same log, and so computes the same value."),
+        h("p", { class: "actions" }, ...buttons),
+        this.#steps,
+        this.#table,
+      ),
+    );
+    window.addEventListener(
+      "tabraft",
+      () => {
+        const api = live.api!,
+          end = api.watch(`${new Log(name).prefix}snapshot`, (found: object) => {
+            if (Object.keys(found).length === 0) return;
+            this.#open(api);
+            end();
+          });
+      },
+      { once: true },
+    );
   }
 
   #report = ({ message }: Error): void => say(this.#steps, message);
@@ -58,11 +83,19 @@ export class MachinePanel extends HTMLElement {
     }, this.#report);
     api.watch(results, (all) => {
       set(this.#table, "hidden", false);
-      renew(this.#body, ...Object.entries(all).map(([key, result]) => {
-        const [value = "", seq = ""] = result.split(" after ");
-        return h("tr", {}, h("th", { scope: "row", translate: "no" }, key.slice(results.length)),
-          h("td", {}, seq), h("td", {}, value));
-      }));
+      renew(
+        this.#body,
+        ...Object.entries(all).map(([key, result]) => {
+          const [value = "", seq = ""] = result.split(" after ");
+          return h(
+            "tr",
+            {},
+            h("th", { scope: "row", translate: "no" }, key.slice(results.length)),
+            h("td", {}, seq),
+            h("td", {}, value),
+          );
+        }),
+      );
     });
     return this.#machine;
   }

@@ -7,7 +7,10 @@ import { h, renew, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { count } from "../../ui/labels";
 
-interface Row { element: HTMLTableRowElement; value: HTMLTableCellElement }
+interface Row {
+  element: HTMLTableRowElement;
+  value: HTMLTableCellElement;
+}
 
 export class MapTable extends HTMLElement {
   #rows = new Map<string, Row>();
@@ -19,9 +22,19 @@ export class MapTable extends HTMLElement {
   connectedCallback(): void {
     this.append(
       this.#summary,
-      h("div", { class: "scroller", tabindex: 0, role: "region", "aria-label": "The map" }, this.#empty,
-        h("table", { role: "table" }, h("caption", { class: "offscreen" }, "Keys and values as this server has applied them"),
-          h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Key"), h("th", { scope: "col" }, "Value"))), this.#body)));
+      h(
+        "div",
+        { class: "scroller", tabindex: 0, role: "region", "aria-label": "The map" },
+        this.#empty,
+        h(
+          "table",
+          { role: "table" },
+          h("caption", { class: "offscreen" }, "Keys and values as this server has applied them"),
+          h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Key"), h("th", { scope: "col" }, "Value"))),
+          this.#body,
+        ),
+      ),
+    );
     live.watch((state) => this.#draw(state));
   }
 
@@ -31,9 +44,14 @@ export class MapTable extends HTMLElement {
     if (now === this.#drawn) return;
     const first = this.#drawn === "";
     this.#drawn = now;
-    renew(this.#empty, ...(state.problem === "crashed" ? ["Lost in the crash. A restart makes it anew, from the log and the snapshot."]
-      : state.role === "stopped" ? ["This server has stopped, and with it its copy of the map."]
-      : ["Nothing stored yet. Try ", h("code", {}, "put colour green"), "."]));
+    renew(
+      this.#empty,
+      ...(state.problem === "crashed"
+        ? ["Lost in the crash. A restart makes it anew, from the log and the snapshot."]
+        : state.role === "stopped"
+          ? ["This server has stopped, and with it its copy of the map."]
+          : ["Nothing stored yet. Try ", h("code", {}, "put colour green"), "."]),
+    );
     this.#show(await live.api!.first().catch(() => ({ count: 0, entries: [] })), first);
   }
 

@@ -6,25 +6,51 @@ import { at } from "../../ui/site";
 
 /** One part of what people can do here: its name, what it is, how much of it is done, and the page that goes on
  * with it. */
-export interface Part { what: string; is: string; done: number; of: number; next: string; page: string }
+export interface Part {
+  what: string;
+  is: string;
+  done: number;
+  of: number;
+  next: string;
+  page: string;
+}
 
 const bugs = 10;
 
 /** Opens a dialog with all parts. If apart is true, its links open in new tabs. */
 export function openMyProgress(apart: boolean): void {
-  const parts = partsOf(progress()), next = parts.findIndex(({ done, of }) => done < of);
+  const parts = partsOf(progress()),
+    next = parts.findIndex(({ done, of }) => done < of);
   const away = apart ? { target: "_blank", rel: "noopener" } : {};
-  const shown = dialog({ class: "progress", "aria-labelledby": "progress-title" },
-    h("header", {}, h("h2", { id: "progress-title" }, "My progress ", h("small", {}, "in this browser")),
-      button("✕", () => shown.close(), { class: "quiet", "aria-label": "Close" })),
-    h("ol", {}, ...parts.map(({ what, is, done, of, next: step, page }, i) => {
-      const all = done >= of, link = h("a", { href: at(page), ...away }, all ? "Again" : step);
-      link.addEventListener("click", () => shown.close()); // it can lead to another part of the same page
-      const item = h("li", {}, h("strong", {}, what), h("p", {}, is), h("span", {}, all ? "✓ done" : of === 1 ? "not yet" : `${done} of ${of}`),
-        h("progress", { value: Math.min(done, of), max: of, "aria-label": what }), link);
-      set(item, "data-next", i === next);
-      return item;
-    })));
+  const shown = dialog(
+    { class: "progress", "aria-labelledby": "progress-title" },
+    h(
+      "header",
+      {},
+      h("h2", { id: "progress-title" }, "My progress ", h("small", {}, "in this browser")),
+      button("✕", () => shown.close(), { class: "quiet", "aria-label": "Close" }),
+    ),
+    h(
+      "ol",
+      {},
+      ...parts.map(({ what, is, done, of, next: step, page }, i) => {
+        const all = done >= of,
+          link = h("a", { href: at(page), ...away }, all ? "Again" : step);
+        link.addEventListener("click", () => shown.close()); // it can lead to another part of the same page
+        const item = h(
+          "li",
+          {},
+          h("strong", {}, what),
+          h("p", {}, is),
+          h("span", {}, all ? "✓ done" : of === 1 ? "not yet" : `${done} of ${of}`),
+          h("progress", { value: Math.min(done, of), max: of, "aria-label": what }),
+          link,
+        );
+        set(item, "data-next", i === next);
+        return item;
+      }),
+    ),
+  );
   showOnce(shown);
 }
 
@@ -35,15 +61,65 @@ function firstOpen(done: readonly number[], of: number): number {
 
 /** Returns all parts, the lessons first and then the gaps. */
 export function partsOf(now: Progress): Part[] {
-  const lesson = lessons.find((number) => !now.lessons.includes(number)) ?? 1, gap = firstOpen(now.gaps, now.gapsOf), bug = firstOpen(now.bugs, bugs);
+  const lesson = lessons.find((number) => !now.lessons.includes(number)) ?? 1,
+    gap = firstOpen(now.gaps, now.gapsOf),
+    bug = firstOpen(now.bugs, bugs);
   return [
-    { what: "Lessons", is: "Stop servers, and see what Raft does", done: now.lessons.length, of: lessons.length, next: `Lesson ${lessons.indexOf(lesson) + 1}`, page: `learn/#lesson=${lesson}` },
-    { what: "Write a Raft", is: `You get its code with ${now.gapsOf} gaps, and fill them`, done: now.gaps.length, of: now.gapsOf, next: `Gap ${gap}`, page: `lab/#gap=${gap}` },
-    { what: "Tests of your Raft", is: "They stop its servers, and cut them off", done: now.tests, of: now.testsOf, next: "Run them", page: "lab/" },
-    { what: "Find the bug", is: "In each run a server makes one mistake", done: now.bugs.length, of: bugs, next: `Bug ${bug}`, page: `lab/bugs/#${bug}` },
-    { what: "Your Raft in real tabs", is: "Each tab runs it as a server", done: now.inTabs ? 1 : 0, of: 1, next: now.tests < now.testsOf ? "Write it" : "Run it", page: "lab/" },
-    { what: "A database on your Raft", is: "Your Raft keeps all its copies the same", done: now.service, of: now.serviceOf, next: now.service > 0 ? "Go on" : "Begin", page: `lab/#gap=${now.gapsOf + 1}` },
-    { what: "Shards", is: "Many groups of servers, each with some of the keys", done: now.shards, of: now.shardsOf,
-      next: now.shards > 0 ? "Go on" : "Begin", page: `lab/#gap=${firstOfShards}` },
+    {
+      what: "Lessons",
+      is: "Stop servers, and see what Raft does",
+      done: now.lessons.length,
+      of: lessons.length,
+      next: `Lesson ${lessons.indexOf(lesson) + 1}`,
+      page: `learn/#lesson=${lesson}`,
+    },
+    {
+      what: "Write a Raft",
+      is: `You get its code with ${now.gapsOf} gaps, and fill them`,
+      done: now.gaps.length,
+      of: now.gapsOf,
+      next: `Gap ${gap}`,
+      page: `lab/#gap=${gap}`,
+    },
+    {
+      what: "Tests of your Raft",
+      is: "They stop its servers, and cut them off",
+      done: now.tests,
+      of: now.testsOf,
+      next: "Run them",
+      page: "lab/",
+    },
+    {
+      what: "Find the bug",
+      is: "In each run a server makes one mistake",
+      done: now.bugs.length,
+      of: bugs,
+      next: `Bug ${bug}`,
+      page: `lab/bugs/#${bug}`,
+    },
+    {
+      what: "Your Raft in real tabs",
+      is: "Each tab runs it as a server",
+      done: now.inTabs ? 1 : 0,
+      of: 1,
+      next: now.tests < now.testsOf ? "Write it" : "Run it",
+      page: "lab/",
+    },
+    {
+      what: "A database on your Raft",
+      is: "Your Raft keeps all its copies the same",
+      done: now.service,
+      of: now.serviceOf,
+      next: now.service > 0 ? "Go on" : "Begin",
+      page: `lab/#gap=${now.gapsOf + 1}`,
+    },
+    {
+      what: "Shards",
+      is: "Many groups of servers, each with some of the keys",
+      done: now.shards,
+      of: now.shardsOf,
+      next: now.shards > 0 ? "Go on" : "Begin",
+      page: `lab/#gap=${firstOfShards}`,
+    },
   ];
 }

@@ -16,36 +16,73 @@ import { at } from "../../ui/site";
 import { isDark, nextTheme } from "../../ui/theme";
 import { openMyProgress } from "./my-progress";
 
-const doors = [["tabs", "", "Real tabs"], ["learn", "learn/", "Learn"], ["lab", "lab/", "Lab"], ["manual", "docs/", "Manual"]] as const;
+const doors = [
+  ["tabs", "", "Real tabs"],
+  ["learn", "learn/", "Learn"],
+  ["lab", "lab/", "Lab"],
+  ["manual", "docs/", "Manual"],
+] as const;
 
 export class PageHeader extends HTMLElement {
-  #menu = button("☰", () => this.#open(!this.hasAttribute("data-open")), { class: "quiet menu", "aria-label": "Menu", "aria-expanded": "false" });
-  #theme = button("◐", () => {
-    nextTheme();
-    this.#label();
-  }, { class: "quiet theme" });
+  #menu = button("☰", () => this.#open(!this.hasAttribute("data-open")), {
+    class: "quiet menu",
+    "aria-label": "Menu",
+    "aria-expanded": "false",
+  });
+  #theme = button(
+    "◐",
+    () => {
+      nextTheme();
+      this.#label();
+    },
+    { class: "quiet theme" },
+  );
 
   connectedCallback(): void {
     if (this.#menu.isConnected) return;
     applyHall();
     this.setAttribute("role", "banner");
-    const here = this.getAttribute("here"), apart = this.hasAttribute("apart");
+    const here = this.getAttribute("here"),
+      apart = this.hasAttribute("apart");
     const away = apart ? { target: "_blank", rel: "noopener" } : {};
     this.prepend(
       button("Skip the menu", () => this.#skip(), { class: "skip" }),
-      here === "tabs" ? h("span", { class: "home" }, "tabraft") : h("a", { href: at(""), class: "home", ...away }, "tabraft"),
-      h("nav", { class: "doors", "aria-label": "tabraft" }, ...doors.map(([name, address, label]) =>
-        h("a", { href: at(address), ...(name === here ? { "aria-current": "page" } : away) }, label)),
-        button("My progress", () => openMyProgress(apart), { title: "What you have done in this browser, and the next step" })));
+      here === "tabs"
+        ? h("span", { class: "home" }, "tabraft")
+        : h("a", { href: at(""), class: "home", ...away }, "tabraft"),
+      h(
+        "nav",
+        { class: "doors", "aria-label": "tabraft" },
+        ...doors.map(([name, address, label]) =>
+          h("a", { href: at(address), ...(name === here ? { "aria-current": "page" } : away) }, label),
+        ),
+        button("My progress", () => openMyProgress(apart), {
+          title: "What you have done in this browser, and the next step",
+        }),
+      ),
+    );
     this.append(
       this.#theme,
-      button("?", () => this.#help(), { class: "quiet", title: "Help", "aria-label": "Help", "aria-keyshortcuts": "?" }),
-      this.#menu);
+      button("?", () => this.#help(), {
+        class: "quiet",
+        title: "Help",
+        "aria-label": "Help",
+        "aria-keyshortcuts": "?",
+      }),
+      this.#menu,
+    );
     this.#label();
     if (here !== "class") openDoor();
     onKey(document, (event) => {
       const target = event.composedPath()[0] as HTMLElement; // the lab's editor is in a shadow root
-      if (event.ctrlKey || event.metaKey || event.altKey || target.isContentEditable || target.closest("input:not([type=range], [type=checkbox], [type=radio]), textarea, select")) return;
+      if (
+        event.ctrlKey ||
+        event.metaKey ||
+        event.altKey ||
+        target.isContentEditable ||
+        target.closest("input:not([type=range], [type=checkbox], [type=radio]), textarea, select")
+      )
+        return;
       if (event.key === "h" || event.key === "H") toggleHall();
       else if (event.key === "Escape") this.#open(false);
     });
@@ -57,7 +94,8 @@ export class PageHeader extends HTMLElement {
   }
 
   #help(): void {
-    if (this.dispatchEvent(new Event("help", { cancelable: true }))) window.open(at(this.getAttribute("guide") ?? "docs/"), this.hasAttribute("apart") ? "_blank" : "_self");
+    if (this.dispatchEvent(new Event("help", { cancelable: true })))
+      window.open(at(this.getAttribute("guide") ?? "docs/"), this.hasAttribute("apart") ? "_blank" : "_self");
   }
 
   /** Moves the focus to what comes after the header, so that the next Tab goes on there. */

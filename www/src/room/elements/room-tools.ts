@@ -11,17 +11,27 @@ import type { TeachingPanel } from "./teaching-panel";
 
 export class RoomTools extends HTMLElement {
   #room = h("h1", { class: "room offscreen" }, "Real tabs");
-  #crash = button("Crash", () => void live.api?.crash(), { class: "danger", title: "This server loses its memory and keeps what it stored" });
+  #crash = button("Crash", () => void live.api?.crash(), {
+    class: "danger",
+    title: "This server loses its memory and keeps what it stored",
+  });
 
   connectedCallback(): void {
     this.append(
       this.#room,
-      h("div", { class: "actions" },
+      h(
+        "div",
+        { class: "actions" },
         button("Open another tab", () => openAnotherTab(), { class: "primary" }),
-        button("Teach", () => document.querySelector<TeachingPanel>("tabraft-teaching")?.toggle(),
-          { title: "Slow motion, partitions and elections for the whole room" }),
+        button("Teach", () => document.querySelector<TeachingPanel>("tabraft-teaching")?.toggle(), {
+          title: "Slow motion, partitions and elections for the whole room",
+        }),
         this.#crash,
-        button("Invite", () => void document.querySelector<InviteDialog>("tabraft-invite")?.open(invitation()), { title: "A link and a QR code for others" })));
+        button("Invite", () => void document.querySelector<InviteDialog>("tabraft-invite")?.open(invitation()), {
+          title: "A link and a QR code for others",
+        }),
+      ),
+    );
     live.watch((state) => this.#draw(state));
   }
 

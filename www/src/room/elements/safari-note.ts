@@ -9,7 +9,8 @@ import { remember, remembered } from "../../client/web-storage";
 const key = "tabraft.safari";
 
 const remedies: Record<string, string> = {
-  cluster: "To keep it, add this page to the Home Screen or, on a Mac, to the Dock. Then open it from there while this tab is open: it joins the cluster and gets a copy of everything.",
+  cluster:
+    "To keep it, add this page to the Home Screen or, on a Mac, to the Dock. Then open it from there while this tab is open: it joins the cluster and gets a copy of everything.",
   lab: "If you may be away for longer, save your Raft as a file, or copy its link.",
 };
 
@@ -21,10 +22,16 @@ export class SafariNote extends HTMLElement {
     }
     this.setAttribute("role", "note");
     this.append(
-      h("p", {}, "Safari deletes what this page has stored after seven days without a visit. If something was here before, that is why it is gone. ", remedies[this.getAttribute("for")!]!),
+      h(
+        "p",
+        {},
+        "Safari deletes what this page has stored after seven days without a visit. If something was here before, that is why it is gone. ",
+        remedies[this.getAttribute("for")!]!,
+      ),
       button("Dismiss", () => {
         remember(key, "seen");
         this.remove();
-      }));
+      }),
+    );
   }
 }

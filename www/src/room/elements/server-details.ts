@@ -6,7 +6,21 @@ import { button, h, onKey, renew, say } from "../../ui/dom";
 import { live } from "../live";
 import { cutOff } from "../network";
 import type { FoundAnew } from "./found-anew";
-import { bytes, count, duration, grouped, hostWords, linkWords, membersOf, nameOf, removalWords, snapshotShare, staleWords, standing, voteWords } from "../../ui/labels";
+import {
+  bytes,
+  count,
+  duration,
+  grouped,
+  hostWords,
+  linkWords,
+  membersOf,
+  nameOf,
+  removalWords,
+  snapshotShare,
+  staleWords,
+  standing,
+  voteWords,
+} from "../../ui/labels";
 
 /** Settings.removeAfterMs if the checkbox is on. */
 const removeAfter = 60_000;
@@ -14,22 +28,45 @@ const removeAfter = 60_000;
 export class ServerDetails extends HTMLElement {
   #name = h("h2", { id: "details-name", tabindex: -1 });
   #role = h("p", { class: "summary" });
-  #away = h("p", { class: "away" }, "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser goes on as this server.");
+  #away = h(
+    "p",
+    { class: "away" },
+    "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser goes on as this server.",
+  );
   #facts = h("dl");
   #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
-  #campaign = button("Start election", () => this.#do(async () => {
-    await live.api?.campaign(this.#id);
-    if (live.state?.leader && live.state.teaching.stickiness) say(this.#trouble, "It asks for votes. Servers that hear from the leader refuse. To change the leader, press “Make leader”.");
-  }),
-    { title: "It waits no longer for the leader, and asks for votes" });
+  #campaign = button(
+    "Start election",
+    () =>
+      this.#do(async () => {
+        await live.api?.campaign(this.#id);
+        if (live.state?.leader && live.state.teaching.stickiness)
+          say(
+            this.#trouble,
+            "It asks for votes. Servers that hear from the leader refuse. To change the leader, press “Make leader”.",
+          );
+      }),
+    { title: "It waits no longer for the leader, and asks for votes" },
+  );
   #snapshot = button("Snapshot", () => this.#do(() => live.api?.snapshot()));
-  #cut = button("Cut it off", () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))), { title: "No message gets to it or away from it" });
-  #back = button("Take back…", () => document.querySelector<FoundAnew>("tabraft-anew")?.askBack(),
-    { title: "Servers of this browser that were put aside in the last week" });
+  #cut = button(
+    "Cut it off",
+    () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))),
+    { title: "No message gets to it or away from it" },
+  );
+  #back = button("Take back…", () => document.querySelector<FoundAnew>("tabraft-anew")?.askBack(), {
+    title: "Servers of this browser that were put aside in the last week",
+  });
   #remove = button("", () => this.#removeServer(), { class: "danger" });
   #removal = checkbox((on) => live.api?.settings({ removeAfterMs: on ? removeAfter : 0 }));
   #handOver = checkbox((on) => live.api?.settings({ handOver: on }));
-  #settings = h("fieldset", {}, h("legend", {}, "Settings of this browser's tabs"), this.#removal.element, this.#handOver.element);
+  #settings = h(
+    "fieldset",
+    {},
+    h("legend", {}, "Settings of this browser's tabs"),
+    this.#removal.element,
+    this.#handOver.element,
+  );
   #trouble = h("p", { class: "trouble", role: "alert" });
   #id = "";
   #opener: Element | null = null;
@@ -41,10 +78,23 @@ export class ServerDetails extends HTMLElement {
     this.setAttribute("role", "region");
     this.setAttribute("aria-labelledby", "details-name");
     this.append(
-      h("header", {}, this.#name, this.#role, button("✕", () => this.#close(), { class: "quiet", "aria-label": "Close" })),
-      h("div", { class: "scroller" },
+      h(
+        "header",
+        {},
+        this.#name,
+        this.#role,
+        button("✕", () => this.#close(), { class: "quiet", "aria-label": "Close" }),
+      ),
+      h(
+        "div",
+        { class: "scroller" },
         h("div", { class: "actions" }, this.#lead, this.#campaign, this.#cut, this.#snapshot, this.#back, this.#remove),
-        this.#trouble, this.#away, this.#facts, this.#settings));
+        this.#trouble,
+        this.#away,
+        this.#facts,
+        this.#settings,
+      ),
+    );
     onKey(this, (event) => {
       if (event.key === "Escape") this.#close();
     });
@@ -70,7 +120,8 @@ export class ServerDetails extends HTMLElement {
   #close(): void {
     const focused = this.contains(document.activeElement);
     this.hidden = true;
-    if (focused && (this.#opener instanceof SVGElement || this.#opener instanceof HTMLElement)) this.#opener.focus({ preventScroll: true });
+    if (focused && (this.#opener instanceof SVGElement || this.#opener instanceof HTMLElement))
+      this.#opener.focus({ preventScroll: true });
   }
 
   #draw(state: State): void {
@@ -83,7 +134,10 @@ export class ServerDetails extends HTMLElement {
     }
     say(this.#name, member.name);
     say(this.#role, [standing(member), member.term === 0 ? "" : `term ${member.term}`].filter(Boolean).join(", "));
-    renew(this.#facts, ...factsOf(member, state).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
+    renew(
+      this.#facts,
+      ...factsOf(member, state).map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))),
+    );
     const there = member.self ? member.role !== "stopped" : member.reachable || member.blocked;
     const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
     this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
@@ -124,8 +178,11 @@ export class ServerDetails extends HTMLElement {
 function factsOf(member: Member, state: State): [string, string][] {
   const facts: [string, string][] = [["id", member.id]]; // first, so that it stays selected
   if (member.self) {
-    facts.push(["log", logWords(state)], ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${grouped(state.snapshotIndex)}`],
-      ["members", state.configuration.text]);
+    facts.push(
+      ["log", logWords(state)],
+      ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${grouped(state.snapshotIndex)}`],
+      ["members", state.configuration.text],
+    );
     if (state.votes) facts.push(["votes", voteWords(member, state)]);
   } else {
     const host = hostWords(member, state);

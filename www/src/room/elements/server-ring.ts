@@ -13,7 +13,19 @@ import type { Pick, RingServer } from "../../pictures/ring";
 import type { Role, ServerNow } from "../../pictures/story";
 import type { Square } from "../../pictures/ring-node";
 import { Traffic } from "../../pictures/traffic";
-import { hostWords, linkWords, logSentence, lostLeader, membersOf, progressWords, removalWords, serversWords, staleWords, standing, voteWords } from "../../ui/labels";
+import {
+  hostWords,
+  linkWords,
+  logSentence,
+  lostLeader,
+  membersOf,
+  progressWords,
+  removalWords,
+  serversWords,
+  staleWords,
+  standing,
+  voteWords,
+} from "../../ui/labels";
 
 /** So many servers survive the loss of one. */
 const fewest = 3;
@@ -22,10 +34,27 @@ const few = 10;
 /** The number of entries that are shown for each server. */
 const newest = 6;
 
-const vacant: RingServer = { id: "", name: "Open a tab", standing: [""], vacant: true, description: "An empty place: open a tab, and it becomes a server" };
+const vacant: RingServer = {
+  id: "",
+  name: "Open a tab",
+  standing: [""],
+  vacant: true,
+  description: "An empty place: open a tab, and it becomes a server",
+};
 const nobody: ServerNow = {
-  up: true, cut: false, role: "follower", term: 0, votedFor: null, leader: null, votes: [], commitIndex: 0, lastApplied: 0,
-  firstIndex: 1, timer: null, variables: {}, log: [],
+  up: true,
+  cut: false,
+  role: "follower",
+  term: 0,
+  votedFor: null,
+  leader: null,
+  votes: [],
+  commitIndex: 0,
+  lastApplied: 0,
+  firstIndex: 1,
+  timer: null,
+  variables: {},
+  log: [],
 };
 
 export class ServerRing extends HTMLElement {
@@ -41,7 +70,10 @@ export class ServerRing extends HTMLElement {
   #traffic = new Traffic((at) => this.#ring.draw(this.#servers, this.#traffic.moment, at));
 
   connectedCallback(): void {
-    this.append(h("header", {}, h("h2", {}, "This tab is ", this.#name), this.#summary), h("div", { class: "stage" }, this.#ring));
+    this.append(
+      h("header", {}, h("h2", {}, "This tab is ", this.#name), this.#summary),
+      h("div", { class: "stage" }, this.#ring),
+    );
     this.#ring.addEventListener("pick", (event) => {
       const what = (event as CustomEvent<Pick>).detail;
       if (!("server" in what)) return;
@@ -61,24 +93,36 @@ export class ServerRing extends HTMLElement {
     this.#members = membersOf(state);
     const last = Math.max(...this.#members.map((member) => member.lastIndex));
     await this.#readTerms(state, last - newest + 1);
-    this.#servers = this.#members.map((member) => ({ ...describe(member, state, this.#progress(member, state)), entries: squaresOf(member, last, this.#terms) }));
+    this.#servers = this.#members.map((member) => ({
+      ...describe(member, state, this.#progress(member, state)),
+      entries: squaresOf(member, last, this.#terms),
+    }));
     const free = state.role === "stopped" ? 0 : Math.max(0, fewest - this.#members.length);
     for (let i = 0; i < free; i++) this.#servers.push(vacant);
     const indexOf = (id: string) => {
       const found = this.#members.findIndex((member) => member.id === id);
       return found < 0 ? null : found;
     };
-    const cuts = this.#traffic.moment.cuts = cutLinks(this.#members, state);
+    const cuts = (this.#traffic.moment.cuts = cutLinks(this.#members, state));
     // Reports whether the cuts leave a server in a group of at most half of all servers.
-    const isCut = (i: number) => cuts.filter((link) => link.includes(i)).length >= Math.max(1, this.#members.length / 2);
-    this.#traffic.moment.servers = [...this.#members.map((member, i) => now(member, state, at, isCut(i), indexOf)), ...new Array<ServerNow>(free).fill(nobody)];
+    const isCut = (i: number) =>
+      cuts.filter((link) => link.includes(i)).length >= Math.max(1, this.#members.length / 2);
+    this.#traffic.moment.servers = [
+      ...this.#members.map((member, i) => now(member, state, at, isCut(i), indexOf)),
+      ...new Array<ServerNow>(free).fill(nobody),
+    ];
     this.#traffic.show();
   }
 
   /** Describes how a member catches up. While people write, it is always a few entries behind, but not the same ones. */
   #progress(member: Member, state: State): string {
     const match = member.matchIndex ?? 0;
-    return this.#lasting.words(member.id, progressWords(member, state), "", state.commitIndex - match < few ? match : 0);
+    return this.#lasting.words(
+      member.id,
+      progressWords(member, state),
+      "",
+      state.commitIndex - match < few ? match : 0,
+    );
   }
 
   /** Reads the terms of this tab's entries from an index on, if its log has changed. */
@@ -100,11 +144,17 @@ export class ServerRing extends HTMLElement {
     // In slow motion the message was already shown when it was coming.
     if (message.dir === "received" && message.travelMs > 0) return;
     const reply = message.type.endsWith("Reply");
-    this.#traffic.send({
-      type: message.type.replace(/Reply$/, ""), reply, term: message.term,
-      from: message.dir === "sent" ? self : peer, to: message.dir === "sent" ? peer : self,
-      entries: new Array<number>(Math.min(message.entries, 4)).fill(message.term),
-    }, message);
+    this.#traffic.send(
+      {
+        type: message.type.replace(/Reply$/, ""),
+        reply,
+        term: message.term,
+        from: message.dir === "sent" ? self : peer,
+        to: message.dir === "sent" ? peer : self,
+        entries: new Array<number>(Math.min(message.entries, 4)).fill(message.term),
+      },
+      message,
+    );
   }
 }
 
@@ -117,7 +167,7 @@ function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, numb
     const index = last - Math.min(newest, last) + 1 + i;
     if (index > Math.max(member.lastIndex, member.matchIndex ?? 0)) return null;
     const state = index <= member.lastApplied ? "applied" : index <= member.commitIndex ? "committed" : "stored";
-    return { term: index <= same ? terms.get(index) ?? null : null, state };
+    return { term: index <= same ? (terms.get(index) ?? null) : null, state };
   });
 }
 
@@ -129,12 +179,25 @@ function describe(member: Member, state: State, progress: string): RingServer {
   // A crashed server does not know the state of the others.
   const role = state.role === "stopped" && !member.self ? "not known" : standing(member);
   const host = hostWords(member, state);
-  const facts = [member.self ? `, this tab` : `, ${host || linkWords(member)}`, `, ${role}`, member.term === 0 ? "" : `, term ${member.term}`,
-    ...[logSentence(member), removal, stale, ...(member.self ? [] : [votes, progress])].filter(Boolean).map((text) => `, ${text}`)];
+  const facts = [
+    member.self ? `, this tab` : `, ${host || linkWords(member)}`,
+    `, ${role}`,
+    member.term === 0 ? "" : `, term ${member.term}`,
+    ...[logSentence(member), removal, stale, ...(member.self ? [] : [votes, progress])]
+      .filter(Boolean)
+      .map((text) => `, ${text}`),
+  ];
   return {
-    id: member.id, name: member.name,
-    standing: removal || stale ? [removal || stale] : member.self ? [`${role}, this tab`, role === "follower" ? "this tab" : role]
-      : host ? [`${role}, ${host}`, host] : [role],
+    id: member.id,
+    name: member.name,
+    standing:
+      removal || stale
+        ? [removal || stale]
+        : member.self
+          ? [`${role}, this tab`, role === "follower" ? "this tab" : role]
+          : host
+            ? [`${role}, ${host}`, host]
+            : [role],
     note: votes || progress,
     alarm: removal !== "" || stale !== "",
     description: member.name + facts.join(""),
@@ -142,15 +205,33 @@ function describe(member: Member, state: State, progress: string): RingServer {
 }
 
 /** Returns a server as the ring draws it. A tab knows only its own timer. */
-function now(member: Member, state: State, at: number, cut: boolean, indexOf: (id: string) => number | null): ServerNow {
+function now(
+  member: Member,
+  state: State,
+  at: number,
+  cut: boolean,
+  indexOf: (id: string) => number | null,
+): ServerNow {
   const { kind, remainingMs, totalMs } = state.timer;
   // Servers behind a partition still report their state. So the ring shows each side as it is.
   const up = member.self ? member.role !== "stopped" : member.reachable || (member.blocked && !member.stale);
   return {
-    up, cut: up && cut, role: ringRole(member), term: member.term, votedFor: indexOf(member.votedFor), leader: indexOf(member.leader),
-    votes: [], commitIndex: 0, lastApplied: 0, firstIndex: 1, variables: {}, log: [],
+    up,
+    cut: up && cut,
+    role: ringRole(member),
+    term: member.term,
+    votedFor: indexOf(member.votedFor),
+    leader: indexOf(member.leader),
+    votes: [],
+    commitIndex: 0,
+    lastApplied: 0,
+    firstIndex: 1,
+    variables: {},
+    log: [],
     timer: member.self && kind !== "none" ? { kind, from: at + remainingMs - totalMs, to: at + remainingMs } : null,
   };
 }
 
-function ringRole({ role }: Member): Role { return role === "joining" || role === "stopped" || role === "standby" ? "learner" : role; }
+function ringRole({ role }: Member): Role {
+  return role === "joining" || role === "stopped" || role === "standby" ? "learner" : role;
+}

@@ -9,7 +9,15 @@ import { beginAnew, classPage, goBack, isClassRoom, leftRoom } from "../left-roo
 import { live } from "../live";
 import { at } from "../../ui/site";
 import type { FoundAnew } from "./found-anew";
-import { allCommitted, backWords, lostLeader, replicationWords, taughtWords, untaught, wellWords } from "../../ui/labels";
+import {
+  allCommitted,
+  backWords,
+  lostLeader,
+  replicationWords,
+  taughtWords,
+  untaught,
+  wellWords,
+} from "../../ui/labels";
 
 /** How long a problem must last before it is shown, in milliseconds. Most elections take less than
  * a second, and people need not do anything. */
@@ -17,16 +25,16 @@ const patience = (problem: string) => (problem === "no-leader" ? 1000 : 250);
 
 /** The banner's button for each problem. */
 const remedies: Readonly<Record<string, readonly [label: string, act: () => void]>> = {
-  "isolated": ["Mend the cut", () => void live.api?.isolate(false)],
-  "crashed": ["Restart", () => void live.api?.restart()],
-  "alone": ["Make a new room", () => beginAnew(live.state?.room)],
-  "removed": ["Reload this tab", () => location.reload()],
-  "replaced": ["Reload this tab", () => location.reload()],
-  "founded": ["Reload this tab", () => location.reload()],
-  "copied": ["Reload this tab", () => location.reload()],
-  "restored": ["Reload this tab", () => location.reload()],
-  "storage": ["Reload this tab", () => location.reload()],
-  "outdated": ["Reload this tab", () => location.reload()],
+  isolated: ["Mend the cut", () => void live.api?.isolate(false)],
+  crashed: ["Restart", () => void live.api?.restart()],
+  alone: ["Make a new room", () => beginAnew(live.state?.room)],
+  removed: ["Reload this tab", () => location.reload()],
+  replaced: ["Reload this tab", () => location.reload()],
+  founded: ["Reload this tab", () => location.reload()],
+  copied: ["Reload this tab", () => location.reload()],
+  restored: ["Reload this tab", () => location.reload()],
+  storage: ["Reload this tab", () => location.reload()],
+  outdated: ["Reload this tab", () => location.reload()],
 };
 
 /** Leads a teacher back to the class. */
@@ -103,7 +111,12 @@ export class StatusBanner extends HTMLElement {
     this.setAttribute("role", "region");
     this.setAttribute("aria-label", "Status");
     this.#details.hidden = this.#remedy.hidden = true;
-    this.append(this.#icon, h("div", {}, this.#well, this.#wrong, this.#more, this.#details), this.#taught, this.#remedy);
+    this.append(
+      this.#icon,
+      h("div", {}, this.#well, this.#wrong, this.#more, this.#details),
+      this.#taught,
+      this.#remedy,
+    );
     live.watch((state) => this.#draw(state));
   }
 
@@ -119,13 +132,21 @@ export class StatusBanner extends HTMLElement {
     if (this.#failed) return;
     say(this.#taught, taughtWords(state.teaching));
     if (state.problem === "" || !this.#lasts(state)) {
-      const busy = state.role === "joining" || state.role === "learner" || state.leader === "" || lostLeader(state) !== undefined;
-      const isNew = this.#greets && performance.now() < greeting && state.lastOpened < performance.timeOrigin && !reloaded();
+      const busy =
+        state.role === "joining" || state.role === "learner" || state.leader === "" || lostLeader(state) !== undefined;
+      const isNew =
+        this.#greets && performance.now() < greeting && state.lastOpened < performance.timeOrigin && !reloaded();
       const welcome = isNew && !busy ? backWords(state, new Date()) : "";
       if (!busy) this.#greets = welcome !== "";
       const more = busy ? "" : this.#lasting.words("replication", replicationWords(state), allCommitted);
       const next = more === allCommitted ? nextStep(state) : undefined;
-      this.#show(busy ? "busy" : "well", welcome || wellWords(state), "", next?.text ?? more, ending(state) ?? elsewhere(state, welcome !== "") ?? next?.help);
+      this.#show(
+        busy ? "busy" : "well",
+        welcome || wellWords(state),
+        "",
+        next?.text ?? more,
+        ending(state) ?? elsewhere(state, welcome !== "") ?? next?.help,
+      );
       return;
     }
     if (isLeft(state)) {
@@ -147,19 +168,29 @@ export class StatusBanner extends HTMLElement {
       this.#problem = problem;
       this.#since = performance.now();
     }
-    const left = role === "stopped" || ["isolated", "partition"].includes(problem) ? 0 : patience(problem) - (performance.now() - this.#since);
+    const left =
+      role === "stopped" || ["isolated", "partition"].includes(problem)
+        ? 0
+        : patience(problem) - (performance.now() - this.#since);
     if (left <= 0) return true;
     window.clearTimeout(this.#timer);
     this.#timer = window.setTimeout(() => live.stale(), left);
     return false;
   }
 
-  #show(mood: Mood, well: string, wrong: string, more: string, remedy?: readonly [label: string, act: () => void]): void {
+  #show(
+    mood: Mood,
+    well: string,
+    wrong: string,
+    more: string,
+    remedy?: readonly [label: string, act: () => void],
+  ): void {
     set(this, "data-mood", mood);
     say(this.#icon, { well: "✓", busy: "…", note: "i", trouble: "!", stopped: "✕" }[mood]);
     say(this.#well, well);
     // The first sentence says what has happened. The rest is for those who want to do something about it.
-    const end = wrong.search(/(?<=\.) /), first = end < 0 ? wrong : wrong.slice(0, end);
+    const end = wrong.search(/(?<=\.) /),
+      first = end < 0 ? wrong : wrong.slice(0, end);
     renew(this.#wrong, ...(wrong === "" ? [] : [h("strong", {}, first), h("span", {}, wrong.slice(first.length))]));
     say(this.#more, more);
     this.#act = remedy?.[1];

@@ -15,14 +15,19 @@ export class TabSet extends HTMLElement {
       panel.id ||= `panel-${panel.localName}`;
       set(panel, "role", "tabpanel");
       set(panel, "aria-label", panel.getAttribute("label")!);
-      return button(panel.getAttribute("label")!, () => this.show(i), { role: "tab", class: "quiet", "aria-controls": panel.id });
+      return button(panel.getAttribute("label")!, () => this.show(i), {
+        role: "tab",
+        class: "quiet",
+        "aria-controls": panel.id,
+      });
     });
     const list = h("div", { role: "tablist", "aria-label": "Views" }, ...this.#tabs);
     onKey(list, (event) => {
       const by = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
       if (by === undefined) return;
       event.preventDefault();
-      const to = (this.#tabs.indexOf(document.activeElement as HTMLButtonElement) + by + this.#tabs.length) % this.#tabs.length;
+      const to =
+        (this.#tabs.indexOf(document.activeElement as HTMLButtonElement) + by + this.#tabs.length) % this.#tabs.length;
       this.show(to);
       this.#tabs[to]!.focus();
     });
@@ -33,7 +38,9 @@ export class TabSet extends HTMLElement {
   /** Shows a child, by its place. */
   show(shown: number): void {
     live.stale(); // a hidden child does not draw
-    this.#panels.forEach((panel, i) => { panel.hidden = i !== shown; });
+    this.#panels.forEach((panel, i) => {
+      panel.hidden = i !== shown;
+    });
     this.#tabs.forEach((tab, i) => {
       set(tab, "aria-selected", String(i === shown));
       set(tab, "tabindex", i === shown ? 0 : -1);

@@ -6,24 +6,48 @@ import { realLessons, Walk } from "./real";
 const normal: Teaching = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
 
 /** A cluster of three in which a leads in term 2, but for some changes. */
-function room(changes: Partial<Record<"a" | "b" | "c", Partial<Member>>> = {}, teaching: Partial<Teaching> = {}): State {
+function room(
+  changes: Partial<Record<"a" | "b" | "c", Partial<Member>>> = {},
+  teaching: Partial<Teaching> = {},
+): State {
   const members = (["a", "b", "c"] as const).map((id) => ({
-    id, name: id, role: id === "a" ? "leader" : "follower", voter: true, self: id === "b", reachable: true, blocked: false, stale: false, host: "",
-    term: 2, leader: "a", commitIndex: 9, lastIndex: 9, ...changes[id],
+    id,
+    name: id,
+    role: id === "a" ? "leader" : "follower",
+    voter: true,
+    self: id === "b",
+    reachable: true,
+    blocked: false,
+    stale: false,
+    host: "",
+    term: 2,
+    leader: "a",
+    commitIndex: 9,
+    lastIndex: 9,
+    ...changes[id],
   }));
   return {
-    id: "b", name: "b", role: "follower", leader: "a", members, quorum: { alive: members.filter((m) => m.reachable).length, needed: 2, voters: 3 },
-    configuration: { committed: true, learners: [], outgoing: [], voters: ["a", "b", "c"] }, teaching: { ...normal, ...teaching },
+    id: "b",
+    name: "b",
+    role: "follower",
+    leader: "a",
+    members,
+    quorum: { alive: members.filter((m) => m.reachable).length, needed: 2, voters: 3 },
+    configuration: { committed: true, learners: [], outgoing: [], voters: ["a", "b", "c"] },
+    teaching: { ...normal, ...teaching },
   } as unknown as State;
 }
 
 const nothing = { entries: {}, acted: false };
-const done = (lesson: number, step: number, now: State, then = room()) => realLessons[lesson]!.steps[step]!.done(now, then, nothing);
+const done = (lesson: number, step: number, now: State, then = room()) =>
+  realLessons[lesson]!.steps[step]!.done(now, then, nothing);
 
 test("a step with a button is not done before somebody acts", () => {
   for (const [number, lesson] of Object.entries(realLessons)) {
     // The room has three servers and no cut, so the steps with these buttons are done already.
-    const asked = lesson.steps.filter((step) => step.act && !["Open another tab", "Mend the cut"].includes(step.act.label));
+    const asked = lesson.steps.filter(
+      (step) => step.act && !["Open another tab", "Mend the cut"].includes(step.act.label),
+    );
     assert.ok(asked.length > 0, number);
     for (const step of asked) {
       if (["Lead", "Follow another tab"].includes(step.act!.label)) continue;
@@ -33,7 +57,8 @@ test("a step with a button is not done before somebody acts", () => {
 });
 
 test("two states that come together end one step, not two", async () => {
-  const walk = new Walk(realLessons[6]!.steps), entries = async () => ({});
+  const walk = new Walk(realLessons[6]!.steps),
+    entries = async () => ({});
   await Promise.all([walk.follow(room(), entries), walk.follow(room(), entries)]);
   assert.equal(walk.at, 1);
 });
@@ -45,10 +70,17 @@ test("lesson 6 sees two leaders, and the end of the older one", () => {
   assert.equal(done(6, 0, room()), true);
   assert.equal(done(6, 1, room({ a: far }, cut)), false, "one leader");
   assert.equal(done(6, 1, deposed), true, "two leaders");
-  assert.equal(done(6, 1, room({ a: { ...far, stale: true }, c: { role: "leader", term: 3 } }, cut)), false, "one of them long ago");
+  assert.equal(
+    done(6, 1, room({ a: { ...far, stale: true }, c: { role: "leader", term: 3 } }, cut)),
+    false,
+    "one of them long ago",
+  );
   assert.equal(done(6, 3, deposed), false, "not mended");
   const follows = { role: "follower", term: 3, leader: "c" } as const;
-  assert.equal(done(6, 3, { ...room({ a: follows, b: follows, c: { role: "leader", term: 3, leader: "c" } }), leader: "c" }), true);
+  assert.equal(
+    done(6, 3, { ...room({ a: follows, b: follows, c: { role: "leader", term: 3, leader: "c" } }), leader: "c" }),
+    true,
+  );
 });
 
 test("lessons go on while a member is away", () => {

@@ -49,14 +49,18 @@ export class Walk {
 }
 
 /** Returns the servers that report that they lead, on both sides of a partition. */
-const leaders = (state: State) => state.members.filter((m) => m.role === "leader" && !m.stale && (m.reachable || m.blocked));
-const most = (members: readonly Member[], of: (member: Member) => number | null) => Math.max(0, ...members.map((m) => of(m) ?? 0));
+const leaders = (state: State) =>
+  state.members.filter((m) => m.role === "leader" && !m.stale && (m.reachable || m.blocked));
+const most = (members: readonly Member[], of: (member: Member) => number | null) =>
+  Math.max(0, ...members.map((m) => of(m) ?? 0));
 const term = (state: State) => most(state.members, (m) => m.term);
 const committed = (state: State) => most(state.members, (m) => m.commitIndex);
 /** Reports whether there is a leader of a newer term. */
 const succeeded = (now: State, then: State) => leaders(now).some((m) => (m.term ?? 0) > term(then));
 /** Reports whether all servers reach one another and follow the same leader. */
-const whole = (state: State) => state.teaching.groups.length === 0 && state.leader !== "" &&
+const whole = (state: State) =>
+  state.teaching.groups.length === 0 &&
+  state.leader !== "" &&
   voters(state).every((m) => m.reachable && m.leader === state.leader);
 /** Returns the voters whose tabs are there. */
 const voters = (state: State) => state.members.filter((m) => m.voter && (m.reachable || m.blocked));
@@ -96,7 +100,9 @@ export const realLessons: Record<number, RealLesson> = {
     steps: [
       three,
       slower(10, "An election takes a tenth of a second. Slow time down, in all tabs at once, to watch one."),
-      cutLeader("Who will lead next? Guess, then cut the leader off. Each tab shows its own patience, as an arc. The first one whose arc ends asks for votes."),
+      cutLeader(
+        "Who will lead next? Guess, then cut the leader off. Each tab shows its own patience, as an arc. The first one whose arc ends asks for votes.",
+      ),
       mend("The old leader still has its old term. What will it do when it hears of the new one?"),
     ],
     seen: "The first server whose patience ran out asked for votes and got a majority. The old leader met a higher term and followed.",
@@ -129,7 +135,11 @@ export const realLessons: Record<number, RealLesson> = {
       },
       {
         text: "What gets lost with the leader? Close the tab that leads. If that is this tab, have another one lead first.",
-        act: { label: "Have another tab lead", run: (api, now) => api.transfer(voters(now).find((m) => !m.self && m.reachable && m.id !== now.leader)?.id ?? "") },
+        act: {
+          label: "Have another tab lead",
+          run: (api, now) =>
+            api.transfer(voters(now).find((m) => !m.self && m.reachable && m.id !== now.leader)?.id ?? ""),
+        },
         done: (now, then) => succeeded(now, then) && now.quorum.alive < then.quorum.alive,
       },
       { text: "Is it still there?", done: (now, _, more) => now.leader !== "" && more.entries["kept"] === "yes" },
@@ -142,7 +152,10 @@ export const realLessons: Record<number, RealLesson> = {
       three,
       {
         text: "First, no leader at all: cut every server off from every other one. The leader notices that nobody answers, and steps down.",
-        act: { label: "Cut all links", run: (api, now) => api.teach({ slow: 10, groups: voters(now).map((m) => [m.id]) }) },
+        act: {
+          label: "Cut all links",
+          run: (api, now) => api.teach({ slow: 10, groups: voters(now).map((m) => [m.id]) }),
+        },
         done: (now) => now.teaching.groups.length > 1 && leaders(now).length === 0,
       },
       {
@@ -184,7 +197,10 @@ export const realLessons: Record<number, RealLesson> = {
       three,
       {
         text: "A leader that no majority answers steps down: that is check-quorum. Switch it off and cut the leader off. How many leaders will there be?",
-        act: { label: "Cut off a leader that does not notice", run: (api, now) => api.teach({ checkQuorum: false, groups: [[now.leader]] }) },
+        act: {
+          label: "Cut off a leader that does not notice",
+          run: (api, now) => api.teach({ checkQuorum: false, groups: [[now.leader]] }),
+        },
         done: (now) => new Set(leaders(now).map((m) => m.term)).size > 1,
       },
       {
@@ -210,7 +226,9 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Write news = missed", run: (api) => api.put("news", "missed") },
         done: (now) => voters(now).some((m) => m.lastIndex !== null && m.lastIndex < committed(now)),
       },
-      cutLeader("Now the others lose their leader, and meet the one that was left behind. It has waited as long as they did. Can it win?"),
+      cutLeader(
+        "Now the others lose their leader, and meet the one that was left behind. It has waited as long as they did. Can it win?",
+      ),
       mend("It cannot: the other server has the better log, and votes for no worse one. Mend the cut."),
     ],
     seen: "A server votes only for a log at least as good as its own: the later term of the last entry wins, then the longer log. So the winner has everything that is committed.",
@@ -226,7 +244,10 @@ export const realLessons: Record<number, RealLesson> = {
       },
       {
         text: "Cut it off, with check-quorum off, so that it goes on believing that it leads. The others choose another leader.",
-        act: { label: "Cut this leader off", run: (api, now) => api.teach({ slow: 10, checkQuorum: false, groups: [[now.id]] }) },
+        act: {
+          label: "Cut this leader off",
+          run: (api, now) => api.teach({ slow: 10, checkQuorum: false, groups: [[now.id]] }),
+        },
         done: (now) => now.role === "leader" && leaders(now).length > 1,
       },
       {
@@ -256,7 +277,9 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Read x", run: (api) => api.get("x") },
         done: (_, __, more) => more.acted,
       },
-      mend("The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know the new one, and says nothing. Mend the cut."),
+      mend(
+        "The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know the new one, and says nothing. Mend the cut.",
+      ),
     ],
     seen: "Every answer was as if there were one copy of x. A server that could not be sure gave none.",
   },
@@ -266,7 +289,10 @@ export const realLessons: Record<number, RealLesson> = {
       three,
       {
         text: "This tab is to be a client of another one. Have another tab lead.",
-        act: { label: "Follow another tab", run: (api, now) => api.transfer(voters(now).find((m) => !m.self && m.reachable)?.id ?? "") },
+        act: {
+          label: "Follow another tab",
+          run: (api, now) => api.transfer(voters(now).find((m) => !m.self && m.reachable)?.id ?? ""),
+        },
         done: (now) => now.leader !== "" && now.leader !== now.id,
       },
       slowWrite,
@@ -275,7 +301,9 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Write sent = once, and cut the leader off", run: writeUnanswered },
         done: succeeded,
       },
-      mend("It did not know whether the write was kept, so it sent it again, to the next leader. Mend the cut, and look for the write in the log."),
+      mend(
+        "It did not know whether the write was kept, so it sent it again, to the next leader. Mend the cut, and look for the write in the log.",
+      ),
     ],
     seen: "If the next leader had the write already, the log has it twice. It took effect once, since each write has a number that the servers remember.",
   },
@@ -286,12 +314,17 @@ export const realLessons: Record<number, RealLesson> = {
       {
         text: "Open one more tab of this room. Who decides while the members change: the old ones, or the new ones?",
         act: open,
-        done: (now, then) => now.configuration.learners.length > then.configuration.learners.length || now.configuration.outgoing.length > 0 ||
+        done: (now, then) =>
+          now.configuration.learners.length > then.configuration.learners.length ||
+          now.configuration.outgoing.length > 0 ||
           now.quorum.voters > then.quorum.voters,
       },
       {
         text: "It learns the log first, without a vote. Then both majorities must agree, the old one and the new one.",
-        done: (now) => !now.members.some((m) => m.role === "learner") && now.configuration.outgoing.length === 0 && now.configuration.committed,
+        done: (now) =>
+          !now.members.some((m) => m.role === "learner") &&
+          now.configuration.outgoing.length === 0 &&
+          now.configuration.committed,
       },
     ],
     seen: "At no time could two majorities decide without one another.",
@@ -305,23 +338,31 @@ function behind(now: State): string {
 
 /** Writes, and cuts the leader off as soon as another server has the entry, before this tab can have the answer. */
 async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
-  const written = api.put("sent", "once"), before = committed(now);
-  await Promise.race([written, new Promise<void>((resolve) => {
-    const end = api.on("state", ({ members }) => {
-      if (!members.some((m) => m.id !== now.leader && (m.lastIndex ?? 0) > before)) return;
-      end();
-      resolve();
-    });
-  })]);
+  const written = api.put("sent", "once"),
+    before = committed(now);
+  await Promise.race([
+    written,
+    new Promise<void>((resolve) => {
+      const end = api.on("state", ({ members }) => {
+        if (!members.some((m) => m.id !== now.leader && (m.lastIndex ?? 0) > before)) return;
+        end();
+        resolve();
+      });
+    }),
+  ]);
   await api.teach({ slow: 10, groups: [[now.leader]] }); // an election would take a minute
   return written;
 }
 
 /** Causes a split vote in the smallest majority: without it nobody would ask for votes. In slow motion both servers ask for votes before either request arrives. */
 async function splitVote(api: Tabraft, now: State): Promise<void> {
-  const ids = voters(now).map((m) => m.id), [a, b] = ids;
+  const ids = voters(now).map((m) => m.id),
+    [a, b] = ids;
   if (!a || !b) return;
-  await api.teach({ slow: 50, groups: [ids.slice(0, now.quorum.needed), ...ids.slice(now.quorum.needed).map((id) => [id])] });
+  await api.teach({
+    slow: 50,
+    groups: [ids.slice(0, now.quorum.needed), ...ids.slice(now.quorum.needed).map((id) => [id])],
+  });
   await new Promise((resolve) => setTimeout(resolve, 500)); // until both servers know about the slow motion
   await api.campaign(a, b);
 }
