@@ -30,7 +30,7 @@ type code struct {
 func readCode(t *testing.T) code {
 	t.Helper()
 	c := code{files: map[string]*ast.File{}, types: map[string]*ast.TypeSpec{}, docs: map[string]string{}, named: map[string]bool{}}
-	for _, pattern := range []string{"*.go", "tab/view/*.go", "tab/codes.go"} {
+	for _, pattern := range []string{"*.go", "../../tab/view/*.go", "../../tab/codes.go"} {
 		names, err := filepath.Glob(pattern)
 		if err != nil || names == nil {
 			t.Fatal(pattern, err)

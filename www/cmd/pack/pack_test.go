@@ -190,7 +190,7 @@ func TestManualLinksAsOnGitHub(t *testing.T) {
 	o := sources(t)
 	writeFile(t, o.docs, "README.md", "# Manual\n\n[Tour](tour.md#two-leaders)")
 	writeFile(t, o.docs, "tour.md", "# The tour\n\n## Two leaders\n\n![ring](ring.png) [back](README.md) [here](#two-leaders) <script>x</script> [Figure 8](../../raft/testdata/figure8.txt)")
-	writeFile(t, o.docs, "../../../raft/testdata/figure8.txt", "new 1 2 3")
+	writeFile(t, o.docs, "../../raft/testdata/figure8.txt", "new 1 2 3")
 	writeFile(t, o.docs, "ring.png", "a picture")
 	files := pack(t, o)
 	if page := files["docs/index.html"]; !strings.Contains(page, `<a href="./../docs/tour/#two-leaders">Tour</a>`) {
