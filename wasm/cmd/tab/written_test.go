@@ -4,7 +4,6 @@ package main
 
 import (
 	"flag"
-	"fmt"
 	"maps"
 	"os"
 	"regexp"
@@ -32,11 +31,8 @@ func TestWritten(t *testing.T) {
 		return text
 	})
 	rewrite(t, "../../../www/src/client/client.ts", func(text string) string {
-		list := ""
-		for _, kind := range slices.Sorted(maps.Keys(frequent)) {
-			list += fmt.Sprintf("  %q,\n", kind)
-		}
-		return between(t, text, "const frequent = [\n", "];\n", list)
+		list := `const frequent = ["` + strings.Join(slices.Sorted(maps.Keys(frequent)), `", "`) + `"]`
+		return regexp.MustCompile(`const frequent = \[[^]]*]`).ReplaceAllString(text, list)
 	})
 	rewrite(t, "../../../www/docs/api.md", func(text string) string {
 		for name, table := range map[string]string{

@@ -150,7 +150,7 @@ import (
 	"tabraft/raft/lab/harness/runner"
 %s)
 
-var labs = map[string]database.Lab{
+var labs = map[string]kvsuite.Lab{
 %s}
 
 func main() { runner.Main(labs[strings.TrimPrefix(filepath.Base(os.Args[0]), "test-")]) }

@@ -22,7 +22,7 @@ func TestSettingsOfOtherProjects(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	out, err := Output(t.Context(), Command(t.Context(), ".", "list", "-f", "{{.ImportPath}} {{.GoFiles}}", "."))
-	if err != nil || !strings.Contains(string(out), "suite/golang [command.go course.go source.go time.go]") {
+	if err != nil || !strings.Contains(string(out), "harness/toolchain [command.go course.go source.go time.go]") {
 		t.Errorf("%s, %v", out, err)
 	}
 	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noTables) {
