@@ -20,14 +20,14 @@
 //
 //	open_js.go                                 the server of a page
 //	lock.go, upgrade.go, room.go, teaching.go,
-//	foundation.go, state.go, controls.go       what people and pages ask of a server
-//	frames.go, hubs.go, run.go                 one run, its frames, and a large room
-//	commands.go, pages.go, presence.go         the map's clients
-//	runs.go, ends.go, phases.go                one run after another, and why they end
+//	force_cluster.go, state.go, controls.go       what people and pages ask of a server
+//	frames.go, hubs.go, incarnation.go                 one run, its frames, and a large room
+//	commands.go, ephemeral.go, presence.go         the map's clients
+//	lifecycle.go, stop_reasons.go, phases.go                one run after another, and why they end
 //	server.go, codes.go                        a server's settings, and the codes of failed commands
 //	home_js.go, home_native.go, home.go,
-//	founder.go, version2.go                    identity and storage
-//	extras.go, notes.go, telemetry.go,
+//	bootstrap.go, migrate_v2.go                    identity and storage
+//	extras.go, diagnostics.go, telemetry.go,
 //	slowmotion.go, lesson.go                   parts of a run
 //
 // # Identity
@@ -42,7 +42,7 @@
 //
 // The first server in the browser that made the room's key founds the cluster, with itself as the
 // only voter. Every other server asks to be let in (node/join.go). People can found the
-// cluster anew: see foundation.go.
+// cluster anew: see force_cluster.go.
 //
 // Files ending in _js.go use the browser. Everything else also runs natively, and is tested there.
 package tab

@@ -19,7 +19,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// version2.go: moves the data of an older server's directory into today's files. The server keeps
+// migrate_v2.go: moves the data of an older server's directory into today's files. The server keeps
 // its id, its vote, its log and its cluster. The directory had two files:
 //
 //	meta.json  meta2

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/node/wal"
 )
 
-// founder.go: the storage of a server that founds a cluster: see foundation.go.
+// bootstrap.go: the storage of a server that founds a cluster: see force_cluster.go.
 
 const (
 	generationShift = 48

@@ -11,7 +11,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// pages.go: keys that live as long as the page that wrote them.
+// ephemeral.go: keys that live as long as the page that wrote them.
 //
 // The map knows who owns such a key (kv.Owned). Each run of a server has an owner's name of its own. The
 // leader ends the keys of a run that is gone for good, by one command for all of them:

@@ -8,7 +8,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// ends.go: why a server stops, and what follows.
+// stop_reasons.go: why a server stops, and what follows.
 
 // Reasons why a server stops, besides those of packages node and disk.
 var (
@@ -16,7 +16,7 @@ var (
 	ErrLeft    = errors.New("this tab is being closed")
 	// ErrCopied: an older run of this server lives elsewhere. See mesh.Copied.
 	ErrCopied = errors.New("this server runs already, in another browser or process")
-	// ErrFounded: see foundation.go.
+	// ErrFounded: see force_cluster.go.
 	ErrFounded = errors.New("this server founds the room's cluster anew")
 	// ErrReplaced: the room's cluster was founded anew, without this server.
 	ErrReplaced = errors.New("the room was founded anew by others")

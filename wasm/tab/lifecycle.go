@@ -11,7 +11,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// runs.go: the runs of a server, one after another. phases.go has the table of what leads to what.
+// lifecycle.go: the runs of a server, one after another. phases.go has the table of what leads to what.
 
 // NewServer returns a server, and begins its first run. It waits for storage.
 func NewServer(cfg Config) (*Server, error) {

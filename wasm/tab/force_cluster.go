@@ -9,7 +9,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// foundation.go: people found the room's cluster anew, from the storage of one server. They do so
+// force_cluster.go: people found the room's cluster anew, from the storage of one server. They do so
 // when a majority is gone for good, or to get back the state of a server that was removed or
 // replaced.
 //

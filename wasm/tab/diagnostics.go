@@ -8,7 +8,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// notes.go: what a run notes for people, besides the node's status.
+// diagnostics.go: what a run notes for people, besides the node's status.
 
 // refusedPause is the least time between two reports of what was refused. Peers that repeat
 // themselves must not flood the log or the page's listeners.
