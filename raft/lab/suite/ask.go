@@ -138,12 +138,12 @@ func (l *lab) agree(cmd any, expected int, retry bool) int {
 			l.sleep(20 * time.Millisecond)
 		}
 		if !retry {
-			l.failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v", brief(cmd), reached, expected, attemptLimit)
+			l.failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v", l.watch.Command(cmd), reached, expected, attemptLimit)
 		}
 	}
 	if !accepted {
-		l.failf(rules.NoAgreement, "no server took the command %v as leader in %v", brief(cmd), agreementLimit)
+		l.failf(rules.NoAgreement, "no server took %v as leader in %v", l.watch.Command(cmd), agreementLimit)
 	}
-	l.failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected, brief(cmd), agreementLimit)
+	l.failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected, l.watch.Command(cmd), agreementLimit)
 	return 0
 }

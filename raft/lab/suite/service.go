@@ -53,7 +53,7 @@ func (l *lab) takeCommand(s *server, lf *life, m raftapi.ApplyMsg) bool {
 		// The service goes on with what it had before the crash.
 		s.log, s.lastApplied = slices.Clone(s.kept[:m.CommandIndex]), m.CommandIndex-1
 	}
-	kind, wrong := s.wrong(l.chosen, m)
+	kind, wrong := s.wrong(l.watch, l.chosen, m)
 	if wrong == "" {
 		if m.CommandIndex == len(l.chosen) {
 			l.chosen = append(l.chosen, m.Command)
@@ -73,14 +73,14 @@ func (l *lab) takeCommand(s *server, lf *life, m raftapi.ApplyMsg) bool {
 }
 
 // wrong returns the error in a command that is about to be applied, or "".
-func (s *server) wrong(chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
+func (s *server) wrong(watch *rules.Watch, chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
 	index := m.CommandIndex
 	switch want := s.lastApplied + 1; {
 	case index < 1:
 		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d; the first index is 1", s.id, index)
 	case index > 0 && index < len(chosen) && !same(chosen[index], m.Command):
 		return rules.ApplyDiffers, fmt.Sprintf("server %d applied %v at index %d, where another server, or itself in an earlier life, applied %v",
-			s.id, brief(m.Command), index, brief(chosen[index]))
+			s.id, watch.Command(m.Command), index, watch.Command(chosen[index]))
 	case index < want:
 		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d again; the next would be %d", s.id, index, want)
 	case index > want:
@@ -100,9 +100,6 @@ func same(a, b any) bool {
 	}
 	return reflect.DeepEqual(a, b)
 }
-
-// brief returns a command as a short text for messages.
-func brief(cmd any) string { return rules.Brief(cmd) }
 
 // snapshot gives Raft the service's state up to an index. The goroutine that receives from applyCh
 // calls it, as in a real service.

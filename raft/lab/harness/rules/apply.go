@@ -99,14 +99,14 @@ var StartIndex = rule("start-index", about{
 	question: "At which index did the command end up?",
 	look:     "Indexes begin with 1. After a snapshot your slice begins later.",
 	explains: ranks{NoAgreement: 11, BadState: 2},
-	because:  []reason{func(did, r *record) bool { return r.server == did.server && r.kind == started && r.cmd == did.cmd }},
+	because:  []reason{func(did, r *record) bool { return r.server == did.server && r.kind == started && r.label == did.label }},
 })
 
 // Applied records that a server applies a command.
 func (w *Watch) Applied(id, life, index int, cmd any) {
 	w.locked(func(now time.Duration) {
 		s := w.servers[id]
-		w.record(record{at: now, kind: applied, server: int8(id), peer: -1, index: index, term: hash(cmd), cmd: cmd})
+		w.record(record{at: now, kind: applied, server: int8(id), peer: -1, index: index, term: hash(cmd), label: w.names.name(cmd)})
 		if s.life != life || !s.up {
 			return
 		}
@@ -118,7 +118,7 @@ func (w *Watch) Applied(id, life, index int, cmd any) {
 			w.likely(OwnEntry, none, now, id, "server %d applies %s at index %d, which nobody has given to Start", id, Brief(cmd), index)
 		}
 		if at := w.startedAt(cmd); len(at) > 0 && !slices.ContainsFunc(at, func(k entryKey) bool { return k.index == index }) {
-			w.likely(StartIndex, none, now, s.id, "server %d applies %s at index %d; Start had returned index %d for it", s.id, Brief(cmd), index, at[0].index)
+			w.likely(StartIndex, none, now, s.id, "server %d applies command %s at index %d; Start had returned index %d for it", s.id, w.names.name(cmd), index, at[0].index)
 		}
 		if index > s.applied {
 			s.applied, s.appliedAt = index, now

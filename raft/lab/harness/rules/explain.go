@@ -141,6 +141,7 @@ func (w *report) until(f *Finding) (records []record, title string) {
 func (w *Watch) draw(records []record, title string) string {
 	width := min(max(minColumn, (traceWidth-12)/w.cfg.Servers), 40)
 	var rows []string
+	commands := map[int]string{} // by row
 	beats := 0
 	applies := map[int8]*struct{ row, first, last int }{} // by server, while nobody does anything else
 	flush := func() {
@@ -167,6 +168,7 @@ func (w *Watch) draw(records []record, title string) string {
 			a.last++
 			before, _, _ := strings.Cut(rows[a.row], "applies")
 			rows[a.row] = fmt.Sprintf("%sapplies %d to %d", before, a.first, a.last)
+			delete(commands, a.row)
 			continue
 		} else {
 			applies[r.server] = &struct{ row, first, last int }{len(rows), r.index, r.index}
@@ -186,6 +188,9 @@ func (w *Watch) draw(records []record, title string) string {
 			}
 			text = "→" + strings.Join(to, ",") + " " + text
 		}
+		if r.kind == started || r.kind == applied {
+			commands[len(rows)] = r.label
+		}
 		rows = append(rows, fmt.Sprintf("%10.4f  %s%s", r.at.Seconds(), strings.Repeat(" ", width*max(0, int(r.server))), shorten(text, width-1)))
 	}
 	flush()
@@ -204,6 +209,10 @@ func (w *Watch) draw(records []record, title string) string {
 	for _, r := range rows[max(0, len(rows)-traceRows):] {
 		b.WriteString(strings.TrimRight(r, " "))
 		b.WriteByte('\n')
+	}
+	maps.DeleteFunc(commands, func(row int, _ string) bool { return row < len(rows)-traceRows })
+	if lines := w.names.legend(slices.Collect(maps.Values(commands))).lines(traceWidth - 12); len(lines) > 0 {
+		fmt.Fprintf(&b, "  Commands: %s\n", strings.Join(lines, "\n            "))
 	}
 	return b.String()
 }

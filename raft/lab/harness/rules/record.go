@@ -33,6 +33,7 @@ type tape struct {
 	records []record // a ring
 	number  int      // of the next record
 	digest  uint64
+	names   commandNames
 	// shift is the difference between the lab's log indexes, which begin at 1, and the student's. termShift is
 	// the same for terms: see first.go. The first request shows both, since all logs are empty then.
 	shift, termShift int
@@ -50,10 +51,10 @@ type record struct {
 	args         args
 	entries      []int // their terms, after they have arrived
 	reply        answer
-	term         int // of GetState
-	index        int // of Start or of the applied entry; of a save: the size of Raft's state
-	cmd          any
-	code         stack // the student's code that caused the event
+	term         int    // of GetState
+	index        int    // of Start or of the applied entry; of a save: the size of Raft's state
+	label        string // the name of a command, or the text of a note
+	code         stack  // the student's code that caused the event
 }
 
 // heartbeat reports whether a record is a step of an AppendEntries without entries that was not
@@ -103,9 +104,9 @@ func (r *record) text() string {
 	case lost:
 		return fmt.Sprintf("×%d %v: %v", r.peer, a.kind, r.why)
 	case started:
-		return fmt.Sprintf("Start %s = %d:T%d", Brief(r.cmd), r.index, r.term)
+		return fmt.Sprintf("Start %s = %d:T%d", r.label, r.index, r.term)
 	case applied:
-		return fmt.Sprintf("applies %d: %s", r.index, Brief(r.cmd))
+		return fmt.Sprintf("applies %d: %s", r.index, r.label)
 	case snapshotApplied:
 		return fmt.Sprintf("applies snapshot %d", r.index)
 	case snapshotTaken:
@@ -129,7 +130,7 @@ func (r *record) text() string {
 		}
 		return fmt.Sprintf("saves %d bytes, no snapshot", r.index)
 	case noted:
-		return r.cmd.(string)
+		return r.label
 	}
 	return "?"
 }
@@ -148,27 +149,4 @@ func (r *record) says(yes string) string {
 		text += fmt.Sprintf(" (T%d)", t)
 	}
 	return text
-}
-
-// maxBrief is the maximum length of a text command in a message.
-const maxBrief = 16
-
-// Brief returns a command as text that fits into a line.
-func Brief(cmd any) string {
-	var s string
-	switch cmd := cmd.(type) {
-	case string:
-		if len(cmd) > maxBrief {
-			return fmt.Sprintf("%q... (%d bytes)", cmd[:maxBrief/2], len(cmd))
-		}
-		s = fmt.Sprintf("%q", cmd)
-	case int, nil:
-		s = fmt.Sprint(cmd)
-	default:
-		s = fmt.Sprintf("%T %.40v", cmd, cmd)
-	}
-	if r := []rune(s); len(r) > 60 {
-		s = string(r[:60]) + "..."
-	}
-	return s
 }

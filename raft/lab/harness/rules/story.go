@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -17,6 +18,8 @@ type Story struct {
 	// Calls has the student's calls that led to each message, the innermost first, if they were recorded. Only a whole
 	// story has them.
 	Calls map[uint64][]Code `json:"calls,omitempty"`
+	// Commands has the values of the commands that the events call a, b, c, and so on.
+	Commands Legend `json:"commands,omitempty"`
 	// Shards is for a service with shards, from the beginning of the test on.
 	Shards []ShardChange `json:"shards,omitempty"`
 }
@@ -83,6 +86,14 @@ func (w *Watch) story(f *Finding, most int) *Story {
 	if f != nil && len(f.proof) > 0 {
 		begin = min(begin, f.proof[0]-first)
 	}
+	decisive := decisiveDelivery(f, records, first)
+	if decisive != nil {
+		if i := slices.IndexFunc(records, func(r record) bool { return r.call == decisive.call }); records[i].kind == sent {
+			begin = min(begin, i)
+		} else {
+			decisive = nil // the request is no longer recorded
+		}
+	}
 	t := &teller{story: &Story{Events: []StoryEvent{}}, silent: true,
 		logs: make([][]StoryEntry, w.cfg.Servers), text: map[entryKey]string{}}
 	if most == maxRecords {
@@ -112,10 +123,58 @@ func (w *Watch) story(f *Finding, most int) *Story {
 		if f.Server >= 0 {
 			e["server"] = f.Server
 		}
+		if decisive != nil {
+			e["decisive"] = messageID(decisive.call, decisive.kind == replied)
+		}
+		e["involved"] = involvedServers(f, records, first, decisive)
 		t.add(max(f.At, w.latestOf(records)), "broken", e)
 	}
 	t.story.End = milliseconds(w.latestOf(records))
+	t.story.Commands = w.names.legend(slices.Collect(maps.Values(t.text)))
 	return t.story
+}
+
+// decisiveDelivery returns the delivery of the message that led to a finding: the last one in its evidence or, without
+// one, the last one at the offending server. It returns nil if there is none. first is the position of records[0].
+func decisiveDelivery(f *Finding, records []record, first int) *record {
+	if f == nil || len(f.proof) == 0 {
+		return nil
+	}
+	isDelivery := func(r *record) bool { return r.kind == handled || r.kind == replied }
+	for _, position := range slices.Backward(f.proof) {
+		if i := position - first; i >= 0 && i < len(records) && isDelivery(&records[i]) {
+			return &records[i]
+		}
+	}
+	for i := min(f.proof[len(f.proof)-1]-first, len(records)-1); i >= 0; i-- {
+		if r := &records[i]; isDelivery(r) && int(r.server) == f.Server {
+			return r
+		}
+	}
+	return nil
+}
+
+// involvedServers returns the offending server and the servers that take part in the evidence, in ascending order.
+func involvedServers(f *Finding, records []record, first int, decisive *record) []int {
+	ids := []int{f.Server}
+	if decisive != nil {
+		ids = append(ids, int(decisive.server), int(decisive.peer))
+	}
+	for _, position := range f.proof {
+		if i := position - first; i >= 0 && i < len(records) {
+			ids = append(ids, int(records[i].server), int(records[i].peer))
+		}
+	}
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id int) bool { return id < 0 })
+}
+
+// messageID returns the number of an RPC's request or reply in a story.
+func messageID(call uint64, reply bool) uint64 {
+	if reply {
+		return 2*call + 1
+	}
+	return 2 * call
 }
 
 func (w *Watch) latestOf(records []record) time.Duration {
@@ -201,12 +260,7 @@ func (t *teller) calls(message uint64, r *record) {
 
 func (t *teller) tell(r *record) {
 	id, a := int(r.server), r.args
-	message := func(reply bool) uint64 { // returns the message's number
-		if reply {
-			return 2*r.call + 1
-		}
-		return 2 * r.call
-	}
+	message := func(reply bool) uint64 { return messageID(r.call, reply) }
 	switch r.kind {
 	case sent:
 		switch a.kind {
@@ -242,7 +296,7 @@ func (t *teller) tell(r *record) {
 	case lost:
 		t.add(r.at, "lost", StoryEvent{"message": message(r.yes), "why": r.why.String()})
 	case started:
-		t.text[entryKey{r.index, r.term}] = Brief(r.cmd)
+		t.text[entryKey{r.index, r.term}] = r.label
 		t.changes(r.at, id, StoryEvent{"role": "leader", "term": r.term})
 		t.put(r.at, id, r.index, r.term)
 		t.add(r.at, "note", StoryEvent{"server": id, "text": r.text(), "by": "test"})

@@ -200,6 +200,6 @@ func (w *Watch) Note(server int, text string) {
 		server = -1
 	}
 	w.locked(func(now time.Duration) {
-		w.record(record{at: now, kind: noted, server: int8(server), cmd: shorten(text, maxNote)})
+		w.record(record{at: now, kind: noted, server: int8(server), label: shorten(text, maxNote)})
 	})
 }

@@ -47,9 +47,6 @@ var LogNotCut = rule("log-not-cut", about{
 // machine may need some.
 const startLimit = 100 * time.Millisecond
 
-// maxStarted is the maximum number of commands whose results of Start are kept.
-const maxStarted = 1 << 14
-
 // A disk has what a server has saved.
 type disk struct {
 	savedHash                uint64
@@ -133,7 +130,7 @@ func (w *Watch) Started(id, life int, code uintptr, cmd any, index, term int, ok
 		s := w.servers[id]
 		term += w.termShift
 		if ok {
-			w.record(record{at: now, kind: started, server: int8(id), peer: -1, index: index, term: term, cmd: cmd, code: stack{code}})
+			w.record(record{at: now, kind: started, server: int8(id), peer: -1, index: index, term: term, label: w.names.name(cmd), code: stack{code}})
 		}
 		if took > startLimit {
 			w.likely(StartWaits, none, now, id, "Start of server %d took %v; it must return at once, before the command is committed", id, took.Round(time.Millisecond))
@@ -144,7 +141,7 @@ func (w *Watch) Started(id, life int, code uintptr, cmd any, index, term int, ok
 			}
 			return
 		}
-		if len(w.started) < maxStarted {
+		if len(w.started) < maxCommands {
 			switch cmd.(type) {
 			case int, string:
 				w.started[cmd] = append(w.started[cmd], entryKey{index, term})

@@ -463,3 +463,13 @@ func (w *Watch) replied(now time.Duration, c *callSeen, from *server) {
 		w.counts(now, from, c)
 	}
 }
+
+// Command describes one of the test's commands for a failure message, such as "command c (8907)".
+func (w *Watch) Command(cmd any) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if name, value := w.names.name(cmd), Brief(cmd); name != value {
+		return fmt.Sprintf("command %s (%s)", name, value)
+	}
+	return "command " + Brief(cmd)
+}
