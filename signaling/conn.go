@@ -113,11 +113,11 @@ func (c *conn) info(pairs ...any) []any {
 	return pairs
 }
 
-// Heard implements fair.Guest.
-func (c *conn) Heard() int64 { return c.srv.started.UnixNano() + c.heard.Load() }
+// LastActive implements fair.Holder.
+func (c *conn) LastActive() int64 { return c.srv.started.UnixNano() + c.heard.Load() }
 
-// From implements fair.Guest.
-func (c *conn) From() netip.Addr {
+// ClientIP implements fair.Holder.
+func (c *conn) ClientIP() netip.Addr {
 	from, _ := netip.ParseAddrPort(c.wire.RemoteAddr().String()) // the zero Addr if it has no IP address
 	return from.Addr()
 }

@@ -54,7 +54,7 @@ func (s *Server) thin(class map[string]*place) {
 		}
 	}
 	if most := s.limits.PagesPerClass; len(pages) >= most {
-		for _, c := range fair.Quietest(slices.Values(pages), 1+most/100) {
+		for _, c := range fair.Victims(slices.Values(pages), 1+most/100) {
 			c.fail(refuse(CodeRoomFull, "the class is full: %d pages are open", most))
 		}
 	}

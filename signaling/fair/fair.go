@@ -1,7 +1,6 @@
-// Package fair shares a limited number of places. Every address may take as many places as are
-// free. When all places are taken, the address with the most places loses those that have been
-// quiet for longest. So a school behind one address can have all places, and a machine that takes
-// thousands of places keeps nobody out.
+// Package fair shares a limited number of slots, such as connections, among IP addresses. There is no limit per
+// address. When all slots are in use, the address that holds the most loses its longest idle ones. So a school
+// behind one NAT can use every slot, while a host that floods the server cannot lock anybody out.
 package fair
 
 import (
@@ -13,107 +12,104 @@ import (
 	"sync"
 )
 
-// Guest is something that takes a place, such as a connection.
-type Guest interface {
+// A Holder occupies a slot.
+type Holder interface {
 	comparable
-	// Heard returns the time of the guest's last activity, in Unix nanoseconds.
-	Heard() int64
-	// From returns the address that the guest counts for.
-	From() netip.Addr
+	// LastActive returns the time of the holder's last activity, in Unix nanoseconds.
+	LastActive() int64
+	// ClientIP returns the address to which the slot is charged.
+	ClientIP() netip.Addr
 }
 
-// Places are a number of places and their guests. Its methods may be called from any goroutine.
-type Places[G Guest] struct {
-	mu     sync.Mutex
-	most   int
-	guests map[G]struct{}
+// Slots is a bounded set of holders. It is safe for concurrent use.
+type Slots[H Holder] struct {
+	mu       sync.Mutex
+	capacity int
+	holders  map[H]struct{}
 }
 
-// New returns a Places with most free places.
-func New[G Guest](most int) *Places[G] {
-	return &Places[G]{most: most, guests: map[G]struct{}{}}
+// New returns capacity free slots.
+func New[H Holder](capacity int) *Slots[H] {
+	return &Slots[H]{capacity: capacity, holders: map[H]struct{}{}}
 }
 
-// Enter gives a place to g. If no place is free, it returns the guests that lose theirs. The caller
-// must end them. Enter then also frees 1 % of all places in advance, so that it need not search
-// again for each guest of a flood.
-func (p *Places[G]) Enter(g G) (lost []G) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if n := len(p.guests); n >= p.most {
-		lost = p.free(n - p.most + 1 + p.most/100)
+// Acquire gives h a slot. If none is free, it evicts other holders and returns them for the caller to close. It
+// evicts an extra 1% of the capacity, so that a flood does not cause a search for every new holder.
+func (s *Slots[H]) Acquire(h H) (evicted []H) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if n := len(s.holders); n >= s.capacity {
+		evicted = s.evict(n - s.capacity + 1 + s.capacity/100)
 	}
-	p.guests[g] = struct{}{}
-	return lost
+	s.holders[h] = struct{}{}
+	return evicted
 }
 
-// free takes up to n places from the address that has the most.
-func (p *Places[G]) free(n int) (lost []G) {
-	lost = Quietest(maps.Keys(p.guests), n)
-	for _, g := range lost {
-		delete(p.guests, g)
+func (s *Slots[H]) evict(n int) []H {
+	evicted := Victims(maps.Keys(s.holders), n)
+	for _, h := range evicted {
+		delete(s.holders, h)
 	}
-	return lost
+	return evicted
 }
 
-// Quietest returns up to n of these guests: those of the address that has the most, the quietest
-// first.
-func Quietest[G Guest](guests iter.Seq[G], n int) (quietest []G) {
-	type quiet struct {
-		guest G
-		since int64
+// Victims chooses up to n holders to evict: those of the address with the most slots, the longest idle first.
+func Victims[H Holder](holders iter.Seq[H], n int) (victims []H) {
+	type candidate struct {
+		holder     H
+		lastActive int64
 	}
-	var greedy []quiet
-	from := map[netip.Prefix][]quiet{}
-	for g := range guests {
-		address := network(g.From())
-		from[address] = append(from[address], quiet{g, g.Heard()})
-		if len(from[address]) > len(greedy) {
-			greedy = from[address]
+	var largest []candidate
+	byNetwork := map[netip.Prefix][]candidate{}
+	for h := range holders {
+		key := network(h.ClientIP())
+		byNetwork[key] = append(byNetwork[key], candidate{h, h.LastActive()})
+		if len(byNetwork[key]) > len(largest) {
+			largest = byNetwork[key]
 		}
 	}
-	slices.SortFunc(greedy, func(a, b quiet) int { return cmp.Compare(a.since, b.since) })
-	for _, q := range greedy[:min(n, len(greedy))] {
-		quietest = append(quietest, q.guest)
+	slices.SortFunc(largest, func(a, b candidate) int { return cmp.Compare(a.lastActive, b.lastActive) })
+	for _, c := range largest[:min(n, len(largest))] {
+		victims = append(victims, c.holder)
 	}
-	return quietest
+	return victims
 }
 
-// Leave frees the place of g, if g still has one.
-func (p *Places[G]) Leave(g G) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.guests, g)
+// Release frees the slot of h, if h still has one.
+func (s *Slots[H]) Release(h H) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.holders, h)
 }
 
-// Taken returns how many places are taken, and how many there are.
-func (p *Places[G]) Taken() (taken, most int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.guests), p.most
+// Usage returns the number of slots in use, and the total number.
+func (s *Slots[H]) Usage() (used, capacity int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.holders), s.capacity
 }
 
-// Shrink reduces the number of places to most, if that is positive and less than the number of
-// guests. It returns the guests that lose their places. The caller must end them.
-func (p *Places[G]) Shrink(most int) (lost []G) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if most <= 0 || most >= len(p.guests) {
+// Shrink lowers the capacity, if the new one is positive and below the number of slots in use. It returns the
+// evicted holders for the caller to close.
+func (s *Slots[H]) Shrink(capacity int) (evicted []H) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if capacity <= 0 || capacity >= len(s.holders) {
 		return nil
 	}
-	p.most = most
-	return p.free(len(p.guests) - most)
+	s.capacity = capacity
+	return s.evict(len(s.holders) - capacity)
 }
 
-// All returns the guests.
-func (p *Places[G]) All() []G {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Collect(maps.Keys(p.guests))
+// All returns the current holders.
+func (s *Slots[H]) All() []H {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.holders))
 }
 
-// network returns the range of addresses that counts as one address. For IPv6 this is a /64
-// network, since one computer can have any address in it.
+// network returns the prefix that counts as one address. For IPv6 this is the /64, since a host can use any address
+// in it.
 func network(a netip.Addr) netip.Prefix {
 	a = a.Unmap().WithZone("")
 	bits := a.BitLen()

@@ -1,126 +1,107 @@
-// Package relay is a STUN and TURN server (RFC 8489, RFC 8656) for people in different networks. STUN tells
-// browsers the address at which others see them. TURN relays where networks do not allow direct connections.
-// Everybody who can load the page can also join.
+// Package relay is a STUN and TURN server (RFC 8489, RFC 8656) for peers behind NATs and firewalls. The protocol is
+// implemented by pion/turn. This package adds authentication, limits, and an in-memory network for the relayed packets.
 //
-// It relays only between people of one room. The addresses of its relays exist in this program
-// only. So nobody can reach the server's own network through them, and the firewall needs no open
-// ports for them. But both sides of a connection must use this server.
+// Relayed addresses exist only in this process, and an allocation reaches only those of the same room. Clients
+// therefore cannot reach the server's network, and the firewall needs no port range. In return, both peers of a
+// relayed connection must use the same server.
 //
-// Package signaling makes the user names and passwords: see [signaling.Credential].
+// Package signaling issues the credentials: see [signaling.Credential].
+//
+// Read relay.go (configuration and authentication), network.go (relaying and limits), then sockets.go.
 package relay
 
 import (
-	"bufio"
-	"crypto/rand"
-	"encoding/binary"
-	"errors"
-	"io"
 	"net"
 	"net/netip"
+	"strconv"
+	"strings"
 	"sync/atomic"
+	"time"
+
+	"github.com/pion/logging"
+	"github.com/pion/stun/v4"
+	"github.com/pion/turn/v5"
+
+	"tabraft/signaling"
 )
-
-// MaxRelays bounds the relays of all people together. Package fair decides who loses a relay at the
-// limit. A tab has a relay for each other tab of its room and each way to the server, but most of
-// them last only for the seconds in which it connects.
-const MaxRelays = 16384
-
-// maxPacket bounds a packet, in bytes. WebRTC sends less than 1500.
-const maxPacket = 4096
 
 const realm = "tabraft"
 
 // Server is a STUN and TURN server.
 type Server struct {
-	secret  string
-	nonces  [32]byte // the key for nonces
-	plane   *plane
-	packets *net.UDPConn // may be nil
+	turn    *turn.Server
+	network *network
+	streams *streamListener
 	reached atomic.Bool
 }
 
-// New returns a server that also serves over UDP if packets is not nil. Users of relays need a password made from
-// the secret. Without a secret nobody can use relays.
-func New(secret string, packets *net.UDPConn) *Server {
-	s := &Server{secret: secret, plane: newPlane(), packets: packets}
-	rand.Read(s.nonces[:])
-	if packets != nil {
-		wantReceiver(packets)
-		go s.servePackets(packets)
+// New starts a server. It serves the TCP connections passed to ServeStream, and UDP if udp is not nil. TURN
+// credentials are derived from secret; with an empty secret the server offers only STUN.
+func New(secret string, udp *net.UDPConn) (*Server, error) {
+	s := &Server{network: newNetwork(), streams: newStreamListener()}
+	// There is no PermissionHandler, so every permission is granted, which is safe because the network isolates rooms.
+	// After a refusal, pion's client would repeat the request before each packet and stall its direct connection.
+	config := turn.ServerConfig{
+		Realm:               realm,
+		AuthHandler:         authHandler(secret),
+		EventHandler:        s.network.eventHandler(),
+		LoggerFactory:       &logging.DefaultLoggerFactory{DefaultLogLevel: logging.LogLevelDisabled},
+		StrictAddressFamily: true, // IPv6 clients also get IPv4 addresses, so that they reach all peers
+		ListenerConfigs:     []turn.ListenerConfig{{Listener: s.streams, RelayAddressGenerator: s.network}},
 	}
-	return s
-}
-
-// Close stops serving over UDP.
-func (s *Server) Close() {
-	if s.packets != nil {
-		s.packets.Close()
-	}
-}
-
-func (s *Server) servePackets(conn *net.UDPConn) {
-	b, receiver := make([]byte, maxPacket), make([]byte, receiverBytes)
-	for {
-		n, m, _, from, err := conn.ReadMsgUDPAddrPort(b, receiver)
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		if err != nil || n == len(b) { // an error concerns an earlier answer; a packet of this length was cut
-			continue
-		}
-		at := append([]byte(nil), receiver[:m]...)
-		write := func(packet []byte) { conn.WriteMsgUDPAddrPort(packet, at, from) }
-		c := client{line{address: netip.AddrPortFrom(from.Addr().Unmap(), from.Port())}, write}
-		if answer := s.handle(c, b[:n]); answer != nil {
-			write(answer)
+	if udp != nil {
+		enablePktinfo(udp)
+		config.PacketConnConfigs = []turn.PacketConnConfig{
+			{PacketConn: &udpSocket{UDPConn: udp, reached: &s.reached}, RelayAddressGenerator: s.network},
 		}
 	}
+	var err error
+	if s.turn, err = turn.NewServer(config); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
-// ServeStream serves a client over TCP until it closes the connection or sends something else. Then it closes
-// the connection.
+// authHandler accepts the credentials of [signaling.Credential]. An expired credential cannot create allocations, but
+// can still refresh them, because a connection must not break just because it is an hour old.
+//
+// The user ID is the room and the client's IP address, since pion passes nothing else to network.AllocatePacketConn.
+func authHandler(secret string) turn.AuthHandler {
+	return func(r *turn.RequestAttributes) (userID string, key []byte, ok bool) {
+		timestamp, room, _ := strings.Cut(r.Username, ":")
+		expiry, err := strconv.ParseInt(timestamp, 10, 64)
+		if secret == "" || err != nil || room == "" || r.Method == stun.MethodAllocate && time.Now().Unix() >= expiry {
+			return "", nil, false
+		}
+		key = turn.GenerateAuthKey(r.Username, realm, signaling.Password(secret, r.Username))
+		return addrPort(r.SrcAddr).Addr().String() + " " + room, key, true
+	}
+}
+
+// parseUserID splits a user ID made by authHandler.
+func parseUserID(userID string) (room string, client netip.Addr) {
+	ip, room, _ := strings.Cut(userID, " ")
+	client, _ = netip.ParseAddr(ip) // the zero Addr counts like any other address
+	return room, client
+}
+
+// ServeStream hands a TCP connection to the server, which closes it when the client leaves or violates the protocol.
 func (s *Server) ServeStream(conn net.Conn) {
-	defer conn.Close()
-	from, _ := netip.ParseAddrPort(conn.RemoteAddr().String())
-	l := line{netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), true}
-	c := client{l, func(packet []byte) { conn.Write(append(packet, make([]byte, -len(packet)&3)...)) }}
-	defer func() {
-		if relay := s.plane.relayOf(l); relay != nil {
-			relay.Close()
-		}
-	}()
-	in, b := bufio.NewReaderSize(conn, maxPacket), make([]byte, maxPacket)
-	for {
-		head, err := in.Peek(4)
-		if err != nil {
-			return
-		}
-		n := int(binary.BigEndian.Uint16(head[2:]))
-		if head[0]>>6 == 1 {
-			n = (channelHead + n + 3) &^ 3
-		} else {
-			n += headerBytes
-		}
-		if n > len(b) {
-			return
-		}
-		if _, err := io.ReadFull(in, b[:n]); err != nil {
-			return
-		}
-		if answer := s.handle(c, b[:n]); answer != nil {
-			c.write(answer)
-		}
-	}
+	s.reached.Store(true)
+	s.streams.add(conn)
 }
 
-// Reached reports whether anybody has asked the server for something.
+// Close closes the UDP socket and all allocations.
+func (s *Server) Close() error { return s.turn.Close() }
+
+// Reached reports whether any client has contacted the server.
 func (s *Server) Reached() bool { return s.reached.Load() }
 
-// Relays returns how many relays are open.
-func (s *Server) Relays() int {
-	open, _ := s.plane.places.Taken()
-	return open
+// Allocations returns the number of open allocations.
+func (s *Server) Allocations() int {
+	used, _ := s.network.slots.Usage()
+	return used
 }
 
-// Bytes returns how many bytes were relayed.
-func (s *Server) Bytes() uint64 { return s.plane.carried.Load() }
+// Bytes returns the number of bytes relayed so far.
+func (s *Server) Bytes() uint64 { return s.network.relayed.Load() }

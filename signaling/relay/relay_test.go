@@ -1,24 +1,28 @@
 package relay
 
 import (
-	"encoding/binary"
+	"bytes"
+	"errors"
+	"fmt"
 	"net"
-	"net/netip"
 	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pion/logging"
-	"github.com/pion/stun"
-	"github.com/pion/turn/v2"
+	"github.com/pion/stun/v4"
+	turnclient "github.com/pion/turn/v2" // the client that pion/webrtc v3 uses
+	"github.com/pion/turn/v5"
 
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
+	"tabraft/signaling/fair"
 )
 
 const (
-	secret   = "north"
-	patience = 20 * time.Second
+	secret  = "north"
+	timeout = 20 * time.Second
 )
 
 // serve runs a server on a port of this computer, over UDP and TCP, until the test ends.
@@ -32,7 +36,8 @@ func serve(t *testing.T) (s *Server, address string) {
 			streams.Close()
 			continue
 		}
-		s = New(secret, packets.(*net.UDPConn))
+		s, err = New(secret, packets.(*net.UDPConn))
+		must.Succeed(t, err)
 		t.Cleanup(func() { streams.Close(); s.Close() })
 		go func() {
 			for {
@@ -50,7 +55,7 @@ func serve(t *testing.T) (s *Server, address string) {
 }
 
 // dial returns the TURN client of a person in a room, over UDP or TCP.
-func dial(t *testing.T, network, server, room string) *turn.Client {
+func dial(t *testing.T, network, server, room string) *turnclient.Client {
 	t.Helper()
 	var conn net.PacketConn
 	if network == "udp" {
@@ -60,11 +65,11 @@ func dial(t *testing.T, network, server, room string) *turn.Client {
 	} else {
 		c, err := net.Dial("tcp", server)
 		must.Succeed(t, err)
-		conn = turn.NewSTUNConn(c)
+		conn = turnclient.NewSTUNConn(c)
 	}
 	t.Cleanup(func() { conn.Close() })
 	user, password := signaling.Credential(secret, room, time.Now().Add(time.Hour))
-	c, err := turn.NewClient(&turn.ClientConfig{STUNServerAddr: server, TURNServerAddr: server, Conn: conn,
+	c, err := turnclient.NewClient(&turnclient.ClientConfig{STUNServerAddr: server, TURNServerAddr: server, Conn: conn,
 		Username: user, Password: password, LoggerFactory: logging.NewDefaultLoggerFactory()})
 	must.Succeed(t, err)
 	t.Cleanup(c.Close)
@@ -98,7 +103,8 @@ func TestSTUN(t *testing.T) {
 func TestAnswerComesFromTheAddressThatWasAsked(t *testing.T) {
 	packets, err := net.ListenPacket("udp", ":0")
 	must.Succeed(t, err)
-	s := New("", packets.(*net.UDPConn))
+	s, err := New("", packets.(*net.UDPConn))
+	must.Succeed(t, err)
 	defer s.Close()
 	_, port, _ := net.SplitHostPort(packets.LocalAddr().String())
 	addresses := []string{"127.0.0.1", "::1"}
@@ -112,14 +118,14 @@ func TestAnswerComesFromTheAddressThatWasAsked(t *testing.T) {
 			continue
 		}
 		defer conn.Close()
-		if _, err := conn.Write(message(nil).answer(binding)); err != nil {
+		if _, err := conn.Write(stun.MustBuild(stun.TransactionID, stun.BindingRequest).Raw); err != nil {
 			t.Log(err)
 			continue
 		}
-		conn.SetReadDeadline(time.Now().Add(patience))
+		conn.SetReadDeadline(time.Now().Add(timeout))
 		got := make([]byte, 100)
 		n, err := conn.Read(got)
-		if m, ok := parse(got[:n]); err != nil || !ok || m.kind() != binding|success {
+		if m := (&stun.Message{Raw: got[:n]}); err != nil || m.Decode() != nil || m.Type != stun.BindingSuccess {
 			t.Errorf("%s answers %x, %v", address, got[:n], err)
 		}
 	}
@@ -139,117 +145,244 @@ func TestRelayWithinARoom(t *testing.T) {
 		}
 		a.WriteTo([]byte("hello"), b.LocalAddr()) // the first packet was lost if b had not written yet
 		for _, end := range []net.PacketConn{a, b} {
-			end.SetReadDeadline(time.Now().Add(patience))
+			end.SetReadDeadline(time.Now().Add(timeout))
 			got := make([]byte, 100)
 			if n, _, err := end.ReadFrom(got); err != nil || string(got[:n]) != "hello" {
 				t.Errorf("heard %q, %v", got[:n], err)
 			}
 		}
 	}
-	if s.Relays() != 2 || s.Bytes() < 10 {
-		t.Errorf("%d relays carried %d bytes", s.Relays(), s.Bytes())
+	if s.Allocations() != 2 || s.Bytes() < 10 {
+		t.Errorf("%d relays carried %d bytes", s.Allocations(), s.Bytes())
 	}
 	a.Close()
 	b.Close()
-	for deadline := time.Now().Add(patience); s.Relays() > 0; time.Sleep(time.Millisecond) {
+	awaitAllocations(t, s, 0)
+}
+
+func awaitAllocations(t *testing.T, s *Server, want int) {
+	t.Helper()
+	for deadline := time.Now().Add(timeout); s.Allocations() != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d relays are left", s.Relays())
+			t.Fatalf("%d allocations, want %d", s.Allocations(), want)
 		}
 	}
+}
+
+func TestClosingTheTCPConnectionFreesItsAllocation(t *testing.T) {
+	s, server := serve(t)
+	c := dialRaw(t, "tcp", server, credential("room", time.Hour))
+	c.expect(c.request(stun.MethodAllocate, overUDP), 0)
+	awaitAllocations(t, s, 1)
+	c.conn.Close()
+	awaitAllocations(t, s, 0)
+}
+
+func allocate(t *testing.T, n *network, room string) *endpoint {
+	t.Helper()
+	conn, _, err := n.AllocatePacketConn(turn.AllocateListenerConfig{Network: "udp4", UserID: "127.0.0.1 " + room})
+	must.Succeed(t, err)
+	return conn.(*endpoint)
 }
 
 func TestRelayReachesOnlyItsRoom(t *testing.T) {
-	p := newPlane()
-	heard := make(chan string, 2)
-	ends := map[string]*end{}
-	for i, who := range []string{"one a", "one b", "two c"} {
-		room, name := who[:3], who[4:]
-		c := client{line{address: netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(i))}, func([]byte) { heard <- name }}
-		ends[name] = p.open(room, c)
-		defer ends[name].Close()
-	}
-	ends["a"].send(ends["c"].address, []byte("hello"))
-	ends["a"].send(ends["b"].address, []byte("hello"))
-	if name := <-heard; name != "b" || len(ends["c"].packets) > 0 {
-		t.Errorf("%s heard it, and %d packets wait for the other room", name, len(ends["c"].packets))
+	n := newNetwork()
+	a, b, c := allocate(t, n, "one"), allocate(t, n, "one"), allocate(t, n, "two")
+	a.WriteTo([]byte("hello"), b.LocalAddr())
+	a.WriteTo([]byte("hello"), c.LocalAddr())
+	if len(b.queue) != 1 || len(c.queue) != 0 {
+		t.Errorf("%d packets reached the same room, %d the other room", len(b.queue), len(c.queue))
 	}
 }
 
-// request returns a request of a user, with the proof that the password is known.
-func (s *Server) request(c client, kind uint16, user string) message {
-	return message(nil).answer(kind).with(username, []byte(user)).with(nonceAttribute, s.nonce(c)).
-		with(requestedTransport, []byte{17, 0, 0, 0}).signed(keyOf([]byte(user), signaling.Password(secret, user)))
-}
-
-// Far peers did not connect directly if they had relays. Each refused permission cost them a round trip, again and
-// again.
-func TestEveryPermissionIsGranted(t *testing.T) {
-	s, c := New(secret, nil), client{write: func([]byte) {}}
-	user, _ := signaling.Credential(secret, "room", time.Now().Add(time.Minute))
-	if a, _ := parse(s.handle(c, s.request(c, allocate, user))); a.kind() != allocate|success {
-		t.Fatalf("no relay: %x", a)
-	}
-	key := keyOf([]byte(user), signaling.Password(secret, user))
-	for address, want := range map[string]uint16{
-		"192.168.1.1:80": success, "198.19.3.4:80": success, "[::1]:80": failure,
-	} {
-		m := message(nil).answer(createPermission).withAddress(xorPeerAddress, netip.MustParseAddrPort(address)).
-			with(username, []byte(user)).with(nonceAttribute, s.nonce(c)).signed(key)
-		if a, _ := parse(s.handle(c, m)); a.kind() != createPermission|want {
-			t.Errorf("%s: %x", address, a)
+func TestRateAndQueueAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		a, b := allocate(t, n, "room"), allocate(t, n, "room")
+		for range 2 * maxQueued {
+			a.WriteTo([]byte{1}, b.LocalAddr())
 		}
-	}
-}
-
-// A password can open relays for an hour. An open relay stays open.
-func TestPasswordEnds(t *testing.T) {
-	s, c := New(secret, nil), client{}
-	for name, p := range map[string]struct {
-		until time.Duration
-		kind  uint16
-		want  *problem
-	}{
-		"new relay":                 {time.Minute, allocate, nil},
-		"new relay, too late":       {-time.Minute, allocate, unauthorized},
-		"open relay, an hour later": {-time.Minute, refresh, nil},
-	} {
-		user, _ := signaling.Credential(secret, "room", time.Now().Add(p.until))
-		if _, _, wrong := s.authorize(c, s.request(c, p.kind, user)); wrong != p.want {
-			t.Errorf("%s: %v", name, wrong)
+		if got := n.relayed.Swap(0); got != maxQueued {
+			t.Errorf("%d packets are queued, want %d", got, maxQueued)
 		}
-	}
-	for _, user := range []string{"", "alice", "99999999999", "99999999999:", ":room"} {
-		if _, _, wrong := s.authorize(c, s.request(c, allocate, user)); wrong != unauthorized {
-			t.Errorf("%q may open relays", user)
-		}
-	}
-	user, _ := signaling.Credential(secret, "room", time.Now().Add(time.Minute))
-	overheard := s.request(c, allocate, user)
-	elsewhere := client{line: line{address: netip.MustParseAddrPort("192.0.2.1:1")}}
-	if _, _, wrong := s.authorize(elsewhere, overheard); wrong != staleNonce {
-		t.Errorf("somebody elsewhere can repeat a request: %v", wrong)
-	}
-	if _, _, wrong := New("", nil).authorize(c, overheard); wrong != unauthorized {
-		t.Error("a server without a secret relays")
-	}
-}
-
-// Any bytes can come from the network.
-func FuzzHandle(f *testing.F) {
-	s, c := New(secret, nil), client{write: func([]byte) {}}
-	user, _ := signaling.Credential(secret, "room", time.Now().Add(time.Hour))
-	s.handle(c, s.request(c, allocate, user))
-	request := s.request(c, refresh, user)
-	f.Add([]byte(request))
-	f.Add([]byte(request[:len(request)-1]))
-	f.Add([]byte{0x40, 0, 0, 9, 1})
-	f.Add([]byte(message(nil).answer(send).with(dataAttribute, []byte("hello")).with(xorPeerAddress, []byte{0, 1})))
-	f.Add(binary.BigEndian.AppendUint32([]byte{0, 1, 0, 4}, cookie))
-	f.Fuzz(func(t *testing.T, packet []byte) {
-		if answer := s.handle(c, packet); answer != nil {
-			if m := (&stun.Message{Raw: answer}); m.Decode() != nil {
-				t.Errorf("%x is answered by %x", packet, answer)
+		time.Sleep(time.Second)
+		for range 2 * byteBurst / 1024 {
+			for len(b.queue) > 0 {
+				<-b.queue
 			}
+			a.WriteTo(make([]byte, 1024), b.LocalAddr())
 		}
+		if got := n.relayed.Load(); got != byteBurst {
+			t.Errorf("a burst of %d bytes was relayed, want %d", got, byteBurst)
+		}
+	})
+}
+
+func TestIdleAllocationIsEvictedAtTheLimit(t *testing.T) {
+	n := newNetwork()
+	n.slots = fair.New[*endpoint](2)
+	idle := allocate(t, n, "room")
+	idle.lastActive.Store(0)
+	allocate(t, n, "room")
+	allocate(t, n, "room")
+	if len(n.endpoints) != 2 || n.lookup(idle.LocalAddr()) != nil {
+		t.Fatalf("the allocations are %v, and the idle one was %v", n.endpoints, idle.address)
+	}
+	if _, _, err := idle.ReadFrom(nil); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("reading from the evicted allocation: %v", err)
+	}
+}
+
+// rawClient sends single requests, so that tests can check the responses.
+type rawClient struct {
+	t     *testing.T
+	conn  net.Conn
+	user  string
+	nonce stun.Nonce
+}
+
+var overUDP = stun.RawAttribute{Type: stun.AttrRequestedTransport, Value: []byte{17, 0, 0, 0}}
+
+func credential(room string, valid time.Duration) (user string) {
+	user, _ = signaling.Credential(secret, room, time.Now().Add(valid))
+	return user
+}
+
+// dialRaw connects to the server and fetches a nonce.
+func dialRaw(t *testing.T, network, server, user string) *rawClient {
+	t.Helper()
+	conn, err := net.Dial(network, server)
+	must.Succeed(t, err)
+	t.Cleanup(func() { conn.Close() })
+	c := &rawClient{t: t, conn: conn, user: user}
+	unsigned := stun.MustBuild(stun.TransactionID, stun.NewType(stun.MethodAllocate, stun.ClassRequest), overUDP)
+	must.Succeed(t, c.nonce.GetFrom(c.expect(unsigned, stun.CodeUnauthorized)))
+	return c
+}
+
+func (c *rawClient) integrity() stun.MessageIntegrity {
+	return stun.NewLongTermIntegrity(c.user, realm, signaling.Password(secret, c.user))
+}
+
+// request returns a signed request.
+func (c *rawClient) request(method stun.Method, attribute stun.Setter) *stun.Message {
+	return stun.MustBuild(stun.TransactionID, stun.NewType(method, stun.ClassRequest), attribute,
+		stun.NewUsername(c.user), stun.NewRealm(realm), c.nonce, c.integrity())
+}
+
+// expect sends a request and checks the response's error code, which is 0 for success.
+func (c *rawClient) expect(request *stun.Message, want stun.ErrorCode) *stun.Message {
+	c.t.Helper()
+	c.conn.SetDeadline(time.Now().Add(timeout))
+	_, err := c.conn.Write(request.Raw)
+	must.Succeed(c.t, err)
+	b := make([]byte, 1600)
+	n, err := c.conn.Read(b)
+	must.Succeed(c.t, err)
+	response := &stun.Message{Raw: b[:n]}
+	must.Succeed(c.t, response.Decode())
+	var got stun.ErrorCodeAttribute
+	got.GetFrom(response)
+	if got.Code != want {
+		c.t.Fatalf("%v of %q: code %d, want %d", request.Type, c.user, got.Code, want)
+	}
+	return response
+}
+
+// peer is an XOR-PEER-ADDRESS attribute.
+type peer string
+
+func (p peer) AddTo(m *stun.Message) error {
+	return stun.XORMappedAddress{IP: net.ParseIP(string(p)), Port: 80}.AddToAs(m, stun.AttrXORPeerAddress)
+}
+
+// RFC 8656, section 7.2: a client that has lost the response sends the same request again. RFC 8489, section 9.2.4:
+// errors after authentication are signed.
+func TestRetransmittedAllocateSucceeds(t *testing.T) {
+	s, server := serve(t)
+	c := dialRaw(t, "udp", server, credential("room", time.Hour))
+	request := c.request(stun.MethodAllocate, overUDP)
+	if first, second := c.expect(request, 0), c.expect(request, 0); !bytes.Equal(first.Raw, second.Raw) {
+		t.Errorf("the responses differ: %x, %x", first.Raw, second.Raw)
+	}
+	mismatch := c.expect(c.request(stun.MethodAllocate, overUDP), stun.CodeAllocMismatch)
+	must.Succeed(t, c.integrity().Check(mismatch))
+	if s.Allocations() != 1 || !s.Reached() {
+		t.Errorf("%d allocations, reached: %v", s.Allocations(), s.Reached())
+	}
+}
+
+// Distant peers did not connect directly if they had allocations, because each refused permission cost them a round
+// trip, again and again.
+func TestEveryPermissionIsGranted(t *testing.T) {
+	_, server := serve(t)
+	c := dialRaw(t, "udp", server, credential("room", time.Hour))
+	c.expect(c.request(stun.MethodAllocate, overUDP), 0)
+	for ip, want := range map[peer]stun.ErrorCode{
+		"192.168.1.1": 0, "198.19.3.4": 0, "::1": stun.CodePeerAddrFamilyMismatch,
+	} {
+		c.expect(c.request(stun.MethodCreatePermission, ip), want)
+	}
+}
+
+func TestAllocationWithTooManyPermissionsIsClosed(t *testing.T) {
+	s, server := serve(t)
+	c := dialRaw(t, "udp", server, credential("room", time.Hour))
+	c.expect(c.request(stun.MethodAllocate, overUDP), 0)
+	for i := range 2 * maxBindings { // refreshing a permission does not count
+		c.expect(c.request(stun.MethodCreatePermission, peer(fmt.Sprint("198.18.0.", i/2))), 0)
+	}
+	awaitAllocations(t, s, 1)
+	c.expect(c.request(stun.MethodCreatePermission, peer("198.18.1.0")), 0)
+	awaitAllocations(t, s, 0)
+}
+
+func TestOnlyIPv4AndUDPAreRelayed(t *testing.T) {
+	s, server := serve(t)
+	c := dialRaw(t, "tcp", server, credential("room", time.Hour))
+	overTCP := stun.RawAttribute{Type: stun.AttrRequestedTransport, Value: []byte{6, 0, 0, 0}}
+	c.expect(c.request(stun.MethodAllocate, overTCP), stun.CodeInsufficientCapacity)
+	_, _, err := s.network.AllocatePacketConn(turn.AllocateListenerConfig{Network: "udp6", UserID: "::1 room"})
+	if err == nil || s.Allocations() != 0 {
+		t.Errorf("IPv6: %v; %d allocations", err, s.Allocations())
+	}
+}
+
+func TestExpiredCredentialRefreshesButDoesNotAllocate(t *testing.T) {
+	_, server := serve(t)
+	expired := credential("room", -time.Minute)
+	c := dialRaw(t, "udp", server, "")
+	for _, c.user = range []string{expired, "", "alice", "99999999999", "99999999999:", ":room"} {
+		c.expect(c.request(stun.MethodAllocate, overUDP), stun.CodeUnauthorized)
+	}
+	c.user = credential("room", time.Minute)
+	c.expect(c.request(stun.MethodAllocate, overUDP), 0)
+	c.user = expired
+	c.expect(c.request(stun.MethodRefresh, overUDP), 0)
+}
+
+func TestServerWithoutASecretDoesNotRelay(t *testing.T) {
+	if _, _, ok := authHandler("")(&turn.RequestAttributes{Username: credential("room", time.Hour)}); ok {
+		t.Error("the credential was accepted")
+	}
+}
+
+// The server keeps serving after any malformed packet.
+func FuzzPacket(f *testing.F) {
+	request := (&rawClient{user: credential("room", time.Hour)}).request(stun.MethodRefresh, overUDP).Raw
+	f.Add(request)
+	f.Add(request[:len(request)-1])
+	f.Add([]byte{0x40, 0, 0, 9, 1})
+	f.Add(stun.MustBuild(stun.NewType(stun.MethodSend, stun.ClassIndication),
+		stun.RawAttribute{Type: stun.AttrData, Value: []byte("hello")},
+		stun.RawAttribute{Type: stun.AttrXORPeerAddress, Value: []byte{0, 1}}).Raw)
+	f.Add([]byte{0, 1, 0, 4, 0x21, 0x12, 0xa4, 0x42})
+	f.Add(make([]byte, 5000))
+	f.Fuzz(func(t *testing.T, packet []byte) {
+		_, server := serve(t)
+		c := dialRaw(t, "udp", server, credential("room", time.Hour))
+		c.expect(c.request(stun.MethodAllocate, overUDP), 0)
+		c.conn.Write(packet)
+		dialRaw(t, "udp", server, c.user)
 	})
 }

@@ -37,7 +37,7 @@ const (
 type door struct {
 	net.Listener
 	log     *slog.Logger
-	places  *fair.Places[*guest]
+	places  *fair.Slots[*guest]
 	full    rate.Sometimes // limits the log messages that all places are taken
 	evicted atomic.Uint64
 	relay   *relay.Server // serves the sockets on which STUN is spoken
@@ -67,7 +67,7 @@ func (d *door) Accept() (net.Conn, error) {
 
 // admit gives a place to a socket. It may close other sockets for it.
 func (d *door) admit(g *guest) {
-	lost := d.places.Enter(g)
+	lost := d.places.Acquire(g)
 	if lost == nil {
 		return
 	}
@@ -76,15 +76,15 @@ func (d *door) admit(g *guest) {
 	}
 	closed := d.evicted.Add(uint64(len(lost)))
 	d.full.Do(func() {
-		_, most := d.places.Taken()
-		d.log.Warn("all connections are in use: the quietest of the address that has the most are closed", "connections", most, "address", lost[0].From(), "closed so far", closed)
+		_, most := d.places.Usage()
+		d.log.Warn("all connections are in use: the quietest of the address that has the most are closed", "connections", most, "address", lost[0].ClientIP(), "closed so far", closed)
 	})
 }
 
 // learn is called when the system has refused to open another file. It lowers the limit to fewer
 // sockets than are open now. It reports whether that closed any socket.
 func (d *door) learn() bool {
-	taken, _ := d.places.Taken()
+	taken, _ := d.places.Usage()
 	lost := d.places.Shrink(taken - otherFiles)
 	for _, g := range lost {
 		g.TCPConn.Close()
@@ -116,8 +116,8 @@ type guest struct {
 
 func (g *guest) touch() { g.heard.Store(time.Now().UnixNano()) }
 
-// Heard implements fair.Guest.
-func (g *guest) Heard() int64 { return g.heard.Load() }
+// LastActive implements fair.Holder.
+func (g *guest) LastActive() int64 { return g.heard.Load() }
 
 func (g *guest) Read(b []byte) (int, error) {
 	if len(g.first) > 0 {
@@ -145,7 +145,7 @@ func (g *guest) giveToRelay(read []byte) {
 	stream.SetDeadline(time.Time{})
 	stream.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true}) // the relay itself does not notice when a client is gone
 	g.taken.Store(true)
-	g.door.places.Leave(g)
+	g.door.places.Release(g)
 	g.door.admit(stream)
 	go g.door.relay.ServeStream(stream)
 }
@@ -182,7 +182,7 @@ func (g *guest) Close() error {
 	if g.taken.Load() {
 		return nil
 	}
-	g.door.places.Leave(g)
+	g.door.places.Release(g)
 	return g.TCPConn.Close()
 }
 
@@ -213,8 +213,8 @@ func (g *guest) RemoteAddr() net.Addr {
 	return g.TCPConn.RemoteAddr()
 }
 
-// From implements fair.Guest.
-func (g *guest) From() netip.Addr { return g.RemoteAddr().(*net.TCPAddr).AddrPort().Addr() }
+// ClientIP implements fair.Holder.
+func (g *guest) ClientIP() netip.Addr { return g.RemoteAddr().(*net.TCPAddr).AddrPort().Addr() }
 
 type guestKey struct{}
 

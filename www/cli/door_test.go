@@ -30,10 +30,12 @@ func openDoorAt(t *testing.T, address string, most int) (d *door, log *bytes.Buf
 	listener, err := listen(address)
 	must.Succeed(t, err)
 	log = &bytes.Buffer{} // written under the door's lock
-	d = newDoor(listener, most, slog.New(slog.NewTextHandler(log, nil)), relay.New("", nil))
+	stun, err := relay.New("", nil)
+	must.Succeed(t, err)
+	d = newDoor(listener, most, slog.New(slog.NewTextHandler(log, nil)), stun)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "here") })}
 	go server.Serve(d)
-	t.Cleanup(func() { server.Close(); d.shut() })
+	t.Cleanup(func() { server.Close(); d.shut(); stun.Close() })
 	return d, log
 }
 
@@ -63,7 +65,7 @@ func (d *door) knock(t *testing.T, text string) (answered []byte) {
 // people returns the addresses that the open sockets count for.
 func (d *door) people() (all []string) {
 	for _, g := range d.places.All() {
-		all = append(all, g.From().Unmap().String())
+		all = append(all, g.ClientIP().Unmap().String())
 	}
 	return all
 }

@@ -21,7 +21,7 @@ type metrics struct {
 
 func (m metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	health, counts := m.signals.Health(), m.signals.Counts()
-	sockets, _ := m.door.places.Taken()
+	sockets, _ := m.door.places.Usage()
 	var out strings.Builder
 	// A value whose name ends in _total never decreases.
 	write := func(name, help string, values ...any) {
@@ -44,7 +44,7 @@ func (m metrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_refusals_total", "Messages and connections that were refused, by reason.", refusals...)
 	write("tabraft_relayed_bytes_total", "Bytes relayed between people: to introduce them, and by TURN.",
 		`{by="signaling"}`, counts.Relayed, `{by="turn"}`, m.relay.Bytes())
-	write("tabraft_relays", "Open relays of TURN.", "", m.relay.Relays())
+	write("tabraft_relays", "Open relays of TURN.", "", m.relay.Allocations())
 	write("tabraft_sockets", "Open connections of all kinds.", "", sockets)
 	write("tabraft_sockets_closed_total", "Quiet connections that were closed to make room.", "", m.door.evicted.Load())
 	write("go_goroutines", "Goroutines of the server.", "", runtime.NumGoroutine())

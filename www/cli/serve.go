@@ -121,7 +121,10 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 		relays = append(slices.Clone(relays), "turn:"+listener.Addr().String())
 	}
 	config.STUNPort, config.Relay = listener.Addr().(*net.TCPAddr).Port, o.turn
-	between := startRelay(listener.Addr(), config, logger)
+	between, err := startRelay(listener.Addr(), config, logger)
+	if err != nil {
+		return errors.Join(err, listener.Close())
+	}
 	defer between.Close()
 	config.Reached = between.Reached
 	entrance := newDoor(listener, maxSockets, logger, between)
@@ -211,7 +214,7 @@ func serveUntil(ctx context.Context, server *http.Server, serve func() error, si
 }
 
 // startRelay starts the STUN and TURN server. It serves over UDP at the same port as over TCP, if that is free.
-func startRelay(address net.Addr, config signaling.Config, logger *slog.Logger) *relay.Server {
+func startRelay(address net.Addr, config signaling.Config, logger *slog.Logger) (*relay.Server, error) {
 	secret := config.Secret
 	if !config.Relay {
 		secret = ""

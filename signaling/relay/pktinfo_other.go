@@ -1,0 +1,11 @@
+//go:build !linux
+
+package relay
+
+import "net"
+
+// On other systems than Linux, the kernel chooses the source address of replies.
+
+const pktinfoBytes = 0
+
+func enablePktinfo(*net.UDPConn) {}
