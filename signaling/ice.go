@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -95,6 +96,20 @@ func (s *Server) iceServers(c *conn) []ICEServer {
 
 // ownServers is the greatest number of ICE servers that are this program.
 const ownServers = 2
+
+// publicHost returns the host and port to which a client connected. Clients omit the default port of the scheme (RFC
+// 9110, section 4.2.3). Behind a proxy that terminates TLS, only the headers show that the scheme is https.
+func publicHost(r *http.Request) string {
+	u := url.URL{Host: r.Host}
+	switch {
+	case u.Port() != "":
+		return r.Host
+	case r.TLS != nil, strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https"),
+		strings.HasPrefix(r.Header.Get("Origin"), "https:"):
+		return net.JoinHostPort(u.Hostname(), "443")
+	}
+	return net.JoinHostPort(u.Hostname(), "80")
+}
 
 // own returns the addresses of the STUN and TURN server in this program, for a client that connected to this
 // host. The port in host may belong to a proxy, or be mapped to ours. So the client tries both ports.

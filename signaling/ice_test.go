@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -62,6 +63,29 @@ func addresses(servers []ICEServer) (all []string) {
 		all = append(all, s.URLs...)
 	}
 	return all
+}
+
+// With port 80 or 443 mapped to the server's port, the Host header has no port.
+func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
+	for _, c := range []struct {
+		url, header, value string
+		port               int
+		want               string
+	}{
+		{"http://h/", "Origin", "http://h", 8080, "[stun:h:8080 stun:h:80]"},
+		{"https://h/", "", "", 8080, "[stun:h:8080 stun:h:443]"},
+		{"http://h/", "Origin", "https://h", 8080, "[stun:h:8080 stun:h:443]"},
+		{"http://h/", "X-Forwarded-Proto", "https", 8080, "[stun:h:8080 stun:h:443]"},
+		{"http://[2001:db8::1]/", "", "", 8080, "[stun:[2001:db8::1]:8080 stun:[2001:db8::1]:80]"},
+		{"https://h:8443/", "", "", 8080, "[stun:h:8080 stun:h:8443]"},
+		{"https://h/", "", "", 443, "[stun:h:443]"},
+	} {
+		r := httptest.NewRequest("GET", c.url, nil)
+		r.Header.Set(c.header, c.value)
+		if stun, _ := (&Server{stunPort: c.port}).own(publicHost(r)); fmt.Sprint(stun) != c.want {
+			t.Errorf("%+v: got %v", c, stun)
+		}
+	}
 }
 
 // A client that is alone in its room gets no TURN password. It gets one before the first peer

@@ -194,7 +194,7 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "tabraft signaling: shutting down; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	c := &conn{srv: s, host: r.Host, writing: true} // writing is set, so that the answer and the welcome are sent together
+	c := &conn{srv: s, host: publicHost(r), writing: true} // writing is set, so that the answer and the welcome are sent together
 	hello, _, _ := strings.Cut(r.Header.Get("Sec-Websocket-Protocol"), ",")
 	ws, err := s.upgrader.Upgrade(hijacker{w, &c.wire}, r, http.Header{"Sec-Websocket-Protocol": {hello}})
 	if err != nil {
