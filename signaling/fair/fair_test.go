@@ -11,7 +11,7 @@ type guest struct {
 	from  string
 }
 
-func (g guest) LastActive() int64     { return g.heard }
+func (g guest) LastActive() int64    { return g.heard }
 func (g guest) ClientIP() netip.Addr { return netip.MustParseAddr(g.from) }
 
 func TestGreedyAddressLosesItsQuietest(t *testing.T) {

@@ -279,15 +279,17 @@ func listen(addr string) (net.Listener, error) {
 	if err == nil {
 		return listener, nil
 	}
-	_, port, splitErr := net.SplitHostPort(addr)
+	host, port, splitErr := net.SplitHostPort(addr)
 	switch {
 	case splitErr != nil:
 		return nil, fmt.Errorf("-addr %q is not host:port; write for example -addr :8081", addr)
 	case inUse(err):
-		other := otherPort(port)
-		return nil, fmt.Errorf("port %s is in use, perhaps by another tabraft; choose another: tabraft serve -addr :%s, or make run ADDR=:%s", port, other, other)
+		other := net.JoinHostPort(host, otherPort(port))
+		return nil, fmt.Errorf("port %s is in use, perhaps by another tabraft; choose another: "+
+			"tabraft serve -addr %s, or make run ADDR=%[2]s", port, other)
 	case errors.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("port %s is not allowed for this user; choose one above 1023, for example -addr :8081", port)
+		return nil, fmt.Errorf("port %s is not allowed for this user; choose one above 1023, for example -addr %s",
+			port, net.JoinHostPort(host, "8081"))
 	}
 	return nil, fmt.Errorf("cannot listen on -addr %q: %w", addr, err)
 }

@@ -152,7 +152,8 @@ func TestPortInUse(t *testing.T) {
 	got := runOnce("serve", "-addr", taken.Addr().String())
 	_, port, _ := net.SplitHostPort(taken.Addr().String())
 	if got.status != exitFailed || got.stdout != "" || strings.Count(got.stderr, "\n") != 1 ||
-		!strings.Contains(got.stderr, "port "+port+" is in use") || !regexp.MustCompile(`-addr :\d+, or make run ADDR=:\d+`).MatchString(got.stderr) {
+		!strings.Contains(got.stderr, "port "+port+" is in use") ||
+		!regexp.MustCompile(`-addr 127.0.0.1:\d+, or make run ADDR=127.0.0.1:\d+`).MatchString(got.stderr) {
 		t.Errorf("%+v", got)
 	}
 }
