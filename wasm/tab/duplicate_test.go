@@ -68,7 +68,7 @@ func TestCopyIsSilentWhileItIsPutAside(t *testing.T) {
 		second := servers[1]
 		second.home.heldUp = make(chan struct{})
 		r, _ := second.current()
-		r.handle(mesh.Event{Kind: mesh.Copied})
+		r.handle(mesh.Event{Kind: mesh.Duplicate})
 		w.await("the others are not connected to it any more", func() bool {
 			return !slices.ContainsFunc(servers[0].State().Members, func(m view.Member) bool {
 				return m.ID == second.id && m.Reachable

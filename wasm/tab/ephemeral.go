@@ -109,7 +109,7 @@ func (p *pages) applied() {
 // down is called when the connection to a run has ended.
 func (p *pages) down(e mesh.Event) {
 	p.mu.Lock()
-	if e.Over {
+	if e.Ended {
 		if len(p.over) >= maxOver {
 			clear(p.over) // the keys of these runs end later
 		}
@@ -168,11 +168,11 @@ func (p *pages) endGone(now time.Duration, owned []kv.Owned) (again bool) {
 }
 
 // find reports whether an owner is connected, or is known to be over.
-func (p *pages) find(owner string, links []mesh.Link) (isUp, isOver bool) {
+func (p *pages) find(owner string, links []mesh.LinkStatus) (isUp, isOver bool) {
 	id := owner[:min(idLength, len(owner))]
 	isOver = p.over[owner] || id == p.self[:idLength]
 	for _, k := range links {
-		if k.Wire != "" && k.Peer.ID.String() == id {
+		if k.Transport != "" && k.Peer.ID.String() == id {
 			isUp = ownerName(k.Peer) == owner
 			isOver = !isUp
 		}

@@ -90,7 +90,7 @@ func (q *search) stop() {
 
 func (q *search) look() {
 	others := q.run.mesh.Status()
-	if others.Begun {
+	if others.Started {
 		q.run.findExtras(others.Links)
 	}
 	q.mu.Lock()
@@ -98,7 +98,7 @@ func (q *search) look() {
 	if q.timer == nil {
 		return
 	}
-	if others.Begun {
+	if others.Started {
 		q.pause = min(2*q.pause, maxAlone)
 	}
 	q.timer.Reset(q.pause)
@@ -106,7 +106,7 @@ func (q *search) look() {
 
 // findExtras has the page run extras if this server needs them. It prefers voters, as far as this
 // server knows: its configuration may be old.
-func (r *run) findExtras(links []mesh.Link) {
+func (r *run) findExtras(links []mesh.LinkStatus) {
 	extras := r.s.cfg.Extras
 	if !r.lacksMajority() {
 		return
@@ -124,7 +124,7 @@ func (r *run) findExtras(links []mesh.Link) {
 	if extras.AtStart && r.s.seen.Load() {
 		return
 	}
-	missing := slices.DeleteFunc(stored, func(id raft.ID) bool { return view.LinkTo(id, links).Wire != "" })
+	missing := slices.DeleteFunc(stored, func(id raft.ID) bool { return view.LinkTo(id, links).Transport != "" })
 	conf := r.node.Status().Configuration
 	if voters := slices.DeleteFunc(slices.Clone(missing), func(id raft.ID) bool { return !conf.IsVoter(id) }); len(voters) > 0 {
 		missing = voters
@@ -141,8 +141,8 @@ func (r *run) findExtras(links []mesh.Link) {
 }
 
 // hasOlderTab reports whether a server runs in this browser, and has done so for longer than this one.
-func (r *run) hasOlderTab(links []mesh.Link) bool {
-	return slices.ContainsFunc(links, func(k mesh.Link) bool { return k.Near && k.Peer.Incarnation < r.self.Incarnation })
+func (r *run) hasOlderTab(links []mesh.LinkStatus) bool {
+	return slices.ContainsFunc(links, func(k mesh.LinkStatus) bool { return k.SameBrowser && k.Peer.Incarnation < r.self.Incarnation })
 }
 
 // lacksMajority reports whether this server reaches no majority, though people have cut no link.

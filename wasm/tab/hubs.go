@@ -64,18 +64,18 @@ func (r *run) lookAtRoom() {
 	}
 	r.mesh.SetHubs(hubs)
 	now := r.s.cfg.Clock.Now()
-	isTime := now-r.askedAt >= askOthers/2 || view.LinkTo(r.asked, links).Wire == ""
-	if isTime && slices.ContainsFunc(links, func(k mesh.Link) bool { return k.Listed && !k.Needed && k.Wire == "" }) {
+	isTime := now-r.askedAt >= askOthers/2 || view.LinkTo(r.asked, links).Transport == ""
+	if isTime && slices.ContainsFunc(links, func(k mesh.LinkStatus) bool { return k.Listed && !k.Needed && k.Transport == "" }) {
 		r.asked, r.askedAt = best, now
 		r.mesh.Send(best, []byte{frameAskOthers})
 	}
 }
 
 // freshDigest returns the digest of a connected server, unless the server has become silent or is cut off.
-func (r *run) freshDigest(k mesh.Link) (d digest, ok bool) {
+func (r *run) freshDigest(k mesh.LinkStatus) (d digest, ok bool) {
 	about := r.telemetry.about(k.Peer.ID)
 	isFresh := about.at > 0 && about.via == raft.None && r.s.cfg.Clock.Now()-about.at <= view.StaleAfter
-	return about.digest, isFresh && k.Wire != "" && !r.faults.Blocked(k.Peer.ID)
+	return about.digest, isFresh && k.Transport != "" && !r.faults.Blocked(k.Peer.ID)
 }
 
 // alike are servers with the same summary. In most rooms all standbys are in a few such groups.
@@ -114,7 +114,7 @@ func (r *run) takeOthers(hub raft.ID, frame []byte) {
 	links, digests := r.mesh.Status().Links, map[raft.ID]digest{}
 	for _, g := range groups {
 		for id, name := range g.Names {
-			if k := view.LinkTo(id, links); k.Listed && k.Wire == "" {
+			if k := view.LinkTo(id, links); k.Listed && k.Transport == "" {
 				digests[id] = digest{summary: g.summary, Name: name}
 			}
 		}

@@ -44,11 +44,11 @@ func (r *run) facts(members []raft.ID) *view.Run {
 	}
 	f.RoundTrips = map[raft.ID]time.Duration{}
 	for _, k := range f.Mesh.Links {
-		if k.Wire == "" {
+		if k.Transport == "" {
 			continue
 		}
 		f.RoundTrips[k.Peer.ID] = r.faults.Delay(k.Peer.ID)
-		if !k.Near {
+		if !k.SameBrowser {
 			f.RoundTrips[k.Peer.ID] += r.mesh.RoundTrip(k.Peer.ID)
 		}
 	}

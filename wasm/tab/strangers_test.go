@@ -168,7 +168,7 @@ func TestStrangerWithAWrongKey(t *testing.T) {
 	w.await("all servers have noticed that the stranger left", func() bool {
 		return !slices.ContainsFunc(servers, func(s *testServer) bool {
 			r, _ := s.current()
-			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.Link) bool { return k.Peer.ID == strangerID })
+			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == strangerID })
 		})
 	})
 	servers[1].must(put("k", "v"))

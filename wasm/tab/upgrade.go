@@ -73,7 +73,7 @@ func (r *run) hearUpgrade(frame []byte) {
 func (r *run) outdated(version uint8) (old []raft.ID, unknown bool) {
 	conf := r.node.Status().Configuration
 	for _, k := range r.mesh.Status().Links {
-		if k.Wire == "" || !conf.IsMember(k.Peer.ID) {
+		if k.Transport == "" || !conf.IsMember(k.Peer.ID) {
 			continue
 		}
 		switch about := r.telemetry.about(k.Peer.ID); {

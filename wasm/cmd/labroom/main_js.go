@@ -95,7 +95,7 @@ func (t *tab) open() error {
 			t.room.Connect(seat, e.Kind == mesh.Up)
 		case mesh.Frame:
 			t.room.Receive(seat, e.Frame)
-		case mesh.Copied: // a tab of another browser took the seat at the same time
+		case mesh.Duplicate: // a tab of another browser took the seat at the same time
 			t.tell("remember", memory, "")
 			t.tell("again")
 		}
@@ -185,7 +185,7 @@ func (t *tab) state() string {
 		out.View = t.room.View()
 		others := t.mesh.Status()
 		out.Signaling = others.Signaling != mesh.SignalingOffline
-		out.Beyond = slices.ContainsFunc(others.Links, func(k mesh.Link) bool { return k.Listed && k.State == "down" })
+		out.Beyond = slices.ContainsFunc(others.Links, func(k mesh.LinkStatus) bool { return k.Listed && k.State == "down" })
 	}
 	if t.failed != nil {
 		out.Ended = t.failed.Error()

@@ -88,7 +88,7 @@ func (m *Mesh) hearOwnRun(from Peer, s signal) {
 		go func() {
 			code, err := m.prove(question, from)
 			if err == nil && subtle.ConstantTimeCompare([]byte(code), []byte(s.Text)) == 1 {
-				m.do(func(time.Duration) { m.emit(Event{Kind: Copied, Peer: from}) })
+				m.do(func(time.Duration) { m.emit(Event{Kind: Duplicate, Peer: from}) })
 			}
 		}()
 	}

@@ -138,13 +138,13 @@ func (g *guest) handle(e Event) {
 		if g.take != nil {
 			g.take(e.Frame)
 		}
-	case Heard:
+	case Progress:
 		g.signs++
-	case Copied:
+	case Duplicate:
 		g.events = append(g.events, "taken")
 	case Changed:
 		if e.Peer.ID != raft.None {
-			g.events = append(g.events, fmt.Sprintf("%d by %s", e.Peer.ID, e.Wire))
+			g.events = append(g.events, fmt.Sprintf("%d by %s", e.Peer.ID, e.Transport))
 		}
 	}
 	stuck := g.stuck
@@ -201,15 +201,15 @@ func (g *guest) sends(to *guest, frame string) {
 }
 
 // by returns the wire that carries frames to another guest.
-func (g *guest) by(o *guest) Wire { return g.to(o).Wire }
+func (g *guest) by(o *guest) Transport { return g.to(o).Transport }
 
-func (g *guest) to(o *guest) Link {
+func (g *guest) to(o *guest) LinkStatus {
 	for _, l := range g.Status().Links {
 		if l.Peer == o.self {
 			return l
 		}
 	}
-	return Link{}
+	return LinkStatus{}
 }
 
 // kill ends a guest like the end of its process. Signaling notices it.

@@ -82,7 +82,7 @@ type Channel interface {
 // then the other end listens. Before that, messages may be lost, so the line only pings.
 type line struct {
 	peer    *peer
-	wire    Wire
+	wire    Transport
 	channel Channel
 	loose   func(message []byte) error // sends a message that may overtake others; nil if there is no such way
 	unread  atomic.Int64               // bytes that wait to be handled, with their overhead
@@ -375,7 +375,7 @@ func (m *Mesh) receivePart(now time.Duration, l *line, body []byte) error {
 func (m *Mesh) note(now time.Duration, l *line) {
 	if m.up[l.peer.ID] == l.peer && now-l.noteAt >= heardGap {
 		l.noteAt = now
-		m.emit(Event{Kind: Heard, Peer: l.peer.Peer})
+		m.emit(Event{Kind: Progress, Peer: l.peer.Peer})
 	}
 }
 

@@ -20,13 +20,13 @@ type Peer struct {
 	Kind        signaling.Kind
 }
 
-// Wire is a way to carry frames.
-type Wire string
+// Transport is a way to carry frames.
+type Transport string
 
 // The wires.
 const (
-	WebRTC    Wire = "webrtc"    // to every server, if there is a network
-	Broadcast Wire = "broadcast" // to the other tabs of this browser, always
+	WebRTC    Transport = "webrtc"    // to every server, if there is a network
+	Broadcast Transport = "broadcast" // to the other tabs of this browser, always
 )
 
 // Config is what a Mesh needs. Self, Room and Clock must be set.
@@ -73,15 +73,15 @@ const (
 	Down
 	// Frame: Peer sent a frame.
 	Frame
-	// Copied: Peer is an older run of this server. It still runs, and has proven that. This run must
+	// Duplicate: Peer is an older run of this server. It still runs, and has proven that. This run must
 	// end.
-	Copied
+	Duplicate
 	// Changed: Status changed in another way. Frames to Peer go by another Wire or, if there is no
 	// Peer, the signaling state is new.
 	Changed
-	// Heard: a part of a large frame came from Peer, or Peer has handled one. No frame tells the same at
+	// Progress: a part of a large frame came from Peer, or Peer has handled one. No frame tells the same at
 	// that time. So a large frame does not make a server look silent.
-	Heard
+	Progress
 	// pinged: Peer waits for the answer to a ping. Run sends the answer after it has handled all
 	// frames before the ping.
 	pinged
@@ -89,12 +89,12 @@ const (
 
 // Event is something that Run reports. Only the fields of its kind are set.
 type Event struct {
-	Kind   EventKind
-	Peer   Peer
-	Wire   Wire   // Up, Changed: the wire that carries the frames
-	Frame  []byte // belongs to the receiver of the event
-	Reason string // Down
-	Over   bool   // Down: the peer has said that its run is over. Otherwise it may come back
+	Kind      EventKind
+	Peer      Peer
+	Transport Transport // Up, Changed: the wire that carries the frames
+	Frame     []byte    // belongs to the receiver of the event
+	Reason    string    // Down
+	Ended     bool      // Down: the peer has said that its run is over. Otherwise it may come back
 
 	line   *line // Frame, pinged: the line that the message came by
 	number uint32

@@ -23,7 +23,7 @@ type peer struct {
 	over              bool // the peer has said that its run is over
 	noWebRTC          bool // the peer has told that its browser cannot make WebRTC connections
 	webrtc, broadcast *line
-	wire              Wire          // that carries the frames, while the peer is up
+	wire              Transport     // that carries the frames, while the peer is up
 	since             time.Duration // when that changed
 	greeted           bool          // since the peer is up: see Config.Greet
 
@@ -95,7 +95,7 @@ func (m *Mesh) chooseRun(now time.Duration, p *peer, reason error) {
 		m.cfg.Logger.Info("peer down", "peer", p.ID, "reason", reason)
 		delete(m.up, p.ID)
 		up.wire, up.greeted = "", false
-		m.emit(Event{Kind: Down, Peer: up.Peer, Reason: reason.Error(), Over: up.over})
+		m.emit(Event{Kind: Down, Peer: up.Peer, Reason: reason.Error(), Ended: up.over})
 		up = nil
 	}
 	for _, other := range m.peers {
@@ -106,7 +106,7 @@ func (m *Mesh) chooseRun(now time.Duration, p *peer, reason error) {
 			m.up[p.ID] = up
 			m.chooseWire(now, up)
 			m.cfg.Logger.Info("peer up", "peer", p.ID, "wire", up.wire)
-			m.emit(Event{Kind: Up, Peer: up.Peer, Wire: up.wire})
+			m.emit(Event{Kind: Up, Peer: up.Peer, Transport: up.wire})
 		default:
 			for _, l := range up.lines() {
 				l.ask(now, rivalWithin)
@@ -137,7 +137,7 @@ func (m *Mesh) chooseWire(now time.Duration, p *peer) *line {
 	moved := p.wire != ""
 	p.wire, p.since = l.wire, now
 	if moved {
-		m.emit(Event{Kind: Changed, Peer: p.Peer, Wire: l.wire})
+		m.emit(Event{Kind: Changed, Peer: p.Peer, Transport: l.wire})
 		if l == p.broadcast { // WebRTC may have failed because the peer is gone
 			l.ask(now, relyWithin)
 		}

@@ -25,26 +25,26 @@ const (
 // Status is the state of a Mesh.
 type Status struct {
 	Signaling SignalingState
-	// Begun is set when the mesh connects to others. Before, it looks for an older run of this
+	// Started is set when the mesh connects to others. Before, it looks for an older run of this
 	// server: see copy.go.
-	Begun bool
+	Started bool
 	// Refusal is the reason why the signaling server refuses this server, if it does.
 	Refusal error
 	// Links are the links to all servers that signaling lists or that are connected, in no
 	// particular order.
-	Links []Link
+	Links []LinkStatus
 }
 
-// Link is the state of the links to one peer.
-type Link struct {
-	Peer   Peer
-	Listed bool // by signaling
-	Needed bool // false if both servers of a large room are no hubs. Then this server does not dial
-	Near   bool // it is in another tab of this browser, and answers there
-	// Wire carries the frames since Since, a time of Config.Clock. It is empty if the peer is not
+// LinkStatus is the state of the links to one peer.
+type LinkStatus struct {
+	Peer        Peer
+	Listed      bool // by signaling
+	Needed      bool // false if both servers of a large room are no hubs. Then this server does not dial
+	SameBrowser bool // it is in another tab of this browser, and answers there
+	// Transport carries the frames since Since, a time of Config.Clock. It is empty if the peer is not
 	// up.
-	Wire  Wire
-	Since time.Duration
+	Transport Transport
+	Since     time.Duration
 	// State is waiting, connecting, open or probing. It is that of the Wire or, without one, of
 	// WebRTC. It is down if WebRTC is missing on either side.
 	State string
@@ -55,13 +55,13 @@ type Link struct {
 func (m *Mesh) Status() Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s := Status{Signaling: m.signaling, Begun: m.begun()}
+	s := Status{Signaling: m.signaling, Started: m.begun()}
 	if m.refusal != nil {
 		s.Refusal = m.refusal
 	}
 	now := m.cfg.Clock.Now()
 	for _, p := range m.peers {
-		k := Link{Peer: p.Peer, Listed: p.listed, Needed: p.needed, Near: p.broadcast.open(), Wire: p.wire,
+		k := LinkStatus{Peer: p.Peer, Listed: p.listed, Needed: p.needed, SameBrowser: p.broadcast.open(), Transport: p.wire,
 			Since: p.since, State: "waiting"}
 		if m.cfg.NoWebRTC || p.noWebRTC {
 			k.State = "down"

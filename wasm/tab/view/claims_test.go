@@ -55,11 +55,11 @@ var claims = []claim{
 		}},
 	{"The others who are here wait to be let in, too: no server of the cluster is here. .*? address.",
 		func(f *Facts) bool {
-			inside := func(k mesh.Link) bool { return present(k) && f.Run.Reports[k.Peer.ID].Role != RoleJoining }
+			inside := func(k mesh.LinkStatus) bool { return present(k) && f.Run.Reports[k.Peer.ID].Role != RoleJoining }
 			return f.isNew() && f.any(present) && !f.any(inside)
 		}},
 	{"This device seems to be offline. It comes back by itself.", func(f *Facts) bool {
-		isAlone := !f.any(func(k mesh.Link) bool { return k.Wire != "" && !k.Near })
+		isAlone := !f.any(func(k mesh.LinkStatus) bool { return k.Transport != "" && !k.SameBrowser })
 		return !f.Run.Near && isAlone && (f.Run.Offline || f.signals(mesh.SignalingOffline))
 	}},
 	{"Until then nothing can commit here.", func(f *Facts) bool { return !f.isNew() && !f.commits() }},
@@ -67,7 +67,7 @@ var claims = []claim{
 		func(f *Facts) bool { return f.commits() && f.Run.Offline }},
 	{"The signaling server still sees the others, and this server goes on connecting to them.",
 		func(f *Facts) bool {
-			lost := func(k mesh.Link) bool { return k.Listed && k.Wire == "" }
+			lost := func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }
 			return !f.commits() && f.signals(mesh.SignalingConnected) && f.any(lost)
 		}},
 	{"Not yet: the cluster is full: 64 servers.", func(f *Facts) bool { return f.isNew() && f.Run.Trouble == errFull }},
@@ -81,7 +81,7 @@ var claims = []claim{
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
 	{"All servers that are here now are in a browser without WebRTC, .*? in another browser.",
 		func(f *Facts) bool {
-			return f.isNew() && !f.Run.NoWebRTC && f.any(present) && !f.any(func(k mesh.Link) bool { return k.State != "down" })
+			return f.isNew() && !f.Run.NoWebRTC && f.any(present) && !f.any(func(k mesh.LinkStatus) bool { return k.State != "down" })
 		}},
 	{"The signaling server does not let this server in: this page is older than its server: reload it.", func(f *Facts) bool { return f.Run.Mesh.Refusal == error(errOld) }},
 	{"The signaling server refuses this server, which keeps asking: .*?room-full.",
@@ -97,7 +97,7 @@ var claims = []claim{
 			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
 		}},
 	{"If the others are gone for good, go on without them.", func(f *Facts) bool {
-		return !f.commits() && f.Now-f.Run.Leaderless >= 10*time.Second && !f.any(func(k mesh.Link) bool { return k.Listed && k.Wire == "" }) && !f.signals(mesh.SignalingOffline)
+		return !f.commits() && f.Now-f.Run.Leaderless >= 10*time.Second && !f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
 	}},
 	{`This server knows no leader at the moment` + slowWords480 + `. Commands wait some seconds for one.`,
 		func(f *Facts) bool { return f.Node.Leader == raft.None }},
@@ -109,7 +109,7 @@ var claims = []claim{
 		func(f *Facts) bool { return f.commits() && f.signals(mesh.SignalingOffline) }},
 	{"The cluster works, but WebRTC has not connected this tab with others yet. So they talk inside this browser, over BroadcastChannel. If this lasts, .*? the network.",
 		func(f *Facts) bool {
-			return f.commits() && f.any(func(k mesh.Link) bool { return k.Wire == mesh.Broadcast }) && !f.any(func(k mesh.Link) bool { return k.Wire == mesh.WebRTC })
+			return f.commits() && f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.Broadcast }) && !f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.WebRTC })
 		}},
 	{"Another tab of this browser has a newer version of this page. This server goes on. .*? here, too.", func(f *Facts) bool { return f.Outdated }},
 }
@@ -117,11 +117,11 @@ var claims = []claim{
 // slowWords480 may follow a sentence.
 const slowWords480 = `( \(slow network, 480 ms\))?`
 
-func near(k mesh.Link) bool      { return k.Near }
-func present(k mesh.Link) bool   { return k.Listed || k.Wire != "" }
-func connected(k mesh.Link) bool { return k.Wire != "" }
+func near(k mesh.LinkStatus) bool      { return k.SameBrowser }
+func present(k mesh.LinkStatus) bool   { return k.Listed || k.Transport != "" }
+func connected(k mesh.LinkStatus) bool { return k.Transport != "" }
 
-func (f *Facts) any(such func(mesh.Link) bool) bool {
+func (f *Facts) any(such func(mesh.LinkStatus) bool) bool {
 	return slices.ContainsFunc(f.Run.Mesh.Links, such)
 }
 
@@ -133,7 +133,7 @@ func (f *Facts) isNew() bool { return !f.Node.Configuration.IsMember(f.ID) }
 // reached counts the voters that can exchange messages with this server, itself included.
 func (f *Facts) reached() (n int) {
 	for _, id := range f.Node.Configuration.Voters {
-		up := f.any(func(k mesh.Link) bool { return k.Peer.ID == id && k.Wire != "" })
+		up := f.any(func(k mesh.LinkStatus) bool { return k.Peer.ID == id && k.Transport != "" })
 		if id == f.ID || up && !f.Run.Isolated && f.Node.Foreign[id] != f.Node.Cluster && (len(f.Teaching.Groups) == 0 || f.Teaching.group(id) == f.Teaching.group(f.ID)) {
 			n++
 		}
@@ -157,21 +157,21 @@ func anyFacts(r *rand.Rand) *Facts {
 		k.Listed = !one(4) && (f.signals(mesh.SignalingConnected) || f.signals(mesh.SignalingConnecting))
 		switch {
 		case one(3): // in this browser
-			k.Near, k.Wire = true, mesh.Broadcast
+			k.SameBrowser, k.Transport = true, mesh.Broadcast
 			if !f.Run.NoWebRTC && one(2) {
-				k.Wire = mesh.WebRTC
+				k.Transport = mesh.WebRTC
 			}
 		case f.Run.NoWebRTC || one(4): // in one without WebRTC
-			k.Wire, k.State = "", "down"
+			k.Transport, k.State = "", "down"
 		case one(2):
-			k.Wire, k.State = "", "connecting"
+			k.Transport, k.State = "", "connecting"
 		}
 		if one(3) {
 			f.away(id, []time.Duration{time.Second, 30 * time.Second, 90 * time.Second}[r.IntN(3)])
-			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.Link{}) // keeps the place of server 3
+			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // keeps the place of server 3
 		}
 	}
-	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.Link) bool { return k.Peer.ID == raft.None || !k.Listed && k.Wire == "" })
+	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == raft.None || !k.Listed && k.Transport == "" })
 	if one(3) {
 		f.Node.Leader, f.Run.Leaderless = raft.None, f.Now-time.Duration(r.IntN(20))*time.Second
 	}

@@ -204,7 +204,7 @@ func (f *Facts) gone(s *State) []raft.ID {
 	for _, m := range s.Members {
 		switch {
 		case m.Reachable:
-		case m.Blocked || slices.ContainsFunc(r.Mesh.Links, func(k mesh.Link) bool { return k.Peer.ID == m.ID && k.Listed }):
+		case m.Blocked || slices.ContainsFunc(r.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == m.ID && k.Listed }):
 			return []raft.ID{}
 		default:
 			gone = append(gone, m.ID)

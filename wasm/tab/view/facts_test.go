@@ -18,14 +18,14 @@ import (
 func well(n int) *Facts {
 	f := &Facts{Now: time.Minute, ID: 1, Kind: signaling.KindTab, Room: client.RandomRoom(), Settings: DefaultSettings, Teaching: DefaultTeaching,
 		Storage: "files", Node: node.Status{Status: raft.Status{ID: 1}, Cluster: 5, Now: time.Minute},
-		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Begun: true}, Leaderless: -1, Reports: map[raft.ID]Report{}}}
+		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Started: true}, Leaderless: -1, Reports: map[raft.ID]Report{}}}
 	f.Node.Leader, f.Node.Term, f.Node.CommitIndex, f.Node.LastIndex = 2, 3, 9, 9
 	for id := range raft.ID(n + 1) {
 		if id > 0 {
 			f.Node.Configuration.Voters = append(f.Node.Configuration.Voters, id)
 		}
 		if id > 1 {
-			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.Link{Peer: mesh.Peer{ID: id}, Listed: true, Wire: mesh.WebRTC, State: "open"})
+			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{Peer: mesh.Peer{ID: id}, Listed: true, Transport: mesh.WebRTC, State: "open"})
 			f.Run.Reports[id] = Report{At: f.Now - time.Second, Standing: Standing{Role: "follower", LastIndex: 9}}
 		}
 	}
@@ -34,7 +34,7 @@ func well(n int) *Facts {
 
 // away closes the tab of a server, which was last heard some time ago.
 func (f *Facts) away(id raft.ID, ago time.Duration) {
-	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.Link) bool { return k.Peer.ID == id })
+	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == id })
 	f.Run.Reports[id] = Report{At: f.Now - ago}
 	if f.Node.Leader == id {
 		f.Node.Leader, f.Run.Leaderless = raft.None, f.Now-ago
@@ -50,7 +50,7 @@ func (f *Facts) joins() {
 func (f *Facts) inBrowser(id raft.ID) {
 	for i := range f.Run.Mesh.Links {
 		if k := &f.Run.Mesh.Links[i]; k.Peer.ID == id {
-			k.Near, k.Wire = true, mesh.Broadcast
+			k.SameBrowser, k.Transport = true, mesh.Broadcast
 		}
 	}
 }

@@ -19,7 +19,7 @@ const offlineWords = "This device seems to be offline. It comes back by itself."
 func (f *Facts) isOffline() bool {
 	r := f.Run
 	if r.Near || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone ||
-		slices.ContainsFunc(r.Mesh.Links, func(k mesh.Link) bool { return k.Wire != "" && !k.Near }) {
+		slices.ContainsFunc(r.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Transport != "" && !k.SameBrowser }) {
 		return false
 	}
 	return r.Offline || r.Mesh.Signaling == mesh.SignalingOffline
@@ -86,7 +86,7 @@ func (f *Facts) come() string {
 
 // onlyNewcomers reports whether all who are present have told that no cluster has let them in.
 func (f *Facts) onlyNewcomers() bool {
-	return !slices.ContainsFunc(f.Run.Mesh.Links, func(k mesh.Link) bool {
-		return (k.Listed || k.Wire != "") && f.Run.Reports[k.Peer.ID].Role != RoleJoining
+	return !slices.ContainsFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool {
+		return (k.Listed || k.Transport != "") && f.Run.Reports[k.Peer.ID].Role != RoleJoining
 	})
 }

@@ -14,7 +14,7 @@ import (
 // connecting has the server connect to all others, which the signaling server lists.
 func (f *Facts) connecting() {
 	for i := range f.Run.Mesh.Links {
-		f.Run.Mesh.Links[i].Wire, f.Run.Mesh.Links[i].State = "", "connecting"
+		f.Run.Mesh.Links[i].Transport, f.Run.Mesh.Links[i].State = "", "connecting"
 	}
 }
 
@@ -29,7 +29,7 @@ func (f *Facts) lost() {
 func (f *Facts) far() {
 	f.Run.RoundTrips = map[raft.ID]time.Duration{}
 	for _, k := range f.Run.Mesh.Links {
-		if k.Wire != "" && !k.Near {
+		if k.Transport != "" && !k.SameBrowser {
 			f.Run.RoundTrips[k.Peer.ID] = 480 * time.Millisecond
 		}
 	}

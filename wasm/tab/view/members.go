@@ -57,16 +57,16 @@ func (f *Facts) roleOf(id raft.ID) string {
 func (f *Facts) describe(m *Member) {
 	k, st := LinkTo(m.ID, f.Run.Mesh.Links), f.Node
 	report, hasTold := f.Run.Reports[m.ID]
-	if k.Wire == "" && k.Listed && !k.Needed && report.Via != raft.None && f.Now-report.At <= StaleAfter {
+	if k.Transport == "" && k.Listed && !k.Needed && report.Via != raft.None && f.Now-report.At <= StaleAfter {
 		k, m.Via = LinkTo(report.Via, f.Run.Mesh.Links), report.Via
 		k.RTT = 0
 	}
 	if k.State != "" {
 		m.Link = k.State
 	}
-	m.Transport = string(k.Wire)
+	m.Transport = string(k.Transport)
 	m.Blocked = f.Run.Isolated || slices.Contains(f.Run.Cut, m.ID) || f.Teaching.Apart(f.ID, m.ID) || slices.Contains(OtherHistory(st), m.ID)
-	m.Reachable = k.Wire != "" && !m.Blocked
+	m.Reachable = k.Transport != "" && !m.Blocked
 	if k.RTT > 0 {
 		ms := float64(k.RTT.Microseconds()) / 1000
 		m.RTTMs = &ms
@@ -106,9 +106,9 @@ func (f *Facts) describeProgress(members []Member) {
 }
 
 // LinkTo returns the link to a server. Of several runs of the server it takes the one that is up.
-func LinkTo(id raft.ID, links []mesh.Link) (to mesh.Link) {
+func LinkTo(id raft.ID, links []mesh.LinkStatus) (to mesh.LinkStatus) {
 	for _, k := range links {
-		if k.Peer.ID == id && to.Wire == "" {
+		if k.Peer.ID == id && to.Transport == "" {
 			to = k
 		}
 	}

@@ -79,17 +79,17 @@ type neighbours struct {
 
 func (f *Facts) neighbours() (n neighbours) {
 	for _, k := range f.Run.Mesh.Links {
-		if k.Listed || k.Wire != "" {
+		if k.Listed || k.Transport != "" {
 			n.present++
 		}
 		if k.Listed && k.State == "down" {
 			n.beyond++
 		}
-		if k.Near {
+		if k.SameBrowser {
 			n.near++
 		}
-		n.far = n.far || k.Wire == mesh.WebRTC
-		n.settled = n.settled || k.Wire == mesh.Broadcast && f.Now-k.Since >= settleTime
+		n.far = n.far || k.Transport == mesh.WebRTC
+		n.settled = n.settled || k.Transport == mesh.Broadcast && f.Now-k.Since >= settleTime
 	}
 	return n
 }
@@ -137,7 +137,7 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	case n.beyond == n.present && n.near == 0:
 		return Alone, "All servers that are here now are in a browser without WebRTC, so only tabs of that browser can join them. Ask their people to make a room in another browser."
 	}
-	switch isConnected := slices.ContainsFunc(f.Run.Mesh.Links, func(k mesh.Link) bool { return k.Wire != "" }); {
+	switch isConnected := slices.ContainsFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Transport != "" }); {
 	case !isConnected && f.Now-f.Run.Began >= barredAfter:
 		return Joining, "The room's other servers are here, but no connection to them succeeds. This server keeps trying. " +
 			"A network, a VPN or an extension that hides the browser's addresses may forbid such connections. " +

@@ -20,7 +20,7 @@ func TestProblems(t *testing.T) {
 	// Servers that only WebRTC could reach, which is missing.
 	beyond := func(f *Facts) {
 		for i := range f.Run.Mesh.Links {
-			f.Run.Mesh.Links[i].Wire, f.Run.Mesh.Links[i].State = "", "down"
+			f.Run.Mesh.Links[i].Transport, f.Run.Mesh.Links[i].State = "", "down"
 		}
 	}
 	offline := func(f *Facts) {
@@ -72,7 +72,7 @@ func TestProblems(t *testing.T) {
 
 		"joining without WebRTC":           {func(f *Facts) { f.joins(); beyond(f); f.Run.NoWebRTC = true }, Alone, "open the link in another browser", ""},
 		"joining a room without WebRTC":    {func(f *Facts) { f.joins(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
-		"joining, some without WebRTC":     {func(f *Facts) { f.joins(); f.Run.Mesh.Links[0].Wire, f.Run.Mesh.Links[0].State = "", "down" }, Joining, "Asking the cluster", ""},
+		"joining, some without WebRTC":     {func(f *Facts) { f.joins(); f.Run.Mesh.Links[0].Transport, f.Run.Mesh.Links[0].State = "", "down" }, Joining, "Asking the cluster", ""},
 		"joining in one browser":           {func(f *Facts) { f.joins(); oneBrowser(f); offline(f) }, Joining, "Asking the other tabs of this browser to let this server in. The signaling", ""},
 		"joining in one browser, refused":  {func(f *Facts) { f.joins(); oneBrowser(f); offline(f); f.Run.Trouble = errors.New("no leader is known") }, Joining, "Not yet: no leader is known.", ""},
 		"joining":                          {func(f *Facts) { f.joins() }, Joining, "Asking the cluster", ""},
