@@ -145,7 +145,7 @@ func TestPagesAreReadable(t *testing.T) {
 		}
 		wantReadable(t, tb, strings.Trim(strings.ReplaceAll("page "+page.address, "/", " "), " "))
 		if page.address == "docs/" {
-			tb.eval(muchDone+`; document.querySelector("tabraft-header .doors button").click()`, nil)
+			tb.eval(muchDone+`; document.querySelector("tabraft-header .my-progress").click()`, nil)
 			wantReadable(t, tb, "my progress")
 		}
 		tb.close()

@@ -131,8 +131,8 @@
 		}
 	}
 	if (coloursOnly) return found;
-	const doors = [...document.querySelectorAll("tabraft-header .doors > *")].filter(shown);
-	if (!inOneLine(doors.map(boxOf))) say("second row", doors.at(-1));
+	const links = [...document.querySelectorAll("tabraft-header .site-nav > *")].filter(shown);
+	if (!inOneLine(links.map(boxOf))) say("second row", links.at(-1));
 	const inText = (element) => element.closest("p, li, tr, dd, figcaption")?.textContent.trim().length > element.textContent.trim().length + 8;
 	for (const element of document.querySelectorAll("a[href], button, input, select, summary, [role=button], [role=tab]")) {
 		if (!shown(element) || element.closest("dialog:not(:modal)") || (element.localName === "a" && inText(element)) || element.tabIndex < 0 && element instanceof SVGElement) continue;

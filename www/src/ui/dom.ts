@@ -1,19 +1,18 @@
-// Makes elements. Text always becomes a text node, so that text from other servers and users is
-// never read as HTML.
+// DOM helpers. Strings always become text nodes, so text from peers and users is never parsed as HTML.
 //
-// Browsers translate pages. Data must stay as it is, so it has translate="no". And a text that the
-// browser has translated must not be written again, or it flickers.
+// Browsers may translate the page, so data is marked translate="no", and unchanged text is never rewritten, because it
+// would be translated again and flicker.
 
 type Attributes = Record<string, string | number | boolean>;
 type Child = Node | string;
 
-/** Elements that have code or data in them. */
+/** Elements that contain code or data, and must not be translated. */
 const data = new Set(["code", "kbd", "pre"]);
 
-/** Matches the names of servers. Without names it is undefined. */
+/** Matches the server names; undefined if there are none. */
 let names: RegExp | undefined;
 
-/** Sets the names of servers. In later texts a browser does not translate them. */
+/** Registers the server names, so that text written from now on protects them from translation. */
 export function keepNames(all: readonly string[]): void {
   const known = all.filter((name) => name !== "").map((name) => name.replace(/[^\w ]/g, "\\$&"));
   names =
@@ -22,7 +21,7 @@ export function keepNames(all: readonly string[]): void {
       : undefined;
 }
 
-/** Returns the parts of a text, with its names apart. */
+/** Splits a text into strings and untranslatable elements for the server names. */
 function parts(text: string): Child[] {
   if (!names?.test(text)) return [text];
   return text.split(names).map((part, i) => {
@@ -37,7 +36,7 @@ function parts(text: string): Child[] {
 function fill<E extends Element>(element: E, attributes: Attributes, children: Child[]): E {
   if (data.has(element.localName)) set(element, "translate", "no");
   for (const [name, value] of Object.entries(attributes)) set(element, name, value);
-  const plain = element instanceof SVGElement || element instanceof HTMLOptionElement; // they have no elements in their text
+  const plain = element instanceof SVGElement || element instanceof HTMLOptionElement; // these cannot contain <bdi>
   element.append(
     ...(plain ? children : children.flatMap((child) => (typeof child === "string" ? parts(child) : [child]))),
   );
@@ -53,7 +52,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return fill(document.createElement(tag), attributes, children);
 }
 
-/** Returns the parts of an address. A line can end between them, and not inside a word. */
+/** Splits a URL so that lines can break at its punctuation but not inside a word. */
 export function addressParts(address: string): Child[] {
   return address.split(/(?=[/:.])/).flatMap((part) => [h("wbr"), part]);
 }
@@ -84,7 +83,7 @@ export function set(element: Element, name: string, value: string | number | boo
   if (element.getAttribute(name) !== text) element.setAttribute(name, text);
 }
 
-/** The text that each element got last. The browser may have translated it since. */
+/** The text last written to each element. textContent may differ from it after translation. */
 const said = new WeakMap<Node, string>();
 
 /** Sets the text of an element if it differs from the last one. Otherwise live regions would speak
@@ -96,8 +95,8 @@ export function say(element: Element, text: string): void {
   else element.replaceChildren(...parts(text));
 }
 
-/** Replaces the children of an element, from the first one on whose text differs. The others keep
- * the focus, and a click that has begun. */
+/** Replaces an element's children, starting at the first whose text has changed. Earlier children keep their focus
+ * and any click in progress. */
 export function renew(element: Element, ...children: Child[]): void {
   const old = [...element.childNodes],
     before = renewed.get(element) ?? [];
@@ -109,14 +108,14 @@ export function renew(element: Element, ...children: Child[]): void {
   element.append(...children.slice(same));
 }
 
-/** The texts of the children that each element got last. */
+/** The texts of the children last passed to renew, by parent. */
 const renewed = new WeakMap<Element, string[]>();
 
-/** What drawOnce has drawn last. */
+/** The data last rendered by drawOnce, as JSON. */
 const drawn = new WeakMap<Element, string>();
 
-/** Replaces the children of an element if what they show has changed. So a click between two drawings finds its
- * button. */
+/** Rebuilds an element's children only if `shows` has changed, so that a redraw does not remove a button in the
+ * middle of a click. */
 export function drawOnce(element: Element, shows: unknown, children: () => Child[]): void {
   const now = JSON.stringify(shows ?? "");
   if (now === drawn.get(element)) return;
@@ -124,11 +123,27 @@ export function drawOnce(element: Element, shows: unknown, children: () => Child
   element.replaceChildren(...children());
 }
 
-/** A dialog that a click beside it closes. */
+/** A dialog that closes on a click outside it. */
 export function dialog(attributes: Attributes, ...children: Child[]): HTMLDialogElement {
   const element = h("dialog", attributes, ...children);
   element.addEventListener("click", ({ target }) => {
     if (target === element) element.close();
+  });
+  return element;
+}
+
+/** A button that opens a panel. The panel closes on Escape, on a click outside it, and when a link or button in it is
+ * used. */
+export function popover(label: Child, ...children: Child[]): HTMLDetailsElement {
+  const summary = h("summary", {}, label);
+  const element = h("details", { class: "popover" }, summary, h("div", {}, ...children));
+  document.addEventListener("click", ({ target }) => {
+    if (!element.contains(target as Node) || (target as Element).closest("a, button")) element.open = false;
+  });
+  onKey(element, ({ key }) => {
+    if (key !== "Escape") return;
+    element.open = false;
+    summary.focus();
   });
   return element;
 }
@@ -140,21 +155,20 @@ export function showOnce(element: HTMLDialogElement): void {
   element.showModal();
 }
 
-/** Gives people a text as a file. */
+/** Downloads a text as a file. */
 export function download(name: string, text: string, type: string): void {
   const link = h("a", { href: URL.createObjectURL(new Blob([text], { type })), download: name });
   link.click();
   URL.revokeObjectURL(link.href);
 }
 
-/** Calls fn for each key that is pressed in a target. While people choose among the words of an input
- * method, as for Japanese and Chinese, the keys belong to it. */
+/** Calls fn on each keydown in target, except during IME composition (as for Japanese and Chinese). */
 export function onKey(
   target: EventTarget,
   fn: (event: KeyboardEvent) => void,
   options?: AddEventListenerOptions,
 ): void {
-  const inputMethod = 229; // Safari's code for the key that ends the choice
+  const inputMethod = 229; // Safari's keyCode for the key that ends a composition
   target.addEventListener(
     "keydown",
     (event) => {

@@ -1,18 +1,18 @@
-// The hall: all text is large enough for the last row of a lecture hall. The key H switches it on and
-// off, and so does a link: ?hall and ?hall=off. This browser remembers the choice.
+// Large-text mode, for projecting in a lecture hall. The key H toggles it, ?hall and ?hall=off in the URL set it, and
+// the browser remembers the choice.
 
 import { linkFields } from "./link";
 import { remember, remembered } from "../client/web-storage";
 
 const key = "tabraft.hall";
 
-/** Applies the choice of the page's address or, without one, the remembered choice. */
-export function applyHall(): void {
+/** Applies the setting in the URL, or else the stored one. */
+export function applyLargeText(): void {
   const linked = linkFields(location.search).get("hall");
   if (linked !== undefined) remember(key, linked === "off" ? "off" : "on");
   document.documentElement.toggleAttribute("data-hall", remembered(key) === "on");
 }
 
-export function toggleHall(): void {
+export function toggleLargeText(): void {
   remember(key, document.documentElement.toggleAttribute("data-hall") ? "on" : "off");
 }

@@ -1,22 +1,21 @@
-// <tabraft-header> is at the top of every page: the four doors of the site, what belongs to the page,
-// and always at the right the theme and the help. What belongs to the page are the element's children;
-// a child of the class "actions" goes to the right.
+// <tabraft-header> is at the top of every page. It has the same items everywhere: the site's four sections on the left;
+// theme, help and progress on the right. A page may add a title and a few controls as children; a child with the class
+// "actions" is aligned to the right. Attributes:
 //
-//   here   the door that leads to this page: tabs, learn, lab or manual; class for the teacher's page
-//   apart  other pages open in new tabs, since a server runs in this one
-//   guide  the page of the manual behind "?", unless the page prevents the event "help"
+//   here   the current section: tabs, learn, lab or manual; class for the teacher's page
+//   apart  open links in new tabs, because a server is running in this one
+//   guide  the manual page that "?" opens, unless the page cancels the "help" event
 //
-// A phone has room for one action, the primary one. The others are in a menu, and so are the doors of a page
-// with many steps.
+// On a phone only the primary action is visible, and the others are in a menu.
 
 import { openDoor } from "../../class/entry";
 import { button, h, onKey, set } from "../../ui/dom";
-import { applyHall, toggleHall } from "../../ui/large-text";
+import { applyLargeText, toggleLargeText } from "../../ui/large-text";
 import { at } from "../../ui/site";
 import { isDark, nextTheme } from "../../ui/theme";
 import { openMyProgress } from "./my-progress";
 
-const doors = [
+const sections = [
   ["tabs", "", "Real tabs"],
   ["learn", "learn/", "Learn"],
   ["lab", "lab/", "Lab"],
@@ -33,32 +32,29 @@ export class PageHeader extends HTMLElement {
     "◐",
     () => {
       nextTheme();
-      this.#label();
+      this.#labelThemeButton();
     },
     { class: "quiet theme" },
   );
 
   connectedCallback(): void {
     if (this.#menu.isConnected) return;
-    applyHall();
+    applyLargeText();
     this.setAttribute("role", "banner");
     const here = this.getAttribute("here"),
       apart = this.hasAttribute("apart");
-    const away = apart ? { target: "_blank", rel: "noopener" } : {};
+    const linkTarget = apart ? { target: "_blank", rel: "noopener" } : {};
     this.prepend(
-      button("Skip the menu", () => this.#skip(), { class: "skip" }),
+      button("Skip to content", () => this.#skip(), { class: "skip" }),
       here === "tabs"
         ? h("span", { class: "home" }, "tabraft")
-        : h("a", { href: at(""), class: "home", ...away }, "tabraft"),
+        : h("a", { href: at(""), class: "home", ...linkTarget }, "tabraft"),
       h(
         "nav",
-        { class: "doors", "aria-label": "tabraft" },
-        ...doors.map(([name, address, label]) =>
-          h("a", { href: at(address), ...(name === here ? { "aria-current": "page" } : away) }, label),
+        { class: "site-nav", "aria-label": "tabraft" },
+        ...sections.map(([name, address, label]) =>
+          h("a", { href: at(address), ...(name === here ? { "aria-current": "page" } : linkTarget) }, label),
         ),
-        button("My progress", () => openMyProgress(apart), {
-          title: "What you have done in this browser, and the next step",
-        }),
       ),
     );
     this.append(
@@ -69,9 +65,10 @@ export class PageHeader extends HTMLElement {
         "aria-label": "Help",
         "aria-keyshortcuts": "?",
       }),
+      button("My progress", () => openMyProgress(apart), { class: "quiet my-progress" }),
       this.#menu,
     );
-    this.#label();
+    this.#labelThemeButton();
     if (here !== "class") openDoor();
     onKey(document, (event) => {
       const target = event.composedPath()[0] as HTMLElement; // the lab's editor is in a shadow root
@@ -83,7 +80,7 @@ export class PageHeader extends HTMLElement {
         target.closest("input:not([type=range], [type=checkbox], [type=radio]), textarea, select")
       )
         return;
-      if (event.key === "h" || event.key === "H") toggleHall();
+      if (event.key === "h" || event.key === "H") toggleLargeText();
       else if (event.key === "Escape") this.#open(false);
     });
   }
@@ -98,7 +95,7 @@ export class PageHeader extends HTMLElement {
       window.open(at(this.getAttribute("guide") ?? "docs/"), this.hasAttribute("apart") ? "_blank" : "_self");
   }
 
-  /** Moves the focus to what comes after the header, so that the next Tab goes on there. */
+  /** Moves the focus to the main content, so that the next Tab continues there. */
   #skip(): void {
     const main = document.querySelector<HTMLElement>("main");
     if (!main) return;
@@ -106,8 +103,8 @@ export class PageHeader extends HTMLElement {
     main.focus();
   }
 
-  #label(): void {
-    this.#theme.title = isDark() ? "Light colours" : "Dark colours";
+  #labelThemeButton(): void {
+    this.#theme.title = isDark() ? "Light theme" : "Dark theme";
     this.#theme.setAttribute("aria-label", this.#theme.title);
   }
 }
