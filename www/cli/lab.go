@@ -108,8 +108,8 @@ func tellsFlag(flags *flag.FlagSet, plan *disclosure.Plan) {
 // tellWork prints which files of an imported Raft were left out, and what the student has to change
 // by hand.
 func tellWork(w io.Writer, work *submission.Work) {
-	if len(work.Left) > 0 {
-		fmt.Fprintf(w, "Left out, since the lab has its own: %s.\n", strings.Join(work.Left, ", "))
+	if len(work.Omitted) > 0 {
+		fmt.Fprintf(w, "Left out, since the lab has its own: %s.\n", strings.Join(work.Omitted, ", "))
 	}
 	for _, text := range work.Advice {
 		fmt.Fprintln(w, "Note:", text)

@@ -183,7 +183,7 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 	if o.Year == 0 {
 		o.Year = p.Year()
 	}
-	p.Labs, p.OnTextbook, p.Real, o.Cases, o.Source = o.Year, o.onTextbook, o.Real, p.Cases(o.Year), p.Source
+	p.TestYear, p.OnTextbook, p.Real, o.Cases, o.Source = o.Year, o.onTextbook, o.Real, p.Cases(o.Year), p.Source
 	lab := ""
 	if o.Year != 0 {
 		lab = fmt.Sprintf(" for the lab of %v", o.Year)
@@ -192,7 +192,7 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 	if err := p.Build(ctx, program); err != nil {
 		return err
 	}
-	if wrong := p.FirstWrongRow(ctx, program); wrong != "" {
+	if wrong := p.FirstWrongGap(ctx, program); wrong != "" {
 		fmt.Fprintln(stderr, wrong)
 	}
 	return nil

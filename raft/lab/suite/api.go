@@ -54,20 +54,20 @@ func (l *Base) Go(wg *sync.WaitGroup, f func()) { l.goAs(wg, f) }
 // Call calls the student's code on behalf of a server. It must return soon.
 func (l *Base) Call(server int, what string, f func()) { l.call(server, what, f) }
 
-// Wait is like Call, but may take any time.
-func (l *Base) Wait(server int, what string, f func()) {
+// CallBlocking is like Call, but may take any time.
+func (l *Base) CallBlocking(server int, what string, f func()) {
 	l.callAs(l.asServer[server], nameOf(l.asServer[server]), what, f)
 }
 
-// Ask calls the student's code on behalf of a client. It may take any time.
-func (l *Base) Ask(client int, what string, f func()) {
+// CallAsClient calls the student's code on behalf of a client. It may take any time.
+func (l *Base) CallAsClient(client int, what string, f func()) {
 	who := fmt.Sprintf("client %d", client)
 	l.callAs(l.label(who), who, what, f)
 	l.check()
 }
 
-// Answered counts an answer for the result's line.
-func (l *Base) Answered() { l.countAgreement() }
+// CountOperation counts an answer for the result's line.
+func (l *Base) CountOperation() { l.countAgreement() }
 
 // Intn returns a random number from 0 to n-1, Perm a random order of n numbers, and Text a random
 // text of n letters and digits. Any goroutine may call them.

@@ -95,7 +95,7 @@ func Test(t *testing.T, mk any) {
 		t.Skip("the lab takes this Make")
 	}
 	if !testsOf.Has(c.Name) && !c.named(runFlag.asked) {
-		t.Skip(Lacked(testsOf, []Case{c}))
+		t.Skip(MissingTests(testsOf, []Case{c}))
 	}
 	seed := RandomSeed()
 	if *seedFlag != 0 {

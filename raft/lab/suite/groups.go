@@ -19,16 +19,16 @@ func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Watch) 
 	cfg.Group, cfg.Name, cfg.Servers = group, name, servers
 	cfg.Broken = func(f rules.Finding) {
 		if l.ruleBroken(f) {
-			l.Suspect(w)
+			l.ExplainWith(w)
 		}
 	}
 	w = rules.New(cfg)
 	return w
 }
 
-// Suspect names the observer that explains the failure and draws its story. Without it, that is Watch. Only the first
+// ExplainWith names the observer that explains the failure and draws its story. Without it, that is Watch. Only the first
 // call counts.
-func (l *Base) Suspect(w *rules.Watch) {
+func (l *Base) ExplainWith(w *rules.Watch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.suspect == nil {
@@ -36,15 +36,15 @@ func (l *Base) Suspect(w *rules.Watch) {
 	}
 }
 
-// HasSuspect reports whether Suspect was called.
-func (l *Base) HasSuspect() bool {
+// HasExplainer reports whether Suspect was called.
+func (l *Base) HasExplainer() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.suspect != nil
 }
 
-// AskAs is like Ask, for somebody who is no client.
-func (l *Base) AskAs(who, what string, f func()) {
+// CallAs is like Ask, for somebody who is no client.
+func (l *Base) CallAs(who, what string, f func()) {
 	l.callAs(l.label(who), who, what, f)
 	l.check()
 }

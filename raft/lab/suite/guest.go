@@ -7,18 +7,18 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A Guest lends the suite's watchdog and its reading of stacks to a run of a test that is not the suite's: see package
+// A External lends the suite's watchdog and its reading of stacks to a run of a test that is not the suite's: see package
 // checkout/probe.
-type Guest struct{ l *Base }
+type External struct{ l *Base }
 
-// NewGuest prepares the process for one run. It must be called outside the run's bubble.
-func NewGuest(test string, seed uint64) Guest {
+// NewExternal prepares the process for one run. It must be called outside the run's bubble.
+func NewExternal(test string, seed uint64) External {
 	prepare()
-	return Guest{newBase(Case{Name: test, Service: true}, seed, false)}
+	return External{newBase(Case{Name: test, Service: true}, seed, false)}
 }
 
 // Begin marks the calling goroutine as the tester's, and calls each at every tick of the run's time.
-func (g Guest) Begin(each func()) {
+func (g External) Begin(each func()) {
 	g.l.markBubble()
 	g.AsTester()
 	go func() {
@@ -31,25 +31,25 @@ func (g Guest) Begin(each func()) {
 }
 
 // Server returns a function that marks the calling goroutine, and those that it starts, as a server's.
-func (g Guest) Server(name string) (mark func()) {
+func (g External) Server(name string) (mark func()) {
 	labels := g.l.label(name)
 	return func() { pprof.SetGoroutineLabels(labels) }
 }
 
 // AsTester marks the calling goroutine as the tester's.
-func (g Guest) AsTester() { g.l.setLabels() }
+func (g External) AsTester() { g.l.setLabels() }
 
 // Watchdog returns when virtual time stands still, or after RealLimit. It must be called outside the bubble.
-func (g Guest) Watchdog() *Failure { return g.l.watchdog(nil, RealLimit, SpinLimit) }
+func (g External) Watchdog() *Failure { return g.l.watchdog(nil, RealLimit, SpinLimit) }
 
 // ProcessorTime returns how much processor time the process has used.
-func (Guest) ProcessorTime() time.Duration { return processorTime() }
+func (External) ProcessorTime() time.Duration { return processorTime() }
 
 // Elapsed returns roughly how long the run has taken in its own time. It may be called outside the bubble.
-func (g Guest) Elapsed() time.Duration { return g.l.ticked() }
+func (g External) Elapsed() time.Duration { return g.l.ticked() }
 
 // Hangs returns the failure of a test that does not end. If goroutines wait for a lock, it says who may hold it.
-func (g Guest) Hangs(message string) *Failure {
+func (g External) Hangs(message string) *Failure {
 	f, s := &Failure{Kind: rules.Timeout, Message: message}, g.l.stacks()
 	if why, finding, at := s.explainLock(); why != "" {
 		f.Message += ": " + why

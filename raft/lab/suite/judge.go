@@ -107,8 +107,8 @@ func (f *Failure) FindHarm() {
 	}
 }
 
-// Added runs steps that the course's test does not have, in the middle of a test.
-func (l *Base) Added(steps func()) {
+// ExtraSteps runs steps that the course's test does not have, in the middle of a test.
+func (l *Base) ExtraSteps(steps func()) {
 	if l.mode == Strict {
 		l.added.Store(true)
 		steps()
@@ -116,8 +116,8 @@ func (l *Base) Added(steps func()) {
 	}
 }
 
-// Breach reports that a check of the lab has failed which the course's test does not have. Any goroutine may call it.
-func (l *Base) Breach(text string) {
+// Violation reports that a check of the lab has failed which the course's test does not have. Any goroutine may call it.
+func (l *Base) Violation(text string) {
 	if l.mode == Strict {
 		l.fail(rules.RuleBroken, text)
 	}
@@ -134,8 +134,8 @@ func (l *Base) courseOf(kind rules.Kind) Verdict {
 	return Failed
 }
 
-// HasAddedSteps reports whether the test goes on after the course's steps.
-func (c Case) HasAddedSteps() bool { return c.extra != nil }
+// HasExtraSteps reports whether the test goes on after the course's steps.
+func (c Case) HasExtraSteps() bool { return c.extra != nil }
 
 // aimedServers is the number of servers of an Aimed run. With three, one wrong vote or lost entry decides.
 const aimedServers = 3

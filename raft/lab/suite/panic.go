@@ -64,9 +64,9 @@ type Crash struct {
 	Code *rules.Code `json:"code,omitempty"`
 }
 
-// OfLab reports whether a goroutine has panicked whose stack has no line of the student's code, or whether the program
+// InLab reports whether a goroutine has panicked whose stack has no line of the student's code, or whether the program
 // has broken a restriction that only virtual time has.
-func (c Crash) OfLab() bool {
+func (c Crash) InLab() bool {
 	return strings.HasPrefix(c.Message, "panic: ") && c.Where == nowhere ||
 		strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "synctest")
 }

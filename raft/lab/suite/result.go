@@ -148,8 +148,8 @@ func (r Result) Line() string {
 	return fmt.Sprintf("  ... Passed --  time %4.1fs #peers %d #RPCs %5d #Ops %4d", r.Seconds, r.Peers, r.RPCs, ops) + own
 }
 
-// Words returns the numbers of Line with their names.
-func (r Result) Words() string {
+// Stats returns the numbers of Line with their names.
+func (r Result) Stats() string {
 	done, what := r.Commits, "entries applied"
 	if r.Service {
 		done, what = r.Agreed, "calls answered"

@@ -26,8 +26,8 @@ const (
 // never.
 var delays = []time.Duration{400 * time.Millisecond, 1200 * time.Millisecond, 0}
 
-// A Short is a short run that breaks a rule: a test, its seed, and what happens to its messages.
-type Short struct {
+// A ShortRun is a short run that breaks a rule: a test, its seed, and what happens to its messages.
+type ShortRun struct {
 	Test    string          `json:"test"`
 	Seed    uint64          `json:"seed,string"`
 	Changes []labrpc.Change `json:"changes"`
@@ -36,17 +36,17 @@ type Short struct {
 // Shortest looks for short runs in which a Raft breaks a rule, those with the fewest servers and changes first. A
 // program that repeats one of them can have another run, since chance has a small part also with the same seed (see
 // Options). So there is a second one. tell is called before each run.
-func Shortest(mk any, rule rules.Rule, tell func(tried int)) []Short {
+func Shortest(mk any, rule rules.Rule, tell func(tried int)) []ShortRun {
 	s := &shortener{lab: Scenes(mk), rule: rule, tell: tell}
 	for seed := range uint64(3) {
 		for _, c := range s.lab.Cases() {
-			s.try(Short{Test: c.ID(), Seed: seed + 1}, seed == 0)
+			s.try(ShortRun{Test: c.ID(), Seed: seed + 1}, seed == 0)
 		}
 	}
 	for _, late := range delays {
 		for _, m := range s.messages {
 			if s.tried < singleRuns {
-				s.try(Short{m.test, 1, []labrpc.Change{m.change(late)}}, false)
+				s.try(ShortRun{m.test, 1, []labrpc.Change{m.change(late)}}, false)
 			}
 		}
 	}
@@ -58,10 +58,10 @@ func Shortest(mk any, rule rules.Rule, tell func(tried int)) []Short {
 		i := r.IntN(len(s.messages))
 		a, b := s.messages[i], s.messages[min(i+1+r.IntN(near), len(s.messages)-1)]
 		if a.test == b.test && a != b {
-			s.try(Short{a.test, 1, []labrpc.Change{a.change(delays[r.IntN(3)]), b.change(delays[r.IntN(3)])}}, false)
+			s.try(ShortRun{a.test, 1, []labrpc.Change{a.change(delays[r.IntN(3)]), b.change(delays[r.IntN(3)])}}, false)
 		}
 	}
-	slices.SortStableFunc(s.found, func(a, b Short) int { return cmp.Compare(s.servers(a), s.servers(b)) })
+	slices.SortStableFunc(s.found, func(a, b ShortRun) int { return cmp.Compare(s.servers(a), s.servers(b)) })
 	return s.found
 }
 
@@ -72,7 +72,7 @@ type shortener struct {
 	tell     func(tried int)
 	tried    int
 	messages []message
-	found    []Short
+	found    []ShortRun
 }
 
 // A message is one that may be changed.
@@ -89,14 +89,14 @@ func (m message) change(late time.Duration) labrpc.Change {
 func (s *shortener) done() bool { return s.tried == shortRuns || len(s.found) == shortStories }
 
 // servers returns the number of servers in a run.
-func (s *shortener) servers(short Short) int {
+func (s *shortener) servers(short ShortRun) int {
 	c, _ := FindIn(s.lab.Cases(), short.Test)
 	return c.Servers
 }
 
 // try runs a test, and keeps it if it breaks the rule. With note set, it notes the messages that are worth a change.
 // A story with many servers is hard to read, so one of them is enough.
-func (s *shortener) try(short Short, note bool) {
+func (s *shortener) try(short ShortRun, note bool) {
 	if s.done() || len(s.found) > 0 && s.servers(short) > 3 {
 		return
 	}

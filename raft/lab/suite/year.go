@@ -49,8 +49,8 @@ func (c Case) named(pattern string) bool {
 	})
 }
 
-// Lacked says which tests the lab of a year did not have. It returns "" if there are none.
-func Lacked(y course.Year, missing []Case) string {
+// MissingTests says which tests the lab of a year did not have. It returns "" if there are none.
+func MissingTests(y course.Year, missing []Case) string {
 	if len(missing) == 0 {
 		return ""
 	}

@@ -49,7 +49,7 @@ func TestTestsOfEachYear(t *testing.T) {
 	}
 	_, missing, _ := SelectOf(2022, "")
 	const want = "the lab of 2022 did not have FollowerFailure, LeaderFailure, SnapshotInit"
-	if got := Lacked(2022, missing); got != want {
+	if got := MissingTests(2022, missing); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

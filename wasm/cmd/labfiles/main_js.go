@@ -32,7 +32,7 @@ func main() {
 		files = append(files, txtar.File{Name: f.Get("name").String(), Data: browser.Bytes(f.Get("content"), submission.MaxArchive)})
 	}
 	a := answer{Files: []file{}, Notes: []string{}}
-	if b, err := submission.Bring(files); err != nil {
+	if b, err := submission.ReadUpload(files); err != nil {
 		a.Problem = err.Error()
 	} else {
 		for _, f := range b.Files {

@@ -49,7 +49,7 @@ func (l *lab) client(id int, some ...int) *client {
 		}
 		ends = shuffled
 	}
-	l.Ask(c.id, "MakeClerk", func() {
+	l.CallAsClient(c.id, "MakeClerk", func() {
 		made, err := l.functions.newClerk(ends, names)
 		if err != nil {
 			l.Failf(WrongAnswer, "%v", err)
@@ -86,7 +86,7 @@ func (c *client) asksAgain(server int) {
 func (c *client) get(key string) (value string, version uint64) {
 	outcome := linearizability.OK
 	n := c.begins(linearizability.Op{Client: c.id, Kind: linearizability.Get, Key: key})
-	c.l.Ask(c.id, "Get", func() {
+	c.l.CallAsClient(c.id, "Get", func() {
 		if c.texts != nil {
 			value = c.texts.Get(key)
 			return
@@ -108,7 +108,7 @@ func (c *client) put(key, value string, version uint64) linearizability.Err {
 	}
 	outcome := linearizability.OK
 	n := c.begins(op)
-	c.l.Ask(c.id, "Put", func() {
+	c.l.CallAsClient(c.id, "Put", func() {
 		if c.texts != nil {
 			c.texts.Put(key, value)
 			return
@@ -126,7 +126,7 @@ func (c *client) append(key, value string) {
 	ck, finds := c.texts.(foundClerk)
 	n := c.begins(linearizability.Op{Client: c.id, Kind: linearizability.Append, Key: key, Value: value, Finds: finds})
 	before := ""
-	c.l.Ask(c.id, "Append", func() {
+	c.l.CallAsClient(c.id, "Append", func() {
 		if finds {
 			before = ck.answeringClerk.Append(key, value)
 		} else {
@@ -175,7 +175,7 @@ func (c *client) returned(number int, value string, version uint64, outcome line
 	if known {
 		l.history.AnsweredBy(number, server+1)
 	}
-	l.Answered()
+	l.CountOperation()
 }
 
 // writes records that a key is written, so that verify reads it.

@@ -339,7 +339,7 @@ func (l *lab) drawGroup(f *suite.Failure, why *rules.Finding) {
 	if why != nil {
 		text = why.Text + " " + text
 	}
-	if named := groupNamed.FindStringSubmatch(text); named != nil && !l.HasSuspect() {
+	if named := groupNamed.FindStringSubmatch(text); named != nil && !l.HasExplainer() {
 		id, _ := strconv.Atoi(named[1])
 		if g := l.groupOf(id); g.id > 0 {
 			f.Trace, f.Story = g.watch.Trace(), g.watch.Story(nil)

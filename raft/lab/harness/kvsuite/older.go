@@ -123,7 +123,7 @@ func (s *sharded) learn() {
 func (o *older) judge(ops []linearizability.Op) {
 	if f := o.Served(ops); f != nil {
 		o.s.broken.Store(f)
-		o.s.Breach(f.Text)
+		o.s.Violation(f.Text)
 		o.s.Sleep(0) // ends if the test has failed
 	}
 }

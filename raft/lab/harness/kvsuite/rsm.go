@@ -135,7 +135,7 @@ func (l *lab) submitIn(s *server, r *run, by int) (int, bool) {
 	l.Go(new(sync.WaitGroup), func() {
 		defer s.submits.Add(-1)
 		var a answer
-		l.Wait(s.number, "Submit", func() { a.err, a.result = r.program.submit(Step{by}) })
+		l.CallBlocking(s.number, "Submit", func() { a.err, a.result = r.program.submit(Step{by}) })
 		answered <- a
 	})
 	var a answer
@@ -148,7 +148,7 @@ func (l *lab) submitIn(s *server, r *run, by int) (int, bool) {
 	if a.err != rpc.OK {
 		return 0, false
 	}
-	l.Answered()
+	l.CountOperation()
 	sum, ok := a.result.(Sum)
 	if !ok {
 		l.Failf(WrongAnswer, "Submit of server %d returns a %T; it must return the result of DoOp, a %T", s.id, a.result, sum)

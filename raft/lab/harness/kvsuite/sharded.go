@@ -84,7 +84,7 @@ func (s *sharded) step(w way, e labrpc.Event) {
 	case s.older != nil && group > 0:
 		s.older.ByClient(s.Now(), w.client, w.server, e)
 	case s.older == nil && f != nil && s.broken.CompareAndSwap(nil, f):
-		s.Breach(f.Text)
+		s.Violation(f.Text)
 	}
 }
 
@@ -102,7 +102,7 @@ func (s *sharded) asOfRaft(f *suite.Failure) rules.Kind {
 		return f.Kind
 	}
 	if group := s.requests.Waits(time.Duration(f.At * float64(time.Second))); group > 0 {
-		s.Suspect(s.groupOf(group).watch)
+		s.ExplainWith(s.groupOf(group).watch)
 		return rules.StandsStill
 	}
 	return f.Kind
@@ -194,7 +194,7 @@ type controller struct {
 func (s *sharded) controller() *controller {
 	c := &controller{connection: s.connect(), id: s.controllers.Add(1)}
 	s.requests.Is(c.client, c.name())
-	s.AskAs(c.name(), "the function that makes a controller", func() {
+	s.CallAs(c.name(), "the function that makes a controller", func() {
 		made := c.made(s.functions.controller)
 		var ok bool
 		if c.ctrler, ok = made.(ctrler); !ok {
@@ -228,7 +228,7 @@ func (c *controller) call(what string, f func(ctrler)) {
 
 // wait is like call, but may take any time.
 func (c *controller) wait(what string, f func(ctrler)) {
-	c.l.AskAs(c.name(), what, func() { f(c.ctrler) })
+	c.l.CallAs(c.name(), what, func() { f(c.ctrler) })
 }
 
 func (c *controller) query() (cfg *shardcfg.ShardConfig) {
@@ -246,7 +246,7 @@ func (s *sharded) client(id int) *client {
 		s.requests.Is(clerk, fmt.Sprintf("client %d", id))
 	}
 	c := &client{l: s.lab, id: id, ways: []way{{to.client, 0}}, outside: to, known: map[string]uint64{}}
-	s.Ask(c.id, "MakeClerk", func() {
+	s.CallAsClient(c.id, "MakeClerk", func() {
 		made, err := asClerk(to.made(s.functions.clerk, sck.ctrler))
 		if err != nil {
 			s.Failf(WrongAnswer, "%v", err)
@@ -275,7 +275,7 @@ func (s *sharded) judge() {
 
 // strangers ask each group for keys of the shards that other groups have, like clients with an old configuration. The
 // groups must refuse: see step.
-func (s *sharded) strangers(groups ...tester.Tgid) { s.Added(func() { s.askAsStrangers(groups) }) }
+func (s *sharded) strangers(groups ...tester.Tgid) { s.ExtraSteps(func() { s.askAsStrangers(groups) }) }
 
 func (s *sharded) askAsStrangers(groups []tester.Tgid) {
 	cfg := s.sck.query()
@@ -293,7 +293,7 @@ func (s *sharded) askAsStrangers(groups []tester.Tgid) {
 		s.Go(&asks, func() {
 			for _, where := range s.keys[:shardcfg.NShards] {
 				if cfg.Shards[shardcfg.Key2Shard(where)] != gid {
-					s.AskAs("client", "Get", func() { ck.Get(where) })
+					s.CallAs("client", "Get", func() { ck.Get(where) })
 				}
 			}
 		})

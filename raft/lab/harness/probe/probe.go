@@ -45,8 +45,8 @@ type Settings struct {
 	Service bool
 }
 
-// An Order names the run. Its JSON is a subset of that of runner.Order.
-type Order struct {
+// An Request names the run. Its JSON is a subset of that of runner.Order.
+type Request struct {
 	Test  string `json:"test"`
 	Seed  uint64 `json:"seed,omitempty,string"`
 	Real  bool   `json:"real,omitempty"`
@@ -65,10 +65,10 @@ const (
 
 // A Run is the only run of the process.
 type Run struct {
-	Order
+	Request
 	Settings
 	seal  string
-	guest suite.Guest
+	guest suite.External
 	began time.Time
 	out   output
 
@@ -92,14 +92,14 @@ func Begin(s Settings) *Run {
 	r := &Run{Settings: s, deadline: s.Limit, out: newOutput()}
 	in := bufio.NewReader(os.Stdin)
 	seal, _ := in.ReadString('\n') // if it is missing, so is the order
-	if err := json.NewDecoder(in).Decode(&r.Order); err != nil {
+	if err := json.NewDecoder(in).Decode(&r.Request); err != nil {
 		fmt.Fprintln(os.Stderr, "this program is for tabraft lab run and lab grade only:", err)
 		os.Exit(1)
 	}
 	run, r.seal = r, strings.TrimSpace(seal)
 	os.Args = []string{os.Args[0], "-test.v", "-test.run=^Test" + regexp.QuoteMeta(r.Test) + "$"}
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
-	r.guest = suite.NewGuest(r.Test, r.Seed)
+	r.guest = suite.NewExternal(r.Test, r.Seed)
 	rules.SetTester(s.Tester)
 	// The host ends this process on Ctrl-C. This call also makes Go's channels for signals outside the bubble, before
 	// a tester of 2025 asks for the same signal inside it.

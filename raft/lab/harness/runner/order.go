@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// An Order tells the program under GOOS=js or GOOS=wasip1 what to do: see served_wasip1.go for the
+// An Request tells the program under GOOS=js or GOOS=wasip1 what to do: see served_wasip1.go for the
 // latter. Before a page's Worker starts the program,
 // it sets
 //
@@ -25,7 +25,7 @@ import (
 //	exam     []exam.Question    answer to Exam
 //	tried    a number           how many runs that has taken so far
 //	refused  a string           why the order cannot be carried out
-type Order struct {
+type Request struct {
 	// Test names the test to run, Seed is its seed.
 	Test string `json:"test,omitempty"`
 	Seed uint64 `json:"seed,omitempty,string"`
@@ -44,13 +44,13 @@ type Order struct {
 	Lines bool `json:"lines,omitempty"`
 	// Story is set to get the story of a run that passes.
 	Story bool `json:"story,omitempty"`
-	// Tells is how much the teacher lets students see. What it closes never leaves the program.
-	Tells disclosure.Step `json:"tells,omitempty"`
+	// Disclosure is how much the teacher lets students see. What it closes never leaves the program.
+	Disclosure disclosure.Step `json:"tells,omitempty"`
 	// Explain, if not empty, is the text that an earlier program wrote to its standard error before
 	// it ended. Then no test is run.
 	Explain string `json:"explain,omitempty"`
-	// Rows, if not empty, are gaps. Their rows are tried, and no test is run: see package gapcases.
-	Rows []int `json:"rows,omitempty"`
+	// Gaps, if not empty, are gaps. Their rows are tried, and no test is run: see package gapcases.
+	Gaps []int `json:"rows,omitempty"`
 	// Exam is set to get questions about short runs. Seed chooses them.
 	Exam bool `json:"exam,omitempty"`
 	// Room, if set, makes the program a server of a room until it is stopped: see Seat.
@@ -78,15 +78,15 @@ type Seat struct {
 	Me    int `json:"me"`
 }
 
-// Told is a result with its report as text.
-type Told struct {
+// Result is a result with its report as text.
+type Result struct {
 	suite.Result
 	Line string `json:"line"` // its time and numbers, if it passed
 	Text string `json:"text"`
 }
 
-// Explained says why a program ended.
-type Explained struct {
+// CrashReport says why a program ended.
+type CrashReport struct {
 	Found bool   `json:"found"`
 	Text  string `json:"text"`
 	// Code is the place in the student's code where the program ended, if there is one.

@@ -20,7 +20,7 @@ import (
 const gcPercent = 1600
 
 // runOrder runs a test, or makes an exam. clock is suite.Options.Clock.
-func runOrder(o Order, makeRaft any, services []suite.Lab, clock func() time.Duration, tell func(kind string, news any)) error {
+func runOrder(o Request, makeRaft any, services []suite.Lab, clock func() time.Duration, tell func(kind string, news any)) error {
 	debug.SetGCPercent(gcPercent)
 	if o.Exam {
 		asked, err := exam.Make(makeRaft, o.Seed)
@@ -35,10 +35,10 @@ func runOrder(o Order, makeRaft any, services []suite.Lab, clock func() time.Dur
 			tell("begin", map[string]any{"test": c.ID(), "seed": seed})
 		},
 		After: func(r suite.Result) {
-			r = o.Tells.Cut(r)
-			t := Told{Result: r, Text: r.Text(o.Replay)}
+			r = o.Disclosure.Cut(r)
+			t := Result{Result: r, Text: r.Text(o.Replay)}
 			if r.Verdict == suite.Passed {
-				t.Line = r.Words()
+				t.Line = r.Stats()
 			}
 			tell("result", t)
 			if r.Verdict == suite.Failed && r.Failure.Running {

@@ -24,15 +24,15 @@ func served(makeRaft any, services []suite.Lab) bool {
 		}
 		host.Call("tell", kind, string(text))
 	}
-	var o Order
+	var o Request
 	if err := json.Unmarshal([]byte(host.Get("order").String()), &o); err != nil {
 		tell("refused", err.Error())
 		return true
 	}
 	if o.Explain != "" {
 		crash, found := suite.ExplainCrash(o.Explain)
-		e := Explained{Found: found}
-		if found && o.Tells.Has(disclosure.Everything) {
+		e := CrashReport{Found: found}
+		if found && o.Disclosure.Has(disclosure.Everything) {
 			e.Text, e.Code = crash.String(), crash.Code
 		} else if found {
 			e.Text = "look at what it has printed"
@@ -40,15 +40,15 @@ func served(makeRaft any, services []suite.Lab) bool {
 		tell("crash", e)
 		return true
 	}
-	if len(o.Rows) > 0 {
+	if len(o.Gaps) > 0 {
 		var all []gapcases.Answers
 		gapcases.Ask(makeRaft, func(a gapcases.Answers) {
 			all = append(all, a)
 			tell("rows", all)
-		}, o.Rows...)
+		}, o.Gaps...)
 		return true
 	}
-	if o.Shorten != "" && o.Tells.Has(disclosure.Everything) {
+	if o.Shorten != "" && o.Disclosure.Has(disclosure.Everything) {
 		tell("short", suite.Shortest(makeRaft, o.Shorten, func(tried int) { tell("tried", tried) }))
 		return true
 	}

@@ -158,8 +158,8 @@ func TestForms(t *testing.T) {
 			advice := slices.DeleteFunc(p.Work.Advice, func(text string) bool {
 				return strings.Contains(text, "persister.go in place of yours")
 			})
-			if !slices.Equal(p.Work.Left, f.left) || len(advice) > 0 {
-				t.Errorf("left out %v, want %v; advice %q", p.Work.Left, f.left, advice)
+			if !slices.Equal(p.Work.Omitted, f.left) || len(advice) > 0 {
+				t.Errorf("left out %v, want %v; advice %q", p.Work.Omitted, f.left, advice)
 			}
 			program := filepath.Join(root, "program")
 			must.Succeed(t, p.Build(t.Context(), program))

@@ -52,7 +52,7 @@ func TestServiceWithItsRaft(t *testing.T) {
 	must.Succeed(t, os.WriteFile(filepath.Join(root, "src/kvraft1/test.go"), []byte(ofCourse), 0o644))
 	dir := filepath.Join(root, "mine")
 	work, err := builder.NewFrom(t.Context(), dir, filepath.Join(root, "src/kvraft1"))
-	if err != nil || len(work.Advice) > 0 || !slices.Equal(work.Left, []string{"test.go"}) {
+	if err != nil || len(work.Advice) > 0 || !slices.Equal(work.Omitted, []string{"test.go"}) {
 		t.Fatalf("%v; %+v", err, work)
 	}
 	p, err := builder.Open(t.Context(), dir)

@@ -54,7 +54,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 		return nil, nil
 	}
 	alone := fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.placeOfRaft())
-	if b := Proven(failed); b != nil {
+	if b := BlameFromReport(failed); b != nil {
 		if b.Fault == Raft {
 			b.Text += alone
 		}
@@ -79,12 +79,12 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	if err != nil {
 		return nil, err
 	}
-	if b = Compare(textbooks.Results, 0, 0); b.Fault == "" {
+	if b = BlameFromRuns(textbooks.Results, 0, 0); b.Fault == "" {
 		own, err := Run(ctx, program, o)
 		if err != nil {
 			return nil, err
 		}
-		if b = Compare(textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == Raft {
+		if b = BlameFromRuns(textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == Raft {
 			b.Text += alone
 		} else if b.Fault == Unknown {
 			b.Text += " -count 100 shows how often it fails."
@@ -97,7 +97,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 // Explain is like Blame, for a failure of a checkout's own test. If the lab's version of that test fails too, the text
 // begins with the rule of services that it names. Explain returns nil if that version passes or does not exist.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
-	if b := Proven(failed); b != nil {
+	if b := BlameFromReport(failed); b != nil {
 		return b, nil
 	}
 	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, often, nil
@@ -114,8 +114,8 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	return b, err
 }
 
-// Proven returns who is at fault if the report of a failure proves it, and otherwise nil.
-func Proven(failed Result) *Blame {
+// BlameFromReport returns who is at fault if the report of a failure proves it, and otherwise nil.
+func BlameFromReport(failed Result) *Blame {
 	switch f := failed.Failure.Finding; {
 	case (f == nil || !f.Service) && strings.Contains(failed.Failure.Message, " panicked in Raft."):
 		return &Blame{failed.Test, Raft, "It is your Raft: it has panicked in an RPC of another Raft server."}
@@ -130,9 +130,9 @@ func Proven(failed Result) *Blame {
 	}
 }
 
-// Compare says who is at fault by runs of a test on the textbook's Raft. With the same seeds some runs have failed on
+// BlameFromRuns says who is at fault by runs of a test on the textbook's Raft. With the same seeds some runs have failed on
 // the student's. If these are needed and there are none, Fault is empty.
-func Compare(textbooks []Result, failed, of int) *Blame {
+func BlameFromRuns(textbooks []Result, failed, of int) *Blame {
 	if n := (&Report{Results: textbooks}).count(suite.Failed); n > 0 {
 		if expectsSnapshot(textbooks) {
 			return &Blame{Fault: Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
@@ -223,7 +223,7 @@ func (p *Package) textbookAt(folder, temp string) (map[string]string, error) {
 	for _, name := range own {
 		replace[name] = "" // as if it did not exist
 	}
-	files, err := textbookFor(cmp.Or(p.Labs, p.Year()))
+	files, err := textbookFor(cmp.Or(p.TestYear, p.Year()))
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func TestCompare(t *testing.T) {
 		{four(failed), 0, 0, Service}, {four(unread), 4, 4, Unknown}, {four(passed), 0, 0, ""},
 		{four(passed), 4, 4, Raft}, {four(passed), 1, 4, Unknown}, {append(four(passed), failed), 4, 4, Service},
 	} {
-		if b := Compare(c.textbooks, c.failed, c.of); b.Fault != c.want {
+		if b := BlameFromRuns(c.textbooks, c.failed, c.of); b.Fault != c.want {
 			t.Errorf("%d of %d fail, and it is %q: %s; want %q", c.failed, c.of, b.Fault, b.Text, c.want)
 		}
 	}
@@ -34,7 +34,7 @@ func TestCompare(t *testing.T) {
 func TestPanicInAnRPCOfTheRaftIsTheRafts(t *testing.T) {
 	for call, want := range map[string]bool{"Raft.AppendEntries": true, "KVServer.Get": false} {
 		f := &suite.Failure{Kind: rules.Panicked, Message: "server 1 panicked in " + call + ": index out of range"}
-		if b := Proven(Result{Result: suite.Result{Failure: f}}); (b != nil && b.Fault == Raft) != want {
+		if b := BlameFromReport(Result{Result: suite.Result{Failure: f}}); (b != nil && b.Fault == Raft) != want {
 			t.Errorf("%s: %+v", call, b)
 		}
 	}

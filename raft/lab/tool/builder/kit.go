@@ -30,9 +30,9 @@ type Package struct {
 	Import, Name string
 	// Work says how the Raft was changed, if it is tested as a copy. Otherwise it is nil.
 	Work *submission.Work
-	// Labs is the year whose tests Build chooses for a service, or 0 for the one that the service was
+	// TestYear is the year whose tests Build chooses for a service, or 0 for the one that the service was
 	// written for.
-	Labs course.Year
+	TestYear course.Year
 	// OnTextbook puts the textbook's Raft below a service, in place of the student's.
 	OnTextbook bool
 	// Real says that the tests will run in real time. Then any Go will do.
@@ -188,7 +188,7 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 	// the build sees its source through an overlay.
 	imports, tested := fmt.Sprintf("\tstudent %q\n", p.Import), "student.Make"
 	if parts := p.Parts(); len(parts) > 0 {
-		imports, tested = submission.Program(parts, cmp.Or(p.Labs, p.Year()))
+		imports, tested = submission.Program(parts, cmp.Or(p.TestYear, p.Year()))
 	}
 	source := fmt.Sprintf("package main\n\nimport (\n\t%q\n%s)\n\nfunc main() { runner.Main(%s) }\n", runnerPackage, imports, tested)
 	file := filepath.Join(temp, "main.go")
@@ -235,8 +235,8 @@ func refused(err error, file string) error {
 	return err
 }
 
-// Refused returns a failure of the go command as a *BuildError, and other errors as they are.
-func Refused(err error) error {
+// AsBuildError returns a failure of the go command as a *BuildError, and other errors as they are.
+func AsBuildError(err error) error {
 	if failed := (*toolchain.Failure)(nil); errors.As(err, &failed) {
 		return buildError(failed.Said)
 	}

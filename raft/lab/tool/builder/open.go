@@ -28,7 +28,7 @@ func Open(ctx context.Context, at string) (*Package, error) {
 		return nil, err
 	}
 	_, noModule := fs.Stat(files, "go.mod")
-	if info, err := os.Stat(at); err == nil && info.IsDir() && noModule == nil && !submission.NeedsChange(files, folder) && !foreignModule(files) {
+	if info, err := os.Stat(at); err == nil && info.IsDir() && noModule == nil && !submission.NeedsImport(files, folder) && !foreignModule(files) {
 		return Find(ctx, at)
 	}
 	return Copy(at, moduleName(strings.TrimSuffix(Name(at), filepath.Ext(Name(at)))))
@@ -190,7 +190,7 @@ func PageFiles(at string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	work, err := submission.ForPage(files, folder)
+	work, err := submission.ImportForPage(files, folder)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}
@@ -214,7 +214,7 @@ func takeOver(from, name string) (module, error) {
 	if err != nil {
 		return module{}, err
 	}
-	work, err := submission.TakeOver(files, folder, name)
+	work, err := submission.Import(files, folder, name)
 	if err != nil {
 		return module{}, fmt.Errorf("%s: %w", from, err)
 	}

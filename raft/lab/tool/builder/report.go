@@ -141,7 +141,7 @@ func (r *Report) Summary() string {
 		fmt.Fprintf(&b, "\nFailed: %s.", strings.Join(failed, ", "))
 	}
 	b.WriteString(r.beyond())
-	if lacked := suite.Lacked(r.Year, r.missing); lacked != "" {
+	if lacked := suite.MissingTests(r.Year, r.missing); lacked != "" {
 		fmt.Fprintf(&b, "\nSkipped: %s. To run them, name them by -run, or a later year by -year.", lacked)
 	}
 	if r.Blame != nil {

@@ -61,9 +61,9 @@ func (p *Package) offersToRows() string {
 	return gapcases.File("", texts...)
 }
 
-// FirstWrongRow says in which row the first gap that is not right differs from the paper. It returns "" if the Raft has
+// FirstWrongGap says in which row the first gap that is not right differs from the paper. It returns "" if the Raft has
 // no gaps, or all are right.
-func (p *Package) FirstWrongRow(ctx context.Context, program string) string {
+func (p *Package) FirstWrongGap(ctx context.Context, program string) string {
 	if p.offersToRows() == "" {
 		return ""
 	}

@@ -172,7 +172,7 @@ func (o Options) skipped(missing []suite.Case) (all []Result) {
 	for _, c := range missing {
 		for k := range o.Count {
 			r := suite.Result{Test: c.ID(), Title: c.Title, Seed: o.Seed + uint64(k), Peers: c.Servers, Year: o.Year}
-			r.Verdict, r.Why = suite.Skipped, suite.Lacked(o.Year, []suite.Case{c})
+			r.Verdict, r.Why = suite.Skipped, suite.MissingTests(o.Year, []suite.Case{c})
 			all = append(all, Result{Result: r})
 		}
 	}
@@ -307,7 +307,7 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 	}
 	// The program ended in the run after the last reported one: by a panic, or by the student's
 	// os.Exit or log.Fatal, with any status.
-	r := Died(t.test.ID(), t.seed+uint64(ran), cmp.Or(said.String(), c.ProcessState.String()), printed.String())
+	r := CrashResult(t.test.ID(), t.seed+uint64(ran), cmp.Or(said.String(), c.ProcessState.String()), printed.String())
 	r.Title, r.Service, r.Peers = t.test.Title, t.test.Service, t.test.Servers
 	if r.Service && r.Failure != nil {
 		r.Failure.Finding = causes.Panicked(r.Failure.Message)
@@ -316,13 +316,13 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 	return ran + 1, nil
 }
 
-// Died returns the result of a run in which the program died. said is what the program wrote to the
+// CrashResult returns the result of a run in which the program died. said is what the program wrote to the
 // standard error, and printed what it wrote to the standard output.
-func Died(test string, seed uint64, said, printed string) Result {
+func CrashResult(test string, seed uint64, said, printed string) Result {
 	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed, Course: suite.Failed}, Output: printed}
 	if c, err := suite.Find(test); err == nil {
 		r.Title, r.Peers = c.Title, c.Servers
-		if c.HasAddedSteps() { // the program may have died in them
+		if c.HasExtraSteps() { // the program may have died in them
 			r.Course = ""
 		}
 	}
@@ -334,7 +334,7 @@ func Died(test string, seed uint64, said, printed string) Result {
 		}
 	}
 	r.Failure = &suite.Failure{}
-	if crash, ok := suite.ExplainCrash(said); ok && crash.OfLab() {
+	if crash, ok := suite.ExplainCrash(said); ok && crash.InLab() {
 		r.Verdict, r.Why, r.Failure, r.Course = suite.Untested, suite.LabPanic(crash.Message), nil, ""
 	} else if ok {
 		r.Failure.Message, r.Failure.Stacks = crash.String(), crash.Stack

@@ -157,12 +157,12 @@ func TestServiceExpectsItsSnapshot(t *testing.T) {
 
 func TestCrashWithoutALineOfTheStudentIsNoVerdict(t *testing.T) {
 	const crash = "panic: nil map\n\ngoroutine 7 [running]:\n%s()\n\t/src/file.go:12 +0x1d\n"
-	r := Died("Count2B", 1, fmt.Sprintf(crash, "tabraft/raft/lab/suite.count"), "")
+	r := CrashResult("Count2B", 1, fmt.Sprintf(crash, "tabraft/raft/lab/suite.count"), "")
 	report := &Report{Results: []Result{r}}
 	if r.Verdict != suite.Untested || report.Passed() || !strings.Contains(report.Summary(), "1 could not be tested") {
 		t.Errorf("%s: %s", r.Verdict, report.Summary())
 	}
-	if r := Died("Count2B", 1, fmt.Sprintf(crash, "myraft.ticker"), ""); r.Verdict != suite.Failed {
+	if r := CrashResult("Count2B", 1, fmt.Sprintf(crash, "myraft.ticker"), ""); r.Verdict != suite.Failed {
 		t.Errorf("a panic of the student's is %s", r.Verdict)
 	}
 }

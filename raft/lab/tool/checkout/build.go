@@ -53,7 +53,7 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	}
 	source, err := toolchain.ForCourses(ctx, filepath.Join(root, filepath.FromSlash(p.Folder)), temp)
 	if err != nil {
-		return builder.Refused(err)
+		return builder.AsBuildError(err)
 	}
 	if err := addProbe(source, p.settings(fits)); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 		c.Env = append(c.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
 	if _, err := toolchain.Output(ctx, c); err != nil {
-		return builder.Refused(err)
+		return builder.AsBuildError(err)
 	}
 	if command == "list" { // the go command has completed them
 		p.sum, _ = os.ReadFile(filepath.Join(root, "go.sum"))

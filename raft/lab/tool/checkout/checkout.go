@@ -269,7 +269,7 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 	isWork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "Make") != nil })
 	for _, f := range files {
 		f.tester = slices.Contains(given, path.Base(as)) || isNetwork && !isWork || f.isTest() ||
-			submission.OfTester(path.Base(f.path), f.text)
+			submission.IsTesterFile(path.Base(f.path), f.text)
 	}
 	return files, nil
 }

@@ -33,7 +33,7 @@ type Program struct {
 // Run runs a test once. If the code under test keeps virtual time from passing, as a loop does that never waits, the
 // test runs in real time instead, and a warning says so.
 func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Result, error) {
-	order := probe.Order{Test: test, Seed: seed, Real: p.Real || p.standsStill.Load()}
+	order := probe.Request{Test: test, Seed: seed, Real: p.Real || p.standsStill.Load()}
 	r, err := p.once(ctx, order)
 	if err != nil || order.Real || r.Verdict != suite.Untested {
 		return r, err
@@ -52,7 +52,7 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Re
 // maxOutput is how many bytes of a program's standard output are read. The probe cuts what the tests print.
 const maxOutput = 64 << 20
 
-func (p *Program) once(ctx context.Context, o probe.Order) (builder.Result, error) {
+func (p *Program) once(ctx context.Context, o probe.Request) (builder.Result, error) {
 	order, err := json.Marshal(o)
 	if err != nil {
 		return builder.Result{}, err
@@ -77,7 +77,7 @@ func (p *Program) once(ctx context.Context, o probe.Order) (builder.Result, erro
 	var r builder.Result
 	printed, result, _ := bytes.Cut(out, []byte("\n"+seal+" result "))
 	if json.NewDecoder(bytes.NewReader(result)).Decode(&r.Result) != nil {
-		r = builder.Died(o.Test, o.Seed, cmp.Or(said.String(), c.ProcessState.String()), string(printed))
+		r = builder.CrashResult(o.Test, o.Seed, cmp.Or(said.String(), c.ProcessState.String()), string(printed))
 		r.Lines = "=== RUN   Test" + o.Test + "\n"
 		if r.Failure != nil {
 			r.Course = suite.Failed

@@ -67,7 +67,7 @@ type Lab struct {
 	// Rules has the sentence of each rule.
 	Rules map[rules.Rule]string `json:"rules"`
 	// Meanings explain the compiler's errors.
-	Meanings []submission.Meaning `json:"meanings"`
+	Meanings []submission.ErrorHint `json:"meanings"`
 }
 
 // A Service is a key/value service with which a student can go on after the Raft.
@@ -141,7 +141,7 @@ func makePackages(folder string) error {
 		return err
 	}
 	about := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
-		Figure: mutants.Figure2(), Meanings: submission.Meanings, Rules: make(map[rules.Rule]string)}
+		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		if !causes.OfShards(rule) { // the page has no tests of shards
 			about.Rules[rule], _ = rule.About()

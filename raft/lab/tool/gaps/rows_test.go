@@ -326,7 +326,7 @@ func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
 	must.Succeed(t, p.Build(t.Context(), program))
 	const want = "Gap 1 is not right yet. " +
 		"S0 asks again for the vote that you gave it in term 4, since your answer got lost. You say no."
-	if said := p.FirstWrongRow(t.Context(), program); !strings.HasPrefix(said, want) {
+	if said := p.FirstWrongGap(t.Context(), program); !strings.HasPrefix(said, want) {
 		t.Errorf("it says %q", said)
 	}
 }

@@ -51,7 +51,7 @@ func (g *grading) compile(ctx context.Context, s *staged, program string, ours b
 	defer p.Close()
 	p.Target, p.OnTextbook, p.Offline = target, ours, !g.Download
 	if g.Points != nil {
-		p.Labs = g.Points.Year
+		p.TestYear = g.Points.Year
 	}
 	return p.Build(ctx, program)
 }

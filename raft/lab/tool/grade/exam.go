@@ -71,7 +71,7 @@ func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.Ra
 		return nil, g.notTheirs(ctx, err)
 	}
 	defer w.end()
-	answer, err := w.ask(ctx, runner.Order{Exam: true, Seed: seed})
+	answer, err := w.ask(ctx, runner.Request{Exam: true, Seed: seed})
 	var asked []json.RawMessage
 	if err == nil && json.Unmarshal(answer, &asked) == nil && len(asked) >= enough {
 		return bytes.Clone(answer), nil

@@ -479,7 +479,7 @@ func (j *job) blame(ctx context.Context) error {
 		if t.Failure == nil || t.Blame != nil {
 			continue
 		}
-		if t.Blame = builder.Proven(*t.Failure); t.Blame == nil {
+		if t.Blame = builder.BlameFromReport(*t.Failure); t.Blame == nil {
 			again, theirs[t.ID] = append(again, &Test{ID: t.ID, findings: t.findings}), t
 		}
 	}
@@ -506,7 +506,7 @@ func (j *job) runOnOurs(ctx context.Context, tests []*Test, theirs map[string]*T
 	needsRun := func(t *Test) bool { return t.Runs < theirs[t.ID].Runs }
 	return j.runTests(ctx, tests, program, needsRun, func(_, done *Test) error {
 		t := theirs[done.ID]
-		t.Ours, t.Blame = done.Passed, builder.Compare(done.all, t.Runs-t.Passed, t.Runs)
+		t.Ours, t.Blame = done.Passed, builder.BlameFromRuns(done.all, t.Runs-t.Passed, t.Runs)
 		if done.silent {
 			t.Blame = &builder.Blame{Fault: builder.Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
 				"on tabraft's own Raft a run did not end in time, either."}

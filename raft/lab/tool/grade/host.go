@@ -97,7 +97,7 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	}
 	orders, lines := json.NewDecoder(in), json.NewEncoder(out)
 	for {
-		var o runner.Order
+		var o runner.Request
 		switch err := orders.Decode(&o); {
 		case errors.Is(err, io.EOF):
 			return nil
@@ -151,11 +151,11 @@ type sandbox struct {
 }
 
 // run runs a test with one seed, or makes an exam.
-func (s *sandbox) run(ctx context.Context, o runner.Order) (builder.Result, json.RawMessage) {
+func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, json.RawMessage) {
 	s.heartbeat()
 	order, err := json.Marshal(o)
 	if err != nil {
-		return builder.Died(o.Test, o.Seed, err.Error(), ""), nil
+		return builder.CrashResult(o.Test, o.Seed, err.Error(), ""), nil
 	}
 	seal := rand.Text()
 	var stdout, stderr builder.Tail
@@ -196,7 +196,7 @@ func (s *sandbox) run(ctx context.Context, o runner.Order) (builder.Result, json
 		module.Close(ctx)
 	}
 	if events.result == nil {
-		return builder.Died(o.Test, o.Seed, whyEnded(stderr.String(), err), stdout.String()), events.asked
+		return builder.CrashResult(o.Test, o.Seed, whyEnded(stderr.String(), err), stdout.String()), events.asked
 	}
 	r := builder.Result{Result: events.result.Result}
 	if r.Verdict == suite.Failed {
@@ -238,7 +238,7 @@ func (c *chance) Read(b []byte) (int, error) {
 type sealed struct {
 	seal   []byte
 	line   []byte
-	result *runner.Told
+	result *runner.Result
 	asked  json.RawMessage // the questions of an exam
 }
 
@@ -261,7 +261,7 @@ func (s *sealed) Write(p []byte) (int, error) {
 
 func (s *sealed) hear(event []byte) {
 	kind, text, _ := bytes.Cut(bytes.TrimSpace(event), []byte(" "))
-	told := &runner.Told{}
+	told := &runner.Result{}
 	switch string(kind) {
 	case "exam":
 		if json.Valid(text) {

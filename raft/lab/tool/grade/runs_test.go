@@ -60,7 +60,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 // A Raft that only needs what the sandbox lacks gets no grade instead of 0.
 func TestMissingSystemCallIsNoFailure(t *testing.T) {
 	var test Test
-	test.add(builder.Died("InitialElection2A", 1, "2000/01/01 pipe: Not implemented on wasip1", ""))
+	test.add(builder.CrashResult("InitialElection2A", 1, "2000/01/01 pipe: Not implemented on wasip1", ""))
 	if test.Failure != nil || !strings.Contains(test.Untested, "pipe") {
 		t.Errorf("%+v", test)
 	}

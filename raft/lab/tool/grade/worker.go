@@ -55,7 +55,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 			// With several threads, the course's tests tolerate a loop that never waits.
 			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + silent.why
 		case errors.As(err, &silent):
-			t.add(builder.Died(t.ID, seed, silent.why, ""))
+			t.add(builder.CrashResult(t.ID, seed, silent.why, ""))
 			t.Runs, t.silent = w.Points.Runs, true
 			return nil
 		case err != nil:
@@ -72,7 +72,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 
 // judge returns the course's verdict for a seed, and apart from it what the lab has found.
 func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Result, error) {
-	r, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed})
+	r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed})
 	if w.Points.Course != nil {
 		return w.confirm(ctx, t, seed, r, err)
 	}
@@ -83,7 +83,7 @@ func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Resul
 		if mode == suite.Aimed && t.Beyond != nil { // only the first finding is shown
 			return builder.Result{}, nil
 		}
-		again, err := w.run(ctx, runner.Order{Test: t.ID, Seed: seed, Mode: mode})
+		again, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed, Mode: mode})
 		if silent := (*silentError)(nil); errors.As(err, &silent) && mode == suite.Aimed {
 			return builder.Result{}, nil
 		}
@@ -99,7 +99,7 @@ func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r builder.Re
 	if !overlong && (err != nil || r.Verdict != suite.Failed || r.Failure.Harm != "" || t.Confirmed) {
 		return r, err
 	}
-	real, realErr := w.run(ctx, runner.Order{Test: t.ID, Seed: seed, Real: true})
+	real, realErr := w.run(ctx, runner.Request{Test: t.ID, Seed: seed, Real: true})
 	switch {
 	case realErr == nil && real.Verdict == suite.Passed:
 		t.Overturned++
@@ -115,7 +115,7 @@ func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r builder.Re
 func (w *worker) locate(ctx context.Context, r builder.Result) {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if f.Finding != nil && f.Code == nil {
-		again, err := w.run(ctx, runner.Order{Test: r.Test, Seed: r.Seed, Lines: true})
+		again, err := w.run(ctx, runner.Request{Test: r.Test, Seed: r.Seed, Lines: true})
 		other := cmp.Or(again.Failure, again.Beyond)
 		if err == nil && other != nil && other.Finding != nil && other.Finding.Rule == f.Finding.Rule {
 			f.Code = other.Code
@@ -127,7 +127,7 @@ func (w *worker) locate(ctx context.Context, r builder.Result) {
 }
 
 // run makes one run. If it returns an error, the process has ended.
-func (w *worker) run(ctx context.Context, o runner.Order) (r builder.Result, err error) {
+func (w *worker) run(ctx context.Context, o runner.Request) (r builder.Result, err error) {
 	answer, err := w.ask(ctx, o)
 	if err != nil {
 		return r, err
@@ -143,7 +143,7 @@ func (w *worker) run(ctx context.Context, o runner.Order) (r builder.Result, err
 //
 // A process in an endless loop sends no heartbeats, and its CPU time is only known once it has been killed. If it turns
 // out to have had less than the limit, the run is repeated with as much more real time as that suggests.
-func (w *worker) ask(ctx context.Context, o runner.Order) (answer []byte, err error) {
+func (w *worker) ask(ctx context.Context, o runner.Request) (answer []byte, err error) {
 	stall, total := w.limits()
 	for {
 		if w.host == nil {

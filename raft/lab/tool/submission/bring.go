@@ -23,10 +23,10 @@ type Bundle struct {
 	Notes []string
 }
 
-// Bring reads files for the lab's page: one archive that Unpack accepts, or the Go files of a folder.
+// ReadUpload reads files for the lab's page: one archive that Unpack accepts, or the Go files of a folder.
 // What the page has saved comes back as it was. A Raft from a course's checkout is changed for the
 // lab, as by `tabraft lab run`.
-func Bring(files []txtar.File) (*Bundle, error) {
+func ReadUpload(files []txtar.File) (*Bundle, error) {
 	if len(files) == 1 && path.Ext(files[0].Name) != ".go" {
 		return bringArchive(files[0])
 	}
@@ -46,7 +46,7 @@ func Bring(files []txtar.File) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	if NeedsChange(folder, ".") {
+	if NeedsImport(folder, ".") {
 		if err := b.takeOver(folder, "."); !errors.Is(err, ErrNoRaft) {
 			return b, err
 		}
@@ -85,7 +85,7 @@ func bringArchive(archive txtar.File) (*Bundle, error) {
 
 // takeOver adds the files of a Raft and of the service on it, without their tests, which the page cannot run.
 func (b *Bundle) takeOver(checkout fs.FS, folder string) error {
-	w, err := ForPage(checkout, folder)
+	w, err := ImportForPage(checkout, folder)
 	if err != nil {
 		return err
 	}
@@ -94,8 +94,8 @@ func (b *Bundle) takeOver(checkout fs.FS, folder string) error {
 			b.Files = append(b.Files, txtar.File{Name: name, Data: []byte(w.Files[name])})
 		}
 	}
-	if len(w.Left) > 0 {
-		b.Notes = append(b.Notes, fmt.Sprintf("Left out, since the lab has its own: %s.", strings.Join(w.Left, ", ")))
+	if len(w.Omitted) > 0 {
+		b.Notes = append(b.Notes, fmt.Sprintf("Left out, since the lab has its own: %s.", strings.Join(w.Omitted, ", ")))
 	}
 	b.Notes = append(b.Notes, w.Advice...)
 	return nil

@@ -46,7 +46,7 @@ func TestBringToThePage(t *testing.T) {
 			[]txtar.File{entry("raft.go", lab), entry("log.go", "package raft\n"), entry("go.mod", "module mine\n"), entry("raft.log", "hello")}, "raft.go log.go", lab, false, "raft.log is no Go file",
 		},
 	} {
-		b, err := Bring(c.files)
+		b, err := ReadUpload(c.files)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -68,7 +68,7 @@ func TestBringToThePage(t *testing.T) {
 		"old.go: its letters cannot be read":     {entry("old.go", "package raft // gr\xfc\xdf dich\n")},
 		"no package with a function Make":        {entry("mr.zip", string(zipped("mr/worker.go", "package mr\n")))},
 	} {
-		if b, err := Bring(files); err == nil || !strings.Contains(err.Error(), words) {
+		if b, err := ReadUpload(files); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%+v, %v, want %q", b, err, words)
 		}
 	}
@@ -140,7 +140,7 @@ func StartServerShardGrp() { rsm.MakeRSM(nil, 0, nil, 0) }
 	files, err := txtar.FS(txtar.Parse([]byte(checkout)))
 	must.Succeed(t, err)
 	for _, folder := range []string{"shardkv1", "raft1"} {
-		w, err := ForPage(files, folder)
+		w, err := ImportForPage(files, folder)
 		must.Succeed(t, err)
 		var names []string
 		for name := range w.Files {

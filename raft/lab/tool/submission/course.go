@@ -53,8 +53,8 @@ func (f *file) courses() bool {
 	return !f.test() && f.imports(func(at string) bool { return at == "testing" })
 }
 
-// OfTester reports whether a Go file of a checkout belongs to the course's tester.
-func OfTester(name, text string) bool { return parse(name, text).courses() }
+// IsTesterFile reports whether a Go file of a checkout belongs to the course's tester.
+func IsTesterFile(name, text string) bool { return parse(name, text).courses() }
 
 // YearOf returns the year of the course's lab for which a Raft was written, or 0 if it does not
 // show. A folder of `tabraft lab new -from` names it, in a call of suite.TestsOf. Otherwise the

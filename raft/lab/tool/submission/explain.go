@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// A Meaning explains an error of Go's compiler or of the go command in plain words.
-type Meaning struct {
+// A ErrorHint explains an error of Go's compiler or of the go command in plain words.
+type ErrorHint struct {
 	// Pattern is a regular expression, for Go and for JavaScript. It matches the error's text after
 	// the file and line. Text is the explanation, in which $1 is the first group.
 	Pattern string `json:"pattern"`
@@ -20,9 +20,9 @@ const character = `^(?:syntax error: )?invalid character U\+`
 
 const notBool = "A value of type $1 is neither true nor false. Compare it with something, as in a == b."
 
-// Meanings are tried in order. First come the errors of a Raft from a course, then errors that
+// ErrorHints are tried in order. First come the errors of a Raft from a course, then errors that
 // newcomers to Go meet, most of them within their first hour.
-var Meanings = []Meaning{
+var ErrorHints = []ErrorHint{
 	{`^undefined: student\.Make`, "The tests start servers with your function Make, and there is none in these files."},
 	{`^(?:package|could not import|no required module provides package) "?([^ "]*(labrpc|labgob|raftapi))\b`,
 		`$1 is the course's package. The lab has its own: import "tabraft/raft/lab/$2".`},
@@ -73,7 +73,7 @@ var Meanings = []Meaning{
 
 var patterns = sync.OnceValue(func() []*regexp.Regexp {
 	var all []*regexp.Regexp
-	for _, m := range Meanings {
+	for _, m := range ErrorHints {
 		all = append(all, regexp.MustCompile(m.Pattern))
 	}
 	return all
@@ -93,7 +93,7 @@ func Explain(said string) []string {
 			if at == nil {
 				continue
 			}
-			if text := string(p.ExpandString(nil, Meanings[i].Text, line, at)); !slices.Contains(meant, text) {
+			if text := string(p.ExpandString(nil, ErrorHints[i].Text, line, at)); !slices.Contains(meant, text) {
 				meant = append(meant, text)
 			}
 			break

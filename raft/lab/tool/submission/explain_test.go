@@ -46,7 +46,7 @@ func TestExplain(t *testing.T) {
 // Pages use the patterns, too. JavaScript reads them in the same way if they do not have these
 // parts.
 func TestMeaningPatternsWorkInJavaScript(t *testing.T) {
-	for _, m := range Meanings {
+	for _, m := range ErrorHints {
 		if slices.ContainsFunc([]string{"(?P<", "(?i)", "(?s)", `\z`, `\A`, "[:"}, func(part string) bool { return strings.Contains(m.Pattern, part) }) {
 			t.Errorf("%s is for Go alone", m.Pattern)
 		}

@@ -9,10 +9,10 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// ForPage is like TakeOver, for the lab's page. There the Raft is at the top, and the service on it has the
+// ImportForPage is like TakeOver, for the lab's page. There the Raft is at the top, and the service on it has the
 // folder kvraft, kvraft1 or shardkv1. folder is that of the Raft or of the service. A service that is only the course's
 // skeleton is left out.
-func ForPage(checkout fs.FS, folder string) (*Work, error) {
+func ImportForPage(checkout fs.FS, folder string) (*Work, error) {
 	t := newTaking(checkout, folder, Module)
 	if raft := t.raftBelow(folder); raft != "" {
 		t.service, t.main, t.folder = folder, raft, raft

@@ -31,8 +31,8 @@ type Work struct {
 	// Version is a constraint at the beginning of most files, with an empty line after it. It is
 	// empty if there is none.
 	Version string
-	// Left has the names of the files that were left out, since they belong to the course.
-	Left []string
+	// Omitted has the names of the files that were left out, since they belong to the course.
+	Omitted []string
 	// Advice tells the student what to change by hand, in a sentence or two each.
 	Advice []string
 	// Requires has the modules that the checkout's go.mod requires, if the package needs any of
@@ -40,20 +40,20 @@ type Work struct {
 	Requires []*modfile.Require
 }
 
-// NeedsChange reports whether the package in a folder needs TakeOver before it can be tested: it
+// NeedsImport reports whether the package in a folder needs TakeOver before it can be tested: it
 // imports the course's packages, it is package main, or Go cannot read a file as it was saved.
-func NeedsChange(files fs.FS, folder string) bool {
+func NeedsImport(files fs.FS, folder string) bool {
 	found, err := read(files, folder)
 	return errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) ||
 		slices.ContainsFunc(found, func(f *file) bool { return f.ofCourse() || f.foreign || f.tree.Name.Name == "main" })
 }
 
-// TakeOver makes a Work from the Raft in a folder of a checkout of any year, or from a service with the
+// Import makes a Work from the Raft in a folder of a checkout of any year, or from a service with the
 // Raft below it. module is the path of the module for the Work. Imports of the student's other packages
 // will begin with it.
 //
 // The files need not compile. The compiler will report their errors later.
-func TakeOver(checkout fs.FS, folder, module string) (*Work, error) {
+func Import(checkout fs.FS, folder, module string) (*Work, error) {
 	return newTaking(checkout, folder, module).takeOver()
 }
 
@@ -101,7 +101,7 @@ func (t *taking) takeOver() (*Work, error) {
 			return nil, err
 		}
 	}
-	slices.Sort(t.work.Left)
+	slices.Sort(t.work.Omitted)
 	return t.work, nil
 }
 
@@ -166,7 +166,7 @@ func (t *taking) sort(found []*file) ([]*file, error) {
 		case f.test() && f.imports(func(at string) bool { return at == ownTests }):
 			// These are the lab's tests, which each module gets anyway.
 		case f.courses(), f.test() && both(f.uses, harness):
-			t.work.Left = append(t.work.Left, f.name)
+			t.work.Omitted = append(t.work.Omitted, f.name)
 		case name == t.work.Package:
 			own = append(own, f)
 		}

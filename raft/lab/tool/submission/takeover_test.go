@@ -70,7 +70,7 @@ not Go
 `
 
 func TestTakeOverAdvisesManualChanges(t *testing.T) {
-	w, err := TakeOver(unpack(t, checkout), "raft", "myraft")
+	w, err := Import(unpack(t, checkout), "raft", "myraft")
 	must.Succeed(t, err)
 	raft := w.Files["raft.go"]
 	for _, want := range []string{`"tabraft/raft/lab/labrpc"`, "len(persister.ReadRaftState()) + len(persister.Copy().ReadSnapshot())", "persister.SaveRaftState(nil)\n", "persister.SaveSnapshot(append(persister.ReadSnapshot(), randstring(size)...))\n", "//go:build go1.22\n\npackage raft"} {
@@ -113,11 +113,11 @@ func TestTakeOverKeepsLabImports(t *testing.T) {
 	// A copy gets its own tests.
 	const tests = "package mine\n\nimport \"tabraft/raft/lab/suite\"\n"
 	files := unpack(t, "-- raft.go --\n"+raft+"-- persister.go --\n"+persister+"-- raft_test.go --\n"+tests+"-- go.mod --\nmodule myraft\n\ngo 1.26\n")
-	if NeedsChange(files, ".") {
+	if NeedsImport(files, ".") {
 		t.Error("it is taken for a checkout")
 	}
-	w, err := TakeOver(files, ".", "myraft")
-	if err != nil || w.Package != "mine" || w.Files["raft.go"] != raft || w.Files["persister.go"] != persister || len(w.Files) != 2 || len(w.Left)+len(w.Advice) > 0 {
+	w, err := Import(files, ".", "myraft")
+	if err != nil || w.Package != "mine" || w.Files["raft.go"] != raft || w.Files["persister.go"] != persister || len(w.Files) != 2 || len(w.Omitted)+len(w.Advice) > 0 {
 		t.Errorf("%+v, %v", w, err)
 	}
 }
@@ -135,8 +135,8 @@ func TestTakeOverKeepsConstraints(t *testing.T) {
 	for name, text := range aside {
 		archive += "-- " + name + " --\n" + text
 	}
-	w, err := TakeOver(unpack(t, archive), ".", "myraft")
-	if err != nil || w.Package != "raft" || len(w.Left)+len(w.Advice) > 0 {
+	w, err := Import(unpack(t, archive), ".", "myraft")
+	if err != nil || w.Package != "raft" || len(w.Omitted)+len(w.Advice) > 0 {
 		t.Fatalf("%+v, %v", w, err)
 	}
 	want := map[string]string{
@@ -169,7 +169,7 @@ func TestLanguageFollowsTheCourse(t *testing.T) {
 		in2020 + "-- go.mod --\nmodule 6.824\n\ngo 1.15\n":             "go1.21",
 		in2020 + "-- go.mod --\nmodule example.org/marks\n\ngo 1.26\n": "go1.21",
 	} {
-		if w, err := TakeOver(unpack(t, archive), "raft", "myraft"); err != nil || w.Version != "//go:build "+want {
+		if w, err := Import(unpack(t, archive), "raft", "myraft"); err != nil || w.Version != "//go:build "+want {
 			t.Errorf("%+v, %v, want %s:\n%s", w, err, want, archive)
 		}
 	}
@@ -177,19 +177,19 @@ func TestLanguageFollowsTheCourse(t *testing.T) {
 
 func TestTakeOverOfPackageMain(t *testing.T) {
 	files := unpack(t, "-- raft.go --\npackage main\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n\nfunc main() {}\n")
-	w, err := TakeOver(files, ".", "myraft")
-	if err != nil || !NeedsChange(files, ".") || w.Package != "raft" || !strings.HasPrefix(w.Files["raft.go"], "package raft\n") || !strings.Contains(strings.Join(w.Advice, ""), "package main") {
+	w, err := Import(files, ".", "myraft")
+	if err != nil || !NeedsImport(files, ".") || w.Package != "raft" || !strings.HasPrefix(w.Files["raft.go"], "package raft\n") || !strings.Contains(strings.Join(w.Advice, ""), "package main") {
 		t.Errorf("%+v, %v", w, err)
 	}
 }
 
 func TestTakeOverOfFilesThatDoNotParse(t *testing.T) {
 	const raft = "package raft\n\nimport \"labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {\n}\n\nfunc broken( {\n"
-	w, err := TakeOver(unpack(t, "-- raft.go --\n"+raft+"-- empty.go --\n"), ".", "myraft")
+	w, err := Import(unpack(t, "-- raft.go --\n"+raft+"-- empty.go --\n"), ".", "myraft")
 	if err != nil || !strings.Contains(w.Files["raft.go"], "func broken( {") {
 		t.Errorf("%+v, %v", w, err)
 	}
-	if _, err := TakeOver(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err, ErrNoRaft) {
+	if _, err := Import(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err, ErrNoRaft) {
 		t.Error(err)
 	}
 }
@@ -208,7 +208,7 @@ func FuzzTakeOver(f *testing.F) {
 	f.Add("-- raft/raft.go --\npackage raft\nimport \"../x\"\nfunc Make(")
 	f.Fuzz(func(t *testing.T, archive string) {
 		if files, err := Unpack([]byte(archive)); err == nil {
-			TakeOver(files, "raft", "myraft")
+			Import(files, "raft", "myraft")
 		}
 	})
 }
@@ -234,7 +234,7 @@ func StartKVServer(me int) { raft.Make() }
 		".":      {"raft.go": "package raft", "kvraft/server.go": `raft "mine"`},
 		"kvraft": {"raft/raft.go": "package raft", "server.go": `raft "mine/raft"`},
 	} {
-		w, err := TakeOver(saved, folder, "mine")
+		w, err := Import(saved, folder, "mine")
 		must.Succeed(t, err)
 		for name, text := range want {
 			if len(w.Files) != len(want) || !strings.Contains(w.Files[name], text) {
@@ -301,7 +301,7 @@ func StartServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister,
 		if year := YearOf(files, "src/shardkv"); year != want {
 			t.Errorf("it is of %d, want %d:\n%s", year, want, archive)
 		}
-		w, err := TakeOver(files, "src/shardkv", "mine")
+		w, err := Import(files, "src/shardkv", "mine")
 		must.Succeed(t, err)
 		module := fstest.MapFS{}
 		for name, text := range w.Files {
@@ -317,7 +317,7 @@ func StartServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister,
 
 // Until a student begins with the groups, no other package imports them. The tests do.
 func TestGroupsThatNobodyImports(t *testing.T) {
-	w, err := TakeOver(unpack(t, `
+	w, err := Import(unpack(t, `
 -- go.mod --
 module 6.5840
 -- shardkv1/client.go --
@@ -370,7 +370,7 @@ func TestServicesInACheckout(t *testing.T) {
 
 // A method cannot belong to another name for a type of the lab's.
 func TestMethodOfApplyMsg(t *testing.T) {
-	w, err := TakeOver(unpack(t, `
+	w, err := Import(unpack(t, `
 -- go.mod --
 module 6.5840
 -- raft1/raft.go --
