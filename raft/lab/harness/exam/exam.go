@@ -1,20 +1,21 @@
-// Package exam asks questions about a run of a student's own Raft:
+// Package exam generates multiple-choice questions from runs of a student's own Raft:
 //
-//	S1 asks S0 for its vote in term 5. What does S0 answer, and why?
+//	S1 requests S0's vote for term 5. How does S0 reply?
 //
-// The Raft plays short scenes on a calm network, chosen by a seed. So no two exams are alike, and the right answers
-// are what the run did next. A question stops the story at its moment:
+// The Raft runs short scenarios on a reliable network. A seed selects the runs and the questions, so no two exams are
+// alike. Each question pauses a run at one event. Read the files in this order:
 //
-//	votes.go   elections: votes, terms, leaders
-//	logs.go    entries: what a server takes, keeps, commits
-//	own.go     the student's own lines and variables
+//	exam.go    the kinds of questions, and how an exam is selected
+//	run.go     a recorded run, with each server's state before each event
+//	votes.go   questions about elections
+//	logs.go    questions about replication and commitment
+//	own.go     questions about the student's own lines and variables
 //
-// # Why an answer is right
+// # Why an answer is correct
 //
-// A kind of question has two sources for its answer, and asks only where both agree. One is Raft's rule, applied to
-// what the picture shows. The other one is the run itself: the reply that was sent, the entry that was applied. So a
-// Raft with a mistake is asked about the places where it does the right thing, and nobody learns a wrong answer. All
-// other choices are wrong by the same rule, or are other lines and numbers.
+// A question is generated only where two sources agree on its answer: Raft's rule, applied to the state that the
+// question's picture shows, and what the run did next. A Raft with a bug is therefore asked only about the moments at
+// which it behaves correctly.
 package exam
 
 import (
@@ -27,31 +28,31 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// A Question has one right choice.
+// A Question is a multiple-choice question with exactly one correct choice.
 type Question struct {
-	// Kind names the kind of question: the same kinds for everybody.
+	// Kind identifies the kind of question. Every exam draws from the same kinds.
 	Kind string `json:"kind"`
 	// Story is the run up to the moment of the question.
 	Story   *rules.Story `json:"story"`
 	Text    string       `json:"text"`
 	Choices []string     `json:"choices"`
 	Right   int          `json:"right"`
-	// Why explains the right choice in a sentence.
+	// Why explains the correct choice.
 	Why string `json:"why"`
-	// Own is set if the question is about the program, not only about the run.
+	// Own is set if the question is about the student's source code.
 	Own bool `json:"own,omitempty"`
 
-	place int // of the moment, in the story of the whole run
+	place int // the number of events of the run that precede the question
 }
 
-// A kind makes all questions of its kind that a run offers.
+// A kind is a template for questions. ask returns every such question that a run allows.
 type kind struct {
 	name string
 	ask  func(*run) []Question
 	own  bool // see Question
 }
 
-// kinds has the kinds in the order of an exam.
+// kinds lists the kinds in exam order. The names appear in stored results.
 var kinds = []kind{
 	{name: "term of a candidate", ask: nextTerm},
 	{name: "answer to a candidate", ask: voteAnswer},
@@ -65,11 +66,11 @@ var kinds = []kind{
 	{name: "own variable", ask: ownVariable, own: true},
 }
 
-// scenes are the tests that exams use. Three servers fit into a picture, five have majorities worth thinking about.
+// scenes selects the scenarios that exams run. They have three or five servers.
 const scenes = "SceneCut|SceneRestart|SceneLeaders|SceneMinority"
 
-// Make returns an exam about the Raft that the student's function Make starts: at most one question of each kind. A
-// Raft that is not ready gets fewer, and one that elects nobody gets none.
+// Make returns an exam, with at most one question of each kind, about the Raft that makeRaft creates. An unfinished
+// Raft gets fewer questions, and one that elects no leader gets none.
 func Make(makeRaft any, seed uint64) ([]Question, error) {
 	report, err := suite.Run(suite.Options{
 		Make: suite.Scenes(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
@@ -86,9 +87,9 @@ func Make(makeRaft any, seed uint64) ([]Question, error) {
 	return choose(stories, seed), nil
 }
 
-// choose chooses an exam's questions among all that some runs offer.
+// choose selects one question of each kind from the runs.
 func choose(stories []*rules.Story, seed uint64) []Question {
-	chance := rand.New(rand.NewPCG(seed, 0))
+	rng := rand.New(rand.NewPCG(seed, 0))
 	var chosen []Question
 	for _, k := range kinds {
 		var all []Question
@@ -96,23 +97,23 @@ func choose(stories []*rules.Story, seed uint64) []Question {
 			all = append(all, questions(k, story)...)
 		}
 		if len(all) > 0 {
-			chosen = append(chosen, chooseOne(all, chance))
+			chosen = append(chosen, chooseOne(all, rng))
 		}
 	}
 	return chosen
 }
 
-// chooseOne chooses a question. First it chooses among the answers that are right in some of them, since most
-// candidates get a yes.
-func chooseOne(all []Question, chance *rand.Rand) Question {
+// chooseOne selects a correct answer uniformly and then a question with that answer. Selecting the question directly
+// would make "yes" a good guess, because most requests succeed.
+func chooseOne(all []Question, rng *rand.Rand) Question {
 	byAnswer := map[string][]Question{}
 	for _, q := range all {
 		answer := q.Choices[q.Right]
 		byAnswer[answer] = append(byAnswer[answer], q)
 	}
 	answers := slices.Sorted(maps.Keys(byAnswer))
-	group := byAnswer[answers[chance.IntN(len(answers))]]
-	return group[chance.IntN(len(group))]
+	group := byAnswer[answers[rng.IntN(len(answers))]]
+	return group[rng.IntN(len(group))]
 }
 
 // questions returns the questions of a kind about a run.
@@ -125,13 +126,13 @@ func questions(k kind, story *rules.Story) []Question {
 	return all
 }
 
-// A choice of a question, and whether it is the right one.
+// A choice is a possible answer to a question.
 type choice struct {
 	text  string
 	right bool
 }
 
-// question returns a question, or false if its choices do not have exactly one that is right.
+// question returns a question, or false unless the choices are distinct and exactly one is correct.
 func question(place int, text, why string, choices ...choice) (Question, bool) {
 	q := Question{Text: text, Why: why, Right: -1, place: place}
 	for _, c := range choices {
@@ -149,12 +150,12 @@ func question(place int, text, why string, choices ...choice) (Question, bool) {
 	return q, q.Right >= 0 && len(q.Choices) > 1
 }
 
-// numbers returns choices of which right is the right one. The others are the first different ones, in order.
+// numbers returns up to four numeric choices in ascending order: right, and the first distinct values of others.
 func numbers(right int, others ...int) []choice {
-	const most = 4
+	const maxChoices = 4
 	all := []int{right}
 	for _, n := range others {
-		if len(all) < most && n >= 0 && !slices.Contains(all, n) {
+		if len(all) < maxChoices && n >= 0 && !slices.Contains(all, n) {
 			all = append(all, n)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 	"term of a candidate": func(_ *testing.T, s *rules.Story, q Question) string {
 		for _, e := range s.Events[q.place:] {
-			if e["type"] == "RequestVote" && e["kind"] == "sent" && strings.HasPrefix(q.Text, fmt.Sprintf("S%v ", e["from"])) {
+			if e["type"] == "RequestVote" && e["kind"] == "sent" && e["from"] == subject(q) {
 				return fmt.Sprint(e["term"])
 			}
 		}
@@ -33,7 +33,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 	},
 	"deciding vote": func(_ *testing.T, s *rules.Story, q Question) string {
 		var leader, term int
-		fmt.Sscanf(q.Text, "S%d leads in term %d", &leader, &term)
+		fmt.Sscanf(q.Text, "S%d has become leader of term %d", &leader, &term)
 		last, votes := "", 1
 		for i, e := range s.Events[:q.place] {
 			if e["kind"] != "received" {
@@ -64,7 +64,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 			for i := applied; i < s.applied; i++ {
 				for id, leader := range before {
 					if leader.leads && leader.term == s.log[i].term {
-						return fmt.Sprintf("That of S%d", id)
+						return fmt.Sprintf("Only that of S%d", id)
 					}
 				}
 			}
@@ -115,7 +115,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		for _, e := range s.Events {
 			values, _ := e["variables"].(rules.Variables)
 			for _, v := range values {
-				if strings.HasSuffix(q.Text, fmt.Sprintf(" %s have in S%v?", v.Name, e["server"])) {
+				if strings.HasSuffix(q.Text, fmt.Sprintf(" %s on S%v?", v.Name, e["server"])) {
 					return v.Value
 				}
 			}
@@ -138,13 +138,13 @@ func answerTo(s *rules.Story, q Question, method string) string {
 	case reply["yes"] == true:
 		return q.Choices[0]
 	case reply["term"].(int) > asked["term"].(int):
-		return "No: it is in a later term already."
+		return "No: it is already in a later term."
 	case method == "AppendEntries" && len(me.log) < asked["index"].(int):
-		return "No: its log ends before that entry."
+		return "No: its log ends before prevLogIndex."
 	case method == "AppendEntries":
-		return "No: its entry there has another term."
+		return "No: its entry at prevLogIndex has another term."
 	case me.term == asked["term"] && me.votedFor != nobody:
-		return "No: in this term it has voted for another server."
+		return "No: it has voted for another server in this term."
 	}
 	return "No: its own log is more up-to-date."
 }
@@ -165,7 +165,7 @@ func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Story {
 	return stories
 }
 
-// Each kind of question: the answer is what the run really did, and it is the only right choice.
+// For each kind of question, exactly one choice matches what the run did, and the picture alone leads to that choice.
 func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
 	var stories []*rules.Story
 	for seed := range uint64(3) {
@@ -185,6 +185,9 @@ func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
 					}
 					if right != 1 || q.Choices[q.Right] != truth {
 						t.Errorf("%s\n%q: number %d, but the run says %q", q.Text, q.Choices, q.Right, truth)
+					}
+					if seen := solvers[k.name](t, q); seen != truth {
+						t.Errorf("%s\nthe picture implies %q, but the run says %q", q.Text, seen, truth)
 					}
 					if end := story.Events[q.place-1]["at"]; q.Story.End != end || q.Story.Calls != nil || q.Why == "" {
 						t.Errorf("the question's story ends at %v, not at %v, or has calls; the reason is %q", q.Story.End, end, q.Why)

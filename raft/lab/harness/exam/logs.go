@@ -6,9 +6,7 @@ import (
 	"strings"
 )
 
-// logs.go: questions about entries.
-
-// appendAnswer asks what a server answers to a leader.
+// appendAnswer asks how a server replies to AppendEntries.
 func appendAnswer(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		if a.entries == 0 && a.yes {
@@ -17,18 +15,14 @@ func appendAnswer(r *run) (all []Question) {
 		s := r.before[a.arrived][a.to]
 		isLater, isShort := s.term > a.term, len(s.log) < a.index
 		differs := !isShort && s.termAt(a.index) != a.last
-		text := fmt.Sprintf("%s leads term %d, and sends %s what follows entry %d of term %d. What does %s answer?",
-			name(a.from), a.term, name(a.to), a.index, a.last, name(a.to))
-		if a.index == 0 {
-			text = fmt.Sprintf("%s leads term %d, and sends %s entries from the first one on. What does %s answer?",
-				name(a.from), a.term, name(a.to), name(a.to))
-		}
+		text := fmt.Sprintf("%s, leader of term %d, sends AppendEntries with prevLogIndex %d and prevLogTerm %d. "+
+			"Does %s accept it?", name(a.from), a.term, a.index, a.last, name(a.to))
 		why := fmt.Sprintf("%s is in term %d, and its log has the terms %s.", name(a.to), s.term, terms(s.log))
 		q, ok := question(a.arrived+1, text, why,
-			choice{"Yes: it takes them.", !isLater && !isShort && !differs},
-			choice{"No: it is in a later term already.", isLater},
-			choice{"No: its log ends before that entry.", isShort},
-			choice{"No: its entry there has another term.", differs})
+			choice{"Yes.", !isLater && !isShort && !differs},
+			choice{"No: it is already in a later term.", isLater},
+			choice{"No: its log ends before prevLogIndex.", isShort},
+			choice{"No: its entry at prevLogIndex has another term.", differs})
 		if ok && (q.Right == 0) == a.yes {
 			all = append(all, q)
 		}
@@ -48,8 +42,8 @@ func terms(log []entry) string {
 	return strings.Join(all, " ")
 }
 
-// logAfter asks for a log after it took entries. The reply says that it has the leader's entries up to the last new
-// one. So the question is about logs that end there.
+// logAfter asks for a follower's log after it accepts entries. The reply confirms the log only up to the last new
+// entry, so the question is limited to logs that end there.
 func logAfter(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		old, now := r.before[a.arrived][a.to].log, r.before[a.sent][a.to].log
@@ -57,9 +51,9 @@ func logAfter(r *run) (all []Question) {
 			continue
 		}
 		sent := now[a.index:]
-		text := fmt.Sprintf("The log of %s has the terms %s. The leader sends what follows entry %d, of the terms %s. "+
-			"Which terms does the log have afterwards?", name(a.to), terms(old), a.index, terms(sent))
-		why := fmt.Sprintf("Up to entry %d the logs are the same. After it, the leader's entries count.", a.index)
+		text := fmt.Sprintf("The log of %s has the terms %s. It accepts entries with the terms %s after index %d. "+
+			"Which terms does its log have then?", name(a.to), terms(old), terms(sent), a.index)
+		why := fmt.Sprintf("The logs match up to index %d. After it, the leader's entries replace any others.", a.index)
 		choices := []choice{{terms(now), true}}
 		for _, wrong := range [][]entry{
 			slices.Concat(old, sent), old, slices.Concat(old[:a.index], old[min(len(old), a.index+1):], sent),
@@ -78,17 +72,14 @@ func logAfter(r *run) (all []Question) {
 	return all
 }
 
-// commitNow asks what a leader can commit when an answer arrives. Its next AppendEntries says what it has done.
+// commitNow asks for a leader's commitIndex after a reply. The leader's next AppendEntries confirms the answer.
 func commitNow(r *run) (all []Question) {
-	matched, senders := map[int]int{}, map[uint64]request{}
+	matchedInTerm, senders := map[int]map[int]int{}, map[uint64]request{}
 	for _, a := range r.requests("AppendEntries") {
 		message, _ := r.Events[a.sent]["message"].(uint64)
 		senders[message] = a
 	}
 	for i, e := range r.Events {
-		if e["kind"] == "server" && e["role"] == "leader" {
-			clear(matched)
-		}
 		message, _ := e["message"].(uint64)
 		a, ok := senders[message]
 		if !ok || e["kind"] != "received" || !a.yes {
@@ -98,16 +89,25 @@ func commitNow(r *run) (all []Question) {
 		if !s.leads || s.term != a.term {
 			continue
 		}
+		if matchedInTerm[s.term] == nil {
+			matchedInTerm[s.term] = map[int]int{}
+		}
+		matched := matchedInTerm[s.term]
 		before := committable(s, matched, a.from, len(r.Servers))
 		matched[a.to] = max(matched[a.to], a.index+a.entries)
 		n := committable(s, matched, a.from, len(r.Servers))
 		if n <= before || r.nextCommit(i, a.from) != n {
 			continue
 		}
-		text := fmt.Sprintf("%s leads term %d. Its log has the terms %s. "+
-			"The answer of %s has just arrived: it has all entries up to %d. Up to which entry can %s commit now?",
-			name(a.from), s.term, terms(s.log), name(a.to), a.index+a.entries, name(a.from))
-		why := fmt.Sprintf("A majority of %d servers has entry %d, and it is of the leader's own term.", len(r.Servers), n)
+		var known []string
+		for id := range r.Servers {
+			if id != a.from {
+				known = append(known, fmt.Sprintf("%d for %s", matched[id], name(id)))
+			}
+		}
+		text := fmt.Sprintf("%s is leader of term %d. After the reply of %s, its matchIndex is %s. "+
+			"Up to which index can it commit?", name(a.from), s.term, name(a.to), strings.Join(known, ", "))
+		why := fmt.Sprintf("A majority, the leader included, has entry %d, which is from the leader's own term.", n)
 		if q, ok := question(i+1, text, why, numbers(n, before, len(s.log), n+1, n-1)...); ok {
 			all = append(all, q)
 		}
@@ -115,7 +115,8 @@ func commitNow(r *run) (all []Question) {
 	return all
 }
 
-// committable returns the last entry of its own term that a leader knows to be on a majority, or 0.
+// committable returns the highest index that a leader knows a majority to have, or 0 if that entry is from an
+// earlier term.
 func committable(s server, matched map[int]int, leader, servers int) int {
 	all := []int{len(s.log)}
 	for id := range servers {
@@ -130,7 +131,7 @@ func committable(s server, matched map[int]int, leader, servers int) int {
 	return 0
 }
 
-// nextCommit returns the commit index in a leader's next AppendEntries, or -1 if another answer arrives before it.
+// nextCommit returns the commit index in a leader's next AppendEntries, or -1 if another reply arrives first.
 func (r *run) nextCommit(from, leader int) int {
 	replies := map[uint64]bool{}
 	for i, e := range r.Events {
@@ -161,11 +162,11 @@ func whichCommand(r *run) (all []Question) {
 					continue
 				}
 				loses := s.log[index-1]
-				text := fmt.Sprintf("Entry %d is %s in the log of %s, and %s in the log of %s. "+
-					"What do the servers apply as entry %d?",
+				text := fmt.Sprintf("Entry %d is command %s on %s, but command %s on %s. "+
+					"Which command do the servers apply at index %d?",
 					index, loses.text, name(id), wins.text, r.holders(i, index, wins), index)
-				why := fmt.Sprintf("It is of term %d, and on a majority of %d servers. So each later leader has it.",
-					wins.term, len(r.Servers))
+				why := fmt.Sprintf("A majority has %s from the latest term, %d, so every later leader has it too.",
+					wins.text, wins.term)
 				q, ok := question(i, text, why, choice{min(wins.text, loses.text), wins.text < loses.text},
 					choice{max(wins.text, loses.text), wins.text > loses.text},
 					choice{"Both, one after the other", false}, choice{"Neither of them", false})
@@ -179,8 +180,8 @@ func whichCommand(r *run) (all []Question) {
 	return all
 }
 
-// winners returns the entries that no server has applied before an event, that a majority has, and that are all that is
-// ever applied at their index.
+// winners returns, by index, the entries that are on a majority but not yet applied before event i, and that the run
+// goes on to apply.
 func (r *run) winners(i int) map[int]entry {
 	count, won := map[int]map[entry]int{}, map[int]entry{}
 	for _, s := range r.before[i] {
@@ -232,7 +233,7 @@ func (r *run) appliesOnly(index int, e entry) bool {
 	return applied
 }
 
-// newest returns the newest term of all servers.
+// newest returns the highest term of any server.
 func newest(now []server) (term int) {
 	for _, s := range now {
 		term = max(term, s.term)

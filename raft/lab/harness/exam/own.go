@@ -11,10 +11,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// own.go: questions about the student's own code.
-
-// sendingLine asks for the line that sends a message. The other choices are lines that had no part in it: they send
-// other messages, or begin the methods that receive them.
+// sendingLine asks for the line that sends a message. The wrong choices are lines that send or handle other
+// messages.
 func sendingLine(r *run) (all []Question) {
 	asked := map[rules.Code]bool{}
 	for i, e := range r.Events {
@@ -23,7 +21,7 @@ func sendingLine(r *run) (all []Question) {
 		if e["kind"] != "sent" || e["reply"] == true || len(calls) == 0 || isHeartbeat(e) {
 			continue
 		}
-		// A function that sends everything says nothing.
+		// Skip helper functions that every request goes through.
 		k := slices.IndexFunc(calls, func(c rules.Code) bool { return !r.isInAllRequests(c) })
 		if k < 0 || asked[calls[k]] {
 			continue
@@ -37,23 +35,23 @@ func sendingLine(r *run) (all []Question) {
 		slices.SortFunc(lines, func(a, b rules.Code) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })
 		var choices []choice
 		for _, line := range lines {
-			choices = append(choices, choice{place(line), line == calls[k]})
+			choices = append(choices, choice{location(line), line == calls[k]})
 		}
-		text := fmt.Sprintf("%s sends %s to %s in term %d. Which line of yours sends it?",
+		text := fmt.Sprintf("%s sends %s to %s in term %d. Which line of the code sends it?",
 			name(number(e, "from")), e["type"], name(number(e, "to")), number(e, "term"))
-		if q, ok := question(i+1, text, "The program says so: "+place(calls[k])+".", choices...); ok {
+		if q, ok := question(i+1, text, "The call stack of this RPC includes "+location(calls[k])+".", choices...); ok {
 			all, asked[calls[k]] = append(all, q), true
 		}
 	}
 	return all
 }
 
-// aside matches what Go adds to the names of methods and of functions without a name.
-var aside = regexp.MustCompile(`^\(?\*?\w+\)?\.|\.(func|gowrap)?\d+`)
+// decoration matches the receiver prefix and the closure suffix that Go adds to function names.
+var decoration = regexp.MustCompile(`^\(?\*?\w+\)?\.|\.(func|gowrap)?\d+`)
 
-// place names a line, with its function: nobody knows line numbers by heart.
-func place(c rules.Code) string {
-	return fmt.Sprintf("%s, line %d, in %s", path.Base(c.File), c.Line, aside.ReplaceAllString(c.Func, ""))
+// location names a line and its function, because nobody remembers line numbers.
+func location(c rules.Code) string {
+	return fmt.Sprintf("%s, line %d, in %s", path.Base(c.File), c.Line, decoration.ReplaceAllString(c.Func, ""))
 }
 
 func isHeartbeat(e rules.StoryEvent) bool {
@@ -61,7 +59,7 @@ func isHeartbeat(e rules.StoryEvent) bool {
 	return e["type"] == "AppendEntries" && len(entries) == 0
 }
 
-// isInAllRequests reports whether each request came from a line.
+// isInAllRequests reports whether a line is on the call stack of every request.
 func (r *run) isInAllRequests(c rules.Code) bool {
 	for message, calls := range r.Calls {
 		if message%2 == 0 && !slices.Contains(calls, c) {
@@ -82,7 +80,7 @@ func (r *run) lines() (all []rules.Code) {
 	return all
 }
 
-// ownVariable asks for a variable at the end. It asks for those that follow from what can be seen, in all servers.
+// ownVariable asks for the final value of a variable that equals the term, or the last applied index, on every server.
 func ownVariable(r *run) (all []Question) {
 	end := slices.IndexFunc(r.Events, func(e rules.StoryEvent) bool { return e["variables"] != nil })
 	if end < 0 {
@@ -90,19 +88,21 @@ func ownVariable(r *run) (all []Question) {
 	}
 	now := r.before[end]
 	for _, seen := range []struct {
-		why string
-		of  func(server) int
+		name *regexp.Regexp // without this check, votedFor could equal the term by chance
+		why  string
+		of   func(server) int
 	}{
-		{"the last term that it has seen is %d", func(s server) int { return s.term }},
-		{"it has applied entries up to %d", func(s server) int { return s.applied }},
+		{regexp.MustCompile(`(?i)term`), "It is the server's current term, %d.", func(s server) int { return s.term }},
+		{regexp.MustCompile(`(?i)appl|commit`), "The server has applied the entries up to index %d.",
+			func(s server) int { return s.applied }},
 	} {
 		for variable, values := range r.variables(end) {
 			for id, value := range values {
-				if !follows(values, now, seen.of) || !now[id].up {
+				if !seen.name.MatchString(variable) || !follows(values, now, seen.of) || !now[id].up {
 					continue
 				}
-				text := fmt.Sprintf("The run ends here. Which value does your variable %s have in %s?", variable, name(id))
-				why := fmt.Sprintf("That is what your program had there: "+seen.why+".", value)
+				text := fmt.Sprintf("The run ends here. What is the value of the variable %s on %s?", variable, name(id))
+				why := fmt.Sprintf(seen.why, value)
 				choices := numbers(value, now[id].term, now[id].applied, value+1, value-1, value+2)
 				if q, ok := question(end, text, why, choices...); ok {
 					all = append(all, q)
@@ -113,7 +113,7 @@ func ownVariable(r *run) (all []Question) {
 	return all
 }
 
-// variables returns the numbers among the servers' variables, by name and server.
+// variables returns the servers' integer variables, by name and server.
 func (r *run) variables(end int) map[string]map[int]int {
 	all := map[string]map[int]int{}
 	for _, e := range r.Events[end:] {
@@ -130,7 +130,7 @@ func (r *run) variables(end int) map[string]map[int]int {
 	return all
 }
 
-// follows reports whether a variable is what can be seen of each running server.
+// follows reports whether a variable equals the observed value on every running server.
 func follows(values map[int]int, now []server, seen func(server) int) bool {
 	for id, s := range now {
 		if value, ok := values[id]; s.up && (!ok || value != seen(s)) {

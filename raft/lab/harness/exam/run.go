@@ -7,12 +7,10 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// run.go: a run, event by event, with the state of each server between them.
-
-// A run is the story of a run, and what the servers had said of themselves before each event.
+// A run is a recorded story with each server's state before each event.
 type run struct {
 	*rules.Story
-	before [][]server // by event; the last one is the end
+	before [][]server // indexed by event; the extra last element is the final state
 }
 
 type entry struct {
@@ -20,9 +18,9 @@ type entry struct {
 	text string
 }
 
-// A server is what can be seen of a server from outside.
+// A server is the state of one server, as the question's picture shows it.
 type server struct {
-	up, cut  bool
+	up       bool
 	leads    bool
 	term     int
 	votedFor int // in this term, or nobody
@@ -46,22 +44,24 @@ func newRun(story *rules.Story) *run {
 	return r
 }
 
-// step applies an event.
+// step applies event i to now. It reads only the events from which the page draws its table of servers, so a
+// question cannot depend on state that the student does not see.
 func (r *run) step(now []server, i int) {
 	switch e := r.Events[i]; e["kind"] {
 	case "server":
 		s := &now[number(e, "server")]
-		s.observe(number(e, "term"))
+		if term, ok := e["term"].(int); ok {
+			s.term = term
+		}
 		if up, ok := e["up"].(bool); ok {
 			s.up, s.leads = up, false
-		}
-		if isCut, ok := e["cut"].(bool); ok {
-			s.cut = isCut
 		}
 		if role, ok := e["role"].(string); ok {
 			s.leads = role == "leader"
 		}
-		if _, ok := e["votedFor"]; ok {
+		if vote, changed := e["votedFor"]; changed && vote == nil {
+			s.votedFor = nobody
+		} else if changed {
 			s.votedFor = number(e, "votedFor")
 		}
 		if _, ok := e["lastApplied"]; ok {
@@ -71,23 +71,6 @@ func (r *run) step(now []server, i int) {
 		s, from := &now[number(e, "server")], number(e, "from")
 		s.log = slices.Clone(s.log[:min(from-1, len(s.log))])
 		s.log = append(s.log, r.entries(i)...)
-	case "sent":
-		s := &now[number(e, "from")]
-		s.observe(number(e, "term")) // a refusal has the term of its sender
-		switch isReply := e["reply"] == true; {
-		case e["type"] != "RequestVote":
-		case !isReply:
-			s.votedFor = number(e, "from")
-		case e["yes"] == true:
-			s.votedFor = number(e, "to")
-		}
-	}
-}
-
-// observe takes over a later term.
-func (s *server) observe(term int) {
-	if term > s.term {
-		s.term, s.votedFor, s.leads = term, nobody, false
 	}
 }
 
@@ -107,22 +90,26 @@ func (s *server) termAt(index int) int {
 	return s.log[index-1].term
 }
 
-// until returns the story up to an event, without it. Nothing that happens later is in it. Heartbeats are not either,
-// nor what a server sends in vain while it is cut off: there is so much of it that nobody would see the rest.
+// until returns the first place events of the run. It omits accepted heartbeats and messages that never arrive, which
+// would bury the rest, except for the message that the last event sends.
 func (r *run) until(place int) *rules.Story {
 	story := &rules.Story{Servers: r.Servers}
-	arrives, hidden := map[uint64]bool{}, map[uint64]bool{}
+	arrives, refused, hidden := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}
 	for _, e := range r.Events {
-		if message, ok := e["message"].(uint64); ok && e["kind"] == "received" {
+		message, _ := e["message"].(uint64)
+		if e["kind"] == "received" {
 			arrives[message] = true
 		}
-	}
-	for _, e := range r.Events[:place] {
-		message, _ := e["message"].(uint64)
-		if e["kind"] == "sent" {
-			hidden[message] = !arrives[message] || isHeartbeat(e) && (e["reply"] != true || e["yes"] == true)
+		if e["reply"] == true && e["yes"] != true {
+			refused[message], refused[message-1] = true, true // the reply and its request
 		}
-		if !hidden[message] {
+	}
+	for i, e := range r.Events[:place] {
+		message, isMessage := e["message"].(uint64)
+		if e["kind"] == "sent" && i < place-1 {
+			hidden[message] = !arrives[message] || isHeartbeat(e) && !refused[message]
+		}
+		if !isMessage || !hidden[message] {
 			story.Events = append(story.Events, e)
 		}
 		story.End, _ = e["at"].(float64)
@@ -140,23 +127,23 @@ func (r *run) entries(i int) []entry {
 	return all
 }
 
-// number returns a field that is a number, or 0.
+// number returns an integer field of an event, or 0.
 func number(e rules.StoryEvent, field string) int {
 	n, _ := e[field].(int)
 	return n
 }
 
-// A request is an RPC of a candidate or a leader, and the reply that its receiver sent.
+// A request is a RequestVote or AppendEntries RPC together with its reply.
 type request struct {
-	arrived, sent int // the places where the request arrived and where its reply was sent
+	arrived, sent int // indexes of the events of the request's arrival and of its reply
 	from, to      int
 	term          int
-	index, last   int // of the entry that the sender names, and its term
+	index, last   int // lastLogIndex and lastLogTerm, or prevLogIndex and prevLogTerm
 	entries       int
 	yes           bool
 }
 
-// requests returns all requests of a type that were answered.
+// requests returns the answered requests of one RPC type.
 func (r *run) requests(kind string) []request {
 	sent, open := map[uint64]int{}, map[uint64]request{}
 	var all []request

@@ -1,10 +1,6 @@
 package exam
 
-import (
-	"fmt"
-)
-
-// votes.go: questions about elections.
+import "fmt"
 
 // nextTerm asks for the term of a candidate.
 func nextTerm(r *run) (all []Question) {
@@ -14,12 +10,12 @@ func nextTerm(r *run) (all []Question) {
 		}
 		id, term := number(e, "server"), number(e, "term")
 		s, newest := r.before[i][id], newest(r.before[i])
-		if i == 0 || !s.up || term != s.term+1 { // without a picture there is nothing to think about
+		// A leader has no election timer. It steps down on a reply, which the story does not reveal.
+		if i == 0 || !s.up || s.leads || term != s.term+1 {
 			continue
 		}
-		text := fmt.Sprintf("%s hears from no leader, and its election timer runs out now. "+
-			"In which term does it ask for votes?", name(id))
-		why := fmt.Sprintf("It was in term %d, and a candidate begins the next one.", s.term)
+		text := fmt.Sprintf("The election timeout of %s expires now. For which term does it request votes?", name(id))
+		why := fmt.Sprintf("%s is in term %d, and a candidate increments its own term.", name(id), s.term)
 		if q, ok := question(i, text, why, numbers(term, term-1, term+1, newest+1, newest, term+2)...); ok {
 			all = append(all, q)
 		}
@@ -27,7 +23,7 @@ func nextTerm(r *run) (all []Question) {
 	return all
 }
 
-// voteAnswer asks what a server answers to a candidate.
+// voteAnswer asks how a server replies to RequestVote.
 func voteAnswer(r *run) (all []Question) {
 	for _, v := range r.requests("RequestVote") {
 		s := r.before[v.arrived][v.to]
@@ -35,16 +31,16 @@ func voteAnswer(r *run) (all []Question) {
 		isLater := s.term > v.term
 		hasVoted := s.term == v.term && s.votedFor != nobody && s.votedFor != v.from
 		isNewer := ownTerm > v.last || ownTerm == v.last && ownIndex > v.index
-		text := fmt.Sprintf("%s asks %s for its vote in term %d. Its log %s. What does %s answer?",
-			name(v.from), name(v.to), v.term, inWords(v.index, v.last), name(v.to))
-		why := fmt.Sprintf("%s is in term %d, and its own log %s.", name(v.to), s.term, inWords(ownIndex, ownTerm))
+		text := fmt.Sprintf("%s requests the vote of %s for term %d. The candidate's log %s. Does %s grant it?",
+			name(v.from), name(v.to), v.term, describeLast(v.index, v.last), name(v.to))
+		why := fmt.Sprintf("%s is in term %d, and its own log %s.", name(v.to), s.term, describeLast(ownIndex, ownTerm))
 		if s.term == v.term && s.votedFor != nobody {
-			why += fmt.Sprintf(" In this term it has voted for %s.", name(s.votedFor))
+			why += fmt.Sprintf(" It has voted for %s in this term.", name(s.votedFor))
 		}
 		q, ok := question(v.arrived+1, text, why,
 			choice{"Yes.", !isLater && !hasVoted && !isNewer},
-			choice{"No: it is in a later term already.", isLater},
-			choice{"No: in this term it has voted for another server.", hasVoted},
+			choice{"No: it is already in a later term.", isLater},
+			choice{"No: it has voted for another server in this term.", hasVoted},
 			choice{"No: its own log is more up-to-date.", isNewer})
 		if ok && (q.Right == 0) == v.yes {
 			all = append(all, q)
@@ -53,12 +49,12 @@ func voteAnswer(r *run) (all []Question) {
 	return all
 }
 
-// inWords describes the last entry of a log.
-func inWords(index, term int) string {
+// describeLast describes the last entry of a log.
+func describeLast(index, term int) string {
 	if index == 0 {
 		return "is empty"
 	}
-	return fmt.Sprintf("ends with entry %d, of term %d", index, term)
+	return fmt.Sprintf("ends at index %d with term %d", index, term)
 }
 
 // decidingVote asks whose vote made a candidate the leader.
@@ -80,9 +76,9 @@ func decidingVote(r *run) (all []Question) {
 			}
 		}
 		choices = append(choices, choice{"Its own vote was enough", false})
-		text := fmt.Sprintf("%s leads in term %d now. Whose vote decided that, as the last one that it needed?",
+		text := fmt.Sprintf("%s has become leader of term %d. Whose vote completed its majority?",
 			name(id), term)
-		why := fmt.Sprintf("%d of %d votes are a majority. Its own counts, and the vote of %s was number %d.",
+		why := fmt.Sprintf("A majority is %d of %d. Counting its own vote first, the vote of %s was number %d.",
 			need+1, len(r.Servers), name(votes[need-1]), need+1)
 		if q, ok := question(i+1, text, why, choices...); ok {
 			all = append(all, q)
@@ -91,7 +87,8 @@ func decidingVote(r *run) (all []Question) {
 	return all
 }
 
-// votesFor returns the servers whose votes in its present term a candidate has received before an event, in order.
+// votesFor returns, in order of arrival, the servers whose votes for its current term a candidate received before an
+// event.
 func (r *run) votesFor(candidate, before int) (voters []int) {
 	term, sent := r.before[before][candidate].term, map[uint64]int{}
 	for _, e := range r.Events[:before] {
@@ -118,13 +115,13 @@ func twoLeaders(r *run) (all []Question) {
 			if older == newer || !s.leads || !s.up || !r.commits(newer, i+1) || r.commits(older, i+1) {
 				continue
 			}
-			text := fmt.Sprintf("%s and %s both believe that they lead. Each gets a command now. "+
+			text := fmt.Sprintf("%s and %s both believe that they are the leader, and each receives a command. "+
 				"Whose command can be committed?", name(older), name(newer))
-			why := fmt.Sprintf("A majority has voted for %s in term %d, and refuses what %s sends in term %d.",
+			why := fmt.Sprintf("A majority voted for %s in term %d, so it rejects the entries that %s sends in term %d.",
 				name(newer), now[newer].term, name(older), s.term)
 			q, ok := question(i+1, text, why,
-				choice{"That of " + name(min(older, newer)), newer < older},
-				choice{"That of " + name(max(older, newer)), newer > older},
+				choice{"Only that of " + name(min(older, newer)), newer < older},
+				choice{"Only that of " + name(max(older, newer)), newer > older},
 				choice{"Both", false}, choice{"Neither", false})
 			if ok && s.term < now[newer].term {
 				all = append(all, q)
@@ -134,7 +131,7 @@ func twoLeaders(r *run) (all []Question) {
 	return all
 }
 
-// commits reports whether an entry that a leader gets in its present term, from an event on, is applied anywhere.
+// commits reports whether any server applies an entry that the leader appends in its current term after event from.
 func (r *run) commits(leader, from int) bool {
 	term, index := r.before[from][leader].term, len(r.before[from][leader].log)
 	for _, now := range r.before[from:] {

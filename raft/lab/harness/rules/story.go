@@ -226,6 +226,10 @@ func (t *teller) visible(from int, r *record) int {
 // changes adds an event with the values that have changed for a server.
 func (t *teller) changes(at time.Duration, id int, what StoryEvent) {
 	e := StoryEvent{}
+	_, votes := what["votedFor"]
+	if term, ok := what["term"]; ok && term != t.now[id]["term"] && !votes && t.now[id]["votedFor"] != nil {
+		what["votedFor"] = nil // a vote is valid for one term
+	}
 	for k, v := range what {
 		if old, known := t.now[id][k]; !known || old != v {
 			e[k], t.now[id][k] = v, v
@@ -287,6 +291,8 @@ func (t *teller) tell(r *record) {
 		} else if r.reply.yes && a.kind == appendEntries {
 			t.changes(r.at, id, StoryEvent{"role": "follower", "term": a.term, "leader": int(r.peer)})
 			t.put(r.at, id, a.index+1, r.entries...)
+		} else if r.reply.term > t.now[id]["term"].(int) { // any other reply also reveals a new term
+			t.changes(r.at, id, StoryEvent{"role": "follower", "term": r.reply.term})
 		}
 		t.add(r.at, "sent", StoryEvent{"message": message(true), "from": id, "to": int(r.peer), "type": a.kind.String(),
 			"term": max(a.term, r.reply.term), "reply": true, "yes": r.reply.yes, "text": r.text(),

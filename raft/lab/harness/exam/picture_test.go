@@ -1,0 +1,163 @@
+package exam
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// solvers answer each kind of question as a student does: by applying Raft's rules to the text and the picture.
+var solvers = map[string]func(t *testing.T, q Question) string{
+	"term of a candidate": func(_ *testing.T, q Question) string {
+		s := drawn(q)[subject(q)]
+		if s.fields["role"] == "leader" {
+			return "a leader has no election timeout"
+		}
+		return fmt.Sprint(s.term() + 1)
+	},
+	"answer to a candidate": func(t *testing.T, q Question) string {
+		m, s := lastMessage(t, q)
+		vote, lastTerm := s.fields["votedFor"], 0
+		if len(s.log) > 0 {
+			lastTerm = s.log[len(s.log)-1].term
+		}
+		switch {
+		case s.term() > number(m, "term"):
+			return "No: it is already in a later term."
+		case s.term() == number(m, "term") && vote != nil && vote != m["from"]:
+			return "No: it has voted for another server in this term."
+		case lastTerm > number(m, "indexTerm") || lastTerm == number(m, "indexTerm") && len(s.log) > number(m, "index"):
+			return "No: its own log is more up-to-date."
+		}
+		return "Yes."
+	},
+	"answer to a leader": func(t *testing.T, q Question) string {
+		m, s := lastMessage(t, q)
+		switch index := number(m, "index"); {
+		case s.term() > number(m, "term"):
+			return "No: it is already in a later term."
+		case len(s.log) < index:
+			return "No: its log ends before prevLogIndex."
+		case index > 0 && s.log[index-1].term != number(m, "indexTerm"):
+			return "No: its entry at prevLogIndex has another term."
+		}
+		return "Yes."
+	},
+	"deciding vote": func(t *testing.T, q Question) string {
+		q.place = len(q.Story.Events)
+		return truths[q.Kind](t, q.Story, q)
+	},
+	"two leaders": func(_ *testing.T, q Question) string {
+		servers, named := drawn(q), numbersIn(q.Text)
+		a, b := servers[named[0]], servers[named[1]]
+		if a.fields["role"] != "leader" || b.fields["role"] != "leader" {
+			return "the picture does not show two leaders"
+		}
+		if a.term() > b.term() {
+			return "Only that of " + name(named[0])
+		}
+		return "Only that of " + name(named[1])
+	},
+	"log after a message": func(t *testing.T, q Question) string {
+		m, s := lastMessage(t, q)
+		from := number(m, "index")
+		sent := drawn(q)[number(m, "from")].log[from : from+len(m["entries"].([]int))]
+		return terms(slices.Concat(s.log[:from], sent))
+	},
+	"what can be committed": func(_ *testing.T, q Question) string {
+		leader := drawn(q)[subject(q)]
+		match := []int{len(leader.log)}
+		for _, found := range regexp.MustCompile(`(\d+) for S`).FindAllStringSubmatch(q.Text, -1) {
+			match = append(match, numbersIn(found[1])...)
+		}
+		slices.Sort(match)
+		if n := match[len(q.Story.Servers)/2]; n > 0 && leader.log[n-1].term == leader.term() {
+			return fmt.Sprint(n)
+		}
+		return "nothing"
+	},
+	"which command wins": func(_ *testing.T, q Question) string {
+		index, copies := numbersIn(q.Text)[0], map[string]int{}
+		for _, s := range drawn(q) {
+			if len(s.log) < index {
+				continue
+			}
+			command := s.log[index-1].text
+			if copies[command]++; copies[command] > len(q.Story.Servers)/2 {
+				return command
+			}
+		}
+		return "no majority"
+	},
+	"line that sends": func(t *testing.T, q Question) string {
+		if m, _ := lastMessage(t, q); m["from"] != subject(q) {
+			return "the picture ends with another message"
+		}
+		return truths[q.Kind](t, nil, q) // the rest follows from the source code
+	},
+	"own variable": func(_ *testing.T, q Question) string {
+		s := drawn(q)[subject(q)]
+		if regexp.MustCompile(`(?i)variable \w*term`).MatchString(q.Text) {
+			return fmt.Sprint(s.term())
+		}
+		return fmt.Sprint(number(s.fields, "lastApplied"))
+	},
+}
+
+// A drawnServer is a row of the page's table of servers.
+type drawnServer struct {
+	fields rules.StoryEvent
+	log    []entry
+}
+
+func (s drawnServer) term() int { return number(s.fields, "term") }
+
+// drawn replays a question's story as momentOf in www/src/pictures/story.ts does.
+func drawn(q Question) []drawnServer {
+	servers := make([]drawnServer, len(q.Story.Servers))
+	for i := range servers {
+		servers[i].fields = rules.StoryEvent{}
+	}
+	for _, e := range q.Story.Events {
+		switch s := &servers[number(e, "server")]; e["kind"] {
+		case "server":
+			for field, value := range e {
+				s.fields[field] = value
+			}
+		case "log":
+			s.log = s.log[:number(e, "from")-1]
+			for _, added := range e["entries"].([]rules.StoryEntry) {
+				s.log = append(s.log, entry{added.Term, added.Text})
+			}
+		}
+	}
+	return servers
+}
+
+// lastMessage returns the message that the picture's last event sends or delivers, and its receiver.
+func lastMessage(t *testing.T, q Question) (rules.StoryEvent, drawnServer) {
+	t.Helper()
+	last := q.Story.Events[len(q.Story.Events)-1]
+	for _, e := range q.Story.Events {
+		if e["kind"] == "sent" && e["message"] == last["message"] {
+			return e, drawn(q)[number(e, "to")]
+		}
+	}
+	t.Fatalf("%s\nthe picture does not show the message", q.Text)
+	return nil, drawnServer{}
+}
+
+// subject returns the first server that a question names.
+func subject(q Question) int { return numbersIn(regexp.MustCompile(`S\d`).FindString(q.Text))[0] }
+
+func numbersIn(text string) (all []int) {
+	for _, digits := range regexp.MustCompile(`\d+`).FindAllString(text, -1) {
+		n, _ := strconv.Atoi(digits)
+		all = append(all, n)
+	}
+	return all
+}
