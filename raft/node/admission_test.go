@@ -83,7 +83,7 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 			}
 			c.start(4)
 			<-entering
-			time.Sleep(askInterval)
+			time.Sleep(joinRetryInterval)
 			c.part(leader, true)
 			c.net.Cut(4, leader.id, false)
 			c.net.Cut(leader.id, 4, deaf)

@@ -10,36 +10,37 @@ import (
 	"tabraft/raft"
 )
 
-// bootstrap.go: several servers begin a cluster together. A server with empty storage cannot tell by itself whether
-// the cluster is new or its own disk was lost. So it stores nothing until the traces of the others show which:
+// bootstrap.go: bootstraps a cluster of several servers. A server with empty storage cannot tell by itself whether the
+// cluster is new or its own disk was lost. So it stores nothing until the storage reports of the other servers show one
+// of two cases:
 //
-//   - All founders are empty. The one with the lowest id begins the cluster, with a new random id. It lists the
-//     proposals of all founders, and the others follow when they find their own in the list.
-//   - A cluster exists, and does not list this run's proposal. This server may have been one of its voters, so it
-//     recovers (recovery.go).
+//   - All initial voters are empty. The one with the lowest id bootstraps the cluster with a new random id and lists
+//     the ids that the others proposed. Each of the others follows when it finds its own proposal in the list.
+//   - A cluster exists and does not list this incarnation's proposal. This server may have been one of its voters, so
+//     it recovers (recovery.go).
 //
-// A majority of empty founders would not do: a server that has lost its disk and one that has never started would
-// begin a second history.
+// A majority of empty servers is not enough, because a server that has lost its disk and one that has never started
+// would bootstrap a second history.
 
-// Bootstrap is how a founder would begin a new cluster.
+// Bootstrap describes the cluster that an empty server would bootstrap.
 type Bootstrap struct {
-	// First is the save that all founders store, such as raft.Found. Its voters are the founders.
+	// First is the first save of every initial voter, such as the result of raft.Found. It names the initial voters.
 	First *raft.Save
-	// Digest identifies First. Founders with different digests do not begin a cluster.
+	// Digest identifies First. Servers with different digests do not bootstrap a cluster together.
 	Digest uint64
-	// Cluster is this founder's proposal for the cluster's id. It must not be 0, and must be random for each start.
+	// Cluster is this server's proposal for the cluster's id. It must not be 0, and must be random for each start.
 	Cluster uint64
 }
 
-// founding belongs to the loop.
-type founding struct {
+// bootstrapState is the progress of bootstrapping. Only the event loop uses it.
+type bootstrapState struct {
 	bootstrap Bootstrap
 	founders  []raft.ID
-	// proposals has the Bootstrap.Cluster of all founders, if this run was one of them.
+	// proposals has the Bootstrap.Cluster of every initial voter, if this incarnation took part in the bootstrap.
 	proposals []uint64
 }
 
-// canBootstrap keeps this file out of the program of a tab, whose cluster begins with one server.
+// canBootstrap lets the linker leave this file out of tab.wasm, whose clusters start with a single server.
 const canBootstrap = runtime.GOOS != "js"
 
 // errHalfBootstrapped: see beginBootstrap.
@@ -61,7 +62,7 @@ func (n *Node) beginBootstrap() (err error) {
 		return errors.New("a Bootstrap needs a Cluster, and this server among its voters")
 	}
 	r.stored = Recovery{}
-	clear(n.told)
+	clear(n.reported)
 	n.setRecovery(PhaseBootstrap, without(slices.Clone(r.founders), n.cfg.ID), nil)
 	return nil
 }
@@ -70,7 +71,7 @@ func storedAfter(first *raft.Save) raft.Stored {
 	return raft.Stored{HardState: first.HardState, Snapshot: first.Snapshot, Entries: slices.Clone(first.Entries)}
 }
 
-// advanceBootstrap begins or enters a cluster, if the traces so far allow it.
+// advanceBootstrap bootstraps a cluster or enters an existing one, if the storage reports so far allow it.
 func (n *Node) advanceBootstrap() {
 	r := &n.recovery
 	if n.membership.entering {
@@ -80,7 +81,7 @@ func (n *Node) advanceBootstrap() {
 	for _, id := range slices.Sorted(maps.Keys(r.heard)) {
 		switch t := r.heard[id]; {
 		case slices.Contains(t.Proposals, r.bootstrap.Cluster):
-			n.found(t.Cluster, t.Proposals)
+			n.completeBootstrap(t.Cluster, t.Proposals)
 			return
 		case existing == 0 && (t.Log == nil || t.Log.LastIndex > 0):
 			existing = t.Cluster
@@ -111,15 +112,15 @@ func (n *Node) advanceBootstrap() {
 	case len(waiting) > 0:
 		n.setRecovery(PhaseBootstrap, waiting, mismatched)
 	case r.founders[0] == n.cfg.ID:
-		n.found(r.bootstrap.Cluster, proposals)
+		n.completeBootstrap(r.bootstrap.Cluster, proposals)
 	default:
 		n.setRecovery(PhaseBootstrap, r.founders[:1], nil)
 	}
 }
 
-// found stores the cluster's id and the first save, and then runs the server with them. After a crash in between,
-// the log is still empty.
-func (n *Node) found(cluster uint64, proposals []uint64) {
+// completeBootstrap stores the cluster's id and the first save, and then runs the server with them. After a crash
+// between the two writes, the log is still empty.
+func (n *Node) completeBootstrap(cluster uint64, proposals []uint64) {
 	n.membership.entering = true
 	n.saveRecovery()
 	first := n.recovery.bootstrap.First
@@ -138,7 +139,7 @@ func (n *Node) found(cluster uint64, proposals []uint64) {
 					n.end(fmt.Errorf("bootstrapping the cluster: %w", err))
 					return
 				}
-				n.cluster, n.recovery.founding = cluster, founding{proposals: proposals}
+				n.cluster, n.recovery.bootstrapState = cluster, bootstrapState{proposals: proposals}
 				n.recovery.accepted = false
 				clear(n.recovery.heard)
 				n.membership.changes++
@@ -153,6 +154,8 @@ func (n *Node) found(cluster uint64, proposals []uint64) {
 	}()
 }
 
-// wasFounder reports whether this server has lost its log, and was not started to join a cluster. If the cluster does
-// not have it as a member, it ends.
-func (n *Node) wasFounder() bool { return n.cfg.Bootstrap != nil && n.core.View().LastIndex == 0 }
+// isEmptyInitialVoter reports whether this server was configured as an initial voter but has an empty log, which means
+// that it has lost its disk. Such a server stops if the cluster no longer lists it as a member.
+func (n *Node) isEmptyInitialVoter() bool {
+	return n.cfg.Bootstrap != nil && n.core.View().LastIndex == 0
+}

@@ -12,42 +12,43 @@ import (
 // Config configures a node. ID, Storage, Transport, Machine, Clock and Rand must be set.
 type Config struct {
 	ID raft.ID
-	// Cluster is the id of the cluster that this server belongs to. It is 0 for a new server, which
-	// joins the first cluster that lets it in.
+	// Cluster is the id of the cluster that this server belongs to. It is 0 for a new server, which joins the first
+	// cluster that admits it.
 	Cluster   uint64
 	Storage   Storage
 	Transport Transport
 	Machine   StateMachine
 	Clock     Clock
 	Rand      *rand.Rand
-	// Admitted stores the id of the cluster that lets this server in. It is called once, only if
-	// Cluster is 0, in its own goroutine. After an error the server stops.
+	// Admitted stores the id of the cluster that has admitted this server. It is called once, only if Cluster is 0, in
+	// its own goroutine. After an error the server stops.
 	Admitted func(cluster uint64) error
-	// Bootstrap, if set, makes a server whose Cluster is 0 a founder: see bootstrap.go. Start calls it once for such
-	// a server, whose Storage must be empty. The servers must exchange their Traces. It is not available in browsers.
+	// Bootstrap, if set, makes a server whose Cluster is 0 one of the initial voters of a new cluster: see
+	// bootstrap.go. Start calls it once for such a server, whose Storage must be empty. The servers must exchange their
+	// Traces. It is not available in browsers.
 	Bootstrap func() (Bootstrap, error)
-	// Repair makes a server recover under its id when others show that its storage has gone back in time: see
-	// recovery.go. It needs a RecoveryStorage. Without Repair, a server that lacks what it has told a running server
-	// stops with ErrWentBack.
+	// Repair makes a server recover under its id when other servers show that its storage was rolled back: see
+	// recovery.go. It needs a RecoveryStorage. Without Repair, a server that is behind a watermark which it reported to
+	// a running server stops with ErrWentBack.
 	Repair bool
-	// MayJoin, if set, returns the reason why a server must not be let in, or nil. The loop calls it, so it
-	// must not wait.
+	// MayJoin, if set, returns the reason why a server must not be admitted, or nil. The event loop calls it, so it
+	// must not block.
 	MayJoin func(server raft.ID) error
-	// MayTakeOver, if set, reports whether this server may ask a leader who is far away to hand over: see nearer.go.
-	// The loop calls it, so it must not wait.
+	// MayTakeOver, if set, reports whether this server may request leadership from a leader with high latency: see
+	// placement.go. The event loop calls it, so it must not block.
 	MayTakeOver func() bool
-	// Observer is called for each event, from the loop. It must not block. Except for messages,
-	// Status shows the event's effect by then.
+	// Observer is called for each event, from the event loop, and must not block. Except for events about messages,
+	// Status already shows the event's effect.
 	Observer func(Event)
 	// SnapshotBytes is how many bytes of entries are applied before a snapshot replaces them: see
 	// snapshot.go. The default is DefaultSnapshotBytes. If it is negative, only Node.Snapshot takes
 	// snapshots.
 	SnapshotBytes int
-	// Voters is the largest number of voters. Further members receive the log and stand by: see
+	// Voters is the largest number of voters. Further members are learners, which receive the log but do not vote: see
 	// members.go. The default is DefaultVoters.
 	Voters int
-	// RemoveAfter is how long a member may be away before this server, as the leader, removes it:
-	// see members.go. With 0, it removes no member for being away. SetRemoveAfter changes it.
+	// RemoveAfter is how long a member may be disconnected before this server, as the leader, removes it: see
+	// members.go. With 0, no member is removed automatically. SetRemoveAfter changes it.
 	RemoveAfter time.Duration
 	// Raft configures the core. ID and Rand of this Config replace those in it.
 	Raft raft.Config
@@ -62,8 +63,8 @@ var (
 	ErrStopped = errors.New("this server was stopped")
 	// ErrRemoved: the cluster removed this server.
 	ErrRemoved = errors.New("this server was removed from the cluster")
-	// ErrRemovedAway is an ErrRemoved. The server was removed while it was away, so its user
-	// probably wants a new server in its place.
+	// ErrRemovedAway is an ErrRemoved for a server that was removed while it was disconnected. Its user probably wants
+	// to join again as a new server.
 	ErrRemovedAway = fmt.Errorf("%w while it was away", ErrRemoved)
 	// ErrOtherCluster: the servers of the room belong to another cluster.
 	ErrOtherCluster = errors.New("this server belongs to another cluster")

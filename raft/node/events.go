@@ -17,9 +17,9 @@ const (
 	EventReceived
 	// EventMembers: the configuration in force changed.
 	EventMembers
-	// EventExpired: this leader removes Peer, which was away for Config.RemoveAfter.
+	// EventExpired: this leader removes Peer, which was disconnected for Config.RemoveAfter.
 	EventExpired
-	// EventNotYet: Peer says that the cluster does not let this server in yet, for the reason Err.
+	// EventNotYet: Peer says that the cluster does not admit this server yet, for the reason Err.
 	EventNotYet
 	// EventRejected: this server refused a message from Peer, for the reason Err.
 	EventRejected
@@ -30,13 +30,12 @@ const (
 	// EventRestored: the state machine was set to a snapshot up to Index, of Size bytes, from
 	// storage or from the leader.
 	EventRestored
-	// EventStorage: a save takes longer than SlowSave, as Err says. Without Err: the storage
-	// answers again.
+	// EventStorage: with Err set, a save is taking longer than SlowSave. With a nil Err, the storage responds again.
 	EventStorage
 	// EventStopped: the server stopped, for the reason Err.
 	EventStopped
-	// EventSnapshotFailed: a snapshot could not be taken, sent or received, for the reason Err. The
-	// server goes on, and tries again later.
+	// EventSnapshotFailed: a snapshot could not be taken, sent or received, for the reason Err. The server keeps
+	// running and retries later.
 	EventSnapshotFailed
 	// EventRecovery: Status.Recovery changed.
 	EventRecovery
@@ -53,8 +52,8 @@ type Event struct {
 	Size    int
 	Entries []raft.Entry
 	Message *raft.Message
-	// Stranger is set if Message has a snapshot and its sender is not a member, as far as this
-	// member knows. The log, which ends at Index, may be replaced.
+	// Stranger is set if Message carries a snapshot from a server that is not in this server's configuration. The
+	// snapshot may replace the log, which ends at Index.
 	Stranger bool
 	Err      error
 }

@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// evict.go: a Streamer's log is evicted from memory soon after it is applied (raft.Core.Evict), so that a server
-// needs little more memory than its state. A server keeps the newest entries, for followers that are a little behind
-// when it becomes the leader. A leader also keeps what its followers still lack: all of it for one that answers, and
-// a share of the state's size for one that is away.
+// evict.go: evicts the log entries of a Streamer from memory soon after they are applied (raft.Core.Evict), so that a
+// server needs little more memory than its state. Every server keeps the newest entries, for followers that lag a
+// little when it becomes the leader. A leader also keeps the entries that its followers lack: all of them for a
+// responsive follower, and a fraction of the state's size for an unresponsive one.
 
 const (
 	// evictStep is how many bytes of entries are evicted together.
 	evictStep = 1 << 20
-	// A server keeps leastKept bytes of entries, or the state's size divided by keptShare if that is more. For a
-	// follower that is away these are leastPostponed and awayShare.
+	// A server keeps leastKept bytes of entries, or the state's size divided by keptShare if that is more. For an
+	// unresponsive follower, leastPostponed and awayShare take the place of these two.
 	leastKept = 8 << 20
 	keptShare = 32
 	awayShare = 4
 )
 
-// streams reports whether snapshots are streamed, and so can be taken at any time and size.
+// streams reports whether the state machine is a Streamer, whose snapshots can be taken at any time and size.
 func (w *worker) streams() bool {
 	_, ok := w.machine.(Streamer)
 	return ok && w.sessionsSeen

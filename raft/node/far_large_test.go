@@ -15,7 +15,7 @@ import (
 // does. Large frames are in parts, and both ends hear of each. With loose set, short messages of Raft overtake them.
 func (d distant) narrow(c *cluster, window int, loose bool) {
 	if loose {
-		c.net.loose = wire.MayOvertake
+		c.net.unordered = wire.MayOvertake
 	}
 	const part = 16 << 10
 	jitter, free := c.net.extra, map[[2]raft.ID]time.Duration{}

@@ -21,7 +21,7 @@ const (
 type Fault struct {
 	// Block loses every frame.
 	Block bool
-	// Drop is the share of frames lost, 0 to 1.
+	// Drop is the fraction of frames that are lost, from 0 to 1.
 	Drop float64
 	// Delay is added to the time that every frame takes.
 	Delay time.Duration
@@ -39,8 +39,8 @@ const (
 	MaxDelay = time.Minute
 )
 
-// Faults has the faults of the links to other servers, for tests and lessons. A link can be cut,
-// slow or lossy, in one direction or both. Its connection stays open, as with a cut wire.
+// Faults injects faults into the links to other servers, for tests and lessons. A link can be blocked, slow or lossy,
+// in one direction or both. Its connection stays open, as in a network partition.
 type Faults struct {
 	clock Clock
 
@@ -90,7 +90,7 @@ func (l *Faults) None() bool {
 	return !l.isolated && len(l.faults) == 0
 }
 
-// Isolate blocks all links, or ends that. The links keep their own faults.
+// Isolate blocks or unblocks all links. The faults of single links remain in effect.
 func (l *Faults) Isolate(cut bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -124,9 +124,8 @@ func (l *Faults) on(id raft.ID, way Way) Fault {
 	return f
 }
 
-// Pass calls then for a frame to (WayOut) or from (WayIn) a server, at once or after a delay. If
-// the frame is lost, it does not call then. Delayed frames stay in order. extra is added to the
-// fault's delay.
+// Pass applies the link's fault to a frame to (WayOut) or from (WayIn) a server. It calls then at once, after a delay,
+// or never if the frame is lost. Delayed frames stay in order. extra is added to the fault's delay.
 func (l *Faults) Pass(way Way, id raft.ID, extra time.Duration, then func()) {
 	l.mu.Lock()
 	f, q := l.on(id, way), l.late[way][id]
@@ -138,7 +137,7 @@ func (l *Faults) Pass(way Way, id raft.ID, extra time.Duration, then func()) {
 	}
 }
 
-// After calls f when all earlier frames of a server are delivered or lost. f must not wait.
+// After calls f when all earlier frames of a server are delivered or lost. f must not block.
 func (l *Faults) After(from raft.ID, f func()) {
 	l.mu.Lock()
 	late := l.delay(WayIn, from, 0, f)
@@ -148,8 +147,8 @@ func (l *Faults) After(from raft.ID, f func()) {
 	}
 }
 
-// delay calls then later, and returns true. If there is no delay, and no earlier frame waits, it
-// returns false.
+// delay schedules the callback then, and returns true. It returns false if the caller can deliver the frame at once,
+// because there is no delay and no earlier frame is queued.
 func (l *Faults) delay(way Way, id raft.ID, d time.Duration, then func()) bool {
 	q := l.late[way][id]
 	if d == 0 && (q == nil || len(q.waiting) == 0) {
@@ -177,7 +176,7 @@ type delayed struct {
 	waiting []arrival
 }
 
-// arrival is a frame that goes on at its time.
+// arrival is a delayed frame with the time of its delivery.
 type arrival struct {
 	at time.Duration
 	on func()

@@ -11,9 +11,10 @@ import (
 	"tabraft/raft/wire"
 )
 
-// fetch.go: transfers the file of an external snapshot. The leader's InstallSnapshot carries only the reference. The
-// follower requests the file's blocks and writes them to its disk. Until the file is durable, its core gets the
-// message without the reference: so it follows the leader, who repeats the message with each heartbeat.
+// fetch.go: transfers the file of an external snapshot. The leader's InstallSnapshot carries only a reference to the
+// file. The follower requests the file's blocks and writes them to its disk. Until the file is durable, the follower's
+// core gets the message without the reference, which then acts as a heartbeat. The leader repeats the message with each
+// heartbeat.
 
 const (
 	// fetchWindow is how many blocks may be requested and not yet written. They fit into maxPeerBytes. A transfer begins
@@ -26,10 +27,10 @@ const (
 	maxBlockRequests = 4 * fetchWindow
 )
 
-// fetch is a file that is being received. It belongs to the loop.
+// fetch is a snapshot file that is being received. Only the event loop uses it.
 type fetch struct {
 	reference
-	install raft.Message // the leader's latest one with the reference
+	install raft.Message // the leader's latest InstallSnapshot with the reference
 	// These count blocks: written <= received <= requested.
 	written, received, requested uint64
 	movedAt                      time.Duration
@@ -43,7 +44,7 @@ type blockRequest struct {
 	wire.Block
 }
 
-// install takes an InstallSnapshot of an external snapshot.
+// install handles an InstallSnapshot for an external snapshot.
 func (w *worker) install(now time.Duration, m *raft.Message) error {
 	n := w.n
 	if len(m.Chunk.Data) == 0 && m.Chunk.Size == referenceSize {
@@ -68,7 +69,7 @@ func (w *worker) install(now time.Duration, m *raft.Message) error {
 		w.beginFetch(now, ref)
 	}
 	f := w.fetch
-	if f.install.From != m.From || now-max(f.movedAt, n.proposals.movedAt) >= fetchTimeout+n.distance.travel() {
+	if f.install.From != m.From || now-max(f.movedAt, n.proposals.progressAt) >= fetchTimeout+n.latency.networkTime() {
 		f.requested, f.movedAt = f.received, now
 	}
 	f.install = *m
@@ -154,7 +155,7 @@ func (w *worker) endFetch() {
 	}
 }
 
-// handleBlock takes a block, or the request for one.
+// handleBlock handles a block of a snapshot file, or a request for one.
 func (w *worker) handleBlock(now time.Duration, frame *wire.Frame) {
 	b, f := frame.Block, w.fetch
 	switch {

@@ -8,10 +8,10 @@ import (
 	"tabraft/raft/wire"
 )
 
-// frames.go: takes the frames of other servers.
+// frames.go: handles the frames that other servers send.
 
-// handleFrame takes a frame of a peer. It refuses a frame that is damaged, names another sender, or
-// belongs to another cluster.
+// handleFrame handles a frame from a peer. It rejects a frame that is corrupt, names another sender, or belongs to
+// another cluster.
 func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	f, err := n.decoder.Decode(b)
 	if err != nil {
@@ -22,7 +22,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 		n.reject(peer, fmt.Errorf("a frame from %s came over the connection with %s", f.From, peer))
 		return
 	}
-	if n.apart(peer) {
+	if n.diverged(peer) {
 		return
 	}
 	switch f.Kind {
@@ -34,7 +34,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 		return
 	}
 	if n.cluster == 0 {
-		return // no cluster has let this server in yet
+		return // no cluster has admitted this server yet
 	}
 	if !n.checkCluster(&f) {
 		return
@@ -75,14 +75,14 @@ func (n *Node) handleMessages(now time.Duration, f wire.Frame) {
 		switch m.Type {
 		case raft.AppendEntries, raft.InstallSnapshot:
 			if err == nil {
-				if n.heardTerm == m.Term && n.core.Configuration().IsVoter(n.cfg.ID) { // learners hear less
+				if n.heardTerm == m.Term && n.core.Configuration().IsVoter(n.cfg.ID) { // learners get fewer heartbeats
 					n.noteLate(now, now-n.heardLeader-n.leaderSilence(), 1)
 				}
 				n.heardTerm, n.heardCommit = m.Term, m.Commit
 				n.noteLeader(now)
 			}
 		case raft.RequestPreVote, raft.RequestVote:
-			n.tellRemoved(f.From)
+			n.notifyRemoved(f.From)
 		}
 	}
 }

@@ -11,12 +11,12 @@ type Storage interface {
 	// Load returns the last durable state, or the zero Stored for a new server. It is called once,
 	// before the first Save.
 	Load() (raft.Stored, error)
-	// Save makes all of s durable, or nothing of it, and then calls done once, from any goroutine,
-	// even before Save returns. Saves become durable in the order of the calls. After an error the
-	// server stops, and earlier saves stay durable. Save must not use the slice s.Entries after the
-	// call of done. A Save with the Seq 0 has only a new HardState.Commit.
+	// Save makes s durable atomically, and then calls done once, from any goroutine, possibly before Save returns.
+	// Saves become durable in the order of the calls. After an error the server stops, and earlier saves stay durable.
+	// The storage must not use the slice s.Entries after it has called done. A Save whose Seq is 0 changes only
+	// HardState.Commit.
 	Save(s *raft.Save, done func(error))
-	// Close closes the storage. An unfinished Save may be lost, but not in part.
+	// Close closes the storage. An unfinished Save is either stored completely or lost.
 	Close() error
 }
 
@@ -28,11 +28,11 @@ type Transport interface {
 	Send(to raft.ID, frame []byte) bool
 }
 
-// StateMachine applies the log's commands. It gets one call at a time.
+// StateMachine applies the log's commands. Its methods are never called concurrently.
 type StateMachine interface {
-	// Apply applies one committed command. It returns the encoded result for the client: see
-	// ErrResultLost for its size. The result may depend on the earlier commands only. Apply must not
-	// keep or change command.
+	// Apply applies one committed command and returns the encoded result for the client: see ErrResultLost for its
+	// size. Apply must be deterministic, so the result may depend only on the commands so far. It must not keep or
+	// change command.
 	Apply(index uint64, command []byte) []byte
 	// Snapshot returns the encoded state. The state machine must not use the bytes afterwards. No
 	// command is applied during the call: see Streamer for large states.
@@ -51,8 +51,7 @@ type Upgrader interface {
 
 // Clock is the source of time.
 type Clock interface {
-	// Now never goes back. It includes the time that the machine or tab was suspended, if the
-	// platform can tell.
+	// Now is monotonic. It includes the time during which the machine or tab was suspended, if the platform can tell.
 	Now() time.Duration
 	// Timer returns a timer that calls fire once for each Reset, from any goroutine, at the set
 	// time or later.
@@ -63,12 +62,11 @@ type Clock interface {
 type Timer interface {
 	// Reset sets the timer to a time of the Clock.
 	Reset(at time.Duration)
-	// Stop stops the timer. If fire is being called already, that call goes on.
+	// Stop stops the timer. It does not interrupt a call of fire that is in progress.
 	Stop()
 }
 
-// Logger takes messages for operators. *slog.Logger implements it. With this interface a tab does
-// not have to load log/slog.
+// Logger receives messages for operators. *slog.Logger implements it. The interface keeps log/slog out of tab.wasm.
 type Logger interface {
 	Debug(message string, pairs ...any)
 	Info(message string, pairs ...any)

@@ -12,28 +12,28 @@ import (
 	"tabraft/raft/wire"
 )
 
-// join.go: servers join the cluster and leave it. members.go decides who, and whom to ask.
+// join.go: the protocol for joining and leaving the cluster. The policy is in members.go.
 //
-// A new server asks the servers that it is connected to. Their answers name the leader and the
-// cluster's id. The server stores the id, and then asks the leader to let it in. Every question gets
-// an answer, even if the answer is only a code for "unknown".
+// A new server sends a Join to the servers that it is connected to. Their replies name the leader and the cluster's id.
+// The server stores the id, and then asks the leader to admit it. Every request gets a reply, if only with the code for
+// "unknown".
 
 const (
-	// awayAfter is the silence of all leaders after which a server counts as away. If it is removed
-	// less than awayAfter after a leader is heard again, it counts as removed while away.
+	// awayAfter is how long a server hears from no leader before it considers itself disconnected. If it learns of its
+	// removal within awayAfter of hearing from a leader again, it stops with ErrRemovedAway.
 	awayAfter = 5 * time.Second
-	// answeredWithin is how long the answer to a request may take. Later answers are ignored.
-	// Before a leader tells a server of its removal, it confirms by a read that it leads.
-	answeredWithin = 2 * ProposeTimeout
+	// joinReplyTimeout is how long the reply to a Join may take; later replies are ignored. It allows for the
+	// linearizable read with which a leader confirms its leadership before it reports a removal.
+	joinReplyTimeout = 2 * ProposeTimeout
 )
 
-// errNotAsked: the server was not asked.
-var errNotAsked = errors.New("it answers a question that it was not asked")
+// errNotAsked rejects a JoinReply from a server to which this one has sent no request.
+var errNotAsked = errors.New("it sent an unsolicited reply to a join request")
 
 // ErrNotMember: the server to remove is not in the cluster.
 var ErrNotMember = errors.New("there is no such server in the cluster")
 
-// ErrOutside: the server that was asked to let this one in is not in a cluster yet. Others may be.
+// ErrOutside: the server that received the request to join is not in a cluster itself yet. Other servers may be.
 var ErrOutside = errors.New("the server that was asked is not in a cluster yet")
 
 // ErrFull: the cluster has as many members as it may have.
@@ -42,38 +42,37 @@ var ErrFull = fmt.Errorf("the cluster is full: %d servers", raft.MaxMembers)
 // ErrLastVoter: a cluster without voters could never decide anything again.
 var ErrLastVoter = errors.New("the cluster's only voter cannot be removed")
 
-// membership belongs to the loop.
+// membership is this server's state for membership changes. Only the event loop uses it.
 type membership struct {
-	asker
-	// next is when to look at the members again, unless basis changes before.
+	joiner
+	// next is when to review the members again, unless basis changes earlier.
 	next  time.Duration
-	basis basis
-	// changes counts what basis does not show: connections, wishes and settings.
+	basis reviewBasis
+	// changes counts the changes that the core's state does not show: of connections, requests and settings.
 	changes  int
 	entering bool // the cluster's id is being stored
 	// asked is when each connected server last got a request that it may answer with a JoinReply.
 	asked map[raft.ID]time.Duration
-	// For the leader: the servers that asked to be let in, that are to be removed, and that will
-	// soon be told that they were removed.
-	joining, leaving, telling map[raft.ID]bool
-	// due has the members that will be removed because they are away, with the times. The map is
-	// replaced, never changed.
+	// For the leader: the servers that asked to join, those that are to be removed, and those that are about to be
+	// notified of their removal.
+	joining, leaving, notifying map[raft.ID]bool
+	// due has the disconnected members that will be removed, with the times. The map is replaced, never changed.
 	due map[raft.ID]time.Duration
 }
 
-// basis is what the last look at the members rested on.
-type basis struct {
+// reviewBasis is the state on which the last review of the members was based.
+type reviewBasis struct {
 	role          raft.Role
 	leader        raft.ID
 	configuration uint64
 	changes       int
 }
 
-// lookAtMembers does this server's part in changes of members, if it is time. v is the core's state.
-// It reports whether the core has more to do.
-func (n *Node) lookAtMembers(now time.Duration, v raft.View) bool {
+// reviewMembers does this server's part in membership changes, if the state has changed or a review is due. v is the
+// core's state. It reports whether the core has more to do.
+func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	m := &n.membership
-	if is := (basis{v.Role, v.Leader, v.ConfigurationIndex, m.changes}); is != m.basis {
+	if is := (reviewBasis{v.Role, v.Leader, v.ConfigurationIndex, m.changes}); is != m.basis {
 		m.basis = is
 	} else if now < m.next {
 		return false
@@ -87,16 +86,16 @@ func (n *Node) lookAtMembers(now time.Duration, v raft.View) bool {
 		return n.changeMembers(now, v)
 	}
 	m.joining, m.leaving, m.due = nil, nil, nil
-	to, expelled, next := m.ask(now, n.cfg.ID, v, *n.core.Configuration(), n.peers)
+	to, expelled, next := m.nextTarget(now, n.cfg.ID, v, *n.core.Configuration(), n.peers)
 	m.next = next
 	if to != raft.None {
 		n.noteAsked(to)
-		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled || n.wasFounder()}))
+		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled || n.isEmptyInitialVoter()}))
 	}
 	return false
 }
 
-// changeMembers begins the next change of members, if one is due and possible.
+// changeMembers starts the next membership change, if one is due and possible.
 func (n *Node) changeMembers(now time.Duration, v raft.View) bool {
 	m, conf := &n.membership, *n.core.Configuration()
 	maps.DeleteFunc(m.joining, func(id raft.ID, _ bool) bool { return conf.IsMember(id) || !n.peers[id] })
@@ -123,12 +122,12 @@ func (n *Node) changeMembers(now time.Duration, v raft.View) bool {
 	return true
 }
 
-// isChanging reports whether a leader has to commit something before it can change the members.
+// isChanging reports whether a leader must commit an entry before it can start a membership change.
 func isChanging(v raft.View, conf raft.Configuration) bool {
 	return conf.Joint() || v.ConfigurationIndex > v.CommitIndex || !v.TermCommitted
 }
 
-// SetRemoveAfter changes Config.RemoveAfter. With 0 or less, no member is removed for being away.
+// SetRemoveAfter changes Config.RemoveAfter. With 0 or less, no member is removed automatically.
 func (n *Node) SetRemoveAfter(after time.Duration) {
 	n.inbox.put(input{kind: inputCall, call: func() {
 		n.removeAfter = atLeastMin(after)
@@ -175,7 +174,7 @@ func (n *Node) handleJoin(f wire.Frame) {
 		reply.Code = wire.CodeNotLeader
 	case conf.IsMember(f.From):
 	case f.Join.Expelled:
-		if n.tellRemoved(f.From) {
+		if n.notifyRemoved(f.From) {
 			return // the answer comes after a read
 		}
 		reply.Code = wire.CodeChanging
@@ -194,7 +193,7 @@ func (n *Node) handleJoin(f wire.Frame) {
 	n.cfg.Transport.Send(f.From, wire.AppendJoinReply(nil, n.header(), reply))
 }
 
-// notYet explains to people why a cluster has not let this server in.
+// notYet has the errors that explain to users why a cluster has not admitted this server.
 var notYet = map[wire.Code]error{
 	wire.CodeOutside:     ErrOutside,
 	wire.CodeFull:        ErrFull,
@@ -202,15 +201,14 @@ var notYet = map[wire.Code]error{
 	wire.CodeChanging:    errors.New("another change of members has to be committed first"),
 }
 
-// handleJoinReply takes the answer to a Join, or the news that this server was removed. Only
-// servers that were asked may send it, since it can end this server, or decide which cluster a new
-// server joins.
+// handleJoinReply handles the reply to a Join, or the notice that this server was removed. It is accepted only from
+// servers that were asked, because it can stop this server or decide which cluster a new server joins.
 func (n *Node) handleJoinReply(f wire.Frame) {
 	switch asked, ok := n.membership.asked[f.From]; {
 	case !ok:
 		n.reject(f.From, errNotAsked)
 		return
-	case n.now()-asked > answeredWithin:
+	case n.now()-asked > joinReplyTimeout:
 		return
 	}
 	v, conf := n.view()
@@ -219,7 +217,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	if f.From == n.membership.leader {
 		n.membership.unanswered = 0
 		if reply.Code == wire.CodeUnavailable || reply.Code == wire.CodeOutside {
-			n.membership.leader = raft.None // it does not lead, and others may know the leader
+			n.membership.leader = raft.None // the sender is not the leader, and others may know who is
 		}
 	}
 	if why := notYet[reply.Code]; why != nil && !member {
@@ -234,8 +232,9 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 		n.reject(f.From, fmt.Errorf("%w: this is cluster %016x, you belong to %016x", ErrOtherCluster, f.Cluster, n.cluster))
 		n.noteForeign(f.From, f.Cluster) // its greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
-		if n.cluster != 0 && (member || v.LeftOut || n.wasFounder()) && (v.Leader == raft.None || v.Leader == f.From) {
-			n.end(n.removedWhen(member))
+		if n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter()) &&
+			(v.Leader == raft.None || v.Leader == f.From) {
+			n.end(n.removalError(member))
 		}
 	case member:
 		n.membership.leader = reply.Leader
@@ -248,11 +247,10 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	}
 }
 
-// removedWhen returns ErrRemovedAway if this server was removed while it was away, otherwise
-// ErrRemoved. It was away if the removal is unknown to its log and it has heard no leader for
-// awayAfter. Or it has just come back: a tab that was suspended finds the news among the messages
-// that came meanwhile.
-func (n *Node) removedWhen(unknown bool) error {
+// removalError returns ErrRemovedAway if this server was removed while it was disconnected, and otherwise ErrRemoved.
+// It was disconnected if its log does not have the removal and it has heard from no leader for awayAfter, or if it has
+// only just heard from one again: a tab that was suspended finds the notice among its queued messages.
+func (n *Node) removalError(unknown bool) error {
 	silent := n.heardLeader < 0 || n.now()-n.heardLeader > awayAfter
 	cameBack := n.heardAgain >= 0 && n.now()-n.heardAgain < awayAfter
 	if unknown && silent || cameBack {
@@ -261,8 +259,8 @@ func (n *Node) removedWhen(unknown bool) error {
 	return ErrRemoved
 }
 
-// noteLeader notes that this server has heard a leader. heardAgain changes after a restart, and
-// after a silence for which a leader may remove a server.
+// noteLeader records that this server has heard from a leader. heardAgain changes after a restart, and after a silence
+// that is long enough for a leader to remove a server.
 func (n *Node) noteLeader(now time.Duration) {
 	if n.heardLeader < 0 && n.cfg.Cluster != 0 || n.heardLeader >= 0 && now-n.heardLeader > MinRemoveAfter {
 		n.heardAgain = now
@@ -270,8 +268,8 @@ func (n *Node) noteLeader(now time.Duration) {
 	n.heardLeader = now
 }
 
-// enter stores the id of the cluster that lets this server in. The server takes part in the cluster
-// when the id is stored.
+// enter stores the id of the cluster that admits this server. The server takes part in the cluster once the id is
+// durable.
 func (n *Node) enter(cluster uint64) {
 	if n.cluster != 0 || n.membership.entering {
 		return
@@ -289,17 +287,17 @@ func (n *Node) enter(cluster uint64) {
 			}
 			n.cluster = cluster
 			if n.recovery.Phase != PhaseNormal {
-				n.emit(Event{Kind: EventRecovery}) // so that the others get new traces
+				n.emit(Event{Kind: EventRecovery}) // so that the others get a new storage report
 			}
 			n.membership.changes++
 		}})
 	}()
 }
 
-// tellRemoved tells a server that a committed configuration does not contain it. The server ends
-// then, so the leader first confirms by a read that it still leads: another leader may have let the
-// server in again. tellRemoved reports whether the server may get the news.
-func (n *Node) tellRemoved(id raft.ID) bool {
+// notifyRemoved tells a server that a committed configuration does not contain it, which stops that server. So the
+// leader first confirms its leadership with a linearizable read, because a newer leader may have admitted the server
+// again. notifyRemoved reports whether the notice may be sent.
+func (n *Node) notifyRemoved(id raft.ID) bool {
 	outside := func() bool {
 		v, conf := n.view()
 		return v.Role == raft.Leader && v.TermCommitted && v.ConfigurationIndex <= v.CommitIndex && !conf.IsMember(id)
@@ -307,14 +305,14 @@ func (n *Node) tellRemoved(id raft.ID) bool {
 	if !outside() {
 		return false
 	}
-	if n.membership.telling[id] {
+	if n.membership.notifying[id] {
 		return true
 	}
-	if n.membership.telling == nil {
-		n.membership.telling = map[raft.ID]bool{}
+	if n.membership.notifying == nil {
+		n.membership.notifying = map[raft.ID]bool{}
 	}
 	q := &read{done: func(_ ReadResult, err error) {
-		delete(n.membership.telling, id)
+		delete(n.membership.notifying, id)
 		if err == nil && outside() {
 			reply := wire.JoinReply{Code: wire.CodeRemoved, Leader: n.cfg.ID}
 			n.cfg.Transport.Send(id, wire.AppendJoinReply(nil, n.header(), reply))
@@ -323,11 +321,11 @@ func (n *Node) tellRemoved(id raft.ID) bool {
 	if q.take(n, n.now()) != nil {
 		return false
 	}
-	n.membership.telling[id] = true
+	n.membership.notifying[id] = true
 	return true
 }
 
-// handleRemove takes another member's request to remove a server.
+// handleRemove handles another member's request to remove a server.
 func (n *Node) handleRemove(f wire.Frame) {
 	if v, conf := n.view(); v.Role == raft.Leader && conf.IsMember(f.From) {
 		n.wantRemoved(f.Remove)
@@ -356,7 +354,7 @@ func (n *Node) Remove(ctx context.Context, id raft.ID) error {
 	}
 	for {
 		n.inbox.put(input{kind: inputCall, call: func() { n.askRemoval(id) }})
-		if err := n.wait(ctx, askInterval); err != nil {
+		if err := n.wait(ctx, joinRetryInterval); err != nil {
 			return err
 		}
 		s := n.Status()

@@ -9,14 +9,14 @@ import (
 
 // limits.go: limits the memory that one peer can use here, and the terms that the core accepts.
 //
-// Anybody with the room's key can be a member, and Raft trusts its members. But no peer gets more
-// than its share of this server's memory, and no peer can send in another's name. A refused message
-// changes nothing. EventRejected tells the observer about it.
+// Anybody with the room's key can be a member, and Raft trusts its members. But no peer gets more than its share of
+// this server's memory, and no peer can impersonate another. A rejected message changes nothing, and is reported to the
+// observer as EventRejected.
 
 const (
-	// maxForwarded and maxForwardedBytes limit the commands of one peer that wait to be committed,
-	// and their bytes. Further commands are answered with CodeOverloaded. A sound server has at
-	// most maxOutstanding commands, and may have sent them twice.
+	// maxForwarded and maxForwardedBytes limit the uncommitted commands that one peer has forwarded, and their bytes.
+	// Further commands are answered with CodeOverloaded. A correct server has at most maxOutstanding commands in
+	// flight, and may have sent each twice.
 	maxForwarded      = 2 * maxOutstanding
 	maxForwardedBytes = 8 << 20
 	// maxTermRise is how far a message's term may be above this server's term. A term never falls,
@@ -35,10 +35,9 @@ var (
 	errFarTerm   = errors.New("its term is too far ahead to be true")
 )
 
-// checkTerm returns an error if a message must not raise this server's term. A server outside the
-// configuration may lead or campaign, since this server's log may be behind (section 6). But its
-// answers must not raise the term: a removed server answers the last message that it got, and this
-// answer would depose the leader. The caller holds mu.
+// checkTerm returns an error if a message must not raise this server's term. A server outside the configuration may
+// lead or campaign, because this server's log may be behind (section 6). But its replies must not raise the term: a
+// removed server replies to the last message that it got, and that reply would depose the leader. The caller holds mu.
 func (n *Node) checkTerm(m *raft.Message) error {
 	switch term := n.core.View().Term; {
 	case m.Term <= term:

@@ -8,44 +8,42 @@ import (
 	"tabraft/raft"
 )
 
-// members.go: the policy of membership, as functions of what a server knows at one moment. join.go
-// asks them, and carries out what they answer.
+// members.go: the membership policy, as pure functions of a server's state. join.go calls them and carries out their
+// decisions.
 //
-// A leader lets servers in, gives them votes, and removes them. New servers become learners, and
-// voters when they have caught up with the log. One change of members can do several of these
-// things.
+// A leader admits, promotes and removes servers. New servers become learners, and are promoted to voters when they have
+// caught up with the log. One membership change can do several of these things.
 //
-// A server is away if its connection to the leader is down, and the leader has heard nothing for
-// Config.RemoveAfter. A server that is silent on an open connection is not away: somebody cut its
-// link to show a partition, which may last as long as the lesson.
+// A server is "away" if its connection to the leader is down and the leader has not heard from it for
+// Config.RemoveAfter. A server that is silent on an open connection is not away: somebody has blocked its link to show
+// a partition, which may last as long as the lesson.
 //
-// A voter that is away still counts for the majority. So the leader removes it, but only if fewer
-// servers are needed afterwards: one of an even number of voters, two of an odd number. An odd
-// number of voters is left. Four voters with a dead phone become three. Three voters with a dead
-// phone stay three: two voters would need one another, and the phone could not come back as the
-// same server.
+// A voter that is away still counts toward the quorum size. So the leader removes it, but only if that lowers the
+// quorum: one of an even number of voters, or two of an odd number, so that an odd number is left. Four voters with a
+// dead phone become three. Three voters with a dead phone stay three, because two voters would tolerate no failure
+// either, and the phone could not come back as the same server.
 //
-// Members beyond Config.Voters stand by. They receive the log, and soon take the place of a voter
-// that is gone. So the guests of a room may go home, most of them at once.
+// Members beyond Config.Voters remain learners, and are soon promoted to replace a voter that has disconnected. So most
+// of a room's guests may leave at once.
 //
-// The leader removes no member while it does not hear a majority. The time that it was suspended
-// does not count: the core takes it out of LastHeard. A new leader counts from its election.
+// The leader removes no member while it does not hear from a majority. Time during which it was suspended does not
+// count, because the core takes it out of LastHeard. A new leader counts from its election.
 
 const (
 	// MinRemoveAfter is the least Config.RemoveAfter. Shorter times are raised to it.
 	MinRemoveAfter = time.Second
 	// growInterval is how often a leader that needs more voters checks whether learners have caught up.
 	growInterval = 50 * time.Millisecond
-	// lookInterval is the time between two searches for silent members.
-	lookInterval = 250 * time.Millisecond
+	// reviewInterval is the time between two checks for silent members.
+	reviewInterval = 250 * time.Millisecond
 	// A learner becomes a voter when the leader has sent it all committed entries except the last
 	// caughtUp. The learner may not have answered yet.
 	caughtUp = 64
-	// standInAfter is how long a voter is gone before a standby takes its place. The reload of a
-	// page takes less.
-	standInAfter = 2 * time.Second
-	// answersWithin is the greatest age of the last message of a member that counts as answering.
-	answersWithin = time.Second
+	// replaceVoterAfter is how long a voter must be disconnected before a learner replaces it. Reloading a page takes
+	// less.
+	replaceVoterAfter = 2 * time.Second
+	// responsiveWithin is the greatest age of a member's last message for which the member counts as responsive.
+	responsiveWithin = time.Second
 	// silenceShown is how long a member is silent before Status shows its removal.
 	silenceShown = 2 * time.Second
 )
@@ -53,22 +51,22 @@ const (
 // members is what a leader knows about the cluster's servers at one moment.
 type members struct {
 	now       time.Duration
-	conf      raft.Configuration // in force
-	busy      bool               // another change of members cannot begin yet
+	conf      raft.Configuration // the latest configuration
+	busy      bool               // another membership change cannot start yet
 	commit    uint64
 	progress  []raft.ProgressStatus
 	connected map[raft.ID]bool
-	// joining has the servers that asked to be let in, leaving the members that people remove.
+	// joining has the servers that asked to join, and leaving the members whose removal was requested.
 	joining, leaving []raft.ID
 	// voters and removeAfter are Config.Voters and the present Config.RemoveAfter.
 	voters      int
 	removeAfter time.Duration
 }
 
-// decision is what a leader does about its members.
+// decision is the membership change that a leader has decided on, if any.
 type decision struct {
-	// changed is set if voters and learners are to be the next configuration. away has the members
-	// that it removes because they are away.
+	// changed is set if voters and learners are to be the next configuration. away has the members that this
+	// configuration removes because they are away.
 	changed                bool
 	voters, learners, away []raft.ID
 	// due has the members that will be removed because they are away, with the times.
@@ -77,11 +75,11 @@ type decision struct {
 	next time.Duration
 }
 
-// decide returns what the leader does now.
+// decide returns the membership change that the leader should start now.
 func (m *members) decide() (d decision) {
 	d.next = never
 	if m.removeAfter > 0 && len(m.progress) > 0 || len(m.conf.Learners) > 0 {
-		d.next = m.now + lookInterval
+		d.next = m.now + reviewInterval
 	}
 	if m.busy || len(m.joining)+len(m.leaving) > 0 || len(m.conf.Learners) > 0 && len(m.conf.Voters) < m.voters {
 		d.next = m.now + growInterval
@@ -104,18 +102,19 @@ func sameServers(a, b []raft.ID) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(id raft.ID) bool { return !slices.Contains(b, id) })
 }
 
-// chooseVoters turns learners that have caught up into voters, until there are m.voters voters.
-// Further learners replace voters that are gone, which become learners.
+// chooseVoters promotes learners that have caught up, until there are m.voters voters. Further learners replace
+// disconnected voters, which are demoted to learners.
 func (m *members) chooseVoters() (voters, learners []raft.ID) {
 	voters, learners = slices.Clone(m.conf.Voters), slices.Clone(m.conf.Learners)
 	var gone []raft.ID
 	for _, p := range m.progress {
-		if m.conf.IsVoter(p.ID) && !m.connected[p.ID] && m.now-p.LastHeard >= standInAfter {
+		if m.conf.IsVoter(p.ID) && !m.connected[p.ID] && m.now-p.LastHeard >= replaceVoterAfter {
 			gone = append(gone, p.ID)
 		}
 	}
 	for _, p := range m.progress {
-		if !slices.Contains(learners, p.ID) || p.State != raft.Replicate || p.Next+caughtUp < m.commit || m.now-p.LastHeard >= askInterval {
+		if !slices.Contains(learners, p.ID) || p.State != raft.Replicate || p.Next+caughtUp < m.commit ||
+			m.now-p.LastHeard >= joinRetryInterval {
 			continue
 		}
 		switch {
@@ -141,12 +140,12 @@ func (m *members) silent() (away []raft.ID, due map[raft.ID]time.Duration) {
 	if m.removeAfter == 0 {
 		return nil, nil
 	}
-	var silent []raft.ProgressStatus // members whose removal may be near
-	answering := 1                   // voters, the leader among them
+	var silent []raft.ProgressStatus // members that may soon be removed
+	answering := 1                   // responsive voters, including the leader
 	for _, p := range m.progress {
 		switch silence := m.now - p.LastHeard; {
 		case !m.conf.IsMember(p.ID): // being removed
-		case silence < answersWithin && m.conf.IsVoter(p.ID):
+		case silence < responsiveWithin && m.conf.IsVoter(p.ID):
 			answering++
 		case silence >= min(silenceShown, m.removeAfter/2) && !m.connected[p.ID]:
 			silent = append(silent, p)
@@ -203,9 +202,9 @@ func withoutAway(voters, learners, away []raft.ID) (stay, learn, removed []raft.
 	return slices.DeleteFunc(voters, out), slices.DeleteFunc(learners, out), removed
 }
 
-// An asker chooses whom a server asks that is not in the cluster, or cannot know whether it still
+// A joiner chooses where to send the Join requests of a server that is not a member, or cannot know whether it still
 // is.
-type asker struct {
+type joiner struct {
 	leader     raft.ID       // the leader that another server named
 	unanswered int           // requests to it since its last answer
 	turn       int           // which of the connected servers to ask next
@@ -213,8 +212,8 @@ type asker struct {
 }
 
 const (
-	// askInterval is the time between two requests to join or to remove a server.
-	askInterval = 250 * time.Millisecond
+	// joinRetryInterval is the time between two requests to join, or to remove a server.
+	joinRetryInterval = 250 * time.Millisecond
 	// strandedAfter is how long a member knows no leader before it asks whether it still is a
 	// member.
 	strandedAfter = 2 * time.Second
@@ -223,17 +222,19 @@ const (
 	maxUnanswered = 4
 )
 
-// ask returns the server to ask now, or None, and when to ask again. expelled is set if this server
-// knows that it was a member.
+// nextTarget returns the server to send a Join to now, or None, and when to try again. expelled is set if this server
+// knows that it was removed.
 //
-// A member that knows no leader also asks. Its log says that it is a member, but can be wrong in two
-// ways. While a voter was away, the cluster may have replaced all members that the voter knows. So a
-// voter asks servers outside its configuration. The members of its configuration tell it when it
-// campaigns. A learner may have been let in by a leader that died before the change was committed. So
-// a learner asks any server. It asks to be let in until it knows that the change is committed.
-func (a *asker) ask(now time.Duration, self raft.ID, v raft.View, conf raft.Configuration, connected map[raft.ID]bool) (to raft.ID, expelled bool, next time.Duration) {
+// A member that knows no leader also sends Joins, because its log can be wrong about its membership in two ways. First,
+// while a voter was away, the cluster may have replaced all members that the voter knows. So a voter asks the servers
+// outside its configuration; those inside reply when it campaigns. Second, a learner may have been admitted by a leader
+// that crashed before the change was committed. So a learner asks any server until it knows that the change is
+// committed.
+func (a *joiner) nextTarget(
+	now time.Duration, self raft.ID, v raft.View, conf raft.Configuration, connected map[raft.ID]bool,
+) (to raft.ID, expelled bool, next time.Duration) {
 	fits := func(raft.ID) bool { return true }
-	expelled, next = v.LeftOut, now+askInterval
+	expelled, next = v.LeftOut, now+joinRetryInterval
 	if conf.IsMember(self) {
 		switch {
 		case v.Leader != raft.None:
@@ -264,9 +265,9 @@ func (a *asker) ask(now time.Duration, self raft.ID, v raft.View, conf raft.Conf
 	return to, expelled, next
 }
 
-// pick returns the preferred server if it is connected. Otherwise it returns a connected server for
-// which fits is true, another one each time.
-func (a *asker) pick(preferred raft.ID, connected map[raft.ID]bool, fits func(raft.ID) bool) raft.ID {
+// pick returns the preferred server if it is connected. Otherwise it rotates through the connected servers for which
+// fits is true.
+func (a *joiner) pick(preferred raft.ID, connected map[raft.ID]bool, fits func(raft.ID) bool) raft.ID {
 	if connected[preferred] && fits(preferred) {
 		return preferred
 	}

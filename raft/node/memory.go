@@ -22,7 +22,7 @@ func (c *SystemClock) Now() time.Duration { return time.Since(c.start) }
 // Timer makes a stopped timer.
 func (c *SystemClock) Timer(fire func()) Timer { return NewTimer(c, fire) }
 
-// NewTimer makes a stopped timer of a clock that runs as fast as the process's.
+// NewTimer makes a stopped timer for a clock that runs at the rate of the process's clock.
 func NewTimer(clock interface{ Now() time.Duration }, fire func()) Timer {
 	t := time.AfterFunc(time.Hour, fire)
 	t.Stop()
@@ -48,7 +48,7 @@ type MemoryStorage struct {
 	err     error
 	delay   time.Duration
 	stalled bool
-	moved   sync.Cond // stalled or epoch changed
+	moved   sync.Cond // signaled when stalled or epoch changes
 }
 
 type memorySave struct {
@@ -159,17 +159,17 @@ func (s *MemoryStorage) Fail(err error) {
 // Close does nothing: the memory stays for the next Load.
 func (s *MemoryStorage) Close() error { return nil }
 
-// MemoryNetwork connects the nodes of one process. Any number of frames travel at the same time. Each takes
-// a delay, and they arrive in order. Links can be cut, one direction at a time.
+// MemoryNetwork connects the nodes of one process. Any number of frames can be in flight. Each is delayed, and they
+// arrive in order. Links can be blocked, each direction separately.
 type MemoryNetwork struct {
 	mu    sync.Mutex
 	delay time.Duration
 	ports map[raft.ID]*MemoryPort
 	cut   map[[2]raft.ID]bool
-	// For tests: extra returns how much longer than delay a frame takes, and loose reports whether the frame may
+	// For tests: extra returns how much longer than delay a frame takes, and unordered reports whether the frame may
 	// overtake others.
-	extra func(from, to raft.ID, frame []byte) time.Duration
-	loose func(frame []byte) bool
+	extra     func(from, to raft.ID, frame []byte) time.Duration
+	unordered func(frame []byte) bool
 }
 
 // NewMemoryNetwork makes a network on which a frame takes delay.
@@ -182,12 +182,12 @@ type MemoryPort struct {
 	net    *MemoryNetwork
 	id     raft.ID
 	node   *Node
-	queues map[raft.ID]chan travelling // the frames of each sender
+	queues map[raft.ID]chan inFlight // the frames of each sender
 	closed chan struct{}
 }
 
-// travelling is a frame on its way. A frame that is nil stands for the end of the connection.
-type travelling struct {
+// inFlight is a frame in the network. A nil frame stands for the end of the connection.
+type inFlight struct {
 	frame []byte
 	until time.Time
 }
@@ -197,10 +197,10 @@ const maxInFlight = 4096
 
 // Port returns the transport of a server.
 func (w *MemoryNetwork) Port(id raft.ID) *MemoryPort {
-	return &MemoryPort{net: w, id: id, queues: map[raft.ID]chan travelling{}, closed: make(chan struct{})}
+	return &MemoryPort{net: w, id: id, queues: map[raft.ID]chan inFlight{}, closed: make(chan struct{})}
 }
 
-// Attach connects a running node. All nodes are told.
+// Attach connects a running node, and calls PeerUp on both ends of each new link.
 func (p *MemoryPort) Attach(n *Node) {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
@@ -214,7 +214,7 @@ func (p *MemoryPort) Attach(n *Node) {
 	p.net.ports[p.id] = p
 }
 
-// Detach disconnects the node. If tell is set, the other nodes are told, as by a closed connection.
+// Detach disconnects the node. If tell is set, the other nodes get a PeerDown, as for a closed connection.
 func (p *MemoryPort) Detach(tell bool) {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
@@ -258,7 +258,7 @@ func (p *MemoryPort) RoundTrip(to raft.ID) time.Duration {
 func (p *MemoryPort) send(dst *MemoryPort, frame []byte) bool {
 	q := dst.queues[p.id]
 	if q == nil {
-		q = make(chan travelling, maxInFlight)
+		q = make(chan inFlight, maxInFlight)
 		dst.queues[p.id] = q
 		go dst.receive(p.id, q)
 	}
@@ -266,19 +266,19 @@ func (p *MemoryPort) send(dst *MemoryPort, frame []byte) bool {
 	if p.net.extra != nil {
 		delay += p.net.extra(p.id, dst.id, frame)
 	}
-	if frame != nil && p.net.loose != nil && p.net.loose(frame) {
+	if frame != nil && p.net.unordered != nil && p.net.unordered(frame) {
 		time.AfterFunc(delay, func() { dst.node.Deliver(p.id, frame) })
 		return true
 	}
 	select {
-	case q <- travelling{frame, time.Now().Add(delay)}:
+	case q <- inFlight{frame, time.Now().Add(delay)}:
 		return true
 	default:
 		return false
 	}
 }
 
-func (p *MemoryPort) receive(from raft.ID, q chan travelling) {
+func (p *MemoryPort) receive(from raft.ID, q chan inFlight) {
 	for {
 		select {
 		case next := <-q:

@@ -2,24 +2,26 @@ package node
 
 import "tabraft/raft"
 
-// prepare.go: the save of a snapshot has all entries after it. Commands go on while a large snapshot is written, so
-// these may be gigabytes, and other saves would wait for them. So the worker first gives most of them to the storage.
+// prepare.go: writes most of a snapshot's save in advance. That save contains all entries after the snapshot. Commands
+// are committed while a large snapshot is written, so these entries may be gigabytes, and writing them at once would
+// stall all other saves.
 
 const (
 	// prepareBytes is how many bytes of entries are prepared together. Fewer than leastPrepared are left to the save.
 	prepareBytes  = 8 << 20
 	leastPrepared = 256 << 10
-	// prepareEntries bounds the entries that are looked at for that.
+	// prepareEntries bounds the number of entries that are prepared together.
 	prepareEntries = 1 << 15
-	// maxShortPasses ends a preparation that has caught up with the log so often, without getting below leastPrepared.
+	// maxShortPasses is how often a preparation may catch up with the log, without getting below leastPrepared, before
+	// it ends.
 	maxShortPasses = 4
 )
 
 // Preparer is a Storage that can write a part of a save beforehand, while other saves go on.
 type Preparer interface {
-	// Prepare announces that a later Save will have a snapshot, and begin with some committed entries. Further calls,
-	// without a snapshot, announce the entries after these. It may take long, and changes nothing that Load returns.
-	// That Save may never come. After an error, it only takes longer.
+	// Prepare announces that a later Save will have a snapshot and begin with some committed entries. Further calls,
+	// without a snapshot, announce the entries after these. Prepare may be slow, and must not change what Load returns,
+	// because that Save may never come. An error only makes the Save slower.
 	Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error
 }
 

@@ -6,18 +6,18 @@ import (
 	"tabraft/raft"
 )
 
-// protocol.go: which servers understand sessions and external snapshots. Each server announces its protocol in its
-// Traces, where older programs ignore it.
+// protocol.go: tracks which servers understand sessions and external snapshots. Each server announces its protocol
+// version in its storage report (Traces), where older programs ignore it.
 
-// sessionProtocol is the protocol of a server that understands raft.EntrySession and raft.Snapshot.External. All
-// others announce none.
+// sessionProtocol is the protocol version of a server that understands raft.EntrySession and raft.Snapshot.External.
+// Older servers announce no version.
 const sessionProtocol = 2
 
 var errNotConcurrent = errors.New("this cluster needs package server or node.StartConcurrent")
 
 // noteProtocol records what a peer has announced. It is remembered after the peer has disconnected.
 func (n *Node) noteProtocol(peer raft.ID, protocol int) {
-	if n.protocols == nil || len(n.protocols) >= maxTold {
+	if n.protocols == nil || len(n.protocols) >= maxReported {
 		n.protocols = map[raft.ID]int{}
 	}
 	n.protocols[peer] = protocol

@@ -8,18 +8,18 @@ import (
 	"tabraft/raft/wire"
 )
 
-// ready.go: carries out what the core asks for.
+// ready.go: processes the core's raft.Ready.
 
-// carryOut carries out what the core asks for, until the core asks for nothing more.
-func (n *Node) carryOut(now time.Duration) {
+// processReady sends, saves and applies what each Ready of the core contains, until the core has no more.
+func (n *Node) processReady(now time.Duration) {
 	for n.err == nil {
 		n.submitReads(now)
 		rd, ok := n.core.Ready()
 		if !ok {
-			if n.inbox.reports.rest() {
+			if n.inbox.reports.tryIdle() {
 				return
 			}
-			n.takeReports(now)
+			n.takeSaveResults(now)
 			continue
 		}
 		// The messages go first: the other servers work while this one stores and applies.
@@ -36,16 +36,16 @@ func (n *Node) carryOut(now time.Duration) {
 		n.apply(rd.Committed)
 		n.grant(rd.Reads)
 		if rd.Save != nil {
-			n.takeReports(now) // a fast storage has finished the save
+			n.takeSaveResults(now) // a fast storage has finished the save
 		}
 	}
 }
 
-// send puts the messages for one server into as few frames as fit. Messages for the same server
-// stand together, and stay in order. Followers that lack the same entries get the same frames.
+// send packs the messages for each server into as few frames as possible, in order. The messages for one server must be
+// adjacent. Followers that lack the same entries share the same frames.
 func (n *Node) send(ms []raft.Message) {
 	var last []raft.Message
-	frames := make([][]byte, 0, 4) // of last
+	frames := make([][]byte, 0, 4) // the frames for the previous follower
 	for len(ms) > 0 {
 		to, k := ms[0].To, 0
 		for ; k < len(ms) && ms[k].To == to; k++ {
@@ -64,7 +64,7 @@ func (n *Node) send(ms []raft.Message) {
 			}
 		}
 		for _, frame := range frames {
-			if !n.apart(to) {
+			if !n.diverged(to) {
 				n.cfg.Transport.Send(to, frame)
 			}
 		}

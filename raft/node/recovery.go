@@ -10,36 +10,36 @@ import (
 	"tabraft/raft"
 )
 
-// recovery.go: brings back a server whose storage has lost something, or may have. Such a server has forgotten votes
-// and acknowledgements that others rely on, so it must not simply go on (compare Viewstamped Replication Revisited,
-// 4.3, and Protocol-Aware Recovery, FAST 2018). It recovers in two phases, and begins again after a restart.
+// recovery.go: recovers a server whose storage has lost data, or may have. Such a server has forgotten votes and
+// acknowledgments that others rely on, so it must not simply resume (compare Viewstamped Replication Revisited, 4.3,
+// and Protocol-Aware Recovery, FAST 2018). It recovers in two phases, and starts over after a restart.
 //
-// Survey. The server takes no Raft message and does not campaign. It collects the traces of the others until it has
-// an upper bound for all that it may have promised. It has one in either of two cases:
+// Survey. The server ignores Raft messages and does not campaign. It collects the other servers' storage reports until
+// it has an upper bound for everything that it may have promised, which is the case if either holds:
 //
-//   - It has heard every voter of the most up-to-date log. Every candidate that it voted for has stored the term, and
-//     every entry that it helped to commit is also on a server that has lost nothing, unless a majority has.
-//   - A leader has committed an entry that is newer than the survey, and so without this server. That leader has all
-//     committed entries, and a candidate that still holds a forgotten vote can no longer win.
+//   - It has heard from every voter of the most up-to-date log. Every candidate that it voted for has stored the term,
+//     and every entry that it helped to commit is also on an intact server, unless a majority has lost data.
+//   - A leader has committed an entry since the survey began, and so without this server. That leader has all committed
+//     entries, and a candidate that still holds a forgotten vote can no longer win.
 //
-// A majority of answers would not do: a server that was not heard could still count a forgotten vote.
+// Reports from a majority are not enough, because a server outside it could still count a forgotten vote.
 //
-// Catch-up. The server enters the highest term that it has heard of, and abstains in it. It follows the leader and
-// counts for commits. In elections it acts as if it had the most up-to-date log of the survey, until it has stored
+// Catch-up. The server enters the highest term that it has heard of, and abstains in that term. It follows the leader
+// and counts toward commits. In elections it acts as if it had the survey's most up-to-date log, until it has stored
 // such a log itself.
 
 // Recovery is what a server stores, besides Raft's state, to notice and survive a loss of storage.
 type Recovery struct {
-	// Suspect and Lost are the reasons why the storage may have lost something, or certainly has. While one is not
-	// empty, the server recovers.
+	// Suspect is the reason why the storage may have lost data, and Lost the reason why it certainly has. While either
+	// is set, the server recovers.
 	Suspect string `json:"suspect"`
 	Lost    string `json:"lost"`
-	// Watermarks is what the other voters have stored, encoded by the node.
+	// Watermarks has the watermarks of the other voters, encoded by the node.
 	Watermarks string `json:"watermarks"`
 }
 
-// RecoveryStorage is a Storage that keeps a Recovery. With any other Storage, a server forgets at each restart
-// that it was recovering, and what the others have stored.
+// RecoveryStorage is a Storage that keeps a Recovery. With any other Storage, a restart makes a server forget that it
+// was recovering, and the other servers' watermarks.
 type RecoveryStorage interface {
 	// LoadRecovery returns the last Recovery that was saved. The storage sets Suspect or Lost if it has found damage.
 	LoadRecovery() Recovery
@@ -54,17 +54,18 @@ type Phase uint8
 const (
 	// PhaseNormal: nothing keeps the server from voting.
 	PhaseNormal Phase = iota
-	// PhaseBootstrap: the storage is empty. The server waits for the other founders, or for an existing cluster.
+	// PhaseBootstrap: the storage is empty. The server waits for the other initial voters, or for an existing cluster.
 	PhaseBootstrap
-	// PhaseSurvey: the storage may have lost something. The server neither votes nor counts for a majority.
+	// PhaseSurvey: the storage may have lost data. The server neither votes nor counts toward a quorum.
 	PhaseSurvey
 	// PhaseMajorityLost: as PhaseSurvey, but a majority of the voters has lost storage. Only AcceptLoss ends it.
 	PhaseMajorityLost
-	// PhaseCatchUp: the server counts, but votes only for a log that has all that it may have lost.
+	// PhaseCatchUp: the server counts toward a quorum, but votes only for a candidate that has every entry which this
+	// server may have lost.
 	PhaseCatchUp
 )
 
-// silent reports whether a server in this phase takes no Raft messages.
+// silent reports whether a server in this phase ignores Raft messages.
 func (p Phase) silent() bool { return p != PhaseNormal && p != PhaseCatchUp }
 
 // RecoveryStatus says how far a server has recovered. Its slices must not be changed.
@@ -81,29 +82,29 @@ type RecoveryStatus struct {
 // disconnects.
 const watermarkPause = 2 * time.Second
 
-// recovery belongs to the loop.
+// recovery is the progress of a recovery. Only the event loop uses it.
 type recovery struct {
 	RecoveryStatus
 	stored  Recovery
 	savedAt time.Duration
-	// heard has the latest traces of each server, while the phase is silent.
-	heard map[raft.ID]*traces
+	// heard has the latest storage report of each server, during a silent phase.
+	heard map[raft.ID]*storageReport
 	// leaders has the end of each leader's log when the survey first heard it lead.
 	leaders map[raft.ID]position
-	// floor is the most up-to-date log of the survey, that of the server holder.
+	// floor is the end of the most up-to-date log that the survey found, and holder the server that has it.
 	floor  position
 	holder raft.ID
 	// accepted is set by AcceptLoss.
 	accepted bool
-	// silent has the other servers that last said that they are in a silent phase.
+	// silent has the other servers whose last storage report named a silent phase.
 	silent map[raft.ID]bool
-	founding
+	bootstrapState
 }
 
-// initRecovery loads the Recovery, and begins the phase that the storage calls for.
+// initRecovery loads the Recovery, and enters the phase that the state of the storage requires.
 func (n *Node) initRecovery() error {
 	r := &n.recovery
-	r.heard, r.leaders, r.silent = map[raft.ID]*traces{}, map[raft.ID]position{}, map[raft.ID]bool{}
+	r.heard, r.leaders, r.silent = map[raft.ID]*storageReport{}, map[raft.ID]position{}, map[raft.ID]bool{}
 	if s, ok := n.cfg.Storage.(RecoveryStorage); ok {
 		r.stored = s.LoadRecovery()
 	} else if n.cfg.Repair {
@@ -112,7 +113,7 @@ func (n *Node) initRecovery() error {
 	var marks map[raft.ID]watermark
 	if json.Unmarshal([]byte(r.stored.Watermarks), &marks) == nil { // otherwise there are none
 		for id, mark := range marks {
-			n.told[id] = &trace{watermark: mark, loaded: true}
+			n.reported[id] = &storageState{watermark: mark, loaded: true}
 		}
 	}
 	if n.cluster == 0 && n.cfg.Bootstrap != nil {
@@ -133,10 +134,10 @@ func (n *Node) saveRecovery() {
 	}
 }
 
-// saveWatermarks stores what the other voters have told, if it has changed.
+// saveWatermarks stores the other voters' watermarks if they have changed.
 func (n *Node) saveWatermarks(now time.Duration) {
 	marks := map[raft.ID]watermark{}
-	for id, t := range n.told {
+	for id, t := range n.reported {
 		if n.core.Configuration().IsVoter(id) {
 			marks[id] = t.watermark
 		}
@@ -161,9 +162,9 @@ func (n *Node) setRecovery(phase Phase, waiting, mismatched []raft.ID) {
 	}
 }
 
-// noteLoss is called when another server has shown that this one's storage has lost something. If that server
-// has restarted since, the whole cluster may have, and might have no majority that could let a new server in. So this
-// one recovers then, even without Config.Repair.
+// noteLoss is called when another server has shown that this server's storage has lost data. If that server has
+// restarted since it learned the watermark, the whole cluster may have restarted, and might lack a quorum to admit a
+// replacement. In that case this server recovers even without Config.Repair.
 func (n *Node) noteLoss(reason string, restarted bool) {
 	r := &n.recovery
 	switch _, remembers := n.cfg.Storage.(RecoveryStorage); {
@@ -184,29 +185,29 @@ func (n *Node) beginSurvey() {
 	n.setRecovery(PhaseSurvey, nil, nil)
 }
 
-// AcceptLoss lets a server that recovers go on as soon as it hears a majority of the voters, itself included.
-// Acknowledged commands that none of them has are lost. It is for a cluster that cannot recover, because the
-// servers that it waits for are gone for good. It does nothing on a server that does not recover at the moment.
+// AcceptLoss lets a recovering server resume as soon as it hears from a majority of the voters, itself included.
+// Acknowledged commands that none of them has are lost. Use it when a cluster cannot recover because the servers that
+// it waits for are gone for good. It does nothing on a server that is not recovering.
 func (n *Node) AcceptLoss() {
 	n.call(func() { n.recovery.accepted = n.recovery.Phase.silent() }, func(error) {})
 }
 
-// noteRecovering takes the part of another server's traces that recovery needs.
-func (n *Node) noteRecovering(from raft.ID, t *traces) {
+// noteRecovering records the part of another server's storage report that recovery needs.
+func (n *Node) noteRecovering(from raft.ID, t *storageReport) {
 	r, v := &n.recovery, n.core.View()
 	if r.Phase == PhaseCatchUp && from == r.holder && v.Leader == raft.None && t.end().before(r.floor) {
 		n.beginSurvey() // the entries were not durable, and perhaps no log has them any more
 	}
-	if r.Phase.silent() && (len(r.heard) < maxTold || r.heard[from] != nil) {
+	if r.Phase.silent() && (len(r.heard) < maxReported || r.heard[from] != nil) {
 		r.heard[from] = t
 		if t.Log != nil && t.Log.Leads && r.leaders[from].Term != t.Log.Term {
 			r.leaders[from] = t.end()
 		}
 	}
-	if delete(r.silent, from); t.Phase == PhaseNormal || t.Cluster != n.cluster || n.apart(from) {
+	if delete(r.silent, from); t.Phase == PhaseNormal || t.Cluster != n.cluster || n.diverged(from) {
 		return
 	}
-	if t.Phase.silent() && len(r.silent) < maxTold {
+	if t.Phase.silent() && len(r.silent) < maxReported {
 		r.silent[from] = true
 	}
 	for _, p := range n.core.Status().Progress {
@@ -215,7 +216,8 @@ func (n *Node) noteRecovering(from raft.ID, t *traces) {
 		}
 	}
 	if conf := n.core.Configuration(); t.Phase.silent() && v.Role == raft.Leader && v.CommitIndex == v.LastIndex {
-		// The survey needs a new entry. If the configuration cannot be repeated now, the next traces try again.
+		// The survey needs a newly committed entry, so we propose the same configuration again. If that is not possible
+		// now, the next storage report retries.
 		_, _ = n.core.Reconfigure(conf.Voters, conf.Learners)
 	}
 }
@@ -244,12 +246,12 @@ func (n *Node) advanceRecovery(now time.Duration) {
 	}
 }
 
-// survey begins the catch-up if the traces so far bound all that this server may have promised.
+// survey starts the catch-up phase if the storage reports so far bound everything that this server may have promised.
 func (n *Node) survey(now time.Duration) {
 	r := &n.recovery
-	all := map[raft.ID]*traces{n.cfg.ID: {Log: n.logState(), Lost: r.stored.Lost != ""}}
+	all := map[raft.ID]*storageReport{n.cfg.ID: {Log: n.logState(), Lost: r.stored.Lost != ""}}
 	for id, t := range r.heard {
-		if t.Cluster == n.cluster && !n.apart(id) {
+		if t.Cluster == n.cluster && !n.diverged(id) {
 			all[id] = t
 		}
 	}
@@ -262,7 +264,8 @@ func (n *Node) survey(now time.Duration) {
 			floor, holder = t.end(), id
 		}
 		if t.Log == nil {
-			// An older program. As the leader it would never send again what this server has lost, so its term ends.
+			// The leader is an older program, which would never resend the entries that this server has lost. So we
+			// force a new term.
 			term = max(term, t.Mine.Term+1)
 			continue
 		}

@@ -458,14 +458,14 @@ func TestStandbyReplacesLostVoter(t *testing.T) {
 			gone = c.others(c.leader())[1]
 		}
 		gone.crash()
-		time.Sleep(standInAfter / 2)
+		time.Sleep(replaceVoterAfter / 2)
 		back := c.start(gone.id)
 		time.Sleep(3 * time.Second)
 		if v := c.voters(); !slices.Equal(v, []raft.ID{1, 2, 3}) {
 			t.Errorf("after a reload the voters are %v", v)
 		}
 		back.crash()
-		c.until("another takes its place", 2*standInAfter, func() bool { return slices.Contains(c.voters(), 4) && !slices.Contains(c.voters(), gone.id) })
+		c.until("another takes its place", 2*replaceVoterAfter, func() bool { return slices.Contains(c.voters(), 4) && !slices.Contains(c.voters(), gone.id) })
 		back = c.start(gone.id)
 		c.untilLearner(back)
 		c.propose(back, "it stands by")

@@ -8,42 +8,40 @@ import (
 	"tabraft/raft"
 )
 
-// saving.go: handles storage that does not answer, such as a disk that hangs. In a browser, another
-// tab may have been stopped while it used the storage. Such a server runs on, but it can neither
-// acknowledge entries nor vote in a new term. So it tells the observer, and a leader lets another
-// voter lead. Everything that waits goes on when the save ends.
+// saving.go: starts saves, and handles storage that hangs. In a browser that happens when another tab is frozen while
+// it uses the storage. Such a server keeps running, but can neither acknowledge entries nor vote in a new term. So it
+// notifies the observer and, if it is the leader, transfers leadership. Everything resumes when the save completes.
 //
-// The other servers could also commit with this leader. But a server with such storage may fail
-// soon, and then they would have to wait for an election. The leader transfers only if the other
-// voters are a majority that has stored more. Otherwise no other server could be elected.
+// The other servers could go on committing under this leader, but a server with hanging storage may soon fail, and they
+// would then wait for an election. The leader transfers only if a majority of other voters has stored more than it has,
+// because otherwise no other server could be elected.
 
 const (
-	// SlowSave is how long a save may take before Status and EventStorage report it, and a leader
-	// lets another voter lead. Time during which the server was suspended does not count.
+	// SlowSave is how long a save may take before Status and EventStorage report it, and a leader transfers leadership.
+	// Time during which the server was suspended does not count.
 	SlowSave = 5 * time.Second
-	// transferPause is the time between two attempts to let another voter lead, since each attempt
-	// delays commands.
+	// transferPause is the time between two attempts to transfer leadership, because each attempt delays commands.
 	transferPause = 30 * time.Second
-	// commitPause: see storeCommit.
+	// commitPause is the idle time after which storeCommit saves the commit index.
 	commitPause = 500 * time.Millisecond
 )
 
 // ErrSlowSave is the error of an EventStorage.
 var ErrSlowSave = errors.New("the storage has not answered for 5 seconds")
 
-// saving belongs to the loop.
+// saving tracks the saves in flight. Only the event loop uses it.
 type saving struct {
-	under  []saveUnderWay // unfinished saves, the oldest first
-	begun  int            // number of saves
-	began  time.Duration  // when the last one began
-	stored raft.HardState // by the finished saves
-	latest int            // number of the save that stored it
-	slow   bool
-	since  time.Duration // when the oldest save began, if slow is set
-	next   time.Duration // when a leader may try to transfer again
+	inFlight []saveInFlight // unfinished saves, the oldest first
+	begun    int            // number of saves
+	began    time.Duration  // when the last one began
+	stored   raft.HardState // as of the finished saves
+	latest   int            // number of the save that stored it
+	slow     bool
+	since    time.Duration // when the oldest save began, if slow is set
+	next     time.Duration // when a leader may try to transfer again
 }
 
-type saveUnderWay struct {
+type saveInFlight struct {
 	number int
 	seq    uint64 // of the raft.Save
 	hard   raft.HardState
@@ -53,37 +51,37 @@ type saveUnderWay struct {
 func (s *saving) begin(save *raft.Save, now time.Duration) {
 	s.begun++
 	s.began = now
-	s.under = append(s.under, saveUnderWay{s.begun, save.Seq, save.HardState, now})
+	s.inFlight = append(s.inFlight, saveInFlight{s.begun, save.Seq, save.HardState, now})
 }
 
 func (s *saving) end(seq uint64) {
-	for i := range s.under {
-		if s.under[i].seq == seq {
-			if u := s.under[i]; u.number > s.latest { // reports may overtake one another
+	for i := range s.inFlight {
+		if s.inFlight[i].seq == seq {
+			if u := s.inFlight[i]; u.number > s.latest { // results may arrive out of order
 				s.latest, s.stored = u.number, u.hard
 			}
-			s.under = append(s.under[:i], s.under[i+1:]...)
+			s.inFlight = append(s.inFlight[:i], s.inFlight[i+1:]...)
 			return
 		}
 	}
 }
 
-// slept is called after the server was suspended for a time.
+// slept takes the duration of a suspension out of the age of unfinished saves.
 func (s *saving) slept(long time.Duration) {
-	for i := range s.under {
-		s.under[i].began += long
+	for i := range s.inFlight {
+		s.inFlight[i].began += long
 	}
 }
 
-// lookAtSaves checks whether the storage answers. The core's deadlines cause rounds often enough
-// for this.
-func (n *Node) lookAtSaves(now time.Duration) {
+// checkSlowSaves checks whether the storage hangs. It needs no timer, because the core's deadlines cause rounds often
+// enough.
+func (n *Node) checkSlowSaves(now time.Duration) {
 	s := &n.saving
-	slow := len(s.under) > 0 && now-s.under[0].began >= SlowSave
+	slow := len(s.inFlight) > 0 && now-s.inFlight[0].began >= SlowSave
 	if slow || s.slow {
 		was := s.slow
 		if s.slow = slow; slow {
-			s.since = s.under[0].began
+			s.since = s.inFlight[0].began
 		}
 		switch {
 		case slow && !was:
@@ -100,12 +98,12 @@ func (n *Node) lookAtSaves(now time.Duration) {
 	}
 }
 
-// storeCommit stores the commitIndex when nothing was saved for commitPause. The core stores it only
-// together with other news. So without this, a server that starts again would not know that its last
-// entries are committed, and would show and apply them only after an election.
+// storeCommit saves commitIndex when nothing was saved for commitPause. The core saves it only along with other
+// changes. Without this, a restarted server would not know that its last entries are committed, and would apply them
+// only after an election.
 func (n *Node) storeCommit(now time.Duration) {
 	s, commit := &n.saving, n.core.View().CommitIndex
-	if commit <= s.stored.Commit || len(s.under) > 0 || now-s.began < commitPause {
+	if commit <= s.stored.Commit || len(s.inFlight) > 0 || now-s.began < commitPause {
 		return
 	}
 	save := &raft.Save{HardState: s.stored}
@@ -118,13 +116,13 @@ func (n *Node) storeCommit(now time.Duration) {
 func (n *Node) save(now time.Duration, save *raft.Save) {
 	seq := save.Seq
 	n.saving.begin(save, now)
-	n.cfg.Storage.Save(save, func(err error) { n.inbox.stored(report{seq, err}) })
+	n.cfg.Storage.Save(save, func(err error) { n.inbox.stored(saveResult{seq, err}) })
 }
 
-// takeReports tells the core which saves are done.
-func (n *Node) takeReports(now time.Duration) {
-	n.reported = n.inbox.reports.take(n.reported)
-	for _, x := range n.reported {
+// takeSaveResults tells the core which saves are durable.
+func (n *Node) takeSaveResults(now time.Duration) {
+	n.saveResults = n.inbox.reports.take(n.saveResults)
+	for _, x := range n.saveResults {
 		if x.err != nil {
 			n.end(fmt.Errorf("storage failed: %w", x.err))
 			return

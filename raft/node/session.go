@@ -8,15 +8,16 @@ import (
 	"tabraft/raft"
 )
 
-// session.go: the client's side of a session (dissertation, 6.3). A node sends a command again if its answer is
-// lost, so the log may have it twice. The client numbers its commands, and whoever applies them drops duplicates:
-// package kv for its own commands, and once.go for any state machine.
+// session.go: the client's side of a session (dissertation, 6.3). A node retries a command whose reply is lost, so the
+// log may contain it twice. The client numbers its commands, and the state machine's side drops duplicates: package kv
+// for its own commands, and dedup.go for any state machine.
 
 // Stamp identifies a command within a session.
 type Stamp struct {
 	// Session is the log index of the command that opened the session.
 	Session uint64
-	// Seq numbers the session's commands from 1. The client sends no command below Done again.
+	// Seq numbers the session's commands from 1. Done promises that the client will not resend any command with a lower
+	// Seq.
 	Seq, Done uint64
 }
 
@@ -38,10 +39,10 @@ type session struct {
 	id uint64
 
 	mu         sync.Mutex
-	unanswered numbered[struct{}] // by Seq
+	unanswered seqMap[struct{}] // by Seq
 }
 
-// next stamps a command, unless its Seq would be window or more above its Done.
+// next returns the Stamp for the next command. It fails if Seq would be window or more above Done.
 func (s *session) next(window uint64) (stamp Stamp, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +60,7 @@ func (s *session) answered(seq uint64) {
 }
 
 type sessionCommand struct {
-	command  []byte // for encode, so that it need not be a closure for each command
+	command  []byte // passed to encode, which saves a closure per command
 	encode   func(command []byte, s Stamp) []byte
 	deadline time.Duration // 0 for ProposeTimeout from now
 	done     func(Result, error)
@@ -125,12 +126,12 @@ func (c *Client) send(s *session, q sessionCommand) {
 	c.node.submit(p)
 }
 
-// openSession opens a session. It then sends the commands that wait, in order, before any later command.
+// openSession opens a session, and then sends the queued commands in order, before any later command.
 func (c *Client) openSession(deadline time.Duration) {
 	c.node.submit(proposal{command: c.open, kind: c.kind, deadline: deadline, done: func(r Result, err error) {
 		var s *session
 		if err == nil {
-			s = &session{id: r.Index, unanswered: numbered[struct{}]{first: 1}}
+			s = &session{id: r.Index, unanswered: seqMap[struct{}]{first: 1}}
 		} else if err != errNoSessions {
 			c.notOpened(err)
 			return
@@ -143,7 +144,8 @@ func (c *Client) openSession(deadline time.Duration) {
 	}})
 }
 
-// opened returns the commands that wait for the session. If none waits, later ones use the session directly.
+// opened returns the commands that were queued for the session. Once none is left, new commands use the session
+// directly.
 func (c *Client) opened(s *session) []sessionCommand {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,8 +156,8 @@ func (c *Client) opened(s *session) []sessionCommand {
 	return waiting
 }
 
-// notOpened fails the commands whose deadline has passed, or all of them if the node has stopped. For the others it
-// tries again to open a session.
+// notOpened handles a failure to open a session. It fails the queued commands whose deadline has passed, or all of them
+// if the node has stopped, and retries for the rest.
 func (c *Client) notOpened(err error) {
 	now := never
 	if errors.Is(err, ErrNoLeader) || errors.Is(err, ErrUncertain) {

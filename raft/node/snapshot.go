@@ -10,14 +10,14 @@ import (
 	"tabraft/raft"
 )
 
-// snapshot.go: snapshots of the state machine replace old entries of the log (section 7). Every
-// server takes its own snapshots, as in the paper. It takes the next one when it has applied
-// Config.SnapshotBytes, or as many bytes as the last snapshot had, if that is more. So snapshots
-// cost no more to write than the log. Each time a random share of up to a half is added. Otherwise
-// all servers, which apply the same entries, would pause at the same time.
+// snapshot.go: log compaction by snapshots of the state machine (section 7). Every server takes its own snapshots, as
+// in the paper. It takes the next one when it has applied Config.SnapshotBytes, or as many bytes as the last snapshot
+// had if that is more, so that snapshots cost no more to write than the log. Random jitter of up to 50 % keeps the
+// servers, which apply the same entries, from pausing at the same time.
 //
-// A server does nothing else during Machine.Snapshot. If that took long the last time, a leader first lets another
-// voter lead, so that nobody waits. A node with a worker takes snapshots in the background: see worker_snapshot.go.
+// A server does nothing else during Machine.Snapshot. If the last snapshot was slow, a leader first transfers
+// leadership, so that no client waits. A node with a worker takes snapshots in the background instead: see
+// worker_snapshot.go.
 
 // DefaultSnapshotBytes is the default of Config.SnapshotBytes.
 const DefaultSnapshotBytes = 4 << 20
@@ -30,16 +30,16 @@ var (
 	ErrSnapshotTooLarge = errors.New("the state is larger than a snapshot may be")
 )
 
-// snapshots belongs to the loop.
+// snapshots is the state of log compaction. Only the event loop uses it.
 type snapshots struct {
 	index   uint64        // of the latest snapshot, taken or restored
 	durable uint64        // of the latest stored snapshot
 	applied int           // bytes applied since the latest snapshot
 	due     int           // the value of applied at which the next snapshot is taken
-	took    time.Duration // by Machine.Snapshot, the last time
-	asked   uint64        // the term in which this leader asked another voter to lead before the next snapshot
+	took    time.Duration // duration of the last Machine.Snapshot
+	asked   uint64        // the term in which this leader tried to transfer before the next snapshot
 	size    int           // of the latest snapshot
-	err     error         // why a later one has failed
+	err     error         // why the last attempt failed, if it did
 	saves   []snapshotSave
 	waiting []snapshotWaiter
 }
@@ -123,7 +123,7 @@ func (n *Node) restored(index uint64, size int) {
 func (n *Node) noteApplied(bytes int) {
 	s := &n.snapshots
 	s.applied += bytes
-	if n.cfg.SnapshotBytes < 0 || s.applied < s.due || n.stepsAside() {
+	if n.cfg.SnapshotBytes < 0 || s.applied < s.due || n.transfersBeforeSnapshot() {
 		return
 	}
 	if err := n.compact(); err != nil {
@@ -133,9 +133,9 @@ func (n *Node) noteApplied(bytes int) {
 	}
 }
 
-// stepsAside reports whether another voter is about to lead in place of this server, which then takes its snapshot
-// as a follower. It asks once in a term for each snapshot.
-func (n *Node) stepsAside() bool {
+// transfersBeforeSnapshot reports whether this leader is transferring leadership, in order to take its snapshot as a
+// follower. It tries once per term and snapshot.
+func (n *Node) transfersBeforeSnapshot() bool {
 	s, v := &n.snapshots, n.core.View()
 	if s.took < n.electionTimeout()/4 || v.Role != raft.Leader {
 		return false
@@ -179,7 +179,7 @@ func (n *Node) compacted(index uint64, size int) {
 	n.emit(Event{Kind: EventSnapshot, Index: index, Size: size})
 }
 
-// snapshotFailed tells the observer, and the callers of Snapshot whose snapshot is not taken yet.
+// snapshotFailed reports an error to the observer, and to the callers of Snapshot that still wait for a snapshot.
 func (n *Node) snapshotFailed(err error) {
 	s := &n.snapshots
 	s.err = err

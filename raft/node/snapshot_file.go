@@ -11,7 +11,7 @@ import (
 )
 
 // snapshot_file.go: the file of an external snapshot. Its content is the length of the session table as a uv, the
-// table (once.go), and the state machine's bytes. The content is cut into blocks, each followed by its checksum, so
+// table (dedup.go), and the state machine's bytes. The content is cut into blocks, each followed by its checksum, so
 // that damage is found before a state machine or another server gets the bytes:
 //
 //	block: data (blockSize; the last one may be shorter), crc 4
@@ -27,10 +27,10 @@ const (
 	maxSessionTable = 256 << 20
 )
 
-// SnapshotStore keeps the files of snapshots. Its methods are called from several goroutines. wal.Snapshots is one.
+// SnapshotStore keeps the files of snapshots. Its methods are called concurrently. wal.Snapshots implements it.
 type SnapshotStore interface {
-	// Create calls write with a new file. If write returns a name, the file has that name durably when Create
-	// returns. After an error, or a crash before then, there is no such file.
+	// Create calls write with a new file. If write returns a name, the file exists durably under that name when Create
+	// returns. After an error or an earlier crash, the file does not exist.
 	Create(write func(io.Writer) (name string, err error)) error
 	// Open opens a file. Its error matches fs.ErrNotExist if there is none.
 	Open(name string) (SnapshotFile, error)

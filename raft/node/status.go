@@ -6,7 +6,7 @@ import (
 	"tabraft/raft"
 )
 
-// status.go: what others can see of a server.
+// status.go: the state of a server as callers can inspect it.
 
 // Status is the state of a server at one moment.
 type Status struct {
@@ -17,14 +17,13 @@ type Status struct {
 	// Foreign has the connected servers of other clusters, with their clusters. It must not be
 	// changed.
 	Foreign map[raft.ID]uint64
-	// StorageSilent is how long the storage has not answered. It is 0 if that is less than
-	// SlowSave.
+	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
 	// RemoveAfter is the present value of Config.RemoveAfter.
 	RemoveAfter time.Duration
 	// Removals has the members that this leader will remove, with the times.
 	Removals map[raft.ID]time.Duration
-	// SnapshotBytes is the size of the latest snapshot. SnapshotErr is why a later one has failed, or nil.
+	// SnapshotBytes is the size of the latest snapshot. SnapshotErr is the error of a later attempt, or nil.
 	SnapshotBytes int
 	SnapshotErr   error
 	// Outdated has the members that are too old for sessions and external snapshots: see StartConcurrent.
@@ -35,8 +34,8 @@ type Status struct {
 	Silent []raft.ID
 }
 
-// Status returns the server's state between two rounds of the loop, and waits for the end of a
-// round. So no part of the Config may wait for a goroutine that calls Status or Entries.
+// Status returns the server's state. It waits for the end of the event loop's current round, so no callback in Config
+// may wait for a goroutine that calls Status or Entries.
 func (n *Node) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()

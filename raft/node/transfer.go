@@ -11,14 +11,13 @@ import (
 	"tabraft/raft/wire"
 )
 
-// transfer.go: hands leadership over, on request or when the leader ends.
+// transfer.go: leadership transfer, on request or when the leader shuts down.
 
-// transferSlack is how much longer than the leader this server waits for a transfer, for the
-// messages there and back.
+// transferSlack is added to the leader's transfer timeout, to allow for the request and its effect to travel.
 const transferSlack = 500 * time.Millisecond
 
-// ErrNotTransferred: the server did not take over in time. It may lack much of the log, or not be
-// reachable. The cluster goes on with its present leader.
+// ErrNotTransferred: the target did not become the leader in time. Its log may be far behind, or it may be unreachable.
+// The cluster keeps its present leader.
 var ErrNotTransferred = errors.New("the server did not take over in time")
 
 // transfers are the unanswered calls of Transfer.
@@ -28,8 +27,8 @@ type handover struct {
 	target raft.ID
 	until  time.Duration
 	done   func(error)
-	leader raft.ID       // that was asked last
-	again  time.Duration // when to ask it again, since it has given up then
+	leader raft.ID       // the leader that was last asked
+	again  time.Duration // when that leader gives up, and is asked again
 }
 
 // Transfer makes a voter the leader, and waits until it leads. Any server can call it. It fails
@@ -60,7 +59,7 @@ func (n *Node) beginTransfer(target raft.ID, done func(error)) {
 	}
 }
 
-// deadline returns the next time at which moveTransfers has something to do without an input.
+// deadline returns the next time at which advanceTransfers must run even without an input.
 func (ts transfers) deadline() time.Duration {
 	at := never
 	for _, t := range ts {
@@ -72,15 +71,15 @@ func (ts transfers) deadline() time.Duration {
 	return at
 }
 
-// moveTransfers asks the leader for transfers, and answers the calls that are over.
-func (n *Node) moveTransfers(now time.Duration) {
+// advanceTransfers sends the requests for transfers to the leader, and answers the calls that have finished.
+func (n *Node) advanceTransfers(now time.Duration) {
 	if len(n.transfers) == 0 {
 		return
 	}
 	waiting := n.transfers[:0]
 	for _, t := range n.transfers {
 		v, _ := n.view()
-		if over, err := n.moveTransfer(now, t, v); over {
+		if over, err := n.advanceTransfer(now, t, v); over {
 			n.answers = append(n.answers, func() { t.done(err) })
 		} else {
 			waiting = append(waiting, t)
@@ -90,8 +89,8 @@ func (n *Node) moveTransfers(now time.Duration) {
 	n.transfers = waiting
 }
 
-// moveTransfer reports whether a transfer is over, and how it ended.
-func (n *Node) moveTransfer(now time.Duration, t *handover, v raft.View) (over bool, err error) {
+// advanceTransfer reports whether a transfer has finished, and with which error.
+func (n *Node) advanceTransfer(now time.Duration, t *handover, v raft.View) (over bool, err error) {
 	switch {
 	case v.Leader == t.target:
 		return true, nil
@@ -114,8 +113,9 @@ func (n *Node) moveTransfer(now time.Duration, t *handover, v raft.View) (over b
 	return err != nil, err
 }
 
-// transferToBest has the voter lead that has stored most. Only servers that answer, and have stored all entries up to
-// least, can elect it and go on without this one. If they are no majority, this server leads on.
+// transferToBest transfers leadership to the voter with the longest durable log. It does so only if a majority of
+// responsive voters, not counting this server, has stored all entries up to least. Otherwise they could not elect the
+// target and go on without this server.
 func (n *Node) transferToBest(now time.Duration, least uint64) {
 	st := n.core.Status()
 	if st.Role != raft.Leader {
@@ -132,7 +132,7 @@ func (n *Node) transferToBest(now time.Duration, least uint64) {
 		}
 	}
 	if best.ID != raft.None && st.Configuration.HasQuorum(func(id raft.ID) bool { return able[id] }) {
-		_ = n.core.Transfer(now, best.ID) // after an error, another transfer is under way
+		_ = n.core.Transfer(now, best.ID) // an error means that another transfer is in progress
 	}
 }
 
@@ -142,8 +142,8 @@ func (ts transfers) fail(err error) {
 	}
 }
 
-// handleTransfer takes another member's request. It sends no answer, since the other member sees
-// who leads.
+// handleTransfer handles another member's request for a transfer. It sends no reply, because that member sees who
+// leads.
 func (n *Node) handleTransfer(f wire.Frame) {
 	v, conf := n.view()
 	if v.Role != raft.Leader || !conf.IsMember(f.From) {

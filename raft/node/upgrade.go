@@ -6,17 +6,16 @@ import (
 	"tabraft/raft"
 )
 
-// upgrade.go: a cluster begins to use newer commands. A server that cannot read a command must not
-// apply the log from there on, or its state would differ from that of the others. So a
-// raft.EntryUpgrade comes first. Programs that do not know its version stop there, and go on when they
-// are updated.
+// upgrade.go: switches a cluster to a newer version of commands. A server that cannot decode a command must stop
+// applying the log, or its state would diverge. So a raft.EntryUpgrade precedes such commands. Programs that do not
+// know its version stop at that entry, and resume when they are updated.
 
-// Upgrade lets commands of a version follow, if this server leads. Otherwise it does nothing. The
-// caller has to know that enough members are new enough: older ones do not count for a majority
-// afterwards. The StateMachine must be an Upgrader.
+// Upgrade appends an entry that allows commands of a newer version, if this server is the leader, and otherwise does
+// nothing. The caller must know that a majority understands the version, because older members no longer count toward a
+// quorum afterwards. The StateMachine must be an Upgrader.
 func (n *Node) Upgrade(version uint8) {
 	n.call(func() {
-		_ = n.core.Upgrade(n.now(), version) // a server that does not lead cannot
+		_ = n.core.Upgrade(n.now(), version) // fails only if this server is not the leader
 	}, func(error) {})
 }
 

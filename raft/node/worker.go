@@ -10,11 +10,11 @@ import (
 	"tabraft/raft/wire"
 )
 
-// worker.go: runs the state machine on a goroutine of its own, so that Raft never waits for it. The loop queues
+// worker.go: runs the state machine on its own goroutine, so that Raft never waits for it. The event loop queues
 // committed entries and collects their outcomes. Reads and the start of a snapshot run between two entries.
 //
-// A slow state machine causes back pressure. Commands and reads wait while it works, up to maxOutstanding at each
-// server. A follower with more than maxBacklog to apply delays its acknowledgements, but still answers heartbeats.
+// A slow state machine causes backpressure. Up to maxOutstanding commands and reads wait at each server. A follower
+// with more than maxBacklog bytes to apply delays its acknowledgments, but still answers heartbeats.
 
 const (
 	// maxBacklog is how many bytes of committed entries a follower queues before it takes no more.
@@ -23,8 +23,9 @@ const (
 	reportInterval = 5 * time.Millisecond
 )
 
-// background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use
-// Start, such as tabs, do not link it. The loop calls all methods; propose and between are for any goroutine.
+// background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use Start,
+// such as tabs, do not link it. propose and between may be called from any goroutine, and the other methods only from
+// the event loop.
 type background interface {
 	propose(command []byte, deadline time.Duration, done func(Result, error))
 	between(f func(ReadResult, error))
@@ -38,15 +39,15 @@ type background interface {
 	stop()
 }
 
-// StartConcurrent is Start for a server in a process of its own. It adds three things:
+// StartConcurrent is Start for a server in its own process. It adds three things:
 //
-//   - Propose and ProposeFunc apply a command once, whatever the state machine, and deliver results of any size.
+//   - Propose and ProposeFunc apply a command exactly once, with any state machine, and deliver results of any size.
 //   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time.
-//   - Snapshots are files of the store. They are written and transferred while commands are committed, and a
-//     Streamer's are never in memory as a whole.
+//   - Snapshots are files in store. They are written and transferred while commands are committed, and those of a
+//     Streamer are never in memory as a whole.
 //
-// All servers of the cluster must be started this way. Until they are, commands are sent at most once and snapshots
-// stay in the log, which servers learn from one another's Traces.
+// All servers of the cluster must be started this way, which they learn from one another's Traces. Until then, commands
+// are sent at most once and snapshots stay in the log.
 func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
 		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
@@ -79,23 +80,23 @@ type worker struct {
 
 	mu        sync.Mutex
 	wake      sync.Cond
-	restores  *pendingRestore // comes before queue
+	restores  *pendingRestore // restored before queue is applied
 	queue     [][]raft.Entry
 	calls     []func(ReadResult, error)
 	outcomes  []outcome
-	busySince time.Duration // never while the worker waits
+	busySince time.Duration // the value never while the worker is idle
 	err       error         // why the state machine gets no more calls
 
-	// These belong to the worker's goroutine.
+	// Only the worker's goroutine uses these fields.
 	machine  StateMachine
 	sessions sessionTable // nil until the log has an EntrySession
 	at       ReadResult   // the last applied entry
 
-	// These belong to the loop.
+	// Only the event loop uses these fields.
 	spare        []outcome
 	applied      []raft.Entry // for EventApplied
 	sessionsSeen bool         // in the committed log
-	plainSeen    bool         // an EntryCommand, or a snapshot that may have one
+	plainSeen    bool         // the log has an EntryCommand, or a snapshot that may cover one
 	seenTerm     uint64       // of the last committed entry
 	held         []uint64     // saves that are durable, but not reported to the core
 	acknowledged raft.HardState
@@ -103,15 +104,15 @@ type worker struct {
 	goal         uint64        // followers should have this entry before the next snapshot
 	goalAt       time.Duration // when goal was the last applied entry
 	pruned       uint64        // files of snapshots before this index are removed
-	takenAt      time.Duration // when the last one ended
-	takeAgain    time.Duration // not before, after an error
+	takenAt      time.Duration // when the last snapshot was finished
+	takeAgain    time.Duration // the earliest retry after an error
 	steps        []uint64      // applied indexes that are not evicted yet: see evict.go
-	stepBytes    int           // applied since the last of them
+	stepBytes    int           // bytes applied since the last of steps
 	fetch        *fetch        // of the leader's snapshot
-	fetchAgain   time.Duration // not before, after an error
+	fetchAgain   time.Duration // the earliest retry after an error
 }
 
-// outcome is what became of an entry, or of a snapshot to restore.
+// outcome is the result of applying an entry, or of restoring a snapshot.
 type outcome struct {
 	entry   *raft.Entry
 	result  []byte
@@ -149,8 +150,8 @@ func (w *worker) apply(entries []raft.Entry) {
 	w.wake.Signal()
 }
 
-// between calls f on the worker's goroutine before the next entry, with the last applied one. If the state machine
-// must not be used any more, f gets the reason.
+// between calls f on the worker's goroutine before the next entry is applied, with the position of the last applied
+// entry. If the state machine has failed or stopped, f gets the error.
 func (w *worker) between(f func(ReadResult, error)) {
 	w.mu.Lock()
 	err := w.err
@@ -196,7 +197,7 @@ func (w *worker) run() {
 		}
 		if len(w.queue) == 0 || now-reported >= reportInterval || o.err != nil {
 			reported = now
-			w.n.inbox.nudge()
+			w.n.inbox.wakeLoop()
 		}
 	}
 	calls, err := w.calls, w.err
@@ -244,7 +245,7 @@ func (w *worker) execute(o *outcome) {
 	w.at = ReadResult{e.Index, e.Term}
 }
 
-// collect does the worker's part of a round.
+// collect handles the worker's outcomes in a round of the event loop.
 func (w *worker) collect(now time.Duration) {
 	n := w.n
 	if busySince := w.takeOutcomes(); now-recheckInterval >= busySince {
@@ -279,7 +280,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 	w.mu.Unlock()
 	clear(w.applied)
 	w.applied = w.applied[:0]
-	first := 0 // of the entries that no event has yet
+	first := 0 // the first entry that no EventApplied has covered yet
 	emit := func() {
 		if first < len(w.applied) {
 			n.emit(Event{Kind: EventApplied, Entries: w.applied[first:]})
@@ -315,7 +316,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 	return busySince
 }
 
-// congested reports whether this follower must slow its leader down. An election is never delayed.
+// congested reports whether this follower must apply backpressure to its leader. Elections are never delayed.
 func (w *worker) congested() bool {
 	v := w.n.core.View()
 	return w.backlog.Load() > maxBacklog && v.Role == raft.Follower && v.Leader != raft.None &&
@@ -332,7 +333,8 @@ func (w *worker) holdSave(seq uint64) bool {
 	return false
 }
 
-// stop waits for the present call of the state machine and for all background work. The loop has ended.
+// stop waits for the state machine's current call and for all background work. It is called after the event loop has
+// ended.
 func (w *worker) stop() {
 	w.mu.Lock()
 	if w.err == nil {

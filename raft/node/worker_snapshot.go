@@ -14,8 +14,8 @@ import (
 // between two entries, another goroutine writes the file (snapshot_file.go), and then the loop compacts the log.
 
 const (
-	// snapshotPause is the least time between two automatic snapshots, unless leastPostponed bytes were applied. A busy
-	// server with a small state would otherwise take several each second, and each needs several syncs.
+	// snapshotPause is the shortest time between two automatic snapshots, unless leastPostponed bytes were applied. A
+	// busy server with a small state would otherwise take several per second, and each needs several fsyncs.
 	snapshotPause = 3 * time.Second
 	// retryPause is the least time between a failed snapshot and the next one that a follower causes.
 	retryPause = 10 * time.Second
@@ -26,9 +26,9 @@ const (
 // Streamer is a StateMachine whose snapshots may have any size. StartConcurrent writes them while commands are
 // applied, and never holds them in memory. Both methods use the same encoding as Snapshot and Restore.
 type Streamer interface {
-	// SnapshotStream captures the state, and should be quick, because commands wait meanwhile. write is called
-	// once, on another goroutine, and must write the captured state even though the state machine goes on. It must
-	// return when w fails. Several captures may exist at a time.
+	// SnapshotStream captures the state. It should be quick, because commands wait meanwhile. write is called once, on
+	// another goroutine, and must write the captured state even though later commands are being applied. It must return
+	// when w fails. Several captures may exist at a time.
 	SnapshotStream() (write func(w io.Writer) error)
 	// RestoreStream replaces the state by what a snapshot has written. After an error the server stops.
 	RestoreStream(r io.Reader) error
@@ -49,8 +49,8 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 	}
 }
 
-// postpones reports whether a snapshot that is due waits. A leader keeps its log for a follower that is catching up,
-// because each new snapshot would restart a long transfer.
+// postpones reports whether a snapshot that is due should wait. A leader keeps its log for a follower that is catching
+// up, because each new snapshot would restart a long transfer.
 func (w *worker) postpones(now time.Duration) bool {
 	n, s := w.n, &w.n.snapshots
 	if s.applied-s.due >= max(s.size, leastPostponed) {
@@ -104,7 +104,8 @@ func (w *worker) snapshot() {
 	})
 }
 
-// compact replaces the log by a snapshot. covered is the part of snapshots.applied that it covers.
+// compact replaces the log with a snapshot. covered is the number of bytes in snapshots.applied that the snapshot
+// covers.
 func (w *worker) compact(index uint64, data []byte, external bool, size, covered int, err error) {
 	n, s := w.n, &w.n.snapshots
 	w.taking, w.takenAt = false, n.now()
@@ -138,7 +139,8 @@ func (w *worker) prune() {
 	})
 }
 
-// pendingRestore is a snapshot that the state machine is to be set to. Its file is open, so that it cannot be pruned.
+// pendingRestore is a snapshot that is queued for the state machine. Its file is kept open, so that pruning cannot
+// remove it.
 type pendingRestore struct {
 	*raft.Snapshot
 	size uint64
@@ -182,7 +184,7 @@ func (w *worker) load(p *pendingRestore) (err error) {
 	if p.External {
 		r := newBlockReader(p.file, p.ref, w.quit)
 		if err = w.loadFile(r); r.err != nil && r.err != io.EOF {
-			return unreadable(p.ref, r.err) // whatever the state machine has made of it
+			return unreadable(p.ref, r.err) // even if the state machine accepted the damaged data
 		}
 	} else {
 		w.sessions, err = nil, w.machine.Restore(p.Data)

@@ -1,8 +1,8 @@
 package node
 
-// numbered is a map for keys that are nearly consecutive, such as log indexes and requests. Most
-// items are removed in the order of their numbers, so it uses a slice.
-type numbered[T any] struct {
+// seqMap is a map for nearly consecutive keys, such as log indexes and request numbers. It uses a slice, because most
+// items are removed in the order of their keys.
+type seqMap[T any] struct {
 	first uint64 // the number of slots[head]
 	slots []slot[T]
 	head  int // where the items begin; the slots before it are free
@@ -14,11 +14,11 @@ type slot[T any] struct {
 }
 
 // end returns the number after the last slot.
-func (q *numbered[T]) end() uint64 { return q.first + uint64(len(q.slots)-q.head) }
+func (q *seqMap[T]) end() uint64 { return q.first + uint64(len(q.slots)-q.head) }
 
 // get returns the item of a number, or nil. The pointer is valid until the next call of set or
 // remove.
-func (q *numbered[T]) get(number uint64) *T {
+func (q *seqMap[T]) get(number uint64) *T {
 	if number < q.first || number >= q.end() {
 		return nil
 	}
@@ -30,11 +30,11 @@ func (q *numbered[T]) get(number uint64) *T {
 }
 
 // set replaces the item of a number.
-func (q *numbered[T]) set(number uint64, item T) {
+func (q *seqMap[T]) set(number uint64, item T) {
 	switch {
 	case q.head == len(q.slots):
 		q.first, q.slots, q.head = number, q.slots[:0], 0
-	case number < q.first: // the log was cut
+	case number < q.first: // the log was truncated
 		q.slots = append(make([]slot[T], q.first-number), q.slots[q.head:]...)
 		q.first, q.head = number, 0
 	case len(q.slots) == cap(q.slots) && q.head > len(q.slots)/2:
@@ -49,7 +49,7 @@ func (q *numbered[T]) set(number uint64, item T) {
 }
 
 // remove removes and returns the item of a number, if there is one.
-func (q *numbered[T]) remove(number uint64) (item T, found bool) {
+func (q *seqMap[T]) remove(number uint64) (item T, found bool) {
 	there := q.get(number)
 	if there == nil {
 		return item, false

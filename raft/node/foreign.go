@@ -8,12 +8,11 @@ import (
 	"tabraft/raft/wire"
 )
 
-// greet.go: finds out whether a room has two clusters. Clusters ignore each other's servers, so
-// people would not know why a command in one cluster has no effect in the other. So each member
-// tells every connected server once which cluster it belongs to. Status.Foreign lists the servers
-// of other clusters.
+// foreign.go: detects that a room has two clusters. Clusters ignore each other's servers, so users would not know why a
+// command in one cluster has no effect in the other. Therefore each member greets every connected server once with its
+// cluster's id. Status.Foreign lists the servers of other clusters.
 
-// greet tells a connected server to which cluster this one belongs, if it is a member.
+// greet sends this server's cluster id to a connected server, if this server is a member.
 func (n *Node) greet(peer raft.ID) {
 	if _, conf := n.view(); n.cluster != 0 && n.peers[peer] && conf.IsMember(n.cfg.ID) {
 		n.cfg.Transport.Send(peer, wire.AppendGreet(nil, n.header()))
@@ -61,8 +60,8 @@ func (n *Node) notForeign(peer raft.ID) {
 	}
 }
 
-// setForeign replaces the map, and tells the observer. It does not change the old map, which a
-// Status may have.
+// setForeign replaces Node.foreign with a changed copy, because a Status may share the old map, and notifies the
+// observer.
 func (n *Node) setForeign(change func(map[raft.ID]uint64)) {
 	m := maps.Clone(n.foreign)
 	if m == nil {

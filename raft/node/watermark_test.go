@@ -40,7 +40,7 @@ func TestUnaskedNewsOfRemovalIsIgnored(t *testing.T) {
 		}
 
 		// After a while it asks, since the cluster may have replaced all servers that it knows.
-		time.Sleep(strandedAfter + 2*askInterval)
+		time.Sleep(strandedAfter + 2*joinRetryInterval)
 		tellRemoval(leader, stranger)
 		<-leader.Done()
 		if err := leader.Err(); err != ErrRemovedAway {
@@ -56,7 +56,7 @@ func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
 		late := c.start(2)
 		late.PeerUp(stranger) // late asks the stranger, too, until it is let in
 		c.until("it is in", 5*time.Second, func() bool { st := late.Status(); return st.Configuration.IsVoter(2) && st.Leader == 1 })
-		time.Sleep(answeredWithin + time.Second)
+		time.Sleep(joinReplyTimeout + time.Second)
 		c.servers[1].crash()
 		c.until("it knows no leader", 5*time.Second, func() bool { return late.Status().Leader == raft.None })
 		tellRemoval(late, stranger)

@@ -10,49 +10,49 @@ import (
 	"tabraft/raft"
 )
 
-// trace.go: notices storage that has gone back in time. Raft assumes that this never happens. But
-// people restore backups and virtual machines, and school computers reset themselves at night. Such
-// a server has forgotten votes and entries that the others rely on.
+// watermark.go: detects storage that was rolled back. Raft assumes that this never happens, but people restore backups
+// and virtual machines, and school computers reset themselves at night. Such a server has forgotten votes and entries
+// that the others rely on.
 //
-// So connected servers tell one another their traces, and store the watermarks in those of the voters. There are
-// three rules. None of them changes anything unless storage has gone back:
+// So connected servers exchange storage reports (Node.Traces), and store the watermarks of the voters. Three rules
+// follow, none of which has any effect unless storage was rolled back:
 //
-//   - A server that has less than it once told recovers (recovery.go). Without Config.Repair it ends instead
-//     if the other one has run since then, and its user can join as a new server.
-//   - While a voter is connected that has committed an entry, this server does not help to elect a
-//     server without that entry.
-//   - If two servers have committed different entries, they ignore each other. Status.Foreign has
-//     the other one, since only people can decide whose entries to keep.
+//   - A server that is behind a watermark that it once reported recovers (recovery.go). Without Config.Repair it stops
+//     instead, if the witness has been running ever since, and its user can join as a new server.
+//   - While a voter that has committed an entry is connected, this server does not help to elect a server without that
+//     entry.
+//   - Two servers that have committed different entries ignore each other. Status.Foreign lists the other server,
+//     because only a person can decide whose entries to keep.
 
-// ErrWentBack: the storage has less than this server once told others.
+// ErrWentBack: the storage was rolled back, because it is behind what this server once reported to others.
 var ErrWentBack = errors.New("what is stored here is older than what this server has told the others, as if a backup had been restored")
 
-// maxTold is how many servers a node remembers.
-const maxTold = 2 * raft.MaxMembers
+// maxReported is how many servers' storage states a node remembers.
+const maxReported = 2 * raft.MaxMembers
 
-// watermark is what a server has stored, and can never take back.
+// watermark is a lower bound of a server's durable state. It never decreases unless storage loses data.
 type watermark struct {
-	// Term and Vote are stored. So is the log up to Index, the last entry of this term; 0 if there
-	// is none. Within a term, a vote does not change, and entries of that term are not deleted.
+	// Term and Vote are durable, and so is the log up to Index, which is the last entry of this term or 0 if there is
+	// none. Within a term, a vote does not change and entries of that term are not deleted.
 	Term  uint64  `json:"term"`
 	Vote  raft.ID `json:"vote"`
 	Index uint64  `json:"index"`
 }
 
-// trace is what the others should remember of a server's storage.
-type trace struct {
+// storageState is what other servers remember about a server's storage: its watermark and its last committed entry.
+type storageState struct {
 	watermark
 	// Commit is the commitIndex, CommitTerm the term of that entry, and CommitSum its checksum; 0
 	// if only a snapshot has the entry.
 	Commit     uint64 `json:"commit"`
 	CommitTerm uint64 `json:"commitTerm"`
 	CommitSum  uint32 `json:"commitSum"`
-	// loaded: the watermark was told to an earlier run of this server.
+	// loaded is set if the watermark was reported to an earlier incarnation of this server.
 	loaded bool
 }
 
-// covers reports whether a server that has told earlier can have the storage that t describes.
-func (t *trace) covers(earlier *trace) bool {
+// covers reports whether a server that reported the state earlier can now have the state t without a loss of data.
+func (t *storageState) covers(earlier *storageState) bool {
 	// Either vote may have been forgotten by a recovery. It is enough then that the server cannot vote again.
 	sameVote := earlier.Vote == raft.None || earlier.Vote == t.Vote ||
 		t.Vote == raft.Abstained || earlier.Vote == raft.Abstained && t.Vote != raft.None
@@ -82,53 +82,53 @@ func (n *Node) logState() *logState {
 	return &logState{v.Term, n.termAt(v.LastIndex), v.LastIndex, v.Role == raft.Leader, conf.Voters, conf.Outgoing}
 }
 
-// end returns the end of the sender's log. For an older program it is an estimate.
-func (t *traces) end() position {
+// end returns the end of the sender's log, which is an estimate if the sender is an older program.
+func (t *storageReport) end() position {
 	if t.Log == nil {
 		return position{t.Mine.Term, t.Mine.Index}
 	}
 	return position{t.Log.LastTerm, t.Log.LastIndex}
 }
 
-// traces are what one server tells another one.
-type traces struct {
-	Cluster uint64 `json:"cluster"`
-	Mine    trace  `json:"mine"`
-	// Log is nil in the traces of older programs. Phase and Lost are of the sender's recovery.
+// storageReport is the message that Traces encodes.
+type storageReport struct {
+	Cluster uint64       `json:"cluster"`
+	Mine    storageState `json:"mine"`
+	// Log is nil in the reports of older programs. Phase and Lost describe the sender's recovery.
 	Log   *logState `json:"log,omitempty"`
 	Phase Phase     `json:"phase,omitempty"`
 	Lost  bool      `json:"lost,omitempty"`
-	// Proposal and Digest are of the sender's Bootstrap, while it waits. Proposals has those of all founders, if the
-	// sender has bootstrapped in this run.
+	// Proposal and Digest are those of the sender's Bootstrap, while it waits to bootstrap. Proposals has the proposals
+	// of all initial voters, if this incarnation of the sender has bootstrapped the cluster.
 	Proposal  uint64   `json:"proposal,omitempty"`
 	Digest    uint64   `json:"digest,omitempty"`
 	Proposals []uint64 `json:"proposals,omitempty"`
-	// Yours is what the receiver once told the sender; nil if that is nothing.
-	Yours *trace `json:"yours,omitempty"`
-	// Loaded replaces Yours if it was told to an earlier run of the sender.
-	Loaded *trace `json:"loaded,omitempty"`
-	// Apart: the two have committed different entries.
+	// Yours is the state that the receiver last reported to the sender, or nil.
+	Yours *storageState `json:"yours,omitempty"`
+	// Loaded replaces Yours if that state was reported to an earlier incarnation of the sender.
+	Loaded *storageState `json:"loaded,omitempty"`
+	// Apart is set if sender and receiver have committed different entries.
 	Apart bool `json:"apart,omitempty"`
-	// Protocol is what the sender understands: see protocol.go.
+	// Protocol is the sender's protocol version: see protocol.go.
 	Protocol int `json:"protocol,omitempty"`
 }
 
-// Traces returns what to tell another server about what is stored, for its TakeTraces. It is to be told
-// to each server that connects, before any frame of this node: otherwise a server whose storage has gone
-// back could vote, and a higher term would hide what it has lost. With raft.None, Traces returns what to
-// tell all connected servers from time to time, and soon after an EventRecovery.
+// Traces returns this server's storage report, with its watermarks, for another server's TakeTraces. Send it to each
+// server that connects, before any frame of this node. Otherwise a server whose storage was rolled back could vote, and
+// the higher term would hide its loss. With raft.None, Traces returns the report to send to all connected servers
+// periodically, and soon after an EventRecovery.
 func (n *Node) Traces(to raft.ID) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	stored, commit, durable := n.saving.stored, n.core.View().CommitIndex, n.core.Status().DurableIndex
-	t := traces{Cluster: n.cluster, Apart: n.apart(to), Protocol: n.protocol, Mine: trace{
+	t := storageReport{Cluster: n.cluster, Apart: n.diverged(to), Protocol: n.protocol, Mine: storageState{
 		watermark: watermark{Term: stored.Term, Vote: stored.Vote},
 		Commit:    commit, CommitTerm: n.termAt(commit), CommitSum: n.sum(commit),
 	}}
 	if n.termAt(durable) == stored.Term {
 		t.Mine.Index = durable
 	}
-	if told := n.told[to]; told != nil && told.loaded {
+	if told := n.reported[to]; told != nil && told.loaded {
 		t.Loaded = told
 	} else {
 		t.Yours = told
@@ -147,9 +147,9 @@ func encodeJSON(value any) string {
 	return string(text)
 }
 
-// TakeTraces takes the Traces of a connected server. It returns an error if they cannot be read.
+// TakeTraces handles the storage report (Traces) of a connected server. It returns an error if the report is malformed.
 func (n *Node) TakeTraces(from raft.ID, text string) error {
-	var t traces
+	var t storageReport
 	if err := json.Unmarshal([]byte(text), &t); err != nil {
 		return fmt.Errorf("what it tells of its storage cannot be read: %w", err)
 	}
@@ -164,24 +164,24 @@ func (n *Node) TakeTraces(from raft.ID, text string) error {
 		if n.noteRecovering(from, &t); n.cluster == 0 || t.Cluster != n.cluster {
 			return
 		}
-		if told := n.toldBy(from); t.Mine.covers(told) {
+		if told := n.reportedBy(from); t.Mine.covers(told) {
 			*told = t.Mine
 		}
 		if now := n.now(); now-n.recovery.savedAt >= watermarkPause {
 			n.saveWatermarks(now)
 		}
-		if (t.Apart || n.contradicts(&t.Mine)) && !n.apart(from) {
+		if (t.Apart || n.contradicts(&t.Mine)) && !n.diverged(from) {
 			n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
 		}
 	}, func(error) {})
 	return nil
 }
 
-// lossShownBy returns how another server's traces show that this server's storage has lost something, or "".
-func (n *Node) lossShownBy(t *traces) string {
+// lossShownBy describes the loss of data that another server's report proves for this server's storage, or returns "".
+func (n *Node) lossShownBy(t *storageReport) string {
 	switch {
 	case n.recovery.Phase == PhaseBootstrap, n.cluster != 0 && t.Cluster != 0 && t.Cluster != n.cluster:
-	case t.Yours != nil && !n.has().covers(t.Yours), t.Loaded != nil && !n.has().covers(t.Loaded):
+	case t.Yours != nil && !n.ownState().covers(t.Yours), t.Loaded != nil && !n.ownState().covers(t.Loaded):
 		return "the storage is older than what this server has told the others"
 	case n.cfg.Cluster == 0 && n.core.View().Term == 0 && t.Log != nil &&
 		(slices.Contains(t.Log.Voters, n.cfg.ID) || slices.Contains(t.Log.Outgoing, n.cfg.ID)):
@@ -190,31 +190,30 @@ func (n *Node) lossShownBy(t *traces) string {
 	return ""
 }
 
-// has returns the trace of this server's memory, which is never behind its storage.
-func (n *Node) has() *trace {
+// ownState returns the storageState of this server's memory, which is never behind its storage.
+func (n *Node) ownState() *storageState {
 	v := n.core.View()
-	t := &trace{watermark: watermark{Term: v.Term, Vote: v.Vote}}
+	t := &storageState{watermark: watermark{Term: v.Term, Vote: v.Vote}}
 	if n.termAt(v.LastIndex) == v.Term {
 		t.Index = v.LastIndex
 	}
 	return t
 }
 
-// toldBy returns what another server has told. It may be changed.
-func (n *Node) toldBy(id raft.ID) *trace {
-	t := n.told[id]
+// reportedBy returns the state that another server has reported. The caller may update it.
+func (n *Node) reportedBy(id raft.ID) *storageState {
+	t := n.reported[id]
 	if t == nil {
-		if len(n.told) >= maxTold {
-			clear(n.told)
+		if len(n.reported) >= maxReported {
+			clear(n.reported)
 		}
-		t = &trace{}
-		n.told[id] = t
+		t = &storageState{}
+		n.reported[id] = t
 	}
 	return t
 }
 
-// noteStored notes what a server has stored, as its answer says. This is earlier than its next
-// trace.
+// noteStored raises a server's watermark by one of its Raft replies, which arrives before its next storage report.
 func (n *Node) noteStored(m *raft.Message) {
 	t := watermark{Term: m.Term}
 	switch {
@@ -227,7 +226,7 @@ func (n *Node) noteStored(m *raft.Message) {
 	default:
 		return
 	}
-	told := n.toldBy(m.From)
+	told := n.reportedBy(m.From)
 	if told.Term < t.Term {
 		told.watermark = watermark{Term: t.Term}
 	}
@@ -251,10 +250,10 @@ func (n *Node) sum(index uint64) uint32 {
 	return crc32.Update(uint32(es[0].Kind), crc32.IEEETable, es[0].Data)
 }
 
-// contradicts reports whether the last committed entry of another server differs from the entry
-// here. Without a loss, two entries with the same index and term are equal. So are two committed
-// entries with the same index.
-func (n *Node) contradicts(its *trace) bool {
+// contradicts reports whether another server's last committed entry differs from this server's entry at that index.
+// Unless storage has lost data, two entries with the same index and term are equal, and so are two committed entries
+// with the same index.
+func (n *Node) contradicts(its *storageState) bool {
 	term, known := n.core.Term(its.Commit)
 	switch {
 	case !known || its.Commit == 0:
@@ -266,13 +265,13 @@ func (n *Node) contradicts(its *trace) bool {
 	return sum != 0 && its.CommitSum != 0 && sum != its.CommitSum
 }
 
-// apart reports whether a server of this cluster has committed other entries than this one.
-func (n *Node) apart(id raft.ID) bool { return n.cluster != 0 && n.foreign[id] == n.cluster }
+// diverged reports whether a server of this cluster has committed different entries than this server.
+func (n *Node) diverged(id raft.ID) bool { return n.cluster != 0 && n.foreign[id] == n.cluster }
 
-// wouldLose reports whether a message may help to elect a server that lacks an entry which a connected
-// voter has committed: a request for a vote or, if this server is the candidate, a vote. Without a
-// loss, no majority would vote for such a server. While this server recovers, the same holds for the entries that it
-// may have lost, and for all messages until it knows which these are.
+// wouldLose reports whether a message could help to elect a server that lacks an entry which a connected voter has
+// committed. Such a message is a vote request or, if this server is the candidate, a vote. Unless storage has lost
+// data, no majority would vote for that server anyway. A recovering server protects the entries that it may have lost
+// in the same way, and drops all messages until it knows which entries those are.
 func (n *Node) wouldLose(m *raft.Message) bool {
 	if n.recovery.Phase.silent() {
 		return true
@@ -292,8 +291,8 @@ func (n *Node) wouldLose(m *raft.Message) bool {
 	if n.recovery.Phase == PhaseCatchUp && (position{term, index}).before(n.recovery.floor) {
 		return true
 	}
-	for id, t := range n.told {
-		if n.peers[id] && n.core.Configuration().IsVoter(id) && !n.apart(id) &&
+	for id, t := range n.reported {
+		if n.peers[id] && n.core.Configuration().IsVoter(id) && !n.diverged(id) &&
 			(term < t.CommitTerm || term == t.CommitTerm && index < t.Commit) {
 			return true
 		}

@@ -8,7 +8,7 @@ import (
 // A numbered has the same items as a map, in whatever order they are set and removed.
 func TestNumberedIsLikeAMap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	var q numbered[int]
+	var q seqMap[int]
 	want := map[uint64]int{}
 	next := uint64(1)
 	for step := range 20000 {

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// once.go: applies each command once, for any state machine. Every run of a server has one session (session.go),
+// dedup.go: exactly-once execution for any state machine. Each incarnation of a server has one session (session.go),
 // and its commands are entries of the kind raft.EntrySession:
 //
 //	server uv, session uv, seq uv, done uv, command
@@ -30,7 +30,7 @@ import (
 const sessionWindow = 1 << 20
 
 var (
-	// errNoSessions answers the command that opens a session while a member may be too old for it.
+	// errNoSessions is the result of opening a session while a member may be too old to understand sessions.
 	errNoSessions = errors.New("not all servers understand sessions")
 	errExpired    = failure("uncertain", "another server has this one's id; the command may have been executed or not")
 	errTable      = errors.New("its table of sessions is malformed")
@@ -82,7 +82,7 @@ type appliedSession struct {
 	applied  []uint64 // the numbers from done on that were applied, in ascending order
 }
 
-// verdict is what became of an entry.
+// verdict says whether an entry is executed, or why not.
 type verdict uint8
 
 const (
@@ -161,9 +161,10 @@ func stamper(server raft.ID) func([]byte, Stamp) []byte {
 	}
 }
 
-// maySession reports whether this server may open a session, if that is known yet. It may if the log has sessions
-// already, or if all members have announced them. In a cluster without any commands yet, it is enough that no member
-// is known to be older: otherwise a new cluster that starts without one of its servers would have no sessions.
+// maySession reports whether this server may open a session, and whether that is known yet. It may if the log has
+// sessions already, or if all members have announced support for them. In a cluster without commands it is enough that
+// no member is known to be older, because otherwise a new cluster that starts without one of its servers would have no
+// sessions.
 func (w *worker) maySession() (may, known bool) {
 	n := w.n
 	v, conf := n.view()
@@ -187,7 +188,7 @@ func (w *worker) maySession() (may, known bool) {
 	return current && !w.plainSeen, true
 }
 
-// settle answers those who wait for an applied EntrySession.
+// settle answers the clients that wait for an applied EntrySession.
 func (w *worker) settle(o *outcome) {
 	n := w.n
 	if request, mine := n.proposals.stamped[o.stamp]; mine && o.server == n.cfg.ID {

@@ -90,7 +90,7 @@ func TestBusyComputersKeepALeader(t *testing.T) {
 // longer for its leader, for some seconds.
 func TestStrain(t *testing.T) {
 	const timeout, ms = 400 * time.Millisecond, time.Millisecond
-	var s strain
+	var s overload
 	for _, c := range []struct{ now, late, added time.Duration }{
 		{1 * time.Second, 50 * ms, 0},
 		{2 * time.Second, 300 * ms, 0},
@@ -99,13 +99,13 @@ func TestStrain(t *testing.T) {
 		{5 * time.Second, 210 * ms, 0},
 		{5 * time.Second, 390 * ms, 0},
 		{5 * time.Second, 50 * ms, 0},
-		{6 * time.Second, 200 * ms, strainFactor * 200 * ms},
-		{7 * time.Second, 0, strainFactor * 200 * ms},
-		{6*time.Second + strainHalves, 0, strainFactor * 100 * ms},
-		{6*time.Second + 3*strainHalves, 0, strainFactor * 25 * ms},
-		{6*time.Second + 4*strainHalves, 0, 0},
+		{6 * time.Second, 200 * ms, overloadFactor * 200 * ms},
+		{7 * time.Second, 0, overloadFactor * 200 * ms},
+		{6*time.Second + overloadHalfLife, 0, overloadFactor * 100 * ms},
+		{6*time.Second + 3*overloadHalfLife, 0, overloadFactor * 25 * ms},
+		{6*time.Second + 4*overloadHalfLife, 0, 0},
 	} {
-		if added := s.note(c.now, c.late, strainFactor, timeout); added != c.added {
+		if added := s.note(c.now, c.late, overloadFactor, timeout); added != c.added {
 			t.Errorf("at %v, %v late: %v more, not %v", c.now, c.late, added, c.added)
 		}
 	}

@@ -2,9 +2,9 @@ package node
 
 import "tabraft/raft"
 
-// lesson.go: changes to a running server, for lessons.
+// teaching.go: controls with which lessons manipulate a running server.
 
-// Campaign makes this server's election timeout pass now. A leader has no election timeout.
+// Campaign makes this server's election timeout expire now. On a leader it does nothing.
 func (n *Node) Campaign() {
 	n.inbox.put(input{kind: inputCall, call: func() {
 		n.core.Campaign(n.now())
