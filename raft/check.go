@@ -5,8 +5,7 @@ import (
 	"fmt"
 )
 
-// check.go refuses messages that no correct server sends. So the code that follows the paper's
-// rules can trust its input.
+// check.go rejects messages that no correct server sends, so that the code for the paper's rules can trust its input.
 
 // check returns an error for a message that no correct server sends. It changes nothing.
 func (c *Core) check(m Message) error {

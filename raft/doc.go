@@ -15,10 +15,10 @@
 //	membership.go   joint consensus (6)
 //	snapshot.go     log compaction (7)
 //	evict.go        keeps a long log out of memory
-//	read.go         reads without log entries (8; dissertation, 6.4)
+//	read.go         linearizable reads by ReadIndex (8; dissertation, 6.4)
 //	transfer.go     leadership transfer (dissertation, 3.10)
 //	quorum.go       majorities, of one configuration or two (6)
-//	recovery.go     for a server whose storage has lost something
+//	recovery.go     for a server whose storage has lost data
 //	invariant.go    what must always be true (Figure 3)
 //
 // # In a program of your own
@@ -90,7 +90,7 @@
 // # Beyond Figure 2
 //
 //   - Pre-vote (dissertation, 9.6): a server asks whether it could win before it raises its term.
-//     So a server that was cut off for a while does not depose the leader when it returns.
+//     So a server that was partitioned for a while does not depose the leader when it returns.
 //     Config.DisablePreVote.
 //   - CheckQuorum (dissertation, 6.2): a leader that hears from no quorum for an election timeout
 //     steps down. Config.DisableCheckQuorum.
@@ -98,10 +98,10 @@
 //     votes. Config.DisableStickiness.
 //   - Election timeouts follow the broadcast time (paper, 5.6), if the driver measures it. Of two servers that
 //     campaign at the same time on a slow network, the one with the smaller id goes on.
-//   - A refusal of AppendEntries carries the follower's conflicting term, so that both sides can
+//   - A rejection of AppendEntries carries the follower's conflicting term, so that both sides can
 //     skip whole terms (end of 5.3).
 //   - AppendEntries are pipelined, within Config.MaxInflightMessages and MaxInflightBytes for each
-//     follower. After a refusal, the leader probes for the place where the logs match.
+//     follower. After a rejection, the leader probes for the place where the logs match.
 //   - The next entries carry the new commitIndex. If no entries follow, a heartbeat carries it,
 //     within a fifth of the heartbeat interval.
 //   - With Config.IdleInterval, heartbeats are rarer while all voters are up to date. An unanswered

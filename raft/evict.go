@@ -29,7 +29,7 @@ func (c *Core) awaitsSnapshot(p *progress) bool {
 	return p.next <= c.log.base && c.SnapshotIndex() < c.log.base
 }
 
-// sendEvicted is the heartbeat for a follower that awaits a snapshot. It asks about the oldest entry that we know.
+// sendEvicted sends the heartbeat for a follower that awaits a snapshot. It probes with our oldest known entry.
 func (c *Core) sendEvicted(p *progress) {
 	p.probe()
 	c.send(Message{Type: AppendEntries, To: p.id, Term: c.currentTerm, Round: c.reads.round,

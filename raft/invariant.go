@@ -2,9 +2,8 @@ package raft
 
 import "fmt"
 
-// InvariantError is the value of a panic: a core found its own state broken. This is a bug in this
-// package, which no message and no caller can cause. The driver then stops the server with this
-// error.
+// InvariantError is the value of a panic when a core finds that its state violates an invariant. That is a bug in this
+// package, which no message and no caller can cause. The driver should stop the server with this error.
 type InvariantError struct{ What string }
 
 func (e *InvariantError) Error() string { return "raft: broken invariant: " + e.What }

@@ -2,10 +2,9 @@ package raft
 
 import "slices"
 
-// raftLog is the log of Figure 2, without the entries up to base, which a snapshot covers. It
-// consists of pieces, so that a growing log is never copied, and compaction frees memory piece by
-// piece. Callers get sub-slices of a piece, so an element must be written only once. Therefore a
-// cut copies what is left of the piece, so that the spare room does not stay in memory.
+// raftLog is the log of Figure 2, without the entries up to base, which a snapshot covers. It consists of pieces, so
+// that a growing log is never copied and compaction frees memory piece by piece. Callers hold sub-slices of a piece, so
+// no element may be overwritten. Truncation therefore copies the remainder of its piece.
 type raftLog struct {
 	base     uint64 // index of the last deleted entry; 0 if the log is complete
 	baseTerm uint64
@@ -57,8 +56,7 @@ func (l *raftLog) upToDate(index, term uint64) bool {
 	return term > l.lastTerm() || term == l.lastTerm() && index >= l.lastIndex()
 }
 
-// find returns the piece that has the entry at index, which must exist, and the entry's place in
-// it.
+// find returns the piece that has the entry at index, which must exist, and the entry's offset in that piece.
 func (l *raftLog) find(index uint64) (piece, place int) {
 	piece = len(l.pieces) - 1
 	for index < l.pieces[piece][0].Index {
@@ -106,8 +104,8 @@ func (l *raftLog) append(es ...Entry) {
 	l.pieces[last] = append(l.pieces[last], es...)
 }
 
-// cut deletes the entry at index and all that follow it.
-func (l *raftLog) cut(index uint64) {
+// truncate deletes the entry at index and all that follow it.
+func (l *raftLog) truncate(index uint64) {
 	piece, place := l.find(index)
 	left := slices.Clone(l.pieces[piece][:place])
 	l.pieces = slices.Delete(l.pieces, piece, len(l.pieces))

@@ -23,7 +23,7 @@ func TestCutLogKeepsNoSpareRoom(t *testing.T) {
 	for term := range uint64(cuts) {
 		last := l.lastIndex()
 		l.append(noop(last+1, 2*term+2)) // of a leader that is cut off
-		l.cut(last + 1)
+		l.truncate(last + 1)
 		l.append(noop(last+1, 2*term+3)) // of the next leader
 	}
 	if grown := int(heap()-before) / cuts; grown > 10_000 {

@@ -35,7 +35,7 @@ func TestLogAgainstList(t *testing.T) {
 			case 5:
 				if len(list) > 0 {
 					n := len(list) - rng.IntN(min(len(list), 20))
-					l.cut(base + uint64(n))
+					l.truncate(base + uint64(n))
 					list = slices.Clone(list[:n-1])
 				}
 			case 6, 7:

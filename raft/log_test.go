@@ -66,9 +66,9 @@ func TestLogLastNotAfter(t *testing.T) {
 func TestLogSlicesAreNeverWritten(t *testing.T) {
 	l := logOfTerms(1, 1, 1, 1, 1)
 	before := l.slice(2, 5)
-	l.cut(4)
+	l.truncate(4)
 	l.append(noop(4, 2), noop(5, 2), noop(6, 2))
-	l.cut(3)
+	l.truncate(3)
 	l.append(noop(3, 3))
 	for i, e := range before {
 		if e.Term != 1 || e.Index != uint64(i)+2 {

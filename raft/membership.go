@@ -18,7 +18,7 @@ const MaxMembers = 64
 
 // Errors of Reconfigure.
 var (
-	// ErrChangeInProgress: the last change of members has not committed yet.
+	// ErrChangeInProgress: the last membership change is not committed yet.
 	ErrChangeInProgress = errors.New("raft: another change of members is in progress")
 	// ErrTermNotCommitted: the leader has not committed an entry of its term yet. Until then, its
 	// configuration may not be the cluster's.
@@ -149,12 +149,12 @@ func DecodeConfiguration(b []byte) (Configuration, error) {
 	return c, c.validate()
 }
 
-// Bootstrap returns the save that the first server of a cluster stores before it starts. Its only
-// log entry, of term 1, makes this server the only voter.
+// Bootstrap returns the save that the only server of a new cluster stores before it starts. Its single log entry, of
+// term 1, makes this server the only voter.
 func Bootstrap(id ID) *Save { return Found(id) }
 
-// Found returns the save that each of several servers stores before it starts, to found a cluster together. Its only
-// log entry, of term 1, makes all of them voters. Every founder must store the same.
+// Found is Bootstrap for several servers. It returns the save that each of them must store before it starts. Its single
+// log entry, of term 1, makes them all voters.
 func Found(voters ...ID) *Save {
 	c := Configuration{Voters: voters}
 	return &Save{
@@ -216,8 +216,8 @@ func (c *Core) noteConfiguration(e Entry) error {
 	return nil
 }
 
-// dropConfigurations returns to the configuration before index when the log is cut at index. If only
-// a deleted entry made this server a member, it was never one.
+// dropConfigurations reverts to the configuration before index when the log is truncated at index. If only a deleted
+// entry made this server a member, it was never one.
 func (c *Core) dropConfigurations(index uint64) {
 	for c.configurationIndex() >= index {
 		c.configurations = c.configurations[:len(c.configurations)-1]
@@ -262,22 +262,22 @@ func (c *Core) appendConfiguration(conf Configuration) uint64 {
 	return index
 }
 
-// afterCommit continues a change of members. If the joint configuration has committed, the leader
-// appends C_new. If C_new has committed and the leader is not in it, the leader steps down.
+// afterCommit continues a membership change. If the joint configuration is committed, the leader appends C_new. If
+// C_new is committed and does not include the leader, the leader steps down.
 func (c *Core) afterCommit() {
 	if c.configurationIndex() > c.commitIndex || c.commitIndex < c.termStart {
 		return
 	}
 	switch conf := c.Configuration(); {
 	case conf.Joint() && c.transfer.target != None:
-		// A new entry would make the log of the target stale. The leader after the transfer appends it.
+		// During a transfer, a new entry would make the target's log stale. The next leader appends C_new instead.
 	case conf.Joint():
 		c.appendConfiguration(Configuration{Voters: conf.Voters, Learners: conf.Learners})
 	case !conf.IsVoter(c.cfg.ID):
 		for _, p := range c.peers {
-			c.sendHeartbeat(p) // no other server can tell them soon
+			c.sendHeartbeat(p) // announce the commit before we step down
 		}
-		c.makeWay()
+		c.stepDownToBest()
 	case c.configurationIndex() > c.settledAt:
 		for _, p := range c.peers {
 			if !conf.IsMember(p.id) {

@@ -174,8 +174,8 @@ type Message struct {
 	LogIndex uint64
 	LogTerm  uint64
 	Commit   uint64
-	// Hint is, in a refusal of AppendEntries, the largest index at which the follower's log may still
-	// match (end of section 5.3).
+	// Hint is, in a rejection of AppendEntries, the largest index at which the follower's log may still match (end of
+	// section 5.3).
 	Hint uint64
 	// Round is the number of the leader's latest round of heartbeats; see read.go. With the same
 	// number in its reply, a server confirms that it still followed the leader when it was asked.

@@ -20,7 +20,7 @@ type progress struct {
 	window  window
 	// roundTrip is the time of a message and its answer, or 0 while the driver does not know it.
 	roundTrip time.Duration
-	// arriving is when all that we have sent has probably left a slow line.
+	// arriving is the time by which everything that we have sent has probably arrived, even over a slow link.
 	arriving time.Duration
 	// sentCommit is the highest commitIndex that we have sent to the follower.
 	sentCommit uint64
@@ -30,9 +30,9 @@ type progress struct {
 	// round is the latest round that the follower has answered; see read.go.
 	round uint64
 
-	// snapshot is set while we send it to the follower, which needs entries that we have deleted. Then
-	// probing is set, too. The next chunk begins at offset. The follower has the first received bytes.
-	// resent is set once we have gone back to a gap that the follower reported.
+	// snapshot is the snapshot that we are sending, because the follower needs entries that we have compacted. probing
+	// is then set, too. The next chunk begins at offset, and the follower has acknowledged the first received bytes.
+	// resent is set once we have rewound to a gap that the follower reported.
 	snapshot         *Snapshot
 	offset, received uint64
 	resent           bool

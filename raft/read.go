@@ -15,9 +15,9 @@ import "time"
 // not. The rates of the clocks must differ by less than a tenth, and the clocks must go on while a
 // machine sleeps.
 
-// maxReads is how many requests may wait for a round before this server's own calls of ReadIndex
-// fail. It also limits the answers that wait for Ready. maxReadsOf limits the waiting requests of
-// each other server; further ones are dropped. A correct server has only a few.
+// maxReads is how many requests may wait for a round before this server's own calls of ReadIndex fail. It also limits
+// the answers that wait for Ready. maxReadsOf limits the waiting requests of each other server, and further ones are
+// dropped. A correct server has only a few in flight.
 const (
 	maxReads   = 4096
 	maxReadsOf = 64
@@ -28,7 +28,7 @@ type reads struct {
 	round   uint64 // number of the latest round, from 1 each time a server becomes the leader
 	open    bool   // no quorum has answered the round yet
 	began   time.Duration
-	index   uint64        // commitIndex when it began
+	index   uint64        // commitIndex when the round began
 	asked   []readRequest // reads that this round answers
 	waiting []readRequest // reads for the next round
 	// leaseUntil is the earliest time at which another server may lead.
@@ -134,7 +134,7 @@ func (c *Core) countRound() {
 		return
 	}
 	r.open = false
-	// A tenth less, since clocks differ.
+	// The lease is a tenth shorter than the timeout, to allow for clock drift.
 	r.leaseUntil = r.began + c.cfg.ElectionTimeout*9/10
 	c.answerReads()
 }

@@ -32,7 +32,7 @@ func (c *Core) replicate() {
 		c.heartbeatDeadline = max(c.heartbeatDeadline, c.heartbeatAt+c.cfg.HeartbeatInterval)
 	}
 	if soon := c.now + c.cfg.HeartbeatInterval; c.heartbeatDeadline > soon && !c.idle() {
-		c.heartbeatDeadline = soon // a heartbeat repeats lost messages
+		c.heartbeatDeadline = soon // a heartbeat retransmits lost messages
 	}
 }
 
@@ -43,7 +43,7 @@ func (c *Core) maySend(p *progress) bool {
 	return !p.window.full(c.inflightMessages(p), c.cfg.MaxInflightBytes)
 }
 
-// inflightMessages is how many messages may be unanswered. Far followers get more for each round trip.
+// inflightMessages returns how many AppendEntries may be in flight to a follower, which grows with its round-trip time.
 func (c *Core) inflightMessages(p *progress) int {
 	return c.cfg.MaxInflightMessages * int(1+p.roundTrip/c.cfg.HeartbeatInterval)
 }
@@ -76,9 +76,9 @@ func (c *Core) sendHeartbeat(p *progress) {
 	case c.awaitsSnapshot(p):
 		c.sendEvicted(p)
 	case p.snapshot != nil && p.snapshot != c.snapshot && (p.received == 0 || p.snapshot.Index < c.log.base):
-		c.beginSnapshot(p) // the old one has not begun to arrive, or the log starts after it
+		c.beginSnapshot(p) // no chunk of the old snapshot has arrived, or it is outdated
 	case p.snapshot != nil:
-		p.resent = p.resent && c.underWay(p)
+		p.resent = p.resent && c.mayBeInFlight(p)
 		c.sendChunk(p, 0)
 	case p.next <= c.log.base:
 		c.beginSnapshot(p)
@@ -112,11 +112,11 @@ func (c *Core) heartbeat() {
 		c.beginRound()
 	}
 	for _, p := range c.peers {
-		if c.rests(p) {
+		if c.skipsHeartbeat(p) {
 			continue
 		}
 		p.heartbeatAt = c.now
-		if p.probing && p.snapshot == nil && p.next > c.log.base && p.next <= c.log.lastIndex() && !c.underWay(p) {
+		if p.probing && p.snapshot == nil && p.next > c.log.base && p.next <= c.log.lastIndex() && !c.mayBeInFlight(p) {
 			c.sendAppend(p)
 		} else {
 			c.sendHeartbeat(p)
@@ -125,11 +125,11 @@ func (c *Core) heartbeat() {
 	c.countRound()
 }
 
-// slowByte is the time that a byte takes on a line of 1 Mbit/s.
+// slowByte is the time that a byte takes on a link of 1 Mbit/s.
 const slowByte = 8 * time.Microsecond
 
-// repeatedPacket is how long a packet is missing at least if it was lost, and then lost again.
-const repeatedPacket = time.Second
+// retransmitDelay is the least delay of a packet that was lost twice.
+const retransmitDelay = time.Second
 
 // noteSent notes that bytes of entries or of a snapshot are on their way to a follower.
 func (c *Core) noteSent(p *progress, bytes int) {
@@ -143,19 +143,19 @@ func (c *Core) noteArrived(p *progress, bytes int) {
 	p.arriving = min(p.arriving, c.now+time.Duration(bytes)*slowByte)
 }
 
-// underWay reports whether what a follower lacks may still be on its way. On a slow network, heartbeats may
-// overtake entries.
-func (c *Core) underWay(p *progress) bool {
+// mayBeInFlight reports whether the entries that a follower lacks may still be in flight. On a slow network, heartbeats
+// can overtake entries.
+func (c *Core) mayBeInFlight(p *progress) bool {
 	trip := p.roundTrip
 	if trip == 0 {
 		trip = c.broadcastTime
 	}
-	return trip >= c.cfg.HeartbeatInterval && c.now < p.arriving+4*trip+repeatedPacket
+	return trip >= c.cfg.HeartbeatInterval && c.now < p.arriving+4*trip+retransmitDelay
 }
 
-// idle reports whether this leader has nothing to do: no read and no entry waits, all followers
-// were sent the commit index, and all voters are up to date. So a heartbeat that a voter has not answered is
-// repeated after a HeartbeatInterval. Followers that are silent for too long do not count.
+// idle reports whether this leader has nothing to do: no read or entry is pending, all followers were sent the commit
+// index, and all voters are up to date. An unanswered heartbeat ends the idle state, and is therefore repeated after a
+// HeartbeatInterval. Followers that have long been silent do not count.
 func (c *Core) idle() bool {
 	if c.reads.open || c.commitIndex < c.log.lastIndex() {
 		return false
@@ -174,13 +174,13 @@ func (c *Core) upToDate(p *progress) bool {
 	return p.match == c.log.lastIndex() && p.lastHeard > p.heartbeatAt
 }
 
-// With an IdleInterval, learners wait learnerShare times as long for a heartbeat as voters: no election waits for
-// them, and a room may have many. So a learner and its leader also wait that much longer before they miss one another.
+// With an IdleInterval, the heartbeat interval for learners is learnerShare times that for voters, because no election
+// depends on learners and a room may have many. A learner and its leader also time out that much later.
 const learnerShare = 4
 
-// rests reports whether a follower is a learner whose heartbeat is not due. Each learner has its own pace, so a slow
-// one causes no messages to the others.
-func (c *Core) rests(p *progress) bool {
+// skipsHeartbeat reports whether a follower is a learner whose heartbeat is not due yet. Each learner has its own
+// schedule, so a slow one causes no messages to the others.
+func (c *Core) skipsHeartbeat(p *progress) bool {
 	if c.cfg.IdleInterval == 0 || p.sentCommit < c.commitIndex || c.Configuration().IsVoter(p.id) {
 		return false
 	}
@@ -191,31 +191,30 @@ func (c *Core) rests(p *progress) bool {
 	return c.now < p.heartbeatAt+learnerShare*interval
 }
 
-// patience returns the shortest silence after which a follower and its leader miss one another. voter says whether
-// the follower is one.
-func (c *Core) patience(voter bool) time.Duration {
+// contactTimeout returns the shortest silence after which a follower and its leader consider each other unreachable.
+// voter says whether the follower is a voter.
+func (c *Core) contactTimeout(voter bool) time.Duration {
 	if voter || c.cfg.IdleInterval == 0 {
 		return c.timeout()
 	}
 	return learnerShare * c.timeout()
 }
 
-// silent reports whether a leader misses a follower.
+// silent reports whether a follower has not answered the leader within its contactTimeout.
 func (c *Core) silent(p *progress) bool {
-	return c.now-p.lastHeard >= c.patience(c.Configuration().IsVoter(p.id))
+	return c.now-p.lastHeard >= c.contactTimeout(c.Configuration().IsVoter(p.id))
 }
 
-// quorumActive reports whether a quorum, including this server, answered within the last election
-// timeout (dissertation, 6.2). On a slow network it has more time: lost packets hold up a heartbeat, and then its
-// answer.
+// quorumActive reports whether a quorum, including this server, answered within the last election timeout (CheckQuorum;
+// dissertation, 6.2). A slow network gets more time, because packet loss can delay both a heartbeat and its reply.
 func (c *Core) quorumActive() bool {
-	patience := c.timeout() + 6*c.broadcastTime
+	timeout := c.timeout() + 6*c.broadcastTime
 	return c.Configuration().HasQuorum(func(id ID) bool {
 		if id == c.cfg.ID {
 			return true
 		}
 		p := c.peer(id)
-		return p != nil && c.now-p.lastHeard < patience
+		return p != nil && c.now-p.lastHeard < timeout
 	})
 }
 
@@ -236,7 +235,7 @@ func (c *Core) handleAppend(m Message) {
 		if e.Index <= c.log.lastIndex() {
 			// "If an existing entry conflicts with a new one, delete the
 			// existing entry and all that follow it."
-			c.cutLog(e.Index)
+			c.truncateLog(e.Index)
 		}
 		c.appendReceived(m.Entries[i:])
 		break
@@ -265,12 +264,12 @@ func (c *Core) acknowledge(m Message, index uint64, heartbeat bool) {
 	c.send(reply)
 }
 
-func (c *Core) cutLog(index uint64) {
+func (c *Core) truncateLog(index uint64) {
 	if index <= c.commitIndex {
 		c.violated("cut at %d of a log committed up to %d", index, c.commitIndex)
 	}
-	c.log.cut(index)
-	c.saves.cut(index)
+	c.log.truncate(index)
+	c.saves.truncate(index)
 	c.dropConfigurations(index)
 }
 
@@ -296,9 +295,9 @@ func (c *Core) handleAppendReply(m Message) {
 	}
 	p.window.acked(m.LogIndex)
 	if p.snapshot != nil && m.LogIndex >= p.snapshot.Index {
-		p.probe() // it has the snapshot, and needs the log after it
+		p.probe() // the follower has the snapshot, and needs the log after it
 	}
-	overtook := p.waiting && m.LogIndex < p.next && c.underWay(p) // it answers a heartbeat, not the probe
+	overtook := p.waiting && m.LogIndex < p.next && c.mayBeInFlight(p) // the reply is to a heartbeat
 	if p.probing && p.snapshot == nil && m.LogIndex >= p.match && !overtook {
 		p.replicate()
 	}
@@ -313,11 +312,11 @@ func (c *Core) handleAppendReply(m Message) {
 	}
 }
 
-// handleRefusal moves p.next back to the place where the logs may match. It starts at the
-// follower's hint, and skips entries of ours whose terms are later than the follower's term there.
-// It ignores outdated refusals, and those of heartbeats that have overtaken entries.
+// handleRefusal handles a rejected AppendEntries by moving p.next back to where the logs may match. It starts at the
+// follower's hint, and skips our entries whose terms are later than the follower's term there. It ignores stale
+// rejections, and those of heartbeats that have overtaken entries.
 func (c *Core) handleRefusal(p *progress, m Message) {
-	if m.LogIndex <= p.match || p.snapshot != nil || p.probing && m.LogIndex != p.next-1 || !p.probing && c.underWay(p) {
+	if m.LogIndex <= p.match || p.snapshot != nil || p.probing && m.LogIndex != p.next-1 || !p.probing && c.mayBeInFlight(p) {
 		return
 	}
 	p.probe()

@@ -2,8 +2,8 @@ package raft
 
 import "fmt"
 
-// saves knows which state is durable. Saves are numbered, and storage may report them in any order.
-// A save counts once it and all earlier saves are reported.
+// saves tracks which state is durable. Saves have sequence numbers, and storage may report them in any order. A save
+// counts once it and all earlier saves are reported.
 type saves struct {
 	issued  uint64 // number of the last Save handed out
 	durable uint64 // every Save up to this one is durable
@@ -14,8 +14,8 @@ type saves struct {
 	hard    HardState // as of the last Save handed out
 	hardSeq uint64    // the Save that was the first with this term and vote
 	index   uint64    // entries up to here are in some Save handed out
-	// snapshot is to be stored with the next Save. No message waits for the snapshot as such: index
-	// and durableIndex tell whether its entries are durable.
+	// snapshot is to be stored with the next Save. No message waits for the snapshot itself, because index and
+	// durableIndex show whether its entries are durable.
 	snapshot *Snapshot
 
 	held []heldMessage
@@ -26,7 +26,7 @@ type pendingSave struct {
 	done      bool
 }
 
-// heldMessage waits until save number after is durable.
+// heldMessage is a message that must not be sent until the save with the sequence number after is durable.
 type heldMessage struct {
 	after uint64
 	m     Message
@@ -45,7 +45,7 @@ func (s *saves) covering(hard HardState, lastIndex uint64) uint64 {
 	return s.issued
 }
 
-// stale reports whether there is something to save. A new commitIndex alone is no reason to save.
+// stale reports whether there is state to save. A new commitIndex alone does not cause a save.
 func (s *saves) stale(hard HardState, lastIndex uint64) bool {
 	return hard.Term != s.hard.Term || hard.Vote != s.hard.Vote || lastIndex != s.index
 }
@@ -80,10 +80,9 @@ func (s *saves) next(hard HardState, log *raftLog, limit int) *Save {
 	return save
 }
 
-// cut is called when the log's tail is deleted from index on. Saves in flight may have entries of
-// it. They do not make these indexes durable, even if the same entries are appended again: only a
-// later save does.
-func (s *saves) cut(index uint64) {
+// truncate is called when the log is truncated at index. Saves in flight may contain the deleted entries. They do not
+// make these indexes durable, even if the same entries are appended again: only a later save does.
+func (s *saves) truncate(index uint64) {
 	s.durableIndex = min(s.durableIndex, index-1)
 	s.index = min(s.index, index-1)
 	for i := range s.pending {

@@ -64,8 +64,8 @@ func (c *Core) SnapshotIndex() uint64 {
 	return c.snapshot.Index
 }
 
-// useSnapshot has the snapshot stored with the next save. Its configuration replaces all
-// configurations up to its index. The caller must change the log.
+// useSnapshot schedules a snapshot for the next save. Its configuration replaces all configurations up to its index.
+// The caller must update the log.
 func (c *Core) useSnapshot(s *Snapshot) {
 	c.snapshot, c.saves.snapshot = s, s
 	later := c.configurations[:0:0]
@@ -87,7 +87,7 @@ func (c *Core) trimLog() {
 		case c.silent(p):
 		case p.snapshot != nil:
 			needed = min(needed, p.snapshot.Index)
-		case p.received > 0: // it has got a snapshot, and may still lack entries after it
+		case p.received > 0: // the follower got a snapshot, and may still lack the entries after it
 			needed = min(needed, p.match)
 		}
 	}
@@ -118,8 +118,8 @@ func (c *Core) sendSnapshot(p *progress) {
 	}
 }
 
-// sendChunk sends at most limit bytes of the snapshot from p.offset on. A chunk without data asks
-// how much the follower has, and keeps it from campaigning.
+// sendChunk sends at most limit bytes of the snapshot from p.offset on. A chunk without data serves as a heartbeat, and
+// asks how much the follower has received.
 func (c *Core) sendChunk(p *progress, limit int) {
 	s := p.snapshot
 	data := s.Data[p.offset:min(p.offset+uint64(limit), uint64(len(s.Data)))]
@@ -144,7 +144,7 @@ func (c *Core) handleSnapshotReply(m Message) {
 	}
 	switch {
 	case m.Reject && p.resent && m.Hint == p.received:
-		// All chunks after the gap are refused. We go back to the gap only once.
+		// The follower rejects every chunk after a gap, so we rewind to the gap only once.
 	case m.Reject:
 		p.received, p.offset, p.resent = m.Hint, m.Hint, true
 	case m.Hint > p.received:
@@ -208,7 +208,7 @@ func (c *Core) install(s *Snapshot) {
 		c.log.compact(s.Index)
 		return
 	}
-	c.saves.cut(c.commitIndex + 1)
+	c.saves.truncate(c.commitIndex + 1)
 	c.log.reset(s.Index, s.Term)
 	c.dropConfigurations(c.commitIndex + 1)
 	c.useSnapshot(s)

@@ -70,13 +70,12 @@ func (c *Core) endTransfer() {
 func (c *Core) HandOver(now time.Duration) {
 	c.setNow(now)
 	if c.role == Leader {
-		c.makeWay()
+		c.stepDownToBest()
 	}
 }
 
-// makeWay tells the voter with the longest log to campaign, and steps down. It ignores voters whose
-// connections have closed.
-func (c *Core) makeWay() {
+// stepDownToBest sends TimeoutNow to the connected voter with the longest log, and steps down.
+func (c *Core) stepDownToBest() {
 	var best *progress
 	for _, p := range c.peers {
 		if slices.Contains(c.Configuration().Voters, p.id) && !c.disconnected[p.id] && (best == nil || p.match > best.match) {

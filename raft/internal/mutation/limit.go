@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// errTooMuch: a mutant's tests took too much time or memory.
-var errTooMuch = errors.New("too much")
+// errLimit: a mutant's tests exceeded the limit of time or memory.
+var errLimit = errors.New("too much")
 
 // maxOutput is how much of a run's output is kept, in bytes.
 const maxOutput = 1 << 20
 
-// runLimited runs a command for at most patience. Where /proc shows the memory of a process, it
-// also ends a command that uses more than maxMemory.
-func runLimited(ctx context.Context, cmd *exec.Cmd, patience time.Duration) (string, error) {
+// runLimited runs a command for at most timeout. Where /proc shows the memory of a process, it also kills a command
+// that uses more than maxMemory.
+func runLimited(ctx context.Context, cmd *exec.Cmd, timeout time.Duration) (string, error) {
 	out := &head{limit: maxOutput}
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Start(); err != nil {
@@ -28,7 +28,7 @@ func runLimited(ctx context.Context, cmd *exec.Cmd, patience time.Duration) (str
 	go func() { done <- cmd.Wait() }()
 	look := time.NewTicker(50 * time.Millisecond)
 	defer look.Stop()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(timeout)
 	for {
 		var why error
 		select {
@@ -38,9 +38,9 @@ func runLimited(ctx context.Context, cmd *exec.Cmd, patience time.Duration) (str
 			why = ctx.Err()
 		case <-look.C:
 			if memory := memoryOf(cmd.Process.Pid); memory > maxMemory {
-				why = fmt.Errorf("%w memory", errTooMuch)
+				why = fmt.Errorf("%w memory", errLimit)
 			} else if time.Now().After(deadline) {
-				why = fmt.Errorf("%w time", errTooMuch)
+				why = fmt.Errorf("%w time", errLimit)
 			}
 		}
 		if why != nil {

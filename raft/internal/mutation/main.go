@@ -1,7 +1,7 @@
-// Mutation removes the guards of the core one by one, and shows that the tests notice. Each row of
-// its tables (of_core.go for core.go, and so on) is a patch of text that breaks one rule: a clause
-// of Figure 2 or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs
-// in raft/bugs_doc_test.go.
+// Mutation runs mutation tests: it removes the guards of the core one by one, and checks that a test kills each mutant.
+// Each row of its tables (of_core.go for core.go, and so on) is a patch of text that breaks one rule: a clause of
+// Figure 2 or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs in
+// raft/bugs_doc_test.go.
 //
 //	go run ./raft/internal/mutation                     all mutants: make mutate
 //	go run ./raft/internal/mutation -run 'lease|round'  mutants whose name, rule or file matches
@@ -9,7 +9,7 @@
 // Mutants are built with go's -overlay, so no source file is touched. The sources are read once at
 // the start, so they may change during a run.
 //
-// A mutant runs through these tests until one notices it:
+// A mutant runs through these tests until one kills it:
 //  1. the tests that the bugs' table names for it, if it is one of these bugs
 //  2. the tests of one server
 //  3. random worlds of raft/sim, which know only the promises of Raft
@@ -17,8 +17,8 @@
 //  5. the model
 //  6. many more random worlds, and whole nodes
 //
-// A mutant that survives is printed. This is a failure, unless the table gives the reason why no
-// test can notice it. A mutant of a bug must be noticed by the bug's own tests.
+// A mutant that survives is printed. This is a failure, unless the table gives the reason why no test can kill it. A
+// mutant of a bug must be killed by the bug's own tests.
 //
 // The unit tests check that every patch still fits the sources of the core.
 package main
@@ -85,7 +85,7 @@ func run(ctx context.Context, pattern string, workers, seeds, wide int) error {
 }
 
 // tryAll tries mutants, workers at a time. It prints the rows of the table in order.
-func (l *lab) tryAll(ctx context.Context, ms []mutant, workers int) []result {
+func (l *runner) tryAll(ctx context.Context, ms []mutant, workers int) []result {
 	results := make([]result, len(ms))
 	done := make([]chan struct{}, len(ms))
 	for i := range done {

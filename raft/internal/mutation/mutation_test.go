@@ -125,7 +125,7 @@ func TestMutantIsNoticed(t *testing.T) {
 	for i, m := range mutants() {
 		if m.name == "half is a majority" {
 			r := l.try(t.Context(), i, m)
-			if r.err != nil || r.stage != own || r.by != "TestBug45Majority" || len(r.faults()) > 0 {
+			if r.err != nil || r.stage != ownStage || r.by != "TestBug45Majority" || len(r.faults()) > 0 {
 				t.Fatalf("%+v", r)
 			}
 			return

@@ -78,7 +78,7 @@ var snapshotMutants = []mutant{
 	{name: "conflicting log retained", rule: "Figure 13, 7: discard the entire log", bugs: []int{28},
 		old: "if c.log.lastIndex() >= s.Index && c.log.matches(s.Index, s.Term) {", new: "if c.log.lastIndex() >= s.Index {"},
 	{name: "discarded entries stay durable", rule: "save.go: what was cut speaks no more", bugs: []int{42},
-		old: "\tc.saves.cut(c.commitIndex + 1)\n", new: ""},
+		old: "\tc.saves.truncate(c.commitIndex + 1)\n", new: ""},
 	{name: "discarded log's configurations stay", rule: "6: the latest configuration in the log", bugs: []int{28},
 		old: "\tc.dropConfigurations(c.commitIndex + 1)\n", new: ""},
 	{name: "installed snapshot is not committed", rule: "Figure 13, 8: reset the state machine",

@@ -38,14 +38,14 @@ func (r result) faults() []string {
 	case r.stage != "" && r.survives != "":
 		out = append(out, fmt.Sprintf("is said to survive (%s), but %s notices it", r.survives, r.by))
 	}
-	if r.err == nil && len(r.bugs) > 0 && r.stage != own && r.survives == "" {
+	if r.err == nil && len(r.bugs) > 0 && r.stage != ownStage && r.survives == "" {
 		out = append(out, fmt.Sprintf("is not noticed by the tests of bug %v", r.bugs))
 	}
 	return out
 }
 
-// report prints how many mutants each stage noticed, and which survived. It returns an error if the
-// table or the tests have a fault.
+// report prints how many mutants each stage killed, and which survived. It returns an error if the table or the tests
+// have a fault.
 func report(w io.Writer, results []result, took time.Duration) error {
 	count := map[string]int{}
 	var order []string
@@ -62,7 +62,7 @@ func report(w io.Writer, results []result, took time.Duration) error {
 	fmt.Fprintf(w, "\n%d mutants, %d noticed, in %s:\n", len(results), noticed, took.Round(time.Second))
 	for _, stage := range order {
 		what := stage
-		if stage == own {
+		if stage == ownStage {
 			what = "the tests of the bug that it is"
 		}
 		fmt.Fprintf(w, "%5d by %s\n", count[stage], what)

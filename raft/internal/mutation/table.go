@@ -5,13 +5,13 @@ package main
 type mutant struct {
 	name string // what is broken, in a few words; unique in its file
 	rule string // the broken clause of the paper or promise of doc.go
-	// bugs are numbers from the table in raft/bugs_doc_test.go, if the mutant brings back these
-	// bugs. The tests in the table must notice it.
+	// bugs are numbers from the table in raft/bugs_doc_test.go, if the mutant reintroduces those bugs. The tests that
+	// the table names must kill it.
 	bugs     []int
 	file     string
 	old, new string
-	// survives is the reason why no test can notice the mutant. It is empty if a test must notice
-	// it.
+	// survives is the reason why the mutant is equivalent, so that no test can kill it. It is empty for all other
+	// mutants.
 	survives string
 }
 

@@ -14,44 +14,44 @@ import (
 	"time"
 )
 
-// Limits of one run of a mutant's tests. A mutant that exceeds one counts as noticed.
+// Limits of one run of a mutant's tests. A mutant that exceeds one counts as killed.
 const (
-	// maxSlowdown is how many times longer a run may take than without a mutation. minPatience and
-	// maxPatience bound this time.
+	// maxSlowdown is how many times longer a run may take than without a mutation. minTimeout and maxTimeout bound this
+	// time.
 	maxSlowdown = 6
-	minPatience = 20 * time.Second
-	maxPatience = 3 * time.Minute
+	minTimeout  = 20 * time.Second
+	maxTimeout  = 3 * time.Minute
 	// maxMemory is how much memory the tests may use, in bytes.
 	maxMemory = 1 << 30
-	// buildPatience is how long the compiler may take.
-	buildPatience = 3 * time.Minute
+	// buildTimeout is how long the compiler may take.
+	buildTimeout = 3 * time.Minute
 )
 
-// lab builds and tries mutants in a temporary directory.
-type lab struct {
+// runner builds and tests mutants in a temporary directory.
+type runner struct {
 	tree   *tree
 	bugs   map[int][]string
 	dir    string
 	stages []stage
 }
 
-// stage is a run of tests. It tries the mutants that no earlier stage has noticed.
+// stage is one run of tests, for the mutants that survived all earlier stages.
 type stage struct {
 	name     string
 	args     []string // of the test binary or of go test
 	packages []string // the packages to test with the mutant; nil for raft itself
-	patience time.Duration
+	timeout  time.Duration
 }
 
-// own is the name of the first stage, which runs the tests of a bug.
-const own = "its own"
+// ownStage is the name of the first stage, which runs the tests that were written for the mutant's bug.
+const ownStage = "its own"
 
-func newLab(t *tree, bugs map[int][]string, seeds, wide int) (*lab, error) {
+func newLab(t *tree, bugs map[int][]string, seeds, wide int) (*runner, error) {
 	dir, err := os.MkdirTemp("", "mutation")
 	if err != nil {
 		return nil, err
 	}
-	l := &lab{tree: t, bugs: bugs, dir: dir}
+	l := &runner{tree: t, bugs: bugs, dir: dir}
 	for name, source := range t.files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(source), 0o644); err != nil {
 			return nil, err
@@ -72,12 +72,12 @@ func newLab(t *tree, bugs map[int][]string, seeds, wide int) (*lab, error) {
 	return l, nil
 }
 
-func (l *lab) close() { os.RemoveAll(l.dir) }
+func (l *runner) close() { os.RemoveAll(l.dir) }
 
 // result is the result for one mutant.
 type result struct {
 	mutant
-	stage string // the stage that noticed it; "" if it survives
+	stage string // the stage that killed it; "" if it survives
 	by    string // the test that failed
 	took  time.Duration
 	err   error // why it could not be tried
@@ -85,27 +85,27 @@ type result struct {
 
 // baseline runs all stages without a mutation. They must pass, and their times give the limits for
 // mutants.
-func (l *lab) baseline(ctx context.Context) error {
+func (l *runner) baseline(ctx context.Context) error {
 	bin, overlay, err := l.build(ctx, -1, mutant{})
 	if err != nil {
 		return err
 	}
 	for i := range l.stages {
 		s := &l.stages[i]
-		s.patience = buildPatience
+		s.timeout = buildTimeout
 		began := time.Now()
 		if by, err := l.runStage(ctx, *s, bin, overlay); err != nil {
 			return err
 		} else if by != "" {
 			return fmt.Errorf("%s: %s fails", s.name, by)
 		}
-		s.patience = min(max(minPatience, maxSlowdown*time.Since(began)), maxPatience)
+		s.timeout = min(max(minTimeout, maxSlowdown*time.Since(began)), maxTimeout)
 	}
 	return nil
 }
 
-// try runs a mutant through the stages until one notices it.
-func (l *lab) try(ctx context.Context, i int, m mutant) result {
+// try runs a mutant through the stages until one kills it.
+func (l *runner) try(ctx context.Context, i int, m mutant) result {
 	r := result{mutant: m}
 	began := time.Now()
 	defer func() { r.took = time.Since(began) }()
@@ -121,7 +121,7 @@ func (l *lab) try(ctx context.Context, i int, m mutant) result {
 		for _, bug := range m.bugs {
 			names = append(names, l.bugs[bug]...)
 		}
-		stages = append([]stage{{name: own, args: []string{"-test.run=" + testPattern(names)}, patience: minPatience}}, stages...)
+		stages = append([]stage{{name: ownStage, args: []string{"-test.run=" + testPattern(names)}, timeout: minTimeout}}, stages...)
 	}
 	for _, s := range stages {
 		by, err := l.runStage(ctx, s, bin, overlay)
@@ -139,7 +139,7 @@ func (l *lab) try(ctx context.Context, i int, m mutant) result {
 }
 
 // build compiles raft's tests with mutant i or, if i is negative, without a mutation.
-func (l *lab) build(ctx context.Context, i int, m mutant) (bin, overlay string, err error) {
+func (l *runner) build(ctx context.Context, i int, m mutant) (bin, overlay string, err error) {
 	replace := map[string]string{}
 	for name := range l.tree.files {
 		replace[filepath.Join(l.tree.dir(), name)] = filepath.Join(l.dir, name)
@@ -164,7 +164,7 @@ func (l *lab) build(ctx context.Context, i int, m mutant) (bin, overlay string, 
 		return "", "", err
 	}
 	bin = filepath.Join(l.dir, fmt.Sprintf("mutant%d.test", i))
-	ctx, cancel := context.WithTimeout(ctx, buildPatience)
+	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-p=1", "-ldflags=-s -w", "-overlay="+overlay, "-o="+bin, "./raft")
 	cmd.Dir = l.tree.root
@@ -175,25 +175,25 @@ func (l *lab) build(ctx context.Context, i int, m mutant) (bin, overlay string, 
 }
 
 // runStage returns the name of the test that failed, or "".
-func (l *lab) runStage(ctx context.Context, s stage, bin, overlay string) (string, error) {
+func (l *runner) runStage(ctx context.Context, s stage, bin, overlay string) (string, error) {
 	var cmd *exec.Cmd
 	if s.packages != nil {
-		args := append([]string{"test", "-p=1", "-failfast", "-count=1", "-timeout=" + s.patience.String(), "-overlay=" + overlay}, append(s.packages, s.args...)...)
+		args := append([]string{"test", "-p=1", "-failfast", "-count=1", "-timeout=" + s.timeout.String(), "-overlay=" + overlay}, append(s.packages, s.args...)...)
 		cmd = exec.Command("go", args...)
 		cmd.Dir = l.tree.root
 	} else {
-		args := append([]string{"-test.failfast", "-test.timeout=" + s.patience.String(), "-datadriven-quiet"}, s.args...)
+		args := append([]string{"-test.failfast", "-test.timeout=" + s.timeout.String(), "-datadriven-quiet"}, s.args...)
 		cmd = exec.Command(bin, args...)
 		cmd.Dir = l.tree.dir()
 	}
-	out, err := runLimited(ctx, cmd, s.patience+buildPatience)
+	out, err := runLimited(ctx, cmd, s.timeout+buildTimeout)
 	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
 	case err == nil:
 		return "", nil
-	case errors.Is(err, errTooMuch):
+	case errors.Is(err, errLimit):
 		return firstFailure(out, err.Error()), nil
 	case errors.As(err, &exit):
 		return firstFailure(out, exit.String()), nil
