@@ -1,6 +1,7 @@
-// Package wal is node.Storage in files: of a disk, or of a browser's private file system.
+// Package wal is a write-ahead log that implements node.Storage, on a disk or in a browser's origin private file
+// system (OPFS).
 //
-//	Log    the Storage: puts saves into records, several into one if they wait
+//	Log    the Storage: batches the pending saves into one record (group commit)
 //	Store  keeps records, in order
 //	Files  the Store in two files: see File
 //	Dir    Files in a directory, for one process at a time
@@ -18,9 +19,8 @@
 //	record:  length 4, check 4, crc of the payload 4, payload
 //	payload: items, each: length 4, kind 1, the bytes of wire.AppendSave or Meta's JSON
 //
-// One record is one write and one sync. Saves that come during a write share the next record. A
-// save is reported done after the sync of its record. So a crash loses no save that was reported
-// done.
+// One record is one write and one fsync. Saves that arrive during a write share the next record. A save is acknowledged
+// only after the fsync of its record, so a crash loses no acknowledged save.
 //
 // generation grows with each log. whole is the length of the file when it became the log, which is
 // when its header was written.
@@ -36,10 +36,10 @@
 //
 // # After a crash
 //
-// A record is written only when the record before it is stored. So a crash can damage only the last
-// record, and only behind whole. Open cuts such a record off with a warning. Any other damage means
-// that the disk is broken, or that somebody changed the file. Then Open refuses the log, and names
-// the file and the offset. To go on without acknowledged entries would break the promise of Raft.
+// A record is written only when the record before it is stored. So a crash can tear only the last record, and only
+// after the offset whole. Open truncates such a record with a warning. Any other damage means that the disk is broken,
+// or that somebody changed the file. Then Open refuses the log, and names the file and the offset. To continue without
+// acknowledged entries would violate Raft's safety.
 //
 // If the damage hits the length of a record, Open must still find out whether other records follow.
 // So each record has a check: the crc of the salt, the record's offset and its length. It shows

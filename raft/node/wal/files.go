@@ -31,12 +31,12 @@ type Files struct {
 	at     int    // which file has the log
 	header header // of the log
 	size   int64  // where the next record goes
-	intact int64  // where the intact records ended at Load
+	intact int64  // the end of the intact records at Load
 
 	// spareMu guards the file that does not have the log, and changes of at and header: see prepare.go.
 	spareMu   sync.Mutex
-	spareUsed bool    // it may not be empty
-	staged    *header // of the log that is being prepared in it
+	spareUsed bool    // the spare file may not be empty
+	staged    *header // header of the log that is being prepared in the spare file
 	clearing  sync.WaitGroup
 }
 
@@ -50,28 +50,29 @@ func NewFiles(a, b File, logger node.Logger) *Files {
 
 func (s *Files) log() File { return s.files[s.at] }
 
-// about adds the name of a file to an error.
-func about(f File, err error) error {
+// withName adds the name of a file to an error.
+func withName(f File, err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("%s: %w", f.Name(), err)
 }
 
-// Load implements Store. If a crash left an unfinished record at the end, Load cuts it off with a
-// warning. A truncated file looks the same, so Load also sets node.Recovery.Suspect. Other damage is ErrCorrupt. The
-// log of a newer version is ErrVersion.
+// Load implements Store. If a crash left a torn record at the end, Load truncates it with a warning. A file that has
+// lost its end looks the same, so Load also sets node.Recovery.Suspect. Other damage is ErrCorrupt, and the log of a
+// newer version is ErrVersion.
 func (s *Files) Load(f func(record []byte) error) error {
 	return s.load(f, func() bool { return false })
 }
 
-// load is Load. unacknowledged reports whether a torn record at s.size is known to have been unfinished.
+// load implements Load. unacknowledged reports whether a torn record at s.size is known never to have been
+// acknowledged.
 func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) error {
 	if err := s.choose(); err != nil {
 		return err
 	}
 	log := s.log()
-	return about(log, func() error {
+	return withName(log, func() error {
 		size, err := log.Size()
 		if err != nil {
 			return err
@@ -84,7 +85,7 @@ func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) er
 		if torn {
 			s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(), "offset", s.size, "bytes", size-s.size)
 		}
-		// Without a record, nothing is left of the server, not even its id.
+		// If no record is intact, nothing is left to recover, not even the server's id.
 		if s.size > headerSize && torn && !unacknowledged() {
 			if err := s.noteDamage(fieldSuspect, "the end of the log is damaged", f); err != nil {
 				return err
@@ -97,27 +98,27 @@ func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) er
 	}())
 }
 
-// choose finds the file that has the log. If both files have a log, the newer log counts. If there
-// is no log, choose begins one. It empties the other file: see Replace.
+// choose finds the file that has the log: the newer one if both have a log. If neither has one, it starts a new log. It
+// empties the other file: see Replace.
 func (s *Files) choose() error {
 	at, longest := -1, int64(0)
 	for i, f := range s.files {
 		size, err := f.Size()
 		if err != nil {
-			return about(f, err)
+			return withName(f, err)
 		}
 		h, err := readHeader(f, size)
 		switch {
 		case err == nil && (at < 0 || h.generation > s.header.generation):
 			at, s.header = i, *h
 		case err != nil && err != errNoHeader:
-			return about(f, err)
+			return withName(f, err)
 		}
 		longest = max(longest, size)
 	}
 	if at < 0 {
 		if longest > headerSize {
-			return about(s.files[0], errNoHeader)
+			return withName(s.files[0], errNoHeader)
 		}
 		// Nothing was ever saved. The header may be unfinished after a crash.
 		at, s.header = 0, newHeader(1, headerSize)
@@ -129,10 +130,10 @@ func (s *Files) choose() error {
 	other := s.files[1-at]
 	size, err := other.Size()
 	if err != nil || size == 0 {
-		return about(other, err)
+		return withName(other, err)
 	}
 	if err := s.log().Sync(); err != nil {
-		return about(s.log(), err)
+		return withName(s.log(), err)
 	}
 	return empty(other)
 }
@@ -146,7 +147,7 @@ func newHeader(generation uint64, whole int64) header {
 // A long record, such as a snapshot, is copied and written in parts of maxPart, with a pause between two of them.
 const maxPart = 4 << 20
 
-// pause gives the server time to work, where it shares a thread with its files. Natively it has a thread of its own.
+// pause yields to the server in a browser, where it shares one thread with its files. Elsewhere it does nothing.
 var pause = func() {}
 
 // write makes bytes durable.
@@ -158,7 +159,7 @@ func write(f File, b []byte, offset int64) error {
 			err = f.Sync()
 		}
 		if b = b[len(part):]; err != nil || len(b) == 0 {
-			return about(f, err)
+			return withName(f, err)
 		}
 		offset += int64(len(part))
 		pause()
@@ -171,23 +172,22 @@ func empty(f File) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	return about(f, err)
+	return withName(f, err)
 }
 
 // Append implements Store.
 func (s *Files) Append(record []byte) error {
-	sealRecord(record, s.header.salt[:], s.size)
+	finishRecord(record, s.header.salt[:], s.size)
 	if err := write(s.log(), record, s.size); err != nil {
-		// The record may be in memory only, and the next run must not read it from there.
-		return errors.Join(err, about(s.log(), s.log().Truncate(s.size)))
+		// The failed record may still be in the page cache, and must not be read from there after a restart.
+		return errors.Join(err, withName(s.log(), s.log().Truncate(s.size)))
 	}
 	s.size += int64(len(record))
 	return nil
 }
 
-// Replace implements Store. It writes the new log's header last, since the header makes the file a
-// log. Then it empties the old file before it returns. So once a save is reported done, the log
-// before it cannot come back.
+// Replace implements Store. It writes the new log's header last, because the header makes the file a log, and it
+// empties the old file before it returns. So once a save is acknowledged, the old log cannot come back.
 func (s *Files) Replace(record []byte) error {
 	s.spareMu.Lock()
 	defer s.spareMu.Unlock()
@@ -196,7 +196,7 @@ func (s *Files) Replace(record []byte) error {
 	}
 	old, next := s.log(), s.spare()
 	h := newHeader(s.header.generation+1, headerSize+int64(len(record)))
-	sealRecord(record, h.salt[:], headerSize)
+	finishRecord(record, h.salt[:], headerSize)
 	err := write(next, record, headerSize)
 	if err == nil {
 		err = write(next, h.bytes(), 0)
@@ -209,11 +209,11 @@ func (s *Files) Replace(record []byte) error {
 	return empty(old)
 }
 
-// HasSpace implements Store. It writes padding behind the log, and cuts it off again. After a crash
-// in between, Load cuts it off, like an unfinished record.
+// HasSpace implements Store. It writes padding after the log and truncates it again. After a crash in between, Load
+// truncates the padding like a torn record.
 func (s *Files) HasSpace() error {
 	err := write(s.log(), []byte(strings.Repeat(padding, SpaceNeeded/len(padding))), s.size)
-	return errors.Join(err, about(s.log(), s.log().Truncate(s.size)))
+	return errors.Join(err, withName(s.log(), s.log().Truncate(s.size)))
 }
 
 const padding = "padding\n"

@@ -5,7 +5,8 @@ import (
 	"syscall"
 )
 
-// fingerprint uses the creation time, since Windows has no other that a copy changes. Some tools copy that, too.
+// fingerprint uses the creation time, which is the only timestamp on Windows that a copy changes. Some tools preserve
+// it, too.
 func fingerprint(origin, _ os.FileInfo) uint64 {
 	return uint64(origin.Sys().(*syscall.Win32FileAttributeData).CreationTime.Nanoseconds())
 }

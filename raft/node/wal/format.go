@@ -40,7 +40,7 @@ var (
 // header is the beginning of a log.
 type header struct {
 	generation uint64 // higher in a newer log
-	whole      int64  // how much of the file was on the disk before it became the log
+	whole      int64  // how much of the file was durable before it became the log
 	salt       [saltSize]byte
 }
 
@@ -79,8 +79,8 @@ func check(salt []byte, offset int64, length uint32) uint32 {
 	return crc32.Checksum(b[:], castagnoli)
 }
 
-// sealRecord fills in the header of a record that will be written at offset.
-func sealRecord(record, salt []byte, offset int64) {
+// finishRecord fills in the header of a record that will be written at offset.
+func finishRecord(record, salt []byte, offset int64) {
 	length := uint32(len(record) - RecordHeader)
 	binary.BigEndian.PutUint32(record, length)
 	binary.BigEndian.PutUint32(record[4:], check(salt, offset, length))

@@ -21,7 +21,7 @@ import (
 // writing is 1 while the next record is being written. If a process is killed then, the torn record was certainly not
 // acknowledged, and the server need not recover.
 //
-// The fingerprint is something that no program can copy: the time at which the inode of the file "origin" last
+// The fingerprint is a value that copying cannot preserve: the time at which the inode of the file "origin" last
 // changed, which is when the file was created, and the inode number of "length". A snapshot of a whole file system
 // or disk keeps both, and is not noticed here.
 
@@ -104,7 +104,7 @@ func (d *Dir) Load(f func(record []byte) error) error {
 		return err
 	}
 	unacknowledged := func() bool { return known && was == length{d.header.generation, d.size, d.fingerprint, true} }
-	hadLength := false // a version that keeps the file has written the log
+	hadLength := false // a version that maintains the file "length" wrote the log
 	err = d.load(func(record []byte) error {
 		hadLength = hadLength || !known && hasRecovery(record)
 		return f(record)

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// dirLock is an flock on the lock file. It ends with the process, even if the process is killed. So
-// an existing file does not mean a lock, and the file is never deleted.
+// dirLock is an flock on the lock file, which the kernel releases even if the process is killed. So the file's
+// existence does not mean that the directory is locked, and the file is never deleted.
 type dirLock struct{ file *os.File }
 
 func lockDir(path string) (*dirLock, error) {
@@ -39,7 +39,7 @@ func lockDir(path string) (*dirLock, error) {
 
 func (l *dirLock) Close() error { return l.file.Close() }
 
-// syncDir makes a change of a directory's names durable.
+// syncDir makes the creation, renaming or removal of a directory's entries durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -21,7 +21,7 @@ const (
 	MaxSnapshot = 768 << 20
 	// maxPayload bounds a record's payload. One record gets everything that is pending.
 	maxPayload = MaxSnapshot + MaxPending
-	// SpaceNeeded is how many bytes must be free before a server goes on after its disk was full.
+	// SpaceNeeded is how many bytes must be free before a server resumes after its disk was full.
 	SpaceNeeded = 2 << 20
 	// keepBuffer is the largest buffer kept for the next record, in bytes.
 	keepBuffer = 4 << 20
@@ -47,8 +47,7 @@ type Store interface {
 	// Replace makes a record durable that replaces all others. A crash leaves either the old
 	// records or the new one.
 	Replace(record []byte) error
-	// HasSpace returns an error if there is no space for SpaceNeeded more bytes. It is called after
-	// Load.
+	// HasSpace returns an error if there is no space for SpaceNeeded more bytes. It is called after Load.
 	HasSpace() error
 	Close() error
 }
@@ -59,29 +58,29 @@ type Meta struct {
 	Link    string  `json:"link"`    // the room's newest link
 	ID      raft.ID `json:"id"`      // the server's id
 	Cluster uint64  `json:"cluster"` // the cluster's id; 0 while it is unknown
-	// With Secret a server proves that it is the server with this id.
+	// Secret lets a server prove that it is the owner of this id.
 	Secret [16]byte `json:"secret"`
 }
 
-// Log is the storage of one server in one of its runs. Save may be called from one goroutine at a
-// time, the other methods from any.
+// Log is the write-ahead log of one incarnation of a server. Save may be called from one goroutine at a time, and the
+// other methods from any.
 type Log struct {
 	store Store
 	// written is closed when the writer has ended.
 	written chan struct{}
 
 	mu      sync.Mutex
-	wake    *sync.Cond // pending has grown, or closed was set
+	wake    *sync.Cond // signaled when pending grows or closed is set
 	stored  *raft.Stored
 	meta    Meta
 	pending []byte // the next record; empty or longer than RecordHeader
 	waiting int    // bytes of pending that count towards MaxPending
 	// replace is set if pending begins with a snapshot. Then pending replaces all records.
 	replace bool
-	// snapshot is the data of this snapshot. It belongs at the offset at of pending, where the writer puts it.
+	// snapshot is the data of that snapshot. The writer inserts it into pending at the offset at.
 	snapshot []byte
 	at       int
-	done     []func(error) // of the saves in pending
+	done     []func(error) // the callbacks of the saves in pending
 	err      error         // the first error; nothing is written after it
 	closed   bool
 	recovery node.Recovery
@@ -114,8 +113,8 @@ func (l *Log) replay(kind byte, item []byte) error {
 	return fmt.Errorf("%w (an item of kind %d)", ErrVersion, kind)
 }
 
-// Load returns the state that Open read, with the saves since then. So a program can save raft.Bootstrap, and
-// start the first server of a cluster at once. Load can be called once.
+// Load returns the state that Open read, including the saves since then, so that a program can save raft.Bootstrap and
+// start the first server of a cluster at once. Load can be called only once.
 func (l *Log) Load() (raft.Stored, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -127,8 +126,7 @@ func (l *Log) Load() (raft.Stored, error) {
 	return st, nil
 }
 
-// Meta returns the last Meta that SetMeta stored, in this run of the server or an earlier one.
-// Without a stored Meta, it returns the zero Meta.
+// Meta returns the last Meta that SetMeta stored, also before a restart, or else the zero Meta.
 func (l *Log) Meta() Meta {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -156,7 +154,7 @@ func (l *Log) SetMeta(m Meta) error {
 func (l *Log) Save(s *raft.Save, done func(error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.stored != nil { // Load comes later
+	if l.stored != nil { // Load has not been called yet
 		if err := wire.ReplaySave(l.stored, wire.AppendSave(nil, s)); err != nil {
 			l.fail(err)
 		}
@@ -236,8 +234,8 @@ func (l *Log) write() {
 	for {
 		for len(l.done) == 0 && !l.closed {
 			l.wake.Wait()
-			// A sync keeps its thread from other goroutines for a while. Those that send the same entries to the
-			// followers go first, because a commit waits longer for the followers than for this disk.
+			// An fsync blocks its thread for a while. So we first yield to the goroutines that send the same entries to
+			// the followers, because a commit waits longer for the followers than for this disk.
 			l.mu.Unlock()
 			runtime.Gosched()
 			l.mu.Lock()

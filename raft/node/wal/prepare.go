@@ -9,9 +9,10 @@ import (
 	"tabraft/raft/wire"
 )
 
-// prepare.go: replaces a long log without holding up saves. The save of a snapshot has all entries after it, which
-// are many if the snapshot took long. Prepare writes them to the empty file beforehand, while saves go on in the log.
-// The save then adds only the rest and the header. The old log is emptied in the background.
+// prepare.go: replaces a long log without stalling saves. The save of a snapshot contains all entries after it, which
+// are many if the snapshot took long. Prepare writes them to the spare file in advance, while saves continue in the
+// log. The snapshot's save then adds only the remaining entries and the header. The old log is emptied in the
+// background.
 
 var _ node.Preparer = (*Log)(nil)
 
@@ -65,8 +66,8 @@ func (l *Log) Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error {
 	return err
 }
 
-// unprepared returns what is still to be written of a save with a snapshot, and whether that follows staged records.
-// The caller holds l.mu.
+// unprepared returns the part of a snapshot's save that Prepare has not written, and whether that part follows staged
+// records. The caller holds l.mu.
 func (l *Log) unprepared(s *raft.Save) (rest *raft.Save, staged bool) {
 	p := l.prepared
 	if l.prepared = nil; p == nil || p.snapshot.Index != s.Snapshot.Index ||
@@ -107,7 +108,7 @@ func (s *Files) addStaged(record []byte) error {
 	if h == nil {
 		return errNotPrepared
 	}
-	sealRecord(record, h.salt[:], h.whole)
+	finishRecord(record, h.salt[:], h.whole)
 	if err := write(s.spare(), record, h.whole); err != nil {
 		return errors.Join(err, s.clearSpare()) // the disk may be full
 	}
@@ -133,7 +134,7 @@ func (s *Files) promote(record []byte) error {
 		s.spareMu.Lock()
 		defer s.spareMu.Unlock()
 		if s.staged == nil {
-			_ = s.clearSpare() // its next use tries again
+			_ = s.clearSpare() // retried at the spare file's next use
 		}
 	})
 	return nil

@@ -53,7 +53,7 @@ const (
 func (s *Files) noteDamage(field, reason string, f func(record []byte) error) error {
 	text := encodeJSON(map[string]string{field: reason})
 	record := append(appendItemHeader(make([]byte, RecordHeader), itemMeta, len(text)), text...)
-	sealRecord(record, s.header.salt[:], s.size)
+	finishRecord(record, s.header.salt[:], s.size)
 	if err := write(s.log(), record, s.size); err != nil {
 		return err
 	}

@@ -5,15 +5,15 @@ import (
 	"errors"
 )
 
-// reserve.go: a busy Dir writes padding ahead of its log. A record that overwrites padding changes neither the
-// file's size nor its blocks, so its sync needs no commit of the file system's journal, and takes about half as long.
-// Close cuts the padding off, and after a crash Load does.
+// reserve.go: a busy Dir preallocates its log by writing padding ahead of it. A record that overwrites padding changes
+// neither the file's size nor its blocks, so its fsync needs no commit of the file system's journal and takes about
+// half as long. Close truncates the padding, and after a crash Load does.
 
 const (
-	// reserveAfter is how many small records make a log busy. A quiet one is not worth the space.
+	// reserveAfter is the number of small records after which preallocation starts. A quiet log is not worth the space.
 	reserveAfter = 256
-	// reserveBytes is how much padding is written at once. It doubles what is written, so only records of at most
-	// smallRecord bytes cause it.
+	// reserveBytes is how much padding is written at once. Padding doubles the bytes written, so only records of at
+	// most smallRecord bytes cause it.
 	reserveBytes = 256 << 10
 	smallRecord  = reserveBytes / 16
 )
@@ -27,10 +27,11 @@ func (d *Dir) reserve(size int) {
 	if d.smallRecords++; d.smallRecords < reserveAfter {
 		return
 	}
-	// It begins where the record will, so that a crash in between leaves no hole.
+	// The padding begins where the record will, so that a crash in between leaves no hole.
 	d.reserved = end + reserveBytes
 	if err := pad(d.log(), d.size, d.reserved); err != nil {
-		// The disk may have room for the record alone. If this fails, too, Load cuts the rest off.
+		// The disk may still have room for the record alone. If truncating fails, too, Load removes the partial
+		// padding.
 		_ = d.log().Truncate(d.size)
 		d.reserved, d.smallRecords = 0, 0
 	}
@@ -52,11 +53,11 @@ func pad(f File, from, to int64) error {
 	return nil
 }
 
-// release cuts the padding off.
+// release truncates the padding.
 func (d *Dir) release() error {
 	if d.reserved <= d.size {
 		return nil
 	}
 	d.reserved = 0
-	return about(d.log(), errors.Join(d.log().Truncate(d.size), d.log().Sync()))
+	return withName(d.log(), errors.Join(d.log().Truncate(d.size), d.log().Sync()))
 }

@@ -14,8 +14,8 @@ const (
 	// snapshotPrefix begins the names that package node gives to snapshots, and partialPrefix those of unfinished ones.
 	snapshotPrefix = "snapshot-"
 	partialPrefix  = "partial-snapshot-"
-	// A sync of a snapshot begins after syncEvery bytes if the last one has ended, and at the latest after maxUnsynced.
-	// A sync of the log may have to wait for so many bytes.
+	// An fsync of a snapshot starts after syncEvery bytes if the previous one has finished, and at the latest after
+	// maxUnsynced bytes. That bounds how much data an fsync of the log may have to wait for.
 	syncEvery   = 2 << 20
 	maxUnsynced = 32 << 20
 )
@@ -81,7 +81,7 @@ func (s *Snapshots) remove(matches func(name string) bool) error {
 type syncingWriter struct {
 	file     *os.File
 	unsynced int
-	syncing  chan error // nil if no sync is under way
+	syncing  chan error // nil if no fsync is in progress
 }
 
 func (w *syncingWriter) Write(b []byte) (int, error) {

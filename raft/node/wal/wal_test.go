@@ -213,7 +213,7 @@ func TestSaveAfterAGapIsCorrupt(t *testing.T) {
 func logOf(payload []byte) []byte {
 	h := newHeader(1, headerSize)
 	record := append(make([]byte, RecordHeader), payload...)
-	sealRecord(record, h.salt[:], headerSize)
+	finishRecord(record, h.salt[:], headerSize)
 	return append(h.bytes(), record...)
 }
 
