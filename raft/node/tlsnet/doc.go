@@ -1,14 +1,14 @@
-// Package tlsnet is a node.Transport over TCP. Both ends of a connection show a certificate.
+// Package tlsnet is a node.Transport over TCP with mutual TLS.
 //
-// Any two servers have one connection. A server connects to all whose addresses it has, and again when a
-// connection has ended. So of two servers one needs the address of the other. Package server has all of this in one
-// call.
+// Any two servers share one connection. A server dials all servers whose addresses it has, and redials when a
+// connection ends, so it is enough that one of two servers knows the other's address. Package server sets all this up
+// in one call.
 //
-// # Whom it trusts
+// # Trust
 //
-// Whoever has a certificate of the cluster's CA is one of its servers, and Raft trusts servers. So the
-// CA must sign nothing else: see Files. Everybody else can only try to connect. At most maxGuests do so at
-// the same time, for helloWithin.
+// Whoever has a certificate of the cluster's CA is one of its servers, and Raft trusts its servers. So use a private CA
+// that signs nothing else: see Files. Anybody else can only attempt a handshake. At most maxHandshakes are in progress
+// at a time, each for at most handshakeTimeout.
 //
 // # Protocol
 //
@@ -16,11 +16,11 @@
 //
 //	length 4 (of the body), kind 1, body
 //
-//	1 hello  from 8, to 8: ids; then Node.Traces. The first record of each side, and that of the caller comes first
+//	1 hello  from 8, to 8: ids; then Node.Traces. The first record of each side, and the dialer sends first
 //	2 frame  a frame of package wire
-//	3 ping   Node.Traces; each second, if the last one was answered
+//	3 ping   Node.Traces; once per second, if the last one was answered
 //	4 pong   empty
 //
 // Each length is checked before memory is allocated. A connection ends if one read or write takes longer than
-// silence.
+// ioTimeout.
 package tlsnet

@@ -19,7 +19,7 @@ const (
 	maxFailures = 64
 )
 
-// failures remembers the failures that were logged lately. Its zero value is ready for use.
+// failures remembers the failures that were logged recently. Its zero value is ready for use.
 type failures struct {
 	mu     sync.Mutex
 	logged map[string]time.Time

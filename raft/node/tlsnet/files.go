@@ -9,19 +9,19 @@ import (
 	"sync"
 )
 
-// Files returns the TLS configuration of a server. The files are in PEM: its certificate, its key, and the
-// certificates of one or more CAs that sign those of all servers. A certificate names the host under which others
-// connect to the server.
+// Files returns the TLS configuration of a server from three PEM files: its certificate, its key, and the certificates
+// of the CAs that sign the certificates of all servers. A certificate must name the host at which others reach the
+// server.
 //
-// A Transport reads all three files again for each connection. While they cannot be read or do not fit together, as
-// in the middle of a renewal, it uses what they had before.
+// A Transport rereads the files for each connection. While they are unreadable or do not match, as in the middle of a
+// renewal, it uses their last good content.
 //
-// The servers can also share one certificate with the names of all their hosts. Then it is its own CA.
+// The servers can also share one self-signed certificate that names all their hosts and serves as its own CA.
 func Files(certificate, key, authority string) (*tls.Config, error) {
 	var mu sync.Mutex
 	var pair *tls.Certificate
 	var cas *x509.CertPool
-	// load returns the latest good content of the files, and what is wrong with them now.
+	// load returns the last good content of the files, and the error of reading them now.
 	load := func() (*tls.Certificate, *x509.CertPool, error) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -56,9 +56,9 @@ func Files(certificate, key, authority string) (*tls.Config, error) {
 	}, nil
 }
 
-// forDialing returns the configuration for a connection to a host. If VerifyConnection alone decides who may call this
-// server, it also decides whom this server may call, in place of RootCAs, which cannot change. The peer must still
-// have the host's name.
+// forDialing returns the configuration for an outgoing connection to a host. If VerifyConnection alone verifies
+// incoming connections, it also verifies outgoing ones, in place of RootCAs, which cannot be reloaded. The peer's
+// certificate must still name the host.
 func forDialing(base *tls.Config, host string) *tls.Config {
 	config := base.Clone()
 	config.ServerName = host
@@ -74,8 +74,8 @@ func forDialing(base *tls.Config, host string) *tls.Config {
 	return config
 }
 
-// signed checks who signed a certificate. It may be one for servers only, as most tools make them: here servers
-// connect to servers.
+// signed verifies a certificate chain against the CAs. It accepts a certificate for server authentication only, as most
+// tools issue them, although our servers also use it as a client certificate.
 func signed(chain []*x509.Certificate, by *x509.CertPool) error {
 	if len(chain) == 0 {
 		return errors.New("it shows no certificate")

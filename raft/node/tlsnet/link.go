@@ -20,33 +20,33 @@ const (
 	// writeBuffer is how many bytes are encrypted and sent together, if so many wait.
 	writeBuffer  = 64 << 10
 	pingInterval = time.Second
-	// silence is how long one read or write may take. The pings keep a sound connection from being silent.
-	silence = 5 * time.Second
-	// measured is how many round trips a link remembers.
-	measured = 8
+	// ioTimeout is how long one read or write may take. Pings keep an idle connection from timing out.
+	ioTimeout = 5 * time.Second
+	// rttSamples is how many round-trip times a link remembers.
+	rttSamples = 8
 )
 
 // link is the connection with one peer.
 type link struct {
 	peer   raft.ID
-	caller raft.ID // the server that made the connection
+	dialer raft.ID // the server that dialed
 	conn   *tls.Conn
 	ended  chan struct{} // closed when the node was told that the connection has ended
 
-	wake    chan struct{} // has a value if there is something to write
-	tell    chan struct{} // has a value if a ping is to be sent early
-	mu      sync.Mutex
-	frames  [][]byte
-	waiting int       // bytes of frames
-	pong    bool      // the peer waits for one
-	asked   time.Time // when the unanswered ping was sent; zero if there is none
-	trips   []time.Duration
+	wake     chan struct{} // has a value if there is something to write
+	pingNow  chan struct{} // has a value if a ping is to be sent early
+	mu       sync.Mutex
+	frames   [][]byte
+	waiting  int       // bytes of frames
+	pong     bool      // the peer is waiting for a pong
+	pingSent time.Time // when the unanswered ping was sent; zero if there is none
+	trips    []time.Duration
 }
 
 func newLink(peer, caller raft.ID, conn *tls.Conn) *link {
 	return &link{
-		peer: peer, caller: caller, conn: conn,
-		ended: make(chan struct{}), wake: make(chan struct{}, 1), tell: make(chan struct{}, 1),
+		peer: peer, dialer: caller, conn: conn,
+		ended: make(chan struct{}), wake: make(chan struct{}, 1), pingNow: make(chan struct{}, 1),
 	}
 }
 
@@ -70,7 +70,8 @@ func (l *link) nudge() {
 	}
 }
 
-// write sends what waits until ctx ends. Then it sends the rest: a leader's last frame lets another server lead.
+// write sends the queued frames until ctx ends, and then flushes the queue, because a leader's last frame may be the
+// TimeoutNow that hands over leadership.
 func (l *link) write(ctx context.Context, traces func() string) {
 	w := bufio.NewWriterSize(l.conn, writeBuffer)
 	ping := time.NewTimer(0)
@@ -81,13 +82,13 @@ func (l *link) write(ctx context.Context, traces func() string) {
 		case <-ctx.Done():
 			last = true
 		case <-l.wake:
-		case <-l.tell:
+		case <-l.pingNow:
 			due = true
 		case <-ping.C:
 			ping.Reset(pingInterval)
 			due = true
 		}
-		if due && l.ask() { // otherwise when the pong wakes this goroutine
+		if due && l.beginPing() { // otherwise when the pong wakes this goroutine
 			due = false
 			err = writeRecord(w, kindPing, []byte(traces()))
 		}
@@ -114,20 +115,20 @@ func (l *link) take() (frames [][]byte, pong bool) {
 	return frames, pong
 }
 
-// ask reports whether to send a ping now.
-func (l *link) ask() bool {
+// beginPing reports whether a ping may be sent now, which is the case if no other is unanswered.
+func (l *link) beginPing() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.asked.IsZero() {
+	if !l.pingSent.IsZero() {
 		return false
 	}
-	l.asked = time.Now()
+	l.pingSent = time.Now()
 	return true
 }
 
-// read gives the node what the peer sends, until the connection ends.
+// read passes the peer's records to the node, until the connection ends.
 func (l *link) read(n *node.Node) error {
-	r := bufio.NewReaderSize(l.conn, part)
+	r := bufio.NewReaderSize(l.conn, readChunk)
 	heard := func() { n.Heard(l.peer) }
 	for {
 		k, body, err := readRecord(r, heard)
@@ -154,14 +155,14 @@ func (l *link) read(n *node.Node) error {
 func (l *link) answered() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.asked.IsZero() {
+	if l.pingSent.IsZero() {
 		return
 	}
-	if len(l.trips) == measured {
+	if len(l.trips) == rttSamples {
 		l.trips = slices.Delete(l.trips, 0, 1)
 	}
-	l.trips = append(l.trips, max(time.Since(l.asked), 1))
-	l.asked = time.Time{}
+	l.trips = append(l.trips, max(time.Since(l.pingSent), 1))
+	l.pingSent = time.Time{}
 	l.nudge()
 }
 
@@ -175,18 +176,18 @@ func (l *link) roundTrip() time.Duration {
 	return slices.Min(l.trips)
 }
 
-// patient is a connection on which one read or write may take silence.
-type patient struct{ net.Conn }
+// deadlineConn is a connection on which each read or write times out after ioTimeout.
+type deadlineConn struct{ net.Conn }
 
-func (p patient) Read(b []byte) (int, error) {
-	if err := p.SetReadDeadline(time.Now().Add(silence)); err != nil {
+func (p deadlineConn) Read(b []byte) (int, error) {
+	if err := p.SetReadDeadline(time.Now().Add(ioTimeout)); err != nil {
 		return 0, err
 	}
 	return p.Conn.Read(b)
 }
 
-func (p patient) Write(b []byte) (int, error) {
-	if err := p.SetWriteDeadline(time.Now().Add(silence)); err != nil {
+func (p deadlineConn) Write(b []byte) (int, error) {
+	if err := p.SetWriteDeadline(time.Now().Add(ioTimeout)); err != nil {
 		return 0, err
 	}
 	return p.Conn.Write(b)

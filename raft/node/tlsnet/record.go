@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// record.go: what travels over a connection.
+// record.go: the framing of records on a connection.
 
 type kind uint8
 
@@ -25,8 +25,9 @@ const (
 	// maxTraces bounds the text of Node.Traces, in bytes.
 	maxTraces = 4 << 10
 	idsBytes  = 16
-	// part is how much of a large record is read at once. Then the node is told that the peer is alive.
-	part = 32 << 10
+	// readChunk is how much of a large record is read at once. After each chunk the node is told that the peer is
+	// alive.
+	readChunk = 32 << 10
 )
 
 // limits are the longest bodies, by kind.
@@ -53,8 +54,8 @@ func readRecord(r io.Reader, heard func()) (kind, []byte, error) {
 	}
 	body := make([]byte, length)
 	rest := body
-	for ; len(rest) > part; rest = rest[part:] {
-		if _, err := io.ReadFull(r, rest[:part]); err != nil {
+	for ; len(rest) > readChunk; rest = rest[readChunk:] {
+		if _, err := io.ReadFull(r, rest[:readChunk]); err != nil {
 			return 0, nil, err
 		}
 		heard()

@@ -17,19 +17,19 @@ import (
 
 const (
 	protocol = "tabraft/1"
-	// maxGuests bounds the connections that have not said hello. Further ones are closed.
-	maxGuests = 256
-	// helloWithin is how long a connection may take until its hello.
-	helloWithin = 5 * time.Second
-	// retry is the longest wait before a server connects again.
-	retry = time.Second
+	// maxHandshakes bounds the connections that have not completed their hello. Further ones are closed.
+	maxHandshakes = 256
+	// handshakeTimeout is how long a connection may take to complete its hello.
+	handshakeTimeout = 5 * time.Second
+	// maxBackoff is the longest wait before a server reconnects.
+	maxBackoff = time.Second
 )
 
 // Config configures a Transport.
 type Config struct {
 	ID raft.ID
-	// Servers has the addresses, HOST:PORT, of this server and of those that it connects to. It listens at its own
-	// port, on all networks if HOST is a name. Others connect to it, too, without being listed.
+	// Servers has the addresses, HOST:PORT, of this server and of those that it dials. It listens on its own port, on
+	// all interfaces if HOST is a name. Servers that are not listed can still connect to it.
 	Servers map[raft.ID]string
 	TLS     *tls.Config // see Files
 	Logger  node.Logger
@@ -37,17 +37,17 @@ type Config struct {
 	Listen string
 }
 
-// Transport is the connections of one server.
+// Transport is a node.Transport over mutual TLS. It manages the connections of one server.
 type Transport struct {
-	cfg      Config
-	listener net.Listener
-	dial     func(ctx context.Context, address string) (net.Conn, error)
-	node     *node.Node
-	ctx      context.Context // ends with Close
-	cancel   context.CancelFunc
-	running  sync.WaitGroup
-	guests   chan struct{}
-	refusals failures
+	cfg        Config
+	listener   net.Listener
+	dial       func(ctx context.Context, address string) (net.Conn, error)
+	node       *node.Node
+	ctx        context.Context // ends with Close
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
+	handshakes chan struct{}
+	refusals   failures
 
 	mu    sync.RWMutex
 	links map[raft.ID]*link
@@ -60,7 +60,7 @@ func Listen(cfg Config) (*Transport, error) {
 		return nil, fmt.Errorf("the address of server %d should be HOST:PORT: %w", cfg.ID, err)
 	}
 	if net.ParseIP(host) == nil && host != "localhost" {
-		host = "" // on many computers their own name stands for an address that others cannot reach
+		host = "" // a computer's own name often resolves to a loopback address
 	}
 	listener, err := net.Listen("tcp", cmp.Or(cfg.Listen, net.JoinHostPort(host, port)))
 	if err != nil {
@@ -85,7 +85,7 @@ func newTransport(
 		cfg.Logger = node.NoLog{}
 	}
 	t := &Transport{
-		cfg: cfg, listener: listener, dial: dial, guests: make(chan struct{}, maxGuests), links: map[raft.ID]*link{},
+		cfg: cfg, listener: listener, dial: dial, handshakes: make(chan struct{}, maxHandshakes), links: map[raft.ID]*link{},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	return t
@@ -102,7 +102,7 @@ func (t *Transport) Attach(n *node.Node) {
 	}
 }
 
-// Close sends what waits, and ends all connections. Stop the node before.
+// Close flushes the queued frames and closes all connections. Stop the node first.
 func (t *Transport) Close() error {
 	t.cancel()
 	err := t.listener.Close()
@@ -116,14 +116,14 @@ func (t *Transport) Send(to raft.ID, frame []byte) bool {
 	return l != nil && l.send(frame)
 }
 
-// SendTraces sends the node's Traces to all peers now, and not with the next ping. Calling it after each
-// node.EventRecovery saves a bootstrap or a recovery up to a second.
+// SendTraces sends the node's storage report (Traces) to all peers now, instead of with the next ping. Calling it after
+// each node.EventRecovery shortens a bootstrap or a recovery by up to a second.
 func (t *Transport) SendTraces() {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, l := range t.links {
 		select {
-		case l.tell <- struct{}{}:
+		case l.pingNow <- struct{}{}:
 		default:
 		}
 	}
@@ -143,7 +143,7 @@ func (t *Transport) link(id raft.ID) *link {
 	return t.links[id]
 }
 
-// accept takes the connections that others make.
+// accept accepts incoming connections.
 func (t *Transport) accept() {
 	for {
 		conn, err := t.listener.Accept()
@@ -152,18 +152,18 @@ func (t *Transport) accept() {
 			return
 		case err != nil: // too many files are open, for example
 			t.cfg.Logger.Warn("tlsnet: cannot accept connections", "error", err)
-			t.pause(retry)
+			t.pause(maxBackoff)
 			continue
 		}
 		select {
-		case t.guests <- struct{}{}:
+		case t.handshakes <- struct{}{}:
 		default:
 			conn.Close()
 			continue
 		}
 		t.running.Go(func() {
-			l, err := t.greet(conn, raft.None)
-			<-t.guests
+			l, err := t.handshake(conn, raft.None)
+			<-t.handshakes
 			if err != nil {
 				if host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); t.refusals.due(host, err) {
 					t.cfg.Logger.Warn("tlsnet: refused a connection", "from", conn.RemoteAddr(), "error", err)
@@ -175,8 +175,8 @@ func (t *Transport) accept() {
 	}
 }
 
-// keepConnected connects to a server whenever there is no connection with it. Of two servers the one with the
-// greater id is faster, so that they seldom connect to one another at the same time.
+// keepConnected dials a server whenever there is no connection with it. The server with the greater id redials sooner,
+// so that two servers seldom dial each other at the same time.
 func (t *Transport) keepConnected(id raft.ID, address string) {
 	said := &failures{}
 	for first := true; t.ctx.Err() == nil; first = false {
@@ -187,9 +187,9 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 			case <-t.ctx.Done():
 			}
 		}
-		wait := rand.N(retry / 4)
+		wait := rand.N(maxBackoff / 4)
 		if t.cfg.ID < id {
-			wait += retry / 2
+			wait += maxBackoff / 2
 		} else if first {
 			wait = 0
 		}
@@ -206,18 +206,18 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 }
 
 func (t *Transport) call(id raft.ID, address string) (*link, error) {
-	ctx, cancel := context.WithTimeout(t.ctx, helloWithin)
+	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
 	defer cancel()
 	conn, err := t.dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	return t.greet(conn, id)
+	return t.handshake(conn, id)
 }
 
-// greet exchanges certificates and hellos. to is the server that we have called, or None if it has called us.
-func (t *Transport) greet(raw net.Conn, to raft.ID) (_ *link, err error) {
-	late := time.AfterFunc(helloWithin, func() { raw.Close() })
+// handshake exchanges certificates and hellos. to is the server that we dialed, or None for an incoming connection.
+func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
+	late := time.AfterFunc(handshakeTimeout, func() { raw.Close() })
 	gone := context.AfterFunc(t.ctx, func() { raw.Close() })
 	defer func() {
 		late.Stop()
@@ -230,10 +230,10 @@ func (t *Transport) greet(raw net.Conn, to raft.ID) (_ *link, err error) {
 	var is hello
 	if to != raft.None {
 		host, _, _ := net.SplitHostPort(t.cfg.Servers[to])
-		conn = tls.Client(patient{raw}, forDialing(t.cfg.TLS, host))
+		conn = tls.Client(deadlineConn{raw}, forDialing(t.cfg.TLS, host))
 		err = t.hello(conn, to)
 	} else {
-		conn = tls.Server(patient{raw}, t.cfg.TLS)
+		conn = tls.Server(deadlineConn{raw}, t.cfg.TLS)
 	}
 	if err == nil {
 		is, err = readHello(conn)
@@ -262,7 +262,7 @@ func (t *Transport) hello(conn *tls.Conn, to raft.ID) error {
 // serve uses a connection until it ends.
 func (t *Transport) serve(l *link) {
 	defer l.conn.Close()
-	if !t.enter(l) {
+	if !t.register(l) {
 		return
 	}
 	t.cfg.Logger.Info("tlsnet: connected", "server", uint64(l.peer), "address", l.conn.RemoteAddr())
@@ -274,7 +274,7 @@ func (t *Transport) serve(l *link) {
 	})
 	err := l.read(t.node)
 	cancel()
-	l.conn.NetConn().Close() // the writer may wait for it
+	l.conn.NetConn().Close() // unblock the writer
 	writer.Wait()
 	t.mu.Lock()
 	delete(t.links, l.peer)
@@ -286,10 +286,10 @@ func (t *Transport) serve(l *link) {
 	}
 }
 
-// enter makes l the connection with its peer. If two servers have called one another at the same time, the
-// connection that the greater id has made stays. Otherwise the newer one does: the peer knows better whether the
-// older one has ended.
-func (t *Transport) enter(l *link) bool {
+// register makes l the connection with its peer. If two servers have dialed each other at the same time, the connection
+// dialed by the greater id wins. Otherwise the newer connection wins, because the peer would not have dialed again if
+// the older one still worked.
+func (t *Transport) register(l *link) bool {
 	for {
 		t.mu.Lock()
 		old := t.links[l.peer]
@@ -300,11 +300,11 @@ func (t *Transport) enter(l *link) bool {
 			return true
 		}
 		t.mu.Unlock()
-		if l.caller < old.caller {
+		if l.dialer < old.dialer {
 			return false
 		}
 		old.conn.NetConn().Close()
-		<-old.ended // its last frame comes before those of l
+		<-old.ended // deliver the old link's last frame before those of l
 	}
 }
 

@@ -263,7 +263,7 @@ func TestSilentConnectionEnds(t *testing.T) {
 		if all[0].link(4) == nil {
 			t.Fatal("the server is not connected")
 		}
-		time.Sleep(silence + time.Second)
+		time.Sleep(ioTimeout + time.Second)
 		if all[0].link(4) != nil {
 			t.Error("the connection goes on")
 		}
@@ -299,7 +299,7 @@ func TestBothCallAtOnce(t *testing.T) {
 			}
 			both.Wait()
 			synctest.Wait()
-			if x, y := a.link(2), b.link(1); x == nil || y == nil || x.caller != y.caller {
+			if x, y := a.link(2), b.link(1); x == nil || y == nil || x.dialer != y.dialer {
 				t.Fatalf("%v and %v", x, y)
 			}
 		}
