@@ -29,8 +29,8 @@ import (
 
 const streamMagic = "tabraft stream\n"
 
-// Backup writes the state with everything that was committed before, for Config.Restore. Any server can write it,
-// and the cluster goes on meanwhile. The state of a node.Streamer is not held in memory.
+// Backup writes a linearizable copy of the state, for Config.Restore. Any server can write it, while the cluster keeps
+// committing. The state of a node.Streamer is not held in memory.
 func (s *Server) Backup(w io.Writer) error {
 	var write func(io.Writer) error
 	if err := s.view(context.Background(), func(at node.ReadResult) { write = s.capture(at) }); err != nil {
@@ -49,7 +49,7 @@ func (s *Server) capture(at node.ReadResult) func(io.Writer) error {
 	if streamer, ok := s.machine.(node.Streamer); ok {
 		state := streamer.SnapshotStream()
 		return func(w io.Writer) error {
-			_, _ = w.Write(head) // gzip repeats an error, and state must be called in any case
+			_, _ = w.Write(head) // gzip repeats the error later, and state must be called anyway
 			return state(w)
 		}
 	}
@@ -58,7 +58,7 @@ func (s *Server) capture(at node.ReadResult) func(io.Writer) error {
 		save := &raft.Save{
 			HardState: raft.HardState{Term: at.Term, Commit: at.Index},
 			Snapshot: &raft.Snapshot{Index: at.Index, Term: at.Term, Data: data, ConfigurationIndex: at.Index,
-				Configuration: raft.Configuration{Voters: []raft.ID{1}}}, // the founders replace it
+				Configuration: raft.Configuration{Voters: []raft.ID{1}}}, // replaced at the restore
 		}
 		head, tail = wire.AppendSaveHead(nil, save), wire.AppendSaveTail(nil, save)
 	}
@@ -68,8 +68,8 @@ func (s *Server) capture(at node.ReadResult) func(io.Writer) error {
 	}
 }
 
-// ServeBackup answers with a Backup. If that fails, it answers with the status 503, or aborts an answer that has
-// begun, so that no client takes a part for the whole.
+// ServeBackup is an HTTP handler that responds with a Backup. On an error it responds with status 503, or aborts a
+// response that has begun, so that no client mistakes a partial backup for a complete one.
 func (s *Server) ServeBackup(w http.ResponseWriter, _ *http.Request) {
 	body := &watchedWriter{Writer: w}
 	switch err := s.Backup(body); {
@@ -124,7 +124,7 @@ func restored(name, dir string, voters []raft.ID) (*raft.Save, error) {
 	return &raft.Save{HardState: raft.HardState{Term: at.Term, Commit: at.Index}, Snapshot: snapshot}, nil
 }
 
-// openBackup returns the last entry of a backup, and its state.
+// openBackup returns the index and term of a backup's last entry, and a reader for its state.
 func openBackup(f io.Reader) (at node.ReadResult, state io.Reader, err error) {
 	packed, err := gzip.NewReader(f)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/node/wal"
 )
 
-// bootstrap.go: decides whether a server goes on from its directory, bootstraps a cluster, or joins one.
+// bootstrap.go: decides whether a server resumes from its directory, bootstraps a cluster, or joins one.
 
 // A cluster's id is random, except for its lowest bits.
 const (
@@ -67,7 +67,7 @@ func identify(c *node.Config, log *wal.Log, cfg *Config) error {
 	return nil
 }
 
-// bootstrap returns how this server would begin a cluster.
+// bootstrap returns the node.Bootstrap with which this server would start a new cluster.
 func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 	voters := slices.Sorted(maps.Keys(cfg.addresses()))
 	b = node.Bootstrap{First: raft.Found(voters...), Cluster: rand.Uint64()&^(idIsDigest|idRestored) | idNotZero}

@@ -8,13 +8,14 @@ import (
 	"tabraft/raft/node"
 )
 
-// RemoveAfter is how long a server may be away before the others remove it, if a majority needs fewer servers then.
-// So a new server takes the place of a lost one. Node.SetRemoveAfter changes it.
+// RemoveAfter is how long a server may be disconnected before the leader removes it, provided that this lowers the
+// quorum size. That lets a new server replace a lost one. Node.SetRemoveAfter changes it.
 const RemoveAfter = time.Hour
 
 // Config configures a server.
 type Config struct {
-	// ID is the server's raft.ID: its place in Servers, from 1. No other computer ever gets the same.
+	// ID is the server's raft.ID, which is its position in Servers, counted from 1. It must never be reused for another
+	// computer.
 	ID uint64
 	// Servers has the addresses of the servers, HOST:PORT: first that of server 1, then that of server 2, and so on.
 	// If a server is gone for good, its address may be empty.
@@ -25,25 +26,26 @@ type Config struct {
 	// Dir is the directory for the server's log.
 	Dir string
 	// Certificate, Key and Authority are PEM files: see tlsnet.Files. Authority has the certificates of the CAs.
-	// Without it, the servers share the Certificate.
+	// Without it, all servers must share the Certificate.
 	Certificate, Key, Authority string
 	Machine                     node.StateMachine
 	// Restore is a file with a Backup. A new cluster begins with its state. All Servers need the same file. It is read
 	// only while Dir is empty.
 	Restore string
-	// Logger is told about elections, connections, recovery and certificates. The default is slog.Default().
+	// Logger receives messages about elections, connections, recovery and certificates. The default is slog.Default().
 	Logger node.Logger
 
 	// Listen is the address at which the server listens, if that is not its address in Servers: behind a port mapping
 	// or a proxy, for example.
 	Listen string
-	// TLS replaces Certificate, Key and Authority. It needs a certificate, which the server shows in both directions,
-	// and RootCAs, which are also the default of ClientCAs. Callers must always show a certificate. To check
-	// certificates yourself, or against CAs that change, set VerifyConnection, and ClientAuth to
+	// TLS replaces Certificate, Key and Authority. It needs a certificate, which the server presents both as a server
+	// and as a client, and RootCAs, which are also the default of ClientCAs. Client certificates are always required.
+	// To verify certificates yourself, or against CAs that change, set VerifyConnection, and set ClientAuth to
 	// tls.RequireAnyClientCert.
 	TLS *tls.Config
-	// ElectionTimeout is the shortest silence of the leader after which a server campaigns; the longest is twice as
-	// long. The default is 400 ms. Servers add to it by themselves on a slow network or a busy computer.
+	// ElectionTimeout is the shortest time without a message from the leader after which a server campaigns; the
+	// longest is twice that. The default is 400 ms. Servers extend it automatically on a slow network or an overloaded
+	// computer.
 	ElectionTimeout time.Duration
 	// HeartbeatInterval is the longest time between two messages of the leader. It must be shorter than
 	// ElectionTimeout. The default is an eighth of that.
@@ -53,8 +55,9 @@ type Config struct {
 	// oldest are skipped.
 	OnLeaderChange func(Leadership)
 	// AssumeRollback makes the server recover at each start, as if its directory had been replaced by an older copy.
-	// Then no acknowledged command is lost even if the disks of a minority are rolled back without a trace. The price
-	// is that a server does not vote after a start until it has heard all voters, or a leader that commits without it.
+	// Then no acknowledged command is lost even if the disks of a minority are rolled back undetectably. The price is
+	// that a restarted server does not vote until it has heard from all voters, or from a leader that commits without
+	// it.
 	AssumeRollback bool
 }
 

@@ -157,7 +157,7 @@ func TestTLSConfigIsMutual(t *testing.T) {
 		m.cfg.Certificate, m.cfg.Key, m.cfg.TLS = "", "", configOf(fixture.Issue(t, ca, fixture.Year), ca)
 	}
 	all[1].cfg.TLS.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		return ownOf(all[0].cfg.TLS)
+		return ownCertificate(all[0].cfg.TLS)
 	}
 	all[1].cfg.TLS.Certificates = nil
 	all[0].cfg.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {

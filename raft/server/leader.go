@@ -2,8 +2,9 @@ package server
 
 // leader.go: calls Config.OnLeaderChange.
 
-// Leadership is who leads, as far as a server knows. A leader that is cut off learns only after an election timeout
-// that it leads no more, so two servers can believe for a moment that they lead. The one with the higher Term is right.
+// Leadership is a server's view of who leads. A partitioned leader steps down only after an election timeout, so two
+// servers can briefly both consider themselves the leader. The one with the higher Term is right, so Term can serve as
+// a fencing token.
 type Leadership struct {
 	// Leader is the leader's ID, or 0 if the server knows no leader.
 	Leader uint64

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/node"
 )
 
-// log.go: tells the operator what happens, and what to do about it.
+// log.go: log messages for the operator, which say what has happened and what to do about it.
 
 // remindInterval is the time between two checks of the certificates, and between two messages about a recovery that
 // does not end.
@@ -19,9 +19,9 @@ const remindInterval = time.Minute
 // refusalInterval is the shortest time between two messages about refusals.
 const refusalInterval = 10 * time.Second
 
-// note takes the node's events.
-func (s *Server) note(e node.Event) {
-	s.noteSnapshot(e)
+// logEvent logs one of the node's events.
+func (s *Server) logEvent(e node.Event) {
+	s.logSnapshot(e)
 	switch e.Kind {
 	case node.EventRole:
 		if e.Role == raft.Candidate {
@@ -110,7 +110,7 @@ func (s *Server) logForeign(st node.Status) {
 	}
 }
 
-// remind repeats the warnings that last, until the server stops.
+// remind repeats the warnings about conditions that persist, until the server stops.
 func (s *Server) remind() {
 	tick := time.NewTicker(remindInterval)
 	defer tick.Stop()

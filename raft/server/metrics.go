@@ -10,8 +10,7 @@ import (
 	"tabraft/raft/node"
 )
 
-// ServeMetrics answers with the server's state in Prometheus's text format, for /metrics. www/docs/go.md lists the
-// names.
+// ServeMetrics is an HTTP handler for /metrics, in Prometheus's text format. The manual lists the metrics.
 func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	st := s.Status()
 	number := func(is bool) int {
@@ -37,7 +36,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
 		number(st.Recovery.Phase != node.PhaseNormal))
-	own, ca, _ := s.certificates.read(time.Now()) // the log has the error
+	own, ca, _ := s.certificates.read(time.Now()) // the error is logged elsewhere
 	if own != nil {
 		write("tabraft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.",
 			own.NotAfter.Unix())

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/node/wal"
 )
 
-// Server is a running server. Its Node proposes commands, and tells its Status.
+// Server is a running server. Use the methods of its Node to propose commands and to get its Status.
 type Server struct {
 	*node.Node
 	machine      node.StateMachine
@@ -22,9 +22,9 @@ type Server struct {
 	certificates certificates
 	log          node.Logger
 	changes      leaderChanges
-	close        []func() error // what Close does after the node has ended, the last one first
+	close        []func() error // Close calls these in reverse order, after the node has stopped
 
-	// What was logged last. These belong to the node's loop.
+	// The state that was logged last. Only the node's event loop uses these fields.
 	leadership Leadership
 	phase      node.Phase
 	members    string
@@ -73,8 +73,8 @@ func Start(cfg Config) (_ *Server, err error) {
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 		Observer: func(e node.Event) {
 			if e.Message == nil {
-				<-started // note needs s.Node
-				s.note(e)
+				<-started // logEvent needs s.Node
+				s.logEvent(e)
 			}
 		},
 	}
@@ -101,9 +101,9 @@ func Start(cfg Config) (_ *Server, err error) {
 	return s, nil
 }
 
-// View calls look when this server's state machine has everything that was committed before, so the read is
-// linearizable. The state does not change during the call, so look must not wait. View fails with node.ErrNoLeader
-// if no leader answers within node.ProposeTimeout.
+// View is a linearizable read. It calls look once this server's state machine has applied everything that was committed
+// before the call. No command is applied while look runs, so it must not block. View fails with node.ErrNoLeader if no
+// leader answers within node.ProposeTimeout.
 func (s *Server) View(look func()) error { return s.ViewContext(context.Background(), look) }
 
 // ViewContext is View, but fails with the context's error if the context ends first. look is never called after
@@ -135,7 +135,7 @@ func (s *Server) view(ctx context.Context, look func(node.ReadResult)) error {
 	}
 }
 
-// Close ends the server. If it leads, another server takes over at once.
+// Close stops the server. If it is the leader, it first hands leadership to another server.
 func (s *Server) Close() error {
 	s.HandOver()
 	return s.closeAll()

@@ -9,8 +9,8 @@ import (
 
 // snapshots.go: starts the node with its snapshots in the server's directory, and tells operators about them.
 
-// A leader sends maxInflightBytes before a follower has stored them, in messages of maxAppendBytes. The defaults of the
-// core suit data channels.
+// A leader keeps up to maxInflightBytes in flight to a follower, in messages of maxAppendBytes. The core's smaller
+// defaults are meant for WebRTC data channels.
 const (
 	maxInflightBytes = 1 << 20
 	maxAppendBytes   = 192 << 10
@@ -25,8 +25,8 @@ func startNode(dir string, cfg node.Config) (*node.Node, error) {
 	return node.StartConcurrent(cfg, store)
 }
 
-// noteSnapshot logs the events of snapshots.
-func (s *Server) noteSnapshot(e node.Event) {
+// logSnapshot logs the events of snapshots.
+func (s *Server) logSnapshot(e node.Event) {
 	switch {
 	case e.Kind == node.EventSnapshot:
 		s.log.Debug("took a snapshot", "index", e.Index, "bytes", e.Size)

@@ -32,7 +32,7 @@ func (cfg *Config) tlsConfig() (*tls.Config, error) {
 	return mutual(cfg.TLS)
 }
 
-// mutual returns a copy of a user's configuration with which both ends show and check a certificate.
+// mutual returns a copy of the user's configuration that enforces mutual TLS.
 func mutual(given *tls.Config) (*tls.Config, error) {
 	c := given.Clone()
 	if c.ClientCAs == nil {
@@ -50,7 +50,7 @@ func mutual(given *tls.Config) (*tls.Config, error) {
 		return nil, errors.New("TLS needs Certificates or GetCertificate")
 	}
 	if c.GetClientCertificate == nil {
-		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return ownOf(given) }
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return ownCertificate(given) }
 	}
 	if next := c.GetConfigForClient; next != nil {
 		c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -64,8 +64,8 @@ func mutual(given *tls.Config) (*tls.Config, error) {
 	return c, nil
 }
 
-// ownOf returns the certificate that a configuration shows.
-func ownOf(c *tls.Config) (*tls.Certificate, error) {
+// ownCertificate returns the certificate that a configuration presents.
+func ownCertificate(c *tls.Config) (*tls.Certificate, error) {
 	switch {
 	case c.GetClientCertificate != nil:
 		return c.GetClientCertificate(&tls.CertificateRequestInfo{})
@@ -83,14 +83,14 @@ type certificates struct {
 	warnedAt time.Time
 }
 
-// read returns the server's certificate and, of the CAs above it, the one that expires first. A certificate that is
-// its own CA is both. The CA is nil if the configuration has no RootCAs, or if none of them has signed the certificate.
+// read returns the server's certificate, and the CA in its chain that expires first. A self-signed certificate is both.
+// The CA is nil if the configuration has no RootCAs, or if none of them has signed the certificate.
 func (w *certificates) read(now time.Time) (own, ca *x509.Certificate, err error) {
 	c, err := w.config()
 	if err != nil {
 		return nil, nil, err
 	}
-	pair, err := ownOf(c)
+	pair, err := ownCertificate(c)
 	if err != nil || pair == nil || len(pair.Certificate) == 0 {
 		return nil, nil, errors.Join(errors.New("the server has no certificate"), err)
 	}
@@ -107,7 +107,7 @@ func (w *certificates) read(now time.Time) (own, ca *x509.Certificate, err error
 		}
 	}
 	chains, err := own.Verify(options)
-	if err != nil { // if something has expired, the chain shows what
+	if err != nil { // the chain shows which certificate has expired, if any
 		options.CurrentTime = own.NotBefore
 		chains, _ = own.Verify(options)
 	}
