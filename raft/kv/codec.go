@@ -13,8 +13,7 @@ const (
 	MaxKey = 1 << 10
 	// MaxValue is the length of the longest value.
 	MaxValue = 64 << 10
-	// MaxCommand bounds the length of an encoded command that is no Update: two values, a key, and
-	// numbers.
+	// MaxCommand bounds the length of an encoded command other than an Update: two values, a key, and numbers.
 	MaxCommand = 2*MaxValue + MaxKey + 64
 	// MaxUpdate bounds the length of an encoded Update: all its keys and values.
 	MaxUpdate = 192 << 10

@@ -22,7 +22,7 @@ const (
 	Delete
 	// Update writes several keys at once if others have the expected values: see Batch.
 	Update
-	// End removes all keys of an owner.
+	// End removes all ephemeral keys of an owner.
 	End
 	// Append adds a value to a log, and returns its number: see LogKey.
 	Append
@@ -54,9 +54,9 @@ type Command struct {
 	Op Op
 	// Session is the id of an open session, Seq the command's number in it.
 	Session, Seq uint64
-	// Done is the lowest number without an answer. The map forgets the results of lower numbers.
+	// Done is the session's lowest sequence number without a result. The map forgets the results of lower numbers.
 	Done uint64
-	// Key is 1 to MaxKey bytes of UTF-8. That of an Append leaves room for 16 digits.
+	// Key is 1 to MaxKey bytes of UTF-8. The key of an Append must leave room for 16 digits.
 	Key string
 	// Value, for Put, CAS and Append, is at most MaxValue bytes of UTF-8.
 	Value string
@@ -66,7 +66,7 @@ type Command struct {
 	OldAbsent bool
 	// Owner is 1 to MaxOwner bytes of UTF-8. An Update without Owned writes needs no Owner.
 	Owner string
-	// Batch is what an Update does. An Update has no Key.
+	// Batch has the checks and writes of an Update, which has no Key.
 	Batch *Batch
 }
 

@@ -21,7 +21,7 @@ func Describe(command []byte) string {
 	if name, ok := machineOf(c.Key); ok && c.Op == Append {
 		// A page writes a header, a line break, and the actions: see www/src/client/machine/log.ts.
 		_, actions, _ := strings.Cut(c.Value, "\n")
-		return "dispatch " + word(name) + " " + printable(actions)
+		return "dispatch " + formatKey(name) + " " + printable(actions)
 	}
 	if text := describeHidden(c.Key, c.Op == Delete); text != "" {
 		return text
@@ -30,21 +30,21 @@ func Describe(command []byte) string {
 	case OpenSession:
 		return c.Op.String()
 	case End:
-		return "end the keys of " + word(c.Owner)
+		return "end the keys of " + formatKey(c.Owner)
 	case Update:
 		return c.Batch.describe()
 	case Put:
-		return "put " + word(c.Key) + " = " + phrase(c.Value)
+		return "put " + formatKey(c.Key) + " = " + formatValue(c.Value)
 	case Append:
-		return "append " + word(c.Key) + " + " + phrase(c.Value)
+		return "append " + formatKey(c.Key) + " + " + formatValue(c.Value)
 	case CAS:
 		old := "nothing"
 		if !c.OldAbsent {
-			old = phrase(c.Old)
+			old = formatValue(c.Old)
 		}
-		return "cas " + word(c.Key) + ": " + old + " -> " + phrase(c.Value)
+		return "cas " + formatKey(c.Key) + ": " + old + " -> " + formatValue(c.Value)
 	}
-	return c.Op.String() + " " + word(c.Key)
+	return c.Op.String() + " " + formatKey(c.Key)
 }
 
 // machinePrefix begins the keys of the state machines that pages define.
@@ -76,11 +76,11 @@ func describeHidden(key string, deleted bool) string {
 	case !hidden:
 		return ""
 	case !isLock:
-		return "new " + word(name)
+		return "new " + formatKey(name)
 	case deleted:
-		return "unlock " + word(lock)
+		return "unlock " + formatKey(lock)
 	}
-	return "lock " + word(lock)
+	return "lock " + formatKey(lock)
 }
 
 // describeWrites is how many writes of an Update Describe shows.
@@ -90,7 +90,7 @@ func (b *Batch) describe() string {
 	var parts []string
 	for i, w := range b.Writes {
 		if name, ok := machineOf(w.Key); ok {
-			return "save the state of " + word(name)
+			return "save the state of " + formatKey(name)
 		}
 		text := describeHidden(w.Key, w.Delete)
 		switch {
@@ -100,9 +100,9 @@ func (b *Batch) describe() string {
 			return text
 		case text != "":
 		case w.Delete:
-			text = "without " + word(w.Key)
+			text = "without " + formatKey(w.Key)
 		default:
-			text = word(w.Key) + " = " + phrase(w.Value)
+			text = formatKey(w.Key) + " = " + formatValue(w.Value)
 		}
 		parts = append(parts, text)
 	}
@@ -112,17 +112,17 @@ func (b *Batch) describe() string {
 	return "update " + strings.Join(parts, ", ")
 }
 
-// word returns a key as text. It quotes a key that does not look like one word.
-func word(s string) string {
+// formatKey returns a key as text, quoted unless it looks like one word.
+func formatKey(s string) string {
 	if strings.ContainsAny(s, ` =:`) {
 		return strconv.Quote(shorten(s))
 	}
-	return phrase(s)
+	return formatValue(s)
 }
 
-// phrase returns a value as text. It quotes a value that is empty, begins or ends with a space, has
-// characters that cannot be seen, or could be confused with the text around it.
-func phrase(s string) string {
+// formatValue returns a value as text. It quotes a value that is empty, begins or ends with a space, has invisible
+// characters, or could be confused with the text around it.
+func formatValue(s string) string {
 	short := shorten(s)
 	if s == "" || s == "nothing" || s[0] == ' ' || s[len(s)-1] == ' ' {
 		return strconv.Quote(short)

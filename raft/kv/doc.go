@@ -1,12 +1,11 @@
-// Package kv is a replicated map from text to text. Every server has a Map, and applies the
-// committed commands to it, in the order of the log. So all maps become equal. Package raft says how
-// programs of other modules import it.
+// Package kv is a replicated key-value store with transactions, ephemeral keys and locks. Keys and values are text.
+// Every server has a Map, a deterministic state machine, and applies the committed commands to it in log order, so
+// commands are linearizable. Package raft explains how other modules import it.
 //
 // # Exactly once
 //
-// A command may be committed twice: a client that gets no answer sends it again, while the first
-// copy may still arrive. The map applies it once. For this, clients have sessions, as in section
-// 6.3 of Ongaro's dissertation.
+// A command may be committed twice: a client that gets no reply retries it, while the first copy may still arrive. The
+// map applies it once. For this, clients have sessions, as in section 6.3 of Ongaro's dissertation.
 //
 // A client opens a session by committing an OpenSession command. The log index of this command is
 // the session's id. Each later command has the session's id, a sequence number (from 1), and Done,
@@ -19,15 +18,15 @@
 // is not applied, and gets SessionExpired. The client cannot know whether an earlier copy of the
 // command was applied. It opens a new session for its next commands.
 //
-// # Several keys at once, and keys that end
+// # Transactions and ephemeral keys
 //
-// An Update checks the values of some keys and writes others: all of them, or none. It can give keys to
-// an owner, such as one open page. When the owner is gone for good, one End command removes its keys:
-// see update.go. Locks follow from both: see lock.go.
+// An Update checks the values of some keys and writes others, atomically. It can give keys to an owner, such as one
+// open page. When the owner is gone for good, one End command removes its keys: see update.go. Locks follow from both:
+// see lock.go.
 //
 // An Append adds a value to a log within the map, in the order of the Raft log: see append.go.
 //
-// Older programs do not know these three commands. So a cluster takes them only after an upgrade, at
+// Older programs do not know these three commands. So a cluster accepts them only after an upgrade, at
 // which older programs stop: see version.go.
 //
 // # Formats
@@ -57,7 +56,7 @@
 //
 // A snapshot, the whole state of a Map:
 //
-//	version   1   of the commands that the map takes
+//	version   1   of the commands that the map accepts
 //	entries   uv  then each, in the order of the keys' bytes:
 //	              key text, value text; from version 2 on also owner text and,
 //	              if there is an owner, since uv

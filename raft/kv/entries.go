@@ -6,17 +6,16 @@ import (
 	"sort"
 )
 
-// entries are keys with their values. They are also kept in the order of the keys' bytes: a snapshot has this
-// order, and a page shows the beginning. To sort a full map takes more than a second in a browser, and the
-// server could do nothing else meanwhile. Only a new key has to find its place.
+// entries are the keys with their values, in a hash map and also sorted by key. Snapshots and the page's table need
+// that order, and sorting a full map would block a browser's server for more than a second. This way only a new key
+// costs a search.
 type entries struct {
 	byKey map[string]*Entry
-	// pieces have the entries in order. No piece is empty, or longer than maxPiece, so a new key moves few others.
+	// pieces hold the entries in order. No piece is empty or longer than maxPiece, so inserting a key moves few others.
 	pieces [][]*Entry
 }
 
-// maxPiece is how many entries a piece has at most. Neighbours that have less than half of it together are
-// joined.
+// maxPiece is the most entries in a piece. Neighbors that together have less than half as many are merged.
 const maxPiece = 512
 
 func (es *entries) get(key string) (value string, found bool) {
@@ -51,7 +50,7 @@ func (es *entries) set(key, value string) {
 	es.pieces[piece] = p
 }
 
-// find returns the place of a key, or the place that it would get. There must be a piece.
+// find returns the position of a key, or the position at which it would be inserted. There must be at least one piece.
 func (es *entries) find(key string) (piece, place int) {
 	last := es.pieces[len(es.pieces)-1]
 	if last[len(last)-1].Key < key {
@@ -92,7 +91,7 @@ func (es *entries) join(piece int) {
 // all returns the entries in order.
 func (es *entries) all() iter.Seq[*Entry] { return es.from("") }
 
-// from returns the entries in order, without those before a key.
+// from returns the entries in order, starting at a key.
 func (es *entries) from(key string) iter.Seq[*Entry] {
 	return func(yield func(*Entry) bool) {
 		if len(es.pieces) == 0 {

@@ -11,36 +11,36 @@ import (
 // key is the first one has the lock. The key goes when the client unlocks, or when the client is gone for
 // good. Then the next client has the lock, without another command.
 //
-//	queue of "printer":  entry 12  owner A     holds the lock, with the fencing number 12
+//	queue of "printer":  entry 12  owner A     holds the lock, with the fencing token 12
 //	                     entry 15  owner B     is next
 //
 // A server that has applied the entry of a key has applied all entries before it, too. So if a key is
 // the first one in one server's copy of the map, it is the first one until it is deleted, however old
 // the copy is.
 //
-// A holder that was suspended may go on after its key has ended, and not know yet. So two of them can
-// run at the same time, but never with equal rights:
+// A holder that was suspended may keep running after its key was removed, without knowing it. So two holders can run
+// at the same time, and there are two ways to fence off the old one:
 //
-//   - The index of the key's entry is the fencing number. Later holders have higher numbers. Whatever the
+//   - The index of the key's entry is the fencing token. Later holders have higher numbers. Whatever the
 //     lock protects should refuse a number lower than one it has seen.
 //   - An Update that checks the holder's key (LockCheck) writes only while the holder has the lock.
 
 const lockPrefix = Hidden + "lock/"
 
-// LockKey returns the key with which a client waits for a lock, and then holds it. ticket must be
-// another one each time. Name and ticket must not contain the character 0.
+// LockKey returns the key with which a client waits for a lock, and then holds it. ticket must be unique for each
+// attempt. name and ticket must not contain a NUL character.
 func LockKey(name, ticket string) string { return lockPrefix + name + "\x00" + ticket }
 
-// LockCheck is a check for an Update: the lock's key still exists.
+// LockCheck returns a check that makes an Update succeed only while the lock's key still exists.
 func LockCheck(key string) Check { return Check{Key: key} }
 
-// LockQueue returns the keys that were written with LockKey for a lock. The first one holds the lock,
-// and its Since is the fencing number.
+// LockQueue returns a lock's queue: the keys that were written with LockKey. The first key holds the lock, and its
+// Since is the fencing token.
 func (m *Map) LockQueue(name string) []Owned { return m.Owned(LockKey(name, "")) }
 
 // CheckLock returns an error if there can be no lock of this name.
 func CheckLock(name string) error {
-	const ticket = 64 // room for it
+	const ticket = 64 // bytes reserved for the ticket
 	switch {
 	case name == "":
 		return fmt.Errorf("kv: %w", ErrEmptyKey)

@@ -19,7 +19,7 @@ const Full = "the map is full"
 // takes. Otherwise a map could have millions of short entries.
 const entryOverhead = 64
 
-// Hidden is the prefix of keys that are for servers, not for people. Entries leaves them out.
+// Hidden is the prefix of internal keys, which Entries leaves out.
 const Hidden = "\x00"
 
 // Entry is a key with its value.
@@ -28,15 +28,15 @@ type Entry struct{ Key, Value string }
 // Map is one server's copy of the replicated map. Its methods may be called from any goroutine, but
 // Apply only from one at a time.
 type Map struct {
-	mu       sync.RWMutex
-	values   entries
-	bytes    int              // size of keys and values, with entryOverhead
-	owners   map[string]owner // by key, of the keys that have an owner
-	version  uint8            // of the commands that the map takes
-	sessions sessions
-	moves    uint64 // see OwnedChanges
-	// repeats has the indexes of the latest commands that had been applied before, in order. It is
-	// for people, and not a part of the state.
+	mu           sync.RWMutex
+	values       entries
+	bytes        int              // size of keys and values, with entryOverhead
+	owners       map[string]owner // by key, of the keys that have an owner
+	version      uint8            // the newest version of commands that the map accepts
+	sessions     sessions
+	ownedChanges uint64 // see OwnedChanges
+	// repeats has the log indexes of recent duplicate commands, in order. It serves the display of the log, and is not
+	// part of the replicated state.
 	repeats []uint64
 	written func(key string)
 }
@@ -105,9 +105,8 @@ func (m *Map) noteRepeat(index uint64) {
 	m.repeats = append(m.repeats, index)
 }
 
-// Repeated reports whether the command at index had no effect, since an earlier entry has it, too. A
-// client sends a command again if no answer comes. Repeated knows only what this Map has applied, and
-// forgets old entries.
+// Repeated reports whether the command at index was a duplicate of an earlier entry, caused by a retry, and so had no
+// effect. It knows only the entries that this Map has applied, and forgets old ones.
 func (m *Map) Repeated(index uint64) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -165,8 +164,8 @@ func (m *Map) remove(key string) {
 
 func refused(why string) Result { return Result{Code: Refused, Value: why} }
 
-// Get returns the value that this copy has now. The cluster may have committed a newer value. A Get
-// command reads through the log.
+// Get returns the value in this replica, which may be stale. For a linearizable read, call node.Node.Read first or
+// commit a Get command.
 func (m *Map) Get(key string) (value string, found bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -180,8 +179,7 @@ func (m *Map) Len() int {
 	return len(m.values.byKey)
 }
 
-// Entries returns the keys and values that this copy has now, without Hidden keys, in the order of
-// the keys' bytes.
+// Entries returns the keys and values in this replica, without Hidden keys, sorted by the keys' bytes.
 func (m *Map) Entries() []Entry {
 	entries, _ := m.First(math.MaxInt)
 	return entries
@@ -210,7 +208,7 @@ func (m *Map) First(n int) (entries []Entry, all int) {
 	all = len(m.values.byKey)
 	entries = make([]Entry, 0, min(n, all))
 	for e := range m.values.all() {
-		if strings.HasPrefix(e.Key, Hidden) { // these stand first
+		if strings.HasPrefix(e.Key, Hidden) { // hidden keys sort first
 			all--
 		} else if len(entries) == n {
 			break

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ErrOutstanding: the session has the largest possible number of unanswered commands.
+// ErrOutstanding: the session has the largest possible number of commands in flight.
 var ErrOutstanding = errors.New("too many commands are unanswered")
 
 // Session is the client's side of a session. It numbers commands, and knows which commands were

@@ -62,8 +62,8 @@ func (ss *sessions) use(id uint64) *session {
 	return e.Value.(*session)
 }
 
-// expire drops the least recently used sessions until the limits are kept. The session that was
-// just used stays, since it cannot exceed them alone.
+// expire drops the least recently used sessions until the limits hold. The session that was just used stays, because it
+// cannot exceed the limits alone.
 func (ss *sessions) expire() {
 	for ss.order.Len() > MaxSessions || ss.bytes > MaxResults && ss.order.Len() > 1 {
 		s := ss.order.Remove(ss.order.Front()).(*session)

@@ -12,8 +12,8 @@ import (
 // starts from it.
 
 const (
-	// SnapshotVersion is the newest version of the snapshot format. The first byte of each snapshot is
-	// the version of the commands that the map takes.
+	// SnapshotVersion is the newest version of the snapshot format. The first byte of a snapshot is the newest version
+	// of commands that its map accepts.
 	SnapshotVersion = Version
 	// MaxSnapshot bounds the length of a snapshot, in bytes: a full map, all results that may be
 	// remembered, and the sessions. It is less than the default of raft.Config.MaxSnapshotBytes,
@@ -36,7 +36,7 @@ var ErrSnapshotVersion = errors.New("unknown version")
 func (m *Map) Snapshot() []byte {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	// Entries and results count more towards the limits than they take here.
+	// This capacity suffices, because entries and results count more toward the limits than their encoding takes.
 	dst := make([]byte, 0, 1+2*maxCount+m.bytes+m.sessions.bytes+m.sessions.order.Len()*sessionOverhead)
 	dst = append(dst, m.version)
 	dst = binary.AppendUvarint(dst, uint64(len(m.values.byKey)))
@@ -90,7 +90,7 @@ func (m *Map) Restore(snapshot []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.values, m.owners, m.bytes, m.sessions, m.version = values, owners, bytes, ss, version
-	m.moves++
+	m.ownedChanges++
 	return nil
 }
 

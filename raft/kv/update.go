@@ -8,12 +8,11 @@ import (
 	"strings"
 )
 
-// update.go: several keys at once, and keys that end with their owner.
+// update.go: transactions over several keys, and ephemeral keys.
 //
-// An owner is a text that names a client, such as one page. Only the client uses the name. When the
-// cluster finds that the client is gone for good, it commits one End command, which removes all keys
-// of the owner at once. So no clock decides, and every server sees the keys end at the same place in
-// the log. The latest write of a key decides who owns it, if anybody does.
+// An owner is a name for one client, such as one page. When the cluster finds that the client is gone for good, it
+// commits one End command, which removes all keys of that owner at once. So no clock decides, and every server sees the
+// keys disappear at the same log index. The latest write of a key decides who owns it, if anybody does.
 
 // MaxOwner is the length of the longest owner, in bytes.
 const MaxOwner = 32
@@ -59,8 +58,8 @@ type Check struct {
 	Absent     bool
 }
 
-// Write gives a key its value, or removes the key if Delete is set. An Owned key ends with the Owner
-// of the command.
+// Write sets a key's value, or removes the key if Delete is set. An Owned key is ephemeral: it is removed when the
+// command's Owner ends.
 type Write struct {
 	Key, Value    string
 	Delete, Owned bool
@@ -83,7 +82,7 @@ func (w *Write) kind() byte {
 	return writeValue
 }
 
-// Owned is a key that ends with its owner. Since is the index of the entry that wrote it.
+// Owned is an ephemeral key, which is removed when its owner ends. Since is the index of the entry that wrote it.
 type Owned struct {
 	Key, Owner string
 	Since      uint64
@@ -116,7 +115,7 @@ func (m *Map) Owned(prefix string) []Owned {
 func (m *Map) OwnedChanges() uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.moves
+	return m.ownedChanges
 }
 
 // own sets the owner of a key. The zero owner stands for none.
@@ -128,7 +127,7 @@ func (m *Map) own(key string, o owner) {
 	} else {
 		return
 	}
-	m.moves++
+	m.ownedChanges++
 }
 
 // update runs an Update. Either all its writes take effect, or none.

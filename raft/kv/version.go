@@ -7,11 +7,11 @@ import (
 
 // version.go: which commands a cluster may use.
 //
-// A server refuses a command that it cannot read, and changes nothing. If newer servers carried the
-// same command out, the maps would differ from then on. So a Map begins with the commands that every
-// released server knows, and refuses all others as an old server does. It takes newer ones after an
-// Upgrade, which package node calls for a raft.EntryUpgrade. An old server refuses a log with such an
-// entry, and so never applies what follows. Until then, snapshots can be read by old servers, too.
+// A server refuses a command that it cannot decode, and changes nothing. If newer servers executed the same command,
+// the replicas would diverge. So a new Map accepts only the commands that every released server knows, and refuses the
+// others as an old server would. It accepts newer commands after an Upgrade, which package node calls for a
+// raft.EntryUpgrade. An old server rejects a log with such an entry, and so never applies what follows. Before an
+// upgrade, old servers can also read the snapshots.
 
 // Version is the newest version of the commands. Version 1 is the first one. Version 2 adds Update and
 // End, and version 3 adds Append.
@@ -20,14 +20,14 @@ const Version = 3
 // ErrVersion: this code does not know the version of the commands.
 var ErrVersion = errors.New("written by a newer tabraft: update this program")
 
-// Version returns the version of the commands that the map takes.
+// Version returns the newest version of commands that the map accepts.
 func (m *Map) Version() uint8 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.version
 }
 
-// Upgrade makes the map take the commands of a version. It never takes fewer again.
+// Upgrade makes the map accept the commands of a version. The version never decreases.
 func (m *Map) Upgrade(version uint8) error {
 	if version > Version {
 		return fmt.Errorf("kv: commands of version %d: %w", version, ErrVersion)
@@ -38,7 +38,7 @@ func (m *Map) Upgrade(version uint8) error {
 	return nil
 }
 
-// Version returns the version in which the op appeared. A cluster needs no newer one to run the op.
+// Version returns the version that introduced the op, which is the version that a cluster needs to execute it.
 func (o Op) Version() uint8 {
 	switch {
 	case o >= Append:
