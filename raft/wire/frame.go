@@ -17,7 +17,8 @@ const Version = 2
 const (
 	// MaxFrame is the largest frame, in bytes, header included.
 	MaxFrame = 256 << 10
-	// maxShared is the largest frame with several messages. A server begins with a frame when all of it has come.
+	// maxShared is the largest frame with several messages. It is small because a receiver handles a frame only when
+	// all of it has arrived.
 	maxShared = 64 << 10
 	// MaxCommand is the largest Entry.Data, Proposal.Command and ProposalReply.Result, in bytes. A
 	// frame has room for at least one of this size.
@@ -128,8 +129,8 @@ func appendHeader(dst []byte, h Header, kind Kind) []byte {
 // afterwards.
 func Decode(frame []byte) (Frame, error) { return new(Decoder).Decode(frame) }
 
-// Decoder reads one frame after the other, and uses its memory for Raft's messages again. So the
-// messages and their slices of entries are valid until the next Decode.
+// Decoder decodes a stream of frames and reuses its memory for Raft's messages, so the messages and their slices of
+// entries are valid only until the next Decode.
 type Decoder struct {
 	messages []raft.Message
 	entries  []raft.Entry

@@ -12,19 +12,19 @@ import (
 type Code uint8
 
 const (
-	// CodeOK: done. The reply has the Index, Term and Result of the command.
+	// CodeOK: executed. The reply has the Index, Term and Result of the command.
 	CodeOK Code = iota
-	// CodeNotLeader: not done, and will not be. Leader is the leader, if it is known.
+	// CodeNotLeader: not executed, and never will be. Leader is the leader, if it is known.
 	CodeNotLeader
-	// CodeTooLarge: not done; the command is larger than MaxCommand. With an Index it means the opposite:
-	// done, but the reply does not carry the result.
+	// CodeTooLarge: not executed, because the command is larger than MaxCommand. If the reply has an Index, the command
+	// was executed, but its result is too large for the reply.
 	CodeTooLarge
-	// CodeOverloaded: not done; too many commands wait already. Ask later.
+	// CodeOverloaded: not executed, because too many commands are pending. Retry later.
 	CodeOverloaded
-	// CodeUnavailable: not done; there is no leader or no majority now.
+	// CodeUnavailable: not executed, because there is no leader or no quorum now.
 	CodeUnavailable
-	// CodeUncertain: the command was in the leader's log when the leader stopped leading. It may be
-	// done or not.
+	// CodeUncertain: the command was in the leader's log when the leader stepped down, so it may or may not be
+	// executed.
 	CodeUncertain
 
 	// The codes below answer a Join only.
@@ -181,7 +181,7 @@ func (p *ProposalReply) size() int {
 }
 
 func (r *reader) proposals(limit int) []Proposal {
-	n := r.some("proposals", MaxProposals, minProposal)
+	n := r.nonzeroCount("proposals", MaxProposals, minProposal)
 	if n == 0 {
 		return nil
 	}
@@ -196,7 +196,7 @@ func (r *reader) proposals(limit int) []Proposal {
 }
 
 func (r *reader) replies() []ProposalReply {
-	n := r.some("replies", MaxProposals, minReply)
+	n := r.nonzeroCount("replies", MaxProposals, minReply)
 	if n == 0 {
 		return nil
 	}
@@ -237,8 +237,8 @@ func (r *reader) code() Code {
 	return c
 }
 
-// some is count for a list that must not be empty.
-func (r *reader) some(what string, limit, size int) int {
+// nonzeroCount is count for a list that must not be empty.
+func (r *reader) nonzeroCount(what string, limit, size int) int {
 	n := r.count(what, limit, size)
 	if r.err == nil && n == 0 {
 		r.fail(what, ErrMalformed, "none")

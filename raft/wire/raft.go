@@ -117,12 +117,12 @@ func FitRaft(messages []raft.Message) int {
 // messages reads a Raft frame's body into d's two slices. It makes a Chunk for each
 // InstallSnapshot.
 func (r *reader) messages(d *Decoder, from raft.ID) []raft.Message {
-	n := r.some("messages", MaxMessages, minMessage)
+	n := r.nonzeroCount("messages", MaxMessages, minMessage)
 	total := r.count("entries", MaxEntries, minEntry)
 	if r.err != nil {
 		return nil
 	}
-	d.messages, d.entries = room(d.messages, n), room(d.entries, total)
+	d.messages, d.entries = reuse(d.messages, n), reuse(d.entries, total)
 	out, entries := d.messages, d.entries // every field of the entries is set below
 	clear(out)
 	for i := range out {
@@ -147,9 +147,9 @@ func (r *reader) messages(d *Decoder, from raft.ID) []raft.Message {
 	return out
 }
 
-// room returns n elements, in the array of old if they fit. It clears the rest of the array, so
-// that the array does not keep old frames in memory.
-func room[T any](old []T, n int) []T {
+// reuse returns a slice of n elements, in the array of old if they fit. It clears the rest of that array, so that old
+// frames can be freed.
+func reuse[T any](old []T, n int) []T {
 	if n > cap(old) {
 		return make([]T, n)
 	}
@@ -191,11 +191,11 @@ func (r *reader) message(m *raft.Message, limit int) (entries int, external bool
 	return int(n), flags&flagExternal != 0
 }
 
-// MayOvertake reports whether a frame may arrive before frames that were sent earlier, since it has one short
-// message: a vote, a heartbeat, a read, or an answer. So they need not wait behind large values. A TimeoutNow
-// follows the entries that its receiver needs to win.
+// MayOvertake reports whether a frame may be delivered out of order. That is so if it has a single short message: a
+// vote, a heartbeat, a read, or a reply. Such frames need not wait behind large values. A TimeoutNow must stay in
+// order, after the entries that its receiver needs to win.
 func MayOvertake(frame []byte) bool {
-	const first = HeaderSize + 2 // behind the numbers of messages and entries
+	const first = HeaderSize + 2 // after the counts of messages and entries
 	if len(frame) <= first || frame[0] != Version || Kind(frame[1]) != KindRaft || frame[HeaderSize] != 1 ||
 		frame[HeaderSize+1] != 0 {
 		return false

@@ -29,8 +29,8 @@ func AppendSave(dst []byte, s *raft.Save) []byte {
 	return AppendSaveTail(dst, s)
 }
 
-// AppendSaveHead appends what stands in a record before the data of the snapshot. So a long snapshot need not be
-// copied.
+// AppendSaveHead appends the part of a record that precedes the snapshot's data. With AppendSaveTail, it avoids copying
+// a large snapshot.
 func AppendSaveHead(dst []byte, s *raft.Save) []byte {
 	dst = append(dst, saveVersion(s))
 	dst = binary.AppendUvarint(dst, s.HardState.Term)
@@ -39,7 +39,7 @@ func AppendSaveHead(dst []byte, s *raft.Save) []byte {
 	return appendSnapshot(dst, s.Snapshot)
 }
 
-// AppendSaveTail appends what stands in a record after the data of the snapshot.
+// AppendSaveTail appends the part of a record that follows the snapshot's data.
 func AppendSaveTail(dst []byte, s *raft.Save) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(s.Entries)))
 	if len(s.Entries) == 0 {
