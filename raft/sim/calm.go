@@ -7,22 +7,21 @@ import (
 	"tabraft/raft"
 )
 
-// calm.go: the phase without faults at the end of a run. All servers are up, all messages arrive,
-// disks are fast. Then the cluster must work again. Every client finishes its operation, and then a
-// write and a read. The last change of members is completed, all members have applied everything,
-// and the leader stays.
+// calm.go: the liveness check at the end of a run. In this calm phase there are no faults: all servers are up, all
+// messages arrive, and disks are fast. The cluster must then make progress. Every client finishes its operation and
+// then a write and a read, the last membership change completes, all members apply everything, and the leader stays.
 
 const (
 	// calmStep is how long a message takes in the calm phase.
 	calmStep = time.Millisecond
-	// calmPatience is how long the cluster may take to work again, in election timeouts.
-	calmPatience = 200
-	// calmAsk is how often a waiting client repeats its request, in calmSteps.
-	calmAsk = 100
+	// calmTimeout is how long the cluster may take to recover, in election timeouts.
+	calmTimeout = 200
+	// calmRetry is the interval at which a waiting client retries its request, in calmSteps.
+	calmRetry = 100
 )
 
-// calmDown runs the calm phase.
-func (w *world) calmDown() {
+// runCalmPhase runs the calm phase.
+func (w *world) runCalmPhase() {
 	w.calm, w.chaos = true, nil
 	if w.trace != nil {
 		w.trace.line("now all is calm")
@@ -51,10 +50,10 @@ func (w *world) calmDown() {
 
 // until runs calm rounds until reached returns true. It fails if that takes too long.
 func (w *world) until(what string, reached func() bool) {
-	deadline := w.now + calmPatience*w.set.ElectionTimeout
+	deadline := w.now + calmTimeout*w.set.ElectionTimeout
 	for !reached() {
 		if w.end = w.now > deadline; w.end {
-			w.fail(ruleLive, "no %s in %v: %s", what, calmPatience*w.set.ElectionTimeout, w.describe())
+			w.fail(ruleLive, "no %s in %v: %s", what, calmTimeout*w.set.ElectionTimeout, w.describe())
 		}
 		w.calmRound()
 	}
@@ -79,7 +78,7 @@ func (w *world) calmRound() {
 				}
 				e := Event{At: w.now, Kind: how, A: uint8(m.From), B: uint8(m.To), M: uint8(m.Type)}
 				if w.record != nil {
-					e.N = looks(m)
+					e.N = fingerprint(m)
 				}
 				w.begin(&e)
 				w.take(l, 0, how)
@@ -110,7 +109,7 @@ func (w *world) do(e Event) {
 }
 
 func (w *world) passTime() {
-	next := w.now + calmAsk*calmStep
+	next := w.now + calmRetry*calmStep
 	for _, s := range w.servers {
 		for _, l := range s.outgoing[:len(w.servers)] {
 			if len(l.messages) > 0 {
@@ -129,7 +128,7 @@ func (w *world) passTime() {
 func (w *world) calmClients(round int, final []int) {
 	for i, c := range w.clients {
 		if c.op != nil || c.session == nil {
-			if (round+i)%calmAsk != 0 {
+			if (round+i)%calmRetry != 0 {
 				continue
 			}
 		} else if c.count >= final[i] {

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft"
 )
 
-// chaos.go: draws what happens next from the seed. A queue holds everything that is due. Each item
-// becomes one event or several.
+// chaos.go: the random scheduler, which draws the next events from the seed. A queue holds everything that is due, and
+// each item becomes one or more events.
 
 // The kinds of items in the queue. a and b are servers, except that b is a client for the two
 // client kinds.
@@ -16,8 +16,8 @@ const (
 	dueMessage uint8 = iota // from a to b; ref is its number on the link
 	dueTimer                // of a
 	dueReady                // of a
-	dueWrite                // on a's disk; ref is the run of a
-	dueReport               // of a write; ref is the run of a
+	dueWrite                // on a's disk; ref is a's incarnation
+	dueReport               // of a write; ref is a's incarnation
 	dueClient               // b acts, if ref is its latest wake
 	dueAgain                // b tries again, if it has waited too long for an answer
 	dueStart                // of a
@@ -26,14 +26,14 @@ const (
 	dueThaw                 // a's clock runs again
 )
 
-// timer is what chaos knows of a server.
+// timer is the scheduler's state for a server.
 type timer struct {
-	at        time.Duration // when its timer rings next, according to the queue
+	at        time.Duration // when its timer fires next, according to the queue
 	ready     bool          // a Ready is queued
 	suspended time.Duration // until when it is suspended
 }
 
-// wake is what chaos knows of a client.
+// wake is the scheduler's state for a client.
 type wake struct {
 	n     uint32        // number of the latest wake
 	until time.Duration // when it stops waiting for an answer
@@ -49,7 +49,7 @@ type chaos struct {
 	soon      []*server // servers that have something to carry out now
 }
 
-// linkState is what chaos knows of a link.
+// linkState is the scheduler's state for a link.
 type linkState struct {
 	cut, slow bool
 	last      time.Duration // when the last message arrives
@@ -86,7 +86,7 @@ func (c *chaos) run(steps int) {
 	for c.w.steps < steps && len(c.heap) > 0 {
 		d := c.pop()
 		c.w.now = max(c.w.now, time.Duration(d.at))
-		c.happen(&d)
+		c.dispatch(&d)
 		for len(c.soon) > 0 {
 			s := c.soon[0]
 			c.soon = c.soon[:copy(c.soon, c.soon[1:])]
@@ -130,8 +130,8 @@ func (c *chaos) do(e Event) {
 	c.w.apply(&e)
 }
 
-// happen carries out an item of the queue.
-func (c *chaos) happen(d *due) {
+// dispatch carries out an item of the queue.
+func (c *chaos) dispatch(d *due) {
 	s := c.w.server(d.a)
 	if d.what <= dueReport {
 		to := s
@@ -139,7 +139,7 @@ func (c *chaos) happen(d *due) {
 			to = c.w.server(d.b)
 		}
 		if until := to.timer.suspended; until > c.w.now {
-			c.putOff(*d, until)
+			c.postpone(*d, until)
 			return
 		}
 	}
@@ -147,7 +147,7 @@ func (c *chaos) happen(d *due) {
 	case dueMessage:
 		c.arrive(s, c.w.server(d.b), *d)
 	case dueTimer:
-		c.ring(s)
+		c.fireTimer(s)
 	case dueReady:
 		c.ready(s)
 	case dueWrite, dueReport:
@@ -179,8 +179,8 @@ func (c *chaos) happen(d *due) {
 	}
 }
 
-// putOff delays an item until a suspended server wakes. Messages then come before the timer.
-func (c *chaos) putOff(d due, until time.Duration) {
+// postpone delays an item until a suspended server resumes. Messages are then delivered before the timer fires.
+func (c *chaos) postpone(d due, until time.Duration) {
 	d.at = int64(until)
 	if d.what == dueTimer {
 		d.at++
@@ -191,8 +191,8 @@ func (c *chaos) putOff(d due, until time.Duration) {
 	c.push(d)
 }
 
-// touched schedules what follows from an input to a server.
-func (c *chaos) touched(s *server) {
+// afterInput schedules the Ready and the timer that follow from an input to a server.
+func (c *chaos) afterInput(s *server) {
 	if !s.timer.ready {
 		s.timer.ready = true
 		if c.w.set.Pace == 0 {
@@ -204,7 +204,7 @@ func (c *chaos) touched(s *server) {
 	c.setTimer(s)
 }
 
-// ready lets a server carry out what it wants.
+// ready lets a server process its core's Ready.
 func (c *chaos) ready(s *server) {
 	s.timer.ready = false
 	if !s.up() {
@@ -223,8 +223,8 @@ func (c *chaos) setTimer(s *server) {
 	}
 }
 
-// ring handles a server's timer. It may ring early, since deadlines move, or late.
-func (c *chaos) ring(s *server) {
+// fireTimer handles a server's timer. It may fire early, because deadlines move, or late.
+func (c *chaos) fireTimer(s *server) {
 	if s.timer.at > c.w.now {
 		return // it was set before the deadline moved
 	}
@@ -279,7 +279,7 @@ func (c *chaos) arrive(from, to *server, d due) {
 	e := Event{At: c.w.now, Kind: how, A: uint8(from.id), B: uint8(to.id)}
 	if c.w.record != nil || c.w.trace != nil {
 		m := &l.messages[i].Message
-		e.M, e.N = uint8(m.Type), looks(m)
+		e.M, e.N = uint8(m.Type), fingerprint(m)
 	}
 	c.w.begin(&e)
 	c.w.take(l, i, how)
@@ -318,10 +318,10 @@ func (c *chaos) client(cl *client) {
 	if c.chance(c.reads(cl)) {
 		code = uint64(opRead)
 	}
-	s := c.whereTo(cl, code == uint64(opRead))
+	s := c.pickServer(cl, code == uint64(opRead))
 	code += 8 * uint64(c.rng.IntN(c.w.set.Keys))
 	cl.wake.n++
-	cl.wake.until = c.w.now + c.patience()
+	cl.wake.until = c.w.now + c.clientTimeout()
 	if !s.up() {
 		c.refused(cl, s)
 		return
@@ -329,8 +329,8 @@ func (c *chaos) client(cl *client) {
 	c.do(Event{Kind: Client, A: uint8(s.id), B: uint8(cl.name), N: code})
 }
 
-// reader reports whether a client mostly reads, and often. Such a client rarely waits for a command
-// when a leader is cut off.
+// reader reports whether a client mostly reads, and often. Such a client is rarely blocked on a command when a leader
+// is partitioned, so it can observe stale reads.
 func (c *chaos) reader(cl *client) bool { return c.w.set.Reads > 0 && cl.name%3 == 0 }
 
 // reads returns the chance that a client's next operation is a read.
@@ -341,9 +341,9 @@ func (c *chaos) reads(cl *client) int {
 	return c.w.set.Reads
 }
 
-// whereTo draws the server that a client asks. Mostly that is the server that the client believes
-// to lead. A read may also go to any server, or to any server that believes that it leads.
-func (c *chaos) whereTo(cl *client, read bool) *server {
+// pickServer draws the server that a client sends its request to, which is usually the one that it believes to be the
+// leader. A read may also go to any server, or to any server that believes itself the leader.
+func (c *chaos) pickServer(cl *client, read bool) *server {
 	all := c.w.servers
 	switch {
 	case read && c.chance(400):
@@ -362,8 +362,8 @@ func (c *chaos) whereTo(cl *client, read bool) *server {
 	return cl.wake.hint
 }
 
-// patience is how long a client waits for an answer.
-func (c *chaos) patience() time.Duration {
+// clientTimeout is how long a client waits for a reply.
+func (c *chaos) clientTimeout() time.Duration {
 	return c.w.set.ElectionTimeout/4 + 3*c.w.set.BroadcastTime + c.upTo(c.w.set.ElectionTimeout)
 }
 

@@ -9,14 +9,14 @@ import "tabraft/raft"
 // so a late message of a former leader can replace the entry.
 
 // committed returns the index of the last entry that any server has committed.
-func (w *world) committed() uint64 { return uint64(len(w.facts)) - 1 }
+func (w *world) committed() uint64 { return uint64(len(w.commits)) - 1 }
 
 func (w *world) checkCommit(s *server, was *raft.View) {
 	for i := was.CommitIndex + 1; i <= s.view.CommitIndex; i++ {
 		term, known := s.core.Term(i)
 		if i <= w.committed() {
-			if known && term != w.facts[i].Term {
-				w.fail(ruleMachine, "server %d commits %d/%d where %d/%d was committed", s.name(), i, term, i, w.facts[i].Term)
+			if known && term != w.commits[i].Term {
+				w.fail(ruleMachine, "server %d commits %d/%d where %d/%d was committed", s.name(), i, term, i, w.commits[i].Term)
 			}
 			continue
 		}
@@ -27,7 +27,7 @@ func (w *world) checkCommit(s *server, was *raft.View) {
 		if len(es) != 1 {
 			w.fail(ruleCommitted, "server %d commits %d and has no such entry", s.name(), i)
 		}
-		w.commit(fact{es[0], was.Term, s.conf})
+		w.commit(committedEntry{es[0], was.Term, s.conf})
 		if i == s.view.CommitIndex {
 			w.checkQuorum(i)
 		}
@@ -37,7 +37,7 @@ func (w *world) checkCommit(s *server, was *raft.View) {
 // checkQuorum checks that a quorum has stored a committed entry. It does not use the core's own
 // count, which may be wrong.
 func (w *world) checkQuorum(index uint64) {
-	f := &w.facts[index]
+	f := &w.commits[index]
 	for _, half := range [2][]raft.ID{f.conf.Voters, f.conf.Outgoing} {
 		have := 0
 		for _, id := range half {
@@ -54,17 +54,17 @@ func (w *world) checkQuorum(index uint64) {
 // checkReplacing checks that a server may replace or delete the entry of its log at index, which
 // had this term.
 func (w *world) checkReplacing(s *server, index, term uint64) {
-	if f := &w.facts[index]; f.Term == term && f.by <= s.view.Term {
+	if f := &w.commits[index]; f.Term == term && f.by <= s.view.Term {
 		w.fail(ruleCommitted, "server %d in term %d deletes %d/%d, which the leader of term %d has committed", s.name(), s.view.Term, index, term, f.by)
 	}
 }
 
-// checkDeleted checks the committed ones of the entries that a save has deleted from first on: a
-// quorum must still have stored them.
+// checkDeleted checks the entries that a save has deleted from first on. Those that are committed must still be on the
+// disks of a quorum.
 func (w *world) checkDeleted(s *server, first uint64, terms []raft.Entry) {
 	for i := range terms {
 		e := &terms[i]
-		if e.Index >= first && e.Index <= w.committed() && w.facts[e.Index].Term == e.Term && s.disk.term(e.Index) != e.Term {
+		if e.Index >= first && e.Index <= w.committed() && w.commits[e.Index].Term == e.Term && s.disk.term(e.Index) != e.Term {
 			w.checkQuorum(e.Index)
 		}
 	}
@@ -73,7 +73,7 @@ func (w *world) checkDeleted(s *server, first uint64, terms []raft.Entry) {
 // checkReplaced checks a save with a snapshot, which replaces everything on the disk.
 func (w *world) checkReplaced(s *server, save *raft.Save) {
 	snap := save.Snapshot
-	if snap.Index > w.committed() || w.facts[snap.Index].Term != snap.Term {
+	if snap.Index > w.committed() || w.commits[snap.Index].Term != snap.Term {
 		w.fail(ruleSnapshot, "server %d stores a snapshot of %d/%d, which is not committed", s.name(), snap.Index, snap.Term)
 	}
 	if snap.Index <= s.disk.base {

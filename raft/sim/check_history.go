@@ -15,8 +15,8 @@ import (
 // historyLength is how many operations may begin on a key before a new key replaces it.
 const historyLength = 150
 
-// keyed is the history of a key.
-type keyed struct {
+// keyHistory is the history of one key.
+type keyHistory struct {
 	ops      []*op
 	versions []version // as applied by the oracle
 }
@@ -28,7 +28,7 @@ type version struct {
 }
 
 // at returns the key's value after the entry at index.
-func (k *keyed) at(index uint64) kv.Result {
+func (k *keyHistory) at(index uint64) kv.Result {
 	i := sort.Search(len(k.versions), func(i int) bool { return k.versions[i].index > index })
 	if i == 0 {
 		return kv.Result{}
@@ -46,7 +46,7 @@ func (w *world) checkHistories() {
 		w.stats[Histories]++
 		ops := make([]linearizability.Op, len(k.ops))
 		for i, o := range k.ops {
-			ops[i] = o.told()
+			ops[i] = o.observed()
 		}
 		switch v := linearizability.Check(ops); {
 		case v.Undecided:
@@ -57,9 +57,9 @@ func (w *world) checkHistories() {
 	}
 }
 
-// told returns the operation as its client knows it. No client writes an empty value, so that means none.
-// Operations of the same event may have happened in either order.
-func (o *op) told() linearizability.Op {
+// observed returns the operation as its client saw it. No client writes an empty value, so that stands for an absent
+// key. Operations of the same event may have happened in either order.
+func (o *op) observed() linearizability.Op {
 	told := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1), Err: linearizability.OK}
 	switch o.kind {
 	case opPut:

@@ -12,17 +12,17 @@ import (
 // it enters a log. It must be equal to every earlier entry with its index and term, and the entries
 // before the two must have the same term.
 
-// birth is an entry as it was first seen, and the term of the entry before it.
-type birth struct {
+// firstSeen is an entry as it first appeared in any log, with the term of the entry before it.
+type firstSeen struct {
 	raft.Entry
 	previous uint64
-	other    uint32 // number of the next birth with the same index and another term; 0: no more
+	other    uint32 // the next entry with the same index and another term; 0 if none
 }
 
-// births are all births. The births of one index form a linked list.
-type births struct {
-	all   []birth  // numbered from 1
-	first []uint32 // number of the first birth, by index
+// seenEntries has every entry that was ever in a log. The entries with one index form a linked list.
+type seenEntries struct {
+	all   []firstSeen // numbered from 1
+	first []uint32    // number of the first entry, by index
 }
 
 // checkLog checks what an input changed in a log. It returns the index from which on entries were
@@ -72,11 +72,11 @@ func (w *world) checkEntry(s *server, index uint64) {
 	if !known || e.Index != index {
 		w.fail(ruleMatching, "server %d has entry %d where %d should be, behind one of an unknown term", s.name(), e.Index, index)
 	}
-	for uint64(len(w.born.first)) <= index {
-		w.born.first = append(w.born.first, 0)
+	for uint64(len(w.seen.first)) <= index {
+		w.seen.first = append(w.seen.first, 0)
 	}
-	for i := w.born.first[index]; i > 0; i = w.born.all[i-1].other {
-		b := &w.born.all[i-1]
+	for i := w.seen.first[index]; i > 0; i = w.seen.all[i-1].other {
+		b := &w.seen.all[i-1]
 		if b.Term != e.Term {
 			continue
 		}
@@ -85,8 +85,8 @@ func (w *world) checkEntry(s *server, index uint64) {
 		}
 		return
 	}
-	w.born.all = append(w.born.all, birth{*e, previous, w.born.first[index]})
-	w.born.first[index] = uint32(len(w.born.all))
+	w.seen.all = append(w.seen.all, firstSeen{*e, previous, w.seen.first[index]})
+	w.seen.first[index] = uint32(len(w.seen.all))
 }
 
 func same(a, b *raft.Entry) bool {

@@ -15,9 +15,9 @@ import (
 // the oracle, stands for the state machines of all servers. It applies each entry once. Results and
 // old values are looked up by index.
 
-// commit adds an entry that was committed for the first time.
-func (w *world) commit(f fact) {
-	w.facts = append(w.facts, f)
+// commit records an entry that was committed for the first time.
+func (w *world) commit(f committedEntry) {
+	w.commits = append(w.commits, f)
 	w.digests = append(w.digests, digest(w.digests[len(w.digests)-1], &f.Entry))
 	var result kv.Result
 	if f.Kind == raft.EntryCommand {
@@ -43,7 +43,7 @@ func (w *world) applyEntry(s *server, e *raft.Entry) {
 	if e.Index != s.applied+1 {
 		w.fail(ruleMachine, "server %d applies %d when %d is due", s.name(), e.Index, s.applied+1)
 	}
-	if e.Index > w.committed() || !same(e, &w.facts[e.Index].Entry) {
+	if e.Index > w.committed() || !same(e, &w.commits[e.Index].Entry) {
 		w.fail(ruleMachine, "server %d applies %d/%d, which is not what was committed", s.name(), e.Index, e.Term)
 	}
 	s.applied++
@@ -92,9 +92,8 @@ func (w *world) restore(s *server, snap *raft.Snapshot) {
 // size, and the core must tell their chunks apart by index and term.
 const snapshotSizes = 4
 
-// snapshotData returns data that stands for the state after the entry at index: a digest that
-// identifies the state, and some filling. With Settings.Maps it returns the first snapshot that a
-// server took of this index.
+// snapshotData returns stand-in data for the state after the entry at index: a digest that identifies the state, and
+// some padding. With Settings.Maps it returns the first snapshot that a server took of this index.
 func (w *world) snapshotData(index uint64) []byte {
 	if w.set.Maps {
 		return w.snapshots[index]
@@ -113,7 +112,7 @@ func (w *world) checkRestored(s *server, snap *raft.Snapshot) {
 	switch {
 	case snap.Index <= s.applied:
 		w.fail(ruleSnapshot, "server %d goes back from %d applied to a snapshot of %d", s.name(), s.applied, snap.Index)
-	case snap.Index > w.committed() || w.facts[snap.Index].Term != snap.Term:
+	case snap.Index > w.committed() || w.commits[snap.Index].Term != snap.Term:
 		w.fail(ruleSnapshot, "server %d restores a snapshot of %d/%d, which is not committed", s.name(), snap.Index, snap.Term)
 	case !bytes.Equal(snap.Data, w.snapshotData(snap.Index)):
 		w.fail(ruleSnapshot, "server %d restores a snapshot of %d whose %d bytes are not those of that state", s.name(), snap.Index, len(snap.Data))
@@ -124,10 +123,10 @@ func (w *world) checkRestored(s *server, snap *raft.Snapshot) {
 // checkSnapshotConfiguration checks that a snapshot has the last configuration up to its index.
 func (w *world) checkSnapshotConfiguration(s *server, snap *raft.Snapshot) {
 	i := snap.Index
-	for i > 0 && w.facts[i].Kind != raft.EntryConfiguration {
+	for i > 0 && w.commits[i].Kind != raft.EntryConfiguration {
 		i--
 	}
-	if snap.ConfigurationIndex != i || !bytes.Equal(snap.Configuration.Encode(), w.facts[i].Data) {
+	if snap.ConfigurationIndex != i || !bytes.Equal(snap.Configuration.Encode(), w.commits[i].Data) {
 		w.fail(ruleSnapshot, "server %d has a snapshot of %d with the configuration %s of %d; the one in force is of %d",
 			s.name(), snap.Index, snap.Configuration, snap.ConfigurationIndex, i)
 	}

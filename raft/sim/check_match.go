@@ -6,12 +6,12 @@ import "tabraft/raft"
 // the same log as the leader ("index of highest log entry known to be replicated on server", Figure
 // 2). A follower in a later term may have lost these entries again.
 
-// matchRarely: one of so many acknowledgements in the leader's term is checked.
-const matchRarely = 8
+// matchSampling: one in so many acknowledgments in the leader's term is checked.
+const matchSampling = 8
 
 // checkMatch checks a leader after an acknowledgement.
 func (w *world) checkMatch(s *server, m *raft.Message) {
-	if s.view.Role != raft.Leader || m.Reject || m.Term == s.view.Term && w.stats[Delivered]%matchRarely != 0 {
+	if s.view.Role != raft.Leader || m.Reject || m.Term == s.view.Term && w.stats[Delivered]%matchSampling != 0 {
 		return
 	}
 	st := s.core.Status()

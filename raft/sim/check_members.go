@@ -10,15 +10,15 @@ import (
 // from C_old,new. Only learners may change without a joint configuration.
 
 // checkConfiguration checks the configuration in a committed entry.
-func (w *world) checkConfiguration(f *fact, is *raft.Configuration) {
+func (w *world) checkConfiguration(f *committedEntry, is *raft.Configuration) {
 	i := f.Index - 1
-	for i > 0 && w.facts[i].Kind != raft.EntryConfiguration {
+	for i > 0 && w.commits[i].Kind != raft.EntryConfiguration {
 		i--
 	}
 	if i == 0 {
-		return // the founding configuration
+		return // the initial configuration
 	}
-	was, err := raft.DecodeConfiguration(w.facts[i].Data)
+	was, err := raft.DecodeConfiguration(w.commits[i].Data)
 	if err != nil {
 		w.fail(rulePossible, "entry %d: %v", i, err)
 	}

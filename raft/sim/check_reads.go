@@ -6,20 +6,19 @@ import (
 	"tabraft/raft"
 )
 
-// A read without a log entry sees everything that any server had committed when the client asked
-// (section 8 of the paper). This is checked for each answer of the core, in addition to the
-// clients' histories.
+// A read by ReadIndex sees everything that any server had committed when the client asked (section 8 of the paper).
+// This is checked for each answer of the core, in addition to the clients' histories.
 
-// ask is a request to the core: the last committed index at that time, and the clients that wait.
-type ask struct {
+// readRequest is a ReadIndex request to the core: the last committed index at that time, and the waiting clients.
+type readRequest struct {
 	committed uint64
-	askers    []asker
+	askers    []reader
 }
 
 // reading is a group of reads that wait until index is applied.
 type reading struct {
 	index  uint64
-	askers []asker
+	askers []reader
 }
 
 // askReads makes one request to the core for all reads that wait.
@@ -39,7 +38,7 @@ func (w *world) askReads(s *server) {
 		if len(waiting) > 1 {
 			w.stats[ReadsBatched]++
 		}
-		s.asked[ticket] = ask{w.committed(), waiting}
+		s.asked[ticket] = readRequest{w.committed(), waiting}
 	}
 }
 

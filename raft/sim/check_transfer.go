@@ -13,7 +13,7 @@ func (w *world) noteTransfer(s *server, was *raft.View) {
 	}
 }
 
-// checkTransferEnds checks a server whose timer has just rung.
+// checkTransferEnds checks a server whose timer has just fired.
 func (w *world) checkTransferEnds(s *server) {
 	if to := s.view.Transferring; to != raft.None &&
 		w.local(s) >= s.transferSince+s.cfg.ElectionTimeout+2*w.set.BroadcastTime {
@@ -21,9 +21,9 @@ func (w *world) checkTransferEnds(s *server) {
 	}
 }
 
-// checkMakesWay is called after s has accepted a command or a change of members. During a transfer
-// it must not, since its successor would lack the entry.
-func (w *world) checkMakesWay(s *server) {
+// checkNotTransferring is called after s has accepted a command or a membership change. It must not do so during a
+// leadership transfer, because the target would lack the entry.
+func (w *world) checkNotTransferring(s *server) {
 	if to := s.view.Transferring; to != raft.None {
 		w.fail(ruleMakesWay, "server %d takes a command while it makes way for server %d", s.name(), to)
 	}

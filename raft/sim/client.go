@@ -76,8 +76,8 @@ type waiting struct {
 	op          *op // nil: the command opens the session
 }
 
-// asker is a client that waits for a read, and the number of its request.
-type asker struct {
+// reader is a client that waits for a read, with the number of its request.
+type reader struct {
 	client  *client
 	attempt int
 }
@@ -107,12 +107,12 @@ func (w *world) act(c *client, s *server, code uint64) {
 	}
 	c.attempt++
 	if w.flaw == staleReads {
-		w.answerRead(asker{c, c.attempt}, s)
+		w.answerRead(reader{c, c.attempt}, s)
 		return
 	}
-	s.asking = append(s.asking, asker{c, c.attempt})
+	s.asking = append(s.asking, reader{c, c.attempt})
 	if w.chaos != nil {
-		w.chaos.touched(s)
+		w.chaos.afterInput(s)
 	}
 }
 
@@ -155,7 +155,7 @@ func (w *world) keyName(base int) string {
 		w.generation++
 		name = fmt.Sprintf("k%d.%d", base, w.generation)
 		w.inUse[base] = name
-		w.history[name] = &keyed{}
+		w.history[name] = &keyHistory{}
 		w.keys = append(w.keys, name)
 	}
 	return name
@@ -173,7 +173,7 @@ func (w *world) propose(c *client, s *server, o *op, data []byte) {
 	index, term, err := s.core.Propose(w.local(s), data)
 	switch {
 	case err == nil:
-		w.checkMakesWay(s)
+		w.checkNotTransferring(s)
 		s.waiting = append(s.waiting, waiting{index, term, c, o})
 	case errors.Is(err, raft.ErrNotLeader):
 		w.refused(c, s)
@@ -232,7 +232,7 @@ func (w *world) answer(c *client, o *op, index uint64) {
 }
 
 // answerRead answers a read with what the server has applied.
-func (w *world) answerRead(a asker, s *server) {
+func (w *world) answerRead(a reader, s *server) {
 	c := a.client
 	if c.op == nil || c.attempt != a.attempt {
 		return // the client has asked another server since
@@ -277,7 +277,7 @@ func (w *world) idle(c *client) {
 }
 
 // applyToOracle applies a command to the oracle and records new values for the histories.
-func (w *world) applyToOracle(f *fact) kv.Result {
+func (w *world) applyToOracle(f *committedEntry) kv.Result {
 	result, err := kv.DecodeResult(w.oracle.Apply(f.Index, f.Data))
 	if err != nil {
 		w.fail(ruleMachine, "entry %d: %v", f.Index, err)

@@ -2,7 +2,7 @@ package sim
 
 import "time"
 
-// clock is a server's clock. It never goes back, but it is neither right nor of the right speed.
+// clock is a server's clock. It is monotonic, but may have an offset and drift.
 type clock struct {
 	since time.Duration // the true time of the last change
 	base  time.Duration // what the clock showed then

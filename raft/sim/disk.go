@@ -16,7 +16,7 @@ type disk struct {
 
 	replayed raft.Stored // with Settings.Wire: the same state, from encoded saves
 
-	// Of this run of the server:
+	// These belong to the server's current incarnation.
 	writing    []*raft.Save // handed out by the core, not stored yet, in order
 	unreported []uint64     // stored, not yet reported to the core
 	lastSave   raft.Save    // the last save handed out

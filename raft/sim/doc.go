@@ -1,8 +1,8 @@
-// Package sim tries to break package raft in a simulated world with virtual time. The world has
-// servers with disks and clocks, a network, clients, and one checker for each rule that must hold.
+// Package sim is a deterministic simulator for package raft. In virtual time it runs servers with disks and clocks, a
+// network and clients, with one checker for each invariant.
 //
 // Everything that happens is drawn from a seed (chaos.go, faults.go):
-//   - Messages are lost, repeated, late, or overtake each other. Links are slow or cut, in one
+//   - Messages are lost, duplicated, delayed or reordered. Links are slow or partitioned, in one
 //     direction or both.
 //   - Disks are slow, fail, lose unfinished writes at a crash, and report out of order.
 //   - Clocks run fast or slow, jump, and stand still.

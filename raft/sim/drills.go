@@ -6,8 +6,8 @@ import (
 	"tabraft/raft"
 )
 
-// drills.go: what a working cluster must be able to do. It is tried at the end of the calm phase,
-// so it starts from any state that a run can leave.
+// drills.go: liveness checks for a healthy cluster. They run at the end of the calm phase, so they start from any state
+// that a run can leave behind.
 
 const (
 	// drillTime is how long a leader must stay, in election timeouts, also after a follower
@@ -17,15 +17,15 @@ const (
 	transferTime = 2
 )
 
-// drill runs all drills. Without pre-vote, CheckQuorum and stickiness, servers promise less, so
-// only the last one is run.
+// drill runs all drills. Without pre-vote, CheckQuorum and stickiness the core guarantees less, so only the failover
+// drill runs.
 func (w *world) drill() {
 	if w.set.refined() && w.flaw != badClocks {
 		w.drillStable("nothing happened")
 		w.drillTransfer()
 		w.drillReturn()
 	}
-	w.drillDeath()
+	w.drillFailover()
 }
 
 // drillStable checks that the leader stays.
@@ -73,7 +73,7 @@ func (w *world) drillTransfer() {
 	w.until("commit after a transfer", func() bool { return target.view.TermCommitted || w.leaderNow() != target })
 }
 
-// drillReturn checks that a follower that was cut off does not depose the leader when it returns.
+// drillReturn checks that a partitioned follower does not depose the leader when the partition heals.
 func (w *world) drillReturn() {
 	leader := w.leaderNow()
 	if len(leader.conf.Voters) < 3 {
@@ -85,8 +85,8 @@ func (w *world) drillReturn() {
 	w.drillStable("a follower came back")
 }
 
-// drillDeath checks that another server takes over and commits when the leader crashes.
-func (w *world) drillDeath() {
+// drillFailover checks that another server takes over and commits when the leader crashes.
+func (w *world) drillFailover() {
 	leader := w.leaderNow()
 	if leader == nil || len(leader.conf.Voters) < 3 {
 		return

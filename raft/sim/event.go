@@ -18,7 +18,7 @@ import (
 type Kind uint8
 
 const (
-	// Tick: time passes until server A's timer rings.
+	// Tick: time passes until server A's timer fires.
 	Tick Kind = 1 + iota
 	// Ready: server A's driver calls Ready and carries out the result.
 	Ready

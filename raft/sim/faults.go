@@ -169,7 +169,7 @@ func (c *chaos) cutLinks(victim *server) {
 	c.after(c.upTo(c.w.set.PartitionEvery+partitionTimeouts*c.w.set.ElectionTimeout), due{what: dueHeal, ref: c.partition})
 }
 
-// heal mends all links.
+// heal ends the partition.
 func (c *chaos) heal() {
 	c.partition++
 	c.w.meet.cut = false

@@ -8,9 +8,9 @@ import (
 	"tabraft/raft"
 )
 
-// flaw.go: worlds that break the core's contract on purpose. A correct core then does wrong things.
-// This proves that the checkers find broken rules and that Shrink works, and it shows why the core
-// needs each part of the contract.
+// flaw.go: injected bugs, which are environments that break the core's contract on purpose. Even a correct core then
+// violates Raft's safety. This shows that the checkers detect violations and that Shrink works, and why the core needs
+// each part of the contract.
 
 type flaw uint8
 
@@ -59,7 +59,7 @@ func (w *world) flawedCrash(s *server) {
 	}
 }
 
-// flawed returns the settings that a flaw needs.
+// flawed returns the settings that the injected bug needs.
 func (s Settings) flawed() Settings {
 	if flaws[s.Flaw] == badClocks {
 		s.LeaseReads, s.NoCheckQuorum, s.NoStickiness = true, false, false

@@ -2,31 +2,30 @@ package sim
 
 import "tabraft/raft"
 
-// network.go: messages on their way. Each ordered pair of servers has a link. Messages may leave a
-// link in any order.
+// network.go: messages in flight. Each ordered pair of servers has a link, which may deliver messages in any order.
 
-// maxUnderWay is how many messages a link holds. If more are sent, the oldest is lost.
-const maxUnderWay = 256
+// maxInFlight is how many messages a link holds. If more are sent, the oldest is lost.
+const maxInFlight = 256
 
 type link struct {
 	from, to *server
 	count    uint32 // how many messages were ever sent
-	messages []underWay
+	messages []inFlight
 }
 
-// underWay is a message with its number on its link.
-type underWay struct {
+// inFlight is a message with its number on its link.
+type inFlight struct {
 	n uint32
 	raft.Message
 }
 
 // send puts a message onto a link and returns its number there.
 func (l *link) send(m *raft.Message) uint32 {
-	if len(l.messages) >= maxUnderWay {
+	if len(l.messages) >= maxInFlight {
 		l.remove(0)
 	}
 	l.count++
-	l.messages = append(l.messages, underWay{l.count, *m})
+	l.messages = append(l.messages, inFlight{l.count, *m})
 	return l.count
 }
 
@@ -50,7 +49,7 @@ func (l *link) find(t raft.MessageType, sum uint64) int {
 		if m.Type != t {
 			continue
 		}
-		if looks(m) == sum {
+		if fingerprint(m) == sum {
 			return i
 		}
 		other = i
@@ -60,13 +59,13 @@ func (l *link) find(t raft.MessageType, sum uint64) int {
 
 func (l *link) remove(i int) {
 	last := copy(l.messages[i:], l.messages[i+1:]) + i
-	l.messages[last] = underWay{}
+	l.messages[last] = inFlight{}
 	l.messages = l.messages[:last]
 }
 
-// looks returns a digest of a message's content. It finds the message again in another run, in
-// which fewer messages were sent.
-func looks(m *raft.Message) uint64 {
+// fingerprint returns a digest of a message's content. It identifies the message in a shrunk run, in which fewer
+// messages were sent.
+func fingerprint(m *raft.Message) uint64 {
 	h := uint64(14695981039346656037)
 	mix := func(v uint64) { h = (h ^ v) * 1099511628211 }
 	mix(uint64(m.Type))

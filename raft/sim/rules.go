@@ -72,7 +72,7 @@ func (w *world) observe(s *server) {
 func (w *world) input(s *server) {
 	w.observe(s)
 	if w.chaos != nil {
-		w.chaos.touched(s)
+		w.chaos.afterInput(s)
 	}
 }
 

@@ -30,7 +30,7 @@ func (w *world) run(trace io.Writer) Result {
 		w.chaos = newChaos(w)
 		w.chaos.run(w.set.Steps)
 		w.record = nil
-		w.calmDown()
+		w.runCalmPhase()
 	})
 	return Result{w.stats, broken}
 }
@@ -62,7 +62,7 @@ func Replay(set Settings, events []Event, trace io.Writer) (Result, error) {
 			w.apply(&e)
 		}
 		w.checkHistories()
-		w.calmDown()
+		w.runCalmPhase()
 	})
 	return Result{w.stats, broken}, nil
 }

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/kv"
 )
 
-// server is one server. Its disk outlives its runs.
+// server is one simulated server. Its disk survives crashes.
 type server struct {
 	id    raft.ID
 	cfg   raft.Config
@@ -20,10 +20,10 @@ type server struct {
 	core    *raft.Core
 	machine *kv.Map // with Settings.Maps
 	applied uint64
-	waiting []waiting      // commands proposed here
-	asking  []asker        // reads that the core was not asked for yet
-	asked   map[uint64]ask // reads by ticket
-	reading []reading      // reads that wait until their index is applied
+	waiting []waiting              // commands proposed here
+	asking  []reader               // reads that the core was not asked for yet
+	asked   map[uint64]readRequest // reads by ticket
+	reading []reading              // reads that wait until their index is applied
 
 	// The state after its last input.
 	view          raft.View
@@ -40,14 +40,14 @@ func (s *server) name() int { return int(s.id) }
 
 func (s *server) up() bool { return s.core != nil }
 
-// hasty is a source of random numbers. Of 1000 numbers, about chance are very small. They make an
-// election timeout the shortest possible.
-type hasty struct {
+// lowBiased is a source of random numbers, of which about chance in 1000 are very small. Those make an election timeout
+// as short as possible.
+type lowBiased struct {
 	rand.PCG
 	chance uint64
 }
 
-func (h *hasty) Uint64() uint64 {
+func (h *lowBiased) Uint64() uint64 {
 	n := h.PCG.Uint64()
 	if h.chance > 0 && h.PCG.Uint64()%1000 < h.chance {
 		return n >> 20
@@ -55,7 +55,7 @@ func (h *hasty) Uint64() uint64 {
 	return n
 }
 
-// start starts a new run of a server from its disk.
+// start starts a new incarnation of a server from its disk.
 func (w *world) start(s *server) {
 	s.lives++
 	if s.lives > 1 {
@@ -65,7 +65,7 @@ func (w *world) start(s *server) {
 		}
 	}
 	cfg := s.cfg
-	cfg.Rand = rand.New(&hasty{*rand.NewPCG(w.set.Seed, uint64(s.id)<<32|s.lives), uint64(w.set.Hasty)})
+	cfg.Rand = rand.New(&lowBiased{*rand.NewPCG(w.set.Seed, uint64(s.id)<<32|s.lives), uint64(w.set.Hasty)})
 	st := w.load(s)
 	w.flawedStart(s, &st)
 	core, err := raft.New(cfg, st, w.local(s))
@@ -131,7 +131,7 @@ func (w *world) ready(s *server) {
 		w.checkPromise(s, m)
 		w.countSent(m)
 		l := s.outgoing[m.To-1]
-		n := l.send(w.travel(m))
+		n := l.send(w.roundTrip(m))
 		if w.trace != nil && !w.calm {
 			w.trace.sent(m)
 		}

@@ -37,7 +37,7 @@ type Settings struct {
 	Steps int
 
 	Servers  int // 1 to MaxServers
-	Founders int // how many of the servers are voters from the start
+	Founders int // how many of the servers are initial voters
 	Clients  int // 0 to MaxClients
 	Keys     int // how many the clients use at a time
 	Think    time.Duration
@@ -89,8 +89,7 @@ type Settings struct {
 	// Wire: messages and saves are encoded and decoded on their way.
 	Wire bool
 
-	// Flaw names a way in which the world breaks the core's contract; see Flaws. It shows that the
-	// checkers find broken rules and that Shrink works.
+	// Flaw names an injected bug, by which the simulation breaks the core's contract; see Flaws.
 	Flaw string `json:",omitempty"`
 }
 
@@ -175,8 +174,8 @@ func (s *Settings) validate() error {
 	return nil
 }
 
-// refined reports whether pre-vote, CheckQuorum and stickiness are on. Then a leader stays as long
-// as there are no faults.
+// refined reports whether pre-vote, CheckQuorum and stickiness are on. If so, a leader stays as long as there are no
+// faults.
 func (s *Settings) refined() bool { return !s.NoPreVote && !s.NoCheckQuorum && !s.NoStickiness }
 
 func (s *Settings) config(id raft.ID) raft.Config {

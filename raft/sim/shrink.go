@@ -31,7 +31,7 @@ func Shrink(set Settings, events []Event, progress func(left int)) ([]Event, *Br
 			}
 		}
 		if len(s.events) == before || s.spent >= maxShrink {
-			s.hurry()
+			s.dropTimes()
 			return s.events, s.broken
 		}
 	}
@@ -65,7 +65,7 @@ func (s *shrinker) try(events []Event) (*Broken, []Event) {
 		w.checkHistories() // if a history is wrong already, the calm phase is not needed
 		events = took
 		w.record = &took
-		w.calmDown()
+		w.runCalmPhase()
 	})
 	s.spent += w.steps
 	if broken == nil || broken.End {
@@ -93,9 +93,8 @@ func (s *shrinker) isSame(broken *Broken) bool {
 	return broken != nil && broken.Rule == s.rule && (s.broken.End || !broken.End)
 }
 
-// hurry sets the times of all events to 0, if the rule still breaks. Then time passes only where a
-// timer needs it.
-func (s *shrinker) hurry() {
+// dropTimes sets the times of all events to 0, if the rule still breaks. Time then passes only where a timer needs it.
+func (s *shrinker) dropTimes() {
 	events := slices.Clone(s.events)
 	for i := range events {
 		events[i].At = 0

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// stats.go: counts of the situations that a simulator must reach to be useful.
+// stats.go: coverage counters for the situations that the simulator must reach to be useful.
 
 // Stat is one of these situations.
 type Stat uint8

@@ -14,8 +14,8 @@ import (
 // wireCluster is the id of the cluster in the frames.
 const wireCluster = 1
 
-// travel returns a message as its receiver gets it.
-func (w *world) travel(m *raft.Message) *raft.Message {
+// roundTrip returns a message as its receiver gets it, after encoding and decoding.
+func (w *world) roundTrip(m *raft.Message) *raft.Message {
 	if !w.set.Wire {
 		return m
 	}
@@ -25,7 +25,7 @@ func (w *world) travel(m *raft.Message) *raft.Message {
 	}
 	came := &f.Messages[0]
 	came.To = m.To // a frame does not name its receiver
-	if came.From != m.From || looks(came) != looks(m) || !sameEntries(came.Entries, m.Entries) || !sameChunk(came.Chunk, m.Chunk) {
+	if came.From != m.From || fingerprint(came) != fingerprint(m) || !sameEntries(came.Entries, m.Entries) || !sameChunk(came.Chunk, m.Chunk) {
 		w.fail(ruleWire, "%s arrives as %s", messageText(m), messageText(came))
 	}
 	return came

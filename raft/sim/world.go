@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/kv"
 )
 
-// world.go: the servers, clients, disks, clocks and links, moved by events.
+// world.go: the simulated servers, clients, disks, clocks and links, which events drive.
 
 // Broken names the rule that a run broke, and says how.
 type Broken struct {
@@ -46,28 +46,28 @@ type world struct {
 	stats   Stats
 
 	// What the whole cluster has done so far.
-	oracle    *kv.Map            // a state machine that has applied all of facts
-	facts     []fact             // every committed entry, by index from 1
-	results   []kv.Result        // of facts, by index
-	digests   []uint64           // by index: a digest of facts up to it
+	oracle    *kv.Map            // a state machine that has applied all committed entries
+	commits   []committedEntry   // every committed entry, by index from 1
+	results   []kv.Result        // of the committed entries, by index
+	digests   []uint64           // by index: a digest of the committed entries up to it
 	snapshots map[uint64][]byte  // by index; with Settings.Maps
-	born      births             // every entry ever in a log
+	seen      seenEntries        // every entry ever in a log
 	leaders   map[uint64]*server // by term
 	votes     map[ballot]raft.ID // the candidate that got a server's vote in a term
 
 	// What the clients have done.
-	keys       []string          // all keys, in the order of their first use
-	history    map[string]*keyed // by key
-	inUse      [maxKeys]string   // the present keys
-	generation int               // how many keys there have been
-	lastSeq    map[uint64]uint64 // by session: the sequence number of the last committed command
+	keys       []string               // all keys, in the order of their first use
+	history    map[string]*keyHistory // by key
+	inUse      [maxKeys]string        // the present keys
+	generation int                    // how many keys there have been
+	lastSeq    map[uint64]uint64      // by session: the sequence number of the last committed command
 
-	meet meetings
+	meet coverage
 }
 
-// fact is a committed entry, the term of the leader that committed it, and the
-// configuration whose quorum had stored it.
-type fact struct {
+// committedEntry is a committed entry, with the term of the leader that committed it and the configuration whose quorum
+// had stored it.
+type committedEntry struct {
 	raft.Entry
 	by   uint64
 	conf *raft.Configuration
@@ -85,7 +85,7 @@ func newWorld(set Settings) (*world, error) {
 	}
 	w := &world{
 		set: set.flawed(), flaw: flaws[set.Flaw], now: time.Second,
-		oracle: kv.NewMap(), history: map[string]*keyed{},
+		oracle: kv.NewMap(), history: map[string]*keyHistory{},
 		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{},
 		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newMeetings(),
 	}
@@ -94,13 +94,13 @@ func newWorld(set Settings) (*world, error) {
 		conf.Voters = append(conf.Voters, raft.ID(i+1))
 	}
 	founding := raft.Entry{Index: 1, Term: 1, Kind: raft.EntryConfiguration, Data: conf.Encode()}
-	w.facts = []fact{{}}
+	w.commits = []committedEntry{{}}
 	w.results = []kv.Result{{}}
 	w.digests = []uint64{0}
-	w.commit(fact{founding, 1, &conf})
+	w.commit(committedEntry{founding, 1, &conf})
 	for i := range set.Servers {
 		id := raft.ID(i + 1)
-		s := &server{id: id, cfg: w.set.config(id), clock: clock{rate: 1000}, asked: map[uint64]ask{}, terms: []uint64{0}}
+		s := &server{id: id, cfg: w.set.config(id), clock: clock{rate: 1000}, asked: map[uint64]readRequest{}, terms: []uint64{0}}
 		if i < set.Founders {
 			s.disk.hard = raft.HardState{Term: 1, Commit: 1}
 			s.disk.entries = []raft.Entry{founding}
@@ -328,7 +328,7 @@ func (w *world) reconfigure(s *server, sets uint64) {
 	_, err := s.core.Reconfigure(voters, learners)
 	switch {
 	case err == nil:
-		w.checkMakesWay(s)
+		w.checkNotTransferring(s)
 		w.countChange(s, s.conf)
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrTransferring), errors.Is(err, raft.ErrTermNotCommitted),
 		errors.Is(err, raft.ErrChangeInProgress), len(voters) == 0:

@@ -6,18 +6,18 @@ import (
 	"tabraft/raft"
 )
 
-// meetings.go: counts the things in Stats that one event alone does not show.
+// coverage.go: counts the situations in Stats that span several events.
 
-// meetings is what must be remembered for these counts.
-type meetings struct {
+// coverage is the state that these counts need.
+type coverage struct {
 	joint map[uint64]*server // by index of a joint configuration: the leader that began it
-	told  map[raft.ID]uint64 // by server: the last term in which it was told to take over
+	told  map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
 	last  *server            // the last server that was elected
 	cut   bool               // a link is cut
 }
 
-func newMeetings() meetings {
-	return meetings{joint: map[uint64]*server{}, told: map[raft.ID]uint64{}}
+func newMeetings() coverage {
+	return coverage{joint: map[uint64]*server{}, told: map[raft.ID]uint64{}}
 }
 
 func (w *world) countSent(m *raft.Message) {
@@ -69,7 +69,7 @@ func (w *world) countElected(s *server) {
 	}
 }
 
-func (w *world) countCommitted(f *fact) {
+func (w *world) countCommitted(f *committedEntry) {
 	w.stats[Committed]++
 	if f.Term < f.by {
 		w.stats[CommittedOlder]++
@@ -91,7 +91,7 @@ func (w *world) countCommitted(f *fact) {
 	}
 	// If the configuration before this one is joint, this entry has ended it.
 	i := f.Index - 1
-	for i > 0 && w.facts[i].Kind != raft.EntryConfiguration {
+	for i > 0 && w.commits[i].Kind != raft.EntryConfiguration {
 		i--
 	}
 	if began, was := w.meet.joint[i]; was {
