@@ -123,8 +123,8 @@ func bestOfEach(samples []*sample) []*sample {
 	return kept
 }
 
-// beats reports whether s is better than other. If servers wait for each other, more operations a
-// second are better. Otherwise less time for an operation is better.
+// beats reports whether s is better than other: by throughput if servers wait for each other, and otherwise by time per
+// operation.
 func (s *sample) beats(other *sample) bool {
 	if s.median().P50 > 0 {
 		return s.median().OpsPerSecond() > other.median().OpsPerSecond()

@@ -99,10 +99,8 @@ func printCore(title string, cases []testCase, all [][]*sample) {
 	table(title, rows)
 }
 
-// judgeCore notes the comparisons and the goals of one case. Goals are judged by processor time, if
-// it is known. The loop has one goroutine. So on an idle machine, this is the time of the loop plus
-// that of the garbage collector. By the clock, other processors would hide the garbage collector's
-// time.
+// judgeCore records the comparisons and the goals of one case. Goals are judged by processor time if it is known,
+// because wall time would hide the garbage collector's work on other processors.
 func (s *session) judgeCore(prefix string, c testCase, samples []*sample) {
 	first := find(samples, ours.name)
 	if first == nil {

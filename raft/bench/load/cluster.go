@@ -19,8 +19,8 @@ type Cluster interface {
 	Close() error
 }
 
-// Settler is a Cluster that needs work to do until all servers have caught up. Settle is called
-// again and again after the last command.
+// Settler is a Cluster that must be driven until all servers have caught up. Settle is called repeatedly after the last
+// command.
 type Settler interface {
 	Settle() error
 }
@@ -31,10 +31,10 @@ type OpenCluster func(variant string, machines []*Machine, answers *Answers) (Cl
 const (
 	// clientRing is how many different commands each client has.
 	clientRing = 16
-	// settleTime is how long the last commands may take to reach all servers. patience is how long
-	// any command may wait for its answer.
-	settleTime = 5 * time.Second
-	patience   = 20 * time.Second
+	// settleTime is how long the last commands may take to reach all servers. commandTimeout is how long any command
+	// may wait for its result.
+	settleTime     = 5 * time.Second
+	commandTimeout = 20 * time.Second
 )
 
 // Client returns the number of the client that proposed a command.
@@ -77,9 +77,9 @@ func (a *Answers) nudge() {
 	}
 }
 
-// Yield lets other goroutines run, so that a queue fills before it is drained. Every driver of a
-// rival with its own loop calls it, since this makes all of them two to three times as fast.
-// tabraft's node yields by itself. With a single client there is nothing to wait for.
+// Yield lets other goroutines run, so that a queue fills before it is drained. Every driver of a baseline with its own
+// loop calls it, because the batching makes each of them two to three times as fast. tabraft's node yields by itself.
+// With a single client there is nothing to batch.
 func (a *Answers) Yield() {
 	if a.Clients > 1 {
 		runtime.Gosched()
@@ -157,8 +157,8 @@ func newGenerator(req Request) *generator {
 // answers.
 func (g *generator) measure(req Request) (Result, error) {
 	limit := time.Duration(max(req.Millis, 1)) * time.Millisecond
-	watchdog := time.AfterFunc(limit+limit/5+patience, func() {
-		g.answers.Fail(fmt.Errorf("the commands were not answered within %v", patience))
+	watchdog := time.AfterFunc(limit+limit/5+commandTimeout, func() {
+		g.answers.Fail(fmt.Errorf("the commands were not answered within %v", commandTimeout))
 	})
 	defer watchdog.Stop()
 

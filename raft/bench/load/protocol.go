@@ -21,7 +21,7 @@ type Request struct {
 	Load string `json:",omitempty"`
 	// Servers is the size of the cluster, and Size the size of a command in bytes.
 	Servers, Size int
-	// Outstanding is how many commands wait for an answer at a time in the node benchmark.
+	// Outstanding is the number of commands in flight in the node benchmark.
 	Outstanding int `json:",omitempty"`
 	// Millis is how long to measure; the warm-up takes a fifth of it in addition. If Millis is 0,
 	// the run ends after Ops commands.
@@ -66,7 +66,7 @@ type Result struct {
 	// Allocs and AllocBytes are the allocations of the whole process in this time.
 	Allocs     uint64 `json:",omitempty"`
 	AllocBytes uint64 `json:",omitempty"`
-	// P50 and P99 are how long a command took, in nanoseconds (node bench).
+	// P50 and P99 are percentiles of the commit latency, in nanoseconds (node benchmark).
 	P50, P99 int64 `json:",omitempty"`
 	// HeapBytes is the memory that the cluster occupied at the end, after a garbage collection
 	// (growth benchmark).
