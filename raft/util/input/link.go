@@ -22,12 +22,12 @@ type Link struct {
 // Mail and chat programs, shells and people change links: they put quotes, brackets, a full stop,
 // line breaks or other text around and into them, and write some characters in another way.
 func FindLink(text, field string) Link {
-	text = strings.Map(plain, ampersands.Replace(text))
-	for strings.Contains(strings.ToUpper(text), "%253A%252F") { // the link is inside a link that is inside another one
+	text = strings.Map(normalizeRune, ampersands.Replace(text))
+	for strings.Contains(strings.ToUpper(text), "%253A%252F") { // a link that was URL-encoded twice
 		text = strings.ReplaceAll(text, "%25", "%")
 	}
 	if !strings.Contains(text, "#") && strings.Contains(strings.ToUpper(text), "%3A%2F%2F") {
-		text = unescape(text) // the whole link is inside another one
+		text = unescape(text) // a link that was URL-encoded as a whole
 	}
 	page, fragment := cut(text, field)
 	l := Link{Page: trimPage(page)}
@@ -37,14 +37,14 @@ func FindLink(text, field string) Link {
 	return l
 }
 
-// ampersands replaces what web pages, JSON and the command prompt of Windows write for &.
+// ampersands undoes the escapes of & in HTML, JSON and the Windows command prompt.
 var ampersands = strings.NewReplacer("&amp;", "&", "&#38;", "&", `\u0026`, "&", "^&", "&")
 
-// cut cuts a text before the fields that belong to the last one of the given name.
+// cut splits a text into the page's address and the fragment that contains the last field of the given name.
 func cut(text, field string) (page, fragment string) {
 	lower := strings.ToLower(text)
 	at := max(strings.LastIndex(lower, field+"="), strings.LastIndex(lower, field+"%3d"))
-	if at < 0 || len(lower) != len(text) { // a rare letter has a longer form
+	if at < 0 || len(lower) != len(text) { // lowercasing changed the byte offsets
 		page, fragment, _ = strings.Cut(text, "#")
 		return page, fragment
 	}
@@ -59,7 +59,7 @@ func cut(text, field string) (page, fragment string) {
 	return page, text[begin:]
 }
 
-// trimPage removes what stands before a page's address.
+// trimPage removes any text before a page's address.
 func trimPage(page string) string {
 	lower := strings.ToLower(page)
 	if at := max(strings.LastIndex(lower, "http://"), strings.LastIndex(lower, "https://")); at >= 0 && len(lower) == len(page) {
@@ -68,7 +68,7 @@ func trimPage(page string) string {
 	return strings.TrimLeft(page, around)
 }
 
-// around has the characters that stand around links and values, and are no part of them.
+// around has the punctuation that surrounds links and values in prose, and is not part of them.
 const around = "\"'`“”„‟‘’‚‛«»‹›()[]{}<>.,:;!?*|…"
 
 // Field returns the value of a field, or "".
@@ -89,21 +89,21 @@ func (l Link) Has(name string) bool {
 	})
 }
 
-// plain returns the character of a link for one in a text, or -1 if it belongs to no link. In answers to
-// mail, each line begins with >.
-func plain(r rune) rune {
+// normalizeRune maps a character of pasted text to the character that the link had, or to -1 if no link has it. That
+// includes the > with which mail programs quote lines.
+func normalizeRune(r rune) rune {
 	switch {
 	case unicode.IsSpace(r), r == '\\', r == '>', r == '\u00ad', r >= '\u200b' && r <= '\u200f', r >= '\u202a' && r <= '\u202e', r == '\u2060', r == '\ufeff':
 		return -1
 	case r >= '\u2010' && r <= '\u2013', r == '\u2212': // hyphens and dashes of word processors
 		return '-'
-	case r >= '\uff01' && r <= '\uff5e': // the wide letters of a Japanese keyboard
+	case r >= '\uff01' && r <= '\uff5e': // fullwidth forms of East Asian keyboards
 		return r - 0xfee0
 	}
 	return r
 }
 
-// unescape decodes %23 and the like, and leaves what is no such code.
+// unescape decodes percent escapes such as %23, and leaves invalid ones as they are.
 func unescape(s string) string {
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {
@@ -116,5 +116,5 @@ func unescape(s string) string {
 		}
 		b.WriteByte(s[i])
 	}
-	return strings.Map(plain, b.String())
+	return strings.Map(normalizeRune, b.String())
 }

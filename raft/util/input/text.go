@@ -18,7 +18,7 @@ var (
 	ErrEncoding = errors.New("its letters cannot be read for certain")
 )
 
-// A mark at the beginning of a file names its encoding.
+// The byte order marks, which name a file's encoding.
 const (
 	markUTF8         = "\xef\xbb\xbf"
 	markLittleEndian = "\xff\xfe"
@@ -35,7 +35,7 @@ func Text(file []byte) (string, error) {
 		file, order = file[2:], binary.LittleEndian
 	case bytes.HasPrefix(file, []byte(markBigEndian)):
 		file, order = file[2:], binary.BigEndian
-	case len(file) > 1 && file[0] != 0 && file[1] == 0: // an ASCII character without a mark before it
+	case len(file) > 1 && file[0] != 0 && file[1] == 0: // UTF-16 without a byte order mark
 		order = binary.LittleEndian
 	case len(file) > 1 && file[0] == 0 && file[1] != 0:
 		order = binary.BigEndian
@@ -50,7 +50,7 @@ func Text(file []byte) (string, error) {
 	for strings.HasPrefix(text, markUTF8) {
 		text = text[len(markUTF8):]
 	}
-	text = strings.TrimRight(text, "\x1a") // Windows' copy of several files into one ends it so
+	text = strings.TrimRight(text, "\x1a") // Windows' copy command appends Ctrl-Z
 	if at := strings.IndexByte(text, 0); at >= 0 {
 		return "", fmt.Errorf("%w: line %d has a zero byte", ErrNotText, lineOf(text, at))
 	}

@@ -1,4 +1,4 @@
-// Package must ends a test in which a step does not work.
+// Package must fails a test at the first unexpected error.
 package must
 
 import "testing"
