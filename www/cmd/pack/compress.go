@@ -13,11 +13,11 @@ import (
 	"sync"
 )
 
-// A file of more than large bytes is always compressed quickly. For Go's compiler, the best
-// level would take minutes and save only a tenth.
+// Files of more than large bytes are always compressed at a fast level. For Go's compiler, the best level would take
+// minutes and save only a tenth.
 const large = 16 << 20
 
-// compressor makes one compressed form of a file.
+// compressor produces one content encoding of a file, such as gzip.
 type compressor struct {
 	suffix string
 	level  int
@@ -40,8 +40,7 @@ func encodeGzip(raw []byte, level int) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// compressAll makes the compressed forms of every piece. Each form has its own goroutine. There are
-// few files, with two forms each.
+// compressAll compresses every file of the site in each encoding, all concurrently, because there are few files.
 func compressAll(pieces []*piece, cache string, fast bool) error {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
@@ -76,7 +75,7 @@ func cacheKey(p *piece) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// prune removes forms from the cache that belong to no piece, such as those of an older wasm.
+// prune removes the cached files that belong to no current file of the site, such as those of an older build.
 func prune(cache string, pieces []*piece) error {
 	current := make(map[string]bool)
 	for _, p := range pieces {
@@ -108,8 +107,8 @@ func (c compressor) cached(cache string, p *piece) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The form is written to a temporary file and renamed, so that an interrupted run leaves no
-	// incomplete file. The temporary name is random, since two pieces may have the same bytes.
+	// Write to a temporary file and rename it, so that an interrupted run leaves no incomplete file. The temporary name
+	// is random, because two files may have the same content.
 	partial, err := os.CreateTemp(cache, "*.partial")
 	if err != nil {
 		return nil, err

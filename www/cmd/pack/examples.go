@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// The examples are pages that people copy and put beside the site's files. The site itself shows them at
-// examples/NAME.html. It allows no script or style in a page, so they become files of their own.
+// The examples are pages that users copy and put beside the site's files. The site itself serves them at
+// examples/NAME.html. Its Content Security Policy forbids inline scripts and styles, so those are moved into separate
+// files.
 
 var (
 	exampleStyle  = regexp.MustCompile(`(?s)<style>(.*?)</style>`)

@@ -6,12 +6,12 @@ import "slices"
 type goFunction struct {
 	types    []byte    // of the parameter and the locals
 	head     []byte    // what comes before the loop
-	table    []uint64  // the segment of each place
+	table    []uint64  // the segment of each resume point
 	segments []segment // the code between the ends of the table's blocks
 	tail     []byte    // from the end of the loop
 }
 
-// A segment is the code from one place to the next. Locals are sets of bits.
+// A segment is the code from one resume point to the next. Sets of locals are bit masks.
 type segment struct {
 	code  []byte
 	exits []exit
@@ -19,17 +19,18 @@ type segment struct {
 	sets  uint64 // the locals that it has always set at its end
 }
 
-// An exit is a jump to a place, or a branch to a block around the loop.
+// An exit is a jump to a resume point, or a branch to a block outside the dispatch loop.
 type exit struct {
 	from, to int    // its bytes in the segment
 	op       byte   // opI32Const for a jump
-	number   int    // of the place, or of the block from the inside
+	number   int    // of the resume point, or the block's relative depth
 	open     int    // the number of the segment's own blocks around it
 	sets     uint64 // the locals that the segment has set before
 }
 
-// readGo returns a function in pieces, or nil if it has another form.
-func readGo(function []byte) *goFunction {
+// parseGoFunction splits a function into segments. It returns nil if the function does not have the form that Go's
+// linker writes.
+func parseGoFunction(function []byte) *goFunction {
 	f, in := goFunction{types: []byte{typeI32}}, reader{bytes: function}
 	for groups := in.number(); groups > 0 && !in.short; groups-- {
 		n, kind := in.number(), in.next()
@@ -69,7 +70,7 @@ func readGo(function []byte) *goFunction {
 	return &f
 }
 
-// inOrder tells whether a table leads to each block, one after another.
+// inOrder reports whether a br_table leads to each block in turn.
 func inOrder(table []uint64, blocks int) bool {
 	last := uint64(0)
 	for _, block := range table {
@@ -96,7 +97,7 @@ func (f *goFunction) segment(in *reader, left int) (s segment, ok bool) {
 		case opEnd:
 			if len(before) == 0 {
 				s.code = in.bytes[begin : in.at-1]
-				return s, s.reads&1 == 0 // local 0 has the place, which is another one in a part
+				return s, s.reads&1 == 0 // local 0 has the resume point, which is renumbered in a part
 			}
 			s.sets, before = before[len(before)-1], before[:len(before)-1]
 		case opLocalGet:
@@ -130,8 +131,8 @@ func (f *goFunction) segment(in *reader, left int) (s segment, ok bool) {
 	return s, false
 }
 
-// needs returns the locals that each segment needs from those before it.
-func (f *goFunction) needs() []uint64 {
+// liveLocals returns, for each segment, the locals that are live at its start.
+func (f *goFunction) liveLocals() []uint64 {
 	needs := make([]uint64, len(f.segments)+1) // with the end of the loop
 	for changed := true; changed; {
 		changed = false
@@ -150,8 +151,8 @@ func (f *goFunction) needs() []uint64 {
 	return needs
 }
 
-// place returns the first place of a segment.
-func (f *goFunction) place(segment int) int {
+// resumePoint returns the first resume point of a segment.
+func (f *goFunction) resumePoint(segment int) int {
 	place, _ := slices.BinarySearch(f.table, uint64(segment))
 	return place
 }

@@ -34,19 +34,20 @@ const (
 	typeF64       = 0x7c
 )
 
-// Go makes a function a loop around blocks. Each block ends where the function can go on after a jump:
+// Go compiles a function to a dispatch loop around nested blocks. Each block ends at a resume point, a target of jumps:
 //
 //	loop
 //	  block block block ... local.get 0, br_table ... end
 //	  ... end ... end ... end
 //	end
 //
-// A jump puts the number of a place into local 0 and repeats the loop, and br_table goes there. Browsers optimise a
-// function that often repeats a loop, and for a large one this takes them a second. But seven of eight jumps lead
-// forward, to the end of a block that is still open. These become plain branches, which are also shorter.
+// A jump stores the number of a resume point in local 0 and repeats the loop, where br_table dispatches it. All these
+// passes through the loop make V8 treat cold functions as hot, and optimizing a large one takes a second. But seven of
+// eight jumps lead forward, to the end of a block that is still open. These become plain branches, which are also
+// shorter.
 
-// branchInAll returns a code section with such branches in all functions.
-func branchInAll(section []byte) ([]byte, error) {
+// rewriteAllJumps returns a code section in which the forward jumps of all functions are plain branches.
+func rewriteAllJumps(section []byte) ([]byte, error) {
 	functions := reader{bytes: section}
 	count := functions.number()
 	light := binary.AppendUvarint(nil, count)
@@ -55,7 +56,7 @@ func branchInAll(section []byte) ([]byte, error) {
 		if functions.short {
 			return nil, errProgram
 		}
-		function, err := branch(function)
+		function, err := rewriteJumps(function)
 		if err != nil {
 			return nil, err
 		}
@@ -64,14 +65,14 @@ func branchInAll(section []byte) ([]byte, error) {
 	return light, nil
 }
 
-// branch does it for one function.
-func branch(function []byte) (light []byte, err error) {
+// rewriteJumps turns the forward jumps of one function into plain branches.
+func rewriteJumps(function []byte) (light []byte, err error) {
 	in := reader{bytes: function}
 	for locals := in.number(); locals > 0 && !in.short; locals-- { // their types
 		in.number()
 		in.next()
 	}
-	copied := 0  // the part of the function that light has
+	copied := 0  // how much of the function was copied to the output
 	depth := 0   // the number of open blocks
 	loop := 0    // the depth of Go's loop
 	first := 0   // the depth of the block that table entry 0 ends
@@ -104,7 +105,7 @@ func branch(function []byte) (light []byte, err error) {
 			}
 			to := first - int(table[place])
 			if to > open {
-				continue // backward
+				continue // a backward jump needs the loop
 			}
 			jump, outer := byte(opBr), depth-to
 			if end := after; onlyIf == at && end.next() == opEnd { // if, br, end
@@ -127,7 +128,7 @@ func branch(function []byte) (light []byte, err error) {
 	return append(light, function[copied:]...), nil
 }
 
-// table returns the table at the beginning of Go's loop, and the number of blocks before it, without reading them.
+// table peeks at the br_table of Go's dispatch loop, and returns it with the number of blocks before it.
 func (r reader) table() (places []uint64, blocks int) {
 	for block := r; block.next() == opBlock && block.next() == noResult; blocks++ {
 		r = block

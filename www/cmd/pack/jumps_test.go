@@ -150,7 +150,7 @@ func TestBranchesOfRandomFunctions(t *testing.T) {
 	for seed := range uint64(2000) {
 		f := randomFunction{Rand: rand.New(rand.NewPCG(seed, 0))}
 		function := f.make()
-		light, err := branch(function)
+		light, err := rewriteJumps(function)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
@@ -176,7 +176,7 @@ func TestPartsOfRandomFunctions(t *testing.T) {
 		f := randomFunction{Rand: rand.New(rand.NewPCG(seed, 1))}
 		function := f.make()
 		parts := alone(function)
-		if err := takeApart(parts, 1+f.IntN(100)); err != nil {
+		if err := splitLargeFunctions(parts, 1+f.IntN(100)); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		code := &parts[len(parts)-1]
@@ -184,7 +184,7 @@ func TestPartsOfRandomFunctions(t *testing.T) {
 			taken++
 		}
 		var err error
-		if code.content, err = branchInAll(code.content); err != nil {
+		if code.content, err = rewriteAllJumps(code.content); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		start := uint64(f.IntN(f.places))

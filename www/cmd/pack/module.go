@@ -9,9 +9,8 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 )
 
-// The module is for other people's pages. The site has it as tabraft.js, and the npm package
-// consists of it. The script of its Worker is in it as text, and it names one other file, the
-// program.
+// The module is the JavaScript library. The site serves it as tabraft.js, and it makes up the npm package. Its Worker's
+// script is inlined as a string, so it loads only one other file, tab.wasm.
 const (
 	moduleSource  = "client/tabraft.module.ts"
 	moduleTypes   = "tabraft.d.ts"

@@ -6,35 +6,35 @@ import (
 	"slices"
 )
 
-// V8 optimises a function once 13 MB of its machine code have run. Each time that the function returns, V8 adds all
-// code before that place, whether it ran or not. So the functions of Go's compiler, of up to 180 KB, were optimised
-// after some 70 calls, and this took longer than to compile a Raft. This file takes large functions apart:
+// V8 optimizes a function once 13 MB of its machine code have run. Each time that the function returns, V8 counts all
+// code before the return, whether it ran or not. So the functions of Go's compiler, of up to 180 KB, were optimized
+// after some 70 calls, which took longer than compiling a Raft. This file splits large functions:
 //
-//	function  finds the part where the call goes on, and calls it, until the function returns
-//	part      returns 0 or 1 as the function did. If another part goes on, it returns the number of the place plus 2
+//	function  finds the part with the resume point, and calls it, until the function returns
+//	part      returns 0 or 1 as the function did. To continue in another part, it returns the resume point plus 2
 //
-// A part begins with the locals that the other one had. They pass through global variables, since nothing else runs
+// A part starts with the locals of the previous part. They pass through global variables, since nothing else runs
 // between two parts.
 
-// partSize is the number of bytes that a part has at least. With half of it, parts call one another too often. With
-// four times as much, V8 optimises for three times as long.
+// partSize is the smallest size of a part, in bytes. With half of it, parts call one another too often. With four times
+// as much, V8 spends three times as long optimizing.
 const partSize = 1 << 10
 
-// apart has the parts of a program's functions.
-type apart struct {
-	size    int // of the parts, at least
-	first   int // the number of the first part as a function
+// splitter collects the parts of a program's large functions.
+type splitter struct {
+	size    int // the smallest size of a part
+	first   int // the function index of the first part
 	parts   [][]byte
-	global  int    // the number of the first of the global variables
+	global  int    // the index of the first added global variable
 	globals []byte // their types
 }
 
-// take takes a function apart if it is large. It returns what stands in its place.
-func (a *apart) take(function []byte) []byte {
+// split splits a function into parts if it is large, and returns the dispatcher that replaces it.
+func (a *splitter) split(function []byte) []byte {
 	if len(function) < 2*a.size {
 		return function
 	}
-	f := readGo(function)
+	f := parseGoFunction(function)
 	if f == nil {
 		return function
 	}
@@ -42,16 +42,16 @@ func (a *apart) take(function []byte) []byte {
 	if len(cuts) == 2 {
 		return function
 	}
-	// Each segment that another part leads to gets one more place, after those of the function.
-	p := parted{goFunction: f, needs: f.needs(), entry: make(map[int]int)}
-	led := f.led(cuts)
+	// Each segment that another part jumps to gets an extra resume point, numbered after those of the function.
+	p := splitFunction{goFunction: f, needs: f.liveLocals(), entry: make(map[int]int)}
+	led := f.entrySegments(cuts)
 	var places, entries []span
 	for i, segments := range led {
 		number := a.first + len(a.parts) + i
-		first := f.place(cuts[i])
+		first := f.resumePoint(cuts[i])
 		places = append(places, span{first: first, part: number})
 		if len(segments) > 0 {
-			entries = append(entries, span{len(f.table) + len(p.entry), number, f.place(cuts[i+1]) - first})
+			entries = append(entries, span{len(f.table) + len(p.entry), number, f.resumePoint(cuts[i+1]) - first})
 		}
 		for _, segment := range segments {
 			p.entry[segment] = len(f.table) + len(p.entry)
@@ -65,7 +65,7 @@ func (a *apart) take(function []byte) []byte {
 		opLocalGet, 0, opI32Const, 2, opI32Sub, opLocalSet, 0, opBr, 1, opEnd, opEnd, opLocalGet, 0, opEnd)
 }
 
-// cuts returns the first segment of each part, and the number of segments. It cuts where few jumps cross.
+// cuts returns the first segment of each part, followed by the number of segments. It cuts where few jumps cross.
 func (f *goFunction) cuts(smallest int) []int {
 	crossing := make([]int, len(f.segments)+1)
 	for i, s := range f.segments {
@@ -97,8 +97,8 @@ func (f *goFunction) cuts(smallest int) []int {
 	return append(cuts, len(f.segments))
 }
 
-// led returns the segments of each part to which another part leads.
-func (f *goFunction) led(cuts []int) [][]int {
+// entrySegments returns, for each part, the segments that other parts jump to.
+func (f *goFunction) entrySegments(cuts []int) [][]int {
 	part := make([]int, len(f.segments))
 	for i := range part {
 		part[i], _ = slices.BinarySearch(cuts, i+1)
@@ -124,10 +124,10 @@ func (f *goFunction) led(cuts []int) [][]int {
 	return led
 }
 
-// A span is a row of places in one part. There the first of them has the number as.
+// A span is a range of resume points in one part. Its first resume point has the number as within that part.
 type span struct{ first, part, as int }
 
-// call adds code that calls the part with the place in local 0, and puts its result there.
+// call appends code that calls the part which has the resume point in local 0, and stores the result in local 0.
 func call(code []byte, spans []span) []byte {
 	if len(spans) == 1 {
 		code = appendInt(append(code, opLocalGet, 0), spans[0].first-spans[0].as)
@@ -140,19 +140,19 @@ func call(code []byte, spans []span) []byte {
 	return append(call(append(code, opElse), spans[middle:]), opEnd)
 }
 
-// parted is a function that is taken apart.
-type parted struct {
+// splitFunction is a function that is being split.
+type splitFunction struct {
 	*goFunction
 	needs []uint64
-	entry map[int]int // the places that other parts name
+	entry map[int]int // by segment: the resume point by which other parts enter it
 }
 
-// part returns a function with the segments from begin to end. Other parts lead to those in led.
-func (a *apart) part(f parted, begin, end int, led []int) []byte {
+// part returns a function with the segments from begin to end. led has those segments that other parts jump to.
+func (a *splitter) part(f splitFunction, begin, end int, led []int) []byte {
 	code, blocks := append(slices.Clone(f.head), opLoop, noResult), len(led)+end-begin
 	code = append(code, slices.Repeat([]byte{opBlock, noResult}, blocks)...)
-	first := f.place(begin)
-	places := f.table[first:f.place(end)]
+	first := f.resumePoint(begin)
+	places := f.table[first:f.resumePoint(end)]
 	code = appendOp(append(code, opLocalGet, 0), opBrTable, len(places)+len(led)-1)
 	for _, segment := range places {
 		code = binary.AppendUvarint(code, uint64(len(led)-begin)+segment)
@@ -160,10 +160,10 @@ func (a *apart) part(f parted, begin, end int, led []int) []byte {
 	for i := range led {
 		code = binary.AppendUvarint(code, uint64(i))
 	}
-	// leave goes on with a segment from inside so many blocks.
+	// leave emits a jump to a segment, from inside the given number of open blocks.
 	leave := func(segment, open int) {
 		if begin <= segment && segment < end {
-			code = appendOp(append(appendInt(code, f.place(segment)-first), opLocalSet, 0), opBr, open)
+			code = appendOp(append(appendInt(code, f.resumePoint(segment)-first), opLocalSet, 0), opBr, open)
 			return
 		}
 		code = a.pass(code, f, segment, false)
@@ -192,8 +192,8 @@ func (a *apart) part(f parted, begin, end int, led []int) []byte {
 	return append(code, f.tail...)
 }
 
-// pass copies the locals that a segment needs to the global variables, or back.
-func (a *apart) pass(code []byte, f parted, segment int, back bool) []byte {
+// pass copies the live locals of a segment to the global variables, or back.
+func (a *splitter) pass(code []byte, f splitFunction, segment int, back bool) []byte {
 	for local := range f.types {
 		if f.needs[segment]>>local&1 == 0 {
 			continue
@@ -209,7 +209,7 @@ func (a *apart) pass(code []byte, f parted, segment int, back bool) []byte {
 }
 
 // variable returns the number of the global variable for a local.
-func (a *apart) variable(types []byte, local int) int {
+func (a *splitter) variable(types []byte, local int) int {
 	before := bytes.Count(types[:local], types[local:local+1]) // locals of the same type
 	for i, kind := range a.globals {
 		if kind != types[local] {
@@ -228,7 +228,7 @@ func appendOp(code []byte, op byte, operand int) []byte {
 	return binary.AppendUvarint(append(code, op), uint64(operand))
 }
 
-// appendInt adds a number to the stack.
+// appendInt appends an i32.const instruction.
 func appendInt(code []byte, n int) []byte {
 	code = append(code, opI32Const)
 	for ; n < -0x40 || n >= 0x40; n >>= 7 {

@@ -11,7 +11,7 @@ import (
 //
 // The data section describes the initial memory. Its content is
 //
-//	number of pieces | pieces, each: 0 0x41 ADDRESS 0x0b | size | bytes
+//	number of segments | segments, each: 0 0x41 ADDRESS 0x0b | size | bytes
 //
 // The code section has the number of functions, and each function with its size. The numbers are LEB128.
 const (
@@ -26,15 +26,15 @@ const (
 
 var errProgram = errors.New("this is not a WebAssembly program as Go's linker writes it")
 
-// lighten returns a program that does the same, loads sooner and runs faster.
+// lighten returns an equivalent WebAssembly module that loads and runs faster.
 //
-// It joins the data into one piece, from address 0. Go's linker leaves out the zeros between data. So
-// tab.wasm has 70,000 pieces, most of them two bytes long. Zeros compress to almost nothing, but the
-// 70,000 addresses were a fifteenth of the bytes that a tab loads. A program without a memory of its own is
-// added to another one, and keeps its pieces: there are data of the other one between them.
+// It merges the data segments into one, from address 0. Go's linker leaves out the zeros between data. So tab.wasm has
+// 70,000 segments, most of them two bytes long. Zeros compress to almost nothing, but the 70,000 addresses were a
+// fifteenth of the bytes that a tab loads. A module that imports its memory keeps its segments, because the data of the
+// main module lies between them.
 //
-// It also makes most jumps plain branches: see jumps.go. If apart is set, it takes large functions apart: see parts.go.
-func lighten(program []byte, apart bool) ([]byte, error) {
+// It also makes most jumps plain branches: see jumps.go. If split is set, it splits large functions: see parts.go.
+func lighten(program []byte, split bool) ([]byte, error) {
 	var sections []section
 	in := reader{bytes: program, at: len(programMark)}
 	for in.at < len(program) {
@@ -43,8 +43,8 @@ func lighten(program []byte, apart bool) ([]byte, error) {
 	if in.short {
 		return nil, errProgram
 	}
-	if apart {
-		if err := takeApart(sections, partSize); err != nil {
+	if split {
+		if err := splitLargeFunctions(sections, partSize); err != nil {
 			return nil, err
 		}
 	}
@@ -53,7 +53,7 @@ func lighten(program []byte, apart bool) ([]byte, error) {
 		var err error
 		switch {
 		case s.id == codeSection:
-			s.content, err = branchInAll(s.content)
+			s.content, err = rewriteAllJumps(s.content)
 		case s.id == memorySection:
 			ownMemory = true
 		case s.id == dataSection && ownMemory:

@@ -39,7 +39,7 @@ func TestBranch(t *testing.T) {
 	}, nil)
 	want := bytes.Join([][]byte{begin, {opEnd, opBr, 1}, {opEnd, opLocalGet, 1, opBrIf, 0}, back, {opEnd, opEnd, opEnd}}, nil)
 	for _, from := range [][]byte{function, want} { // branches stay as they are
-		if got, err := branch(from); err != nil || !bytes.Equal(got, want) {
+		if got, err := rewriteJumps(from); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%x became %x, %v; want %x", from, got, err, want)
 		}
 	}

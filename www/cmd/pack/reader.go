@@ -2,7 +2,7 @@ package main
 
 import "encoding/binary"
 
-// A reader reads WebAssembly. If its bytes end too soon, short is set, and it reads zeros.
+// A reader decodes WebAssembly. If its input ends too early, short is set, and it reads zeros.
 type reader struct {
 	bytes []byte
 	at    int
@@ -18,7 +18,7 @@ func (r *reader) next() byte {
 	return r.bytes[r.at-1]
 }
 
-// number reads a LEB128 without a sign.
+// number reads an unsigned LEB128.
 func (r *reader) number() uint64 {
 	n, size := binary.Uvarint(r.bytes[min(r.at, len(r.bytes)):])
 	r.at += max(size, 0)
@@ -26,7 +26,7 @@ func (r *reader) number() uint64 {
 	return n
 }
 
-// signed reads a LEB128 with a sign.
+// signed reads a signed LEB128.
 func (r *reader) signed() int64 {
 	n, shift := int64(0), 0
 	for {
@@ -39,7 +39,7 @@ func (r *reader) signed() int64 {
 	}
 }
 
-// sized reads a size, and as many bytes.
+// sized reads a length-prefixed sequence of bytes.
 func (r *reader) sized() []byte {
 	size := r.number()
 	if r.short || size > uint64(len(r.bytes)-r.at) {

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// A section is a part of a program.
+// A section is a section of a WebAssembly module.
 type section struct {
 	id      byte
 	content []byte
 }
 
-// zeros has the instructions that give a new variable of each type its value.
+// zeros has the constant expression that initializes a global variable of each type to zero.
 var zeros = map[byte]string{
 	typeI32: "\x41\x00\x0b",
 	typeI64: "\x42\x00\x0b",
@@ -19,8 +19,8 @@ var zeros = map[byte]string{
 	typeF64: "\x44\x00\x00\x00\x00\x00\x00\x00\x00\x0b",
 }
 
-// takeApart takes the large functions of a program apart, into parts of size bytes or more: see parts.go.
-func takeApart(sections []section, size int) error {
+// splitLargeFunctions splits the large functions of a program into parts of at least size bytes: see parts.go.
+func splitLargeFunctions(sections []section, size int) error {
 	in := make(map[byte]*reader)
 	for _, s := range sections {
 		in[s.id] = &reader{bytes: s.content}
@@ -37,7 +37,7 @@ func takeApart(sections []section, size int) error {
 	if bodies.number() != count {
 		return errProgram
 	}
-	a, code := apart{size: size, first: imported + int(count), global: int(variables)}, []byte(nil)
+	a, code := splitter{size: size, first: imported + int(count), global: int(variables)}, []byte(nil)
 	newTypes, newGlobals := slices.Clip(types.bytes[types.at:]), slices.Clip(globals.bytes[globals.at:])
 	for range count {
 		kind, body := types.number(), bodies.sized()
@@ -45,7 +45,7 @@ func takeApart(sections []section, size int) error {
 			return errProgram
 		}
 		if kind == 0 { // Go's linker gives its functions the first type
-			body = a.take(body)
+			body = a.split(body)
 		}
 		code = appendSized(code, body)
 	}
@@ -73,8 +73,7 @@ func appendCounted(count uint64, content []byte) []byte {
 	return append(binary.AppendUvarint(nil, count), content...)
 }
 
-// importedFunctions returns how many functions a program imports. It is not ok if the program imports something else,
-// too.
+// importedFunctions returns how many functions a program imports. ok is false if it imports anything else, too.
 func importedFunctions(in *reader) (count int, ok bool) {
 	if in == nil {
 		return 0, true

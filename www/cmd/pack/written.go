@@ -11,8 +11,8 @@ import (
 	"tabraft/www/internal/site"
 )
 
-// keepOnly removes the files that an earlier run wrote into the folder, except for those that this run
-// wrote, and remembers these.
+// keepOnly removes the files that an earlier run wrote into the folder and this run did not, and records the list of
+// this run's files.
 func keepOnly(out string, written []string) error {
 	list := filepath.Join(out, site.Written)
 	old, err := os.ReadFile(list)

@@ -62,8 +62,8 @@ func (o options) files(tree string) error {
 	return o.sum()
 }
 
-// starts has the command that starts the program on each system, and what the system says of a program
-// that its makers do not know.
+// starts has, for each system, the command that starts the program and the warning that the system shows for an
+// unsigned program.
 var starts = map[string][2]string{
 	"windows": {"tabraft serve", `Open a terminal here: click the folder's address, write cmd, and press Enter. If Windows says that it
 protected your PC, choose "More info", then "Run anyway".`},

@@ -15,7 +15,7 @@ import (
 // built are the folders with built files. They are not in git otherwise.
 var built = []string{"www/dist", "build/npm"}
 
-// makefile replaces the Makefile. What it would build needs the module's usual path.
+// makefile replaces the Makefile in a release, because the real one works only with the module path tabraft.
 const makefile = `# This commit is a release. It has built files, and can be run:
 ADDR ?= :8080
 
@@ -40,7 +40,7 @@ func fill(tree string, o options) error {
 	if err := os.WriteFile(filepath.Join(tree, "Makefile"), []byte(makefile), 0o644); err != nil {
 		return err
 	}
-	// npm keeps the order of the fields. TypeScript takes the first one of exports that fits.
+	// npm keeps the order of the fields, which matters because TypeScript takes the first matching entry of exports.
 	if err := run(tree, nil, "npm", "pkg", "set", "version="+strings.TrimPrefix(o.tag, "v")); err != nil {
 		return err
 	}
