@@ -64,6 +64,7 @@ type explainer interface {
 	asOfRaft(*suite.Failure) rules.Kind
 	explain(*suite.Failure, []linearizability.Op, linearizability.Verdict) *rules.Finding
 	served() []rules.ShardChange
+	stalled() bool
 }
 
 // group returns the first group of servers, and the only one of services without shards.
@@ -297,6 +298,10 @@ func contradiction(ops []linearizability.Op, v linearizability.Verdict) string {
 // answerLimit is how long an answer may take while a majority of the servers is up and connected.
 const answerLimit = 30 * time.Second
 
+// stallLimit is how long clients wait for a shard that nobody is moving. They poll meanwhile, and every poll grows a
+// Raft log, so waiting for the whole answerLimit would take much real time and memory.
+const stallLimit = 3 * time.Second
+
 // await waits for clients whose present calls are their last ones.
 func (l *lab) await(clients *sync.WaitGroup) {
 	done := make(chan struct{})
@@ -304,13 +309,19 @@ func (l *lab) await(clients *sync.WaitGroup) {
 		clients.Wait()
 		close(done)
 	}()
-	select {
-	case <-done:
-	case <-l.Failed():
-	case <-time.After(answerLimit):
-		l.FailWaiting(NoAnswer, "%s, although %s", l.open(), l.whoIsUp())
+	for waited := time.Second; ; waited += time.Second {
+		select {
+		case <-done:
+		case <-l.Failed():
+		case <-time.After(time.Second):
+			if waited >= answerLimit || l.shards != nil && waited >= stallLimit && l.shards.stalled() {
+				l.FailWaiting(NoAnswer, "%s, although %s", l.open(), l.whoIsUp())
+			}
+			continue
+		}
+		l.Sleep(0) // ends if the test has failed
+		return
 	}
-	l.Sleep(0) // ends if the test has failed
 }
 
 // whoIsUp says which groups have a server that is down. The tests only wait for groups that can answer.

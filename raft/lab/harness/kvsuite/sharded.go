@@ -101,7 +101,12 @@ func (s *sharded) asOfRaft(f *suite.Failure) rules.Kind {
 	if f.Kind != NoAnswer && f.Kind != rules.Timeout {
 		return f.Kind
 	}
-	if group := s.requests.Waits(time.Duration(f.At * float64(time.Second))); group > 0 {
+	now := time.Duration(f.At * float64(time.Second))
+	if group := s.requests.Leaderless(now, perGroup); group > 0 {
+		s.ExplainWith(s.groupOf(group).watch)
+		return rules.NoLeader
+	}
+	if group := s.requests.Waits(now); group > 0 {
 		s.ExplainWith(s.groupOf(group).watch)
 		return rules.StandsStill
 	}
@@ -116,7 +121,7 @@ func (s *sharded) explain(f *suite.Failure, ops []linearizability.Op, verdict li
 	if broken := s.broken.Load(); broken != nil && f.Kind == rules.RuleBroken {
 		return broken
 	}
-	if f.Finding != nil && s.asOfRaft(f) == rules.StandsStill {
+	if f.Finding != nil && s.asOfRaft(f) != f.Kind {
 		return nil
 	}
 	if s.older != nil {
@@ -137,6 +142,11 @@ func (s *sharded) explain(f *suite.Failure, ops []linearizability.Op, verdict li
 		return s.requests.Undeleted()
 	}
 	return nil
+}
+
+// stalled implements explainer.
+func (s *sharded) stalled() bool {
+	return s.older == nil && s.requests.Stalled(s.history.Ops(), s.Now(), stallLimit)
 }
 
 // served implements explainer.

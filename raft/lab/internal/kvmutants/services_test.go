@@ -29,7 +29,8 @@ const variantTests = "^Test(OnePartition(3A)?|Unreliable(3A)?|SnapshotUnreliable
 
 // sample has the services of the short run: one for each way to be wrong.
 var sample = []string{"leader-reads-at-once", "every-request-counts", "refused-write-is-done", "append-replaces",
-	"version-stays", "service-on-a-raft-that-stands-still", "deleted-shard-opens-again"}
+	"version-stays", "service-on-a-raft-that-stands-still", "deleted-shard-opens-again",
+	"clients-wait-for-an-early-configuration"}
 
 // The courses' tests catch the broken services, and accuse no correct one.
 func TestServices(t *testing.T) {

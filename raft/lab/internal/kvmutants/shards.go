@@ -24,6 +24,12 @@ func ofShards() []Service {
 	waits := kinds{kvsuite.NoAnswer, rules.Timeout, kvsuite.TooSlow}
 	fights := kinds{kvsuite.Contradiction, kvsuite.NoAnswer, rules.RuleBroken, kvsuite.WrongConfig, rules.Timeout}
 	stays, config := kinds{kvsuite.StaysLarge}, kinds{kvsuite.WrongConfig}
+	const moveAll = "	for shard := range shardcfg.Tshid(shardcfg.NShards) {\n"
+	publishFirst := []mutants.Patch{
+		{File: controller, Old: "	if sck.store.Put(currentKey, cfg.String(), version) == rpc.ErrVersion {\n		return // " +
+			"another controller has finished this change\n	}\n", New: ""},
+		{File: controller, Old: moveAll, New: "	sck.store.Put(currentKey, cfg.String(), version)\n" + moveAll},
+	}
 	return []Service{
 		// Who serves a shard.
 		bug("frozen-shard-answers-reads", "Reading changes nothing.",
@@ -81,12 +87,12 @@ func ofShards() []Service {
 			fights, causes.TwoPlans),
 		bug("controller-gives-a-group-up", "A group that does not answer has left.",
 			patch(controller, "sck.Query().Num >= cfg.Num", "sck.Query().Num >= 0"), "JoinLeave5B", config, causes.Nowhere),
-		bug("published-before-it-moves", "Clients should learn of it soon.", []mutants.Patch{
-			{File: controller, Old: "	if sck.store.Put(currentKey, cfg.String(), version) == rpc.ErrVersion {\n		return // " +
-				"another controller has finished this change\n	}\n", New: ""},
-			{File: controller, Old: "	for shard := range shardcfg.Tshid(shardcfg.NShards) {\n",
-				New: "	sck.store.Put(currentKey, cfg.String(), version)\n	for shard := range shardcfg.Tshid(shardcfg.NShards) {\n"},
-		}, "JoinLeave5B", config, causes.Nowhere),
+		bug("published-before-it-moves", "Clients should learn of it soon.", publishFirst,
+			"JoinLeave5B", config, causes.Nowhere),
+		bug("clients-wait-for-an-early-configuration", "The order does not matter.", publishFirst,
+			"JoinBasic5A", kinds{kvsuite.NoAnswer}, causes.PublishedEarly),
+		{Name: "shards-on-a-raft-without-a-leader", Belief: "The Raft is done.", Of: shards, Raft: "only-longer-logs-win",
+			Test: "JoinBasic5A", Kinds: kinds{kvsuite.NoAnswer}, Rule: rules.VoteRefused},
 		bug("every-controller-begins-anew", "The old controller will finish what it does.",
 			patch(controller, "next.Num > old.Num", "next.Num < old.Num"), "RecoverCtrler5B", config, causes.Nowhere),
 		bug("store-takes-every-version", "The last one wins.",

@@ -5,6 +5,7 @@ package causes
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -65,6 +66,11 @@ var Unpublished = define("configuration-published-too-late",
 	"Clients learn of a new configuration as soon as all shards are installed.",
 	"The new group has the shard. What does your controller still wait for?",
 	"Does DeleteShard come before or after the new configuration is stored?")
+
+var PublishedEarly = define("configuration-published-too-early",
+	"A new configuration is published only after all of its shards have been installed.",
+	"Clients already use the new configuration. Does the new group have the shard yet?",
+	"sck.move gives up when the configuration is already current. Move all shards first, then store it.")
 
 var MoveRefused = define("move-refused",
 	"A group carries out FreezeShard, InstallShard and DeleteShard for the newest configuration, in this order.",
@@ -290,7 +296,81 @@ func (r *Shards) lost(client string, shard int, since, now time.Duration) *rules
 			"answer, and has not read the configuration meanwhile",
 			client, last.group, shard, seconds(read), len(asked))
 	}
+	if q := r.lastRefusal(client, shard); q != nil && q.sent >= since && r.neverArrived(shard, q.group) {
+		return found(PublishedEarly, q.done, -1, "", "%s waits for shard %d, which never arrived in group %d; the "+
+			"configuration that sends clients there was published before the shard had moved", client, shard, q.group)
+	}
 	return r.nowhere(shard, now)
+}
+
+// lastRefusal returns the client's last request for a shard that was answered with ErrWrongGroup, or nil.
+func (r *Shards) lastRefusal(client string, shard int) *request {
+	for _, q := range slices.Backward(r.requests) {
+		if q.group > 0 && q.shard == shard && q.err == "ErrWrongGroup" && r.names[q.clerk] == client {
+			return q
+		}
+	}
+	return nil
+}
+
+// neverArrived reports whether a group is neither the one that installed a shard last nor the one that gave it away.
+func (r *Shards) neverArrived(shard, group int) bool {
+	owner, num := int(shardcfg.Gid1), 0
+	for _, q := range r.moves[shard] {
+		if q.asks == install && q.ok() && q.num >= num {
+			owner, num = q.group, q.num
+		}
+	}
+	return group != owner && !slices.ContainsFunc(r.moves[shard], func(q *request) bool {
+		return q.asks == freeze && q.ok() && q.group == group && q.num >= num
+	})
+}
+
+// Stalled reports whether a client with the current configuration is still refused after the given time, during which
+// no controller has sent a request. Waiting any longer would not change the outcome.
+func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.ContainsFunc(r.requests, func(q *request) bool {
+		return strings.HasPrefix(r.names[q.clerk], "controller") && (q.ended == 0 || now-q.ended < limit)
+	}) {
+		return false
+	}
+	return slices.ContainsFunc(ops, func(o linearizability.Op) bool {
+		if o.Return > 0 || now-o.Call < limit {
+			return false
+		}
+		client := fmt.Sprintf("client %d", o.Client)
+		refusal := r.lastRefusal(client, int(shardcfg.Key2Shard(o.Key)))
+		return refusal != nil && now-refusal.done < long && slices.ContainsFunc(r.requests, func(q *request) bool {
+			return q.group == 0 && r.names[q.clerk] == client && q.ok() && now-q.sent < 2*long && q.ended > 0 &&
+				q.ended <= refusal.sent
+		})
+	})
+}
+
+// Leaderless returns a group in which every server has recently answered ErrWrongLeader and nothing else, or 0.
+func (r *Shards) Leaderless(now time.Duration, servers int) int {
+	refusing, led := map[int]map[int]bool{}, map[int]bool{}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, q := range r.requests {
+		switch {
+		case q.group == 0 || q.done == 0 || now-q.done > 5*long:
+		case q.err != "ErrWrongLeader":
+			led[q.group] = true
+		case refusing[q.group] == nil:
+			refusing[q.group] = map[int]bool{q.server: true}
+		default:
+			refusing[q.group][q.server] = true
+		}
+	}
+	for _, group := range slices.Sorted(maps.Keys(refusing)) {
+		if len(refusing[group]) == servers && !led[group] {
+			return group
+		}
+	}
+	return 0
 }
 
 // nowhere explains why no group that clients know of serves a shard.
@@ -307,7 +387,9 @@ func (r *Shards) nowhere(shard int, now time.Duration) *rules.Finding {
 		}
 	}
 	switch {
-	case frozen == nil && len(r.moves[shard]) == 0:
+	case len(r.moves[shard]) == 0 && slices.ContainsFunc(r.requests, func(q *request) bool {
+		return q.group == int(shardcfg.Gid1) && q.shard == shard && q.err == "ErrWrongGroup"
+	}):
 		return found(NeverGiven, now, -1, "", "shard %d has never moved, and group %d refuses it, which begins with all "+
 			"shards", shard, shardcfg.Gid1)
 	case frozen == nil:
