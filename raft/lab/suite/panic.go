@@ -71,7 +71,13 @@ func (c Crash) InLab() bool {
 		strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "synctest")
 }
 
+// outOfMemory is the Message of a Crash that has no location.
+const outOfMemory = "out of memory. Look for a loop that keeps starting goroutines, sending RPCs or appending to a slice"
+
 func (c Crash) String() string {
+	if c.Where == "" {
+		return c.Message
+	}
 	if c.Test == "" { // in a room
 		return fmt.Sprintf("%s, at %s\n%s", c.Message, c.Where, c.Stack)
 	}
@@ -108,6 +114,10 @@ func ExplainCrash(stderr string) (Crash, bool) {
 		g, _, _ := parseGoroutine(text)
 		head, _, _ := strings.Cut(text, "\n")
 		c.Server, c.Test, c.Seed = g.server, labelOf(head, "test"), labelOf(head, "seed")
+		if strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "out of memory") {
+			// The goroutine that allocated last need not be the one that used up the memory, so no line is blamed.
+			return Crash{Test: c.Test, Seed: c.Seed, Message: outOfMemory}, true
+		}
 		c.Where, c.Code, c.Stack = g.where(), g.code(), stacks{g}.studentsText()
 		return c, true
 	}

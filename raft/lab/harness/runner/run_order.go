@@ -19,9 +19,14 @@ import (
 // order.
 const gcPercent = 1600
 
+// softMemoryLimit makes the garbage collector run well before the 1 GiB at which a program in a page dies. With
+// gcPercent alone, 64 MB of live data would be enough to exhaust that.
+const softMemoryLimit = 512 << 20
+
 // runOrder runs a test, or makes an exam. clock is suite.Options.Clock.
 func runOrder(o Request, makeRaft any, services []suite.Lab, clock func() time.Duration, tell func(kind string, news any)) error {
 	debug.SetGCPercent(gcPercent)
+	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // the grader's sandbox sets a lower limit
 	if o.Exam {
 		asked, err := exam.Make(makeRaft, o.Seed)
 		tell("exam", asked)

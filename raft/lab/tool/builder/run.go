@@ -366,6 +366,8 @@ type Tail struct {
 	dropped int // lines
 }
 
+var crashStart = regexp.MustCompile(`(?m)^(panic|fatal error): `)
+
 func (t *Tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -375,8 +377,13 @@ func (t *Tail) Write(p []byte) (int, error) {
 		if i := bytes.IndexByte(t.buf[cut:], '\n'); i >= 0 {
 			cut += i + 1
 		}
-		t.dropped += bytes.Count(t.buf[:cut], []byte("\n"))
-		t.buf = slices.Clone(t.buf[cut:])
+		var crash []byte // the beginning of a crash report has the cause, and may be followed by thousands of stacks
+		if at := crashStart.FindIndex(t.buf[:cut]); at != nil {
+			crash = t.buf[at[0]:min(cut, at[0]+maxOutput/4)]
+			crash = crash[:bytes.LastIndexByte(crash, '\n')+1]
+		}
+		t.dropped += bytes.Count(t.buf[:cut], []byte("\n")) - bytes.Count(crash, []byte("\n"))
+		t.buf = slices.Concat(crash, t.buf[cut:])
 	}
 	return len(p), nil
 }

@@ -166,3 +166,16 @@ func TestCrashWithoutALineOfTheStudentIsNoVerdict(t *testing.T) {
 		t.Errorf("a panic of the student's is %s", r.Verdict)
 	}
 }
+
+func TestCrashWithManyStacksKeepsItsCauseAndBlamesNoLine(t *testing.T) {
+	const stack = "goroutine 7 [running]:\nmyraft.(*Raft).replicate()\n\tmyraft/leader.go:40 +0x38\n\n"
+	var said Tail
+	said.Write([]byte("fatal error: out of memory\n\n"))
+	for range 5 * maxOutput / len(stack) {
+		said.Write([]byte(stack))
+	}
+	f := CrashResult("InitialElection2A", 1, said.String(), "").Failure
+	if !strings.HasPrefix(f.Message, "out of memory.") || strings.Contains(f.Message+f.Stacks, "leader.go") {
+		t.Errorf("%+v", f)
+	}
+}

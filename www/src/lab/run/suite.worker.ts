@@ -14,6 +14,9 @@ const signEvery = 250;
 const outputEvery = 100;
 /** How many characters are kept of the end of the program's output. */
 const outputKept = 64 * 1024;
+/** How many characters are kept of the beginning of a crash report, which has the cause. The stacks of all other
+ * goroutines follow it, and can be longer than outputKept. */
+const crashKept = 16 * 1024;
 
 type Call = (...args: unknown[]) => unknown;
 /** The files that wasm_exec.js has made: there are none, so nearly every call gives an error. */
@@ -132,8 +135,11 @@ class Output {
     let cut = this.#text.length - outputKept;
     const line = this.#text.indexOf("\n", cut);
     if (line >= 0) cut = line + 1;
-    for (let at = this.#text.indexOf("\n"); at >= 0 && at < cut; at = this.#text.indexOf("\n", at + 1)) this.#dropped++;
-    this.#text = this.#text.slice(cut);
+    const old = this.#text.slice(0, cut),
+      crash = old.search(/^(panic|fatal error): /m),
+      kept = crash < 0 ? "" : old.slice(crash, old.lastIndexOf("\n", crash + crashKept) + 1);
+    this.#dropped += old.split("\n").length - kept.split("\n").length;
+    this.#text = kept + this.#text.slice(cut);
   }
 
   all(): { text: string; dropped: number } {
