@@ -75,7 +75,7 @@ lab-broken: ## test every Raft and service with a bug, and the correct ones; UPD
 	$(DEV)
 soak: ## inject random faults into real browsers for MINUTES=10
 	$(DEV)
-test-deploy: ## run what www/docs/deploy.md says: TLS, nginx, Caddy, three machines with NATS; needs Linux
+test-deploy: ## run what the hosting guide says: TLS, nginx, Caddy, three machines with NATS; needs Linux
 	$(DEV)
 
 ## Measure

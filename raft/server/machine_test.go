@@ -15,6 +15,7 @@ import (
 
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -65,12 +66,7 @@ type pair struct {
 }
 
 func TestManualShowsTheTestedStreamer(t *testing.T) {
-	manual, err := os.ReadFile("../../www/docs/go.md")
-	must.Succeed(t, err)
-	source, err := os.ReadFile("machine_test.go")
-	must.Succeed(t, err)
-	_, code, found := strings.Cut(string(manual), "```go\nfunc (s *store)")
-	if code, _, _ = strings.Cut(code, "```"); !found || !strings.Contains(string(source), code) {
+	if code := doctest.Blocks(t)[0]; !strings.Contains(doctest.Read(t, "raft/server/machine_test.go"), code) {
 		t.Errorf("the manual has other code:\n%s", code)
 	}
 }

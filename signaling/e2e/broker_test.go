@@ -13,6 +13,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/hooks/auth"
 	"github.com/mochi-mqtt/server/v2/listeners"
 
+	"tabraft/raft/util/doctest"
 	"tabraft/signaling/client"
 )
 
@@ -46,9 +47,9 @@ func mosquitto(t *testing.T) string {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	settings := regexp.MustCompile(`(cert|key)file .*\n`).ReplaceAllString(block(t, "protocol websockets"), "")
+	settings := regexp.MustCompile(`(cert|key)file .*\n`).ReplaceAllString(doctest.Find(t, "protocol websockets"), "")
 	write(t, dir+"conf", "user root\n"+strings.ReplaceAll(settings, "/etc/mosquitto/", dir))
-	write(t, dir+"topics", strings.Replace(block(t, "topic readwrite"), "USER", "mia", 1))
+	write(t, dir+"topics", strings.Replace(doctest.Find(t, "topic readwrite"), "USER", "mia", 1))
 	start(t, nil, "mosquitto", "-c", dir+"conf")
 	eventually(t, patience, listens("127.0.0.1:8084"))
 	return "mqtt+ws://mia:secret@127.0.0.1:8084/mqtt"

@@ -25,31 +25,13 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"tabraft/raft/util/doctest"
 	"tabraft/signaling"
 )
 
 // certificates is the folder that the manual's examples use. The tests replace it by their own
 // folder, and change nothing else in the examples.
 const certificates = "/etc/tabraft/"
-
-// block returns the one example of deploy.md that contains words.
-func block(t *testing.T, words string) string {
-	t.Helper()
-	page, err := os.ReadFile("../../www/docs/deploy.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var found []string
-	for _, b := range regexp.MustCompile(`(?m)(^    .*\n|^\n)+`).FindAllString(string(page), -1) {
-		if strings.Contains(b, words) {
-			found = append(found, regexp.MustCompile(`(?m)^    `).ReplaceAllString(strings.Trim(b, "\n"), "")+"\n")
-		}
-	}
-	if len(found) != 1 {
-		t.Fatalf("deploy.md has %d examples with %q, want one", len(found), words)
-	}
-	return found[0]
-}
 
 // folder returns a folder with a certificate for raft.example.org.
 func folder(t *testing.T) string {
@@ -138,14 +120,14 @@ func works(t *testing.T, address string) {
 }
 
 func TestOneMachineWithTLS(t *testing.T) {
-	shell(t, folder(t), block(t, "-tls-cert cert.pem"))
+	shell(t, folder(t), doctest.Find(t, "-tls-cert cert.pem"))
 	works(t, "https://raft.example.org/")
 }
 
 // systemd may not run here. So its own tool checks the unit, and the test runs the unit's command.
 func TestService(t *testing.T) {
 	need(t, "systemd-analyze")
-	unit := block(t, "[Unit]")
+	unit := doctest.Find(t, "[Unit]")
 	dir := folder(t)
 	path := dir + "tabraft.service"
 	write(t, path, strings.ReplaceAll(unit, "/usr/local/bin/tabraft", program(t)))
@@ -164,7 +146,7 @@ func TestDockerfile(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("this needs root")
 	}
-	file := block(t, "FROM scratch")
+	file := doctest.Find(t, "FROM scratch")
 	if !strings.Contains(file, "\nRUN CGO_ENABLED=0 make build\n") {
 		t.Fatalf("the program is built in another way than here:\n%s", file)
 	}
@@ -193,20 +175,20 @@ func TestDockerfile(t *testing.T) {
 func TestBehindNginx(t *testing.T) {
 	dir := folder(t)
 	shell(t, dir, "tabraft serve -trusted-proxy 127.0.0.1")
-	nginx(t, dir, "server { listen 80; "+block(t, "location /raft/")+"}")
+	nginx(t, dir, "server { listen 80; "+doctest.Find(t, "location /raft/")+"}")
 	works(t, "http://raft.example.org/raft/")
 }
 
 func TestBehindCaddy(t *testing.T) {
 	dir := folder(t)
 	shell(t, dir, "tabraft serve -trusted-proxy 127.0.0.1")
-	caddy(t, dir, "http://raft.example.org {\n"+block(t, "handle_path")+"}\n")
+	caddy(t, dir, "http://raft.example.org {\n"+doctest.Find(t, "handle_path")+"}\n")
 	works(t, "http://raft.example.org/raft/")
 }
 
 // threeMachines starts the NATS servers and the tabraft servers of the manual.
 func threeMachines(t *testing.T, dir string) (bus, machines []*process) {
-	config, command := block(t, "cluster {"), block(t, "-bus")
+	config, command := doctest.Find(t, "cluster {"), doctest.Find(t, "-bus")
 	for _, own := range []string{"10.0.0.1:", "10.0.0.2:", "10.0.0.3:"} {
 		mine := strings.NewReplacer("listen: 10.0.0.1:", "listen: "+own, "-addr 10.0.0.1:", "-addr "+own)
 		path := dir + own + "nats.conf"
@@ -223,11 +205,11 @@ func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 	dir := folder(t)
 	threeMachines(t, dir)
 	t.Run("nginx", func(t *testing.T) {
-		nginx(t, dir, strings.ReplaceAll(block(t, "upstream tabraft"), certificates, dir))
+		nginx(t, dir, strings.ReplaceAll(doctest.Find(t, "upstream tabraft"), certificates, dir))
 		works(t, "https://raft.example.org/")
 	})
 	t.Run("Caddy", func(t *testing.T) {
-		caddy(t, dir, block(t, "lb_try_duration"))
+		caddy(t, dir, doctest.Find(t, "lb_try_duration"))
 		works(t, "https://raft.example.org/")
 	})
 }

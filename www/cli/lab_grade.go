@@ -22,7 +22,7 @@ import (
 const labGradeAbout = `Grade a folder of submissions, as a learning platform gives it: a folder or an archive for each
 person. It first prints its plan; -plan stops there. Everybody gets the same tests with the same
 seeds. marks.csv and marks/index.html in the folder have the result. The same command goes on
-after Ctrl-C. The manual has a page about it: docs/grade/ of tabraft serve.`
+after Ctrl-C. The manual has a page about it: docs/teach/grading/ of tabraft serve.`
 
 // pointsFile is the name of the file with the points, beside the submissions.
 const pointsFile = "points.txt"

@@ -281,7 +281,7 @@ func TestClassOfThirty(t *testing.T) {
 	const browsers, each, restless = 3, 10, 10
 	s := startServer(t)
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
-	link = strings.Replace(link, "/learn/", "/docs/class/", 1) // thirty pages that all draw the stage need more than one computer
+	link = strings.Replace(link, "/learn/", "/docs/teach/class/", 1) // thirty pages that all draw the stage need more than one computer
 	type student struct {
 		*tab
 		id   string

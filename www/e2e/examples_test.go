@@ -78,7 +78,7 @@ func TestExamples(t *testing.T) {
 	waitText(t, host, "[role=status]", "the game went on after", spreadTimeout)
 	waitTrue(t, host, "the host's title to have the star", gatherTimeout, `document.title.startsWith("★")`)
 
-	manual := b.open(s.url + "docs/api/")
+	manual := b.open(s.url + "docs/build/javascript/")
 	waitFor(t, "the button that runs the first example", loadTimeout, func() error { return manual.tryEval(`document.querySelector("td button").click()`, nil) })
 	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
 }

@@ -133,8 +133,8 @@ func TestPagesAreReadable(t *testing.T) {
 		{"lab/bugs/", ".acts, .panel h2"},
 		{"lab/exam/", ".choices button"},
 		{"docs/", "main h1"},
-		{"docs/tour/", "main iframe"},
-		{"docs/api/", "main table"},
+		{"docs/learn/lessons/", "main iframe"},
+		{"docs/reference/javascript/", "main table"},
 		{"embed/", "stage-scene .server"},
 		{"join/", "main form"},
 	} {

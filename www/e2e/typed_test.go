@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -20,17 +21,13 @@ const (
 	onPlain  = "tabraft.example"         // and needs it here
 )
 
-// typed returns the lines of all documents that begin with a command, once, with HOST filled in.
+// typed returns the distinct installation lines that begin with a command, with HOST filled in.
 func typed(t *testing.T, command string) []string {
 	t.Helper()
-	documents, err := filepath.Glob("../docs/*.md")
-	must.Succeed(t, err)
 	var lines []string
 	seen := map[string]bool{}
-	for _, document := range append(documents, "../../README.md", "../../raft/doc.go") {
-		text, err := os.ReadFile(document)
-		must.Succeed(t, err)
-		for line := range strings.Lines(string(text)) {
+	for _, document := range []string{"www/docs/operate/install.md", "raft/doc.go"} {
+		for line := range strings.Lines(doctest.Read(t, document)) {
 			line, _, _ = strings.Cut(strings.TrimSpace(strings.TrimPrefix(line, "//")), "  ")
 			host := onGitHub
 			if strings.Contains(line, "HOST/tabraft.git") {
@@ -197,7 +194,7 @@ func TestPackageFromGit(t *testing.T) {
 		p.write("main.mjs", `import("tabraft").catch(({ message }) => console.log(message))`)
 		p.run("sh", "-c", newest[0]+" --ignore-scripts")
 		if said := output(t, p.folder, "node", "main.mjs"); !strings.Contains(said, "build/npm/tabraft.js") {
-			t.Errorf("www/docs/trouble.md names another file than Node: %s", said)
+			t.Errorf("the troubleshooting page and Node name different files: %s", said)
 		}
 	})
 	t.Run("without Go", func(t *testing.T) {

@@ -17,17 +17,17 @@ import (
 	"testing"
 
 	"tabraft/raft/server/internal/fixture"
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
-// manual_test.go: runs the commands of www/docs/go.md in a shell, in their order. Only the addresses are replaced.
+// manual_test.go: runs the commands of the manual's Go pages in a shell, in order. Only the addresses are replaced.
 
 // manual is a folder in which a reader follows the manual.
 type manual struct {
 	t        *testing.T
 	dir      string
-	text     string
 	commands []string // that have not run yet
 	local    *strings.Replacer
 	clients  []string // the HTTP address of each server
@@ -35,27 +35,19 @@ type manual struct {
 }
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^    ((?:go|cat|curl|mkdir|cp|mv|rm|kill|\./names) .*)$`)
-	idFlag      = regexp.MustCompile(`-id \d`)
-	metricName  = regexp.MustCompile(`tabraft_[a-z_]+`)
+	idFlag     = regexp.MustCompile(`-id \d`)
+	metricName = regexp.MustCompile(`tabraft_[a-z_]+`)
 )
 
-func readManual(t *testing.T, name string) *manual {
-	root, err := filepath.Abs("../../..")
-	must.Succeed(t, err)
-	text, err := os.ReadFile(filepath.Join(root, name))
-	must.Succeed(t, err)
-	addresses := fixture.Addresses(t, 8)
-	m := &manual{t: t, dir: t.TempDir(), text: string(text), clients: addresses[4:], running: map[int]*exec.Cmd{}}
+func readManual(t *testing.T) *manual {
+	root, addresses := doctest.Root(t), fixture.Addresses(t, 8)
+	m := &manual{t: t, dir: t.TempDir(), commands: doctest.Lines(t), clients: addresses[4:], running: map[int]*exec.Cmd{}}
 	pairs := []string{"HOST/tabraft@main", "'" + root + "'", "-host localhost", "-host 127.0.0.1"}
 	for i, host := range []string{"one", "two", "three", "four"} {
 		pairs = append(pairs, host+".example.org:7001", addresses[i], host+".example.org", "127.0.0.1",
 			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i])
 	}
 	m.local = strings.NewReplacer(pairs...)
-	for _, match := range commandLine.FindAllStringSubmatch(m.text, -1) {
-		m.commands = append(m.commands, match[1])
-	}
 	t.Cleanup(func() { m.kill(slices.Collect(maps.Keys(m.running))...) })
 	return m
 }
@@ -155,10 +147,9 @@ func (m *manual) copyExample(line string) {
 	must.Succeed(m.t, os.WriteFile(filepath.Join(m.dir, "main.go"), []byte(source), 0o600))
 }
 
-func TestREADMEsGoGetLineBuilds(t *testing.T) {
+func TestInstallationBuildsTheExample(t *testing.T) {
 	tier.Lab(t)
-	m := readManual(t, "README.md")
-	m.commands = slices.DeleteFunc(m.commands, func(line string) bool { return !strings.Contains(line, "go get") })
+	m := readManual(t)
 	m.run("go mod init names")
 	m.run(m.next("go get"))
 	m.copyExample(`cat "$(go list -m -f '{{.Dir}}' tabraft)/raft/server/example/main.go" >main.go`)
@@ -167,7 +158,7 @@ func TestREADMEsGoGetLineBuilds(t *testing.T) {
 
 func TestEveryCommandOfTheManual(t *testing.T) {
 	tier.Lab(t)
-	m := readManual(t, "www/docs/go.md")
+	m := readManual(t)
 
 	// Start
 	m.run(m.next("go mod init"))
@@ -196,7 +187,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.kill(1, 2, 3)
 	m.run("rm -r server-*")
 
-	// On three computers
+	// Run a Go cluster
 	m.run(m.next("generate_cert.go"))
 	usual := m.next("./names -id 1 -servers")
 	m.start(usual, 1, 2)
@@ -207,7 +198,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 
 	// Certificates
 	before := m.file("cert.pem")
-	for _, words := range []string{"mkdir new", "# trust both", "# show the new one", "# trust only the new one"} {
+	for _, words := range []string{"mkdir new", "# trust both", "# present the new one", "# trust only the new one"} {
 		m.run(m.next(words))
 		m.kill(3)
 		m.start(usual, 3)
@@ -217,7 +208,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 		t.Error("the old certificate is still trusted")
 	}
 
-	// When a disk loses data
+	// Recover from data loss
 	m.kill(2)
 	m.run("rm -r server-2")
 	m.start(usual, 2)
@@ -228,14 +219,14 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.start(m.next("-accept-loss"), 2)
 	m.want("blue", "Mia", 2, 3)
 
-	// When a computer is lost
+	// Add or remove a server
 	m.start(m.next("-id 4 -join"), 4)
 	m.want("blue", "Mia", 4)
 	m.await(4, "/metrics", "\ntabraft_voters 4\n")
 	m.start(usual, 1)
 	m.want("blue", "Mia", 1)
 
-	// Watch it
+	// Metrics
 	var served []string
 	fixture.Eventually(t, "the leader is found", func() bool {
 		return slices.ContainsFunc([]int{1, 2, 3, 4}, func(id int) bool {
@@ -244,7 +235,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 			return strings.Contains(text, "\ntabraft_leader 1\n")
 		})
 	})
-	_, table, _ := strings.Cut(m.text, "## Watch it")
+	_, table, _ := strings.Cut(doctest.Read(t, "www/docs/operate/cluster.md"), "## Metrics")
 	sorted := func(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 	if listed := sorted(metricName.FindAllString(table, -1)); !slices.Equal(listed, sorted(served)) {
 		t.Errorf("the manual lists\n%v\nand the leader has\n%v", listed, sorted(served))

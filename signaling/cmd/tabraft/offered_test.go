@@ -17,12 +17,13 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 	"tabraft/www/cli"
 )
 
-// offeredPackages are the Go packages that others may import: see www/docs/promises.md.
+// offeredPackages are the Go packages that others may import: see www/docs/reference/compatibility.md.
 var offeredPackages = []string{
 	"raft", "raft/kv", "raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server", "raft/stage",
 	"raft/lab/labgob", "raft/lab/labrpc", "raft/lab/raftapi", "raft/lab/tester",
@@ -218,6 +219,9 @@ func pages(t *testing.T) (lines []string) {
 			return err
 		})
 		must.Succeed(t, err)
+	}
+	for _, moved := range regexp.MustCompile(`(?m)^(\w+) `).FindAllStringSubmatch(doctest.Read(t, "www/docs/moved.txt"), -1) {
+		lines = append(lines, "route /docs/"+moved[1]+"/")
 	}
 	return lines
 }

@@ -34,7 +34,7 @@ func TestWritten(t *testing.T) {
 		list := `const frequent = ["` + strings.Join(slices.Sorted(maps.Keys(frequent)), `", "`) + `"]`
 		return regexp.MustCompile(`const frequent = \[[^]]*]`).ReplaceAllString(text, list)
 	})
-	rewrite(t, "../../../www/docs/api.md", func(text string) string {
+	rewrite(t, "../../../www/docs/reference/javascript.md", func(text string) string {
 		for name, table := range map[string]string{
 			"commands": callTable(commands, types), "looking": callTable(looking, types), "changing": callTable(changing, types),
 			"events": eventTable(events, types), "codes": table("code | what it means", code.constants("../../tab/codes.go"), nameOf),

@@ -6,8 +6,10 @@ import (
 	"bytes"
 	"fmt"
 	"html/template"
+	"io/fs"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -19,199 +21,232 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-// The manual is read on GitHub and on the page: www/docs/tour.md is served at /docs/tour/,
-// README.md at /docs/. Its links work on GitHub, and are rewritten here. A link to another file of
-// the repository leads to a copy of its text, but a story of the core's tests is played at /learn/.
-// A link to a missing file or heading is an error. www/src/manual/manual.html is the template.
+// The manual is read both on GitHub and on the site: www/docs/learn/tour.md is served at /docs/learn/tour/, and
+// README.md at /docs/. Links are written for GitHub and rewritten here. A link to another file of the repository
+// leads to a copy of its text, except that the core's transcripts are played at /learn/. A link to a missing file or
+// heading is an error. The template is www/src/manual/manual.html.
 //
-// The comment <!-- stage: lesson=1 --> shows the stage there, with what a link to /learn/ has after its #.
-// GitHub does not show it.
+// The comment <!-- stage: lesson=1 --> embeds the simulator, with the fragment of a link to /learn/.
 
-// stories is the folder of the core's stories, relative to the manual.
-const stories = "../../raft/testdata/"
+// transcripts is the folder of the core's transcripts, relative to the manual.
+const transcripts = "../../raft/testdata/"
 
-// manual is all of www/docs, by file name.
+// manual holds the chapters of www/docs by their slash-separated file names.
 type manual map[string]*chapter
 
 // chapter is one page of the manual.
 type chapter struct {
-	file    string // "tour.md"
-	all     manual
-	source  []byte
-	anchors map[string]bool
+	file     string // "learn/tour.md"
+	all      manual
+	source   []byte
+	title    string
+	headings []navLink // below the title; Address is the heading's id
 }
 
-var markdown = goldmark.New(goldmark.WithExtensions(extension.GFM), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
+// navLink is a link in the navigation.
+type navLink struct {
+	Title, Address string
+	Here           bool
+}
+
+// navSection is a heading of the manual's first page with the chapters listed below it.
+type navSection struct {
+	Title string
+	Pages []navLink
+}
+
+// manualPage is the data of the template.
+type manualPage struct {
+	Title          string
+	Sections       []navSection
+	Headings       []navLink
+	Previous, Next *navLink
+	Body           template.HTML // safe, because goldmark omits raw HTML
+}
+
+var markdown = goldmark.New(goldmark.WithExtensions(extension.GFM),
+	goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 
 func findManual(folder string) ([]page, error) {
-	entries, err := os.ReadDir(folder)
+	all := make(manual)
+	var pages []page
+	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".md" {
+			return err
+		}
+		c := &chapter{file: name, all: all}
+		if c.source, err = os.ReadFile(filepath.Join(folder, name)); err != nil {
+			return err
+		}
+		for _, h := range descendants[*ast.Heading](c.parse()) {
+			if h.Level == 1 {
+				c.title = plainText(h, c.source)
+			} else {
+				c.headings = append(c.headings, navLink{Title: plainText(h, c.source), Address: headingID(h)})
+			}
+		}
+		all[name], pages = c, append(pages, c)
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
-	all := make(manual)
-	var pages []page
-	for _, e := range entries {
-		if filepath.Ext(e.Name()) != ".md" {
-			continue
-		}
-		source, err := os.ReadFile(filepath.Join(folder, e.Name()))
-		if err != nil {
-			return nil, err
-		}
-		c := &chapter{file: e.Name(), all: all, source: source, anchors: make(map[string]bool)}
-		_ = c.headings(c.parse(), func(h *ast.Heading, id string) { c.anchors[id] = true })
-		all[c.file] = c
-		pages = append(pages, c)
-	}
-	return pages, nil
+	moved, err := findRedirects(folder, all)
+	return append(pages, moved...), err
 }
 
 func (c *chapter) address() string { return chapterAddress(c.file) }
 
 func (c *chapter) parse() ast.Node { return markdown.Parser().Parse(text.NewReader(c.source)) }
 
-func (c *chapter) headings(doc ast.Node, f func(h *ast.Heading, id string)) error {
-	return ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if h, ok := n.(*ast.Heading); ok && entering {
-			id, _ := h.AttributeString("id")
-			f(h, string(id.([]byte)))
-		}
-		return ast.WalkContinue, nil
-	})
+// descendants returns the nodes of one type in a tree, in document order.
+func descendants[T ast.Node](root ast.Node) (found []T) {
+	if n, ok := root.(T); ok {
+		found = append(found, n)
+	}
+	for child := root.FirstChild(); child != nil; child = child.NextSibling() {
+		found = append(found, descendants[T](child)...)
+	}
+	return found
+}
+
+func headingID(h *ast.Heading) string {
+	id, _ := h.AttributeString("id")
+	return string(id.([]byte))
+}
+
+// plainText returns the text of an inline node or a heading.
+func plainText(n ast.Node, source []byte) string {
+	var all strings.Builder
+	for _, t := range descendants[*ast.Text](n) {
+		all.Write(t.Value(source))
+	}
+	return all.String()
 }
 
 func (c *chapter) render(s surroundings) ([]byte, error) {
 	doc := c.parse()
-	if err := c.relink(doc, s); err != nil {
+	if err := c.rewriteLinks(doc, s); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.file, err)
 	}
-	c.embed(doc)
-	title := "Manual"
-	_ = c.headings(doc, func(h *ast.Heading, id string) {
-		if h.Level == 1 {
-			title = string(h.Lines().Value(c.source))
-			return
+	c.embedSimulators(doc)
+	for _, h := range descendants[*ast.Heading](doc) {
+		if h.Level > 1 {
+			link := ast.NewLink()
+			link.Destination = []byte("#" + headingID(h))
+			link.SetAttributeString("class", []byte("anchor"))
+			link.AppendChild(link, ast.NewString([]byte("#")))
+			h.AppendChild(h, link)
 		}
-		link := ast.NewLink()
-		link.Destination = []byte("#" + id)
-		link.SetAttributeString("class", []byte("anchor"))
-		link.AppendChild(link, ast.NewString([]byte("#")))
-		h.AppendChild(h, link)
-	})
+	}
 	var body bytes.Buffer
 	if err := markdown.Renderer().Render(&body, c.source, doc); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.file, err)
 	}
-	return s.fill("manual/manual.html", c.address(), struct {
-		Title string
-		Pages []entry
-		Body  template.HTML // safe, since goldmark leaves out raw HTML
-	}{title, c.contents(), template.HTML(body.String())})
-}
-
-// entry is a page in the list of pages.
-type entry struct {
-	Title, Address string
-	Here           bool
-}
-
-// contents returns the pages that the manual's first page links to, in its order.
-func (c *chapter) contents() []entry {
-	first := c.all["README.md"]
-	if first == nil {
-		return nil
+	data := manualPage{Title: c.title, Sections: c.navigation(), Headings: c.headings, Body: template.HTML(body.String())}
+	var order []navLink
+	for _, section := range data.Sections {
+		order = append(order, section.Pages...)
 	}
-	pages := []entry{{"All pages", rootFrom(c.address()) + first.address(), c == first}}
-	_ = ast.Walk(first.parse(), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if link, ok := n.(*ast.Link); ok && entering {
+	for i := 1; i < len(order); i++ {
+		if order[i].Here {
+			data.Previous = &order[i-1]
+		} else if order[i-1].Here {
+			data.Next = &order[i]
+		}
+	}
+	return s.fill("manual/manual.html", c.address(), data)
+}
+
+// navigation returns the table of contents, which is defined by the headings and links of the manual's first page.
+func (c *chapter) navigation() (sections []navSection) {
+	first := c.all["README.md"]
+	for _, n := range descendants[ast.Node](first.parse()) {
+		if h, ok := n.(*ast.Heading); ok && h.Level == 2 {
+			sections = append(sections, navSection{Title: plainText(h, first.source)})
+		} else if link, ok := n.(*ast.Link); ok && len(sections) > 0 {
 			if to := c.all[string(link.Destination)]; to != nil {
-				pages = append(pages, entry{words(link, first.source), rootFrom(c.address()) + to.address(), to == c})
+				last := &sections[len(sections)-1]
+				last.Pages = append(last.Pages, navLink{to.title, rootFrom(c.address()) + to.address(), to == c})
 			}
 		}
-		return ast.WalkContinue, nil
-	})
-	return pages
-}
-
-// words returns the text inside a node.
-func words(n ast.Node, source []byte) string {
-	if text, ok := n.(*ast.Text); ok {
-		return string(text.Value(source))
 	}
-	all := ""
-	for child := n.FirstChild(); child != nil; child = child.NextSibling() {
-		all += words(child, source)
-	}
-	return all
+	return sections
 }
 
 var stageComment = regexp.MustCompile(`^<!-- stage: ([\w=&.-]+) -->\s*$`)
 
-// embed replaces the comments that stand for the stage.
-func (c *chapter) embed(doc ast.Node) {
-	for n := doc.FirstChild(); n != nil; n = n.NextSibling() {
-		block, ok := n.(*ast.HTMLBlock)
-		if !ok {
-			continue
-		}
+// embedSimulators replaces each stage comment with a frame.
+func (c *chapter) embedSimulators(doc ast.Node) {
+	for _, block := range descendants[*ast.HTMLBlock](doc) {
 		found := stageComment.FindSubmatch(block.Lines().Value(c.source))
 		if found == nil {
 			continue
 		}
-		frame := ast.NewString(fmt.Appendf(nil, `<iframe src="%sembed/#%s" title="The stage: a small cluster" loading="lazy"></iframe>`,
+		frame := ast.NewString(fmt.Appendf(nil, `<iframe src="%sembed/#%s" title="Raft simulator" loading="lazy"></iframe>`,
 			rootFrom(c.address()), template.HTMLEscapeString(string(found[1]))))
-		frame.SetCode(true) // written as it is
+		frame.SetCode(true) // not escaped
 		paragraph := ast.NewParagraph()
 		paragraph.AppendChild(paragraph, frame)
-		doc.ReplaceChild(doc, n, paragraph)
-		n = paragraph
+		block.Parent().ReplaceChild(block.Parent(), block, paragraph)
 	}
 }
 
-// relink replaces the addresses of links and pictures by their addresses on the site.
-func (c *chapter) relink(doc ast.Node, s surroundings) error {
-	return ast.Walk(doc, func(n ast.Node, entering bool) (_ ast.WalkStatus, err error) {
-		if !entering {
-			return ast.WalkContinue, nil
+// rewriteLinks replaces the destinations of links and images with their addresses on the site.
+func (c *chapter) rewriteLinks(doc ast.Node, s surroundings) error {
+	var destinations []*[]byte
+	for _, image := range descendants[*ast.Image](doc) {
+		destinations = append(destinations, &image.Destination)
+	}
+	for _, link := range descendants[*ast.Link](doc) {
+		destinations = append(destinations, &link.Destination)
+	}
+	for _, destination := range destinations {
+		address, err := c.resolve(string(*destination), s)
+		if err != nil {
+			return err
 		}
-		switch n := n.(type) {
-		case *ast.Image:
-			n.Destination, err = c.resolve(n.Destination, s)
-		case *ast.Link:
-			n.Destination, err = c.resolve(n.Destination, s)
-		}
-		return ast.WalkContinue, err
-	})
+		*destination = []byte(address)
+	}
+	return nil
 }
 
-func (c *chapter) resolve(destination []byte, s surroundings) ([]byte, error) {
-	to, err := url.Parse(string(destination))
+func (c *chapter) resolve(destination string, s surroundings) (string, error) {
+	to, err := url.Parse(destination)
 	if err != nil || to.IsAbs() {
 		return destination, err
 	}
-	root := rootFrom(c.address())
-	other := c.all[to.Path]
+	root, file := rootFrom(c.address()), path.Join(path.Dir(c.file), to.Path)
 	switch {
 	case to.Path == "":
-		other = c
-	case other != nil:
-		to.Path = root + other.address()
-	case strings.HasPrefix(to.Path, "../examples/") && strings.HasSuffix(to.Path, ".html"):
-		_, err := os.Stat(filepath.Join(s.src, "../docs", to.Path))
-		return []byte(root + strings.TrimPrefix(to.Path, "../")), err
-	case strings.HasPrefix(to.Path, stories):
-		_, err := os.Stat(filepath.Join(s.src, "../docs", to.Path))
-		name := strings.TrimSuffix(strings.TrimPrefix(to.Path, stories), ".txt")
-		return []byte(root + "learn/#story=" + name), err
-	default:
-		p, err := s.asset("../docs/" + to.Path)
-		if err != nil {
-			return nil, err
+		_, err := c.addressOf(to.Fragment)
+		return destination, err
+	case c.all[file] != nil:
+		address, err := c.all[file].addressOf(to.Fragment)
+		return root + address, err
+	case strings.HasPrefix(file, "../examples/") && path.Ext(file) == ".html":
+		_, err := os.Stat(filepath.Join(s.src, "../docs", file))
+		return root + strings.TrimPrefix(file, "../"), err
+	case strings.HasPrefix(file, transcripts):
+		_, err := os.Stat(filepath.Join(s.src, "../docs", file))
+		return root + "learn/#story=" + strings.TrimSuffix(path.Base(file), ".txt"), err
+	}
+	p, err := s.asset("../docs/" + file)
+	if err != nil {
+		return "", err
+	}
+	return root + p.target, nil
+}
+
+// addressOf returns the address of one of the chapter's headings, or of the chapter itself if id is empty.
+func (c *chapter) addressOf(id string) (string, error) {
+	if id == "" {
+		return c.address(), nil
+	}
+	for _, h := range c.headings {
+		if h.Address == id {
+			return c.address() + "#" + id, nil
 		}
-		return []byte(root + p.target), nil
 	}
-	if to.Fragment != "" && !other.anchors[to.Fragment] {
-		return nil, fmt.Errorf("the manual has no %q", destination)
-	}
-	return []byte(to.String()), nil
+	return "", fmt.Errorf("%s has no heading #%s", c.file, id)
 }

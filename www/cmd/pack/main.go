@@ -19,7 +19,7 @@
 // www/src/client/tabraft.module.ts is for other people's pages: module.go. -package writes only this module
 // and its program, for npm.
 //
-// The manual is www/docs/*.md: docs.go. It shows the examples for other people's pages: examples.go.
+// The manual is www/docs: docs.go. It shows the examples for other people's pages: examples.go.
 //
 // The program `tabraft` embeds the result (www/dist). So a file that compresses well is there only
 // in its .br and .gz forms. With -plain, which `make site` uses, the uncompressed files are there,

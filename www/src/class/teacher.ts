@@ -48,7 +48,7 @@ const { menu, pick } = classMenu(room, inform);
 document.body.append(
   h(
     "tabraft-header" as "div",
-    { here: "class", guide: "docs/class/" },
+    { here: "class", guide: "docs/teach/class/" },
     h(
       "div",
       { class: "actions" },

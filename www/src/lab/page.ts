@@ -58,7 +58,7 @@ export function drawPage(
   document.body.append(
     h(
       "tabraft-header" as "div",
-      { here: "lab", guide: "docs/lab/" },
+      { here: "lab", guide: "docs/labs/start/" },
       h(
         "header",
         {},

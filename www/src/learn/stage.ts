@@ -262,7 +262,7 @@ export class Stage {
     this.onmove();
   }
 
-  /** Runs commands of the stage's language at the playhead, one per line (www/docs/stage.md).
+  /** Runs commands of the stage's language at the playhead, one per line (www/docs/reference/scripting.md).
    * Returns a description of what happened. Rejects if a command is wrong or a rule is broken. If this was what
    * the lesson waited for, the story plays. */
   run(commands: string): Promise<string> {

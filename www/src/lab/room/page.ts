@@ -51,7 +51,7 @@ export function drawRoom(model: RoomModel, server: RoomServer): RoomGroups {
   document.body.append(
     h(
       "tabraft-header" as "div",
-      { here: "lab", guide: "docs/lab/", apart: true },
+      { here: "lab", guide: "docs/labs/start/", apart: true },
       h(
         "header",
         {},
