@@ -12,13 +12,14 @@ import (
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
 	"tabraft/wasm/internal/mesh"
+	"tabraft/wasm/internal/mesh/meshtest"
 	"tabraft/wasm/tab/view"
 )
 
 // inFlight opens a room of one browser without signaling, and so without WebRTC.
 func inFlight(t *testing.T) *world {
 	w := newWorld(t)
-	w.air, w.problem = mesh.NewMemoryBrowser(), "signaling"
+	w.air, w.problem = meshtest.NewBrowser(), "signaling"
 	w.closeSignaling()
 	return w
 }
@@ -160,7 +161,7 @@ func TestMoveToWebRTC(t *testing.T) {
 // Two tabs of one browser and a native server: all use WebRTC.
 func TestTabsAndANativeServer(t *testing.T) {
 	w := newWorld(t)
-	w.air = mesh.NewMemoryBrowser()
+	w.air = meshtest.NewBrowser()
 	servers := []*testServer{w.found(), w.join()}
 	native := w.start(signaling.KindNative, w.newHome())
 	w.awaitVia("webrtc", append(servers, native)...)
@@ -174,7 +175,7 @@ func TestTabsAndANativeServer(t *testing.T) {
 // join.
 func TestBrowserWithoutWebRTC(t *testing.T) {
 	w := newWorld(t)
-	w.air, w.noWebRTC, w.problem = mesh.NewMemoryBrowser(), true, "broadcast"
+	w.air, w.noWebRTC, w.problem = meshtest.NewBrowser(), true, "broadcast"
 	servers := w.tabs(3, "broadcast")
 	guest := w.start(signaling.KindNative, w.newHome())
 	servers[2].must(put("k", "v"))

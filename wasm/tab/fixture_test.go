@@ -28,6 +28,7 @@ import (
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/mesh"
+	"tabraft/wasm/internal/mesh/meshtest"
 	"tabraft/wasm/tab/view"
 )
 
@@ -52,7 +53,7 @@ type world struct {
 	// extras is Config.Extras of the servers that are started next.
 	extras *Extras
 	// air connects the tabs if they are in one browser. It is nil if each has its own browser.
-	air *mesh.MemoryBrowser
+	air *meshtest.Browser
 	// isDeaf: the tabs that are started next hear nothing until radio.Thaw is called.
 	isDeaf bool
 	// noWebRTC: the tabs' browser has no WebRTC.
@@ -76,8 +77,8 @@ type world struct {
 type testServer struct {
 	*Server
 	world *world
-	home  *memoryHome     // nil if the Home is of another type
-	radio *mesh.MemoryTab // nil without a Broadcaster
+	home  *memoryHome   // nil if the Home is of another type
+	radio *meshtest.Tab // nil without a Broadcaster
 
 	rejoins atomic.Int32 // how often a new server should have taken its place
 
@@ -109,7 +110,7 @@ func virtualWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newDarkWorld(t)
-		w.air, w.problem = mesh.NewMemoryBrowser(), "signaling"
+		w.air, w.problem = meshtest.NewBrowser(), "signaling"
 		test(t, w)
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/util/must"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
-	"tabraft/wasm/internal/mesh"
+	"tabraft/wasm/internal/mesh/meshtest"
 	"tabraft/wasm/tab/view"
 )
 
@@ -340,7 +340,7 @@ func TestFoundedTwice(t *testing.T) {
 				}
 				left, here := tabs[:2], w.air
 				if apart {
-					w.move(shelves[1], &left[1], mesh.NewMemoryBrowser())
+					w.move(shelves[1], &left[1], meshtest.NewBrowser())
 				}
 				w.await("the offer to go on", func() bool { return left[0].gone() >= 3 && left[1].gone() >= 3 })
 				must.Succeed(t, left[0].FoundAnew(raft.None))
@@ -373,7 +373,7 @@ func TestMajorityWasNotGone(t *testing.T) {
 		shelves, tabs := roomOf(t, w, 3)
 		fill(tabs[0], "a", 5)
 		w.awaitSame(tabs...)
-		here, there := w.air, mesh.NewMemoryBrowser()
+		here, there := w.air, meshtest.NewBrowser()
 		w.move(shelves[1], &tabs[1], there)
 		w.move(shelves[2], &tabs[2], there)
 		fill(tabs[1], "there", 5)
@@ -409,7 +409,7 @@ func TestMajorityWasNotGone(t *testing.T) {
 }
 
 // move closes a tab and opens it again, with the same shelf, among the tabs of another browser.
-func (w *world) move(from *shelf, s **testServer, to *mesh.MemoryBrowser) {
+func (w *world) move(from *shelf, s **testServer, to *meshtest.Browser) {
 	(*s).close()
 	w.air = to
 	*s = from.open()

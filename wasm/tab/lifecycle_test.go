@@ -18,7 +18,7 @@ import (
 	"tabraft/raft/node"
 	"tabraft/raft/util/must"
 	"tabraft/signaling"
-	"tabraft/wasm/internal/mesh"
+	"tabraft/wasm/internal/mesh/meshtest"
 	"tabraft/wasm/tab/view"
 )
 
@@ -391,7 +391,7 @@ func TestRunsInAnyOrder(t *testing.T) {
 	for seed := range uint64(60) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newDarkWorld(t)
-			w.air = mesh.NewMemoryBrowser()
+			w.air = meshtest.NewBrowser()
 			s, home, random := w.found(), (*memoryHome)(nil), rand.New(rand.NewPCG(seed, 0))
 			home = s.home
 			events := []func(){

@@ -10,35 +10,32 @@ import (
 	"tabraft/signaling"
 )
 
-// broadcast.go: the tabs of one browser meet without signaling or a network.
+// This file connects the tabs of one browser, without signaling or a network.
 //
-// A BroadcastChannel has a name. Pages of one origin that open a channel of the same name receive
-// one another's messages. The mesh uses two kinds of names:
+// Pages of one origin that open a BroadcastChannel with the same name receive each other's messages. The mesh uses
+// two kinds of names, where PEER is a server's ID followed by its incarnation:
 //
-//	tabraft/TOKEN              the room's channel, of all tabs in the room
-//	tabraft/TOKEN/RUN-RUN      the line between two tabs, the lower ID first
+//	tabraft/TOKEN              for discovery, shared by all tabs in the room
+//	tabraft/TOKEN/PEER-PEER    the link between two tabs, the lower ID first
 //
-// On the room's channel, a tab that begins posts its RUN, which is its id and its incarnation, and
-// a question mark. Each tab that receives a new run opens the line to it. Each tab that receives a
-// question mark posts its own run. All other messages go on the lines, so they cost the two tabs
-// only.
+// A new tab posts a hello on the discovery channel: its PEER and a question mark. The other tabs open a link to it,
+// and answer the question mark with their own PEER. All other messages use the links, so only two tabs process them.
 //
-// The browser knows at once when a tab has crashed. So the others need not ask whether it is only slow.
+// The browser reports a crashed tab immediately, so the others need not wait for a ping timeout.
 //
-// Only code of this page's origin can open these channels. That code could also read the room's key
-// from the page's storage, so nothing here defends against it.
+// Only scripts of the page's origin can open these channels. Such scripts can also read the room's key from storage,
+// so there is no defense against them here.
 
 // Broadcaster opens broadcast channels.
 type Broadcaster interface {
-	// Open opens a channel. It calls hear with each message that others post on channels of the
-	// same name, in the order in which each of them posts. hear may keep the slice, which is nil
-	// for a value that is not bytes. hear must not wait.
-	Open(name string, hear func(message []byte)) (Channel, error)
-	// Live marks a run as living in this tab, until over is called or the tab ends.
-	Live(run string) (over func())
-	// Await calls over when a run that was marked as living has ended, in any way. It does not call if the
-	// browser cannot tell, or if the run was never marked. over must not wait.
-	Await(run string, over func()) (stop func())
+	// Open opens a channel and calls receive with each message that others post on it, in order per sender. receive
+	// owns the slice, which is nil for a value that is not binary, and must not block.
+	Open(name string, receive func(message []byte)) (Channel, error)
+	// Live marks an incarnation as alive until release is called or the tab ends.
+	Live(incarnation string) (release func())
+	// Await calls ended when an incarnation marked by Live ends for any reason. It never calls ended if the browser
+	// cannot detect this, or if the incarnation was never marked. ended must not block.
+	Await(incarnation string, ended func()) (stop func())
 }
 
 func (m *Mesh) openRoomChannel() {
@@ -47,7 +44,7 @@ func (m *Mesh) openRoomChannel() {
 	}
 	var err error
 	m.roomChannel, err = m.cfg.Broadcaster.Open(m.roomChannelName(), func(b []byte) {
-		m.do(func(now time.Duration) { m.hearHello(now, string(b)) })
+		m.do(func(now time.Duration) { m.handleHello(now, string(b)) })
 	})
 	if err != nil {
 		m.roomChannel = nil
@@ -58,71 +55,72 @@ func (m *Mesh) openRoomChannel() {
 
 func (m *Mesh) roomChannelName() string { return "tabraft/" + m.cfg.Room.Token() }
 
-func (p Peer) run() string { return p.ID.String() + p.Incarnation }
+func (p Peer) key() string { return p.ID.String() + p.Incarnation }
 
-// hello posts this run on the room's channel. If asks is set, the other tabs answer with theirs.
-func (m *Mesh) hello(asks bool) {
+// hello announces this incarnation on the discovery channel. With wantReply, the other tabs announce theirs.
+func (m *Mesh) hello(wantReply bool) {
 	if m.roomChannel == nil {
 		return
 	}
-	text := m.cfg.Self.run()
-	if asks {
+	text := m.cfg.Self.key()
+	if wantReply {
 		text += "?"
 	}
 	m.roomChannel.Post([]byte(text))
 }
 
-// hearHello takes a message of the room's channel.
-func (m *Mesh) hearHello(now time.Duration, text string) {
-	run, asks := strings.CutSuffix(text, "?")
-	if len(run) != 32 {
+// handleHello handles a message on the discovery channel.
+func (m *Mesh) handleHello(now time.Duration, text string) {
+	key, wantReply := strings.CutSuffix(text, "?")
+	if len(key) != 32 {
 		return
 	}
-	id, err := raft.ParseID(run[:16])
+	id, err := raft.ParseID(key[:16])
 	if err != nil {
 		return
 	}
-	p := m.find(Peer{ID: id, Incarnation: run[16:], Kind: signaling.KindTab})
+	p := m.find(Peer{ID: id, Incarnation: key[16:], Kind: signaling.KindTab})
 	if p == nil {
 		return
 	}
 	if p.broadcast == nil {
-		m.openLine(now, p)
+		m.openBroadcastLink(now, p)
 	}
-	if asks {
+	if wantReply {
 		m.hello(false)
 	}
 }
 
-// openLine opens the line to a tab.
-func (m *Mesh) openLine(now time.Duration, p *peer) {
+// openBroadcastLink opens the link to another tab.
+func (m *Mesh) openBroadcastLink(now time.Duration, p *peer) {
 	first, second := m.cfg.Self, p.Peer
 	if first.ID > second.ID {
 		first, second = second, first
 	}
-	l := &line{peer: p, wire: Broadcast, since: now, pings: &m.pings}
-	channel, err := m.cfg.Broadcaster.Open(fmt.Sprintf("%s/%s-%s", m.roomChannelName(), first.run(), second.run()), func(b []byte) { m.hear(l, b) })
+	l := m.newLink(now, p, Broadcast)
+	name := fmt.Sprintf("%s/%s-%s", m.roomChannelName(), first.key(), second.key())
+	channel, err := m.cfg.Broadcaster.Open(name, func(b []byte) { m.handleMessage(l, b) })
 	if err != nil {
 		m.cfg.Logger.Warn("no channel to a tab", "peer", p.ID, "error", err)
 		m.forget(p)
 		return
 	}
 	l.channel, p.broadcast = channel, l
-	l.stopWaiting = m.cfg.Broadcaster.Await(p.run(), func() {
+	l.stopWaiting = m.cfg.Broadcaster.Await(p.key(), func() {
 		m.do(func(now time.Duration) { m.tabEnded(now, l) })
 	})
-	l.begin(now)
+	l.start(now)
 }
 
 var errTabEnded = errors.New("its tab has ended")
 
-// tabEnded closes the lines to a peer whose tab has ended. l is the one over the BroadcastChannel.
-func (m *Mesh) tabEnded(now time.Duration, l *line) {
+// tabEnded closes both links to a peer whose tab has ended. l is the BroadcastChannel link.
+func (m *Mesh) tabEnded(now time.Duration, l *link) {
 	if !l.current() {
 		return
 	}
-	m.closeLine(now, l, errTabEnded)
+	m.closeLink(now, l, errTabEnded)
 	if other := l.peer.webrtc; other != nil {
-		m.closeLine(now, other, errTabEnded)
+		m.closeLink(now, other, errTabEnded)
 	}
 }

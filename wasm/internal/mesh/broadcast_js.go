@@ -11,7 +11,7 @@ import (
 type Browser struct{}
 
 // Open implements Broadcaster.
-func (Browser) Open(name string, hear func(message []byte)) (Channel, error) {
+func (Browser) Open(name string, receive func(message []byte)) (Channel, error) {
 	constructor := js.Global().Get("BroadcastChannel")
 	if constructor.Type() != js.TypeFunction {
 		return nil, errors.New("this browser has no BroadcastChannel")
@@ -20,7 +20,10 @@ func (Browser) Open(name string, hear func(message []byte)) (Channel, error) {
 	if err := browser.Try(func() { b.channel = constructor.New(name) }); err != nil {
 		return nil, err
 	}
-	b.off = browser.On(b.channel, "onmessage", func(event js.Value) { hear(browser.Bytes(event.Get("data"), maxMessage)) })
+	b.off = browser.On(b.channel, "onmessage", func(event js.Value) {
+		receive(browser.Bytes(event.Get("data"),
+			maxMessage))
+	})
 	return b, nil
 }
 
@@ -30,8 +33,8 @@ type broadcast struct {
 	off     func()
 }
 
-// Post implements Channel. It sends a new array, since the browser would send a view of a larger
-// buffer with the whole buffer.
+// Post implements Channel. It copies the message into a new array, because postMessage would clone the whole buffer
+// behind a view.
 func (b *broadcast) Post(message []byte) error {
 	return browser.Try(func() { b.channel.Call("postMessage", browser.Array(message)) })
 }
@@ -42,19 +45,19 @@ func (b *broadcast) Close() <-chan struct{} {
 	return nil
 }
 
-// runs has the functions of www/src/client/incarnations.ts.
-func runs() js.Value { return js.Global().Get("tabraftRuns") }
+// incarnations returns the functions of www/src/client/incarnations.ts.
+func incarnations() js.Value { return js.Global().Get("tabraftRuns") }
 
 // Live implements Broadcaster.
-func (Browser) Live(run string) (over func()) {
-	end := runs().Call("live", run)
+func (Browser) Live(incarnation string) (release func()) {
+	end := incarnations().Call("live", incarnation)
 	return func() { end.Call("call") }
 }
 
 // Await implements Broadcaster.
-func (Browser) Await(run string, over func()) (stop func()) {
-	called := browser.Func(func(js.Value) { over() })
-	end := runs().Call("onOver", run, called)
+func (Browser) Await(incarnation string, ended func()) (stop func()) {
+	called := browser.Func(func(js.Value) { ended() })
+	end := incarnations().Call("onOver", incarnation, called)
 	return func() {
 		end.Call("call")
 		called.Release()

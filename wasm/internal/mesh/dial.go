@@ -9,36 +9,33 @@ import (
 	"tabraft/signaling"
 )
 
-// dial.go: makes the WebRTC connections, and makes them again while signaling lists the peer. In
-// each pair of servers the same side always offers. It numbers its offers, so both sides can ignore
-// signals that belong to an older one.
+// This file establishes the WebRTC connections, and reconnects as long as the signaling server lists the peer. In
+// each pair of servers the same side always makes the offer. Offers are numbered, so both sides can ignore signals
+// that belong to an earlier one.
 
 const (
-	// channelLabel and looseLabel are the names of the data channels in a browser's diagnostics.
-	channelLabel = "raft"
-	looseLabel   = "raft-loose"
-	// offerWithin is how long the answer to an offer may take: the offer may be lost. It doubles
-	// with every failure, up to connectWithin, which is how long a connection may take after the
-	// answer.
-	offerWithin   = 3 * time.Second
-	connectWithin = 10 * time.Second
-	// The wait before another connection is a random time of up to firstRetry. This limit doubles
-	// with every failure, up to maxRetry.
+	// The labels of the data channels, which appear in a browser's diagnostics.
+	channelLabel   = "raft"
+	unorderedLabel = "raft-loose"
+	// offerTimeout limits the wait for an answer, since the offer may be lost. It doubles with each failure, up to
+	// connectTimeout, which limits the time from the answer to an open connection.
+	offerTimeout   = 3 * time.Second
+	connectTimeout = 10 * time.Second
+	// Reconnecting uses exponential backoff with full jitter, from firstRetry up to maxRetry.
 	firstRetry = 100 * time.Millisecond
 	maxRetry   = 5 * time.Second
-	// requestAfter is how long the side that answers waits for an offer before it asks for one. A
-	// connection that is being made gets at least the same time.
+	// requestAfter is how long the answering side waits for an offer before it requests one. A connection attempt is
+	// given at least as long.
 	requestAfter = 2 * time.Second
-	// stableAfter is how long a connection must have lasted for earlier failures to be forgotten.
+	// stableAfter is how long a connection must last to reset the backoff.
 	stableAfter = 5 * time.Second
-	// maxSignals is how many signals of a peer may wait. Further ones are dropped, so the
-	// connection may have to be made again.
+	// maxSignals limits the queued signals of a peer. Further ones are dropped, which may force a reconnect.
 	maxSignals = 64
 )
 
-// signal is a message by way of signaling, sealed with the room's key.
+// signal is a message sent through the signaling server, encrypted with the room's key.
 type signal struct {
-	To     string `json:"to"` // incarnation
+	To     string `json:"to"` // the receiver's incarnation
 	Kind   string `json:"kind"`
 	Number uint32 `json:"number,omitempty"` // of the offer that the signal belongs to
 	Text   string `json:"text,omitempty"`
@@ -55,34 +52,33 @@ const (
 	signalProof     = "proof"
 )
 
-// connection is a WebRTC connection with two data channels: one for all messages, and one whose messages
-// may overtake others. pion.go makes them in a process, pion_js.go in a browser.
+// connection is a WebRTC connection with an ordered and an unordered data channel. pion.go implements it for native
+// processes, and pion_js.go for browsers.
 type connection interface {
 	Channel
-	// PostLoose sends a message by the second channel, or returns an error.
-	PostLoose(message []byte) error
-	// describe makes an offer or, if there is one, the answer to it.
+	// PostUnordered sends a message on the unordered channel.
+	PostUnordered(message []byte) error
+	// describe creates the answer to offer, or a new offer if offer is empty.
 	describe(offer string) (description string, err error)
-	// start begins to look for paths, by the description that describe made.
+	// start sets the result of describe as the local description, which starts ICE gathering.
 	start() error
 	accept(answer string) error
 	candidate(text string) error
 }
 
-// reports are functions that a connection calls when something happens, from any goroutine. They do
-// not wait.
-type reports struct {
+// callbacks receive the events of a connection, from any goroutine. They do not block.
+type callbacks struct {
 	candidate func(text string)
 	opened    func()
-	heard     func(message []byte) // the mesh keeps the slice, which is nil for a text
-	state     func(state string)   // as RTCPeerConnection.connectionState
+	received  func(message []byte) // takes ownership of message, which is nil for a text message
+	state     func(state string)   // a value of RTCPeerConnection.connectionState
 	ended     func()
 }
 
-type connector func(servers []signaling.ICEServer, loopback bool, r reports) (connection, error)
+type connector func(servers []signaling.ICEServer, loopback bool, r callbacks) (connection, error)
 
-// offers reports whether this server makes the offers to a peer. A tab offers to a native server:
-// older native servers take 1 s instead of 0.2 s for a connection that they offer.
+// offers reports whether this server makes the offers to a peer. Tabs offer to native servers, because older native
+// servers need 1 s instead of 0.2 s to connect when they offer.
 func (m *Mesh) offers(p *peer) bool {
 	if m.cfg.Self.Kind != p.Kind {
 		return m.cfg.Self.Kind == signaling.KindTab
@@ -90,26 +86,27 @@ func (m *Mesh) offers(p *peer) bool {
 	return m.cfg.Self.ID < p.ID
 }
 
-// dial calls a peer if this server needs the connection, and it is time.
+// dial initiates a connection if the peer is needed and its backoff has expired.
 func (m *Mesh) dial(now time.Duration, p *peer) {
 	switch {
 	case !p.needed || p.webrtc != nil || now < p.dialAt:
-	case p.inTurn && m.isBusy(now):
-		p.dialAt = now + turnEvery
+	case p.throttled && m.isBusy(now):
+		p.dialAt = now + dialPollInterval
 	default:
-		m.call(now, p)
+		m.initiate(now, p)
 	}
 }
 
-// call makes a connection to a peer that has no connection, or asks the peer for an offer.
-func (m *Mesh) call(now time.Duration, p *peer) {
+// initiate sends an offer to a peer that has no connection, or requests one from it.
+func (m *Mesh) initiate(now time.Duration, p *peer) {
 	switch {
-	case !m.begun() || !p.listed || p.webrtc != nil:
+	case !m.started() || !p.listed || p.webrtc != nil:
 	case m.cfg.NoWebRTC || p.noWebRTC:
 		p.dialAt = never
 	case m.offers(p):
 		p.busyUntil = now + requestAfter
-		p.number = max(p.number+1, uint32(now/time.Millisecond)) // higher than before, even if the peer was forgotten
+		// increases even if the peer was forgotten in between
+		p.offerNumber = max(p.offerNumber+1, uint32(now/time.Millisecond))
 		m.connectTo(now, p, nil)
 	default:
 		m.signal(p.Peer, signal{Kind: signalRequest})
@@ -117,17 +114,17 @@ func (m *Mesh) call(now time.Duration, p *peer) {
 	}
 }
 
-// dialNow dials at once. It gives up a connection that has been in the making for requestAfter.
+// dialNow resets the backoff and dials. It abandons a connection attempt that is older than requestAfter.
 func (m *Mesh) dialNow(now time.Duration, p *peer) {
 	if l := p.webrtc; l != nil && !l.isOpen && now-l.since >= requestAfter {
-		m.closeLine(now, l, errors.New("another connection is tried"))
+		m.closeLink(now, l, errors.New("another connection is tried"))
 	}
 	p.failures, p.dialAt = 0, now
 	m.dial(now, p)
 }
 
 // backOff sets the time of the next dial after a connection has ended.
-func (m *Mesh) backOff(now time.Duration, l *line) {
+func (m *Mesh) backOff(now time.Duration, l *link) {
 	p := l.peer
 	if l.isOpen && now-l.since >= stableAfter {
 		p.failures = 0
@@ -139,14 +136,15 @@ func (m *Mesh) backOff(now time.Duration, l *line) {
 	p.failures++
 }
 
-// connectTo makes a connection. It answers the offer or, without one, makes an offer.
+// connectTo creates a connection that answers offer, or that makes an offer if offer is nil.
 func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
-	l := &line{peer: p, wire: WebRTC, since: now, pings: &m.pings, signals: make(chan signal, maxSignals)}
-	l.deadline = now + connectWithin
+	l := m.newLink(now, p, WebRTC)
+	l.signals = make(chan signal, maxSignals)
+	l.liveness.deadline = now + connectTimeout
 	if offer == nil {
-		l.deadline = now + min(offerWithin<<min(p.failures, 2), connectWithin)
+		l.liveness.deadline = now + min(offerTimeout<<min(p.failures, 2), connectTimeout)
 	}
-	number := p.number
+	number := p.offerNumber
 	on := func(f func(now time.Duration)) {
 		m.do(func(now time.Duration) {
 			if l.current() {
@@ -154,7 +152,7 @@ func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
 			}
 		})
 	}
-	c, err := m.connect(m.iceServers, m.cfg.Loopback, reports{
+	c, err := m.connect(m.iceServers, m.cfg.Loopback, callbacks{
 		candidate: func(candidate string) {
 			on(func(time.Duration) {
 				m.signal(p.Peer, signal{Kind: signalCandidate, Number: number, Text: candidate})
@@ -163,37 +161,37 @@ func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
 		opened: func() {
 			on(func(now time.Duration) {
 				if !l.ready {
-					l.begin(now)
+					l.start(now)
 				}
 			})
 		},
-		heard: func(message []byte) { m.hear(l, message) },
+		received: func(message []byte) { m.handleMessage(l, message) },
 		state: func(state string) {
 			on(func(now time.Duration) {
 				switch state {
 				case "disconnected": // it may recover
-					l.ask(now, retryWithin)
+					l.sendPing(now, retryPingTimeout)
 				case "failed":
-					m.closeLine(now, l, errors.New("no network path to the peer works"))
+					m.closeLink(now, l, errors.New("no network path to the peer works"))
 				}
 			})
 		},
-		ended: func() { on(func(now time.Duration) { m.closeLine(now, l, errEnded) }) },
+		ended: func() { on(func(now time.Duration) { m.closeLink(now, l, errEnded) }) },
 	})
 	if err != nil {
 		m.cfg.Logger.Warn("no connection", "peer", p.ID, "error", err)
 		m.backOff(now, l)
 		return
 	}
-	l.channel, l.loose, p.webrtc = c, c.PostLoose, l
+	l.channel, l.postUnordered, p.webrtc = c, c.PostUnordered, l
 	if offer != nil {
 		l.signals <- *offer
 	}
 	go m.negotiate(l, c, number, offer == nil)
 }
 
-// negotiate exchanges descriptions and candidates with the peer until the line ends.
-func (m *Mesh) negotiate(l *line, c connection, number uint32, offers bool) {
+// negotiate exchanges session descriptions and ICE candidates with the peer until the link closes.
+func (m *Mesh) negotiate(l *link, c connection, number uint32, offers bool) {
 	describe := func(kind, offer string) error {
 		description, err := c.describe(offer)
 		if err != nil {
@@ -209,7 +207,7 @@ func (m *Mesh) negotiate(l *line, c connection, number uint32, offers bool) {
 	}
 	err := func() (err error) {
 		defer func() {
-			if p := recover(); p != nil { // pion must not end the program
+			if p := recover(); p != nil { // a panic in pion must not crash the program
 				err = fmt.Errorf("pion: %v", p)
 			}
 		}()
@@ -227,7 +225,7 @@ func (m *Mesh) negotiate(l *line, c connection, number uint32, offers bool) {
 			case signalAnswer:
 				err = c.accept(s.Text)
 			case signalCandidate:
-				if err := c.candidate(s.Text); err != nil { // this computer cannot use such an address
+				if err := c.candidate(s.Text); err != nil { // for example, an unsupported address family
 					m.cfg.Logger.Debug("candidate refused", "peer", l.peer.ID, "error", err)
 				}
 			}
@@ -235,11 +233,11 @@ func (m *Mesh) negotiate(l *line, c connection, number uint32, offers bool) {
 		return err
 	}()
 	if err != nil {
-		m.do(func(now time.Duration) { m.closeLine(now, l, fmt.Errorf("no connection: %w", err)) })
+		m.do(func(now time.Duration) { m.closeLink(now, l, fmt.Errorf("no connection: %w", err)) })
 	}
 }
 
-// signal sends a signal by way of signaling. The caller holds mu.
+// signal sends a signal through the signaling server. The caller holds mu.
 func (m *Mesh) signal(to Peer, s signal) error {
 	s.To = to.Incarnation
 	payload, err := json.Marshal(s)
@@ -249,18 +247,18 @@ func (m *Mesh) signal(to Peer, s signal) error {
 	return err
 }
 
-// signaled takes a signal that a peer has sealed. The signaling server can repeat old ones.
-func (m *Mesh) signaled(now time.Duration, from Peer, payload []byte) {
+// handleSignal handles a decrypted signal. The signaling server may replay old ones.
+func (m *Mesh) handleSignal(now time.Duration, from Peer, payload []byte) {
 	var s signal
 	if err := json.Unmarshal(payload, &s); err != nil || s.To != m.cfg.Self.Incarnation {
 		return
 	}
 	if from.ID == m.cfg.Self.ID {
-		m.hearOwnRun(from, s)
+		m.handleOwnSignal(from, s)
 		return
 	}
 	p := m.peers[from]
-	if p == nil || !m.begun() {
+	if p == nil || !m.started() {
 		return
 	}
 	if m.cfg.NoWebRTC {
@@ -273,34 +271,34 @@ func (m *Mesh) signaled(now time.Duration, from Peer, payload []byte) {
 	case signalUnable:
 		p.noWebRTC = true
 		if l != nil && !l.isOpen {
-			m.closeLine(now, l, errors.New("the peer has no WebRTC"))
+			m.closeLink(now, l, errors.New("the peer has no WebRTC"))
 		}
 	case signalRequest:
 		if m.offers(p) {
 			if l != nil && l.isOpen && now-l.since >= requestAfter {
-				m.closeLine(now, l, errors.New("the peer has lost the connection"))
+				m.closeLink(now, l, errors.New("the peer has lost the connection"))
 			}
 			m.dialNow(now, p)
-			m.call(now, p) // also if this server does not need the peer, or the peer's turn has not come
+			m.initiate(now, p) // even if the peer is not needed, or dials are throttled
 		}
 	case signalOffer:
-		if m.offers(p) || s.Number <= p.number {
+		if m.offers(p) || s.Number <= p.offerNumber {
 			return
 		}
 		if l != nil {
-			m.closeLine(now, l, errors.New("the peer made a new connection"))
+			m.closeLink(now, l, errors.New("the peer made a new connection"))
 		}
-		if m.peers[from] == p { // closeLine forgets a peer that has left signaling and has no other line
-			p.number = s.Number
+		if m.peers[from] == p { // closeLink forgets a peer that is unlisted and has no other link
+			p.offerNumber = s.Number
 			m.connectTo(now, p, &s)
 		}
 	case signalAnswer, signalCandidate:
-		if l == nil || s.Number != p.number || s.Kind == signalAnswer && (l.answered || !m.offers(p)) {
+		if l == nil || s.Number != p.offerNumber || s.Kind == signalAnswer && (l.answered || !m.offers(p)) {
 			return
 		}
 		if s.Kind == signalAnswer {
 			l.answered = true
-			l.deadline = now + connectWithin
+			l.liveness.deadline = now + connectTimeout
 		}
 		select {
 		case l.signals <- s:

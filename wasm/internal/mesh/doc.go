@@ -1,73 +1,69 @@
-// Package mesh connects a server with the other servers of its room, and carries frames between
-// them.
+// Package mesh connects a server with the other servers of its room, and carries frames between them.
 //
-//	m := mesh.Open(mesh.Config{...})                 // begins to look for the others
+//	m := mesh.Open(mesh.Config{...})                 // starts discovering the others
 //	n, err := node.Start(node.Config{Transport: m})
 //	go m.Run(func(e mesh.Event) { ... })             // Up, Frame, Frame, Down
 //
-// # How two servers meet
+// # Reading order
 //
-//	signaling     lists who is in the room, and carries sealed signals       room.go
-//	   |
-//	in a large room: is one of the two a hub?                                hubs.go
-//	   |
-//	offer, answer, candidates -> a WebRTC connection, made again if it ends  dial.go, pion.go
-//	   |
-//	a line: a channel to one peer over one wire. Is the peer there?          line.go
-//	   |
-//	the peer is up: its frames go by one of its lines                        peer.go
-//	   |
-//	a line, too: the tabs of one browser meet by themselves                  broadcast.go
+//	mesh.go           the API and the event loop
+//	room.go           the signaling server lists the room's peers and relays encrypted signals
+//	hubs.go           which pairs of a large room connect
+//	dial.go, pion.go  WebRTC negotiation and reconnection
+//	broadcast.go      discovery and links between the tabs of one browser
+//	peer.go           which incarnation of a server is up, and which link carries its frames
+//	link.go           one channel to one peer, composed of:
+//	  liveness.go       pings, timeouts and the round-trip time (rtt.go)
+//	  flow.go           the send window
+//	  fragments.go      fragmentation and reassembly
+//	duplicate.go      detects that this server is already running elsewhere
 //
-// Signaling only introduces servers. An open line does not need it. When signaling reports that a
-// peer has left, the mesh pings the peer, and the peer is down if it does not answer at once. If the
-// browser tells that the peer's tab has ended, the peer is down without a ping.
+// Signaling only introduces servers; an open link does not need it. When signaling reports that a peer has left, the
+// mesh pings the peer with a short timeout. When the browser reports that a peer's tab has ended, the peer is down
+// immediately.
 //
-// A pair of tabs in one browser has two lines. The WebRTC line carries the frames. If nothing is
-// received on it, the BroadcastChannel takes over within half a second, until WebRTC answers again.
-// Some browsers have no WebRTC, or their users switch it off. Such a browser's tabs are connected
-// with one another only, and the other servers learn why they cannot connect to them.
+// Two tabs of one browser have two links. WebRTC carries the frames; if it goes silent, the BroadcastChannel takes over
+// within half a second, until WebRTC answers again. The tabs of a browser without WebRTC connect only to each other,
+// and tell the other servers why.
 //
-// # Runs of a server
+// # Incarnations
 //
-// After a reload or a restart a server has a new run, with a new incarnation. If there are lines to
-// several runs of a server, one of the runs is up, and stays up while it answers. So servers that
-// are connected to an original ignore its copy, made with its browser's profile, for example.
-// copy.go tells how the copy finds out that it is one.
+// Each reload or restart of a server creates a new incarnation. If there are links to several incarnations of a
+// server, one of them is up, and stays up as long as it answers. So servers that are connected to the original ignore
+// a duplicate, such as one started from a copied browser profile.
 //
-// # Messages on a line
+// # Messages on a link
 //
-// At most 16 KiB, in order; integers are big-endian. A WebRTC connection has two data channels. The second,
-// which keeps no order, carries heartbeats, votes and other short frames to far servers: there they would
-// wait behind large frames, and behind lost packets.
+// Messages have at most 16 KiB and arrive in order; integers are big-endian.
 //
-//	frame  0 | a frame
-//	ping   2 | number u32, with the highest bit set
-//	pong   3 | the same without that bit, after all messages before the ping are handled
-//	bye    4 | 0 u32: this run is over
-//	part   5 | size of the frame u32 | place of the part in it u32 | a part of a larger frame
+//	frame     0 | a whole frame
+//	ping      2 | number u32, with the highest bit set
+//	pong      3 | the number without that bit, sent after all messages before the ping are handled
+//	bye       4 | 0 u32: this incarnation has ended
+//	fragment  5 | frame size u32 | offset u32 | part of a larger frame
 //
-// A BroadcastChannel has no connection. If one tab gives up a line and opens it again, the line of
-// the other tab goes on, or has missed some messages. So each part tells its place in the frame. Halves of
-// different frames are never joined, and what is left of a lost frame is dropped.
+// Any other message closes the link. Pings detect failures, measure the round-trip time, and acknowledge bytes for flow
+// control.
 //
-// Older pages answer a ping with the same number. They have no second channel. They send and receive a large
-// frame as parts of kind 1, which have no place, and a last part of kind 0.
+// A WebRTC connection has a second, unordered data channel. It carries heartbeats, votes and other short frames to
+// distant servers, so that they do not wait behind large frames or lost packets.
 //
-// Pings show whether the peer runs, how long a message travels, and how many of the sent bytes the
-// peer has handled. That limits how much is under way: see sending.go. Any other message ends the
-// line.
+// A BroadcastChannel is connectionless, so one tab can close and reopen its link without the other noticing. Fragments
+// therefore carry their offset: pieces of different frames are never joined, and the rest of a broken frame is dropped.
+//
+// This is version 2 of the protocol. Version 1 peers echo a ping's number unchanged and have no unordered channel.
+// They split a large frame into fragments of kind 1, which have no header, and a last one of kind 0.
 //
 // # Signals
 //
-// JSON, sealed by signaling/client, from one run to another: {"to": INCARNATION, "kind": KIND,
-// "number": N, "text": TEXT}
+// A signal goes from one incarnation to another as JSON, encrypted by signaling/client:
+// {"to": INCARNATION, "kind": KIND, "number": N, "text": TEXT}
 //
-//	offer      a session description: a new connection, with a higher number than any before
-//	answer     the same, to the offer of this number
-//	candidate  an address for the connection of this number
-//	request    asks for an offer: no offer came, the connection is lost, or only the sender needs it
-//	unable     answers an offer or a request: the sender cannot make WebRTC connections
-//	prove      a question that only an older run of the same server can answer
-//	proof      the answer to that question
+//	offer      a session description for a new connection, numbered higher than any before
+//	answer     the session description that answers the offer with this number
+//	candidate  an ICE candidate for the connection with this number
+//	request    asks for an offer: none arrived, the connection was lost, or only the sender needs one
+//	unable     answers an offer or request: the sender lacks WebRTC
+//	prove      a challenge that only an older incarnation of the same server can answer
+//	proof      the response to that challenge
 package mesh

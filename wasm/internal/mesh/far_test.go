@@ -11,7 +11,7 @@ func (w *world) farTrio(roundTrip time.Duration, options ...how) (a, b, c *guest
 	w.t.Helper()
 	a, b, c = w.trio(append(options, alone)...)
 	for _, g := range []*guest{a, b, c} {
-		g.line.Delay(roundTrip / 2)
+		g.nic.Delay(roundTrip / 2)
 	}
 	time.Sleep(time.Minute)
 	a.told()
@@ -77,12 +77,12 @@ func TestServerWhoseFramesArriveIsAlive(t *testing.T) {
 		a.Send(b.self.ID, []byte("x"))
 		for range 10 {
 			b.Send(a.self.ID, []byte("y"))
-			time.Sleep(pingInterval - 1)
+			time.Sleep(keepaliveInterval - 1)
 		}
 		if told := a.told(); len(told) > 0 {
 			t.Errorf("%q", told)
 		}
-		time.Sleep(answerWithin)
+		time.Sleep(pingTimeout)
 		if told := a.told(); len(told) == 0 || told[0] != "down 3: no answer" {
 			t.Errorf("without frames: %q", told)
 		}

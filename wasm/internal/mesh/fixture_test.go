@@ -16,15 +16,16 @@ import (
 	"tabraft/raft/util/tier"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
+	"tabraft/wasm/internal/mesh/meshtest"
 )
 
 // world is a room in virtual time: a signaling server, a network and a browser in memory.
 type world struct {
-	t     *testing.T
-	room  client.Room
-	clock node.Clock
-	air   *MemoryBrowser // the browser
-	wires *MemoryBrowser // the network
+	t       *testing.T
+	room    client.Room
+	clock   node.Clock
+	air     *meshtest.Browser // the browser
+	network *meshtest.Browser // the network
 
 	mu      sync.Mutex
 	random  *rand.Rand
@@ -49,7 +50,7 @@ func inWorld(t *testing.T, test func(w *world)) {
 
 func newWorld(t *testing.T) *world {
 	return &world{t: t, random: tier.Rand(t), room: client.RandomRoom(),
-		clock: node.NewSystemClock(), air: NewMemoryBrowser(), wires: NewMemoryBrowser(), conns: map[string]*fakeConnection{}}
+		clock: node.NewSystemClock(), air: meshtest.NewBrowser(), network: meshtest.NewBrowser(), conns: map[string]*fakeConnection{}}
 }
 
 // change runs do with the lock.
@@ -70,8 +71,8 @@ type guest struct {
 	*Mesh
 	world *world
 	self  Peer
-	tab   *MemoryTab // in the browser
-	line  *MemoryTab // to the network
+	tab   *meshtest.Tab // in the browser
+	nic   *meshtest.Tab // to the network
 
 	mu     sync.Mutex
 	up     map[raft.ID]Peer
@@ -102,13 +103,13 @@ func (w *world) join(id raft.ID, options ...how) *guest {
 
 func (w *world) joinAs(self Peer, options ...how) *guest {
 	w.t.Helper()
-	g := &guest{world: w, self: self, tab: w.air.Tab(), line: w.wires.Tab(), up: map[raft.ID]Peer{}}
+	g := &guest{world: w, self: self, tab: w.air.Tab(), nic: w.network.Tab(), up: map[raft.ID]Peer{}}
 	cfg := Config{Self: self, Room: w.room, Clock: w.clock, Broadcaster: g.tab, Signal: "yes",
 		Rand: rand.New(rand.NewPCG(w.draw(), 0))}
 	for _, change := range options {
 		change(&cfg)
 	}
-	g.Mesh = open(cfg, g.connect, func(h listener) introducer { return w.enter(g, h, cfg.Signal != "") })
+	g.Mesh = open(cfg, g.connect, func(h roomHandler) signaler { return w.enter(g, h, cfg.Signal != "") })
 	go g.Run(g.handle)
 	w.t.Cleanup(g.Close)
 	return g
@@ -215,7 +216,7 @@ func (g *guest) to(o *guest) LinkStatus {
 // kill ends a guest like the end of its process. Signaling notices it.
 func (g *guest) kill() {
 	g.tab.Kill()
-	g.line.Kill()
+	g.nic.Kill()
 	g.client.Close()
 }
 
@@ -227,7 +228,7 @@ type socket struct {
 	calls chan func(client.Handler) // nil when it is closed
 }
 
-func (w *world) enter(g *guest, h listener, server bool) introducer {
+func (w *world) enter(g *guest, h roomHandler, server bool) signaler {
 	calls := make(chan func(client.Handler), 10_000)
 	s := &socket{world: w, room: h.room, guest: g, calls: calls}
 	go func() {
@@ -327,15 +328,15 @@ func (s *socket) Send(to string, payload []byte) error {
 // fakeConnection is a connection on the world's network.
 type fakeConnection struct {
 	guest       *guest
-	reports     reports
+	reports     callbacks
 	name, other string
 	started     bool
 	partner     *fakeConnection
 	channel     Channel
-	loose       Channel
+	unordered   Channel
 }
 
-func (g *guest) connect(_ []signaling.ICEServer, _ bool, r reports) (connection, error) {
+func (g *guest) connect(_ []signaling.ICEServer, _ bool, r callbacks) (connection, error) {
 	if g.world.real {
 		return newConnection(nil, true, r)
 	}
@@ -376,12 +377,12 @@ func (c *fakeConnection) set(change func()) error {
 	}
 	c.partner, o.partner = o, c
 	for _, end := range []*fakeConnection{c, o} {
-		channel, err := end.guest.line.Open(c.name, end.reports.heard)
+		channel, err := end.guest.nic.Open(c.name, end.reports.received)
 		if err != nil {
 			return err
 		}
 		end.channel = channel
-		if end.loose, err = end.guest.line.Open(c.name+" loose", end.reports.heard); err != nil {
+		if end.unordered, err = end.guest.nic.Open(c.name+" unordered", end.reports.received); err != nil {
 			return err
 		}
 		time.AfterFunc(5*time.Millisecond, end.reports.opened)
@@ -396,7 +397,7 @@ func (c *fakeConnection) Post(message []byte) error {
 	return channel.Post(message)
 }
 
-func (c *fakeConnection) PostLoose(message []byte) error { return c.loose.Post(message) }
+func (c *fakeConnection) PostUnordered(message []byte) error { return c.unordered.Post(message) }
 
 func (c *fakeConnection) Close() <-chan struct{} {
 	w := c.guest.world
@@ -405,17 +406,10 @@ func (c *fakeConnection) Close() <-chan struct{} {
 	delete(w.conns, c.name)
 	if c.channel != nil {
 		c.channel.Close()
-		c.loose.Close()
+		c.unordered.Close()
 	}
-	if o := c.partner; o != nil && !c.guest.line.gone() {
+	if o := c.partner; o != nil && !c.guest.nic.Unreachable() {
 		time.AfterFunc(10*time.Millisecond, func() { o.reports.ended() })
 	}
 	return nil
-}
-
-// gone reports whether nothing gets to or from the tab.
-func (t *MemoryTab) gone() bool {
-	t.browser.mu.Lock()
-	defer t.browser.mu.Unlock()
-	return t.killed || t.frozen
 }

@@ -95,11 +95,11 @@ func TestHubMakesFewConnectionsAtATime(t *testing.T) {
 		hub.SetHubs([]raft.ID{hub.self.ID})
 		time.Sleep(requestAfter - time.Millisecond)
 		w.change(func() {
-			if w.tamper = nil; calls != atATime {
+			if w.tamper = nil; calls != maxConcurrentDials {
 				t.Errorf("the hub called %d servers, of which none answered", calls)
 			}
 		})
-		time.Sleep(connectWithin)
+		time.Sleep(connectTimeout)
 		hub.linked(all[:29]...)
 	})
 }
@@ -115,9 +115,9 @@ func TestSlowHubGetsNoMorePings(t *testing.T) {
 			all[29].do(func(time.Duration) { n += all[29].pings })
 			return n
 		}
-		all[0].line.Delay(300 * time.Millisecond)
-		all[1].line.Delay(300 * time.Millisecond)
-		if n, most := pings(), oldestHubs*uint32(1+time.Minute/(29*pingGap)); n > most {
+		all[0].nic.Delay(300 * time.Millisecond)
+		all[1].nic.Delay(300 * time.Millisecond)
+		if n, most := pings(), oldestHubs*uint32(1+time.Minute/(29*keepalivePerPeer)); n > most {
 			t.Errorf("%d pings in a minute, want at most %d", n, most)
 		}
 	})

@@ -12,21 +12,21 @@ import (
 	"tabraft/signaling/client"
 )
 
-// Peer is one run of one server.
+// Peer identifies one incarnation of a server.
 type Peer struct {
 	ID raft.ID
-	// Incarnation names the run: 16 hex digits, see NewIncarnation.
+	// Incarnation is 16 hex digits: see NewIncarnation.
 	Incarnation string
 	Kind        signaling.Kind
 }
 
-// Transport is a way to carry frames.
+// Transport names the technology that carries frames.
 type Transport string
 
-// The wires.
+// The transports.
 const (
-	WebRTC    Transport = "webrtc"    // to every server, if there is a network
-	Broadcast Transport = "broadcast" // to the other tabs of this browser, always
+	WebRTC    Transport = "webrtc"    // reaches every server, but needs a network
+	Broadcast Transport = "broadcast" // BroadcastChannel: reaches the other tabs of this browser, also offline
 )
 
 // Config is what a Mesh needs. Self, Room and Clock must be set.
@@ -37,28 +37,24 @@ type Config struct {
 	Signal string
 	// Broadcaster reaches the other tabs of this browser; nil if there are none.
 	Broadcaster Broadcaster
-	// NoWebRTC: this browser cannot make WebRTC connections. Then only the Broadcaster connects
-	// this server with others.
+	// NoWebRTC is set if this browser cannot make WebRTC connections, which leaves only the Broadcaster.
 	NoWebRTC bool
-	// SmallRoom is the largest room in which all servers connect to one another: see SetHubs. With 0 they
-	// do so in every room.
+	// SmallRoom is the largest room that forms a full mesh: see SetHubs. Zero means no limit.
 	SmallRoom int
 	Clock     node.Clock
-	// Rand spreads the retries of connections over time. Only the mesh may use it.
+	// Rand provides the jitter for reconnecting. The mesh must be its only user.
 	Rand *rand.Rand
-	// Prove returns the answer to a challenge. The answer depends on a secret in this server's
-	// storage. Prove returns an error if another tab has taken the storage over. It may wait. If
-	// Prove is nil, the room's key is proof enough.
+	// Prove answers a challenge using a secret in this server's storage, and fails if another tab has taken the
+	// storage over. It may block. If Prove is nil, knowing the room's key is proof enough.
 	Prove func(challenge string) (code []byte, err error)
-	// Greet, if set, returns the first frame to a server that has come up, or nil. Until then, Send
-	// refuses frames to that server. Run calls Greet before it reports Up.
+	// Greet, if set, returns the first frame for a server that has come up, or nil. Run calls it before reporting Up,
+	// and until then Send refuses frames to that server.
 	Greet func(to raft.ID) []byte
-	// MayOvertake, if set, reports whether a frame may arrive before frames that were sent earlier. On a
-	// slow network it then does not wait behind large or lost ones.
+	// MayOvertake, if set, reports whether a frame may be delivered out of order. On a slow network such frames avoid
+	// head-of-line blocking.
 	MayOvertake func(frame []byte) bool
 	Logger      node.Logger
-	// Loopback makes a native server use only the addresses 127.0.0.1 and ::1: for tests, and where
-	// there is no network.
+	// Loopback restricts a native server to 127.0.0.1 and ::1, for tests and for hosts without a network.
 	Loopback bool
 }
 
@@ -67,23 +63,21 @@ type EventKind uint8
 
 // The kinds of events.
 const (
-	// Up: frames can be exchanged with Peer. One run of a server is up at a time.
+	// Up: frames can be exchanged with Peer. Only one incarnation of a server is up at a time.
 	Up EventKind = iota
-	// Down ends what Up began, for Reason.
+	// Down: Peer is no longer connected, for the given Reason.
 	Down
 	// Frame: Peer sent a frame.
 	Frame
-	// Duplicate: Peer is an older run of this server. It still runs, and has proven that. This run must
-	// end.
+	// Duplicate: Peer is an older incarnation of this server and has proven that it is still running. This
+	// incarnation must stop.
 	Duplicate
-	// Changed: Status changed in another way. Frames to Peer go by another Wire or, if there is no
-	// Peer, the signaling state is new.
+	// Changed: Peer's frames now use another Transport or, if Peer is zero, the signaling state has changed.
 	Changed
-	// Progress: a part of a large frame came from Peer, or Peer has handled one. No frame tells the same at
-	// that time. So a large frame does not make a server look silent.
+	// Progress: Peer has sent or acknowledged a fragment of a large frame. This event keeps a server from looking
+	// silent during a long transfer.
 	Progress
-	// pinged: Peer waits for the answer to a ping. Run sends the answer after it has handled all
-	// frames before the ping.
+	// pinged is internal: Run sends the pong once it has handled all frames that arrived before the ping.
 	pinged
 )
 
@@ -91,77 +85,75 @@ const (
 type Event struct {
 	Kind      EventKind
 	Peer      Peer
-	Transport Transport // Up, Changed: the wire that carries the frames
-	Frame     []byte    // belongs to the receiver of the event
+	Transport Transport // Up, Changed: the transport now in use
+	Frame     []byte    // owned by the receiver of the event
 	Reason    string    // Down
-	Ended     bool      // Down: the peer has said that its run is over. Otherwise it may come back
+	Ended     bool      // Down: the peer announced the end of its incarnation, so it will not reconnect
 
-	line   *line // Frame, pinged: the line that the message came by
+	link   *link // Frame, pinged: the link on which the message arrived
 	number uint32
 }
 
-// Mesh connects a server with the other servers of its room. Its methods may be called from any
-// goroutine and do not wait, except Run.
+// Mesh connects a server with the other servers of its room. It is safe for concurrent use, and only Run blocks.
 type Mesh struct {
-	cfg       Config // Room is guarded by mu
-	connect   connector
-	introduce func(listener) introducer
-	timer     node.Timer
-	wake      chan struct{} // holds a value while there are events
+	cfg         Config // Room is guarded by mu
+	connect     connector
+	newSignaler func(roomHandler) signaler
+	timer       node.Timer
+	wake        chan struct{} // signaled when there are events
 
-	// mu guards the fields below. It may be held while a message is posted, and never during a
-	// wait.
+	// mu guards the fields below. It may be held while posting a message, but never while blocking.
 	mu      sync.Mutex
 	closed  bool
-	client  introducer // to the room
+	client  signaler // for the current room
 	events  []Event
 	peers   map[Peer]*peer
 	up      map[raft.ID]*peer
-	hubs    []raft.ID     // of SetHubs
-	armedAt time.Duration // when the timer is to fire; 0 if it is not set
-	pings   uint32        // how many were sent
+	hubs    []raft.ID     // set by SetHubs
+	armedAt time.Duration // when the timer fires; 0 if it is not armed
+	pings   uint32        // pings sent on all links
 
-	beginAt     time.Duration     // when to connect to others at the latest; never, once this has begun: see copy.go
-	olderRuns   map[string]string // older runs of this server that signaling lists, with the question that each was asked
-	roomChannel Channel           // of the tabs of this browser; nil if there is no Broadcaster
-	over        func()            // ends Broadcaster.Live; nil before that was called
+	startAt     time.Duration     // deadline for starting to connect, or never once started: see duplicate.go
+	challenges  map[string]string // challenges sent to older incarnations of this server, by incarnation
+	roomChannel Channel           // shared by the tabs of this browser; nil without a Broadcaster
+	releaseLive func()            // undoes Broadcaster.Live; nil until the mesh has started
 
 	signaling  SignalingState
-	refusal    *signaling.Error // why signaling refuses this server, if it does
+	refusal    *signaling.Error // why the signaling server refuses this server, or nil
 	iceServers []signaling.ICEServer
 }
 
-// introducer is a signaling client as the mesh uses it.
-type introducer interface {
+// signaler is the part of the signaling client that the mesh uses.
+type signaler interface {
 	Send(to string, payload []byte) error
 	Retry()
 	Close()
 }
 
-// Open begins to look for the other servers. Run reports what happens.
+// Open starts discovering the other servers. Run reports the events.
 func Open(cfg Config) *Mesh {
-	return open(cfg, newConnection, func(h listener) introducer {
+	return open(cfg, newConnection, func(h roomHandler) signaler {
 		return client.Start(client.Config{URL: cfg.Signal, Room: h.room, Handler: h, ICE: h.useICE, Logger: cfg.Logger,
 			Peer: signaling.Peer{ID: cfg.Self.ID.String(), Incarnation: cfg.Self.Incarnation, Kind: cfg.Self.Kind}})
 	})
 }
 
-func open(cfg Config, connect connector, introduce func(listener) introducer) *Mesh {
+func open(cfg Config, connect connector, newSignaler func(roomHandler) signaler) *Mesh {
 	if cfg.Logger == nil {
 		cfg.Logger = node.NoLog{}
 	}
-	m := &Mesh{cfg: cfg, connect: connect, introduce: introduce, wake: make(chan struct{}, 1), peers: map[Peer]*peer{}, up: map[raft.ID]*peer{},
-		olderRuns: map[string]string{}, signaling: SignalingConnecting, beginAt: cfg.Clock.Now() + beginWithin}
+	m := &Mesh{cfg: cfg, connect: connect, newSignaler: newSignaler, wake: make(chan struct{}, 1),
+		peers: map[Peer]*peer{}, up: map[raft.ID]*peer{},
+		challenges: map[string]string{}, signaling: SignalingConnecting, startAt: cfg.Clock.Now() + startTimeout}
 	m.timer = cfg.Clock.Timer(func() { m.do(m.tick) })
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.client = introduce(listener{m, cfg.Room})
+	m.client = newSignaler(roomHandler{m, cfg.Room})
 	m.arm()
 	return m
 }
 
-// Move leaves the room and enters another one. Connections to members stay. All other servers are
-// met in the new room only.
+// Move switches to another room. Connections to cluster members are kept, and all others are closed.
 func (m *Mesh) Move(room client.Room, member func(raft.ID) bool) {
 	m.mu.Lock()
 	if m.closed || room == m.cfg.Room {
@@ -170,7 +162,7 @@ func (m *Mesh) Move(room client.Room, member func(raft.ID) bool) {
 	}
 	left := m.client
 	m.cfg.Room = room
-	m.client = m.introduce(listener{m, room})
+	m.client = m.newSignaler(roomHandler{m, room})
 	if m.roomChannel != nil {
 		m.roomChannel.Close()
 		m.openRoomChannel()
@@ -178,9 +170,9 @@ func (m *Mesh) Move(room client.Room, member func(raft.ID) bool) {
 	now := m.cfg.Clock.Now()
 	for _, p := range m.peers {
 		p.listed = false
-		for _, l := range p.lines() {
+		for _, l := range p.links() {
 			if !member(p.ID) {
-				m.closeLine(now, l, errors.New("it is not a member, and uses the old link"))
+				m.closeLink(now, l, errors.New("it is not a member, and uses the old link"))
 			}
 		}
 		m.forget(p)
@@ -201,8 +193,7 @@ func (m *Mesh) do(f func(now time.Duration)) {
 	m.arm()
 }
 
-// Run calls handle for each event, in order, until Close. handle must not take long, and may call
-// the Mesh.
+// Run calls handle for each event, in order, until Close. handle must return quickly, and may call the Mesh.
 func (m *Mesh) Run(handle func(Event)) {
 	var events []Event
 	for range m.wake {
@@ -215,31 +206,31 @@ func (m *Mesh) Run(handle func(Event)) {
 			case m.isClosed():
 				return
 			case e.Kind == pinged:
-				m.do(func(time.Duration) { e.line.post(messagePong, e.number) })
+				m.do(func(time.Duration) { e.link.postControl(messagePong, e.number) })
 			default:
 				if e.Kind == Up && m.cfg.Greet != nil {
 					m.greet(e.Peer)
 				}
 				handle(e)
 			}
-			if e.line != nil {
-				e.line.unread.Add(-int64(len(e.Frame)) - unreadOverhead)
+			if e.link != nil {
+				e.link.unread.Add(-int64(len(e.Frame)) - unreadOverhead)
 			}
 		}
 	}
 }
 
-// greet sends the first frame to a peer that is up, and lets others follow.
+// greet sends the greeting to a peer that has come up, and then allows other frames.
 func (m *Mesh) greet(to Peer) {
-	greeting := m.cfg.Greet(to.ID) // without mu, which callers of Send wait for
+	greeting := m.cfg.Greet(to.ID) // without holding mu, because Greet may wait for a caller of Send
 	m.do(func(now time.Duration) {
 		p := m.up[to.ID]
 		if p == nil || p.Peer != to {
-			return // it is down again
+			return // the peer went down in the meantime
 		}
 		p.greeted = true
 		if greeting != nil {
-			m.chooseWire(now, p).send(now, greeting)
+			m.chooseLink(now, p).send(now, greeting)
 		}
 	})
 }
@@ -268,26 +259,36 @@ func (m *Mesh) Send(to raft.ID, frame []byte) bool {
 		return false
 	}
 	now := m.cfg.Clock.Now()
-	l := m.chooseWire(now, p)
-	if l.overtake(frame, m.cfg.MayOvertake) {
+	l := m.chooseLink(now, p)
+	if l.sendUnordered(frame, m.cfg.MayOvertake) {
 		return true
 	}
 	taken := l.send(now, frame)
-	if l.nextAt > now {
+	if l.window.pausedUntil > now {
 		m.arm()
 	}
 	return taken
 }
 
-// Retry is to be called when the network is back, or when this tab was suspended and goes on. It
-// tries to connect to all other peers at once, and pings those that are connected.
+// RoundTrip returns the round-trip time to a connected server, or 0 if it is unknown.
+func (m *Mesh) RoundTrip(id raft.ID) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p := m.up[id]; p != nil {
+		return p.activeLink().liveness.rtt.min()
+	}
+	return 0
+}
+
+// Retry reconnects to all peers immediately and pings the connected ones. Call it when the network comes back or the
+// tab resumes from suspension.
 func (m *Mesh) Retry() {
 	m.do(func(now time.Duration) {
 		m.client.Retry()
 		m.hello(true)
 		for _, p := range m.peers {
-			for _, l := range p.lines() {
-				l.ask(now, retryWithin)
+			for _, l := range p.links() {
+				l.sendPing(now, retryPingTimeout)
 			}
 			m.dialNow(now, p)
 		}
@@ -297,8 +298,8 @@ func (m *Mesh) Retry() {
 // closeTimeout is how long Close waits for connections to end.
 const closeTimeout = time.Second
 
-// Close tells the peers that this run is over, and ends all connections before it returns. Run
-// reports no further event.
+// Close tells the peers that this incarnation has ended, and closes all connections before it returns. Run reports no
+// further events.
 func (m *Mesh) Close() {
 	m.mu.Lock()
 	if m.closed {
@@ -310,9 +311,9 @@ func (m *Mesh) Close() {
 	close(m.wake)
 	var ended []<-chan struct{}
 	for _, p := range m.peers {
-		for _, l := range p.lines() {
-			l.post(messageBye, 0)
-			if done := l.end(); done != nil {
+		for _, l := range p.links() {
+			l.postControl(messageBye, 0)
+			if done := l.close(); done != nil {
 				ended = append(ended, done)
 			}
 		}
@@ -320,8 +321,8 @@ func (m *Mesh) Close() {
 	if m.roomChannel != nil {
 		m.roomChannel.Close()
 	}
-	if m.over != nil {
-		m.over()
+	if m.releaseLive != nil {
+		m.releaseLive()
 	}
 	m.mu.Unlock()
 	m.client.Close()
@@ -335,27 +336,27 @@ func (m *Mesh) Close() {
 	}
 }
 
-// tick does what is due.
+// tick runs the timeouts, pings and dials that are due.
 func (m *Mesh) tick(now time.Duration) {
 	m.armedAt = 0
-	if now >= m.beginAt {
-		m.begin(now)
+	if now >= m.startAt {
+		m.start(now)
 	}
 	for _, p := range m.peers {
-		for _, l := range p.lines() {
+		for _, l := range p.links() {
 			if l.tick(now, len(m.peers)) {
-				m.closeLine(now, l, errors.New("no answer"))
+				m.closeLink(now, l, errors.New("no answer"))
 			}
 		}
 		m.dial(now, p)
 	}
 }
 
-// arm sets the timer to the first time at which tick has something to do. It leaves a timer that
-// fires earlier as it is, since setting a timer costs a call into JavaScript.
+// arm sets the timer to the earliest deadline. It leaves an earlier timer alone, because setting a timer costs a call
+// into JavaScript.
 func (m *Mesh) arm() {
-	first := m.beginAt
-	if m.begun() {
+	first := m.startAt
+	if m.started() {
 		for _, p := range m.peers {
 			first = min(first, p.due(len(m.peers)))
 		}

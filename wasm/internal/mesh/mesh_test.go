@@ -190,8 +190,8 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				a.linked(b, c, invited)
 				invited.linked(a, b, c)
 				a.do(func(now time.Duration) {
-					for _, l := range a.peers[b.self].lines() {
-						a.closeLine(now, l, errors.New("it broke"))
+					for _, l := range a.peers[b.self].links() {
+						a.closeLink(now, l, errors.New("it broke"))
 					}
 				})
 				time.Sleep(time.Minute)
@@ -225,17 +225,17 @@ func TestCloseIsSeenAtOnce(t *testing.T) {
 	}
 }
 
-// A killed tab cannot close its lines. The others notice its end by signaling or by its silence.
+// A killed tab cannot close its links. The others notice its end by signaling or by its silence.
 func TestKilledIsDown(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		b.kill()
-		time.Sleep(leftWithin + 50*time.Millisecond)
+		time.Sleep(leftPingTimeout + 50*time.Millisecond)
 		a.linked(c)
 		w.change(func() { w.away = true })
 		c.tab.Kill()
-		c.line.Kill()
-		time.Sleep(pingInterval + answerWithin + pingInterval)
+		c.nic.Kill()
+		time.Sleep(keepaliveInterval + pingTimeout + keepaliveInterval)
 		a.linked()
 	})
 }
@@ -243,13 +243,13 @@ func TestKilledIsDown(t *testing.T) {
 // The browser tells its other tabs at once that a tab has ended, also while signaling is away.
 func TestBrowserNoticesKilledTab(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.air.NoticesEnds = true
+		w.air.DetectsClosedTabs = true
 		a, b, c := w.trio()
 		w.change(func() { w.away = true })
 		a.told()
 		made := w.made
 		b.tab.Kill()
-		b.line.Kill()
+		b.nic.Kill()
 		a.linked(c) // no time has passed
 		if told := a.told(); !slices.Equal(told, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
 			t.Errorf("%q", told)
@@ -286,7 +286,7 @@ func TestConnectionsOutliveSignaling(t *testing.T) {
 		b.client.(*socket).leave()
 		time.Sleep(time.Minute)
 		a.sends(b, "x")
-		a.breakLine(b)
+		a.sendInvalid(b)
 		time.Sleep(time.Minute)
 		w.change(func() { w.away = false })
 		b.Retry()
@@ -295,14 +295,14 @@ func TestConnectionsOutliveSignaling(t *testing.T) {
 	})
 }
 
-// breakLine sends messages that no sound mesh sends.
-func (g *guest) breakLine(to *guest, messages ...[]byte) {
+// sendInvalid sends messages that no sound mesh sends.
+func (g *guest) sendInvalid(to *guest, messages ...[]byte) {
 	if messages == nil {
 		messages = [][]byte{{77}}
 	}
 	g.do(func(time.Duration) {
 		p := g.peers[to.self]
-		for _, l := range p.lines() {
+		for _, l := range p.links() {
 			for _, b := range messages {
 				l.channel.Post(b)
 			}
@@ -310,11 +310,11 @@ func (g *guest) breakLine(to *guest, messages ...[]byte) {
 	})
 }
 
-// An invalid message ends the line. A new line is made later.
-func TestInvalidMessageEndsTheLine(t *testing.T) {
+// An invalid message ends the link. A new link is made later.
+func TestInvalidMessageClosesTheLink(t *testing.T) {
 	tooMuch := [][]byte{}
 	for range MaxFrame/maxMessage + 1 {
-		tooMuch = append(tooMuch, append([]byte{messagePart}, make([]byte, maxMessage-1)...))
+		tooMuch = append(tooMuch, append([]byte{messageFragment}, make([]byte, maxMessage-1)...))
 	}
 	for reason, messages := range map[string][][]byte{
 		"unknown kind":               {{77, 0, 0, 0, 1}},
@@ -327,7 +327,7 @@ func TestInvalidMessageEndsTheLine(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a, b, c := w.trio(alone)
 				b.told()
-				a.breakLine(b, messages...)
+				a.sendInvalid(b, messages...)
 				time.Sleep(10 * time.Second)
 				if told := b.told(); len(told) != 2 || !strings.Contains(told[0], reason) {
 					t.Errorf("%q", told)
@@ -340,7 +340,7 @@ func TestInvalidMessageEndsTheLine(t *testing.T) {
 
 // A peer that sends faster than its messages are handled is disconnected. Only a limited number of
 // bytes waits.
-func TestFloodEndsTheLine(t *testing.T) {
+func TestFloodClosesTheLink(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
 		b.mu.Lock()
@@ -348,7 +348,7 @@ func TestFloodEndsTheLine(t *testing.T) {
 		b.mu.Unlock()
 		frame := append([]byte{messageFrame}, make([]byte, maxMessage-1)...)
 		for range 4 * maxUnread / maxMessage {
-			a.breakLine(b, frame)
+			a.sendInvalid(b, frame)
 		}
 		time.Sleep(10 * time.Millisecond)
 		b.mu.Lock()
@@ -374,7 +374,7 @@ func TestHangingTab(t *testing.T) {
 		for a.Send(3, make([]byte, 10_000)) {
 			sent += 10_000
 		}
-		if sent > Window+maxWaiting+10_000 {
+		if sent > minWindow+maxQueued+10_000 {
 			t.Errorf("%d bytes were accepted for a frozen tab", sent)
 		}
 		time.Sleep(time.Minute)
@@ -401,7 +401,7 @@ func TestNewRunTakesThePlaceOfTheOld(t *testing.T) {
 						old.kill()
 					}
 					b := w.join(3, options...)
-					time.Sleep(rivalWithin + 500*time.Millisecond)
+					time.Sleep(rivalPingTimeout + 500*time.Millisecond)
 					a.linked(b, c)
 					a.sends(b, "hello")
 					b.sends(a, "hello")
@@ -424,7 +424,7 @@ func TestLostSignals(t *testing.T) {
 					return k == kind && lost == 1
 				}
 				a, b := w.join(1, alone), w.join(2, alone)
-				time.Sleep(2 * offerWithin)
+				time.Sleep(2 * offerTimeout)
 				a.linked(b)
 				b.linked(a)
 			})
@@ -448,12 +448,12 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 		time.Sleep(time.Second)
 		a.told()
 		b.told()
-		number := a.peers[b.self].number
+		number := a.peers[b.self].offerNumber
 		for range 3 {
 			for _, s := range seen {
 				s.payload.To, s.payload.Number = s.to.self.Incarnation, number
 				payload, _ := json.Marshal(s.payload)
-				listener{s.to.Mesh, w.room}.Signal(s.from.signaling(), payload)
+				roomHandler{s.to.Mesh, w.room}.Signal(s.from.signaling(), payload)
 			}
 		}
 		a.sends(b, "x")
@@ -476,7 +476,7 @@ func TestOfferOfAServerThatLeft(t *testing.T) {
 		w.change(func() { before = w.made })
 		offer := signal{To: b.self.Incarnation, Kind: signalOffer, Number: math.MaxUint32, Text: "connection 1"}
 		payload, _ := json.Marshal(offer)
-		listener{b.Mesh, w.room}.Signal(a.self.signaling(), payload)
+		roomHandler{b.Mesh, w.room}.Signal(a.self.signaling(), payload)
 		w.change(func() { after = w.made })
 		if after != before {
 			t.Error("a connection to a forgotten peer")
@@ -493,9 +493,9 @@ func TestNetworkGoesAndReturns(t *testing.T) {
 		cut := func(on bool) {
 			for _, g := range []*guest{a, b, c} {
 				if on {
-					g.line.Freeze()
+					g.nic.Freeze()
 				} else {
-					g.line.Thaw()
+					g.nic.Thaw()
 				}
 			}
 		}
@@ -509,7 +509,7 @@ func TestNetworkGoesAndReturns(t *testing.T) {
 		}
 		a.sends(b, "on")
 		cut(false)
-		time.Sleep(2 * pingInterval)
+		time.Sleep(2 * keepaliveInterval)
 		if by := a.by(b); by != WebRTC { // also if no frame is sent
 			t.Errorf("with a network frames go by %s", by)
 		}
@@ -536,13 +536,13 @@ func TestNetworkGoesAfterAPing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		for _, g := range []*guest{a, b, c} {
-			g.line.Delay(20 * time.Millisecond)
+			g.nic.Delay(20 * time.Millisecond)
 		}
 		a.Retry() // pings
 		b.Send(a.self.ID, []byte("heartbeat"))
 		time.Sleep(30 * time.Millisecond) // the frame has arrived, and the answer has not
 		for _, g := range []*guest{a, b, c} {
-			g.line.Freeze()
+			g.nic.Freeze()
 		}
 		for range 5 {
 			a.Send(b.self.ID, []byte("heartbeat"))
@@ -559,7 +559,7 @@ func TestKilledTabIsDownOnBothWires(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		b.tab.Kill()
-		b.line.Kill()
+		b.nic.Kill()
 		for range 70 {
 			a.Send(3, []byte("heartbeat"))
 			time.Sleep(100 * time.Millisecond)
@@ -575,7 +575,7 @@ func TestRetriesKeepNoKilledTabUp(t *testing.T) {
 		b.tab.Kill()
 		for range 40 {
 			a.Retry()
-			time.Sleep(answerWithin / 30)
+			time.Sleep(pingTimeout / 30)
 		}
 		a.linked(c)
 	})
@@ -588,18 +588,18 @@ func TestNoise(t *testing.T) {
 		a.told()
 		station, _ := w.air.Tab().Open(a.roomChannelName(), func([]byte) {})
 		defer station.Close()
-		for _, text := range []string{"", "?", "hello", strings.Repeat("0", 32), strings.Repeat("x", 32), a.self.run(), strings.Repeat("z", 1<<20)} {
+		for _, text := range []string{"", "?", "hello", strings.Repeat("0", 32), strings.Repeat("x", 32), a.self.key(), strings.Repeat("z", 1<<20)} {
 			station.Post([]byte(text))
 		}
 		for id := range raft.ID(1000) {
-			station.Post([]byte(Peer{id + 9, "00000000000000aa", signaling.KindTab}.run()))
+			station.Post([]byte(Peer{id + 9, "00000000000000aa", signaling.KindTab}.key()))
 		}
 		synctest.Wait()
 		if n := len(a.Status().Links); n != maxPeers {
 			t.Errorf("%d links", n)
 		}
-		listener{a.Mesh, w.room}.Signal(b.self.signaling(), []byte("{"))
-		listener{a.Mesh, w.room}.Signal(signaling.Peer{ID: "x"}, nil)
+		roomHandler{a.Mesh, w.room}.Signal(b.self.signaling(), []byte("{"))
+		roomHandler{a.Mesh, w.room}.Signal(signaling.Peer{ID: "x"}, nil)
 		time.Sleep(time.Minute)
 		a.linked(b, c)
 		if told := a.told(); len(told) > 0 || len(a.Status().Links) != 2 {
@@ -633,9 +633,9 @@ func chaos(w *world, random *rand.Rand) {
 		g, o := all[i], all[(i+1+random.IntN(2))%3]
 		switch random.IntN(9) {
 		case 0:
-			g.line.Freeze()
+			g.nic.Freeze()
 		case 1:
-			g.line.Thaw()
+			g.nic.Thaw()
 		case 2:
 			g.client.(*socket).leave()
 		case 3:
@@ -643,7 +643,7 @@ func chaos(w *world, random *rand.Rand) {
 		case 4:
 			g.do(func(now time.Duration) {
 				if p := g.peers[o.self]; p != nil && p.webrtc != nil {
-					g.closeLine(now, p.webrtc, errEnded)
+					g.closeLink(now, p.webrtc, errEnded)
 				}
 			})
 		case 5:
@@ -660,7 +660,7 @@ func chaos(w *world, random *rand.Rand) {
 	}
 	w.change(func() { calm = true })
 	for _, g := range all {
-		g.line.Thaw()
+		g.nic.Thaw()
 		g.tab.Thaw()
 		g.Retry()
 	}

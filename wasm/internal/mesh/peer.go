@@ -9,39 +9,38 @@ import (
 	"tabraft/signaling"
 )
 
-// maxPeers is how many runs of servers a mesh knows at a time. That is more than a room holds.
-// Further runs are ignored.
+// maxPeers limits the incarnations that a mesh tracks; further ones are ignored. It exceeds a room's capacity.
 const maxPeers = 128
 
-// never is a time that does not come.
+// never is a deadline that does not expire.
 const never = time.Duration(math.MaxInt64)
 
-// peer is one run of another server, with at most one line over each wire.
+// peer is one incarnation of another server, with at most one link over each transport.
 type peer struct {
 	Peer
-	listed            bool // by signaling
-	over              bool // the peer has said that its run is over
-	noWebRTC          bool // the peer has told that its browser cannot make WebRTC connections
-	webrtc, broadcast *line
-	wire              Transport     // that carries the frames, while the peer is up
-	since             time.Duration // when that changed
-	greeted           bool          // since the peer is up: see Config.Greet
+	listed            bool // the signaling server lists the peer
+	ended             bool // the peer announced the end of its incarnation
+	noWebRTC          bool // the peer reported that its browser lacks WebRTC
+	webrtc, broadcast *link
+	transport         Transport     // the transport in use; empty while the peer is down
+	since             time.Duration // when the transport last changed
+	greeted           bool          // the greeting has been sent: see Config.Greet
 
 	// See dial.go.
-	number   uint32        // of the last WebRTC connection
-	failures int           // how many connections in a row did not last
-	dialAt   time.Duration // when to make the next one, or to ask the peer for an offer
+	offerNumber uint32        // sequence number of the latest WebRTC offer
+	failures    int           // consecutive connections that failed or were short-lived
+	dialAt      time.Duration // when to connect next, or to request an offer
 
 	// See hubs.go.
-	oneOfMany bool          // the room is large, and this is no pair of two hubs
-	needed    bool          // this server dials it
-	inTurn    bool          // but only while it makes few other connections
-	busyUntil time.Duration // until when the last call counts as a connection that is being made
+	involvesSpoke bool          // the room is large, and at least one of the two servers is not a hub
+	needed        bool          // this server dials the peer
+	throttled     bool          // dials to the peer count against maxConcurrentDials
+	busyUntil     time.Duration // until when the latest dial counts as in progress
 }
 
-func (p *peer) lines() []*line {
-	lines := make([]*line, 0, 2)
-	for _, l := range []*line{p.webrtc, p.broadcast} {
+func (p *peer) links() []*link {
+	lines := make([]*link, 0, 2)
+	for _, l := range []*link{p.webrtc, p.broadcast} {
 		if l != nil {
 			lines = append(lines, l)
 		}
@@ -49,139 +48,139 @@ func (p *peer) lines() []*line {
 	return lines
 }
 
-// carrier returns the line that carries the frames, or will.
-func (p *peer) carrier() *line {
-	if p.wire == Broadcast {
+// activeLink returns the link that carries the frames, or that will once it is open.
+func (p *peer) activeLink() *link {
+	if p.transport == Broadcast {
 		return p.broadcast
 	}
 	return p.webrtc
 }
 
-// current reports whether the line is still its peer's.
-func (l *line) current() bool { return l == l.peer.webrtc || l == l.peer.broadcast }
+// current reports whether the link has been neither closed nor replaced.
+func (l *link) current() bool { return l == l.peer.webrtc || l == l.peer.broadcast }
 
-// reached reports whether frames can be exchanged with the peer.
-func (p *peer) reached() bool { return p.webrtc.open() || p.broadcast.open() }
+// reachable reports whether frames can be exchanged with the peer.
+func (p *peer) reachable() bool { return p.webrtc.open() || p.broadcast.open() }
 
-// due returns the time at which tick has something to do for the peer.
+// due returns the peer's earliest deadline.
 func (p *peer) due(peers int) time.Duration {
 	due := never
 	if p.listed && p.needed && p.webrtc == nil {
 		due = p.dialAt
 	}
-	for _, l := range p.lines() {
+	for _, l := range p.links() {
 		due = min(due, l.due(peers))
 	}
 	return due
 }
 
-// find returns the peer for a run, and makes one if there is none. It returns nil for an invalid
-// run, and if there are too many.
+// find returns the peer for an incarnation, creating it if necessary. It returns nil if the incarnation is invalid or
+// maxPeers is reached.
 func (m *Mesh) find(q Peer) *peer {
 	p := m.peers[q]
-	if p == nil && q.ID != m.cfg.Self.ID && q.ID != raft.None && signaling.ValidID(q.Incarnation) && len(m.peers) < maxPeers {
+	if p == nil && q.ID != m.cfg.Self.ID && q.ID != raft.None && signaling.ValidID(q.Incarnation) &&
+		len(m.peers) < maxPeers {
 		p = &peer{Peer: q}
 		m.peers[q] = p
 	}
 	return p
 }
 
-// chooseRun decides which run of a server is up, after a line to one of its runs has opened or, for
-// a reason, ended. A run that is up stays up while it answers. So the frames of a copy are not
-// taken for those of its original.
-func (m *Mesh) chooseRun(now time.Duration, p *peer, reason error) {
+// chooseIncarnation decides which incarnation of a server is up, after a link to one of them has opened or has closed
+// for the given reason. The current one stays up as long as it answers pings, so frames from a duplicate are never
+// mistaken for the original's.
+func (m *Mesh) chooseIncarnation(now time.Duration, p *peer, reason error) {
 	up := m.up[p.ID]
-	if up != nil && !up.reached() {
+	if up != nil && !up.reachable() {
 		m.cfg.Logger.Info("peer down", "peer", p.ID, "reason", reason)
 		delete(m.up, p.ID)
-		up.wire, up.greeted = "", false
-		m.emit(Event{Kind: Down, Peer: up.Peer, Reason: reason.Error(), Ended: up.over})
+		up.transport, up.greeted = "", false
+		m.emit(Event{Kind: Down, Peer: up.Peer, Reason: reason.Error(), Ended: up.ended})
 		up = nil
 	}
 	for _, other := range m.peers {
 		switch {
-		case other.ID != p.ID || other == up || !other.reached():
+		case other.ID != p.ID || other == up || !other.reachable():
 		case up == nil:
 			up = other
 			m.up[p.ID] = up
-			m.chooseWire(now, up)
-			m.cfg.Logger.Info("peer up", "peer", p.ID, "wire", up.wire)
-			m.emit(Event{Kind: Up, Peer: up.Peer, Transport: up.wire})
+			m.chooseLink(now, up)
+			m.cfg.Logger.Info("peer up", "peer", p.ID, "transport", up.transport)
+			m.emit(Event{Kind: Up, Peer: up.Peer, Transport: up.transport})
 		default:
-			for _, l := range up.lines() {
-				l.ask(now, rivalWithin)
+			for _, l := range up.links() {
+				l.sendPing(now, rivalPingTimeout)
 			}
 		}
 	}
 	if up != nil {
-		m.chooseWire(now, up)
+		m.chooseLink(now, up)
 	}
 }
 
-// chooseWire chooses the wire for the next frame to a peer that is up, and returns its line. This
-// is the WebRTC line, unless it is silent and the peer is a tab of this browser: after the network
-// has gone, WebRTC's connections stay open for seconds.
-func (m *Mesh) chooseWire(now time.Duration, p *peer) *line {
+// chooseLink returns the link for the next frame to a peer that is up. It prefers WebRTC, but falls back to the
+// BroadcastChannel when WebRTC is silent, because WebRTC connections stay open for seconds after the network is lost.
+func (m *Mesh) chooseLink(now time.Duration, p *peer) *link {
 	l := p.webrtc
 	if p.broadcast.open() {
-		if l.open() {
-			l.probe(now)
+		if l.open() && l.liveness.onSend(now) {
+			l.sendPing(now, pingTimeout)
 		}
-		if !l.open() || l.doubted(now) {
+		if !l.open() || l.liveness.suspected(now) {
 			l = p.broadcast
 		}
 	}
-	if l.wire == p.wire {
+	if l.transport == p.transport {
 		return l
 	}
-	moved := p.wire != ""
-	p.wire, p.since = l.wire, now
+	moved := p.transport != ""
+	p.transport, p.since = l.transport, now
 	if moved {
-		m.emit(Event{Kind: Changed, Peer: p.Peer, Transport: l.wire})
+		m.emit(Event{Kind: Changed, Peer: p.Peer, Transport: l.transport})
 		if l == p.broadcast { // WebRTC may have failed because the peer is gone
-			l.ask(now, relyWithin)
+			l.sendPing(now, fallbackPingTimeout)
 		}
 		m.arm()
 	}
 	return l
 }
 
-// closeLine ends a line for a reason.
-func (m *Mesh) closeLine(now time.Duration, l *line, reason error) {
+// closeLink closes a link, and reports the peer as down if it has no other.
+func (m *Mesh) closeLink(now time.Duration, l *link, reason error) {
 	if !l.current() {
 		return
 	}
 	p := l.peer
-	if p.over || errors.Is(reason, errTabEnded) {
-		p.listed = false // signaling will say the same. Until then this server would dial in vain
+	if p.ended || errors.Is(reason, errTabEnded) {
+		p.listed = false // signaling will report this soon; until then, dialing would be in vain
 	}
-	older := l == p.broadcast && l.partsBy == messageOldPart
-	if older {
-		// An older page would send the rest of a frame to the next line. It refuses this message, ends its line, and
-		// then says hello.
-		l.post(messagePart, 0)
+	isV1 := l == p.broadcast && l.fragmenter.version == 1
+	if isV1 {
+		// A version 1 peer would send the rest of a frame on the next link. This message is invalid for it, so it
+		// closes its link and says hello again.
+		l.postControl(messageFragment, 0)
 	}
-	l.end()
+	l.close()
 	if l == p.broadcast {
 		p.broadcast = nil
-		if !older && !errors.Is(reason, errEnded) && !errors.Is(reason, errTabEnded) {
-			m.hello(true) // the peer may be frozen, and finds this when it goes on
+		if !isV1 && !errors.Is(reason, errEnded) && !errors.Is(reason, errTabEnded) {
+			m.hello(true) // a frozen peer will find the hello when it resumes
 		}
 	} else {
 		p.webrtc = nil
 		m.backOff(now, l)
 	}
 	if m.up[p.ID] == p {
-		m.chooseRun(now, p, reason)
+		m.chooseIncarnation(now, p, reason)
 	}
 	m.forget(p)
 }
 
-// closeFaulty ends a line on which the peer sent a message that no sound peer sends.
-func (m *Mesh) closeFaulty(now time.Duration, l *line, err error) {
+// closeFaulty closes a link on which the peer has violated the protocol.
+func (m *Mesh) closeFaulty(now time.Duration, l *link, err error) {
 	if l.current() {
 		m.cfg.Logger.Warn("peer disconnected", "peer", l.peer.ID, "reason", err)
-		m.closeLine(now, l, err)
+		m.closeLink(now, l, err)
 	}
 }
 

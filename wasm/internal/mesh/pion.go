@@ -19,28 +19,28 @@ import (
 	"tabraft/signaling"
 )
 
-// pion.go: WebRTC in a process. pion_js.go does the same in a browser. Apart from them, only
-// stun_native.go depends on pion/webrtc v3.
+// This file implements connection for native processes; pion_js.go implements it for browsers. Apart from these two,
+// only stun_native.go depends on pion/webrtc v3.
 
 const (
-	// dtlsRetransmission is the wait before a DTLS message is repeated. The first message often
-	// comes before its receiver is ready, and pion would then wait for a second.
+	// dtlsRetransmission is the DTLS retransmission interval. The first message often arrives before its receiver is
+	// ready, and pion's default would then cost a second.
 	dtlsRetransmission = 100 * time.Millisecond
-	// linger is how long Close waits if messages are unsent, since pion may drop them otherwise.
+	// linger is how long Close waits if messages are still buffered, since pion may drop them otherwise.
 	linger = 20 * time.Millisecond
 )
 
-// pionConnection is a connection.
+// pionConnection implements connection.
 type pionConnection struct {
-	pc    *webrtc.PeerConnection
-	dc    *webrtc.DataChannel
-	loose *webrtc.DataChannel
-	local webrtc.SessionDescription // made by describe, for start
+	pc        *webrtc.PeerConnection
+	dc        *webrtc.DataChannel
+	unordered *webrtc.DataChannel
+	local     webrtc.SessionDescription // made by describe, for start
 	// stopReading ends the readers of both channels.
 	stopReading func()
 }
 
-func newConnection(servers []signaling.ICEServer, loopback bool, r reports) (connection, error) {
+func newConnection(servers []signaling.ICEServer, loopback bool, r callbacks) (connection, error) {
 	var s webrtc.SettingEngine
 	logs := logging.NewDefaultLoggerFactory()
 	logs.DefaultLogLevel = logging.LogLevelDisabled
@@ -52,12 +52,12 @@ func newConnection(servers []signaling.ICEServer, loopback bool, r reports) (con
 	s.SetNet(guardedNet{sockets})
 	s.DetachDataChannels() // see readChannel
 	s.SetDTLSRetransmissionInterval(dtlsRetransmission)
-	// ICE has shown that the peer is where it says. pion would ask again, which takes a round trip.
+	// ICE has already verified the peer's address, so the DTLS cookie exchange would only cost a round trip.
 	s.SetDTLSInsecureSkipHelloVerify(true)
-	// An address can answer before the peer has named it. pion would wait a second for a better one.
+	// Accept a peer-reflexive candidate immediately. pion would wait a second for a better one.
 	s.SetPrflxAcceptanceMinWait(0)
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6})
-	// Browsers hide their addresses behind mDNS names. We resolve such names, but do not use any.
+	// Browsers hide their addresses behind mDNS names. We resolve such names, but publish none.
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeQueryOnly)
 	if loopback {
 		s.SetIncludeLoopbackCandidate(true)
@@ -66,7 +66,8 @@ func newConnection(servers []signaling.ICEServer, loopback bool, r reports) (con
 	}
 	var cfg webrtc.Configuration
 	for _, one := range servers {
-		cfg.ICEServers = append(cfg.ICEServers, webrtc.ICEServer{URLs: one.URLs, Username: one.Username, Credential: one.Credential})
+		cfg.ICEServers = append(cfg.ICEServers,
+			webrtc.ICEServer{URLs: one.URLs, Username: one.Username, Credential: one.Credential})
 	}
 	pc, err := webrtc.NewAPI(webrtc.WithSettingEngine(s)).NewPeerConnection(cfg)
 	if err != nil {
@@ -81,45 +82,45 @@ func newConnection(servers []signaling.ICEServer, loopback bool, r reports) (con
 			Ordered: &ordered})
 		return dc
 	}
-	dc, loose := channel(channelLabel, 0, true), channel(looseLabel, 1, false)
+	dc, unordered := channel(channelLabel, 0, true), channel(unorderedLabel, 1, false)
 	if err != nil {
 		return nil, errors.Join(err, pc.Close())
 	}
 	reading, stopReading := context.WithCancel(context.Background())
 	dc.OnOpen(func() {
 		r.opened()
-		readChannel(reading, dc, r.heard)
+		readChannel(reading, dc, r.received)
 		r.ended()
 	})
-	loose.OnOpen(func() { readChannel(reading, loose, r.heard) })
+	unordered.OnOpen(func() { readChannel(reading, unordered, r.received) })
 	pc.OnICECandidate(func(c *webrtc.ICECandidate) {
 		if c != nil {
 			r.candidate(c.ToJSON().Candidate)
 		}
 	})
 	pc.OnConnectionStateChange(func(s webrtc.PeerConnectionState) { r.state(s.String()) })
-	return &pionConnection{pc: pc, dc: dc, loose: loose, stopReading: stopReading}, nil
+	return &pionConnection{pc: pc, dc: dc, unordered: unordered, stopReading: stopReading}, nil
 }
 
-// readChannel reports the messages of an open channel until the channel or ctx ends. pion's own reader would
-// wait for ever if the connection ends just before the channel opens.
-func readChannel(ctx context.Context, dc *webrtc.DataChannel, heard func(message []byte)) {
+// readChannel passes the messages of an open channel to received, until the channel closes or ctx is done. pion's own
+// reader would block forever if the connection closed just before the channel opened.
+func readChannel(ctx context.Context, dc *webrtc.DataChannel, received func(message []byte)) {
 	detached, err := dc.Detach()
 	if err != nil {
 		return
 	}
 	stream := detached.(*datachannel.DataChannel)
 	defer context.AfterFunc(ctx, func() { stream.SetReadDeadline(time.Now()) })()
-	buffer := make([]byte, math.MaxUint16) // the longest message that pion's own reader takes
+	buffer := make([]byte, math.MaxUint16) // the same limit as in pion's own reader
 	for {
 		n, isText, err := stream.ReadDataChannel(buffer)
 		switch {
 		case err != nil:
 			return
 		case isText:
-			heard(nil)
+			received(nil)
 		default:
-			heard(slices.Clone(buffer[:n]))
+			received(slices.Clone(buffer[:n]))
 		}
 	}
 }
@@ -150,7 +151,7 @@ func (c *pionConnection) candidate(text string) error {
 // Post implements Channel.
 func (c *pionConnection) Post(message []byte) error { return c.dc.Send(message) }
 
-func (c *pionConnection) PostLoose(message []byte) error { return c.loose.Send(message) }
+func (c *pionConnection) PostUnordered(message []byte) error { return c.unordered.Send(message) }
 
 // Close implements Channel.
 func (c *pionConnection) Close() <-chan struct{} {

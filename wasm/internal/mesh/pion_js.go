@@ -10,31 +10,31 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// pion_js.go: WebRTC in a browser. pion.go does the same in a process. pion makes the connection.
-// Everything else goes through the connection's JavaScript value, because pion v3
+// This file implements connection for browsers; pion.go implements it for native processes. pion creates the
+// RTCPeerConnection, but everything else uses the JavaScript object directly, because pion v3
 //
-//   - waits for promises that never settle, when the connection is closed meanwhile;
-//   - starts a goroutine for each message, so that messages can overtake one another;
-//   - releases its callbacks in Close before the browser has stopped calling them;
-//   - loses part of each candidate when it turns it into its own type.
+//   - waits for promises that never settle if the connection is closed in the meantime;
+//   - starts a goroutine for each message, which can reorder messages;
+//   - releases its callbacks in Close while the browser may still call them;
+//   - loses part of each ICE candidate when converting it to its own type.
 
-// HasWebRTC reports whether this browser can make WebRTC connections. Some cannot, and some people
-// switch it off.
+// HasWebRTC reports whether this browser supports WebRTC and has it enabled.
 func HasWebRTC() bool { return js.Global().Get("RTCPeerConnection").Type() == js.TypeFunction }
 
-// browserConnection is a connection.
+// browserConnection implements connection.
 type browserConnection struct {
-	pc, dc, loose js.Value
-	local         js.Value        // made by describe, for start
-	open          context.Context // ends with the connection
-	close         func()
-	off           []func() // the event handlers
+	pc, dc, unordered js.Value
+	local             js.Value        // made by describe, for start
+	open              context.Context // canceled when the connection is closed
+	close             func()
+	off               []func() // each removes an event handler
 }
 
-func newConnection(servers []signaling.ICEServer, _ bool, r reports) (_ connection, err error) {
+func newConnection(servers []signaling.ICEServer, _ bool, r callbacks) (_ connection, err error) {
 	var cfg webrtc.Configuration
 	for _, one := range servers {
-		cfg.ICEServers = append(cfg.ICEServers, webrtc.ICEServer{URLs: one.URLs, Username: one.Username, Credential: one.Credential})
+		cfg.ICEServers = append(cfg.ICEServers,
+			webrtc.ICEServer{URLs: one.URLs, Username: one.Username, Credential: one.Credential})
 	}
 	made, err := webrtc.NewPeerConnection(cfg)
 	if err != nil {
@@ -43,20 +43,21 @@ func newConnection(servers []signaling.ICEServer, _ bool, r reports) (_ connecti
 	c := &browserConnection{pc: made.JSValue()}
 	err = browser.Try(func() {
 		c.dc = c.pc.Call("createDataChannel", channelLabel, map[string]any{"negotiated": true, "id": 0})
-		c.loose = c.pc.Call("createDataChannel", looseLabel, map[string]any{"negotiated": true, "id": 1, "ordered": false})
+		c.unordered = c.pc.Call("createDataChannel", unorderedLabel,
+			map[string]any{"negotiated": true, "id": 1, "ordered": false})
 		c.dc.Set("binaryType", "arraybuffer")
-		c.loose.Set("binaryType", "arraybuffer")
+		c.unordered.Set("binaryType", "arraybuffer")
 	})
 	if err != nil {
 		return nil, err
 	}
 	c.open, c.close = context.WithCancel(context.Background())
-	heard := func(event js.Value) { r.heard(browser.Bytes(event.Get("data"), maxMessage)) }
+	received := func(event js.Value) { r.received(browser.Bytes(event.Get("data"), maxMessage)) }
 	c.off = []func(){
 		browser.On(c.dc, "onopen", func(js.Value) { r.opened() }),
 		browser.On(c.dc, "onclose", func(js.Value) { r.ended() }),
-		browser.On(c.dc, "onmessage", heard),
-		browser.On(c.loose, "onmessage", heard),
+		browser.On(c.dc, "onmessage", received),
+		browser.On(c.unordered, "onmessage", received),
 		browser.On(c.pc, "onicecandidate", func(event js.Value) {
 			if candidate := event.Get("candidate"); candidate.Truthy() {
 				r.candidate(candidate.Get("candidate").String())
@@ -113,7 +114,7 @@ func (c *browserConnection) await(method string, args ...any) (result js.Value, 
 // Post implements Channel.
 func (c *browserConnection) Post(message []byte) error { return post(c.dc, message) }
 
-func (c *browserConnection) PostLoose(message []byte) error { return post(c.loose, message) }
+func (c *browserConnection) PostUnordered(message []byte) error { return post(c.unordered, message) }
 
 func post(channel js.Value, message []byte) error {
 	array := browser.Lend(len(message))
@@ -121,7 +122,7 @@ func post(channel js.Value, message []byte) error {
 	return browser.Try(func() { channel.Call("send", array) })
 }
 
-// Close implements Channel. It takes no time.
+// Close implements Channel. It completes synchronously.
 func (c *browserConnection) Close() <-chan struct{} {
 	for _, off := range c.off {
 		off()

@@ -16,8 +16,8 @@ func TestClosedWhileConnecting(t *testing.T) {
 		candidates := [2]chan string{make(chan string, 100), make(chan string, 100)}
 		var ends [2]connection
 		for i := range ends {
-			end, err := newConnection(nil, true, reports{candidate: func(c string) { candidates[i] <- c },
-				opened: func() {}, heard: func([]byte) {}, state: func(string) {}, ended: func() {}})
+			end, err := newConnection(nil, true, callbacks{candidate: func(c string) { candidates[i] <- c },
+				opened: func() {}, received: func([]byte) {}, state: func(string) {}, ended: func() {}})
 			if err != nil {
 				t.Fatal(err)
 			}

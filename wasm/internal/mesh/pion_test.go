@@ -36,7 +36,7 @@ func TestConnectionCarriesFrames(t *testing.T) {
 	soon(t, "a connection", func() bool { return a.isUp(2) && b.isUp(1) })
 	for way, pair := range [][2]*guest{{a, b}, {b, a}} {
 		from, to := pair[0], pair[1]
-		sizes := []int{1, 100, maxMessage - 1, maxMessage, Window, MaxFrame}
+		sizes := []int{1, 100, maxMessage - 1, maxMessage, minWindow, MaxFrame}
 		for i, size := range sizes {
 			frame := bytes.Repeat([]byte{byte('a' + i)}, size)
 			soon(t, "room for a frame", func() bool { return from.Send(to.self.ID, frame) })
@@ -59,7 +59,7 @@ func TestConnectionCarriesFrames(t *testing.T) {
 // promises that they wait for never settle.
 func TestConnectionClosedAtWorkStops(t *testing.T) {
 	for range 20 {
-		c, err := newConnection(nil, true, reports{candidate: func(string) {}, opened: func() {}, heard: func([]byte) {}, state: func(string) {}, ended: func() {}})
+		c, err := newConnection(nil, true, callbacks{candidate: func(string) {}, opened: func() {}, received: func([]byte) {}, state: func(string) {}, ended: func() {}})
 		if err != nil {
 			t.Fatal(err)
 		}

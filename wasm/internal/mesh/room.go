@@ -9,7 +9,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// room.go: the events of the signaling client, and the Status of the mesh.
+// This file handles the events of the signaling client, and reports the Status of the mesh.
 
 // SignalingState is the state of the connection to the signaling server.
 type SignalingState string
@@ -19,55 +19,55 @@ const (
 	SignalingConnected  SignalingState = "connected"
 	SignalingConnecting SignalingState = "connecting"
 	SignalingOffline    SignalingState = "offline"
-	SignalingNone       SignalingState = "none" // there is no such server
+	SignalingNone       SignalingState = "none" // no signaling server is configured
 )
 
 // Status is the state of a Mesh.
 type Status struct {
 	Signaling SignalingState
-	// Started is set when the mesh connects to others. Before, it looks for an older run of this
-	// server: see copy.go.
+	// Started is set once the mesh connects to others. Before that it checks for a duplicate of this server: see
+	// duplicate.go.
 	Started bool
 	// Refusal is the reason why the signaling server refuses this server, if it does.
 	Refusal error
-	// Links are the links to all servers that signaling lists or that are connected, in no
-	// particular order.
+	// Links has an entry for each server that is listed or connected, in no particular order.
 	Links []LinkStatus
 }
 
-// LinkStatus is the state of the links to one peer.
+// LinkStatus describes the connection to one peer.
 type LinkStatus struct {
 	Peer        Peer
-	Listed      bool // by signaling
-	Needed      bool // false if both servers of a large room are no hubs. Then this server does not dial
-	SameBrowser bool // it is in another tab of this browser, and answers there
-	// Transport carries the frames since Since, a time of Config.Clock. It is empty if the peer is not
-	// up.
+	Listed      bool // the signaling server lists the peer
+	Needed      bool // false in a large room if neither server is a hub, so that this server does not dial
+	SameBrowser bool // the peer answers on a BroadcastChannel
+	// Transport carries the frames, and is empty while the peer is down. Since is the time of its last change, on
+	// Config.Clock.
 	Transport Transport
 	Since     time.Duration
-	// State is waiting, connecting, open or probing. It is that of the Wire or, without one, of
-	// WebRTC. It is down if WebRTC is missing on either side.
+	// State is "waiting", "connecting", "open" or "probing" for the active link, or "down" if either side lacks
+	// WebRTC.
 	State string
-	RTT   time.Duration // of the last ping that was answered; 0 if none was
+	RTT   time.Duration // of the last answered ping; 0 if there is none
 }
 
-// Status returns the present state.
+// Status returns the current state.
 func (m *Mesh) Status() Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s := Status{Signaling: m.signaling, Started: m.begun()}
+	s := Status{Signaling: m.signaling, Started: m.started()}
 	if m.refusal != nil {
 		s.Refusal = m.refusal
 	}
 	now := m.cfg.Clock.Now()
 	for _, p := range m.peers {
-		k := LinkStatus{Peer: p.Peer, Listed: p.listed, Needed: p.needed, SameBrowser: p.broadcast.open(), Transport: p.wire,
-			Since: p.since, State: "waiting"}
+		k := LinkStatus{Peer: p.Peer, Listed: p.listed, Needed: p.needed, SameBrowser: p.broadcast.open(),
+			Transport: p.transport,
+			Since:     p.since, State: "waiting"}
 		if m.cfg.NoWebRTC || p.noWebRTC {
 			k.State = "down"
 		}
-		if l := p.carrier(); l != nil {
-			k.State, k.RTT = l.state(now), l.rtt
+		if l := p.activeLink(); l != nil {
+			k.State, k.RTT = l.state(now), l.liveness.lastRTT
 		}
 		s.Links = append(s.Links, k)
 	}
@@ -81,26 +81,26 @@ func (m *Mesh) Connected() int {
 	return len(m.up)
 }
 
-func (l *line) state(now time.Duration) string {
+func (l *link) state(now time.Duration) string {
 	switch {
 	case !l.isOpen:
 		return "connecting"
-	case l.deadline > 0 && now-l.askedAt >= pingInterval:
+	case l.liveness.waiting() && now-l.liveness.waitingSince >= keepaliveInterval:
 		return "probing"
 	}
 	return "open"
 }
 
-// listener is the client.Handler for the signaling client of a room.
-type listener struct {
+// roomHandler is the client.Handler for one room.
+type roomHandler struct {
 	*Mesh
 	room client.Room
 }
 
-var _ client.Handler = listener{}
+var _ client.Handler = roomHandler{}
 
 // do calls Mesh.do, unless the mesh has left the room.
-func (m listener) do(f func(now time.Duration)) {
+func (m roomHandler) do(f func(now time.Duration)) {
 	m.Mesh.do(func(now time.Duration) {
 		if m.room == m.cfg.Room {
 			f(now)
@@ -108,12 +108,12 @@ func (m listener) do(f func(now time.Duration)) {
 	})
 }
 
-func (m listener) Welcome(peers []signaling.Peer) {
+func (m roomHandler) Welcome(peers []signaling.Peer) {
 	m.do(func(now time.Duration) {
 		for _, p := range m.peers {
 			p.listed = false
 		}
-		clear(m.olderRuns)
+		clear(m.challenges)
 		for _, p := range peers {
 			m.joined(now, p)
 		}
@@ -121,59 +121,59 @@ func (m listener) Welcome(peers []signaling.Peer) {
 			m.forget(p)
 		}
 		m.chooseNeeded(now)
-		m.beginIfOnly(now)
+		m.startIfUnique(now)
 	})
 }
 
-func (m listener) useICE(servers []signaling.ICEServer) {
+func (m roomHandler) useICE(servers []signaling.ICEServer) {
 	m.do(func(time.Duration) { m.iceServers = servers })
 }
 
-func (m listener) Joined(p signaling.Peer) {
+func (m roomHandler) Joined(p signaling.Peer) {
 	m.do(func(now time.Duration) {
 		m.joined(now, p)
 		m.chooseNeeded(now)
 	})
 }
 
-func (m listener) Left(s signaling.Peer) {
+func (m roomHandler) Left(s signaling.Peer) {
 	m.do(func(now time.Duration) {
 		q, _ := peerOf(s)
-		delete(m.olderRuns, q.Incarnation)
-		m.beginIfOnly(now)
+		delete(m.challenges, q.Incarnation)
+		m.startIfUnique(now)
 		p := m.peers[q]
 		if p == nil {
 			return
 		}
 		p.listed = false
-		for _, l := range p.lines() { // the peer is probably gone, but it may have lost signaling only
-			l.ask(now, leftWithin)
+		for _, l := range p.links() { // the peer is probably gone, but may have lost only its signaling connection
+			l.sendPing(now, leftPingTimeout)
 		}
 		m.forget(p)
 		m.chooseNeeded(now)
 	})
 }
 
-func (m listener) Signal(s signaling.Peer, payload []byte) {
+func (m roomHandler) Signal(s signaling.Peer, payload []byte) {
 	m.do(func(now time.Duration) {
 		if from, ok := peerOf(s); ok {
-			m.signaled(now, from, payload)
+			m.handleSignal(now, from, payload)
 		}
 	})
 }
 
-func (m listener) Connection(connected bool, err error) {
+func (m roomHandler) Connection(connected bool, err error) {
 	m.do(func(now time.Duration) {
 		m.refusal = nil
 		if errors.As(err, &m.refusal) && m.refusal.Code == signaling.CodeGoingAway {
-			m.refusal = nil // the signaling server ends, and refuses nobody
+			m.refusal = nil // a shutdown is not a refusal
 		}
 		switch {
 		case connected:
 			m.signaling = SignalingConnected
 		case errors.Is(err, client.ErrNoServer):
 			m.signaling = SignalingNone
-			m.begin(now)
+			m.start(now)
 		case m.signaling == SignalingConnected:
 			m.signaling = SignalingConnecting
 		default:
@@ -183,14 +183,14 @@ func (m listener) Connection(connected bool, err error) {
 	})
 }
 
-// joined notes a server that signaling lists.
+// joined records a server that the signaling server lists.
 func (m *Mesh) joined(now time.Duration, s signaling.Peer) {
 	q, ok := peerOf(s)
 	if !ok {
 		return
 	}
 	if q.ID == m.cfg.Self.ID {
-		m.questionRun(q)
+		m.challenge(q)
 		return
 	}
 	p := m.find(q)
@@ -203,7 +203,7 @@ func (m *Mesh) joined(now time.Duration, s signaling.Peer) {
 	}
 }
 
-// peerOf converts a peer. The client has checked its form.
+// peerOf converts a signaling.Peer, which the client has already validated.
 func peerOf(s signaling.Peer) (Peer, bool) {
 	id, err := raft.ParseID(s.ID)
 	return Peer{ID: id, Incarnation: s.Incarnation, Kind: s.Kind}, err == nil

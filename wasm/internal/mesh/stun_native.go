@@ -10,17 +10,16 @@ import (
 	"github.com/pion/transport/v2/stdnet"
 )
 
-// shortestAddress is the length of an address in STUN without the address itself: the family, a
-// reserved byte and the port.
+// shortestAddress is the length of a STUN address attribute without the IP address: a reserved byte, the family and
+// the port.
 const shortestAddress = 4
 
-// receiveBuffer has room for what a far server sends at once. After a loss, pion repeats one packet for each round
-// trip. Some systems give less.
+// receiveBuffer holds a burst from a distant server, because after a loss pion retransmits only one packet per round
+// trip. The system may grant less.
 const receiveBuffer = 2 << 20
 
-// guardedNet makes sockets that drop STUN messages with an address of no length. pion/stun v0.6,
-// which pion/webrtc v3 needs, panics when it reads such an address. It does so in its own
-// goroutine, so one packet from anywhere would end the program.
+// guardedNet creates sockets that drop STUN messages with a truncated address attribute. pion/stun v0.6, which
+// pion/webrtc v3 requires, panics on these in its own goroutine, so a single packet could crash the program.
 type guardedNet struct{ *stdnet.Net }
 
 func (n guardedNet) ListenPacket(network, address string) (net.PacketConn, error) {
@@ -36,32 +35,32 @@ func (n guardedNet) ListenUDP(network string, address *net.UDPAddr) (transport.U
 	if err != nil {
 		return nil, err
 	}
-	conn.SetReadBuffer(receiveBuffer) // an error leaves the usual size
+	conn.SetReadBuffer(receiveBuffer) // on an error, the default size remains
 	return guardedUDP{conn}, nil
 }
 
 type guardedPackets struct{ net.PacketConn }
 
-func (c guardedPackets) ReadFrom(b []byte) (int, net.Addr, error) { return readSound(c.PacketConn, b) }
+func (c guardedPackets) ReadFrom(b []byte) (int, net.Addr, error) { return readSafe(c.PacketConn, b) }
 
 type guardedUDP struct{ transport.UDPConn }
 
-func (c guardedUDP) ReadFrom(b []byte) (int, net.Addr, error) { return readSound(c.UDPConn, b) }
+func (c guardedUDP) ReadFrom(b []byte) (int, net.Addr, error) { return readSafe(c.UDPConn, b) }
 
-// readSound returns the next packet that does not make pion panic.
-func readSound(from interface {
+// readSafe returns the next packet that does not make pion panic.
+func readSafe(from interface {
 	ReadFrom(b []byte) (int, net.Addr, error)
 }, b []byte) (int, net.Addr, error) {
 	for {
 		n, addr, err := from.ReadFrom(b)
-		if err != nil || !stun.IsMessage(b[:n]) || sound(b[:n]) {
+		if err != nil || !stun.IsMessage(b[:n]) || safeToParse(b[:n]) {
 			return n, addr, err
 		}
 	}
 }
 
-// sound reports whether pion can read a STUN message without a panic.
-func sound(raw []byte) bool {
+// safeToParse reports whether pion can parse a STUN message without a panic.
+func safeToParse(raw []byte) bool {
 	m := stun.Message{Raw: raw}
 	if err := m.Decode(); err != nil {
 		return false

@@ -80,8 +80,8 @@ func answerSTUN(t *testing.T, answers func(asked *stun.Message) []*stun.Message)
 // gather makes a connection that looks for its candidates.
 func gather(t *testing.T, server signaling.ICEServer, found func(candidate string)) {
 	t.Helper()
-	c, err := newConnection([]signaling.ICEServer{server}, true, reports{
-		candidate: found, opened: func() {}, heard: func([]byte) {}, state: func(string) {}, ended: func() {}})
+	c, err := newConnection([]signaling.ICEServer{server}, true, callbacks{
+		candidate: found, opened: func() {}, received: func([]byte) {}, state: func(string) {}, ended: func() {}})
 	if err != nil {
 		t.Fatal(err)
 	}

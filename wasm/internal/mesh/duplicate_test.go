@@ -17,7 +17,7 @@ func TestCopyFindsOriginalBeforeItConnects(t *testing.T) {
 		a, b, c := w.trio(keeps("secret"))
 		b.told()
 		copied := w.join(1, keeps("secret"))
-		time.Sleep(beginWithin / 2)
+		time.Sleep(startTimeout / 2)
 		if told := copied.told(); !slices.Equal(told, []string{"taken"}) {
 			t.Errorf("%q", told)
 		}
@@ -41,7 +41,7 @@ func TestImpostorOnlyDelaysAServer(t *testing.T) {
 			inWorld(t, func(w *world) {
 				w.join(1, liar...)
 				a, b := w.join(1, keeps("secret")), w.join(2)
-				time.Sleep(beginWithin + time.Second)
+				time.Sleep(startTimeout + time.Second)
 				if told := a.told(); !slices.Contains(told, "up 2") || slices.Contains(told, "taken") {
 					t.Errorf("%q", told)
 				}
@@ -59,9 +59,9 @@ func TestProofIsOfOneRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.join(1, keeps("secret"))
 		older := Peer{1, "0000000000000001", signaling.KindTab}
-		a.do(func(time.Duration) { a.questionRun(older) })
-		code, _ := a.prove(a.olderRuns[older.Incarnation], a.self) // what it would answer if it were asked
-		a.do(func(time.Duration) { a.hearOwnRun(older, signal{Kind: signalProof, Text: code}) })
+		a.do(func(time.Duration) { a.challenge(older) })
+		code, _ := a.prove(a.challenges[older.Incarnation], a.self) // what it would answer if it were asked
+		a.do(func(time.Duration) { a.handleOwnSignal(older, signal{Kind: signalProof, Text: code}) })
 		if told := a.told(); len(told) > 0 {
 			t.Errorf("%q", told)
 		}
@@ -78,7 +78,7 @@ func TestProofDuringAMove(t *testing.T) {
 			}
 		})
 		younger := Peer{1, "ffffffffffffffff", signaling.KindTab}
-		a.do(func(time.Duration) { a.hearOwnRun(younger, signal{Kind: signalProve}) })
+		a.do(func(time.Duration) { a.handleOwnSignal(younger, signal{Kind: signalProve}) })
 		a.Move(w.room.Renew(), func(raft.ID) bool { return true })
 		time.Sleep(time.Minute)
 	})
@@ -114,7 +114,7 @@ func TestTabsMeetWhileSignalingIsAway(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.change(func() { w.away = true })
 		a, b := w.join(1), w.join(2)
-		time.Sleep(beginWithin - 10*time.Millisecond)
+		time.Sleep(startTimeout - 10*time.Millisecond)
 		a.linked()
 		time.Sleep(time.Second)
 		a.linked(b)

@@ -62,9 +62,9 @@ func (g *guest) takes(b *ledger) {
 	g.take = b.take
 }
 
-// A busy tab has got half of a frame when the other one gives up their line. The next frame must not become
+// A busy tab has got half of a frame when the other one gives up their link. The next frame must not become
 // the other half.
-func TestReopenedLineJoinsNoHalves(t *testing.T) {
+func TestReopenedLinkJoinsNoHalves(t *testing.T) {
 	for name, options := range map[string][]how{"from a page of today": nil, "from an older page": {old}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -74,7 +74,7 @@ func TestReopenedLineJoinsNoHalves(t *testing.T) {
 				time.Sleep(time.Second)
 				b.tab.Freeze()
 				a.Send(2, frames.frame(100_000))
-				time.Sleep(answerWithin + pingInterval)
+				time.Sleep(pingTimeout + keepaliveInterval)
 				a.linked()
 				b.tab.Thaw()
 				time.Sleep(time.Second)
@@ -100,7 +100,7 @@ func TestOlderPageSendsNoRestOfAFrame(t *testing.T) {
 		b.Send(1, frames.frame(100_000))
 		b.tab.Freeze()
 		time.Sleep(time.Second)
-		a.do(func(now time.Duration) { a.closeLine(now, a.peers[b.self].broadcast, errors.New("given up")) })
+		a.do(func(now time.Duration) { a.closeLink(now, a.peers[b.self].broadcast, errors.New("given up")) })
 		b.tab.Thaw()
 		time.Sleep(time.Second)
 		b.Send(1, frames.frame(100_000))
@@ -111,7 +111,7 @@ func TestOlderPageSendsNoRestOfAFrame(t *testing.T) {
 	})
 }
 
-// Two tabs are frozen, give up their lines and open them again, at any moment and on both wires, while they
+// Two tabs are frozen, give up their links and open them again, at any moment and on both network, while they
 // exchange frames of all sizes. With a page of an older version, this is true for what the newer one receives.
 func TestFramesArriveWholeAndOnce(t *testing.T) {
 	runs := *seeds
@@ -119,7 +119,7 @@ func TestFramesArriveWholeAndOnce(t *testing.T) {
 		runs = min(runs, 10)
 	}
 	for name, options := range map[string][2][]how{
-		"both wires": {}, "one browser": {{unsignalled}, {unsignalled}}, "an older page": {{unsignalled}, {unsignalled, old}},
+		"both network": {}, "one browser": {{unsignalled}, {unsignalled}}, "an older page": {{unsignalled}, {unsignalled, old}},
 	} {
 		for seed := range runs {
 			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) {
@@ -149,22 +149,22 @@ func disturb(w *world, random *rand.Rand, options [2][]how) {
 		case 2, 3, 4:
 			g.tab.Thaw()
 		case 5:
-			g.line.Freeze()
+			g.nic.Freeze()
 		case 6:
-			g.line.Thaw()
+			g.nic.Thaw()
 		case 7:
 			g.do(func(now time.Duration) {
 				if p := g.peers[o.self]; p != nil {
-					for _, l := range p.lines() {
+					for _, l := range p.links() {
 						if random.IntN(2) == 0 {
-							g.closeLine(now, l, errors.New("given up"))
+							g.closeLink(now, l, errors.New("given up"))
 						}
 					}
 				}
 			})
 		default:
 			for range 1 + random.IntN(4) {
-				most := []int{100, 2 * maxMessage, Window, MaxFrame}[random.IntN(4)]
+				most := []int{100, 2 * maxMessage, minWindow, MaxFrame}[random.IntN(4)]
 				g.Send(o.self.ID, to[1-i].frame(8+random.IntN(most-7)))
 			}
 		}
@@ -172,7 +172,7 @@ func disturb(w *world, random *rand.Rand, options [2][]how) {
 	}
 	for _, g := range pair { // afterwards, frames arrive again
 		g.tab.Thaw()
-		g.line.Thaw()
+		g.nic.Thaw()
 	}
 	time.Sleep(time.Minute)
 	to[0].arrived()
@@ -186,7 +186,7 @@ func disturb(w *world, random *rand.Rand, options [2][]how) {
 }
 
 // old makes a tab speak as pages did before they knew messagePart. oldAndLate also makes it hear the messages on its
-// lines later than those of the room.
+// links later than those of the room.
 func old(cfg *Config) { cfg.Broadcaster = &oldPage{Broadcaster: cfg.Broadcaster, self: cfg.Self} }
 func oldAndLate(cfg *Config) {
 	cfg.Broadcaster = &oldPage{cfg.Broadcaster, cfg.Self, nil, time.Millisecond}
@@ -212,10 +212,10 @@ func (p *oldPage) Open(name string, hear func([]byte)) (Channel, error) {
 			time.Sleep(p.late)
 		}
 		switch {
-		case b[0] == messagePart:
+		case b[0] == messageFragment:
 			b[0] = 77 // unknown
 		case b[0] == messagePong:
-			binary.BigEndian.PutUint32(b[1:], binary.BigEndian.Uint32(b[1:])+c.first-1|knowsParts)
+			binary.BigEndian.PutUint32(b[1:], binary.BigEndian.Uint32(b[1:])+c.first-1|version2Bit)
 		}
 		hear(b)
 	})
@@ -227,19 +227,19 @@ func (p *oldPage) Open(name string, hear func([]byte)) (Channel, error) {
 }
 
 func (c *oldChannel) Post(b []byte) error {
-	if b[0] == messagePart { // it does not know this, and says hello instead
-		return c.page.room.Post([]byte(c.page.self.run() + "?"))
+	if b[0] == messageFragment { // it does not know this, and says hello instead
+		return c.page.room.Post([]byte(c.page.self.key() + "?"))
 	}
 	b = bytes.Clone(b)
 	number := binary.BigEndian.Uint32(append(b[1:len(b):len(b)], 0, 0, 0, 0))
 	switch b[0] {
 	case messagePing:
 		if c.first == 0 {
-			c.first = number &^ knowsParts
+			c.first = number &^ version2Bit
 		}
-		binary.BigEndian.PutUint32(b[1:], number&^knowsParts-c.first+1)
+		binary.BigEndian.PutUint32(b[1:], number&^version2Bit-c.first+1)
 	case messagePong:
-		binary.BigEndian.PutUint32(b[1:], number|knowsParts)
+		binary.BigEndian.PutUint32(b[1:], number|version2Bit)
 	}
 	return c.Channel.Post(b)
 }

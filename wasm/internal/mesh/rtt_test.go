@@ -20,18 +20,18 @@ func TestRoundTripFollowsTheNetwork(t *testing.T) {
 		}
 		near("at first", time.Millisecond)
 		time.Sleep(time.Hour)
-		b.line.Freeze()
+		b.nic.Freeze()
 		a.Send(b.self.ID, []byte("x"))
 		time.Sleep(time.Second)
-		b.line.Thaw()
+		b.nic.Thaw()
 		time.Sleep(time.Second)
 		near("after a busy second", time.Millisecond)
-		b.line.Delay(300 * time.Millisecond)
+		b.nic.Delay(300 * time.Millisecond)
 		time.Sleep(15 * time.Second)
 		if d := a.RoundTrip(b.self.ID); d != 300*time.Millisecond {
 			t.Errorf("a slow network: %v", d)
 		}
-		b.line.Delay(0)
+		b.nic.Delay(0)
 		time.Sleep(10 * time.Second)
 		near("a fast network", time.Millisecond)
 	})
@@ -41,7 +41,7 @@ func TestRoundTripFollowsTheNetwork(t *testing.T) {
 func TestLargeFramesShowLife(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
-		b.line.Delay(100 * time.Millisecond)
+		b.nic.Delay(100 * time.Millisecond)
 		time.Sleep(time.Minute)
 		a.signs, b.signs = 0, 0
 		a.Send(b.self.ID, make([]byte, MaxFrame))
