@@ -13,8 +13,8 @@ import (
 // test may call it: if the test has failed, the calling goroutine ends.
 
 // Net returns the test's network. Watch returns the observer of the Rafts.
-func (l *Base) Net() *labrpc.Network { return l.net }
-func (l *Base) Watch() *rules.Watch  { return l.watch }
+func (l *Base) Net() *labrpc.Network   { return l.net }
+func (l *Base) Watch() *rules.Observer { return l.watch }
 
 // Now returns the time since the test began. Any goroutine may call it.
 func (l *Base) Now() time.Duration { return l.now() }

@@ -53,10 +53,10 @@ type Base struct {
 	hears   func(labrpc.Event) // see Options
 
 	net   *labrpc.Network
-	watch *rules.Watch
+	watch *rules.Observer
 	rules rules.Config // of watch
 	// suspect is the observer that explains the failure, or nil for watch: see Suspect.
-	suspect *rules.Watch
+	suspect *rules.Observer
 
 	ticks    atomic.Int64 // grows while virtual time passes: see watchdog.go
 	bubble   atomic.Pointer[string]
@@ -80,7 +80,7 @@ type Base struct {
 	rng      *rand.Rand
 	calls    map[*studentCall]bool
 	gauges   []Gauge
-	whole    *rules.Story // see Options.Story
+	whole    *rules.Timeline // see Options.Story
 	warnings []string
 	failure  *Failure
 	course   Verdict       // see Result.Course
@@ -176,9 +176,9 @@ func (l *Base) open() {
 	l.net = labrpc.NewNetwork(cfg)
 	l.net.Reliable(!l.Unreliable)
 	l.rules = rules.Config{
-		Servers: l.n, Began: l.began, Virtual: !l.real,
+		Servers: l.n, StartTime: l.began, Virtual: !l.real,
 		Persistence: l.Service || l.Part >= 'C',
-		Broken:      func(f rules.Finding) { l.ruleBroken(f) }, Past: l.past > 0, Lines: l.lines,
+		OnViolation: func(f rules.Finding) { l.ruleBroken(f) }, KeepAfterViolation: l.past > 0, RecordStacks: l.lines,
 	}
 	l.watch = rules.New(l.rules)
 }
@@ -256,7 +256,7 @@ func (l *Base) fail(kind rules.Kind, message string) {
 	l.failure = &Failure{Kind: kind, Message: message, At: l.now().Seconds()}
 	l.course = l.courseOf(kind)
 	l.look()
-	l.watch.Over()
+	l.watch.Stop()
 	close(l.failed)
 }
 
@@ -346,7 +346,7 @@ func (l *Base) countAgreement() {
 // time. The caller holds the lock.
 func (l *Base) look() {
 	if runtime.GOOS == "js" {
-		l.watch.Look(l.subject.Variables())
+		l.watch.SetVariables(l.subject.Variables())
 	}
 }
 
@@ -360,11 +360,11 @@ func (l *Base) tellAll() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if calm {
-		l.watch.Look(l.subject.Variables())
+		l.watch.SetVariables(l.subject.Variables())
 	} else {
 		l.look()
 	}
-	l.whole = l.watch.Whole()
+	l.whole = l.watch.FullTimeline()
 }
 
 // gauge records how near the run came to a limit. Of several values for the same limit, it keeps

@@ -14,10 +14,10 @@ func (l *Base) AddServers(names ...string) {
 
 // WatchGroup returns an observer for the Raft of one more group. name begins its findings. A certain breach of a rule
 // fails the test.
-func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Watch) {
+func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Observer) {
 	cfg := l.rules
 	cfg.Group, cfg.Name, cfg.Servers = group, name, servers
-	cfg.Broken = func(f rules.Finding) {
+	cfg.OnViolation = func(f rules.Finding) {
 		if l.ruleBroken(f) {
 			l.ExplainWith(w)
 		}
@@ -28,7 +28,7 @@ func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Watch) 
 
 // ExplainWith names the observer that explains the failure and draws its story. Without it, that is Watch. Only the first
 // call counts.
-func (l *Base) ExplainWith(w *rules.Watch) {
+func (l *Base) ExplainWith(w *rules.Observer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.suspect == nil {

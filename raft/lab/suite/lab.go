@@ -120,7 +120,7 @@ func (l *lab) AsOfRaft(f *Failure) rules.Kind { return f.Kind }
 // Report implements Subject.
 func (l *lab) Report(r *Result) {
 	if r.Failure == nil {
-		r.Trials = l.watch.Trials()
+		r.Trials = l.watch.Coverage()
 	}
 }
 

@@ -55,9 +55,9 @@ type Result struct {
 	// Beyond is what the lab found in a run that passes the course's test.
 	Beyond *Failure `json:"beyond,omitempty"`
 	// Trials says what the run has put to the test, if it passed.
-	Trials []rules.Trial `json:"trials,omitempty"`
+	Trials []rules.CoveragePoint `json:"trials,omitempty"`
 	// Story has the whole run, if it passed and Options.Story was set.
-	Story *rules.Story `json:"story,omitempty"`
+	Story *rules.Timeline `json:"story,omitempty"`
 	// Digest is a hash of all events of the run. Two runs with the same digest were the same.
 	Digest string `json:"digest"`
 }
@@ -90,8 +90,8 @@ type Failure struct {
 	Also    []rules.Finding `json:"also,omitempty"`
 	// Trace is the end of the story as text, with one column for each server. Story is for the
 	// page's pictures.
-	Trace string       `json:"trace,omitempty"`
-	Story *rules.Story `json:"story,omitempty"`
+	Trace string          `json:"trace,omitempty"`
+	Story *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
 	// Loop is the loop that never waits, if that was the reason.
@@ -307,9 +307,9 @@ func (l *Base) result(stuck *Failure) Result {
 					f.Code = d.Code
 				}
 			} else { // found in the stacks
-				d.Story = watch.Story(f.Finding)
+				d.Timeline = watch.Timeline(f.Finding)
 			}
-			f.Also, f.Trace, f.Story = d.Also, d.Trace, d.Story
+			f.Also, f.Trace, f.Story = d.Also, d.Trace, d.Timeline
 		}
 	}
 	if l.opened.Load() {

@@ -71,7 +71,7 @@ func (l *lab) launch(i int) {
 	persister := s.persister
 	l.mu.Unlock()
 
-	l.watch.Start(i, lf.number, l.restore(s, snapshot))
+	l.watch.ServerStarted(i, lf.number, l.restore(s, snapshot))
 	applyCh := make(chan raftapi.ApplyMsg)
 	go l.receive(s, lf, applyCh)
 	l.call(i, "Make", func() { lf.rf = l.form.Make(ends, i, persister, applyCh) })
@@ -105,7 +105,7 @@ func (l *lab) crash(i int) {
 	}
 	l.mu.Unlock()
 	if lf != nil {
-		l.watch.Crash(i)
+		l.watch.ServerCrashed(i)
 		l.kill(i, lf)
 	}
 }
@@ -143,7 +143,7 @@ func (l *lab) link(i int, up bool) {
 	defer l.mu.Unlock()
 	s := l.servers[i]
 	if s.connected != up {
-		l.watch.Link(i, up)
+		l.watch.SetConnected(i, up)
 	}
 	s.connected = up
 	for _, peer := range l.servers {
@@ -194,7 +194,7 @@ func (l *lab) start(i int, cmd any) (index, term int, ok bool) {
 	}
 	began := l.watch.Now()
 	took := l.call(i, "Start", func() { index, term, ok = lf.rf.Start(cmd) })
-	l.watch.Started(i, lf.number, l.startCode, cmd, index, term, ok, began, took)
+	l.watch.StartReturned(i, lf.number, l.startCode, cmd, index, term, ok, began, took)
 	return index, term, ok
 }
 
@@ -205,6 +205,6 @@ func (l *lab) state(i int) (term int, leads bool) {
 		return 0, false
 	}
 	l.call(i, "GetState", func() { term, leads = lf.rf.GetState() })
-	l.watch.State(i, lf.number, term, leads)
+	l.watch.GetStateReturned(i, lf.number, term, leads)
 	return term, leads
 }

@@ -73,7 +73,7 @@ func (l *lab) takeCommand(s *server, lf *life, m raftapi.ApplyMsg) bool {
 }
 
 // wrong returns the error in a command that is about to be applied, or "".
-func (s *server) wrong(watch *rules.Watch, chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
+func (s *server) wrong(watch *rules.Observer, chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
 	index := m.CommandIndex
 	switch want := s.lastApplied + 1; {
 	case index < 1:
@@ -108,7 +108,7 @@ func (l *lab) snapshot(s *server, lf *life, index int) {
 	state := encodeState(s.log[:index+1])
 	l.mu.Unlock()
 	if rf := l.raftOf(lf); rf != nil {
-		l.watch.Snapshot(s.id, index)
+		l.watch.SnapshotTaken(s.id, index)
 		l.call(s.id, "Snapshot", func() { rf.Snapshot(index, state) })
 	}
 }

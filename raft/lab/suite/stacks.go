@@ -116,14 +116,14 @@ func parseFrame(function, place string) frame {
 	place = strings.TrimSpace(place)
 	place, _, _ = strings.Cut(place, " +0x")
 	file := place[:max(0, strings.LastIndexByte(place, ':'))]
-	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator, rules.IsTester(file)}
+	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator, rules.IsTesterFile(file)}
 }
 
 // own returns the frames of the student's code, the innermost first.
 func (g goroutine) own() []frame {
 	var own []frame
 	for _, f := range g.frames {
-		if rules.IsStudents(f.function) && !f.tester {
+		if rules.IsStudentCode(f.function) && !f.tester {
 			own = append(own, f)
 		}
 	}

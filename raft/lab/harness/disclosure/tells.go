@@ -114,7 +114,7 @@ func withoutLines(text string) string {
 }
 
 // story returns a story without lines of code and, before the step Rule, without the events that point to the mistake.
-func (s Step) story(story *rules.Story) *rules.Story {
+func (s Step) story(story *rules.Timeline) *rules.Timeline {
 	if story == nil {
 		return nil
 	}

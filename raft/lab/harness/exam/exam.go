@@ -33,10 +33,10 @@ type Question struct {
 	// Kind identifies the kind of question. Every exam draws from the same kinds.
 	Kind string `json:"kind"`
 	// Story is the run up to the moment of the question.
-	Story   *rules.Story `json:"story"`
-	Text    string       `json:"text"`
-	Choices []string     `json:"choices"`
-	Right   int          `json:"right"`
+	Story   *rules.Timeline `json:"story"`
+	Text    string          `json:"text"`
+	Choices []string        `json:"choices"`
+	Right   int             `json:"right"`
 	// Why explains the correct choice.
 	Why string `json:"why"`
 	// Own is set if the question is about the student's source code.
@@ -78,7 +78,7 @@ func Make(makeRaft any, seed uint64) ([]Question, error) {
 	if err != nil {
 		return nil, err
 	}
-	var stories []*rules.Story
+	var stories []*rules.Timeline
 	for _, r := range report.Results {
 		if r.Story != nil {
 			stories = append(stories, r.Story)
@@ -88,7 +88,7 @@ func Make(makeRaft any, seed uint64) ([]Question, error) {
 }
 
 // choose selects one question of each kind from the runs.
-func choose(stories []*rules.Story, seed uint64) []Question {
+func choose(stories []*rules.Timeline, seed uint64) []Question {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	var chosen []Question
 	for _, k := range kinds {
@@ -117,7 +117,7 @@ func chooseOne(all []Question, rng *rand.Rand) Question {
 }
 
 // questions returns the questions of a kind about a run.
-func questions(k kind, story *rules.Story) []Question {
+func questions(k kind, story *rules.Timeline) []Question {
 	r := newRun(story)
 	all := k.ask(r)
 	for i := range all {

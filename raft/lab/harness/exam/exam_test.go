@@ -16,8 +16,8 @@ import (
 
 // truths finds the right choice of each kind of question in what the run did after the question, or in the program
 // itself. It knows nothing of how the question was made.
-var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
-	"term of a candidate": func(_ *testing.T, s *rules.Story, q Question) string {
+var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string{
+	"term of a candidate": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		for _, e := range s.Events[q.place:] {
 			if e["type"] == "RequestVote" && e["kind"] == "sent" && e["from"] == subject(q) {
 				return fmt.Sprint(e["term"])
@@ -25,13 +25,13 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		}
 		return "no request"
 	},
-	"answer to a candidate": func(_ *testing.T, s *rules.Story, q Question) string {
+	"answer to a candidate": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		return answerTo(s, q, "RequestVote")
 	},
-	"answer to a leader": func(_ *testing.T, s *rules.Story, q Question) string {
+	"answer to a leader": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		return answerTo(s, q, "AppendEntries")
 	},
-	"deciding vote": func(_ *testing.T, s *rules.Story, q Question) string {
+	"deciding vote": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		var leader, term int
 		fmt.Sscanf(q.Text, "S%d has become leader of term %d", &leader, &term)
 		last, votes := "", 1
@@ -52,7 +52,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		}
 		return last
 	},
-	"two leaders": func(_ *testing.T, s *rules.Story, q Question) string {
+	"two leaders": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		// Only one of the two leads in the term of the next entries that are applied.
 		r := newRun(s)
 		before, end := r.before[q.place], r.before[len(s.Events)]
@@ -71,7 +71,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		}
 		return "Neither"
 	},
-	"log after a message": func(_ *testing.T, s *rules.Story, q Question) string {
+	"log after a message": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		request := s.Events[q.place-1]["message"]
 		for i, e := range s.Events {
 			if e["kind"] == "sent" && e["message"] == request { // the logs are the same up to its last entry
@@ -81,7 +81,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		}
 		return "no request"
 	},
-	"what can be committed": func(_ *testing.T, s *rules.Story, q Question) string {
+	"what can be committed": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		for _, e := range s.Events[q.place:] {
 			if e["kind"] == "sent" && e["commit"] != nil && strings.HasPrefix(q.Text, fmt.Sprintf("S%v ", e["from"])) {
 				return fmt.Sprint(e["commit"])
@@ -89,14 +89,14 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		}
 		return "no request"
 	},
-	"which command wins": func(_ *testing.T, s *rules.Story, q Question) string {
+	"which command wins": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		var index int
 		fmt.Sscanf(q.Text, "Entry %d ", &index)
 		end := newRun(s).before[len(s.Events)]
 		first := slices.IndexFunc(end, func(s server) bool { return s.applied >= index })
 		return end[first].log[index-1].text
 	},
-	"line that sends": func(t *testing.T, _ *rules.Story, q Question) string {
+	"line that sends": func(t *testing.T, _ *rules.Timeline, q Question) string {
 		method := strings.Fields(q.Text)[2]
 		found := ""
 		for _, c := range q.Choices {
@@ -111,7 +111,7 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 		}
 		return found
 	},
-	"own variable": func(_ *testing.T, s *rules.Story, q Question) string {
+	"own variable": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		for _, e := range s.Events {
 			values, _ := e["variables"].(rules.Variables)
 			for _, v := range values {
@@ -125,10 +125,10 @@ var truths = map[string]func(t *testing.T, s *rules.Story, q Question) string{
 }
 
 // answerTo returns what a server answered to the request that has just arrived.
-func answerTo(s *rules.Story, q Question, method string) string {
+func answerTo(s *rules.Timeline, q Question, method string) string {
 	request := s.Events[q.place-1]["message"].(uint64)
-	sent := func(message uint64) rules.StoryEvent {
-		return s.Events[slices.IndexFunc(s.Events, func(e rules.StoryEvent) bool {
+	sent := func(message uint64) rules.TimelineEvent {
+		return s.Events[slices.IndexFunc(s.Events, func(e rules.TimelineEvent) bool {
 			return e["kind"] == "sent" && e["message"] == message
 		})]
 	}
@@ -149,13 +149,13 @@ func answerTo(s *rules.Story, q Question, method string) string {
 	return "No: its own log is more up-to-date."
 }
 
-func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Story {
+func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Timeline {
 	t.Helper()
 	report, err := suite.Run(suite.Options{
 		Make: suite.Scenes(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
 	})
 	must.Succeed(t, err)
-	var stories []*rules.Story
+	var stories []*rules.Timeline
 	for _, r := range report.Results {
 		if r.Story == nil {
 			t.Fatalf("%s with seed %d: %s", r.Test, seed, r.Text(""))
@@ -167,7 +167,7 @@ func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Story {
 
 // For each kind of question, exactly one choice matches what the run did, and the picture alone leads to that choice.
 func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
-	var stories []*rules.Story
+	var stories []*rules.Timeline
 	for seed := range uint64(3) {
 		stories = append(stories, runScenes(t, textbook.Make, seed+1)...)
 	}

@@ -54,7 +54,7 @@ func location(c rules.Code) string {
 	return fmt.Sprintf("%s, line %d, in %s", path.Base(c.File), c.Line, decoration.ReplaceAllString(c.Func, ""))
 }
 
-func isHeartbeat(e rules.StoryEvent) bool {
+func isHeartbeat(e rules.TimelineEvent) bool {
 	entries, _ := e["entries"].([]int)
 	return e["type"] == "AppendEntries" && len(entries) == 0
 }
@@ -82,7 +82,7 @@ func (r *run) lines() (all []rules.Code) {
 
 // ownVariable asks for the final value of a variable that equals the term, or the last applied index, on every server.
 func ownVariable(r *run) (all []Question) {
-	end := slices.IndexFunc(r.Events, func(e rules.StoryEvent) bool { return e["variables"] != nil })
+	end := slices.IndexFunc(r.Events, func(e rules.TimelineEvent) bool { return e["variables"] != nil })
 	if end < 0 {
 		return nil
 	}

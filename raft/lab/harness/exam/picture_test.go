@@ -110,7 +110,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 
 // A drawnServer is a row of the page's table of servers.
 type drawnServer struct {
-	fields rules.StoryEvent
+	fields rules.TimelineEvent
 	log    []entry
 }
 
@@ -120,7 +120,7 @@ func (s drawnServer) term() int { return number(s.fields, "term") }
 func drawn(q Question) []drawnServer {
 	servers := make([]drawnServer, len(q.Story.Servers))
 	for i := range servers {
-		servers[i].fields = rules.StoryEvent{}
+		servers[i].fields = rules.TimelineEvent{}
 	}
 	for _, e := range q.Story.Events {
 		switch s := &servers[number(e, "server")]; e["kind"] {
@@ -130,7 +130,7 @@ func drawn(q Question) []drawnServer {
 			}
 		case "log":
 			s.log = s.log[:number(e, "from")-1]
-			for _, added := range e["entries"].([]rules.StoryEntry) {
+			for _, added := range e["entries"].([]rules.TimelineEntry) {
 				s.log = append(s.log, entry{added.Term, added.Text})
 			}
 		}
@@ -139,7 +139,7 @@ func drawn(q Question) []drawnServer {
 }
 
 // lastMessage returns the message that the picture's last event sends or delivers, and its receiver.
-func lastMessage(t *testing.T, q Question) (rules.StoryEvent, drawnServer) {
+func lastMessage(t *testing.T, q Question) (rules.TimelineEvent, drawnServer) {
 	t.Helper()
 	last := q.Story.Events[len(q.Story.Events)-1]
 	for _, e := range q.Story.Events {

@@ -9,7 +9,7 @@ import (
 
 // A run is a recorded story with each server's state before each event.
 type run struct {
-	*rules.Story
+	*rules.Timeline
 	before [][]server // indexed by event; the extra last element is the final state
 }
 
@@ -30,8 +30,8 @@ type server struct {
 
 const nobody = -1
 
-func newRun(story *rules.Story) *run {
-	r := &run{Story: story}
+func newRun(story *rules.Timeline) *run {
+	r := &run{Timeline: story}
 	now := make([]server, len(story.Servers))
 	for i := range now {
 		now[i] = server{up: true, votedFor: nobody}
@@ -92,8 +92,8 @@ func (s *server) termAt(index int) int {
 
 // until returns the first place events of the run. It omits accepted heartbeats and messages that never arrive, which
 // would bury the rest, except for the message that the last event sends.
-func (r *run) until(place int) *rules.Story {
-	story := &rules.Story{Servers: r.Servers}
+func (r *run) until(place int) *rules.Timeline {
+	story := &rules.Timeline{Servers: r.Servers}
 	arrives, refused, hidden := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}
 	for _, e := range r.Events {
 		message, _ := e["message"].(uint64)
@@ -120,7 +120,7 @@ func (r *run) until(place int) *rules.Story {
 // entries returns the entries of a "log" event.
 func (r *run) entries(i int) []entry {
 	var all []entry
-	given, _ := r.Events[i]["entries"].([]rules.StoryEntry)
+	given, _ := r.Events[i]["entries"].([]rules.TimelineEntry)
 	for _, e := range given {
 		all = append(all, entry{e.Term, e.Text})
 	}
@@ -128,7 +128,7 @@ func (r *run) entries(i int) []entry {
 }
 
 // number returns an integer field of an event, or 0.
-func number(e rules.StoryEvent, field string) int {
+func number(e rules.TimelineEvent, field string) int {
 	n, _ := e[field].(int)
 	return n
 }

@@ -160,7 +160,7 @@ func hasGap(function string) bool {
 }
 
 func isStudents(function string) bool {
-	return function != "" && !strings.Contains(function, "/lab/harness/gapcases.") && rules.IsStudents(function)
+	return function != "" && !strings.Contains(function, "/lab/harness/gapcases.") && rules.IsStudentCode(function)
 }
 
 func codeOf(function, file string, line int) *rules.Code {

@@ -21,7 +21,7 @@ const startSpread = time.Millisecond
 type group struct {
 	l       *lab
 	id      int
-	watch   *rules.Watch
+	watch   *rules.Observer
 	calls   *causes.Recorder
 	servers []*server
 }
@@ -93,7 +93,7 @@ func (g *group) start(i int) {
 	}
 	s.persister = tester.NewPersister(s.persister.ReadRaftState(), s.persister.ReadSnapshot(), disk{g, s, r.number})
 	s.present.Store(int64(r.number))
-	g.watch.Start(s.id, r.number, 0)
+	g.watch.ServerStarted(s.id, r.number, 0)
 	g.calls.Starts(l.Now(), s.id, s.persister.ReadSnapshot())
 	var ctrlers []*labrpc.ClientEnd
 	var end makeEnd
@@ -129,7 +129,7 @@ func (g *group) crash(i int) {
 	l.Net().DeleteServer(s.name)
 	s.persister = s.persister.Copy()
 	if r != nil {
-		g.watch.Crash(s.id)
+		g.watch.ServerCrashed(s.id)
 		if r.outside != nil {
 			r.outside.reach(nowhere)
 		}
@@ -156,7 +156,7 @@ func (g *group) split(sides []int) {
 		s.side = sides[i]
 		if alone := 2*size[s.side] <= len(g.servers); alone != s.alone {
 			s.alone = alone
-			g.watch.Link(s.id, !alone)
+			g.watch.SetConnected(s.id, !alone)
 			g.calls.Cut(g.l.Now(), s.id, alone)
 		}
 	}
@@ -201,7 +201,7 @@ func (g *group) leader() (leader int, others []int) {
 			var term int
 			var leads bool
 			l.Call(s.number, "GetState", func() { term, leads = r.program.raft.GetState() })
-			g.watch.State(s.id, r.number, term, leads)
+			g.watch.GetStateReturned(s.id, r.number, term, leads)
 			if leads && (leader < 0 || term > highest) {
 				leader, highest = i, term
 			}

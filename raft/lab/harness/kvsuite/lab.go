@@ -115,7 +115,7 @@ func (l *lab) Observe(e labrpc.Event) {
 	}
 	select {
 	case <-l.Failed(): // what happens later explains nothing
-		g.watch.Over()
+		g.watch.Stop()
 		return
 	default:
 	}
@@ -191,7 +191,7 @@ func (l *lab) AsOfRaft(f *suite.Failure) rules.Kind {
 	}
 	waits := f.Kind == NoAnswer || f.Kind == rules.Timeout
 	if waits && l.calls.StandsStill(l.history.Ops(), time.Duration(f.At*float64(time.Second))) {
-		return rules.StandsStill
+		return rules.Stalled
 	}
 	return f.Kind
 }
@@ -207,7 +207,7 @@ func (l *lab) Report(r *suite.Result) {
 		verdict = &linearizability.Verdict{OK: true}
 	}
 	if r.Story != nil {
-		r.Story.Clients(ops, *verdict, nil)
+		r.Story.AddClientOps(ops, *verdict, nil)
 		l.addShards(r.Story)
 	}
 	f := r.Failure
@@ -230,7 +230,7 @@ func (l *lab) Report(r *suite.Result) {
 		l.drawGroup(f, why)
 	}
 	if f.Story != nil {
-		if cause := f.Story.Clients(ops, *verdict, why); cause != "" {
+		if cause := f.Story.AddClientOps(ops, *verdict, why); cause != "" {
 			f.Message += " " + cause
 		}
 	}
@@ -238,7 +238,7 @@ func (l *lab) Report(r *suite.Result) {
 	f.Trace = contradiction(ops, *verdict) + f.Trace
 }
 
-func (l *lab) addShards(s *rules.Story) {
+func (l *lab) addShards(s *rules.Timeline) {
 	if s != nil && l.shards != nil {
 		s.Shards = l.shards.served()
 	}
@@ -253,7 +253,7 @@ func (l *lab) why(f *suite.Failure, ops []linearizability.Op, verdict linearizab
 		now := time.Duration(f.At * float64(time.Second))
 		return l.calls.Machines(l.machines(), now)
 	}
-	if l.AsOfRaft(f) == rules.StandsStill {
+	if l.AsOfRaft(f) == rules.Stalled {
 		return nil
 	}
 	switch f.Kind {
@@ -353,7 +353,7 @@ func (l *lab) drawGroup(f *suite.Failure, why *rules.Finding) {
 	if named := groupNamed.FindStringSubmatch(text); named != nil && !l.HasExplainer() {
 		id, _ := strconv.Atoi(named[1])
 		if g := l.groupOf(id); g.id > 0 {
-			f.Trace, f.Story = g.watch.Trace(), g.watch.Story(nil)
+			f.Trace, f.Story = g.watch.Trace(), g.watch.Timeline(nil)
 		}
 	}
 }

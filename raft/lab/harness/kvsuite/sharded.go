@@ -108,7 +108,7 @@ func (s *sharded) asOfRaft(f *suite.Failure) rules.Kind {
 	}
 	if group := s.requests.Waits(now); group > 0 {
 		s.ExplainWith(s.groupOf(group).watch)
-		return rules.StandsStill
+		return rules.Stalled
 	}
 	return f.Kind
 }

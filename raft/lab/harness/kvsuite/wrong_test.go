@@ -52,7 +52,7 @@ func TestWrongClients(t *testing.T) {
 		report, err := suite.Run(suite.Options{Make: lab, Run: c.test, Seed: 1})
 		must.Succeed(t, err)
 		f := report.Results[0].Failure
-		asked := func(e rules.StoryEvent) bool { return e["kind"] == "asked" }
+		asked := func(e rules.TimelineEvent) bool { return e["kind"] == "asked" }
 		if f == nil || f.Kind != c.kind || !strings.Contains(f.Message, c.text) || !slices.ContainsFunc(f.Story.Events, asked) {
 			t.Errorf("%s: %+v", c.name, f)
 		}

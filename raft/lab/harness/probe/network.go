@@ -82,7 +82,7 @@ func Enable(end any, enabled bool) {
 	current := link.from != nil && !link.from.over
 	run.mu.Unlock()
 	if changed && current && link.to == link.from.id {
-		link.from.group.watch.Link(link.to, enabled)
+		link.from.group.watch.SetConnected(link.to, enabled)
 	}
 }
 

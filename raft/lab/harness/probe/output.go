@@ -60,10 +60,10 @@ func writer() (tester, student bool) {
 	for more := true; more; {
 		var frame runtime.Frame
 		frame, more = frames.Next()
-		if rules.IsTester(frame.File) {
+		if rules.IsTesterFile(frame.File) {
 			return true, false
 		}
-		if rules.IsStudents(frame.Function) {
+		if rules.IsStudentCode(frame.Function) {
 			return false, true
 		}
 	}

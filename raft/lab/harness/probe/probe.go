@@ -100,7 +100,7 @@ func Begin(s Settings) *Run {
 	os.Args = []string{os.Args[0], "-test.v", "-test.run=^Test" + regexp.QuoteMeta(r.Test) + "$"}
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
 	r.guest = suite.NewExternal(r.Test, r.Seed)
-	rules.SetTester(s.Tester)
+	rules.SetTesterFiles(s.Tester)
 	// The host ends this process on Ctrl-C. This call also makes Go's channels for signals outside the bubble, before
 	// a tester of 2025 asks for the same signal inside it.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)

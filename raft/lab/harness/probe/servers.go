@@ -31,7 +31,7 @@ type cluster struct {
 
 // A group is the servers of one Raft.
 type group struct {
-	watch   *rules.Watch
+	watch   *rules.Observer
 	servers []server
 }
 
@@ -116,11 +116,11 @@ func Make(args ...any) (made func(raft any)) {
 	run.mu.Unlock()
 
 	if crashes {
-		l.group.watch.Crash(me)
+		l.group.watch.ServerCrashed(me)
 	}
-	l.group.watch.Start(me, l.number, restored)
+	l.group.watch.ServerStarted(me, l.number, restored)
 	if connected {
-		l.group.watch.Link(me, true)
+		l.group.watch.SetConnected(me, true)
 	}
 	s.mark()
 	return func(raft any) {
@@ -191,7 +191,7 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 		c.byName[run.net.leadsTo[end]] = g
 	}
 	g.watch = rules.New(rules.Config{
-		Servers: len(ends), Name: name, Began: run.began, Virtual: !run.Real, Lines: run.Lines, Broken: g.broken,
+		Servers: len(ends), Name: name, StartTime: run.began, Virtual: !run.Real, RecordStacks: run.Lines, OnViolation: g.broken,
 		Persistence: run.Saves && (run.Service || restarts.MatchString(run.Test)),
 	})
 	c.all = append(c.all, g)
@@ -226,7 +226,7 @@ func DeleteServer(name any) {
 	}
 	run.mu.Unlock()
 	if crashes {
-		l.group.watch.Crash(l.id)
+		l.group.watch.ServerCrashed(l.id)
 	}
 }
 
@@ -250,7 +250,7 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 	began := w.Now()
 	return func(index, term *int, ok *bool) {
 		method, _ := reflect.TypeOf(raft).MethodByName("Start")
-		w.Started(l.id, l.number, method.Func.Pointer(), command, *index, *term, *ok, began, w.Now()-began)
+		w.StartReturned(l.id, l.number, method.Func.Pointer(), command, *index, *term, *ok, began, w.Now()-began)
 		if *ok && strings.Contains(run.Test, "Churn") {
 			Operation()
 		}
@@ -260,7 +260,7 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 // GetState is called at the end of the student's GetState.
 func GetState(raft any, term *int, leads *bool) {
 	if l := running(raft); l != nil {
-		l.group.watch.State(l.id, l.number, *term, *leads)
+		l.group.watch.GetStateReturned(l.id, l.number, *term, *leads)
 	}
 }
 
@@ -268,7 +268,7 @@ func GetState(raft any, term *int, leads *bool) {
 func Snapshot(raft any, index int) {
 	if l := running(raft); l != nil {
 		l.tookSnapshot(index)
-		l.group.watch.Snapshot(l.id, index)
+		l.group.watch.SnapshotTaken(l.id, index)
 	}
 }
 
@@ -338,7 +338,7 @@ func take(f *suite.Failure, e rules.Explanation) {
 		finding := *e.Finding // the watch goes on
 		f.Finding, f.Code = &finding, cmp.Or(f.Code, e.Code)
 	}
-	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Story
+	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
 }
 
 // explain adds the rule, the line and the diagram to a failure of the course's test. With several groups they are those
@@ -357,14 +357,14 @@ func (r *Run) explain(f *suite.Failure) {
 	found := r.cluster.found
 	if found != nil {
 		take(f, rules.Explanation{Finding: found.Finding, Also: found.Also, Code: found.Code, Trace: found.Trace,
-			Story: found.Story})
+			Timeline: found.Story})
 		f.Harm = found.Harm
 	}
 	r.mu.Unlock()
 	if found == nil && g != nil {
 		kind := f.Kind
 		if r.Service && kind != rules.LogTooLarge { // a Raft's slow timers do not explain a service's wrong answers
-			kind = rules.StandsStill
+			kind = rules.Stalled
 		}
 		e := g.watch.Explain(kind)
 		if r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {

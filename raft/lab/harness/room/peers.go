@@ -93,7 +93,7 @@ func (t transport) Complain(err error) { t.p.complain(err.Error()) }
 // RoundTrip implements labrpc.Transport.
 func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	p := t.p
-	term, entries := rules.Glance(req.Method, req.Value)
+	term, entries := rules.Summarize(req.Method, req.Value)
 	w := &waiting{seat: t.seat, reply: make(chan []byte, 1)}
 	p.mu.Lock()
 	p.count(req.Method).Sent++

@@ -245,7 +245,7 @@ func (w *logs) goesOn(now time.Duration, c *callSeen, s *server) {
 	if c.index == end && old.yes {
 		w.confirm(acks)
 		if !w.snapshots { // otherwise it may send everything that follows its snapshot
-			w.passes(GoesOn)
+			w.passes(AdvancesNextIndex)
 		}
 		if to := w.servers[c.to]; old.unsure && to.term == old.term && to.life == old.toLife {
 			w.acknowledges(now, old, to)

@@ -85,7 +85,7 @@ var SnapshotContent = rule("snapshot-content", about{
 	did:      (*record).applies,
 })
 
-var OwnEntry = rule("entry-without-start", about{
+var EntryWithoutStart = rule("entry-without-start", about{
 	sentence: "The log has only commands that were given to Start: the course's tests count its indexes.",
 	where:    "the lab's rule; section 8 of the paper lets a new leader add an empty entry, and a real Raft needs that",
 	question: "Which entry is at this index, and who added it?",
@@ -103,7 +103,7 @@ var StartIndex = rule("start-index", about{
 })
 
 // Applied records that a server applies a command.
-func (w *Watch) Applied(id, life, index int, cmd any) {
+func (w *Observer) Applied(id, life, index int, cmd any) {
 	w.locked(func(now time.Duration) {
 		s := w.servers[id]
 		w.record(record{at: now, kind: applied, server: int8(id), peer: -1, index: index, term: hash(cmd), label: w.names.name(cmd)})
@@ -115,7 +115,7 @@ func (w *Watch) Applied(id, life, index int, cmd any) {
 		switch cmd.(type) {
 		case int, string:
 		default: // the tests give no other commands
-			w.likely(OwnEntry, none, now, id, "server %d applies %s at index %d, which nobody has given to Start", id, Brief(cmd), index)
+			w.likely(EntryWithoutStart, none, now, id, "server %d applies %s at index %d, which nobody has given to Start", id, Brief(cmd), index)
 		}
 		if at := w.startedAt(cmd); len(at) > 0 && !slices.ContainsFunc(at, func(k entryKey) bool { return k.index == index }) {
 			w.likely(StartIndex, none, now, s.id, "server %d applies command %s at index %d; Start had returned index %d for it", s.id, w.names.name(cmd), index, at[0].index)
@@ -130,7 +130,7 @@ func (w *Watch) Applied(id, life, index int, cmd any) {
 }
 
 // AppliedSnapshot records that a server applies a snapshot.
-func (w *Watch) AppliedSnapshot(id, life, index int) {
+func (w *Observer) AppliedSnapshot(id, life, index int) {
 	w.locked(func(now time.Duration) {
 		s := w.servers[id]
 		w.record(record{at: now, kind: snapshotApplied, server: int8(id), peer: -1, index: index})
@@ -144,7 +144,7 @@ func (w *Watch) AppliedSnapshot(id, life, index int) {
 
 // BadApply records that a server applied a wrong command or snapshot. kind is the error. before is
 // the last index that the server had applied.
-func (w *Watch) BadApply(id int, kind Kind, index, before int) {
+func (w *Observer) BadApply(id int, kind Kind, index, before int) {
 	w.mu.Lock()
 	latest := w.latest
 	w.mu.Unlock()

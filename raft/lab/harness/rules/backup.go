@@ -16,7 +16,7 @@ var NoBackup = rule("never-backs-up", about{
 	where:    "Figure 2, Leaders (5.3); section 7",
 	question: "The follower says no to the same request again. What should be different in the next one?",
 	look:     "Look at what your leader does with a refusal, and what it does if its log no longer holds the entry.",
-	explains: ranks{NoAgreement: 8, Timeout: 4, StandsStill: 1},
+	explains: ranks{NoAgreement: 8, Timeout: 4, Stalled: 1},
 	because:  []reason{gotAnswer},
 })
 

@@ -15,7 +15,7 @@ const NotLinearizable = "not linearizable"
 
 // addition is an event of a story to which the clients' operations are added.
 type addition struct {
-	StoryEvent
+	TimelineEvent
 	at float64
 	op int // its operation, ofStory or ofNote
 	no int // the place in the story before, of its own events
@@ -26,11 +26,11 @@ const (
 	ofNote  = -2 // the note about the broken rule of the service
 )
 
-// Clients adds the operations of a service's clients to a story. If some of them have no order, it adds
+// AddClientOps adds the operations of a service's clients to a story. If some of them have no order, it adds
 // only those on the same key, and the contradiction becomes the broken rule at the end. why is the broken
 // rule of the service, if known: it becomes a note. Clients returns a sentence about the server that caused
 // the contradiction, or "" if that is not known.
-func (s *Story) Clients(ops []linearizability.Op, verdict linearizability.Verdict, why *Finding) (cause string) {
+func (s *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizability.Verdict, why *Finding) (cause string) {
 	broken := len(verdict.Ops) > 0
 	if n := len(s.Events); broken && n > 0 && s.Events[n-1]["kind"] == "broken" {
 		s.Events = s.Events[:n-1]
@@ -42,7 +42,7 @@ func (s *Story) Clients(ops []linearizability.Op, verdict linearizability.Verdic
 	all := operations(ops, verdict, begin)
 	if why != nil {
 		at := max(milliseconds(cmp.Or(why.At, time.Duration(s.End*float64(time.Millisecond)))), begin)
-		e := StoryEvent{"kind": "note", "text": why.Text, "by": "test", "server": nil, "at": at, "proof": true}
+		e := TimelineEvent{"kind": "note", "text": why.Text, "by": "test", "server": nil, "at": at, "proof": true}
 		if why.Server >= 0 {
 			e["server"] = why.Server
 		}
@@ -51,7 +51,7 @@ func (s *Story) Clients(ops []linearizability.Op, verdict linearizability.Verdic
 	proof := s.merge(all, verdict)
 	if !broken {
 		if why != nil {
-			s.Events = append(s.Events, StoryEvent{"at": s.End, "kind": "broken", "server": s.Events[proof[0]]["server"],
+			s.Events = append(s.Events, TimelineEvent{"at": s.End, "kind": "broken", "server": s.Events[proof[0]]["server"],
 				"rule": string(why.Rule), "text": why.Text, "proof": proof})
 		}
 		return ""
@@ -66,7 +66,7 @@ func (s *Story) Clients(ops []linearizability.Op, verdict linearizability.Verdic
 		}
 	}
 	s.End = max(s.End, milliseconds(last.Return))
-	s.Events = append(s.Events, StoryEvent{"at": s.End, "kind": "broken", "server": server, "rule": NotLinearizable,
+	s.Events = append(s.Events, TimelineEvent{"at": s.End, "kind": "broken", "server": server, "rule": NotLinearizable,
 		"text": strings.TrimSpace(verdict.Text + " " + cause), "proof": proof})
 	return cause
 }
@@ -82,17 +82,17 @@ func operations(ops []linearizability.Op, verdict linearizability.Verdict, begin
 			continue
 		}
 		at := max(milliseconds(o.Call), begin)
-		all = append(all, addition{StoryEvent{"kind": "asked", "operation": i, "text": o.String(), "at": at, "client": o.Client}, at, i, 0})
+		all = append(all, addition{TimelineEvent{"kind": "asked", "operation": i, "text": o.String(), "at": at, "client": o.Client}, at, i, 0})
 		if o.Return > 0 {
 			at = max(milliseconds(o.Return), begin)
-			all = append(all, addition{StoryEvent{"kind": "answered", "operation": i, "text": o.Answer(), "at": at}, at, i, 0})
+			all = append(all, addition{TimelineEvent{"kind": "answered", "operation": i, "text": o.Answer(), "at": at}, at, i, 0})
 		}
 	}
 	return all
 }
 
 // merge adds events to a story in the order of time. It returns the places of those that prove the verdict.
-func (s *Story) merge(added []addition, verdict linearizability.Verdict) (proof []int) {
+func (s *Timeline) merge(added []addition, verdict linearizability.Verdict) (proof []int) {
 	var all []addition
 	for i, e := range s.Events {
 		at, _ := e["at"].(float64)
@@ -101,15 +101,15 @@ func (s *Story) merge(added []addition, verdict linearizability.Verdict) (proof 
 	all = append(all, added...)
 	slices.SortStableFunc(all, func(a, b addition) int { return cmp.Compare(a.at, b.at) })
 	places := make([]int, len(s.Events)) // of the earlier events
-	s.Events = make([]StoryEvent, len(all))
+	s.Events = make([]TimelineEvent, len(all))
 	for i, e := range all {
-		s.Events[i] = e.StoryEvent
+		s.Events[i] = e.TimelineEvent
 		switch {
 		case e.op == ofNote:
 			proof = append(proof, i)
 		case e.op == ofStory:
 			places[e.no] = i
-		case slices.Contains(verdict.Ops, e.op) && (e.StoryEvent["kind"] == "asked" || e.op == verdict.Last):
+		case slices.Contains(verdict.Ops, e.op) && (e.TimelineEvent["kind"] == "asked" || e.op == verdict.Last):
 			proof = append(proof, i)
 		}
 	}
@@ -127,7 +127,7 @@ func (s *Story) merge(added []addition, verdict linearizability.Verdict) (proof 
 
 // unfit says why a server could not know the right answer at a time, and returns the place of the event
 // that shows it. The text is empty if there is no such event.
-func (s *Story) unfit(server int, until float64) (text string, place int) {
+func (s *Timeline) unfit(server int, until float64) (text string, place int) {
 	terms := map[int]int{}
 	led, in := -1, 0 // the event in which the newest leader began to lead, and its term then
 	cut := -1

@@ -23,8 +23,8 @@ func TestStoryOfClients(t *testing.T) {
 	}
 	ops := []linearizability.Op{op(1, 1, 2, linearizability.Put, "x", "1"), op(1, 3, 5, linearizability.Put, "x", "2"), op(3, 4, 6, linearizability.Put, "y", "9"), op(2, 7, 9, linearizability.Get, "x", "1")}
 	ops[3].Server = 1
-	s := &Story{End: 8, Events: []StoryEvent{{"at": 2.0, "kind": "note", "text": "first"}, {"at": 8.0, "kind": "server", "server": 0, "cut": true}}}
-	s.Clients(ops, linearizability.Check(ops), nil)
+	s := &Timeline{End: 8, Events: []TimelineEvent{{"at": 2.0, "kind": "note", "text": "first"}, {"at": 8.0, "kind": "server", "server": 0, "cut": true}}}
+	s.AddClientOps(ops, linearizability.Check(ops), nil)
 	var got []any
 	for _, e := range s.Events {
 		got = append(got, e["at"], e["kind"], e["text"])
@@ -48,7 +48,7 @@ func TestStoryOfClients(t *testing.T) {
 
 // A leader that was replaced is in the new term, too. It does not lead there.
 func TestNewLeaderIsNotAccused(t *testing.T) {
-	s := &Story{Events: []StoryEvent{
+	s := &Timeline{Events: []TimelineEvent{
 		{"at": 1.0, "kind": "server", "server": 0, "role": "leader", "term": 1},
 		{"at": 2.0, "kind": "server", "server": 0, "role": "follower", "term": 2},
 		{"at": 3.0, "kind": "server", "server": 1, "role": "leader", "term": 2},
@@ -65,8 +65,8 @@ func TestNewLeaderIsNotAccused(t *testing.T) {
 // their proofs.
 func TestBrokenRuleOfServiceIsInStory(t *testing.T) {
 	why := &Finding{Rule: "a-rule", At: 3 * time.Millisecond, Server: 1, Text: "server 1 does it"}
-	s := &Story{End: 9, Events: []StoryEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0, "kind": "note", "text": "last"}}}
-	s.Clients(nil, linearizability.Verdict{OK: true}, why)
+	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0, "kind": "note", "text": "last"}}}
+	s.AddClientOps(nil, linearizability.Verdict{OK: true}, why)
 	var got []any
 	for _, e := range s.Events {
 		got = append(got, e["at"], e["kind"], e["text"], e["server"], e["proof"])

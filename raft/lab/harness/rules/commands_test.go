@@ -23,11 +23,11 @@ func TestReportsNameCommandsAndKeepTheirValues(t *testing.T) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 		p.start(0, 1, 1)
-		p.Started(0, 1, 0, strings.Repeat("x", 5000), 2, 1, true, p.Now(), 0)
+		p.StartReturned(0, 1, 0, strings.Repeat("x", 5000), 2, 1, true, p.Now(), 0)
 		p.Applied(0, 1, 1, 101)
 		e := p.Explain(RuleBroken)
-		if want := (Legend{"a": "101", "b": `"xxxxxxxx"... (5000 bytes)`}); !reflect.DeepEqual(e.Story.Commands, want) {
-			t.Errorf("the legend is %v", e.Story.Commands)
+		if want := (Legend{"a": "101", "b": `"xxxxxxxx"... (5000 bytes)`}); !reflect.DeepEqual(e.Timeline.Commands, want) {
+			t.Errorf("the legend is %v", e.Timeline.Commands)
 		}
 		for _, want := range []string{"Start b = 2:T1", "applies 1: a", `Commands: a = 101, b = "xxxxxxxx"`} {
 			if !strings.Contains(e.Trace, want) {
@@ -41,7 +41,7 @@ func TestViolationNamesDecisiveMessageAndServers(t *testing.T) {
 	inPlay(t, func(t *testing.T, p *play) {
 		p.elect(0, 5)
 		p.rpc(2, 1, "RequestVote", voteArgs{3, 2, 0, 0}, &voteReply{3, true})
-		events := p.Explain(RuleBroken).Story.Events
+		events := p.Explain(RuleBroken).Timeline.Events
 		last := events[len(events)-1]
 		if last["decisive"] != uint64(4) || !reflect.DeepEqual(last["involved"], []int{0, 1, 2}) {
 			t.Errorf("%v", last)

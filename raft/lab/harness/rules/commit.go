@@ -47,7 +47,7 @@ var NotCommitted = rule("majority-not-committed", about{
 	did:      func(r *record) bool { return r.is(replied, appendEntries) && r.reply.yes },
 })
 
-var CommitNotTold = rule("commit-not-told", about{
+var CommitNotSent = rule("commit-not-told", about{
 	sentence: "A leader tells its commitIndex with each AppendEntries.",
 	where:    "Figure 2, AppendEntries: leaderCommit (5.3)",
 	question: "How do followers learn what is committed?",
@@ -204,7 +204,7 @@ func (w *commits) tellsCommit(now time.Duration, c *callSeen, s *server) {
 	}
 	s.shown = max(s.shown, c.commit)
 	if c.commit < s.applied && now-s.appliedAt > newsTime {
-		w.likely(CommitNotTold, indexes, now, s.id, "server %d, leader of term %d, has applied index %d, and %.0f ms later tells others that index %d is committed",
+		w.likely(CommitNotSent, indexes, now, s.id, "server %d, leader of term %d, has applied index %d, and %.0f ms later tells others that index %d is committed",
 			s.id, c.term, s.applied, (now-s.appliedAt).Seconds()*1000, c.commit)
 	}
 }

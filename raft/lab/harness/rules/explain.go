@@ -14,16 +14,16 @@ const maxAlso = 3
 
 // An Explanation has all that the watch can say about a failed test.
 type Explanation struct {
-	Finding *Finding
-	Also    []Finding
-	Trace   string
-	Story   *Story
-	Code    *Code // the code that broke the rule, or nil if it is not known
+	Finding  *Finding
+	Also     []Finding
+	Trace    string
+	Timeline *Timeline
+	Code     *Code // the code that broke the rule, or nil if it is not known
 }
 
 // Explain explains why a test failed: by the first certain breach of a rule or, without one, by the
 // most likely cause. It also returns the end of the story.
-func (w *Watch) Explain(kind Kind) Explanation {
+func (w *Observer) Explain(kind Kind) Explanation {
 	var e Explanation
 	w.mu.Lock()
 	latest := w.latest
@@ -56,13 +56,13 @@ func (w *Watch) Explain(kind Kind) Explanation {
 	}
 	records, title := w.until(e.Finding)
 	e.Trace = w.draw(records, title)
-	e.Story = w.story(e.Finding, maxStory)
+	e.Timeline = w.story(e.Finding, maxStory)
 	e.Code = w.codeOf(e.Finding)
 	return e
 }
 
 // Trace returns the last events as text.
-func (w *Watch) Trace() string {
+func (w *Observer) Trace() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.draw(w.until(nil))
@@ -138,7 +138,7 @@ func (w *report) until(f *Finding) (records []record, title string) {
 
 // draw returns the events as text, with one column for each server. It only counts heartbeats, and
 // puts equal requests to several servers into one row, and entries that a server applies one after another.
-func (w *Watch) draw(records []record, title string) string {
+func (w *Observer) draw(records []record, title string) string {
 	width := min(max(minColumn, (traceWidth-12)/w.cfg.Servers), 40)
 	var rows []string
 	commands := map[int]string{} // by row

@@ -295,9 +295,9 @@ func isEmpty(v reflect.Value) bool {
 	return v.IsZero()
 }
 
-// Glance returns the data that a picture shows of an RPC: the sender's term and the number of
+// Summarize returns the data that a picture shows of an RPC: the sender's term and the number of
 // entries. They are 0 if the arguments cannot be read.
-func Glance(method string, v any) (term, entries int) {
+func Summarize(method string, v any) (term, entries int) {
 	a := readArgs(method, v)
 	return a.term, a.count
 }

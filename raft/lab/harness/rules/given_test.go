@@ -53,7 +53,7 @@ func TestStoriesOfLogs(t *testing.T) {
 		"entries behind a snapshot": {"", func(p *play) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
-			p.Snapshot(0, 2)
+			p.SnapshotTaken(0, 2)
 			p.install(0, 2, 1, 2, 1)
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1, Entries: one}, &appendReply{1, true})
 			p.save(2)
@@ -95,7 +95,7 @@ func TestStoriesOfLogs(t *testing.T) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			time.Sleep(time.Millisecond)
-			p.Started(0, 1, 0, 101, 1, 1, true, p.Now(), 0)
+			p.StartReturned(0, 1, 0, 101, 1, 1, true, p.Now(), 0)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, true})
 			p.Applied(0, 1, 1, 101)
 		}},
@@ -103,36 +103,36 @@ func TestStoriesOfLogs(t *testing.T) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.save(0)
-			p.State(0, 1, 2, true)
+			p.GetStateReturned(0, 1, 2, true)
 		}},
 		"a snapshot that is saved once only": {SnapshotLost, func(p *play) {
-			p.Snapshot(0, 4)
+			p.SnapshotTaken(0, 4)
 			p.Saved(0, 1, []byte("state"), []byte("snapshot"))
 			p.Saved(0, 1, []byte("new state"), nil)
-			p.Crash(0)
-			p.Start(0, 2, 0)
+			p.ServerCrashed(0)
+			p.ServerStarted(0, 2, 0)
 			p.BadApply(0, ApplyOrder, 5, 0)
 		}},
 		"a log that is saved from the beginning, without the snapshot": {"", func(p *play) {
 			p.Saved(0, 1, []byte("state"), []byte("snapshot"))
 			p.Saved(0, 1, []byte("new state"), nil)
-			p.Crash(0)
-			p.Start(0, 2, 0)
+			p.ServerCrashed(0)
+			p.ServerStarted(0, 2, 0)
 		}},
 		"a second vote after a restart in an old term": {TermNotSaved, func(p *play) {
 			p.elect(0, 3)
-			p.Crash(1)
-			p.Start(1, 2, 0)
+			p.ServerCrashed(1)
+			p.ServerStarted(1, 2, 0)
 			time.Sleep(time.Second)
-			p.State(1, 2, 0, false)
+			p.GetStateReturned(1, 2, 0, false)
 			p.rpc(2, 1, "RequestVote", voteArgs{3, 2, 0, 0}, &voteReply{3, true})
 		}},
 		"a restart in an old term, and no second vote": {"", func(p *play) {
 			p.elect(0, 3)
-			p.Crash(1)
-			p.Start(1, 2, 0)
+			p.ServerCrashed(1)
+			p.ServerStarted(1, 2, 0)
 			time.Sleep(time.Second)
-			p.State(1, 2, 0, false)
+			p.GetStateReturned(1, 2, 0, false)
 			p.rpc(0, 1, "RequestVote", voteArgs{3, 0, 0, 0}, &voteReply{3, true})
 		}},
 		"a leader that has not saved its own vote": {TermNotSaved, func(p *play) {
@@ -141,7 +141,7 @@ func TestStoriesOfLogs(t *testing.T) {
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.lazy = false
 			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 0, 0}, &voteReply{2, true})
-			p.State(1, 1, 2, true)
+			p.GetStateReturned(1, 1, 2, true)
 		}},
 		"an entry that is refused once more, and the leader goes on": {"", func(p *play) {
 			p.elect(0, 1)

@@ -199,7 +199,7 @@ func (w *elections) judgeElection(now time.Duration, s *server, term int) {
 	if 2*e.votes > n {
 		if 2*(e.votes-1) <= n && e.lastYes && !e.twice {
 			w.confirm(votes)
-			w.passes(MajorityLeads)
+			w.passes(WinsWithMajority)
 		}
 		return
 	}

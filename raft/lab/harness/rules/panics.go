@@ -13,7 +13,7 @@ var NotRestored = rule("state-not-restored", about{
 
 // Panicked records that a server panics in a call from the tester or the network, such as "Make" or
 // "Raft.AppendEntries".
-func (w *Watch) Panicked(id int, call string) {
+func (w *Observer) Panicked(id int, call string) {
 	if id < 0 || id >= w.cfg.Servers {
 		return
 	}

@@ -11,7 +11,7 @@ func TestStoryEndsWhereTheRuleWasBroken(t *testing.T) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true}) // not part of it
-		story := p.Explain(RuleBroken).Story
+		story := p.Explain(RuleBroken).Timeline
 		broken := story.Events[len(story.Events)-1]
 		var texts []any
 		for _, place := range broken["proof"].([]int) {

@@ -31,7 +31,7 @@ func TestVotesAreCertainOnceTheyMadeALeader(t *testing.T) {
 			t.Errorf("not confirmed: %+v", e.Finding)
 		}
 		p.elect(0, 2)
-		p.State(0, 1, 2, true)
+		p.GetStateReturned(0, 1, 2, true)
 		p.judge(t, DoubleVote)
 	})
 }
@@ -49,7 +49,7 @@ func TestPreVotesAreNotVotes(t *testing.T) {
 		p.rpc(2, 1, "RequestVote", trialArgs{1, 2, 0, 0, true}, &voteReply{0, true})
 		p.save(2)
 		p.rpc(2, 1, "RequestVote", trialArgs{1, 2, 0, 0, false}, &voteReply{1, true})
-		p.State(2, 1, 1, true)
+		p.GetStateReturned(2, 1, 1, true)
 		p.judge(t, "")
 	})
 }
@@ -96,8 +96,8 @@ func TestCommitsOfAnEarlierLifeNeedNotBeApplied(t *testing.T) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
 		p.Applied(0, 1, 1, 101)
-		p.Crash(1)
-		p.Start(1, 2, 0)
+		p.ServerCrashed(1)
+		p.ServerStarted(1, 2, 0)
 		time.Sleep(time.Second)
 		if e := p.Explain(NoAgreement); e.Finding != nil && e.Finding.Rule == NothingApplied {
 			t.Errorf("%+v", e.Finding)
@@ -109,7 +109,7 @@ func TestCommitsOfAnEarlierLifeNeedNotBeApplied(t *testing.T) {
 func TestStoryProvesTheFinding(t *testing.T) {
 	inPlay(t, func(t *testing.T, p *play) {
 		p.twoVotes()
-		events := p.Explain(RuleBroken).Story.Events
+		events := p.Explain(RuleBroken).Timeline.Events
 		broken := events[len(events)-1]
 		proof, _ := broken["proof"].([]int)
 		if broken["rule"] != "double-vote" || len(proof) != 2 {
@@ -128,7 +128,7 @@ func TestStoryHasNumbers(t *testing.T) {
 	inPlay(t, func(t *testing.T, p *play) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "RequestVote", voteArgs{4, 0, 7, 3}, &voteReply{4, true})
-		for _, e := range p.Explain(RuleBroken).Story.Events {
+		for _, e := range p.Explain(RuleBroken).Timeline.Events {
 			if e["kind"] == "sent" && e["reply"] == nil && e["term"] == 4 && (e["index"] != 7 || e["indexTerm"] != 3) {
 				t.Errorf("%v", e)
 			}
@@ -139,15 +139,15 @@ func TestStoryHasNumbers(t *testing.T) {
 // A trace ends where the test failed, and shows the term even in narrow columns.
 func TestTraceEndsWithTheFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := New(Config{Servers: 7, Began: time.Now(), Virtual: true})
-		w.Start(0, 0, 0)
+		w := New(Config{Servers: 7, StartTime: time.Now(), Virtual: true})
+		w.ServerStarted(0, 0, 0)
 		call := func(number uint64, step labrpc.Step, args any) {
 			w.RPC(labrpc.Event{Call: number, Step: step, Why: labrpc.Closed, End: labrpc.Link{From: 0, To: int(number)}, Method: "Raft.RequestVote", Args: args})
 		}
 		for to := range uint64(6) {
 			call(to+1, labrpc.Sent, voteArgs{Term: 12, LastLogIndex: 345, LastLogTerm: 11})
 		}
-		w.Over()
+		w.Stop()
 		for to := range uint64(6) {
 			call(to+1, labrpc.Lost, nil)
 		}

@@ -34,8 +34,8 @@ const (
 	RuleBroken       Kind = "a rule was broken"
 	// Contradiction: the history of a service's clients is not linearizable.
 	Contradiction Kind = "answers contradict one another"
-	// StandsStill: a service waits for its Raft. Only the Raft's own messages can explain it.
-	StandsStill Kind = "the Raft below stands still"
+	// Stalled: a service waits for its Raft. Only the Raft's own messages can explain it.
+	Stalled Kind = "the Raft below stands still"
 )
 
 // A Rule names a rule of Raft, or of the lab.
@@ -84,11 +84,11 @@ func Define(name Rule, sentence, where, question, look string) Rule {
 	return rule(name, about{sentence: sentence, where: where, question: question, look: look, service: true})
 }
 
-// OfService reports whether the rule is for a service above Raft.
-func (r Rule) OfService() bool { return rulebook[r].service }
+// IsForService reports whether the rule is for a service above Raft.
+func (r Rule) IsForService() bool { return rulebook[r].service }
 
-// About returns a sentence that states the rule, and the place in the paper.
-func (r Rule) About() (sentence, where string) { return rulebook[r].sentence, rulebook[r].where }
+// Statement returns a sentence that states the rule, and the place in the paper.
+func (r Rule) Statement() (sentence, where string) { return rulebook[r].sentence, rulebook[r].where }
 
 // Hints returns two hints to the bug behind a broken rule, step by step.
 func (r Rule) Hints() []string { return []string{rulebook[r].question, rulebook[r].look} }
@@ -124,8 +124,8 @@ type Finding struct {
 }
 
 func makeFinding(rule Rule, at time.Duration, server int, text string) Finding {
-	f := Finding{Rule: rule, At: at, Server: server, Text: text, Service: rule.OfService()}
-	f.Sentence, f.Where = rule.About()
+	f := Finding{Rule: rule, At: at, Server: server, Text: text, Service: rule.IsForService()}
+	f.Sentence, f.Where = rule.Statement()
 	f.Hints = rule.Hints()
 	return f
 }

@@ -7,7 +7,7 @@ type common struct {
 	report
 	servers   []*server
 	senders   map[int]int // by term: the server that sent AppendEntries or InstallSnapshot
-	passed    map[Trial]bool
+	passed    map[CoveragePoint]bool
 	snapshots bool               // snapshots were taken
 	started   map[any][]entryKey // by command: the results of Start
 	lastStart time.Duration

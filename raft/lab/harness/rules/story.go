@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// A Story has the events of a test for the page's pictures. www/src/pictures/story.ts describes
+// A Timeline has the events of a test for the page's pictures. www/src/pictures/story.ts describes
 // them. It is the end of the test. It begins with the state of each server at that time, as far as
 // it is visible from outside. Times are milliseconds since the test began.
-type Story struct {
-	Servers []StoryServer `json:"servers"`
-	Events  []StoryEvent  `json:"events"`
-	End     float64       `json:"end"`
+type Timeline struct {
+	Servers []TimelineServer `json:"servers"`
+	Events  []TimelineEvent  `json:"events"`
+	End     float64          `json:"end"`
 	// Calls has the student's calls that led to each message, the innermost first, if they were recorded. Only a whole
 	// story has them.
 	Calls map[uint64][]Code `json:"calls,omitempty"`
@@ -31,45 +31,47 @@ type ShardChange struct {
 	Groups []int   `json:"groups"`
 }
 
-type StoryServer struct {
+type TimelineServer struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 }
 
-// A StoryEvent has "at", "kind", and the fields of its kind. A note that is there only to show a mistake has "proof".
-type StoryEvent map[string]any
+// A TimelineEvent has "at", "kind", and the fields of its kind. A note that is there only to show a mistake has "proof".
+type TimelineEvent map[string]any
 
 // maxStory is the maximum number of records in a story, unless the proof of a finding begins
 // earlier.
 const maxStory = 1000
 
 // atFirst returns the default state of a server in a story.
-func atFirst() StoryEvent { return StoryEvent{"up": true, "cut": false, "role": "follower", "term": 0} }
+func atFirst() TimelineEvent {
+	return TimelineEvent{"up": true, "cut": false, "role": "follower", "term": 0}
+}
 
 // A teller turns records into a story.
 type teller struct {
-	story  *Story
+	story  *Timeline
 	silent bool // it follows the records, but adds no events yet
-	now    []StoryEvent
-	logs   [][]StoryEntry
+	now    []TimelineEvent
+	logs   [][]TimelineEntry
 	text   map[entryKey]string
 }
 
-// A StoryEntry is an entry of a log, in an event "log".
-type StoryEntry struct {
+// A TimelineEntry is an entry of a log, in an event "log".
+type TimelineEntry struct {
 	Term int    `json:"term"`
 	Text string `json:"text"`
 }
 
-// Story returns the end of the test up to a finding.
-func (w *Watch) Story(f *Finding) *Story {
+// Timeline returns the end of the test up to a finding.
+func (w *Observer) Timeline(f *Finding) *Timeline {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.story(f, maxStory)
 }
 
-// Whole returns the whole test, as far as the records go back.
-func (w *Watch) Whole() *Story {
+// FullTimeline returns the whole test, as far as the records go back.
+func (w *Observer) FullTimeline() *Timeline {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.story(nil, maxRecords)
@@ -77,9 +79,9 @@ func (w *Watch) Whole() *Story {
 
 // story returns the end of the test up to a finding, with this many records, and marks the events
 // that prove the finding.
-func (w *Watch) story(f *Finding, most int) *Story {
+func (w *Observer) story(f *Finding, most int) *Timeline {
 	records, first := w.lastRecords(maxRecords), w.number-len(w.records)
-	if f != nil && f.number > first && !w.cfg.Past {
+	if f != nil && f.number > first && !w.cfg.KeepAfterViolation {
 		records = records[:f.number-first]
 	}
 	begin := max(0, len(records)-most) // or earlier, at the first event that proves the finding
@@ -94,14 +96,14 @@ func (w *Watch) story(f *Finding, most int) *Story {
 			decisive = nil // the request is no longer recorded
 		}
 	}
-	t := &teller{story: &Story{Events: []StoryEvent{}}, silent: true,
-		logs: make([][]StoryEntry, w.cfg.Servers), text: map[entryKey]string{}}
+	t := &teller{story: &Timeline{Events: []TimelineEvent{}}, silent: true,
+		logs: make([][]TimelineEntry, w.cfg.Servers), text: map[entryKey]string{}}
 	if most == maxRecords {
 		t.story.Calls = map[uint64][]Code{}
 	}
 	proof := []int{}
 	for i := range w.cfg.Servers {
-		t.story.Servers = append(t.story.Servers, StoryServer{ID: strconv.Itoa(i), Name: fmt.Sprintf("S%d", i)})
+		t.story.Servers = append(t.story.Servers, TimelineServer{ID: strconv.Itoa(i), Name: fmt.Sprintf("S%d", i)})
 		t.now = append(t.now, atFirst())
 	}
 	for i := range records {
@@ -116,10 +118,10 @@ func (w *Watch) story(f *Finding, most int) *Story {
 		}
 	}
 	for id, variables := range w.variables {
-		t.add(w.latestOf(records), "server", StoryEvent{"server": id, "variables": variables})
+		t.add(w.latestOf(records), "server", TimelineEvent{"server": id, "variables": variables})
 	}
 	if f != nil {
-		e := StoryEvent{"rule": string(f.Rule), "text": f.Text, "proof": proof, "server": nil}
+		e := TimelineEvent{"rule": string(f.Rule), "text": f.Text, "proof": proof, "server": nil}
 		if f.Server >= 0 {
 			e["server"] = f.Server
 		}
@@ -177,7 +179,7 @@ func messageID(call uint64, reply bool) uint64 {
 	return 2 * call
 }
 
-func (w *Watch) latestOf(records []record) time.Duration {
+func (w *Observer) latestOf(records []record) time.Duration {
 	if len(records) == 0 {
 		return 0
 	}
@@ -186,7 +188,7 @@ func (w *Watch) latestOf(records []record) time.Duration {
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-func (t *teller) add(at time.Duration, kind string, e StoryEvent) {
+func (t *teller) add(at time.Duration, kind string, e TimelineEvent) {
 	if !t.silent {
 		e["at"], e["kind"] = milliseconds(at), kind
 		t.story.Events = append(t.story.Events, e)
@@ -200,7 +202,7 @@ func (t *teller) begin(at time.Duration) {
 		t.now[id] = atFirst()
 		t.changes(at, id, now)
 		if log := t.logs[id]; len(log) > 0 {
-			t.add(at, "log", StoryEvent{"server": id, "from": 1, "entries": slices.Clone(log)})
+			t.add(at, "log", TimelineEvent{"server": id, "from": 1, "entries": slices.Clone(log)})
 		}
 	}
 }
@@ -219,13 +221,13 @@ func (t *teller) visible(from int, r *record) int {
 		text = map[recordKind]string{sent: "sends a heartbeat to S%d", handled: "takes the heartbeat of S%d", replied: "hears that S%d is there"}[r.kind]
 		text = fmt.Sprintf(text, r.peer)
 	}
-	t.add(r.at, "note", StoryEvent{"server": int(r.server), "text": text, "by": "test", "proof": true})
+	t.add(r.at, "note", TimelineEvent{"server": int(r.server), "text": text, "by": "test", "proof": true})
 	return len(t.story.Events) - 1
 }
 
 // changes adds an event with the values that have changed for a server.
-func (t *teller) changes(at time.Duration, id int, what StoryEvent) {
-	e := StoryEvent{}
+func (t *teller) changes(at time.Duration, id int, what TimelineEvent) {
+	e := TimelineEvent{}
 	_, votes := what["votedFor"]
 	if term, ok := what["term"]; ok && term != t.now[id]["term"] && !votes && t.now[id]["votedFor"] != nil {
 		what["votedFor"] = nil // a vote is valid for one term
@@ -244,15 +246,15 @@ func (t *teller) changes(at time.Duration, id int, what StoryEvent) {
 // put adds entries to a server's log from index on.
 func (t *teller) put(at time.Duration, id, index int, terms ...int) {
 	log := t.logs[id]
-	var entries []StoryEntry
+	var entries []TimelineEntry
 	for i, term := range terms {
-		entries = append(entries, StoryEntry{term, t.text[entryKey{index + i, term}]})
+		entries = append(entries, TimelineEntry{term, t.text[entryKey{index + i, term}]})
 	}
 	if index < 1 || index > len(log)+1 || index-1+len(entries) <= len(log) && slices.Equal(log[index-1:index-1+len(entries)], entries) {
 		return // the server has these entries, or the entries before them are unknown
 	}
 	t.logs[id] = append(slices.Clone(log[:index-1]), entries...)
-	t.add(at, "log", StoryEvent{"server": id, "from": index, "entries": entries})
+	t.add(at, "log", TimelineEvent{"server": id, "from": index, "entries": entries})
 }
 
 // calls adds the student's calls that led to a message.
@@ -269,11 +271,11 @@ func (t *teller) tell(r *record) {
 	case sent:
 		switch a.kind {
 		case requestVote:
-			t.changes(r.at, id, StoryEvent{"role": "candidate", "term": a.term, "votedFor": id})
+			t.changes(r.at, id, TimelineEvent{"role": "candidate", "term": a.term, "votedFor": id})
 		case appendEntries, installSnapshot:
-			t.changes(r.at, id, StoryEvent{"role": "leader", "term": a.term, "leader": id})
+			t.changes(r.at, id, TimelineEvent{"role": "leader", "term": a.term, "leader": id})
 		}
-		e := StoryEvent{"message": message(false), "from": id, "to": int(r.peer), "type": a.kind.String(), "term": a.term,
+		e := TimelineEvent{"message": message(false), "from": id, "to": int(r.peer), "type": a.kind.String(), "term": a.term,
 			"text": r.text(), "entries": slices.Repeat([]int{a.term}, a.count)}
 		if a.hasLog {
 			e["index"], e["indexTerm"] = a.index, a.iterm
@@ -284,28 +286,28 @@ func (t *teller) tell(r *record) {
 		t.calls(message(false), r)
 		t.add(r.at, "sent", e)
 	case handled:
-		t.add(r.at, "received", StoryEvent{"message": message(false)})
+		t.add(r.at, "received", TimelineEvent{"message": message(false)})
 		t.calls(message(true), r)
 		if r.reply.yes && a.kind == requestVote {
-			t.changes(r.at, id, StoryEvent{"role": "follower", "term": a.term, "votedFor": int(r.peer)})
+			t.changes(r.at, id, TimelineEvent{"role": "follower", "term": a.term, "votedFor": int(r.peer)})
 		} else if r.reply.yes && a.kind == appendEntries {
-			t.changes(r.at, id, StoryEvent{"role": "follower", "term": a.term, "leader": int(r.peer)})
+			t.changes(r.at, id, TimelineEvent{"role": "follower", "term": a.term, "leader": int(r.peer)})
 			t.put(r.at, id, a.index+1, r.entries...)
 		} else if r.reply.term > t.now[id]["term"].(int) { // any other reply also reveals a new term
-			t.changes(r.at, id, StoryEvent{"role": "follower", "term": r.reply.term})
+			t.changes(r.at, id, TimelineEvent{"role": "follower", "term": r.reply.term})
 		}
-		t.add(r.at, "sent", StoryEvent{"message": message(true), "from": id, "to": int(r.peer), "type": a.kind.String(),
+		t.add(r.at, "sent", TimelineEvent{"message": message(true), "from": id, "to": int(r.peer), "type": a.kind.String(),
 			"term": max(a.term, r.reply.term), "reply": true, "yes": r.reply.yes, "text": r.text(),
 			"entries": slices.Repeat([]int{a.term}, a.count)})
 	case replied:
-		t.add(r.at, "received", StoryEvent{"message": message(true)})
+		t.add(r.at, "received", TimelineEvent{"message": message(true)})
 	case lost:
-		t.add(r.at, "lost", StoryEvent{"message": message(r.yes), "why": r.why.String()})
+		t.add(r.at, "lost", TimelineEvent{"message": message(r.yes), "why": r.why.String()})
 	case started:
 		t.text[entryKey{r.index, r.term}] = r.label
-		t.changes(r.at, id, StoryEvent{"role": "leader", "term": r.term})
+		t.changes(r.at, id, TimelineEvent{"role": "leader", "term": r.term})
 		t.put(r.at, id, r.index, r.term)
-		t.add(r.at, "note", StoryEvent{"server": id, "text": r.text(), "by": "test"})
+		t.add(r.at, "note", TimelineEvent{"server": id, "text": r.text(), "by": "test"})
 	case stateSeen:
 		role := "follower"
 		if r.yes {
@@ -313,17 +315,17 @@ func (t *teller) tell(r *record) {
 		} else if t.now[id]["role"] == "candidate" {
 			role = "candidate"
 		}
-		t.changes(r.at, id, StoryEvent{"role": role, "term": r.term})
+		t.changes(r.at, id, TimelineEvent{"role": role, "term": r.term})
 	case applied, snapshotApplied:
-		t.changes(r.at, id, StoryEvent{"lastApplied": r.index, "commitIndex": r.index})
+		t.changes(r.at, id, TimelineEvent{"lastApplied": r.index, "commitIndex": r.index})
 	case snapshotTaken:
-		t.changes(r.at, id, StoryEvent{"firstIndex": r.index + 1})
+		t.changes(r.at, id, TimelineEvent{"firstIndex": r.index + 1})
 	case crashed, restarted:
-		t.changes(r.at, id, StoryEvent{"up": r.kind == restarted, "role": "follower"})
+		t.changes(r.at, id, TimelineEvent{"up": r.kind == restarted, "role": "follower"})
 	case cut, connected:
-		t.changes(r.at, id, StoryEvent{"cut": r.kind == cut})
+		t.changes(r.at, id, TimelineEvent{"cut": r.kind == cut})
 	case noted:
-		e := StoryEvent{"text": r.text(), "by": "raft", "server": nil}
+		e := TimelineEvent{"text": r.text(), "by": "raft", "server": nil}
 		if id >= 0 {
 			e["server"] = id
 		}

@@ -32,7 +32,7 @@ const maxCalls = 32
 
 // callers returns the calls of this goroutine, or nil unless Config.Lines is set.
 func (w *tape) callers() stack {
-	if !w.cfg.Lines {
+	if !w.cfg.RecordStacks {
 		return nil
 	}
 	calls := make(stack, maxCalls)
@@ -47,7 +47,7 @@ func (s stack) students() []Code {
 	}
 	for frames := runtime.CallersFrames(s); ; {
 		frame, more := frames.Next()
-		if frame.PC != 0 && IsStudents(frame.Function) && !IsTester(frame.File) {
+		if frame.PC != 0 && IsStudentCode(frame.Function) && !IsTesterFile(frame.File) {
 			_, name, _ := strings.Cut(path.Base(frame.Function), ".")
 			own = append(own, Code{frame.File, frame.Line, name})
 		}
@@ -57,8 +57,8 @@ func (s stack) students() []Code {
 	}
 }
 
-// IsStudents reports whether a function belongs neither to Go nor to the lab.
-func IsStudents(function string) bool {
+// IsStudentCode reports whether a function belongs neither to Go nor to the lab.
+func IsStudentCode(function string) bool {
 	for _, lab := range []string{
 		"suite.", "labrpc.", "labgob.", "tester.", "service/rpc.", "service/kvtest.",
 		"harness/rules.", "harness/exam.", "harness/room.", "harness/runner.", "harness/loopcheck.", "harness/probe.",
@@ -78,12 +78,12 @@ func IsStudents(function string) bool {
 // tester has the files of a course's own tester.
 var tester []string
 
-// SetTester names the files of a course's own tester, which shares packages with the student's code. It must be called
+// SetTesterFiles names the files of a course's own tester, which shares packages with the student's code. It must be called
 // before any run.
-func SetTester(files []string) { tester = files }
+func SetTesterFiles(files []string) { tester = files }
 
-// IsTester reports whether a file, as stacks name it, belongs to a course's own tester.
-func IsTester(file string) bool { return slices.Contains(tester, file) }
+// IsTesterFile reports whether a file, as stacks name it, belongs to a course's own tester.
+func IsTesterFile(file string) bool { return slices.Contains(tester, file) }
 
 // standard has the packages of Go that appear on the stacks of a Raft.
 var standard = []string{
@@ -143,7 +143,7 @@ func (w *tape) savedIn(method Code, place int) *Code {
 // creator returns Go's text about the start of this goroutine: function, file and line. It returns
 // nil unless Config.Lines is set.
 func (w *tape) creator() []byte {
-	if !w.cfg.Lines {
+	if !w.cfg.RecordStacks {
 		return nil
 	}
 	stack := make([]byte, 16<<10)
@@ -158,7 +158,7 @@ func codeOfCreator(text []byte) *Code {
 	function, _, _ = strings.Cut(function, " in goroutine ")
 	place, _, _ = strings.Cut(strings.TrimSpace(place), " ")
 	colon := strings.LastIndexByte(place, ':')
-	if colon < 0 || !IsStudents(function) || IsTester(place[:colon]) {
+	if colon < 0 || !IsStudentCode(function) || IsTesterFile(place[:colon]) {
 		return nil
 	}
 	line, _ := strconv.Atoi(place[colon+1:])
@@ -186,8 +186,8 @@ func (vs Variables) MarshalJSON() ([]byte, error) {
 	return append(object, '}'), nil
 }
 
-// Look takes the variables of all servers at the time when the test failed.
-func (w *Watch) Look(variables []Variables) {
+// SetVariables takes the variables of all servers at the time when the test failed.
+func (w *Observer) SetVariables(variables []Variables) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.variables = variables
@@ -195,7 +195,7 @@ func (w *Watch) Look(variables []Variables) {
 
 // Note adds a note of the student's Raft to the story. server is -1 if the note does not name its
 // server.
-func (w *Watch) Note(server int, text string) {
+func (w *Observer) Note(server int, text string) {
 	if server >= w.cfg.Servers {
 		server = -1
 	}

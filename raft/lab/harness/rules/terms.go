@@ -78,8 +78,8 @@ func (t *terms) below(term int) time.Duration {
 	return at
 }
 
-// State records the result of GetState.
-func (w *Watch) State(id, life, term int, leads bool) {
+// GetStateReturned records the result of GetState.
+func (w *Observer) GetStateReturned(id, life, term int, leads bool) {
 	w.locked(func(now time.Duration) {
 		s := w.servers[id]
 		if s.life != life || !s.up {

@@ -34,7 +34,7 @@ var SnapshotLost = rule("snapshot-lost", about{
 	because:  []reason{same(func(r *record) bool { return r.kind == saved && !r.yes })},
 })
 
-var LogNotCut = rule("log-not-cut", about{
+var LogNotCompacted = rule("log-not-cut", about{
 	sentence: "A snapshot replaces the log up to its index, also in what is saved.",
 	where:    "section 7",
 	question: "What is left in your log after Snapshot, and what is in the saved state?",
@@ -58,9 +58,9 @@ type disk struct {
 
 func newDisk() disk { return disk{changedAt: -1, savedHash: hashOf(nil, nil)} } // to save nothing changes nothing
 
-// Start records that a server begins a life. restored is the last index of the snapshot from which
+// ServerStarted records that a server begins a life. restored is the last index of the snapshot from which
 // its service has restored its state, or 0.
-func (w *Watch) Start(id, life, restored int) {
+func (w *Observer) ServerStarted(id, life, restored int) {
 	w.locked(func(now time.Duration) {
 		w.record(record{at: now, kind: restarted, server: int8(id), peer: -1})
 		s := w.servers[id]
@@ -71,8 +71,8 @@ func (w *Watch) Start(id, life, restored int) {
 	})
 }
 
-// Crash records that a server's life ends.
-func (w *Watch) Crash(id int) {
+// ServerCrashed records that a server's life ends.
+func (w *Observer) ServerCrashed(id int) {
 	w.locked(func(now time.Duration) {
 		w.record(record{at: now, kind: crashed, server: int8(id), peer: -1})
 		s := w.servers[id]
@@ -84,8 +84,8 @@ func (w *Watch) Crash(id int) {
 	})
 }
 
-// Link records that a server is connected or disconnected.
-func (w *Watch) Link(id int, up bool) {
+// SetConnected records that a server is connected or disconnected.
+func (w *Observer) SetConnected(id int, up bool) {
 	w.locked(func(now time.Duration) {
 		kind := cut
 		if up {
@@ -105,7 +105,7 @@ func hashOf(state, snapshot []byte) uint64 {
 }
 
 // Saved records that a server has saved its state.
-func (w *Watch) Saved(id, life int, state, snapshot []byte) {
+func (w *Observer) Saved(id, life int, state, snapshot []byte) {
 	w.locked(func(now time.Duration) {
 		s := w.servers[id]
 		if s.life != life || !s.up {
@@ -122,10 +122,10 @@ func (w *Watch) Saved(id, life int, state, snapshot []byte) {
 	})
 }
 
-// Started records the results of Start. code is the address of the method. It was called at the
+// StartReturned records the results of Start. code is the address of the method. It was called at the
 // time began, on the clock of Now, and took the time took. In real time, other goroutines may have
 // run since it returned.
-func (w *Watch) Started(id, life int, code uintptr, cmd any, index, term int, ok bool, began, took time.Duration) {
+func (w *Observer) StartReturned(id, life int, code uintptr, cmd any, index, term int, ok bool, began, took time.Duration) {
 	w.locked(func(now time.Duration) {
 		s := w.servers[id]
 		term += w.termShift
@@ -172,8 +172,8 @@ func (w *Watch) Started(id, life int, code uintptr, cmd any, index, term int, ok
 	})
 }
 
-// Snapshot records that the service gives a snapshot to a server.
-func (w *Watch) Snapshot(id, index int) {
+// SnapshotTaken records that the service gives a snapshot to a server.
+func (w *Observer) SnapshotTaken(id, index int) {
 	w.locked(func(now time.Duration) {
 		w.snapshots = true
 		w.record(record{at: now, kind: snapshotTaken, server: int8(id), peer: -1, index: index})
@@ -185,10 +185,10 @@ func (w *Watch) Snapshot(id, index int) {
 }
 
 // uncut finds the server that saved the largest state.
-func (w *Watch) uncut(now time.Duration) {
+func (w *Observer) uncut(now time.Duration) {
 	if i := w.recordBefore(w.number, func(r *record) bool { return r.kind == saved && r.index >= w.largest }); i >= 0 {
 		r := &w.records[i%maxRecords]
-		w.likely(LogNotCut, none, now, int(r.server), "server %d saves %d bytes beside its snapshot: "+
+		w.likely(LogNotCompacted, none, now, int(r.server), "server %d saves %d bytes beside its snapshot: "+
 			"what the snapshot has in it is also in Raft's state", r.server, r.index)
 	}
 }

@@ -7,73 +7,73 @@ import (
 	"time"
 )
 
-// A Trial is a situation that shows whether a Raft keeps a statement of the paper, in words. The
+// A CoveragePoint is a situation that shows whether a Raft keeps a statement of the paper, in words. The
 // watch records it if the Raft did the right thing where one that breaks the statement would have
 // done something else. So a page can say "kept" of what a run has put to the test, and of nothing
 // else.
-type Trial string
+type CoveragePoint string
 
 // Trials of the saved state.
 const (
-	SavesVote     Trial = "A vote is saved before the reply leaves."
-	SavesEntries  Trial = "New entries are saved before the reply leaves."
-	RemembersTerm Trial = "After a restart, a server still knows its term."
-	RemembersVote Trial = "After a restart, another candidate of the same term asks for a vote."
-	RemembersLog  Trial = "After a restart, a server still has its log."
+	SavesVote     CoveragePoint = "A vote is saved before the reply leaves."
+	SavesEntries  CoveragePoint = "New entries are saved before the reply leaves."
+	RemembersTerm CoveragePoint = "After a restart, a server still knows its term."
+	RemembersVote CoveragePoint = "After a restart, another candidate of the same term asks for a vote."
+	RemembersLog  CoveragePoint = "After a restart, a server still has its log."
 )
 
 // Trials of RequestVote.
 const (
-	RefusesOldVote     Trial = "A request of an older term reaches a server that has not voted in its term."
-	RefusesSecondVote  Trial = "A second candidate asks for a vote when the first one leads already."
-	RefusesAsLeader    Trial = "Another candidate of its term asks a leader for its vote."
-	RefusesOldLongLog  Trial = "The candidate's last term is older than the voter's, and its log is as long."
-	RefusesShortLog    Trial = "The candidate's log ends with the same term as the voter's, and is shorter."
-	VotesForEqualLog   Trial = "The candidate's log is equal to the voter's."
-	VotesForShorterLog Trial = "The candidate's last term is later than the voter's, and its log is shorter."
+	RefusesOldVote     CoveragePoint = "A request of an older term reaches a server that has not voted in its term."
+	RefusesSecondVote  CoveragePoint = "A second candidate asks for a vote when the first one leads already."
+	RefusesAsLeader    CoveragePoint = "Another candidate of its term asks a leader for its vote."
+	RefusesOldLongLog  CoveragePoint = "The candidate's last term is older than the voter's, and its log is as long."
+	RefusesShortLog    CoveragePoint = "The candidate's log ends with the same term as the voter's, and is shorter."
+	VotesForEqualLog   CoveragePoint = "The candidate's log is equal to the voter's."
+	VotesForShorterLog CoveragePoint = "The candidate's last term is later than the voter's, and its log is shorter."
 )
 
 // Trials of AppendEntries and InstallSnapshot.
 const (
-	RefusesOldAppend    Trial = "An AppendEntries of an older term arrives."
-	RefusesGap          Trial = "A follower has no entry at prevLogIndex."
-	RefusesOtherTerm    Trial = "A follower has an entry of another term at prevLogIndex."
-	DeletesConflict     Trial = "A follower's entry conflicts with the leader's."
-	KeepsAfterHeartbeat Trial = "A heartbeat ends before the follower's log does."
-	KeepsAfterOldAppend Trial = "An AppendEntries with entries comes after a later one."
-	IgnoresOldSnapshot  Trial = "A snapshot arrives that is older than what was applied."
-	NamesSnapshotsLast  Trial = "A log begins behind a snapshot, and a message names the snapshot's last entry."
-	AppliesInOrder      Trial = "Several entries are committed at once."
-	WaitsAfterRefusal   Trial = "A follower refuses entries, and leaderCommit goes further than it has applied."
-	WaitsForCommit      Trial = "A follower has entries that are not committed yet."
-	FollowsCommit       Trial = "A follower learns that an entry is committed."
-	AppliesOnAsLeader   Trial = "A new leader has applied entries before."
-	TakesLaterTerm      Trial = "A request of a later term reaches a server that has voted in an earlier one."
-	StepsDown           Trial = "A leader hears of a later term, and of no leader in it."
-	IgnoresOldTerm      Trial = "A reply of an older term arrives."
+	RefusesOldAppend        CoveragePoint = "An AppendEntries of an older term arrives."
+	RefusesGap              CoveragePoint = "A follower has no entry at prevLogIndex."
+	RefusesOtherTerm        CoveragePoint = "A follower has an entry of another term at prevLogIndex."
+	DeletesConflict         CoveragePoint = "A follower's entry conflicts with the leader's."
+	KeepsAfterHeartbeat     CoveragePoint = "A heartbeat ends before the follower's log does."
+	KeepsAfterOldAppend     CoveragePoint = "An AppendEntries with entries comes after a later one."
+	IgnoresOldSnapshot      CoveragePoint = "A snapshot arrives that is older than what was applied."
+	UsesSnapshotIndex       CoveragePoint = "A log begins behind a snapshot, and a message names the snapshot's last entry."
+	AppliesInOrder          CoveragePoint = "Several entries are committed at once."
+	WaitsAfterRefusal       CoveragePoint = "A follower refuses entries, and leaderCommit goes further than it has applied."
+	WaitsForCommit          CoveragePoint = "A follower has entries that are not committed yet."
+	FollowsCommit           CoveragePoint = "A follower learns that an entry is committed."
+	ResumesApplyingAsLeader CoveragePoint = "A new leader has applied entries before."
+	AdoptsHigherTerm        CoveragePoint = "A request of a later term reaches a server that has voted in an earlier one."
+	StepsDown               CoveragePoint = "A leader hears of a later term, and of no leader in it."
+	IgnoresOldTerm          CoveragePoint = "A reply of an older term arrives."
 )
 
 // Trials of elections and of leaders.
 const (
-	CampaignsInSilence   Trial = "A follower no longer hears its leader."
-	WaitsWhileHeard      Trial = "A follower hears its leader for longer than any timeout."
-	OldAppendResetsNot   Trial = "A follower without a leader hears an older one."
-	RefusedVoteResetsNot Trial = "A follower without a leader refuses its vote."
-	CampaignsAnew        Trial = "A candidate is not elected, and tries again."
-	MajorityLeads        Trial = "A candidate gets the last vote that it needs."
-	MinorityFollows      Trial = "A candidate has votes, but lacks one."
-	RefusalsDoNotCount   Trial = "A majority has answered a candidate, and not enough of them with a vote."
-	LateVotesDoNotCount  Trial = "A candidate gets a vote that it needed in its last election."
-	GoesBack             Trial = "A follower refuses entries because of its log."
-	GoesOn               Trial = "A follower accepts entries, and more follow."
-	WaitsForMajority     Trial = "Some servers have an entry, but no majority has it."
-	WaitsForOwnTerm      Trial = "A majority has an entry of an earlier term."
-	WaitsForReply        Trial = "A follower accepts entries, and the leader has got more in the meantime."
-	CountsMajority       Trial = "A majority has an entry, and the other servers do not."
+	CampaignsAfterTimeout CoveragePoint = "A follower no longer hears its leader."
+	WaitsWhileLeaderIsUp  CoveragePoint = "A follower hears its leader for longer than any timeout."
+	OldAppendKeepsTimer   CoveragePoint = "A follower without a leader hears an older one."
+	RefusedVoteKeepsTimer CoveragePoint = "A follower without a leader refuses its vote."
+	RetriesElection       CoveragePoint = "A candidate is not elected, and tries again."
+	WinsWithMajority      CoveragePoint = "A candidate gets the last vote that it needs."
+	LosesWithoutMajority  CoveragePoint = "A candidate has votes, but lacks one."
+	RefusalsDoNotCount    CoveragePoint = "A majority has answered a candidate, and not enough of them with a vote."
+	LateVotesDoNotCount   CoveragePoint = "A candidate gets a vote that it needed in its last election."
+	DecrementsNextIndex   CoveragePoint = "A follower refuses entries because of its log."
+	AdvancesNextIndex     CoveragePoint = "A follower accepts entries, and more follow."
+	WaitsForMajority      CoveragePoint = "Some servers have an entry, but no majority has it."
+	WaitsForOwnTerm       CoveragePoint = "A majority has an entry of an earlier term."
+	WaitsForReply         CoveragePoint = "A follower accepts entries, and the leader has got more in the meantime."
+	CountsMajority        CoveragePoint = "A majority has an entry, and the other servers do not."
 )
 
 // passes records a trial.
-func (w *common) passes(t Trial) { w.passed[t] = true }
+func (w *common) passes(t CoveragePoint) { w.passed[t] = true }
 
 // A taster has what a server is being tried with.
 type taster struct {
@@ -87,8 +87,8 @@ type taster struct {
 // trials finds them.
 type trials struct{ *common }
 
-// Trials returns the trials of the run, in the order of their words.
-func (w *Watch) Trials() []Trial {
+// Coverage returns the trials of the run, in the order of their words.
+func (w *Observer) Coverage() []CoveragePoint {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Sorted(maps.Keys(w.passed))
@@ -97,7 +97,7 @@ func (w *Watch) Trials() []Trial {
 // A temptation is an index that a server must not apply yet. It has withstood it if it has not
 // applied the index at its next event after a time.
 type temptation struct {
-	trial Trial
+	trial CoveragePoint
 	index int
 	until time.Duration
 }
@@ -108,7 +108,7 @@ const (
 	maxTemptations = 8
 )
 
-func (s *server) tempt(until time.Duration, trial Trial, index int) {
+func (s *server) tempt(until time.Duration, trial CoveragePoint, index int) {
 	if len(s.tempted) < maxTemptations && index > s.applied {
 		s.tempted = append(s.tempted, temptation{trial, index, until})
 	}
@@ -145,7 +145,7 @@ func (w *trials) tryReply(now time.Duration, c *callSeen, s *server) {
 func (w *trials) tryVote(c *callSeen, s *server) {
 	if s.heard == c.term && s.heardAt == c.deliveredAt && c.reply.term == c.term { // the request brought the term
 		if v, voted := s.votes[s.term]; s.ran[s.term] || voted && v.to != c.from {
-			w.passes(TakesLaterTerm)
+			w.passes(AdoptsHigherTerm)
 		}
 	}
 	if !c.hasLog || c.from == s.id {
@@ -199,7 +199,7 @@ func (w *trials) tryAppend(now time.Duration, c *callSeen, s *server) {
 		w.passes(RefusesGap)
 	case c.yes && current:
 		if t := s.timer; t.why == byHeartbeat && now-t.calm > silentFor && now-t.resetAt < w.timeouts.min {
-			w.passes(WaitsWhileHeard)
+			w.passes(WaitsWhileLeaderIsUp)
 		}
 		if w.cfg.Persistence && c.news && s.changedAt >= s.earliestOpen(c) {
 			w.passes(SavesEntries)
@@ -222,21 +222,21 @@ func (w *trials) tryElection(now time.Duration, c *callSeen, s *server) {
 	t := s.timer
 	switch {
 	case t.why == byHeartbeat && now-t.resetAt >= tooSoon:
-		w.passes(CampaignsInSilence)
+		w.passes(CampaignsAfterTimeout)
 	case t.why == byElection && s.asked > 0:
-		w.passes(CampaignsAnew)
+		w.passes(RetriesElection)
 	}
 	if now-t.last < w.timeouts.min && t.maybe <= t.resetAt { // the last event did not reset the timer
 		if t.old > 0 {
-			w.passes(OldAppendResetsNot)
+			w.passes(OldAppendKeepsTimer)
 		}
 		if t.refused > 0 {
-			w.passes(RefusedVoteResetsNot)
+			w.passes(RefusedVoteKeepsTimer)
 		}
 	}
 	if n, has := w.cfg.Servers, len(s.yes[s.asked])+1; s.asked > s.elected.term && 2*has <= n {
 		if has > 1 && has == n/2 {
-			w.passes(MinorityFollows)
+			w.passes(LosesWithoutMajority)
 		}
 		if 2*(len(s.answered[s.asked])+1) > n {
 			w.passes(RefusalsDoNotCount)
@@ -262,10 +262,10 @@ func (w *trials) trySender(c *callSeen, s *server) {
 	}
 	s.older = false
 	if b := s.backup[c.to]; c.kind != requestVote && b.term == c.term && b.same > 0 && c.index < b.index {
-		w.passes(GoesBack)
+		w.passes(DecrementsNextIndex)
 	}
 	if c.hasLog && c.index > 0 && c.index == s.given.covered && s.mayHave(entryKey{c.index, c.iterm}) {
-		w.passes(NamesSnapshotsLast)
+		w.passes(UsesSnapshotIndex)
 	}
 }
 
@@ -314,7 +314,7 @@ func (w *trials) tryApply(now time.Duration, s *server, index int) {
 	case !leads:
 		w.passes(FollowsCommit)
 	case s.beganAt < s.appliedAt && s.appliedAt < s.sendsFrom:
-		w.passes(AppliesOnAsLeader)
+		w.passes(ResumesApplyingAsLeader)
 	}
 	if s.log.at(index) == s.sendsTerm && s.unruled() {
 		has := 1

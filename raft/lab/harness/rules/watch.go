@@ -25,26 +25,26 @@ type Config struct {
 	Servers int
 	// Group is the group of servers that it watches, as their links name it. Each group has a Watch of its own. Its
 	// findings begin with Name, if there is one.
-	Group int
-	Name  string
-	Began time.Time // when the test began: times are counted from here
+	Group     int
+	Name      string
+	StartTime time.Time // when the test began: times are counted from here
 	// Virtual is set if time is virtual: it passes only while all goroutines wait.
 	Virtual bool
 	// Persistence is set if servers must save their state before they reply. Before part C they
 	// need not.
 	Persistence bool
-	// Past is set if the story goes on after a rule was broken.
-	Past bool
-	// Lines is set if the watch records the calls that led to each event, so that a finding names
+	// KeepAfterViolation is set if the story goes on after a rule was broken.
+	KeepAfterViolation bool
+	// RecordStacks is set if the watch records the calls that led to each event, so that a finding names
 	// the line of the student's code.
-	Lines bool
-	// Broken is called for each certain finding. It must not call the Watch.
-	Broken func(Finding)
+	RecordStacks bool
+	// OnViolation is called for each certain finding. It must not call the Watch.
+	OnViolation func(Finding)
 }
 
-// A Watch watches one run of a Raft, or of one of several groups of servers. Its methods may be called from any
+// A Observer watches one run of a Raft, or of one of several groups of servers. Its methods may be called from any
 // goroutine. It gives each event to the parts that have the rules, in the order in which they need one another.
-type Watch struct {
+type Observer struct {
 	*common
 	elections
 	logs
@@ -84,13 +84,13 @@ type callSeen struct {
 }
 
 // New returns a Watch. It is called when the test begins.
-func New(cfg Config) *Watch {
-	c := &common{started: map[any][]entryKey{}, senders: map[int]int{}, passed: map[Trial]bool{}, timeouts: newTimeouts()}
+func New(cfg Config) *Observer {
+	c := &common{started: map[any][]entryKey{}, senders: map[int]int{}, passed: map[CoveragePoint]bool{}, timeouts: newTimeouts()}
 	c.cfg, c.digest, c.times = cfg, 14695981039346656037, map[Rule]int{}
 	for i := range cfg.Servers {
 		c.servers = append(c.servers, newServer(i, cfg.Servers))
 	}
-	return &Watch{
+	return &Observer{
 		common: c, calls: map[uint64]*callSeen{},
 		elections: elections{common: c, leaders: map[int]int{}}, logs: logs{common: c},
 		commits: commits{common: c, appliedBy: map[int]appliedFirst{}}, timing: timing{common: c},
@@ -109,7 +109,7 @@ func (w *common) before(a, b time.Duration) bool {
 // locked runs f with the lock held, and then passes on its findings. f reads values of unknown
 // types, so it may panic. A panic only stops the watch. After the test has failed, locked does
 // nothing: servers whose Kill is empty go on.
-func (w *Watch) locked(f func(now time.Duration)) {
+func (w *Observer) locked(f func(now time.Duration)) {
 	w.lockedAt(w.Now(), func(now time.Duration) {
 		if !w.over {
 			f(now)
@@ -118,10 +118,10 @@ func (w *Watch) locked(f func(now time.Duration)) {
 }
 
 // Now returns the time since the test began. It must be called within the test's bubble.
-func (w *Watch) Now() time.Duration {
+func (w *Observer) Now() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := time.Since(w.cfg.Began)
+	now := time.Since(w.cfg.StartTime)
 	if !w.cfg.Virtual {
 		return now
 	}
@@ -132,7 +132,7 @@ func (w *Watch) Now() time.Duration {
 }
 
 // lockedAt is like locked, but takes the time. Outside the test's bubble, no clock shows it.
-func (w *Watch) lockedAt(now time.Duration, f func(now time.Duration)) {
+func (w *Observer) lockedAt(now time.Duration, f func(now time.Duration)) {
 	w.mu.Lock()
 	if !w.over {
 		w.latest = max(w.latest, now)
@@ -151,14 +151,14 @@ func (w *Watch) lockedAt(now time.Duration, f func(now time.Duration)) {
 	w.certain = nil
 	w.mu.Unlock()
 	for _, c := range certain {
-		if w.cfg.Broken != nil {
-			w.cfg.Broken(c)
+		if w.cfg.OnViolation != nil {
+			w.cfg.OnViolation(c)
 		}
 	}
 }
 
-// Over is called when the test has failed, within the test's bubble.
-func (w *Watch) Over() {
+// Stop is called when the test has failed, within the test's bubble.
+func (w *Observer) Stop() {
 	w.locked(func(time.Duration) { w.over = true })
 }
 
@@ -186,14 +186,14 @@ func (w *tape) record(r record) {
 }
 
 // Digest returns a hash of all events and their times.
-func (w *Watch) Digest() string {
+func (w *Observer) Digest() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return fmt.Sprintf("%016x", w.digest)
 }
 
 // Disabled returns the reason why the watch has stopped, or "".
-func (w *Watch) Disabled() string {
+func (w *Observer) Disabled() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.disabled
@@ -214,7 +214,7 @@ func (w *tape) lastRecords(n int) []record {
 }
 
 // RPC takes a step of an RPC.
-func (w *Watch) RPC(e labrpc.Event) {
+func (w *Observer) RPC(e labrpc.Event) {
 	link, ok := e.End.(labrpc.Link)
 	if !ok || link.Group != w.cfg.Group || link.From < 0 || link.From >= w.cfg.Servers ||
 		link.To < 0 || link.To >= w.cfg.Servers {
@@ -254,7 +254,7 @@ func (w *Watch) RPC(e labrpc.Event) {
 	})
 }
 
-func (w *Watch) sent(now time.Duration, e labrpc.Event, link labrpc.Link, from *server) {
+func (w *Observer) sent(now time.Duration, e labrpc.Event, link labrpc.Link, from *server) {
 	if from.life != link.Life || !from.up {
 		return // of an earlier life, which Kill has not ended
 	}
@@ -276,7 +276,7 @@ func (w *Watch) sent(now time.Duration, e labrpc.Event, link labrpc.Link, from *
 }
 
 // asksForVote passes on a RequestVote.
-func (w *Watch) asksForVote(now time.Duration, c *callSeen, s *server) {
+func (w *Observer) asksForVote(now time.Duration, c *callSeen, s *server) {
 	if !w.isElection(now, c, s) {
 		return
 	}
@@ -298,7 +298,7 @@ func (w *Watch) asksForVote(now time.Duration, c *callSeen, s *server) {
 }
 
 // sends passes on an AppendEntries or InstallSnapshot.
-func (w *Watch) sends(now time.Duration, c *callSeen, s *server) {
+func (w *Observer) sends(now time.Duration, c *callSeen, s *server) {
 	if c.term >= s.sendsTerm {
 		s.timer.set(now, asLeader)
 	}
@@ -354,7 +354,7 @@ func (w *common) startedAt(cmd any) []entryKey {
 	return nil
 }
 
-func (w *Watch) delivered(now time.Duration, c *callSeen, to *server, args any) {
+func (w *Observer) delivered(now time.Duration, c *callSeen, to *server, args any) {
 	c.deliveredAt, c.toLife = now, to.life
 	w.countedOld(now, to)
 	w.withstands(now, to)
@@ -398,7 +398,7 @@ func (w *Watch) delivered(now time.Duration, c *callSeen, to *server, args any) 
 }
 
 // handled checks a reply when the method returns.
-func (w *Watch) handled(now time.Duration, c *callSeen, to *server) {
+func (w *Observer) handled(now time.Duration, c *callSeen, to *server) {
 	if c.reply.odd && c.kind == requestVote {
 		w.refute(votes)
 	} else if c.reply.odd && c.kind == appendEntries {
@@ -435,7 +435,7 @@ func (w *Watch) handled(now time.Duration, c *callSeen, to *server) {
 }
 
 // replied records what the caller learns from a reply.
-func (w *Watch) replied(now time.Duration, c *callSeen, from *server) {
+func (w *Observer) replied(now time.Duration, c *callSeen, from *server) {
 	w.countedOld(now, from)
 	w.withstands(now, from)
 	from.met, from.older = max(from.met, c.reply.term), 0 < c.reply.term && c.reply.term < from.term
@@ -465,7 +465,7 @@ func (w *Watch) replied(now time.Duration, c *callSeen, from *server) {
 }
 
 // Command describes one of the test's commands for a failure message, such as "command c (8907)".
-func (w *Watch) Command(cmd any) string {
+func (w *Observer) Command(cmd any) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if name, value := w.names.name(cmd), Brief(cmd); name != value {

@@ -29,7 +29,7 @@ type appendReply struct {
 
 // play plays a story to a Watch, one RPC after another, with a millisecond for each step.
 type play struct {
-	*Watch
+	*Observer
 	call   uint64
 	life   int  // of the callers
 	lazy   bool // servers do not save before they reply
@@ -43,9 +43,9 @@ func inPlay(t *testing.T, test func(t *testing.T, p *play)) {
 
 func newPlay() *play {
 	p := &play{life: 1}
-	p.Watch = New(Config{Servers: 3, Began: time.Now(), Virtual: true, Persistence: true, Broken: func(f Finding) { p.broken = append(p.broken, f.Rule) }})
+	p.Observer = New(Config{Servers: 3, StartTime: time.Now(), Virtual: true, Persistence: true, OnViolation: func(f Finding) { p.broken = append(p.broken, f.Rule) }})
 	for i := range 3 {
-		p.Start(i, 1, 0)
+		p.ServerStarted(i, 1, 0)
 		p.save(i)
 	}
 	p.confirm(all) // most stories are not about guesses
@@ -80,12 +80,12 @@ func (p *play) rpc(from, to int, method string, args, reply any) {
 // start plays a command that a leader takes and saves.
 func (p *play) start(leader, index, term int) {
 	p.save(leader)
-	p.Started(leader, 1, 0, 100+index, index, term, true, p.Now(), 0)
+	p.StartReturned(leader, 1, 0, 100+index, index, term, true, p.Now(), 0)
 }
 
 func (p *play) restart(server int) {
-	p.Crash(server)
-	p.Start(server, 2, 0)
+	p.ServerCrashed(server)
+	p.ServerStarted(server, 2, 0)
 }
 
 func (p *play) elect(leader, term int) {
@@ -126,16 +126,16 @@ func TestStories(t *testing.T) {
 		"a candidate that votes for another": {DoubleVote, func(p *play) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
-			p.State(0, 1, 1, true)
+			p.GetStateReturned(0, 1, 1, true)
 		}},
 		"a candidate that steps back and votes for another": {"", func(p *play) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
-			p.State(2, 1, 1, true)
+			p.GetStateReturned(2, 1, 1, true)
 		}},
 		"a leader that votes for another": {DoubleVote, func(p *play) {
 			p.elect(0, 1)
-			p.State(0, 1, 1, true)
+			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		}},
 		"a vote for the leader that is there": {"", func(p *play) {
@@ -151,30 +151,30 @@ func TestStories(t *testing.T) {
 		"a leader without votes": {ElectedWithoutMajority, func(p *play) {
 			p.rpc(1, 2, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{1, false})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
-			p.State(0, 1, 1, true)
+			p.GetStateReturned(0, 1, 1, true)
 		}},
 		"a first leader on whom all have agreed": {"", func(p *play) {
 			p.save(0)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
-			p.State(0, 1, 1, true)
+			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 0, 0}, &voteReply{2, true})
-			p.State(2, 1, 2, true)
+			p.GetStateReturned(2, 1, 2, true)
 		}},
 		"a leader that goes on after a restart": {"", func(p *play) {
 			p.elect(0, 1)
-			p.State(0, 1, 1, true)
+			p.GetStateReturned(0, 1, 1, true)
 			p.restart(0)
-			p.State(0, 2, 1, true)
+			p.GetStateReturned(0, 2, 1, true)
 		}},
 		"an election that goes on after a restart": {"", func(p *play) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.restart(0)
-			p.State(0, 2, 1, true)
+			p.GetStateReturned(0, 2, 1, true)
 		}},
 		"a server that leads after a restart, and did not before": {ElectedWithoutMajority, func(p *play) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, false})
 			p.restart(0)
-			p.State(0, 2, 1, true)
+			p.GetStateReturned(0, 2, 1, true)
 		}},
 		"a vote in the term 0": {DoubleVote, func(p *play) {
 			p.rpc(0, 1, "RequestVote", voteArgs{0, 0, 0, 0}, &voteReply{0, true})
@@ -240,19 +240,19 @@ func TestStories(t *testing.T) {
 			p.rpc(0, 1, "RequestVote", voteArgs{5, 0, 0, 0}, &voteReply{4, true})
 			p.save(1)
 			p.rpc(1, 2, "RequestVote", voteArgs{5, 1, 0, 0}, &voteReply{5, true})
-			p.State(1, 1, 5, true)
+			p.GetStateReturned(1, 1, 5, true)
 		}},
 		"votes of an old term counted in a new one": {VotesOfOtherTerms, func(p *play) {
 			p.elect(0, 1)
-			p.State(0, 1, 1, true)
+			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(0, 1, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{2, true})
 			p.rpc(0, 2, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{3, false})
-			p.State(0, 1, 3, true)
+			p.GetStateReturned(0, 1, 3, true)
 		}},
 		"a term that goes back": {TermWentBack, func(p *play) {
-			p.State(1, 1, 4, false)
+			p.GetStateReturned(1, 1, 4, false)
 			time.Sleep(time.Millisecond)
-			p.State(1, 1, 3, false)
+			p.GetStateReturned(1, 1, 3, false)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -268,7 +268,7 @@ func TestStories(t *testing.T) {
 func TestCandidateIgnoresLeader(t *testing.T) {
 	inPlay(t, func(t *testing.T, p *play) {
 		for i := range 3 {
-			p.Link(i, true)
+			p.SetConnected(i, true)
 		}
 		time.Sleep(time.Second)
 		p.rpc(0, 2, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
@@ -394,7 +394,7 @@ func TestFieldNames(t *testing.T) {
 // Every rule has a sentence and a place in the paper.
 func TestRulesHaveSentences(t *testing.T) {
 	for _, r := range All() {
-		if s, where := r.About(); !strings.HasSuffix(s, ".") || where == "" {
+		if s, where := r.Statement(); !strings.HasSuffix(s, ".") || where == "" {
 			t.Errorf("%s: %q %q", r, s, where)
 		}
 	}

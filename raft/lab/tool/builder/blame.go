@@ -121,7 +121,7 @@ func BlameFromReport(failed Result) *Blame {
 		return &Blame{failed.Test, Raft, "It is your Raft: it has panicked in an RPC of another Raft server."}
 	case f == nil || !f.Certain:
 		return nil
-	case f.Rule.OfService():
+	case f.Rule.IsForService():
 		return &Blame{failed.Test, Service,
 			fmt.Sprintf("It is the service: it has broken a rule [%s], whatever Raft is below it.", f.Rule)}
 	default:

@@ -144,7 +144,7 @@ func makePackages(folder string) error {
 		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		if !causes.OfShards(rule) { // the page has no tests of shards
-			about.Rules[rule], _ = rule.About()
+			about.Rules[rule], _ = rule.Statement()
 		}
 	}
 	packages := newContainer()

@@ -106,7 +106,7 @@ func TestTable(t *testing.T) {
 		if _, err := suite.Find(b.Test); err != nil || b.Test == slow {
 			t.Errorf("%s: no test for it: %s, %v", b.Name, b.Test, err)
 		}
-		if sentence, _ := b.Rule.About(); (b.Rule == "") == (b.Says == "") || b.Rule != "" && sentence == "" {
+		if sentence, _ := b.Rule.Statement(); (b.Rule == "") == (b.Says == "") || b.Rule != "" && sentence == "" {
 			t.Errorf("%s: rule %q, says %q", b.Name, b.Rule, b.Says)
 		}
 		if b.Rule != "" {

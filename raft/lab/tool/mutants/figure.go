@@ -17,8 +17,8 @@ type Statement struct {
 
 // A Trial has a test that brings the situation about with nearly every seed.
 type Trial struct {
-	Trial rules.Trial `json:"trial"`
-	Test  string      `json:"test"`
+	Trial rules.CoveragePoint `json:"trial"`
+	Test  string              `json:"test"`
 }
 
 // Figure2 returns the figure, statement by statement.
@@ -48,33 +48,33 @@ func Figure2() []Statement {
 		{"All servers", "Apply what is committed, in the order of the log.",
 			[]rules.Rule{rules.AppliedUncommitted, rules.AppliedTwice, rules.AppliedGap, rules.NothingApplied},
 			[]Trial{{rules.FollowsCommit, "BasicAgree2B"}, {rules.WaitsForCommit, "BasicAgree2B"}, {rules.AppliesInOrder, "ConcurrentStarts2B"},
-				{rules.AppliesOnAsLeader, "LeaderFailure2B"}}},
+				{rules.ResumesApplyingAsLeader, "LeaderFailure2B"}}},
 		{"All servers", "A higher term in any message makes you a follower in that term. An older one never changes yours.",
 			[]rules.Rule{rules.TermNotAdopted, rules.StaysLeader, rules.TermWentBack},
-			[]Trial{{rules.TakesLaterTerm, "ReElection2A"}, {rules.StepsDown, "ReElection2A"}, {rules.IgnoresOldTerm, "ReElection2A"}}},
+			[]Trial{{rules.AdoptsHigherTerm, "ReElection2A"}, {rules.StepsDown, "ReElection2A"}, {rules.IgnoresOldTerm, "ReElection2A"}}},
 
 		{"Followers", "Begin an election if no leader was heard and no vote was given for an election timeout.",
 			[]rules.Rule{rules.NeverCampaigns, rules.TimerResetByOld, rules.TimerResetByRefused, rules.TimerNotReset, rules.TimerNotResetByVote},
-			[]Trial{{rules.CampaignsInSilence, "ReElection2A"}, {rules.WaitsWhileHeard, "InitialElection2A"}, {rules.RefusedVoteResetsNot, "ManyElections2A"},
-				{rules.OldAppendResetsNot, "Backup2B"}}},
+			[]Trial{{rules.CampaignsAfterTimeout, "ReElection2A"}, {rules.WaitsWhileLeaderIsUp, "InitialElection2A"}, {rules.RefusedVoteKeepsTimer, "ManyElections2A"},
+				{rules.OldAppendKeepsTimer, "Backup2B"}}},
 
-		{"Candidates", "Each election has a new term.", []rules.Rule{rules.ElectionInOldTerm}, []Trial{{rules.CampaignsAnew, "ReElection2A"}}},
+		{"Candidates", "Each election has a new term.", []rules.Rule{rules.ElectionInOldTerm}, []Trial{{rules.RetriesElection, "ReElection2A"}}},
 		{"Candidates", "Lead when a majority has voted for you in this term.",
 			[]rules.Rule{rules.ElectedWithoutMajority, rules.VotesOfOtherTerms, rules.VoteCountedTwice, rules.NotElected},
-			[]Trial{{rules.MajorityLeads, "InitialElection2A"}, {rules.MinorityFollows, "ManyElections2A"}, {rules.RefusalsDoNotCount, "Rejoin2B"},
+			[]Trial{{rules.WinsWithMajority, "InitialElection2A"}, {rules.LosesWithoutMajority, "ManyElections2A"}, {rules.RefusalsDoNotCount, "Rejoin2B"},
 				{rules.LateVotesDoNotCount, "ReElection2A"}}},
 
 		{"Leaders", "Send heartbeats at once, and again before election timeouts elapse.", []rules.Rule{rules.NoHeartbeats},
-			[]Trial{{rules.WaitsWhileHeard, "InitialElection2A"}}},
-		{"Leaders", "After a refusal, try again from further back.", []rules.Rule{rules.NoBackup}, []Trial{{rules.GoesBack, "Rejoin2B"}}},
-		{"Leaders", "After a success, raise nextIndex and matchIndex.", []rules.Rule{rules.ResendsMatched}, []Trial{{rules.GoesOn, "BasicAgree2B"}}},
+			[]Trial{{rules.WaitsWhileLeaderIsUp, "InitialElection2A"}}},
+		{"Leaders", "After a refusal, try again from further back.", []rules.Rule{rules.NoBackup}, []Trial{{rules.DecrementsNextIndex, "Rejoin2B"}}},
+		{"Leaders", "After a success, raise nextIndex and matchIndex.", []rules.Rule{rules.ResendsMatched}, []Trial{{rules.AdvancesNextIndex, "BasicAgree2B"}}},
 		{"Leaders", "Commit an entry of your term when a majority has it, and tell the others.",
-			[]rules.Rule{rules.OldTermCommit, rules.CommitWithoutMajority, rules.NotCommitted, rules.CommitNotTold},
+			[]rules.Rule{rules.OldTermCommit, rules.CommitWithoutMajority, rules.NotCommitted, rules.CommitNotSent},
 			[]Trial{{rules.FollowsCommit, "BasicAgree2B"}, {rules.CountsMajority, "FollowerFailure2B"}, {rules.WaitsForMajority, "FailNoAgree2B"}, {rules.WaitsForOwnTerm, "FailNoAgree2B"},
 				{rules.WaitsForReply, "ConcurrentStarts2B"}}},
 
 		{"Snapshots", "Ignore a snapshot that is older than what was applied.", []rules.Rule{rules.SnapshotRollback},
 			[]Trial{{rules.IgnoresOldSnapshot, "SnapshotBasic2D"}}},
-		{"Snapshots", "Indexes and terms go on behind a snapshot.", []rules.Rule{rules.LogMisstated}, []Trial{{rules.NamesSnapshotsLast, "SnapshotBasic2D"}}},
+		{"Snapshots", "Indexes and terms go on behind a snapshot.", []rules.Rule{rules.LogMisstated}, []Trial{{rules.UsesSnapshotIndex, "SnapshotBasic2D"}}},
 	}
 }

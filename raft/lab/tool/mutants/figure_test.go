@@ -22,8 +22,8 @@ func TestFigure2IsComplete(t *testing.T) {
 		}
 	}
 	for _, r := range rules.All() {
-		_, where := r.About()
-		if n := in[r]; n > 1 || n == 0 && strings.HasPrefix(where, "Figure 2") && !r.OfService() {
+		_, where := r.Statement()
+		if n := in[r]; n > 1 || n == 0 && strings.HasPrefix(where, "Figure 2") && !r.IsForService() {
 			t.Errorf("%s is in %d statements", r, n)
 		}
 	}

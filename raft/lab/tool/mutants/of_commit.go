@@ -37,5 +37,5 @@ var commitBugs = []Bug{
 		Test:    "FailAgree2B", Rule: rules.CommitWithoutMajority, Also: []rules.Rule{rules.NoBackup}},
 	{Name: "commit-not-told", Belief: "Each server finds out by itself what is committed.",
 		Patches: []Patch{{"leader.go", "		LeaderCommit: rf.commitIndex,\n", ""}},
-		Test:    "BasicAgree2B", Rule: rules.CommitNotTold},
+		Test:    "BasicAgree2B", Rule: rules.CommitNotSent},
 }

@@ -89,5 +89,5 @@ var leaderBugs = []Bug{
 			`rf.log = append(rf.log, LogEntry{Term: rf.currentTerm})
 	rf.persist()
 	go rf.heartbeats(rf.currentTerm)`}},
-		Test: "BasicAgree2B", Rule: rules.OwnEntry},
+		Test: "BasicAgree2B", Rule: rules.EntryWithoutStart},
 }

@@ -26,7 +26,7 @@ var snapshotBugs = []Bug{
 	rf.snapshot = snapshot
 	rf.persist()
 `, ""}},
-		Test: "SnapshotBasic2D", Rule: rules.LogNotCut},
+		Test: "SnapshotBasic2D", Rule: rules.LogNotCompacted},
 	{Name: "log-cut-in-memory-only", Belief: "Snapshot shortens the log; what is saved can stay.",
 		Patches: []Patch{
 			{"persist.go", saved, `[]any{rf.currentTerm, rf.votedFor, 0, rf.all} {`},
@@ -36,7 +36,7 @@ var snapshotBugs = []Bug{
 				`rf.all = append(rf.all[:min(rf.snapshotIndex, len(rf.all))], rf.log...)
 	var buf bytes.Buffer`},
 		},
-		Test: "SnapshotBasic2D", Rule: rules.LogNotCut, Also: []rules.Rule{rules.AppliedNotRestored}},
+		Test: "SnapshotBasic2D", Rule: rules.LogNotCompacted, Also: []rules.Rule{rules.AppliedNotRestored}},
 	{Name: "snapshot-lost-at-restart", Belief: "The service has the snapshot; Raft need not read it.",
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			"rf.snapshotIndex, rf.log = snapshotIndex, log"}},
@@ -106,5 +106,5 @@ var snapshotBugs = []Bug{
 			{"persist.go", "Save(buf.Bytes(), rf.snapshot)", "Save(buf.Bytes(), nil)"},
 			{"persist.go", "&snapshotIndex, &log} {", "&snapshotIndex, &log, &snapshot} {"},
 		},
-		Test: "SnapshotAllCrash2D", Rule: rules.SnapshotLost, Also: []rules.Rule{rules.LogNotCut}},
+		Test: "SnapshotAllCrash2D", Rule: rules.SnapshotLost, Also: []rules.Rule{rules.LogNotCompacted}},
 }

@@ -88,7 +88,7 @@ func (b Bug) checkCause(t *testing.T, results []builder.Result) {
 // trusted returns a statement of Figure 2 that the page would call kept after these runs, although the
 // bug breaks its rule. It returns "" if there is none.
 func (b Bug) trusted(results []builder.Result) string {
-	seen := map[rules.Trial]bool{}
+	seen := map[rules.CoveragePoint]bool{}
 	for _, r := range results {
 		for _, trial := range r.Trials {
 			seen[trial] = true

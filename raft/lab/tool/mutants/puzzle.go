@@ -21,10 +21,10 @@ type Puzzle struct {
 	// Test describes the test.
 	Test string `json:"test"`
 	// Story is the run. Its last event, "broken", is the answer to the first question.
-	Story   *rules.Story   `json:"story"`
-	Finding *rules.Finding `json:"finding"`
-	Belief  string         `json:"belief"`
-	Code    Wrong          `json:"code"`
+	Story   *rules.Timeline `json:"story"`
+	Finding *rules.Finding  `json:"finding"`
+	Belief  string          `json:"belief"`
+	Code    Wrong           `json:"code"`
 }
 
 // Wrong is a function with a bug.

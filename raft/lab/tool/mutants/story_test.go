@@ -23,12 +23,12 @@ var deeds = map[rules.Rule]string{
 	rules.LogMisstated:    "asks",
 
 	rules.TermNotSaved: "asks|answers|takes|follows", rules.LogNotSaved: "(asks RequestVote|answers AppendEntries|applies)",
-	rules.SnapshotLost: "starts|applies", rules.LogNotCut: "saves",
+	rules.SnapshotLost: "starts|applies", rules.LogNotCompacted: "saves",
 
 	rules.TimerNotReset: "asks RequestVote", rules.TimerNotResetByVote: "asks RequestVote", rules.TimeoutTooShort: "asks RequestVote",
 	rules.SameTimeouts: "asks RequestVote", rules.NoHeartbeats: "asks RequestVote", rules.NeverCampaigns: "takes|follows|starts|answers",
 
-	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries", rules.CommitNotTold: "sends|asks AppendEntries", rules.ResendsMatched: "asks",
+	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries", rules.CommitNotSent: "sends|asks AppendEntries", rules.ResendsMatched: "asks",
 	rules.SlowBackup: "hears AppendEntries", rules.NoBackup: "hears AppendEntries", rules.NotCommitted: "hears",
 
 	rules.OldTermCommit: "applies", rules.CommitWithoutMajority: "applies", rules.AppliedUncommitted: "applies", rules.CommitUnchecked: "applies",
@@ -44,7 +44,7 @@ var byAnother = []rules.Rule{rules.NoHeartbeats}
 // opensRight returns an error text if the card of a failed run does not open at the event that
 // broke the rule, at the server that did it. Rules about locks have no event: their story ends when
 // everything stood still.
-func opensRight(rule rules.Rule, story *rules.Story) string {
+func opensRight(rule rules.Rule, story *rules.Timeline) string {
 	if story == nil || len(story.Events) == 0 {
 		return "there is no story"
 	}
@@ -74,7 +74,7 @@ func opensRight(rule rules.Rule, story *rules.Story) string {
 }
 
 // deed describes the event at a place of a story, and returns its server.
-func deed(story *rules.Story, place int) (what string, server int) {
+func deed(story *rules.Timeline, place int) (what string, server int) {
 	e := story.Events[place]
 	number := func(key string) int {
 		n, ok := e[key].(float64)
