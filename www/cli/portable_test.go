@@ -26,7 +26,7 @@ func TestLabRunsWithTempBehindSymbolicLink(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "var")
 	must.Succeed(t, os.Symlink(t.TempDir(), link))
 	t.Setenv("TMPDIR", link)
-	sources, err := mutants.Sources("../..")
+	sources, err := mutants.TextbookFiles("../..")
 	must.Succeed(t, err)
 	withoutModule := filepath.Join(link, "raft")
 	must.Succeed(t, toolchain.WriteFiles(withoutModule, sources))

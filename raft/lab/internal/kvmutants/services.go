@@ -84,7 +84,7 @@ func (s Service) Cases() []suite.Case {
 
 // value returns the service as a kvsuite.Lab in Go's words. n tells the imports of services apart.
 func (s Service) value(n int) (imports, lab string) {
-	at := cmp.Or(s.Package, mutants.Packages+s.Name)
+	at := cmp.Or(s.Package, mutants.ImportPrefix+s.Name)
 	imports = fmt.Sprintf("\ts%d %q\n", n, at)
 	for _, kind := range labs[s.Of].kinds {
 		lab += fmt.Sprintf("{Kind: %q, Year: %d, ", kind, labs[s.Of].year)
@@ -162,14 +162,14 @@ func main() { runner.Main(labs[strings.TrimPrefix(filepath.Base(os.Args[0]), "te
 func (s Service) files(root string) (map[string]string, error) {
 	const services = "raft/lab/service/"
 	files := map[string]string{}
-	own := []string{`"tabraft/` + services + s.Of + "/", `"` + mutants.Packages + s.Name + "/"}
+	own := []string{`"tabraft/` + services + s.Of + "/", `"` + mutants.ImportPrefix + s.Name + "/"}
 	folders := map[string]string{s.Of: ""}
 	if parts := below[s.Of]; parts != nil {
 		given := `"tabraft/` + services + shards + `/shardcfg"`
 		own = append([]string{given, given}, own...)
 		for folder, name := range parts {
 			folders[folder] = name
-			own = append(own, `"tabraft/`+services+folder+`"`, `"`+mutants.Packages+s.Name+"/"+name+`"`)
+			own = append(own, `"tabraft/`+services+folder+`"`, `"`+mutants.ImportPrefix+s.Name+"/"+name+`"`)
 		}
 	}
 	for folder, to := range folders {
@@ -191,19 +191,19 @@ func (s Service) files(root string) (map[string]string, error) {
 			return nil, err
 		}
 	}
-	return mutants.Bug{Name: s.Name, Patches: s.Patches}.Patch(files)
+	return mutants.Mutant{Name: s.Name, Patches: s.Patches}.Patch(files)
 }
 
 // addRaft adds the broken Raft to the files of a service, which then import it.
 func (s Service) addRaft(root string, files map[string]string) error {
-	textbook, err := mutants.Sources(root)
+	textbook, err := mutants.TextbookFiles(root)
 	if err != nil {
 		return err
 	}
 	bugs := mutants.All()
-	raft, err := bugs[slices.IndexFunc(bugs, func(b mutants.Bug) bool { return b.Name == s.Raft })].Patch(textbook)
+	raft, err := bugs[slices.IndexFunc(bugs, func(b mutants.Mutant) bool { return b.Name == s.Raft })].Patch(textbook)
 	for name, text := range files {
-		files[name] = strings.ReplaceAll(text, `"tabraft/raft/lab/textbook"`, `"`+mutants.Packages+s.Name+`/raft"`)
+		files[name] = strings.ReplaceAll(text, `"tabraft/raft/lab/textbook"`, `"`+mutants.ImportPrefix+s.Name+`/raft"`)
 	}
 	for name, text := range raft {
 		files["raft/"+name] = text

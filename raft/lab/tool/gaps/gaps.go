@@ -253,11 +253,11 @@ func (g Gap) comment(number int) string {
 // Files returns the files of the student's package with all gaps open, by name. root is the folder
 // of the module tabraft.
 func Files(root string) (map[string]string, error) {
-	textbook, err := mutants.Sources(root)
+	textbook, err := mutants.TextbookFiles(root)
 	if err != nil {
 		return nil, err
 	}
-	files, err := mutants.Bug{Name: "gaps", Patches: Patches(0)}.Patch(textbook)
+	files, err := mutants.Mutant{Name: "gaps", Patches: Patches(0)}.Patch(textbook)
 	if err != nil {
 		return nil, err
 	}

@@ -42,15 +42,15 @@ func filled(n int) string { return fmt.Sprintf("gaps-filled-%d", n) }
 
 // programs has a program for each answer, and for each number of filled gaps.
 var programs = sync.OnceValues(func() (map[string]string, error) {
-	var rafts []mutants.Bug
+	var rafts []mutants.Mutant
 	for i, g := range All() {
-		rafts = append(rafts, mutants.Bug{Name: filled(i), Patches: Patches(i)})
+		rafts = append(rafts, mutants.Mutant{Name: filled(i), Patches: Patches(i)})
 		for _, a := range answers[i] {
 			if n := strings.Count(g.Text, a.old); n != 1 {
 				return nil, fmt.Errorf("%s: gap %d has this text %d times, want once:\n%s", a.name, i+1, n, a.old)
 			}
 			patch := mutants.Patch{File: g.File, Old: g.Text, New: strings.Replace(g.Text, a.old, a.new, 1)}
-			rafts = append(rafts, mutants.Bug{Name: a.name, Patches: []mutants.Patch{patch}})
+			rafts = append(rafts, mutants.Mutant{Name: a.name, Patches: []mutants.Patch{patch}})
 		}
 	}
 	var err error

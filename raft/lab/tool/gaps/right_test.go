@@ -206,8 +206,8 @@ func init() {
 }
 
 // answered returns the textbook or the service with other answers to some gaps.
-func answered(name string, answers map[int]string) mutants.Bug {
-	b := mutants.Bug{Name: name}
+func answered(name string, answers map[int]string) mutants.Mutant {
+	b := mutants.Mutant{Name: name}
 	for gap, answer := range answers {
 		b.Patches = append(b.Patches, mutants.Patch{File: gapOf(gap).File, Old: gapOf(gap).Text, New: answer})
 	}
@@ -219,7 +219,7 @@ func TestRightAnswersAreRightInAllRows(t *testing.T) {
 	tier.Lab(t)
 	tried := 0
 	for folder, gaps := range inFolder {
-		var variants []mutants.Bug
+		var variants []mutants.Mutant
 		all := func(i int) map[int]string {
 			answers := map[int]string{}
 			for _, gap := range gaps {
@@ -308,7 +308,7 @@ var mistakes = []map[int]string{
 func TestOnlyWrongGapsAreBlamed(t *testing.T) {
 	tier.Lab(t)
 	for folder, gaps := range inFolder {
-		var variants []mutants.Bug
+		var variants []mutants.Mutant
 		for i, pair := range mistakes {
 			if slices.Contains(gaps, slices.Max(slices.Collect(maps.Keys(pair)))) {
 				variants = append(variants, answered(fmt.Sprint("mistake-", i), pair))

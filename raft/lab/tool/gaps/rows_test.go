@@ -41,7 +41,7 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyC
 func filesOf(t *testing.T, folder string) map[string]string {
 	t.Helper()
 	sources := map[string]func(string) (map[string]string, error){
-		"": mutants.Sources, Plain: serviceSources, Sharded: plainShards,
+		"": mutants.TextbookFiles, Plain: serviceSources, Sharded: plainShards,
 	}
 	files, err := sources[folder]("../../../..")
 	must.Succeed(t, err)
@@ -50,7 +50,7 @@ func filesOf(t *testing.T, folder string) map[string]string {
 
 // compiled returns a program for each variant of the textbook or, with a folder, of the service. It offers its
 // functions to the rows.
-func compiled(t *testing.T, folder string, variants []mutants.Bug) map[string]string {
+func compiled(t *testing.T, folder string, variants []mutants.Mutant) map[string]string {
 	t.Helper()
 	source, names := map[string]string{}, []string{}
 	var imports, makes strings.Builder
@@ -59,12 +59,12 @@ func compiled(t *testing.T, folder string, variants []mutants.Bug) map[string]st
 		must.Succeed(t, err)
 		if folder != "" {
 			source[v.Name+"/raft.go"] = aRaft
-			fmt.Fprintf(&imports, "\t_ %q\n", mutants.Packages+path.Join(v.Name, folder))
+			fmt.Fprintf(&imports, "\t_ %q\n", mutants.ImportPrefix+path.Join(v.Name, folder))
 		}
 		texts := map[string][]string{} // by folder
 		for name, text := range files {
 			in := strings.TrimPrefix(path.Join("/", folder, path.Dir(name)), "/")
-			source[path.Join(v.Name, folder, name)] = inModule(mutants.Packages+v.Name, text)
+			source[path.Join(v.Name, folder, name)] = inModule(mutants.ImportPrefix+v.Name, text)
 			texts[in] = append(texts[in], text)
 		}
 		for in, all := range texts {
@@ -73,7 +73,7 @@ func compiled(t *testing.T, folder string, variants []mutants.Bug) map[string]st
 			}
 		}
 		names = append(names, v.Name)
-		fmt.Fprintf(&imports, "\tb%d %q\n", i, mutants.Packages+v.Name)
+		fmt.Fprintf(&imports, "\tb%d %q\n", i, mutants.ImportPrefix+v.Name)
 		fmt.Fprintf(&makes, "\t%q: b%d.Make,\n", v.Name, i)
 	}
 	source["main.go"] = fmt.Sprintf(`package main
@@ -148,7 +148,7 @@ var inFolder = map[string][]int{
 func TestTextbookIsRightInAllRows(t *testing.T) {
 	tier.Lab(t)
 	for folder, gaps := range inFolder {
-		program := compiled(t, folder, []mutants.Bug{{Name: "right"}})["right"]
+		program := compiled(t, folder, []mutants.Mutant{{Name: "right"}})["right"]
 		answers := ask(t, program, gaps...)
 		for _, gap := range gaps {
 			if why := refused(gap, answers); why != "" {
@@ -161,7 +161,7 @@ func TestTextbookIsRightInAllRows(t *testing.T) {
 // A panic in a goroutine of the student's ends the program. The answers before it remain.
 func TestPanicLeavesEarlierRows(t *testing.T) {
 	tier.Lab(t)
-	program := compiled(t, "", []mutants.Bug{answered("panics", map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
+	program := compiled(t, "", []mutants.Mutant{answered("panics", map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
 	said, err := exec.Command(program, "-rows", "7,8,9").Output()
 	if lines := strings.Count(string(said), "\n"); err == nil || lines != 2 {
 		t.Errorf("%d gaps have answers (%v)\n%s", lines, err, said)
@@ -190,9 +190,9 @@ func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
 				}
 			}
 		}
-		var variants []mutants.Bug
+		var variants []mutants.Mutant
 		for i := 0; ; i++ {
-			v := mutants.Bug{Name: fmt.Sprint("wrong-", i)}
+			v := mutants.Mutant{Name: fmt.Sprint("wrong-", i)}
 			for _, gap := range group.gaps {
 				if g := gapOf(gap); i < len(wrong[gap]) {
 					v.Patches = append(v.Patches, mutants.Patch{File: g.File, Old: g.Text, New: wrong[gap][i]})

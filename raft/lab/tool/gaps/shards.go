@@ -196,7 +196,7 @@ func ShardFiles(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err = mutants.Bug{Name: "shard-gaps", Patches: ShardPatches(0)}.Patch(files)
+	files, err = mutants.Mutant{Name: "shard-gaps", Patches: ShardPatches(0)}.Patch(files)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 // Each person gets questions about the own Raft, or about another one if there is no Raft.
 func TestExams(t *testing.T) {
 	tier.Lab(t)
-	sources, err := mutants.Sources("../../../..")
+	sources, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))

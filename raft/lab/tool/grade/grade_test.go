@@ -117,7 +117,7 @@ func (f files) tgz(t *testing.T) string {
 // handIns writes hand-ins as learning platforms unpack them, and returns for each person
 // what the marks should say: points, or a part of the reason.
 func handIns(t *testing.T, dir string) map[string]string {
-	right, err := mutants.Sources("../../../..")
+	right, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	r, want := files(right), map[string]string{}
 	// put writes a file, or a folder if content is files, and notes what the marks should say.
@@ -132,7 +132,7 @@ func handIns(t *testing.T, dir string) map[string]string {
 	}
 	const all = "10"
 	bugs := mutants.All()
-	bug := bugs[slices.IndexFunc(bugs, func(b mutants.Bug) bool { return b.Name == "only-longer-logs-win" })]
+	bug := bugs[slices.IndexFunc(bugs, func(b mutants.Mutant) bool { return b.Name == "only-longer-logs-win" })]
 	patched, err := bug.Patch(right)
 	must.Succeed(t, err)
 	wrong := files(patched)

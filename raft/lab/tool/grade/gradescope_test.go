@@ -18,7 +18,7 @@ import (
 // have run count, and the others say that they did not run.
 func TestGradescopeTimeIsUp(t *testing.T) {
 	tier.Lab(t)
-	sources, err := mutants.Sources("../../../..")
+	sources, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))

@@ -18,7 +18,7 @@ import (
 // textbookFiles returns a correct Raft.
 func textbookFiles(t *testing.T) files {
 	t.Helper()
-	sources, err := mutants.Sources("../../../..")
+	sources, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	return sources
 }

@@ -59,7 +59,7 @@ func build(t *testing.T) map[string]string {
 }
 
 // buildThese compiles some Rafts.
-func buildThese(t *testing.T, bugs []Bug) map[string]string {
+func buildThese(t *testing.T, bugs []Mutant) map[string]string {
 	t.Helper()
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), bugs)
 	must.Succeed(t, err)
@@ -82,7 +82,7 @@ func runFrom(t *testing.T, seed uint64, program, in string, seeds int) []builder
 
 func sources(t *testing.T) map[string]string {
 	t.Helper()
-	textbook, err := Sources("../../../..")
+	textbook, err := TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	return textbook
 }
@@ -106,8 +106,8 @@ func TestTable(t *testing.T) {
 		if _, err := suite.Find(b.Test); err != nil || b.Test == slow {
 			t.Errorf("%s: no test for it: %s, %v", b.Name, b.Test, err)
 		}
-		if sentence, _ := b.Rule.Statement(); (b.Rule == "") == (b.Says == "") || b.Rule != "" && sentence == "" {
-			t.Errorf("%s: rule %q, says %q", b.Name, b.Rule, b.Says)
+		if sentence, _ := b.Rule.Statement(); (b.Rule == "") == (b.WantText == "") || b.Rule != "" && sentence == "" {
+			t.Errorf("%s: rule %q, says %q", b.Name, b.Rule, b.WantText)
 		}
 		if b.Rule != "" {
 			ruled++
@@ -126,11 +126,11 @@ func TestTable(t *testing.T) {
 func TestPatchesFitOnce(t *testing.T) {
 	textbook := map[string]string{"a.go": "one two two"}
 	for _, p := range []Patch{{"a.go", "two", "x"}, {"a.go", "three", "x"}, {"a.go", "one", "one"}, {"b.go", "one", "x"}} {
-		if _, err := (Bug{Patches: []Patch{p}}).Patch(textbook); err == nil {
+		if _, err := (Mutant{Patches: []Patch{p}}).Patch(textbook); err == nil {
 			t.Errorf("%+v", p)
 		}
 	}
-	files, err := Bug{Patches: []Patch{{"a.go", "one", "two"}, {"a.go", "two two two", "x"}}}.Patch(textbook)
+	files, err := Mutant{Patches: []Patch{{"a.go", "one", "two"}, {"a.go", "two two two", "x"}}}.Patch(textbook)
 	if err != nil || files["a.go"] != "x" || textbook["a.go"] != "one two two" {
 		t.Errorf("%v %v", files, err)
 	}
@@ -187,7 +187,7 @@ func TestCorrect(t *testing.T) {
 	if *inFlag != "" {
 		tests = *inFlag
 	}
-	for _, v := range append(Variants(), Bug{Name: Textbook}, Bug{Name: Reference}) {
+	for _, v := range append(Variants(), Mutant{Name: Textbook}, Mutant{Name: Reference}) {
 		seeds, some := *correctFlag, runFrom(t, suite.FirstAnyOrder, programs[v.Name], tests, (*correctFlag+1)/2)
 		if seeds > 1 {
 			some = append(some, run(t, programs[v.Name], tests, seeds/2)...)
@@ -279,11 +279,11 @@ func TestSome(t *testing.T) {
 	tier.Manual(t, *bugFlag != "", "-bug NAME")
 	pattern, err := regexp.Compile(*bugFlag)
 	must.Succeed(t, err)
-	some := slices.DeleteFunc(append(All(), Variants()...), func(b Bug) bool { return !pattern.MatchString(b.Name) })
+	some := slices.DeleteFunc(append(All(), Variants()...), func(b Mutant) bool { return !pattern.MatchString(b.Name) })
 	programs, textbook := buildThese(t, some), sources(t)
 	for _, name := range []string{Textbook, Reference} {
 		if pattern.MatchString(name) {
-			some = append(some, Bug{Name: name})
+			some = append(some, Mutant{Name: name})
 		}
 	}
 	for _, b := range some {

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A Bug is a mistake that students make.
-type Bug struct {
+// A Mutant is a mistake that students make.
+type Mutant struct {
 	// Name describes the bug in a few words with dashes between them. It is used in an import path
 	// and as the name of a file.
 	Name string
@@ -22,8 +22,8 @@ type Bug struct {
 	Test string
 	// Rule is the rule that the report must name. It is empty if no rule fits. Then the report must
 	// contain Says.
-	Rule rules.Rule
-	Says string
+	Rule     rules.Rule
+	WantText string
 	// Also has rules that it breaks as well.
 	Also []rules.Rule
 	// Seeds is the number of seeds in the whole run; 0 means DefaultSeeds. It is small for Rafts
@@ -61,7 +61,7 @@ func (rf *Raft) end() {
 
 // Patch makes the broken Raft. It takes the textbook's files by name, and returns a new set of
 // files after all patches.
-func (b Bug) Patch(textbook map[string]string) (map[string]string, error) {
+func (b Mutant) Patch(textbook map[string]string) (map[string]string, error) {
 	files := map[string]string{}
 	for name, text := range textbook {
 		files[name] = text
@@ -92,9 +92,9 @@ func (b Bug) Patch(textbook map[string]string) (map[string]string, error) {
 }
 
 // All returns every bug, in the order of the paper.
-func All() []Bug {
-	var all []Bug
-	for _, group := range [][]Bug{
+func All() []Mutant {
+	var all []Mutant
+	for _, group := range [][]Mutant{
 		termBugs, voteBugs, timerBugs, appendBugs, commitBugs, leaderBugs, persistBugs, applyBugs, snapshotBugs, lockBugs,
 	} {
 		all = append(all, group...)

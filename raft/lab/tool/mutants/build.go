@@ -21,13 +21,13 @@ const (
 	textbookFolder = "raft/lab/textbook"
 	// rafts is the folder of the broken Rafts, as the compiler sees it. It does not exist on disk.
 	rafts = "raft/lab/tool/mutants/rafts"
-	// Packages is the beginning of the import paths of what Compile compiles.
-	Packages = "tabraft/" + rafts + "/"
+	// ImportPrefix is the beginning of the import paths of what Compile compiles.
+	ImportPrefix = "tabraft/" + rafts + "/"
 )
 
-// Sources returns the textbook's files by name, without tests. root is the folder of
+// TextbookFiles returns the textbook's files by name, without tests. root is the folder of
 // the module tabraft.
-func Sources(root string) (map[string]string, error) {
+func TextbookFiles(root string) (map[string]string, error) {
 	names, err := filepath.Glob(filepath.Join(root, textbookFolder, "*.go"))
 	if err != nil {
 		return nil, err
@@ -57,8 +57,8 @@ func functions(text string) []string {
 // Build compiles one program with package runner, all these Rafts and the two correct ones. It
 // returns the path of the program for each Raft, by name. The programs are in dir, which must
 // exist. root is the folder of the module tabraft.
-func Build(ctx context.Context, root, dir string, bugs []Bug) (map[string]string, error) {
-	textbook, err := Sources(root)
+func Build(ctx context.Context, root, dir string, bugs []Mutant) (map[string]string, error) {
+	textbook, err := TextbookFiles(root)
 	if err != nil {
 		return nil, err
 	}
@@ -120,10 +120,10 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 }
 
 // program returns the source of the program.
-func program(bugs []Bug) string {
+func program(bugs []Mutant) string {
 	var imports, makes strings.Builder
 	for i, b := range bugs {
-		fmt.Fprintf(&imports, "\tb%d %q\n", i, cmp.Or(b.Package, Packages+b.Name))
+		fmt.Fprintf(&imports, "\tb%d %q\n", i, cmp.Or(b.Package, ImportPrefix+b.Name))
 		fmt.Fprintf(&makes, "\t%q: b%d.Make,\n", b.Name, i)
 	}
 	return fmt.Sprintf(`package main

@@ -14,7 +14,7 @@ import (
 func TestFigure2IsComplete(t *testing.T) {
 	in := map[rules.Rule]int{}
 	for _, s := range Figure2() {
-		if len(s.Trials) == 0 {
+		if len(s.Coverage) == 0 {
 			t.Errorf("nothing shows whether a Raft keeps %q", s.Text)
 		}
 		for _, r := range s.Rules {
@@ -34,12 +34,12 @@ func checkTrials(t *testing.T, program string) {
 	t.Helper()
 	results := map[string][]builder.Result{}
 	for _, s := range Figure2() {
-		for _, trial := range s.Trials {
+		for _, trial := range s.Coverage {
 			if results[trial.Test] == nil {
 				results[trial.Test] = run(t, program, only(trial.Test), sampleSeeds)
 			}
-			if !slices.ContainsFunc(results[trial.Test], func(r builder.Result) bool { return slices.Contains(r.Trials, trial.Trial) }) {
-				t.Errorf("%s does not bring this about: %s", trial.Test, trial.Trial)
+			if !slices.ContainsFunc(results[trial.Test], func(r builder.Result) bool { return slices.Contains(r.Trials, trial.Point) }) {
+				t.Errorf("%s does not bring this about: %s", trial.Test, trial.Point)
 			}
 		}
 	}

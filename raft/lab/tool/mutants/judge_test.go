@@ -32,7 +32,7 @@ func TestCourseAndFindingsStayApart(t *testing.T) {
 		{"vote-saved-after-reply", "Persist12C", suite.Passed, "No harm was observed, so this is a suspicion."},
 		{"log-not-saved", "Persist12C", suite.Failed, "Broken:"},
 	} {
-		i := slices.IndexFunc(All(), func(b Bug) bool { return b.Name == c.bug })
+		i := slices.IndexFunc(All(), func(b Mutant) bool { return b.Name == c.bug })
 		r := judged(t, buildThese(t, All()[i:i+1])[c.bug], c.test, 1)[0]
 		text, found := r.Text(""), r.Failure
 		if c.course == suite.Passed {
@@ -56,9 +56,9 @@ func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 			report, err := builder.Run(t.Context(), programs[b.Name], o)
 			must.Succeed(t, err)
 			switch r := report.Results[0]; {
-			case r.Beyond != nil && (r.Beyond.Names(b.Rule) || b.Says != "" && strings.Contains(r.Text(""), b.Says)):
+			case r.Beyond != nil && (r.Beyond.Names(b.Rule) || b.WantText != "" && strings.Contains(r.Text(""), b.WantText)):
 				as = r.Beyond.Label()
-			case r.Failure != nil && r.Failure.Names(b.Rule), b.Says != "" && strings.Contains(r.Text(""), b.Says):
+			case r.Failure != nil && r.Failure.Names(b.Rule), b.WantText != "" && strings.Contains(r.Text(""), b.WantText):
 				as = "course " + string(r.Verdict)
 			}
 		}

@@ -47,7 +47,7 @@ var matchedHeartbeats = []Patch{
 }
 
 // The follower's side of AppendEntries.
-var appendBugs = []Bug{
+var appendBugs = []Mutant{
 	{Name: "log-not-compared", Belief: "The leader knows where its entries go.",
 		Patches: []Patch{{"follower.go", "if rf.termAt(prev) != prevTerm {", "if prevTerm < 0 {"}},
 		Test:    "Rejoin2B", Rule: rules.LogNotChecked},

@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // Leaders: counting replies, and committing.
-var commitBugs = []Bug{
+var commitBugs = []Mutant{
 	{Name: "old-term-committed-by-counting", Belief: "What a majority has is committed.",
 		Patches: []Patch{{"leader.go", "if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {",
 			"if n > rf.commitIndex {"}},

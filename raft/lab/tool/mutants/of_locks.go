@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // Locks, goroutines, and panics.
-var lockBugs = []Bug{
+var lockBugs = []Mutant{
 	{Name: "applies-under-lock", Belief: "applyCh is read by somebody, so sending does not take long.",
 		Patches: []Patch{{"apply.go", `CommandIndex: rf.lastApplied,
 		})`, `CommandIndex: rf.lastApplied,
@@ -79,14 +79,14 @@ var lockBugs = []Bug{
 	close(rf.stop)`, `if rf.dead.Load() {
 		return
 	}`}},
-		Test: "InitialElection2A", Says: "still run"},
+		Test: "InitialElection2A", WantText: "still run"},
 	{Name: "busy-loop", Belief: "A goroutine waits for Kill, and looks as often as it can.",
 		Patches: []Patch{{"raft.go", "go rf.ticker()", `go rf.ticker()
 	go func() {
 		for !rf.killed() {
 		}
 	}()`}},
-		Test: "InitialElection2A", Says: "without waiting for anything", Seeds: 2},
+		Test: "InitialElection2A", WantText: "without waiting for anything", Seeds: 2},
 	{Name: "make-waits-for-a-leader", Belief: "Make returns a Raft that is ready.",
 		Patches: []Patch{{"raft.go", "return rf\n", `for {
 		rf.mu.Lock()
@@ -99,8 +99,8 @@ var lockBugs = []Bug{
 		time.Sleep(tick)
 	}
 `}},
-		Test: "InitialElection2A", Says: "Make of server 0 has not returned"},
+		Test: "InitialElection2A", WantText: "Make of server 0 has not returned"},
 	{Name: "log-begins-at-zero", Belief: "The log is empty at first, so its length is 0.",
 		Patches: []Patch{{"raft.go", "		log:       make([]LogEntry, 1),\n", ""}},
-		Test:    "InitialElection2A", Says: "index out of range"},
+		Test:    "InitialElection2A", WantText: "index out of range"},
 }

@@ -17,7 +17,7 @@ const (
 )
 
 // Persistent state: "updated on stable storage before responding to RPCs".
-var persistBugs = []Bug{
+var persistBugs = []Mutant{
 	{Name: "nothing-saved", Belief: "Parts A and B pass without it.",
 		Patches: []Patch{{"persist.go", saveNow, ``}},
 		Test:    "Persist12C", Rule: rules.VoteNotSaved},

@@ -7,7 +7,7 @@ var snapshotFirst = Patch{"election.go", "rf.nextIndex[peer] = rf.lastIndex() + 
 	"rf.nextIndex[peer] = max(1, rf.snapshotIndex)"}
 
 // Snapshots.
-var snapshotBugs = []Bug{
+var snapshotBugs = []Mutant{
 	{Name: "snapshot-rolls-back", Belief: "A snapshot of the leader is newer than what I have.",
 		Patches: []Patch{
 			snapshotFirst,
@@ -57,7 +57,7 @@ var snapshotBugs = []Bug{
 		Test: "SnapshotAllCrash2D", Rule: rules.SnapshotLost},
 	{Name: "lastapplied-not-restored", Belief: "lastApplied is volatile: it begins at 0.",
 		Patches: []Patch{{"raft.go", "	rf.lastApplied = rf.snapshotIndex\n", ""}},
-		Test:    "SnapshotAllCrash2D", Says: "index out of range"},
+		Test:    "SnapshotAllCrash2D", WantText: "index out of range"},
 	{Name: "lastapplied-one-short", Belief: "The snapshot's last index is the first that is applied.",
 		Patches: []Patch{{"raft.go", "rf.lastApplied = rf.snapshotIndex",
 			"rf.lastApplied = max(0, rf.snapshotIndex-1)"}},

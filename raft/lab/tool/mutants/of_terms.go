@@ -10,7 +10,7 @@ var restless = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millis
 
 // All servers: "If RPC request or response contains term T > currentTerm: set
 // currentTerm = T, convert to follower".
-var termBugs = []Bug{
+var termBugs = []Mutant{
 	{Name: "vote-checked-before-term", Belief: "Who has voted refuses; the term is looked at afterwards.",
 		Patches: []Patch{{"election.go", "changed := rf.observeTerm(args.Term)",
 			`if rf.votedFor != nobody && rf.votedFor != args.CandidateId {

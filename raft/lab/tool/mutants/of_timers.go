@@ -9,7 +9,7 @@ var hasty = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Milliseco
 	electionTimeoutRange = 30 * time.Millisecond`}}
 
 // Election timers and heartbeats.
-var timerBugs = []Bug{
+var timerBugs = []Mutant{
 	{Name: "timer-reset-by-old-append",
 		Belief: "Any AppendEntries shows that there is a leader; \"reply false\" is what an empty reply says.",
 		Patches: []Patch{{"follower.go", `if !rf.acceptLeader(args.Term) {

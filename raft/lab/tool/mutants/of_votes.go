@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // RequestVote, and counting votes.
-var voteBugs = []Bug{
+var voteBugs = []Mutant{
 	{Name: "votes-counted-across-terms", Belief: "A yes is a yes while I am a candidate.",
 		Patches: []Patch{{"election.go", "rf.role != Candidate || rf.currentTerm != args.Term || !reply.VoteGranted",
 			"rf.role != Candidate || !reply.VoteGranted"}},

@@ -17,7 +17,7 @@ const maxUnnoticed = 3
 
 // livesOn returns the same bug in a Raft whose servers go on after Kill. The course allows that. What
 // they do then must not be taken for the cause of a failure.
-func (b Bug) livesOn() Bug {
+func (b Mutant) livesOn() Mutant {
 	if b.Package == "" && !slices.Contains(b.Patches, emptyKill) {
 		b.Name += livesOnSuffix
 		b.Patches = append(slices.Clip(b.Patches), emptyKill)
@@ -32,7 +32,7 @@ const livesOnSuffix = "-and-lives-on"
 // does not say that a Raft keeps what it breaks.
 func TestOneSeed(t *testing.T) {
 	tier.Nightly(t)
-	var bugs []Bug
+	var bugs []Mutant
 	for _, b := range All() {
 		bugs = append(bugs, b.livesOn())
 	}
@@ -72,7 +72,7 @@ func noticed(results []builder.Result) bool {
 var effects = []rules.Rule{rules.StateMachineSafety, rules.TwoLeadersInTerm}
 
 // checkCause checks that the reports name a rule that the bug breaks, or no cause.
-func (b Bug) checkCause(t *testing.T, results []builder.Result) {
+func (b Mutant) checkCause(t *testing.T, results []builder.Result) {
 	t.Helper()
 	for _, r := range results {
 		if r.Verdict != suite.Failed || r.Failure.Finding == nil {
@@ -87,7 +87,7 @@ func (b Bug) checkCause(t *testing.T, results []builder.Result) {
 
 // trusted returns a statement of Figure 2 that the page would call kept after these runs, although the
 // bug breaks its rule. It returns "" if there is none.
-func (b Bug) trusted(results []builder.Result) string {
+func (b Mutant) trusted(results []builder.Result) string {
 	seen := map[rules.CoveragePoint]bool{}
 	for _, r := range results {
 		for _, trial := range r.Trials {
@@ -95,14 +95,14 @@ func (b Bug) trusted(results []builder.Result) string {
 		}
 	}
 	name := strings.TrimSuffix(b.Name, livesOnSuffix)
-	if name == "start-on-followers" || slices.ContainsFunc(snapshotBugs, func(s Bug) bool { return s.Name == name }) {
+	if name == "start-on-followers" || slices.ContainsFunc(snapshotBugs, func(s Mutant) bool { return s.Name == name }) {
 		return "" // before Start is called, or a snapshot taken, it keeps the rule
 	}
 	for _, s := range Figure2() {
 		broken := slices.ContainsFunc(results, func(r builder.Result) bool {
 			return r.Failure != nil && r.Failure.Finding != nil && slices.Contains(s.Rules, r.Failure.Finding.Rule)
 		})
-		if !broken && slices.Contains(s.Rules, b.Rule) && !slices.ContainsFunc(s.Trials, func(trial Trial) bool { return !seen[trial.Trial] }) {
+		if !broken && slices.Contains(s.Rules, b.Rule) && !slices.ContainsFunc(s.Coverage, func(trial CoverageTest) bool { return !seen[trial.Point] }) {
 			return fmt.Sprintf("%s: %s", s.Part, s.Text)
 		}
 	}

@@ -40,7 +40,7 @@ var deadline = []Patch{
 
 // otherClocks are correct Rafts that use time and locks in another way than the textbook. Each of
 // them works on a computer, so it has to work in virtual time.
-var otherClocks = []Bug{
+var otherClocks = []Mutant{
 	{Name: "looks-as-often-as-it-can", Belief: "A ticker without a pause misses nothing.",
 		Patches: []Patch{{"election.go", "		time.Sleep(tick)\n", ""}}},
 	{Name: "sleeps-until-its-deadline", Belief: "A Sleep ends a little late, so the deadline has passed then.",

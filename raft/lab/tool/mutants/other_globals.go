@@ -1,7 +1,7 @@
 package mutants
 
 // otherGlobals are correct Rafts that keep something in a package variable, from one test to the next.
-var otherGlobals = []Bug{
+var otherGlobals = []Mutant{
 	{Name: "counts-from-the-start-of-the-program",
 		Belief: "A time is a number of milliseconds since the program began. At first the timeout has elapsed.",
 		Patches: []Patch{

@@ -1,7 +1,7 @@
 package mutants
 
 // habits are correct Rafts that do one thing in another way than the textbook.
-var habits = []Bug{
+var habits = []Mutant{
 	{Name: "empty-heartbeats", Belief: "A heartbeat has no entries; they are sent when it has been answered.",
 		Patches: emptyHeartbeats},
 	{Name: "snapshot-first", Belief: "A new leader sends its snapshot first.", Patches: []Patch{snapshotFirst}},

@@ -24,7 +24,7 @@ var ownMessage = []Patch{
 
 // otherInterfaces are correct Rafts with the ApplyMsg, Persister or Make of another year, or their
 // own.
-var otherInterfaces = []Bug{
+var otherInterfaces = []Mutant{
 	{Name: "its-own-snapshot-message",
 		Belief:  "Until 2020 students designed the message with a snapshot. Part D cannot read it.",
 		Patches: ownMessage},

@@ -1,7 +1,7 @@
 package mutants
 
 // otherNames are Rafts whose messages have other names or forms.
-var otherNames = []Bug{
+var otherNames = []Mutant{
 	{Name: "misspelt-answers", Belief: "Sucess, and VoteGrented.",
 		Patches: []Patch{
 			{"", "Success", "Sucess"},

@@ -2,7 +2,7 @@ package mutants
 
 // otherPromises are correct Rafts that vote, save and acknowledge in another way than the textbook.
 // What they do looks like a broken promise, but nobody can rely on it.
-var otherPromises = []Bug{
+var otherPromises = []Mutant{
 	{Name: "saves-its-snapshot-with-the-index",
 		Belief: "Only my Raft reads the snapshot that it saves, and the service gets it on applyCh. So it was in 2021.",
 		Patches: []Patch{
@@ -150,7 +150,7 @@ import "time"`},
 }
 
 // otherMessages are correct Rafts whose messages the lab cannot read, or only in part.
-var otherMessages = []Bug{
+var otherMessages = []Mutant{
 	{Name: "answers-in-words", Belief: "\"VOTE_GRANTED\" says more than true.",
 		Patches: []Patch{
 			{"election.go", "VoteGranted bool", "VoteGranted string"},

@@ -26,7 +26,7 @@ func (rf *Raft) lead() {`},
 
 // otherRestarts are correct Rafts that know more after a restart than Figure 2 asks for, and others that
 // begin in another way when they start for the first time.
-var otherRestarts = []Bug{
+var otherRestarts = []Mutant{
 	{Name: "leads-on-after-a-restart",
 		Belief:  "Nobody else can lead in this term, and I have saved all that I sent in it.",
 		Patches: leadsOn},

@@ -50,7 +50,7 @@ const votesFirst = `	// Save each change before the reply is sent. Figure 2 says
 `
 
 // otherRPCs are Rafts with more RPCs than the paper, or with more data in them.
-var otherRPCs = []Bug{
+var otherRPCs = []Mutant{
 	{Name: "pre-vote", Belief: "A server asks first whether it would be elected.",
 		Patches: append(probes("PreVote", "Term: rf.currentTerm + 1,"),
 			Patch{"election.go", "// upToDate reports",

@@ -24,11 +24,11 @@ type Puzzle struct {
 	Story   *rules.Timeline `json:"story"`
 	Finding *rules.Finding  `json:"finding"`
 	Belief  string          `json:"belief"`
-	Code    Wrong           `json:"code"`
+	Code    FaultyFunc      `json:"code"`
 }
 
-// Wrong is a function with a bug.
-type Wrong struct {
+// FaultyFunc is a function with a bug.
+type FaultyFunc struct {
 	File  string   `json:"file"`
 	Lines []string `json:"lines"`
 	// The lines from From to before To are wrong, counted from 0. If From and To are equal, lines
@@ -63,11 +63,11 @@ const (
 // Puzzles runs the Rafts of the puzzles and returns the stories. root is the folder of the module
 // tabraft. The programs are put into dir.
 func Puzzles(ctx context.Context, root, dir string) ([]Puzzle, error) {
-	textbook, err := Sources(root)
+	textbook, err := TextbookFiles(root)
 	if err != nil {
 		return nil, err
 	}
-	var bugs []Bug
+	var bugs []Mutant
 	for _, puzzle := range puzzles {
 		b, err := find(puzzle[0])
 		if err != nil {
@@ -102,17 +102,17 @@ func record(ctx context.Context, programs, textbook map[string]string) ([]Puzzle
 	return all, nil
 }
 
-func find(name string) (Bug, error) {
+func find(name string) (Mutant, error) {
 	for _, b := range All() {
 		if b.Name == name {
 			return b, nil
 		}
 	}
-	return Bug{}, fmt.Errorf("there is no bug %s", name)
+	return Mutant{}, fmt.Errorf("there is no bug %s", name)
 }
 
 // puzzle returns the shortest story in which the bug's rule was broken.
-func (b Bug) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
+func (b Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
 	run := exec.CommandContext(ctx, program, "-run", "^Test"+test+"$", "-seed", "1", "-count", strconv.Itoa(puzzleSeeds), "-past", past.String())
 	out, err := run.Output()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
@@ -135,10 +135,10 @@ func (b Bug) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
 }
 
 // wrong returns the function with the bug.
-func (b Bug) wrong(textbook map[string]string) (Wrong, error) {
+func (b Mutant) wrong(textbook map[string]string) (FaultyFunc, error) {
 	files, err := b.Patch(textbook)
 	if err != nil {
-		return Wrong{}, err
+		return FaultyFunc{}, err
 	}
 	for _, p := range b.Patches {
 		before, after := functions(textbook[p.File]), functions(files[p.File])
@@ -155,8 +155,8 @@ func (b Bug) wrong(textbook map[string]string) (Wrong, error) {
 			for same < min(len(is), len(was))-from && is[len(is)-1-same] == was[len(was)-1-same] {
 				same++
 			}
-			return Wrong{p.File, is, from, len(is) - same, was[from : len(was)-same]}, nil
+			return FaultyFunc{p.File, is, from, len(is) - same, was[from : len(was)-same]}, nil
 		}
 	}
-	return Wrong{}, errors.New("no function has the bug")
+	return FaultyFunc{}, errors.New("no function has the bug")
 }

@@ -118,7 +118,7 @@ func deed(story *rules.Timeline, place int) (what string, server int) {
 var functionName = regexp.MustCompile(`^func (?:\([^)]*\) )?(\w+)`)
 
 // changes returns the names of the functions that a bug's patches change.
-func (b Bug) changes(textbook map[string]string) []string {
+func (b Mutant) changes(textbook map[string]string) []string {
 	files, _ := b.Patch(textbook) // TestTable has checked it
 	var changed []string
 	for file, text := range files {
@@ -134,7 +134,7 @@ func (b Bug) changes(textbook map[string]string) []string {
 
 // leadsTo reports whether a place in the code is in a function that a bug changes, or in a caller
 // of such a function.
-func (b Bug) leadsTo(code *rules.Code, textbook map[string]string) bool {
+func (b Mutant) leadsTo(code *rules.Code, textbook map[string]string) bool {
 	if code == nil || b.Package != "" {
 		return false
 	}

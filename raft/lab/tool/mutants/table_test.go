@@ -23,11 +23,11 @@ type outcome struct {
 
 // judge counts the runs of a broken Raft in which the bug was caught, and those in which the report
 // named the right rule.
-func (b Bug) judge(results []builder.Result, textbook map[string]string) outcome {
+func (b Mutant) judge(results []builder.Result, textbook map[string]string) outcome {
 	o := outcome{runs: len(results)}
 	for _, r := range results {
 		text := r.Text("")
-		says := b.Says != "" && strings.Contains(text, b.Says)
+		says := b.WantText != "" && strings.Contains(text, b.WantText)
 		if r.Verdict != suite.Failed && !says {
 			continue
 		}
@@ -70,7 +70,7 @@ type row struct {
 	outcome
 }
 
-func (b Bug) row(o outcome) row {
+func (b Mutant) row(o outcome) row {
 	return row{name: b.Name, belief: b.Belief, test: b.Test, rule: b.Rule, outcome: o}
 }
 

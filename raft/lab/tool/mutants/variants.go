@@ -5,7 +5,7 @@ import "slices"
 // Variants returns correct Rafts that differ from the textbook, each in a choice that students
 // make. The suite must pass all of them, and its rules must accuse none of them. Rule is empty in these
 // Bugs. Test names the test for which a Raft is too slow, if there is one.
-func Variants() []Bug {
+func Variants() []Mutant {
 	return slices.Concat(habits, otherPromises, otherMessages, otherClocks, otherGlobals, otherNames, otherRPCs,
 		otherInterfaces, otherRestarts, otherForms)
 }
@@ -13,7 +13,7 @@ func Variants() []Bug {
 const others = "tabraft/raft/lab/internal/variants/"
 
 // otherForms are Rafts that share no code with the textbook.
-var otherForms = []Bug{
+var otherForms = []Mutant{
 	{
 		Name:    "one-loop",
 		Belief:  "One goroutine owns everything, and the others send it functions.",

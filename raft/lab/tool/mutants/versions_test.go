@@ -33,7 +33,7 @@ func TestOtherVersionsOfGo(t *testing.T) {
 			if _, err := toolchain.Output(t.Context(), toolchain.Command(t.Context(), ".", "version")); err != nil {
 				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
-			bugs := slices.DeleteFunc(All(), func(b Bug) bool { return reports[b.Name] == nil })
+			bugs := slices.DeleteFunc(All(), func(b Mutant) bool { return reports[b.Name] == nil })
 			programs := buildThese(t, bugs)
 			pass(t, Textbook, run(t, programs[Textbook], allTests(), 1))
 			for _, b := range bugs {

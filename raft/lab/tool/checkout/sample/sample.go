@@ -27,11 +27,11 @@ type Files map[string]string
 // folder of the module tabraft. bug names a mutant of package mutants, or is empty.
 func Checkout(t *testing.T, root, bug string) Files {
 	t.Helper()
-	raft, err := mutants.Sources(root)
+	raft, err := mutants.TextbookFiles(root)
 	must.Succeed(t, err)
 	if bug != "" {
 		all := mutants.All()
-		raft, err = all[slices.IndexFunc(all, func(b mutants.Bug) bool { return b.Name == bug })].Patch(raft)
+		raft, err = all[slices.IndexFunc(all, func(b mutants.Mutant) bool { return b.Name == bug })].Patch(raft)
 		must.Succeed(t, err)
 	}
 	imports := strings.NewReplacer("package textbook", "package raft", "tabraft/raft/lab/textbook", "example.edu/ds/raft",
