@@ -87,7 +87,7 @@ func Library(withProbe bool) (map[string]string, error) {
 	add := func(folder string, from embed.FS) error {
 		return fs.WalkDir(from, ".", func(name string, _ fs.DirEntry, err error) error {
 			isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
-			if err == nil && path.Ext(name) == ".go" && !isTest {
+			if err == nil && (path.Ext(name) == ".go" || path.Ext(name) == ".patch") && !isTest {
 				files[folder+name], err = Text(from, name)
 			}
 			return err

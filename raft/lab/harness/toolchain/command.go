@@ -1,9 +1,9 @@
-// Package toolchain runs the go command for the lab, and changes Go's own source for a build.
+// Package toolchain runs the go command for the lab, and patches Go's own source through a build overlay.
 //
-//	command.go  the environment of each go command
-//	source.go   which Go the lab knows, and how a build gets changed files of it
-//	time.go     the changes of Go's runtime for programs that test a Raft
-//	course.go   further changes for a course's own tests
+//	command.go  the environment of every go command
+//	source.go   the supported Go releases, and the overlay
+//	patch.go    the patch format, and which program gets which patches
+//	patches     virtualtime for all test programs, course for a course's own tests, sandbox for grading
 package toolchain
 
 import (
@@ -18,15 +18,16 @@ import (
 	"strings"
 )
 
-// noTables leaves out the tables for debuggers. They take a sixth of the compiler's time, and stacks do not need them.
-const noTables = "-gcflags=all=-dwarf=false"
+// noDWARF omits debug information, which takes a sixth of the compile time. Stack traces do not need it.
+const noDWARF = "-gcflags=all=-dwarf=false"
 
-// settings replace what people have set for their own work, also by `go env -w`. An empty value would not replace that.
-func settings() []string {
+// goEnv returns variables that override the user's own Go settings. Each has a value, because an empty one would not
+// override `go env -w`.
+func goEnv() []string {
 	flags := "GOFLAGS=-buildvcs=false"
 	for flag := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
-		// These do not change what a program does. Without them, Go would not find what it has compiled with them.
-		if flag == "-trimpath" || flag == "-modcacherw" || flag == noTables {
+		// These flags do not change a program's behavior, and dropping them would miss the user's build cache.
+		if flag == "-trimpath" || flag == "-modcacherw" || flag == noDWARF {
 			flags += " " + flag
 		}
 	}
@@ -34,14 +35,14 @@ func settings() []string {
 		"CGO_ENABLED=0"}
 }
 
-// Command returns a go command that runs in a folder. Its result does not depend on settings of this computer.
-// Settings that say where Go finds modules and toolchains stay.
+// Command returns a go command that runs in dir, independent of the user's Go settings, except those that locate
+// modules and toolchains.
 func Command(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, "go", args...)
 	c.Dir = dir
 	// Environ sets PWD to Dir. Without it, the go command would resolve symbolic links in the folder's path, such as
 	// macOS's /var, and the paths of an overlay would no longer match.
-	c.Env = append(c.Environ(), settings()...)
+	c.Env = append(c.Environ(), goEnv()...)
 	return c
 }
 
@@ -53,13 +54,13 @@ func Executable(dir, name string) string {
 	return filepath.Join(dir, name)
 }
 
-// Before returns the settings that a person must write before a go command here, since others would make it fail:
-// "GO111MODULE=on ", for example, or "".
+// Before returns the variables that the user must put before a go command in a shell, because their own settings would
+// make it fail: "GO111MODULE=on ", for example, or "".
 func Before(ctx context.Context) string {
 	c := exec.CommandContext(ctx, "go", "env", "GO111MODULE", "GOOS", "GOHOSTOS", "GOARCH", "GOHOSTARCH", "GOFLAGS")
 	out, err := Output(ctx, c)
-	is := strings.Split(strings.ReplaceAll(string(out), "\r", ""), "\n")
-	if err != nil || len(is) < 6 {
+	values := strings.Split(strings.ReplaceAll(string(out), "\r", ""), "\n")
+	if err != nil || len(values) < 6 {
 		return ""
 	}
 	before := ""
@@ -67,9 +68,9 @@ func Before(ctx context.Context) string {
 		wrong bool
 		text  string
 	}{
-		{is[0] == "off", "GO111MODULE=on "}, {is[1] != is[2], "GOOS=" + is[2] + " "},
-		{is[3] != is[4], "GOARCH=" + is[4] + " "},
-		{strings.Contains(is[5], "-mod=vendor") || strings.Contains(is[5], "-modfile"), "GOFLAGS=-mod=readonly "},
+		{values[0] == "off", "GO111MODULE=on "}, {values[1] != values[2], "GOOS=" + values[2] + " "},
+		{values[3] != values[4], "GOARCH=" + values[4] + " "},
+		{strings.Contains(values[5], "-mod=vendor") || strings.Contains(values[5], "-modfile"), "GOFLAGS=-mod=readonly "},
 	} {
 		if setting.wrong {
 			before += setting.text
@@ -78,12 +79,12 @@ func Before(ctx context.Context) string {
 	return before
 }
 
-// ErrMissing is the error of Output if there is no go command.
+// ErrMissing is returned by Output if Go is not installed.
 var ErrMissing = errors.New("there is no go command in PATH: " +
-	"install Go from https://go.dev/dl, or add the folder bin of your Go to PATH. " +
-	"tabraft lab serve needs no Go: it runs the tests in a page")
+	"install Go from https://go.dev/dl, or add Go's bin folder to PATH. " +
+	"tabraft lab serve needs no Go: it runs the tests in a browser")
 
-// A Failure is the error of Output if the go command failed.
+// A Failure is returned by Output if the go command fails. Said is its output.
 type Failure struct {
 	Args []string
 	Said string
@@ -91,10 +92,10 @@ type Failure struct {
 
 func (e *Failure) Error() string { return fmt.Sprintf("go %s: %s", strings.Join(e.Args, " "), e.Said) }
 
-// Output runs a command of the context and returns what it prints.
+// Output runs c, which was created with ctx, and returns its standard output.
 func Output(ctx context.Context, c *exec.Cmd) ([]byte, error) {
-	var out, said bytes.Buffer
-	c.Stdout, c.Stderr = &out, &said
+	var out, stderr bytes.Buffer
+	c.Stdout, c.Stderr = &out, &stderr
 	err := c.Run()
 	switch exit := (*exec.ExitError)(nil); {
 	case ctx.Err() != nil:
@@ -102,7 +103,7 @@ func Output(ctx context.Context, c *exec.Cmd) ([]byte, error) {
 	case errors.Is(err, exec.ErrNotFound):
 		return nil, ErrMissing
 	case errors.As(err, &exit):
-		return nil, &Failure{c.Args[1:], strings.TrimSpace(said.String() + "\n" + out.String())}
+		return nil, &Failure{c.Args[1:], strings.TrimSpace(stderr.String() + "\n" + out.String())}
 	}
 	return out.Bytes(), err
 }

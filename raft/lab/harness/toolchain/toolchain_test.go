@@ -17,15 +17,15 @@ func TestSettingsOfOtherProjects(t *testing.T) {
 	tier.Lab(t)
 	for name, value := range map[string]string{
 		"GO111MODULE": "off", "GOOS": "plan9", "GOARCH": "wasm", "GOWORK": "/nowhere/go.work",
-		"GOFLAGS": "-mod=vendor -race -tags=debug -gcflags=-N -trimpath " + noTables,
+		"GOFLAGS": "-mod=vendor -race -tags=debug -gcflags=-N -trimpath " + noDWARF,
 	} {
 		t.Setenv(name, value)
 	}
 	out, err := Output(t.Context(), Command(t.Context(), ".", "list", "-f", "{{.ImportPath}} {{.GoFiles}}", "."))
-	if err != nil || !strings.Contains(string(out), "harness/toolchain [command.go course.go source.go time.go]") {
+	if err != nil || !strings.Contains(string(out), "harness/toolchain [command.go patch.go source.go]") {
 		t.Errorf("%s, %v", out, err)
 	}
-	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noTables) {
+	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noDWARF) {
 		t.Error(env)
 	}
 	want := "GO111MODULE=on GOOS=" + runtime.GOOS + " GOARCH=" + runtime.GOARCH + " GOFLAGS=-mod=readonly "
@@ -37,12 +37,12 @@ func TestSettingsOfOtherProjects(t *testing.T) {
 // With a Go that the lab does not know, the error says which one to install.
 func TestUnknownGo(t *testing.T) {
 	for _, known := range []string{"go1.26.0", "go1.26.8", "go1.27.4", "go1.27rc1", "go1.27.5 X:simd"} {
-		if err := check(known); err != nil {
+		if err := checkRelease(known); err != nil {
 			t.Error(err)
 		}
 	}
 	for _, unknown := range []string{"go1.25.9", "go1.28.0", "devel go1.28-0123456 Mon Jan 4 2027"} {
-		if err := check(unknown); err == nil || !strings.Contains(err.Error(), "Install go1.27.4 from") {
+		if err := checkRelease(unknown); err == nil || !strings.Contains(err.Error(), "Install go1.27.4 from") {
 			t.Errorf("%s: %v", unknown, err)
 		}
 	}

@@ -147,7 +147,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 }
 
 // countTurns puts a call of loopcheck.Turn at the beginning of each loop, as the page's compiler does: see
-// turnsText. All lines keep their numbers.
+// patches/3-loop-check.patch. All lines keep their numbers.
 func countTurns(text string) string {
 	files := token.NewFileSet()
 	parsed, err := parser.ParseFile(files, "", text, parser.SkipObjectResolution)

@@ -73,7 +73,10 @@ func makeProgram(out string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	changed, err := newOverlay(toolchain.Open(context.Background(), ".", temp))
+	source, err := toolchain.Open(context.Background(), ".", temp)
+	if err == nil {
+		err = patchCompiler(source)
+	}
 	if err != nil {
 		return err
 	}
@@ -82,7 +85,7 @@ func makeProgram(out string) error {
 	}
 	// Browsers need long to optimise large functions. They become larger with the profile of Go's authors, and with
 	// others inside them (-l).
-	_, err = forPage(changed.Source, "build", "-pgo=off", "-gcflags=cmd/...=-l", "-ldflags=-s -w -checklinkname=0",
+	_, err = forPage(source, "build", "-pgo=off", "-gcflags=cmd/...=-l", "-ldflags=-s -w -checklinkname=0",
 		"-o", out, "cmd/compile")
 	return err
 }
@@ -90,11 +93,14 @@ func makeProgram(out string) error {
 // makeLinker compiles the same linker for this machine. It has the runtime for Rafts, since Go compiles the standard
 // library with that one anyway. Without virtual time they do the same.
 func makeLinker(ctx context.Context, out string) error {
-	changed, err := newOverlay(toolchain.ForRafts(ctx, ".", filepath.Dir(out)))
+	source, err := toolchain.ForRafts(ctx, ".", filepath.Dir(out))
+	if err == nil {
+		err = patchCompiler(source)
+	}
 	if err != nil {
 		return err
 	}
-	build, err := changed.Command(ctx, "build", "-o", out, "cmd/link")
+	build, err := source.Command(ctx, "build", "-o", out, "cmd/link")
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@
 //
 //     /task/END    /exit/STATUS
 //
-// See taskText in raft/lab/tool/compiler/overlay.go.
+// See raft/lab/tool/compiler/patches/2-tasks.patch.
 
 import type { GoRuntime } from "../../client/go";
 import type { MemoryFiles } from "./memory-files";

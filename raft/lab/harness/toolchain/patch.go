@@ -1,0 +1,158 @@
+package toolchain
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+)
+
+//go:embed patches
+var patches embed.FS
+
+// ForRafts is like Open, with a runtime whose virtual time (testing/synctest) behaves more like real time, so that a
+// correct Raft may poll, or sleep while it holds a lock. The patches in patches/virtualtime give the details.
+func ForRafts(ctx context.Context, dir, temp string) (*Source, error) {
+	s, err := Open(ctx, dir, temp)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.Apply(patches, "patches/virtualtime")
+}
+
+// ForCourses is like ForRafts, with the patches in patches/course. Package probe needs them to run a course's
+// unchanged test binary in virtual time, and to observe how it ends.
+func ForCourses(ctx context.Context, dir, temp string) (*Source, error) {
+	s, err := ForRafts(ctx, dir, temp)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.AddsPackages(); err != nil {
+		return nil, &UnknownError{s.release, ", which cannot build a course's own tests for virtual time"}
+	}
+	return s, s.Apply(patches, "patches/course")
+}
+
+// SandboxTarget is the GOOS and GOARCH of the programs that `tabraft lab grade` runs.
+const SandboxTarget = "wasip1/wasm"
+
+// SetTarget makes Command build for a GOOS/GOARCH pair, or for this computer if target is empty. For SandboxTarget it
+// also applies the patches in patches/sandbox.
+func (s *Source) SetTarget(target string) error {
+	if goos, goarch, ok := strings.Cut(target, "/"); ok {
+		s.env = append(s.env, "GOOS="+goos, "GOARCH="+goarch)
+	}
+	if target == SandboxTarget {
+		return s.Apply(patches, "patches/sandbox")
+	}
+	return nil
+}
+
+// Apply applies the patch files in a folder, in the order of their names. A patch file is an explanation followed by
+// a unified diff against GOROOT/src. Line numbers and counts are ignored, so that one patch fits several releases:
+// the old lines of each hunk must occur exactly once in the file. A diff from /dev/null adds or replaces a whole file.
+func (s *Source) Apply(files fs.FS, folder string) error {
+	entries, err := fs.ReadDir(files, folder)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		name := path.Join(folder, entry.Name())
+		patch, err := fs.ReadFile(files, name)
+		if err != nil {
+			return err
+		}
+		diffs, err := parsePatch(string(patch))
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		for _, d := range diffs {
+			if err := s.applyDiff(name, d); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// A fileDiff is the part of a patch that changes one file.
+type fileDiff struct {
+	file  string
+	isNew bool
+	hunks []hunk
+}
+
+// A hunk replaces old by new. Both are whole lines, and include the context.
+type hunk struct {
+	line     int // of its header in the patch file
+	old, new string
+}
+
+func (s *Source) applyDiff(patch string, d fileDiff) error {
+	if d.isNew {
+		return s.Write(d.file, d.hunks[0].new)
+	}
+	content, err := s.Read(d.file)
+	if err != nil {
+		return fmt.Errorf("%w\n%s does not apply: %w", s.Changed(d.file), patch, err)
+	}
+	text := "\n" + string(content) // so that every line follows a newline
+	for _, h := range d.hunks {
+		first, last := strings.Index(text, "\n"+h.old), strings.LastIndex(text, "\n"+h.old)
+		if first < 0 || first != last {
+			problem := "lacks these lines"
+			if first >= 0 {
+				problem = "has these lines more than once"
+			}
+			return fmt.Errorf("%w\n%s:%d does not apply, because %s %s:\n%s",
+				s.Changed(d.file), patch, h.line, d.file, problem, h.old)
+		}
+		text = text[:first+1] + h.new + text[first+1+len(h.old):]
+	}
+	return s.Write(d.file, text[1:])
+}
+
+// parsePatch returns the diffs in a patch file. Each has at least one hunk.
+func parsePatch(patch string) ([]fileDiff, error) {
+	var diffs []fileDiff
+	lines := strings.Split(strings.TrimSuffix(strings.ReplaceAll(patch, "\r\n", "\n"), "\n"), "\n")
+	for i := 0; i < len(lines); i++ {
+		line := lines[i]
+		if strings.HasPrefix(line, "--- ") {
+			if i+2 >= len(lines) || !strings.HasPrefix(lines[i+1], "+++ b/") || !strings.HasPrefix(lines[i+2], "@@") {
+				return nil, fmt.Errorf(`line %d: "--- " must be followed by a line "+++ b/FILE" and a line "@@"`, i+1)
+			}
+			i++
+			diffs = append(diffs, fileDiff{file: lines[i][len("+++ b/"):], isNew: line == "--- /dev/null"})
+			continue
+		}
+		if len(diffs) == 0 {
+			continue // the explanation
+		}
+		d := &diffs[len(diffs)-1]
+		if strings.HasPrefix(line, "@@") {
+			d.hunks = append(d.hunks, hunk{line: i + 1})
+			continue
+		}
+		if line == "" { // an editor has trimmed an empty context line
+			line = " "
+		}
+		switch h, text := &d.hunks[len(d.hunks)-1], line[1:]+"\n"; line[0] {
+		case ' ':
+			h.old, h.new = h.old+text, h.new+text
+		case '-':
+			h.old += text
+		case '+':
+			h.new += text
+		default:
+			return nil, fmt.Errorf("line %d: a line of a hunk must begin with a space, - or +", i+1)
+		}
+	}
+	if len(diffs) == 0 {
+		return nil, errors.New("there is no diff")
+	}
+	return diffs, nil
+}
