@@ -213,12 +213,12 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 	if p.copied {
 		args = append(args, completeMod)
 	}
+	if err := changed.SetTarget(p.Target); err != nil {
+		return err
+	}
 	build, err := changed.Command(ctx, "build", append(args, "./"+folder)...)
 	if err != nil {
 		return err
-	}
-	if system, processor, ok := strings.Cut(p.Target, "/"); ok {
-		build.Env = append(build.Env, "GOOS="+system, "GOARCH="+processor)
 	}
 	if p.Offline { // modules that match GONOPROXY or GOPRIVATE would be fetched despite GOPROXY=off
 		build.Env = append(build.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")

@@ -55,15 +55,12 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	if err != nil {
 		return builder.AsBuildError(err)
 	}
-	if err := addProbe(source, p.settings(fits)); err != nil {
+	if err := errors.Join(source.SetTarget(target), addProbe(source, p.settings(fits))); err != nil {
 		return err
 	}
 	c, err := source.Command(ctx, command, append(args, "-mod=mod", ".")...)
 	if err != nil {
 		return err
-	}
-	if system, processor, ok := strings.Cut(target, "/"); ok {
-		c.Env = append(c.Env, "GOOS="+system, "GOARCH="+processor)
 	}
 	if p.submission != nil && !p.Download {
 		c.Env = append(c.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
@@ -85,6 +82,9 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 	files := map[string]string{"go.mod": string(p.mod), "go.sum": string(p.sum)}
 	for f := range p.files {
 		files[f.path] = p.copyOf(f, fits)
+		for name, text := range f.embedded {
+			files[path.Join(path.Dir(f.path), name)] = text
+		}
 		if name := f.tree.Name.Name; !f.isTest() && name != "" { // so the probe is initialized first
 			files[path.Join(path.Dir(f.path), "zz_tabraft.go")] = fmt.Sprintf("package %s\n\nimport _ %q\n", name, probePackage)
 		}

@@ -35,6 +35,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
@@ -70,6 +71,8 @@ type file struct {
 	base token.Pos // of its first byte
 	// tester is set if the file belongs to the course's tester, and not to the student's work.
 	tester bool
+	// embedded has the files that its go:embed lines name, by their paths in its folder.
+	embedded map[string]string
 }
 
 // Open reads the package in a folder of a checkout. The checkout begins at its go.mod or, in the years without one, at
@@ -262,7 +265,9 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		if compiles(entry.Name(), text) {
-			files = append(files, parse(path.Join(as, entry.Name()), text))
+			f := parse(path.Join(as, entry.Name()), text)
+			f.embedded = builder.Embedded(from, folder, text)
+			files = append(files, f)
 		}
 	}
 	isNetwork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "MakeNetwork") != nil })
