@@ -12,8 +12,8 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// Under GOOS=wasip1 the host writes two lines to the standard input: a seal, and the JSON of an
-// Order. Each event is a line in the host's file /dev/events that begins with the seal:
+// Under GOOS=wasip1 the host writes two lines to the standard input: a seal, and the JSON of a
+// Request. Each event is a line in the host's file /dev/events that begins with the seal:
 //
 //	SEAL KIND JSON
 //
@@ -43,7 +43,7 @@ func served(makeRaft any, services []suite.Lab) bool {
 		}
 		fmt.Fprintf(events, "\n%s %s %s\n", seal, kind, text)
 	}
-	var o Order
+	var o Request
 	err := json.Unmarshal([]byte(order), &o)
 	if err == nil {
 		err = runOrder(o, makeRaft, services, nil, tell)
