@@ -35,6 +35,7 @@ type run struct {
 	written   []string      // keys, since the last event "apply"; only the node's loop uses this
 	search    search        // for extras
 	notes     notes
+	elections electionRecorder
 	changed   chan struct{} // holds a value until followRoom has seen a change
 	asked     raft.ID       // the hub that lookAtRoom asked last
 	askedAt   time.Duration
@@ -135,6 +136,9 @@ func (r *run) pause(d time.Duration) {
 func (r *run) observe(e node.Event) {
 	if e.Message == nil || len(e.Message.Entries) > 0 { // a heartbeat changes nothing
 		r.telemetry.changed()
+	}
+	if e.Message != nil {
+		r.elections.observeMessage(e.Message, e.Kind == node.EventReceived, r.s.cfg.Clock.Now)
 	}
 	switch e.Kind {
 	case node.EventRole:
@@ -243,8 +247,11 @@ func (r *run) digest() digest {
 	}
 	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
 		Traces: r.node.Traces(raft.None), Name: view.GivenName(r.s.id), Connected: max(1, r.mesh.Connected())}
+	if e := r.elections.latest(); e != nil && e.Leader == r.s.id {
+		d.Election = e
+	}
 	if r.s.cfg.isOld {
-		d.Version, d.Connected = 0, 0
+		d.Version, d.Connected, d.Election = 0, 0, nil
 	}
 	d.Version = cmp.Or(r.s.cfg.version, d.Version)
 	return d

@@ -55,6 +55,7 @@ func (r *run) facts(members []raft.ID) *view.Run {
 	f.StartsExtras, f.StoredHere = r.search.status()
 	f.Cut = slices.DeleteFunc(slices.Clone(members), func(id raft.ID) bool { return !r.faults.Blocked(id) })
 	r.notes.describe(f)
+	f.Election = r.elections.latest()
 	return f
 }
 

@@ -60,6 +60,8 @@ type digest struct {
 	Name string `json:"name,omitempty"`
 	// Connected is the number of servers that are connected. Old programs do not tell it.
 	Connected int `json:"connected,omitempty"`
+	// Election is set if the last election that the server witnessed is one that it won. Older versions omit it.
+	Election *view.Election `json:"election,omitempty"`
 }
 
 // summary is the part of a digest that a hub passes on, besides the name.
@@ -236,7 +238,8 @@ func (t *telemetry) reports() map[raft.ID]view.Report {
 	out := make(map[raft.ID]view.Report, len(t.others))
 	for id, k := range t.others {
 		if k.at > 0 {
-			out[id] = view.Report{Standing: k.digest.Standing, At: k.at, Rate: k.rate, Via: k.via}
+			out[id] = view.Report{Standing: k.digest.Standing, At: k.at, Rate: k.rate, Via: k.via,
+				Election: k.digest.Election}
 		}
 	}
 	return out

@@ -66,6 +66,8 @@ type Run struct {
 	StartsExtras bool
 	// StoredHere are other servers of the room that this browser has stored, if that was looked up.
 	StoredHere []raft.ID
+	// Election is the last change of leader as this server saw it, or nil.
+	Election *Election
 }
 
 // Report is what another server has told about itself.
@@ -74,6 +76,8 @@ type Report struct {
 	At   time.Duration // when it came
 	Rate float64       // Member.AppliedPerSecond
 	Via  raft.ID       // the hub that has passed it on; None if it came directly
+	// Election is the sender's record of the election that it won, or nil.
+	Election *Election
 }
 
 // State returns the state that people see.
@@ -107,6 +111,7 @@ func (f *Facts) State() State {
 	s.Signaling = f.Run.Mesh.Signaling
 	s.Transfer, s.Votes = st.Transferring, votes(st)
 	s.Members = f.members(s.Standing)
+	s.Election = f.election(s.Members)
 	s.Refused = f.Run.Refused
 	s.Quorum = quorum(st, s.Members)
 	if s.Role != RoleJoining {

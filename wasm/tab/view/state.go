@@ -55,6 +55,8 @@ type State struct {
 	Transfer raft.ID `json:"transfer"`
 	// null unless this server is a candidate or pre-candidate.
 	Votes *Votes `json:"votes"`
+	// The last change of leader since this server started; null if there was none.
+	Election *Election `json:"election"`
 	// Index of the oldest entry that log() returns. Earlier entries are in the snapshot only.
 	FirstIndex uint64 `json:"firstIndex"`
 	// The configuration in force. index is that of its log entry. The lists have ids, and outgoing is

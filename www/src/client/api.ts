@@ -108,6 +108,21 @@ export interface Kept {
   lastIndex: number;
 }
 
+/** Election describes a change of leader. */
+export interface Election {
+  /** The term that the new leader won. */
+  term: number;
+  /** Ids of the new leader and of the leader before it. They are equal if a leader was re-elected. */
+  leader: string;
+  previous: string;
+  /** True if the previous leader asked the new one to take over, so that no election timeout had to expire. */
+  handover: boolean;
+  /** Ids of the servers whose votes elected the leader, beginning with its own. */
+  votes: string[];
+  /** Milliseconds from the previous leader's last message to the new leader's first. */
+  durationMs: number;
+}
+
 /** Votes are the answers to a candidate or pre-candidate, as ids. */
 export interface Votes {
   granted: string[];
@@ -152,6 +167,8 @@ export interface State extends Standing {
   transfer: string;
   /** null unless this server is a candidate or pre-candidate. */
   votes: Votes | null;
+  /** The last change of leader since this server started; null if there was none. */
+  election: Election | null;
   /** Index of the oldest entry that log() returns. Earlier entries are in the snapshot only. */
   firstIndex: number;
   /** The configuration in force. index is that of its log entry. The lists have ids, and outgoing is

@@ -1,0 +1,51 @@
+package view
+
+import (
+	"slices"
+
+	"tabraft/raft"
+)
+
+// Election describes a change of leader.
+type Election struct {
+	// The term that the new leader won.
+	Term uint64 `json:"term"`
+	// Ids of the new leader and of the leader before it. They are equal if a leader was re-elected.
+	Leader   raft.ID `json:"leader"`
+	Previous raft.ID `json:"previous"`
+	// True if the previous leader asked the new one to take over, so that no election timeout had to expire.
+	Handover bool `json:"handover"`
+	// Ids of the servers whose votes elected the leader, beginning with its own.
+	Votes []raft.ID `json:"votes"`
+	// Milliseconds from the previous leader's last message to the new leader's first.
+	DurationMs int64 `json:"durationMs"`
+}
+
+// election returns the last change of leader that this server witnessed, or nil. It prefers the winner's record, so
+// that all servers give the same account. If the winner publishes none, as older versions do not, it combines this
+// server's own record with the votes that the members report.
+func (f *Facts) election(members []Member) *Election {
+	own := f.Run.Election
+	if own == nil || own.Leader == f.ID {
+		return own
+	}
+	report := f.Run.Reports[own.Leader]
+	if report.Term < own.Term || report.Term == own.Term && report.Leader != own.Leader {
+		return nil // the winner's report is still on its way
+	}
+	if e := report.Election; e != nil && e.Term == own.Term && e.Leader == own.Leader &&
+		0 < len(e.Votes) && len(e.Votes) <= raft.MaxMembers {
+		return e
+	}
+	if f.Node.Term != own.Term {
+		return nil // the members no longer report the votes of that term
+	}
+	e := *own
+	e.Votes = slices.Clone(own.Votes)
+	for _, m := range members {
+		if m.ID != e.Leader && m.Term == e.Term && m.VotedFor == e.Leader {
+			e.Votes = append(e.Votes, m.ID)
+		}
+	}
+	return &e
+}
