@@ -20,7 +20,7 @@ const (
 
 // watchScreen notes when a value is on the screen: the frame after it came into the page's log has been
 // painted. Times are in milliseconds since 1970, since they are compared with those of other pages.
-const watchScreen = `document.querySelector("three-doors")?.end();
+const watchScreen = `document.querySelector("tabraft-welcome")?.end();
 window.e2eShown = {};
 new MutationObserver((changes) => {
 	for (const { addedNodes } of changes) for (const node of addedNodes) {

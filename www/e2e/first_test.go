@@ -68,9 +68,17 @@ func alarmsOfNewTabs(t *testing.T) (alarms error) {
 	tabs[2].reload()
 	r.waitCluster(3, tabs...)
 	leader := r.waitCluster(3, tabs...)
+	gone := leader.state().Name
 	leader.close()
 	left := except(tabs, leader)
 	r.waitCluster(3, left...)
+	for _, tb := range left {
+		tb.front()
+		for _, text := range []string{gone, " left. ", fmt.Sprintf("was elected in term %d.", tb.state().Term),
+			"(2 of 3)", " took "} {
+			waitText(t, tb, "tabraft-election", text, spreadTimeout)
+		}
+	}
 	r.put(left[0], "after", "yes")
 	for _, tb := range tabs {
 		for _, m := range tb.messages() {
@@ -99,7 +107,7 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	host := r.openTabs(1)[0]
 	host.front()
 	var link string
-	host.eval(`[...document.querySelectorAll("tabraft-header button")].find((b) => b.textContent === "Invite").click()`, nil)
+	host.eval(`[...document.querySelectorAll("tabraft-room button")].find((b) => b.textContent === "Invite").click()`, nil)
 	waitFor(t, "the invite link", spreadTimeout, func() error {
 		if host.eval(`document.querySelector("tabraft-invite dialog[open] output")?.textContent ?? ""`, &link); link == "" {
 			return fmt.Errorf("the dialog shows no link")
@@ -113,8 +121,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	r.waitCluster(2, host, guest)
 
 	// A tab that was opened with the link is a guest.
-	waitText(t, guest, "tabraft-header .room", "guest in room", identityTimeout)
-	if text := waitText(t, host, "tabraft-header .room", host.state().Room.Name, identityTimeout); contains(text, "guest") {
+	waitText(t, guest, "tabraft-room .room", "guest in room", identityTimeout)
+	if text := waitText(t, host, "tabraft-room .room", host.state().Room.Name, identityTimeout); contains(text, "guest") {
 		t.Errorf("the host's page says %q", text)
 	}
 

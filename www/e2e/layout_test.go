@@ -71,7 +71,7 @@ func TestLayout(t *testing.T) {
 	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
 	look("teach")
 	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
-	tb.eval(`[...document.querySelectorAll("tabraft-header button")].find((b) => b.textContent === "Invite").click()`, nil)
+	tb.eval(`[...document.querySelectorAll("tabraft-room button")].find((b) => b.textContent === "Invite").click()`, nil)
 	tb.eval(`document.querySelector("tabraft-invite details").open = true`, nil)
 	waitText(t, tb, "tabraft-invite details", "opens nothing any more", spreadTimeout)
 	look("invite")
@@ -126,7 +126,7 @@ func TestPagesAreReadable(t *testing.T) {
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	for _, page := range []struct{ address, ready string }{
-		{"", "body.up three-doors"},
+		{"", "body.up tabraft-welcome"},
 		{"learn/", ".goals"},
 		{"learn/#lesson=8", ".goals"},
 		{"learn/#lesson=12", ".goals"},

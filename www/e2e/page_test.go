@@ -171,7 +171,11 @@ func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 // After a crash and a restart under load, the page's table of the log shows every entry. The page
 // may have asked the stopped server for some of them.
 func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
-	tb.eval(`document.querySelector("three-doors").end()`, nil)
+	tb.eval(`document.querySelector("tabraft-welcome").end()`, nil)
+	waitText(t, tb, "tabraft-log", "2 internal entries", spreadTimeout)
+	tb.click("tabraft-log .entry button")
+	waitText(t, tb, "tabraft-log", "no-op", spreadTimeout)
+	tb.click("tabraft-log .fold")
 	for range 3 {
 		from := tb.state().LastIndex
 		tb.eval(`(async () => {

@@ -25,7 +25,7 @@
 	};
 	// Messages between real tabs (.flights) are left out: they appear by chance, cross texts, and fade when lost.
 	const shown = (element) => element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
-		!element.closest(".offscreen, .skip, [inert], noscript, .flights");
+		!element.closest(".offscreen, [data-first] tabraft-banner, .skip, [inert], noscript, .flights");
 	// The part of a box that its scrollers show.
 	const clipped = (box, element) => {
 		let { left, top, right, bottom } = box;

@@ -90,8 +90,8 @@ func TestReleasedLab(t *testing.T) {
 		"story":                  {".which", "figure8"},
 		"story of one's own":     {".which", "A story"},
 		"puzzle":                 {".panel", "Run 3 of 10"},
-		"room":                   {"tabraft-header", "indigo-robin-33"},
-		"lesson in a room":       {"tabraft-header", "indigo-robin-33"},
+		"room":                   {"tabraft-room", "indigo-robin-33"},
+		"lesson in a room":       {"tabraft-room", "indigo-robin-33"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tb := b.open(s.link(links[name]))

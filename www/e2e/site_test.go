@@ -98,7 +98,8 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 		}
 	}
 	tabs[0].front()
-	waitText(t, tabs[0], "tabraft-facts", "tabs of this browser only", spreadTimeout)
+	tabs[0].click(`story-ring [aria-label*="this tab"]`)
+	waitText(t, tabs[0], "tabraft-details", "tabs of this browser only", spreadTimeout)
 	leader.close()
 	c.waitLeader(gatherTimeout, 3, except(tabs, leader)...)
 

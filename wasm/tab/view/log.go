@@ -24,7 +24,7 @@ func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index 
 		case raft.EntryCommand:
 			out[i].Text = commandText(e.Data, repeated(e.Index))
 		case raft.EntryNoop:
-			out[i].Text = "new leader"
+			out[i].Text = "no-op of a new leader"
 		case raft.EntryUpgrade:
 			out[i].Kind = raft.EntryCommand.String() // the page's scripts know no other kinds
 			out[i].Text = fmt.Sprintf("commands of version %d may follow", e.Data[0])
@@ -47,7 +47,7 @@ func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index 
 func commandText(command []byte, repeated bool) string {
 	switch text := kv.Describe(command); {
 	case text == kv.OpenSession.String():
-		return "a tab begins to write"
+		return "client session opened"
 	case repeated:
 		return text + " (repeated, no effect)"
 	default:

@@ -1,14 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { stepWords } from "./first-steps";
+import type { Election } from "../client/api";
+import { adviceAfter } from "./first-steps";
 
-const quorum = (voters: number, alive = voters) => ({ quorum: { voters, alive, needed: 2 } });
+const cluster = (voters: number, alive = voters, election: Election | null = null) => ({
+  quorum: { voters, alive, needed: 2 },
+  election,
+});
 
-test("somebody new is led from one tab to the loss of a leader", () => {
-  assert.match(stepWords(quorum(1), undefined).text, /each tab is one/);
-  assert.match(stepWords(quorum(2), "begun").text, /one more tab/);
-  assert.match(stepWords(quorum(3), "begun").text, /send a command/);
-  assert.match(stepWords(quorum(3), "sent").text, /close the tab that leads/);
-  assert.equal(stepWords(quorum(3, 2), "sent").done, true);
-  assert.equal(stepWords(quorum(3), "seen").text, "");
+test("the tour leads from one tab to the loss of a leader", () => {
+  assert.match(adviceAfter(cluster(1), "begun").text, /two more tabs/);
+  assert.match(adviceAfter(cluster(2), "begun").text, /one more tab/);
+  assert.match(adviceAfter(cluster(3), "begun").text, /send a command/);
+  assert.match(adviceAfter(cluster(3), "sent").text, /close the leader's tab/);
+  assert.equal(adviceAfter(cluster(3, 2), "sent").done, undefined, "a follower has left");
+  for (const step of ["begun", "sent"] as const)
+    assert.equal(adviceAfter(cluster(3, 2, {} as Election), step).done, true);
 });

@@ -3,13 +3,13 @@
 import type { Result } from "../../client/api";
 import { findServer, lookalike, parse, type ServerCommand } from "../../ui/console-syntax";
 import { h } from "../../ui/dom";
-import { took } from "../first-steps";
+import { completeStep } from "../first-steps";
 import { live } from "../live";
 import { cutOff } from "../network";
 import { duration, membersOf } from "../../ui/labels";
 import { CommandLine } from "./command-line";
 import type { KeysHelp } from "./keys-help";
-import type { ThreeDoors } from "./three-doors";
+import type { WelcomePanel } from "./welcome-panel";
 
 export class CommandConsole extends CommandLine {
   override connectedCallback(): void {
@@ -23,7 +23,7 @@ export class CommandConsole extends CommandLine {
   }
 
   override focusInput(): void {
-    document.querySelector<ThreeDoors>("three-doors")?.end();
+    document.querySelector<WelcomePanel>("tabraft-welcome")?.end();
     super.focusInput();
   }
 
@@ -39,7 +39,7 @@ export class CommandConsole extends CommandLine {
       document.querySelector<KeysHelp>("tabraft-keys")!.open();
       return "the help is open; ? opens it, too";
     }
-    if ("key" in command && command.name !== "get") took("sent");
+    if ("key" in command && command.name !== "get") completeStep("sent");
     try {
       return await run(await known(command), began);
     } finally {

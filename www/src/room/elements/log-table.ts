@@ -15,11 +15,12 @@ const nearEnd = 24;
 const fewBefore = 3;
 /** The least height of a row, in pixels. */
 const rowHeight = 24;
-/** What people who do not know Raft cannot guess of an entry: see wasm/tab/view/log.go. */
-const meanings: Readonly<Record<string, string>> = {
-  "new leader": "Each leader begins with an entry of its own. When it is committed, so are all entries before it.",
-  "a tab begins to write":
-    "It is the tab's first write since it was opened. With this entry, a command that arrives twice takes effect once.",
+/** The text of the command that opens a client session: see wasm/tab/view/log.go. */
+const openSession = "client session opened";
+/** Tooltips for the entries that Raft and the client write on their own. */
+const explanations: Readonly<Record<string, string>> = {
+  noop: "A new leader appends an empty entry. Committing it also commits all earlier entries.",
+  session: "A tab opens a session before its first write, so that a retried command takes effect only once.",
 };
 /** The number of colours for terms, which repeat. */
 const termTints = 6;
@@ -45,6 +46,9 @@ export class LogTable extends HTMLElement {
     },
     { class: "newer", hidden: true },
   );
+  #foldAgain = button("Fold internal entries", () => this.#unfold(false), { class: "quiet fold", hidden: true });
+  #unfolded = false;
+  #hiddenRows = 0;
   #drawn = "";
   #last = 0;
   /** The number of entries in view. */
@@ -69,7 +73,7 @@ export class LogTable extends HTMLElement {
       ),
     );
     this.#before.hidden = true;
-    this.append(this.#summary, this.#scroller, this.#newer);
+    this.append(this.#summary, this.#scroller, this.#foldAgain, this.#newer);
     // The scroller is upside down (tables.css): 0 is its end, where it stays while the log grows.
     this.#scroller.addEventListener(
       "scroll",
@@ -92,11 +96,12 @@ export class LogTable extends HTMLElement {
     if (this.hidden) return;
     const unread = state.lastIndex - this.#last,
       many = unread > this.#inView / 2;
-    const most = !this.#newer.hidden && unread <= shown ? shown : this.#inView + (many ? fewBefore : this.#inView);
+    const following = Math.min(shown, this.#inView + this.#hiddenRows + (many ? fewBefore : this.#inView));
+    const most = !this.#newer.hidden && unread <= shown ? shown : following;
     const names = state.members.map((member) => member.name).join("\n");
     const { cluster, role, term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied } = state;
     const marks = [term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied];
-    const now = [names, most, cluster, role === "stopped", ...marks].join(" ");
+    const now = [names, most, this.#unfolded, cluster, role === "stopped", ...marks].join(" ");
     if (now === this.#drawn) return;
     this.#drawn = now;
     this.#last = state.lastIndex;
@@ -114,6 +119,7 @@ export class LogTable extends HTMLElement {
     this.#forget(first, state.lastIndex);
     for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);
     for (const [index, row] of this.#rows) this.#mark(row, index, state);
+    this.#fold(first, state.lastIndex);
     this.#summarise(state, first);
   }
 
@@ -143,7 +149,7 @@ export class LogTable extends HTMLElement {
         {},
         h("td", { class: "number" }, " "),
         h("td", { class: "number" }, h("span", { class: "term" }, " ")),
-        h("td", { class: "entry", translate: "no" }, " "),
+        h("td", { class: "entry", translate: "no" }, h("span", {}, " ")),
         h("td", { class: "state" }),
       );
       row = { entry: "", element, final, mark: "" };
@@ -157,12 +163,44 @@ export class LogTable extends HTMLElement {
     row.entry = same;
     const { cells } = row.element,
       tint = cells[1]!.firstElementChild!;
-    set(row.element, "data-kind", meanings[text] ? "noop" : entry.kind);
+    const kind = text === openSession ? "session" : entry.kind;
+    set(row.element, "data-kind", kind);
     set(tint, "data-tint", term % termTints);
-    set(cells[2]!, "title", meanings[text] ?? text);
+    set(cells[2]!, "title", explanations[kind] ?? text);
     cells[0]!.firstChild!.nodeValue = String(index);
     tint.firstChild!.nodeValue = String(term);
-    cells[2]!.firstChild!.nodeValue = text;
+    cells[2]!.firstChild!.firstChild!.nodeValue = text;
+  }
+
+  /** Folds each run of internal entries (membership changes, no-ops, sessions) into its last row, which gets a button
+   * that unfolds them. */
+  #fold(first: number, last: number): void {
+    const isInternal = (index: number) => (this.#rows.get(index)?.element.dataset["kind"] ?? "command") !== "command";
+    let run = 0,
+      hidden = 0;
+    for (let index = first; index <= last; index++) {
+      const element = this.#rows.get(index)?.element;
+      run = isInternal(index) ? run + 1 : 0;
+      if (!element) continue;
+      const folds = run > 0 && !this.#unfolded,
+        isInside = folds && isInternal(index + 1),
+        isSummary = folds && !isInside && run > 1;
+      if (isInside) hidden++;
+      set(element, "hidden", isInside);
+      set(element, "data-folded", isSummary);
+      const cell = element.cells[2]!;
+      if (!isSummary) cell.children[1]?.remove();
+      else say(cell.children[1] ?? cell.appendChild(button("", () => this.#unfold(true))), `${run} internal entries`);
+    }
+    if (hidden > this.#hiddenRows) live.stale(); // more entries fit now
+    this.#hiddenRows = hidden;
+  }
+
+  #unfold(unfolded: boolean): void {
+    this.#unfolded = unfolded;
+    this.#foldAgain.hidden = !unfolded;
+    this.#scroller.focus(); // the button that was pressed disappears
+    live.stale();
   }
 
   #mark(row: Row, index: number, state: State): void {

@@ -20,6 +20,8 @@ interface Calculator {
   steps: string[];
 }
 
+const initial: Calculator = { value: 0, seq: 0, steps: [] };
+
 function reduce({ value, steps }: Calculator, operation: Operation, { seq }: ActionContext): Calculator {
   value = operations[operation](value);
   if (value > 1e6) throw new Error("Every tab has rejected this action, because the value would exceed a million.");
@@ -28,7 +30,8 @@ function reduce({ value, steps }: Calculator, operation: Operation, { seq }: Act
 
 export class MachinePanel extends HTMLElement {
   #machine: Machine<Calculator, Operation> | undefined;
-  #steps = h("p", { role: "status", class: "steps" });
+  #value = h("output", { "aria-label": "Value" }, String(initial.value));
+  #steps = h("p", { role: "status", class: "history" });
   #body = h("tbody");
   #table = h(
     "table",
@@ -53,7 +56,7 @@ export class MachinePanel extends HTMLElement {
         "div",
         { class: "scroller", tabindex: 0, role: "region", "aria-label": "A state machine" },
         h("p", {}, "Every tab applies the same log, and so computes the same value."),
-        h("p", { class: "actions" }, ...buttons),
+        h("p", { class: "actions" }, this.#value, ...buttons),
         this.#steps,
         this.#table,
       ),
@@ -76,8 +79,9 @@ export class MachinePanel extends HTMLElement {
 
   #open(api: Tabraft): Machine<Calculator, Operation> {
     if (this.#machine) return this.#machine;
-    this.#machine = api.machine(name, { initial: { value: 0, seq: 0, steps: [] }, reduce });
+    this.#machine = api.machine(name, { initial, reduce });
     this.#machine.subscribe(({ value, seq, steps }) => {
+      say(this.#value, String(value));
       say(this.#steps, (seq > steps.length ? "…, " : "") + steps.join(", "));
       api.putWhileOpen(results + api.state().name, `${value} after ${seq}`).catch(() => {}); // a newer one replaces it
     }, this.#report);

@@ -1,45 +1,54 @@
-// <tabraft-room> is the part of the header that belongs to the room: its name, and buttons for the
-// server in this tab and for everybody.
+// <tabraft-room> is the page's title row: the headline, the room's name, and the actions for the room.
 
 import type { State } from "../../client/api";
-import { button, h, say, set } from "../../ui/dom";
+import { button, h, popover, say, set } from "../../ui/dom";
+import { roomWords } from "../../ui/labels";
+import { at } from "../../ui/site";
 import { invitation, openAnotherTab } from "../invitation";
 import { live } from "../live";
-import { roomWords } from "../../ui/labels";
 import type { InviteDialog } from "./invite-dialog";
 import type { TeachingPanel } from "./teaching-panel";
 
+export const headline = "A Raft cluster in your browser tabs";
+
 export class RoomTools extends HTMLElement {
-  #room = h("h1", { class: "room offscreen" }, "Real tabs");
-  #crash = button("Crash", () => void live.api?.crash(), {
+  #room = h("p", { class: "room" });
+  #open = button("Open another tab", () => openAnotherTab(), { class: "primary" });
+  #crash = button("Crash this server", () => void live.api?.crash(), {
     class: "danger",
-    title: "This server loses its memory and keeps what it stored",
+    title: "It loses its memory and keeps its storage",
   });
+  #home = h("a", { href: at(""), target: "_blank", rel: "noopener", hidden: true }, "My own room");
 
   connectedCallback(): void {
     this.append(
+      h("h1", {}, headline),
       this.#room,
       h(
         "div",
         { class: "actions" },
-        button("Open another tab", () => openAnotherTab(), { class: "primary" }),
-        button("Teach", () => document.querySelector<TeachingPanel>("tabraft-teaching")?.toggle(), {
-          title: "Slow motion, partitions and elections for the whole room",
-        }),
-        this.#crash,
+        this.#open,
         button("Invite", () => void document.querySelector<InviteDialog>("tabraft-invite")?.open(invitation()), {
-          title: "A link and a QR code for others",
+          title: "A link and a QR code for other devices",
         }),
+        popover(
+          "More",
+          button("Teaching tools", () => document.querySelector<TeachingPanel>("tabraft-teaching")?.toggle(), {
+            title: "Slow motion, partitions and elections for the whole room",
+          }),
+          this.#crash,
+          this.#home,
+        ),
       ),
     );
     live.watch((state) => this.#draw(state));
   }
 
   #draw(state: State): void {
-    say(this.#room, roomWords(state) || "Real tabs");
-    this.#room.classList.toggle("offscreen", roomWords(state) === ""); // the door beside it says the same
-    const guest = "This is not your own room. The plain address of this page opens that one.";
-    set(this.#room, "title", state.room.guest ? guest : false);
-    this.#crash.disabled = state.role === "stopped"; // the banner has the button for a restart
+    say(this.#room, roomWords(state));
+    set(this.#home, "hidden", !state.room.guest);
+    // During a lesson, the lesson's step is the primary action.
+    this.#open.classList.toggle("primary", !document.querySelector("tabraft-lesson:not([hidden])"));
+    this.#crash.disabled = state.role === "stopped"; // the banner offers the restart
   }
 }

@@ -182,6 +182,9 @@ function factsOf(member: Member, state: State): [string, string][] {
       ["log", logWords(state)],
       ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${grouped(state.snapshotIndex)}`],
       ["members", state.configuration.text],
+      ["cluster", state.cluster.slice(0, 8) || "none yet"],
+      ["signaling", state.signaling === "none" ? "none: tabs of this browser only" : state.signaling],
+      ["storage", state.storage.kind],
     );
     if (state.votes) facts.push(["votes", voteWords(member, state)]);
   } else {

@@ -73,6 +73,7 @@ export class ServerRing extends HTMLElement {
     this.append(
       h("header", {}, h("h2", {}, "This tab is ", this.#name), this.#summary),
       h("div", { class: "stage" }, this.#ring),
+      document.createElement("tabraft-election"),
     );
     this.#ring.addEventListener("pick", (event) => {
       const what = (event as CustomEvent<Pick>).detail;

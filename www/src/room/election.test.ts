@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { State } from "../client/api";
+import { ElectionNarrator } from "./election";
+
+/** The state of Fox after Owl has succeeded Bear. */
+function state(handover: boolean, bear: object | null): State {
+  const members = ["Owl", "Fox"].map((name) => ({ id: name[0], name, reachable: true }));
+  return {
+    id: "F",
+    name: "Fox",
+    members: bear ? [...members, { id: "B", name: "Bear", ...bear }] : members,
+    quorum: { voters: bear ? 3 : 2 },
+    election: { term: 5, leader: "O", previous: "B", handover, votes: ["O", "F"], durationMs: 48 },
+  } as State;
+}
+
+test("the summary names the cause of an election", () => {
+  for (const [handover, bear, cause] of [
+    [true, { reachable: false }, "handed over leadership and left"],
+    [true, { reachable: true }, "handed over leadership"],
+    [false, { reachable: false }, "left"],
+    [false, { reachable: false, blocked: true }, "was cut off"],
+    [false, { reachable: true }, "lost its leadership"],
+  ] as const) {
+    const { headline, details } = new ElectionNarrator().follow(state(handover, bear), 0)!;
+    assert.equal(headline, `Bear ${cause}. Owl was elected in term 5.`);
+    assert.ok(details.startsWith(`Votes: Owl and Fox (2 of 3). ${handover ? "The handover" : "Failover"} took 48 ms`));
+  }
+});
+
+test("the summary stays the same when the old leader returns, is removed, or leaves much later", () => {
+  for (const [first, later] of [
+    [{ reachable: false }, { reachable: true }],
+    [{ reachable: false }, null],
+    [{ reachable: true }, { reachable: false }],
+  ] as const) {
+    const narrator = new ElectionNarrator();
+    assert.deepEqual(narrator.follow(state(true, first), 0), narrator.follow(state(true, later), 60_000));
+  }
+});

@@ -1,0 +1,60 @@
+// Describes a change of leader in two sentences: what happened to the old leader, and how the new one was elected.
+
+import type { Election, State } from "../client/api";
+import { duration, nameOf } from "../ui/labels";
+
+/** A previous leader that disconnects later than this after the election did not cause it. In milliseconds. */
+const causeWindow = 10_000;
+
+export interface ElectionSummary {
+  term: number;
+  headline: string;
+  details: string;
+}
+
+/** Follows a server's states. It has to see all of them, because the previous leader may come back or be removed. */
+export class ElectionNarrator {
+  #term = 0;
+  #since = 0;
+  #cause: "left" | "was cut off" | undefined;
+  #voters = 0;
+  #names = new Map<string, string>();
+
+  /** Returns the summary of the last election, if there was one. now is in milliseconds. */
+  follow(state: State, now: number): ElectionSummary | undefined {
+    const { election, members } = state;
+    if (!election) return undefined;
+    if (election.term !== this.#term) {
+      this.#term = election.term;
+      this.#since = now;
+      this.#cause = undefined;
+      this.#voters = state.quorum.voters;
+      this.#names.clear();
+    }
+    for (const { id, name } of members) this.#names.set(id, name);
+    if (now - this.#since < causeWindow) this.#cause ??= causeOf(election, state);
+    const name = (id: string) => this.#names.get(id) ?? nameOf(state, id);
+    const { term, leader, previous, handover, votes, durationMs } = election;
+    const fate = handover
+      ? `handed over leadership${this.#cause === "left" ? " and left" : ""}`
+      : (this.#cause ?? "lost its leadership");
+    return {
+      term,
+      headline:
+        leader === previous
+          ? `${name(leader)} was re-elected in term ${term}.`
+          : `${name(previous)} ${fate}. ${name(leader)} was elected in term ${term}.`,
+      details:
+        `Votes: ${new Intl.ListFormat("en").format(votes.map(name))} (${votes.length} of ${this.#voters}). ` +
+        (handover
+          ? `The handover took ${duration(durationMs)}.`
+          : `Failover took ${duration(durationMs)}, counted from the old leader's last message.`),
+    };
+  }
+}
+
+function causeOf({ previous }: Election, { members }: State): "left" | "was cut off" | undefined {
+  const member = members.find(({ id }) => id === previous);
+  if (member?.reachable) return undefined;
+  return member?.blocked ? "was cut off" : "left";
+}

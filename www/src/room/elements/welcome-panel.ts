@@ -1,0 +1,90 @@
+// <tabraft-welcome> introduces the site on a first visit, in place of the empty log and console. It goes away when a
+// second server joins or the visitor asks for the console.
+
+import { button, h, set, svg } from "../../ui/dom";
+import { progress } from "../../ui/progress";
+import { at } from "../../ui/site";
+import { completeStep, isFirstVisit } from "../first-steps";
+import { openAnotherTab } from "../invitation";
+import { live } from "../live";
+import { partsOf, type Part } from "./my-progress";
+import { headline } from "./room-tools";
+
+export class WelcomePanel extends HTMLElement {
+  connectedCallback(): void {
+    if (!isFirstVisit() || /[#&]room=/.test(location.hash) || /[?&]lesson=/.test(location.search)) {
+      this.remove();
+      return;
+    }
+    const [lessons, gaps] = partsOf(progress()) as [Part, Part];
+    this.append(
+      h("h1", {}, headline),
+      h(
+        "p",
+        {},
+        "Raft is the consensus algorithm that keeps replicated data consistent when servers fail. ",
+        "This tab is a real Raft server. Open two more, then close the leader.",
+      ),
+      h(
+        "div",
+        { class: "actions" },
+        button("Open another tab", () => openAnotherTab(), { class: "primary" }),
+        button("Show this tab's log", () => this.end(), { class: "quiet" }),
+      ),
+      h(
+        "nav",
+        { "aria-label": "Other ways to begin" },
+        card(learnPicture(), "Learn Raft", `${lessons.of} short interactive lessons`, lessons),
+        card(labPicture(), "Write your own", "A guided lab in Go, with tests", gaps),
+      ),
+    );
+    set(document.body, "data-first", true);
+    const unwatch = live.watch((state) => {
+      completeStep("begun"); // further tabs skip the introduction
+      if (state.members.length < 2 && state.lastOpened === 0) return;
+      unwatch();
+      this.end();
+    });
+  }
+
+  /** Removes the introduction, and shows the log and the console. */
+  end(): void {
+    completeStep("begun");
+    set(document.body, "data-first", false);
+    this.remove();
+  }
+}
+
+/** Returns a link to the next step of a part. `description` is shown until the part has been started. */
+function card(picture: SVGElement, title: string, description: string, { done, of, next, page }: Part): HTMLElement {
+  const begun = done > 0 && done < of;
+  return h(
+    "a",
+    { href: at(begun ? page : page.replace(/#.*/, "")), target: "_blank", rel: "noopener" },
+    picture,
+    h("strong", {}, title),
+    h("span", {}, begun ? `${done} of ${of} done. Next: ${next}` : description),
+  );
+}
+
+function picture(...parts: SVGElement[]): SVGElement {
+  return svg("svg", { viewBox: "0 0 96 64", "aria-hidden": "true" }, ...parts);
+}
+
+/** A crashed leader, a follower and a candidate. */
+function learnPicture(): SVGElement {
+  return picture(
+    svg("circle", { cx: 20, cy: 48, r: 11, class: "follower", "data-tint": 1 }),
+    svg("circle", { cx: 76, cy: 48, r: 11, class: "candidate", "data-tint": 2 }),
+    svg("circle", { cx: 48, cy: 16, r: 11, class: "down" }),
+    svg("path", { d: "M43 11l10 10m0 -10l-10 10" }),
+  );
+}
+
+/** Lines of code and two check marks. */
+function labPicture(): SVGElement {
+  return picture(
+    svg("path", { d: "M10 14h34M18 26h38M18 38h24M10 50h12", class: "code" }),
+    svg("path", { d: "M70 17l5 5l9 -10M70 45l5 5l9 -10" }),
+  );
+}
