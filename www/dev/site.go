@@ -12,7 +12,8 @@ import (
 
 const seededScript = "raft/lab/harness/seeded/seeded.js"
 
-var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/cmd/pack", "www/internal/site"}
+var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/cmd/pack",
+	"www/internal/site", "raft/util/gowasm"}
 
 // The site in www/dist, which the program embeds. Both have one stamp, because they write the same files.
 var (

@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"tabraft/raft/util/gowasm"
 
 	"github.com/evanw/esbuild/pkg/api"
 )
@@ -104,8 +105,8 @@ func readAssets(o options, pages []page) (*assets, error) {
 		if err != nil {
 			return nil, fmt.Errorf("a page names the asset %q: %w (is it built, and in WWW_BUILT?)", name, err)
 		}
-		if bytes.HasPrefix(raw, []byte(programMark)) {
-			if raw, err = lighten(raw, len(raw) > largeProgram); err != nil {
+		if bytes.HasPrefix(raw, []byte(gowasm.Magic)) {
+			if raw, err = gowasm.ForBrowser(raw, len(raw) > largeProgram); err != nil {
 				return nil, fmt.Errorf("%s: %w", file, err)
 			}
 		}

@@ -4,17 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/util/gowasm"
 )
 
 // build.go: compiles a submission for the sandbox, and finds out who is at fault if that fails.
 
 // target is the GOOS and the GOARCH of the programs.
-const target = "wasip1/wasm"
+const target = toolchain.SandboxTarget
 
 // importPath is the path of a submission's module. Go initializes packages in the order of their paths, so the program
 // around a submission starts first, and reads what the submission must not know.
@@ -32,7 +34,20 @@ func (g *grading) build(ctx context.Context, s *staged, program string, ours boo
 	if err != nil {
 		return err
 	}
-	return toolchain.WriteFiles(program+dataSuffix, s.data)
+	return errors.Join(optimize(program), toolchain.WriteFiles(program+dataSuffix, s.data))
+}
+
+// optimize rewrites a program's jumps, which saves a third of the time of its runs.
+func optimize(program string) error {
+	linked, err := os.ReadFile(program)
+	if err != nil {
+		return err
+	}
+	optimized, err := gowasm.ForWazero(linked)
+	if err != nil {
+		return nil // for example, a newer Go uses an unknown instruction; the linked program gives the same results
+	}
+	return os.WriteFile(program, optimized, 0o600)
 }
 
 func (g *grading) compile(ctx context.Context, s *staged, program string, ours bool) error {

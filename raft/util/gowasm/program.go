@@ -1,11 +1,17 @@
-package main
+// Package gowasm rewrites the WebAssembly modules that Go's linker writes, so that they load and run faster.
+//
+//	program.go  the entry points, and the data section
+//	jumps.go    plain branches in place of Go's dispatch loop
+//	parts.go    splits large functions; function.go parses them, and sections.go adds the parts to the module
+//	reader.go   reads WebAssembly's encodings
+package gowasm
 
 import (
 	"encoding/binary"
 	"errors"
 )
 
-// programMark begins every WebAssembly program. Sections follow. The form of each is
+// Magic begins every WebAssembly program. Sections follow. The form of each is
 //
 //	id | size | content
 //
@@ -15,7 +21,7 @@ import (
 //
 // The code section has the number of functions, and each function with its size. The numbers are LEB128.
 const (
-	programMark     = "\x00asm\x01\x00\x00\x00"
+	Magic           = "\x00asm\x01\x00\x00\x00"
 	importSection   = 2
 	functionSection = 3
 	memorySection   = 5
@@ -26,7 +32,7 @@ const (
 
 var errProgram = errors.New("this is not a WebAssembly program as Go's linker writes it")
 
-// lighten returns an equivalent WebAssembly module that loads and runs faster.
+// ForBrowser returns an equivalent WebAssembly module that loads and runs faster in a browser.
 //
 // It merges the data segments into one, from address 0. Go's linker leaves out the zeros between data. So tab.wasm has
 // 70,000 segments, most of them two bytes long. Zeros compress to almost nothing, but the 70,000 addresses were a
@@ -34,9 +40,15 @@ var errProgram = errors.New("this is not a WebAssembly program as Go's linker wr
 // main module lies between them.
 //
 // It also makes most jumps plain branches: see jumps.go. If split is set, it splits large functions: see parts.go.
-func lighten(program []byte, split bool) ([]byte, error) {
+func ForBrowser(program []byte, split bool) ([]byte, error) { return rewrite(program, split, false) }
+
+// ForWazero is like ForBrowser, but also lets calls bypass the dispatch table, because wazero compiles br_table to an
+// indirect jump that is often mispredicted. That costs five bytes per function.
+func ForWazero(program []byte) ([]byte, error) { return rewrite(program, false, true) }
+
+func rewrite(program []byte, split, directEntry bool) ([]byte, error) {
 	var sections []section
-	in := reader{bytes: program, at: len(programMark)}
+	in := reader{bytes: program, at: len(Magic)}
 	for in.at < len(program) {
 		sections = append(sections, section{in.next(), in.sized()})
 	}
@@ -48,12 +60,12 @@ func lighten(program []byte, split bool) ([]byte, error) {
 			return nil, err
 		}
 	}
-	light, ownMemory := []byte(programMark), false
+	light, ownMemory := []byte(Magic), false
 	for _, s := range sections {
 		var err error
 		switch {
 		case s.id == codeSection:
-			s.content, err = rewriteAllJumps(s.content)
+			s.content, err = rewriteAllJumps(s.content, directEntry)
 		case s.id == memorySection:
 			ownMemory = true
 		case s.id == dataSection && ownMemory:

@@ -1,4 +1,4 @@
-package main
+package gowasm
 
 import (
 	"bytes"
@@ -24,7 +24,6 @@ const (
 	exportSection = 7
 
 	opI64Const = 0x42
-	opI32Eqz   = 0x45
 	opI32Add   = 0x6a
 	opI32And   = 0x71
 	opI64Add   = 0x7c
@@ -114,7 +113,7 @@ func (f *randomFunction) jump() {
 // walk calls the first function of a program with a first place. It returns the result, and the globals afterwards.
 func walk(t *testing.T, machine wazero.Runtime, sections []section, start uint64) [3]uint64 {
 	t.Helper()
-	program := []byte(programMark)
+	program := []byte(Magic)
 	for _, s := range sections {
 		program = appendSized(append(program, s.id), s.content)
 	}
@@ -150,11 +149,11 @@ func TestBranchesOfRandomFunctions(t *testing.T) {
 	for seed := range uint64(2000) {
 		f := randomFunction{Rand: rand.New(rand.NewPCG(seed, 0))}
 		function := f.make()
-		light, err := rewriteJumps(function)
+		light, err := rewriteJumps(function, seed%2 == 1)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if len(light) < len(function) {
+		if len(light) < len(function)+5*int(seed%2) { // a direct entry has five bytes
 			shorter++
 		}
 		start := uint64(f.IntN(f.places))
@@ -184,7 +183,7 @@ func TestPartsOfRandomFunctions(t *testing.T) {
 			taken++
 		}
 		var err error
-		if code.content, err = rewriteAllJumps(code.content); err != nil {
+		if code.content, err = rewriteAllJumps(code.content, false); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		start := uint64(f.IntN(f.places))
@@ -213,7 +212,7 @@ func TestCoreInParts(t *testing.T) {
 	}
 	linked, err := os.ReadFile(program)
 	must.Succeed(t, err)
-	light, err := lighten(linked, true)
+	light, err := ForBrowser(linked, true)
 	must.Succeed(t, err)
 	must.Succeed(t, os.WriteFile(program, light, 0o644))
 	goroot, err := toolchain.Output(ctx, toolchain.Command(ctx, ".", "env", "GOROOT"))

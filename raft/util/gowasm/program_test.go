@@ -1,4 +1,4 @@
-package main
+package gowasm
 
 import (
 	"bytes"
@@ -9,20 +9,20 @@ import (
 func TestJoinData(t *testing.T) {
 	const memory, data = "\x05\x03\x01\x00\x01", "\x0b\x14\x03" + // three pieces
 		"\x00\x41\x02\x0b\x01x" + "\x00\x41\x06\x0b\x02yz" + "\x00\x41\x00\x0b\x01w"
-	program := programMark + memory + data
-	want := programMark + memory + "\x0b\x0e\x01" + "\x00\x41\x00\x0b\x08w\x00x\x00\x00\x00yz"
+	program := Magic + memory + data
+	want := Magic + memory + "\x0b\x0e\x01" + "\x00\x41\x00\x0b\x08w\x00x\x00\x00\x00yz"
 	for _, from := range []string{program, want} { // joined data stays as it is
-		got, err := lighten([]byte(from), false)
+		got, err := ForBrowser([]byte(from), false)
 		if err != nil || string(got) != want {
 			t.Errorf("%q became %q, %v", from, got, err)
 		}
 	}
 	// A program that is added to another one must not touch the memory between its data.
-	if got, err := lighten([]byte(programMark+data), false); err != nil || string(got) != programMark+data {
+	if got, err := ForBrowser([]byte(Magic+data), false); err != nil || string(got) != Magic+data {
 		t.Errorf("%q without a memory became %q, %v", data, got, err)
 	}
-	for n := len(programMark) + len(memory) + 1; n < len(program); n++ {
-		if _, err := lighten([]byte(program[:n]), false); err == nil {
+	for n := len(Magic) + len(memory) + 1; n < len(program); n++ {
+		if _, err := ForBrowser([]byte(program[:n]), false); err == nil {
 			t.Errorf("a program cut after %d bytes was joined", n)
 		}
 	}
@@ -39,7 +39,7 @@ func TestBranch(t *testing.T) {
 	}, nil)
 	want := bytes.Join([][]byte{begin, {opEnd, opBr, 1}, {opEnd, opLocalGet, 1, opBrIf, 0}, back, {opEnd, opEnd, opEnd}}, nil)
 	for _, from := range [][]byte{function, want} { // branches stay as they are
-		if got, err := rewriteJumps(from); err != nil || !bytes.Equal(got, want) {
+		if got, err := rewriteJumps(from, false); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%x became %x, %v; want %x", from, got, err, want)
 		}
 	}

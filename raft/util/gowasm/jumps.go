@@ -1,4 +1,4 @@
-package main
+package gowasm
 
 import (
 	"encoding/binary"
@@ -24,6 +24,7 @@ const (
 	opGlobalGet   = 0x23
 	opGlobalSet   = 0x24
 	opI32Const    = 0x41
+	opI32Eqz      = 0x45
 	opI32LtU      = 0x49
 	opI32GeU      = 0x4f
 	opI32Sub      = 0x6b
@@ -47,7 +48,7 @@ const (
 // shorter.
 
 // rewriteAllJumps returns a code section in which the forward jumps of all functions are plain branches.
-func rewriteAllJumps(section []byte) ([]byte, error) {
+func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 	functions := reader{bytes: section}
 	count := functions.number()
 	light := binary.AppendUvarint(nil, count)
@@ -56,7 +57,7 @@ func rewriteAllJumps(section []byte) ([]byte, error) {
 		if functions.short {
 			return nil, errProgram
 		}
-		function, err := rewriteJumps(function)
+		function, err := rewriteJumps(function, directEntry)
 		if err != nil {
 			return nil, err
 		}
@@ -65,8 +66,9 @@ func rewriteAllJumps(section []byte) ([]byte, error) {
 	return light, nil
 }
 
-// rewriteJumps turns the forward jumps of one function into plain branches.
-func rewriteJumps(function []byte) (light []byte, err error) {
+// rewriteJumps turns the forward jumps of one function into plain branches. If directEntry is set, it also puts a
+// branch for resume point 0, where every call begins, before the br_table.
+func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
 	in := reader{bytes: function}
 	for locals := in.number(); locals > 0 && !in.short; locals-- { // their types
 		in.number()
@@ -93,6 +95,11 @@ func rewriteJumps(function []byte) (light []byte, err error) {
 				if table, blocks = in.table(); table != nil {
 					loop, first, open = depth, depth+blocks, depth+blocks
 				}
+				if table != nil && directEntry {
+					end := in.at + 2*blocks
+					light = append(append(light, function[copied:end]...), opLocalGet, 0, opI32Eqz, opBrIf)
+					light, copied = binary.AppendUvarint(light, table[0]), end
+				}
 			}
 		case opEnd:
 			depth--
@@ -100,7 +107,8 @@ func rewriteJumps(function []byte) (light []byte, err error) {
 		case opI32Const:
 			place := in.signed()
 			after := in
-			if place < 0 || place >= int64(len(table)) || after.next() != opLocalSet || after.next() != 0 || after.next() != opBr || depth-int(after.number()) != loop {
+			if place < 0 || place >= int64(len(table)) || after.next() != opLocalSet || after.next() != 0 ||
+				after.next() != opBr || depth-int(after.number()) != loop {
 				continue
 			}
 			to := first - int(table[place])

@@ -1,4 +1,4 @@
-package main
+package gowasm
 
 import (
 	"encoding/binary"
