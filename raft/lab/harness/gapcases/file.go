@@ -12,7 +12,7 @@ const Mark = "// GAP "
 // FileName is the name of the file that the lab adds to a student's package.
 const FileName = "zz_tabraft_rows.go"
 
-// Offered has the functions that the tables call, by the package's folder beside the Raft, or "".
+// Offered lists the functions that the cases call, by package folder. The folder "" is the Raft.
 var Offered = map[string][]string{
 	"": {"(*Raft).RequestVote", "(*Raft).AppendEntries", "(*Raft).observeTerm", "(*Raft).becomeLeaderWith",
 		"(*Raft).upToDate", "(*Raft).advanceCommit", "(*Raft).backUp", "(*Raft).persist", "(*Raft).merge"},
@@ -24,8 +24,8 @@ var Offered = map[string][]string{
 
 var clause = regexp.MustCompile(`(?m)^package\s+(\w+)`)
 
-// File returns the file that offers the functions that a student's package has, or "" if it has none. texts are the
-// package's files. www/src/lab/compile/packages.ts does the same in the page.
+// File returns the source of a file that registers the package's Offered functions, or "" if it has none. texts are the
+// package's source files. www/src/lab/compile/packages.ts does the same in the browser.
 func File(folder string, texts ...string) string {
 	var b strings.Builder
 	for _, function := range Offered[folder] {

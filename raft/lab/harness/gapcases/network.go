@@ -8,21 +8,21 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// An answering is how the other servers answer. There are none: this is all that a server learns of them.
-type answering int
+// A peerBehavior determines how the simulated peers reply to the server under test.
+type peerBehavior int
 
 const (
-	silent    answering = iota // nobody answers
-	obedient                   // they vote for this server, and take its entries
-	slow                       // they do so after a while
-	following                  // they follow another leader, in a later term
+	silent    peerBehavior = iota // nobody answers
+	obedient                      // peers grant their votes and accept entries
+	slow                          // like obedient, after slowDelay
+	following                     // peers follow another leader in a later term
 )
 
-// slowness is longer than a service waits before it looks whether it still leads.
-const slowness = 120 * time.Millisecond
+// slowDelay is longer than the interval at which the service checks that it is still the leader.
+const slowDelay = 120 * time.Millisecond
 
-// others is the network of a server. The row may change it while the server runs, but not at the same time.
-type others struct{ answer answering }
+// fakePeers is the transport to all peers of the server under test.
+type fakePeers struct{ answer peerBehavior }
 
 // reply has the fields of both replies of Figure 2.
 type reply struct {
@@ -31,7 +31,7 @@ type reply struct {
 }
 
 // RoundTrip implements labrpc.Transport.
-func (o *others) RoundTrip(request labrpc.Request) ([]byte, bool) {
+func (o *fakePeers) RoundTrip(request labrpc.Request) ([]byte, bool) {
 	term := reflect.Indirect(reflect.ValueOf(request.Value)).FieldByName("Term")
 	if o.answer == silent || !term.CanInt() {
 		return nil, false
@@ -40,7 +40,7 @@ func (o *others) RoundTrip(request labrpc.Request) ([]byte, bool) {
 	r := reply{Term: int(term.Int()), VoteGranted: true, Success: true}
 	switch o.answer {
 	case slow:
-		time.Sleep(slowness)
+		time.Sleep(slowDelay)
 	case following:
 		r = reply{Term: r.Term + 1}
 	}
@@ -48,10 +48,10 @@ func (o *others) RoundTrip(request labrpc.Request) ([]byte, bool) {
 	return data, err == nil
 }
 
-// ends returns the ends of a server with a number of servers.
-func ends(of int, answer answering) []*labrpc.ClientEnd { return (&others{answer}).ends(of) }
+// ends returns the ClientEnds for a cluster of the given size.
+func ends(of int, answer peerBehavior) []*labrpc.ClientEnd { return (&fakePeers{answer}).ends(of) }
 
-func (o *others) ends(of int) []*labrpc.ClientEnd {
+func (o *fakePeers) ends(of int) []*labrpc.ClientEnd {
 	all := make([]*labrpc.ClientEnd, of)
 	for i := range all {
 		all[i] = labrpc.NewClientEnd(o)

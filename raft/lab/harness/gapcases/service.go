@@ -15,36 +15,36 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// clients has gap 10. A client asks one server after another, in any order.
+// clients holds the cases of gap 10. Any order of retries is accepted if it reaches every server.
 var clients = []Table{{
-	Gap: 10, You: "You ask %s.",
+	Gap: 10,
 	Rows: []Row{
-		{"There are 3 servers. S0 has not answered.", "every server", state{of: 3}, 0},
-		{"There are 3 servers. S2, the last one, has not answered.", "every server", state{of: 3}, 2},
-		{"There are 4 servers. S1 has not answered.", "every server", state{of: 4}, 1},
-		{"There are 5 servers. S3 has not answered.", "every server", state{of: 5}, 3},
+		{"S0 does not answer. Which of the 3 servers do your retries reach?", "S0, S1, S2", state{size: 3}, 0},
+		{"S2, the last of 3 servers, does not answer. Which servers do your retries reach?", "S0, S1, S2", state{size: 3}, 2},
+		{"S1 does not answer. Which of the 4 servers do your retries reach?", "S0, S1, S2, S3", state{size: 4}, 1},
+		{"S3 does not answer. Which of the 5 servers do your retries reach?", "S0, S1, S2, S3, S4", state{size: 5}, 3},
 	},
-	ask: func(p *program, has state, gets any) string {
-		clerk := server{value: p.service("MakeClerk").Call([]reflect.Value{reflect.ValueOf(ends(has.of, silent))})[0]}
+	run: func(p *program, given state, input any) string {
+		clerk := server{value: p.service("MakeClerk").Call([]reflect.Value{reflect.ValueOf(ends(given.size, silent))})[0]}
 		asked, leader := map[int]bool{}, clerk.variable("leader")
-		put(leader, reflect.ValueOf(gets))
-		const often = 200 // also enough for a client that chooses by chance
+		put(leader, reflect.ValueOf(input))
+		const often = 200 // enough even for a client that chooses at random
 		for range often {
 			clerk.call("next")
 			n := int(leader.Int())
-			if n < 0 || n >= has.of {
+			if n < 0 || n >= given.size {
 				return fmt.Sprintf("S%d, which does not exist", n)
 			}
 			asked[n] = true
-		}
-		if len(asked) == has.of {
-			return "every server"
 		}
 		var names []string
 		for _, n := range slices.Sorted(maps.Keys(asked)) {
 			names = append(names, nameOf(n))
 		}
-		return "only " + strings.Join(names, " and ")
+		if len(asked) < given.size {
+			return "only " + strings.Join(names, ", ")
+		}
+		return strings.Join(names, ", ")
 	},
 }}
 
@@ -55,90 +55,91 @@ type op struct {
 	Kind, Key, Value string
 }
 
-// read reads x. Its number is no new one, so gap 12 does not matter.
+// read returns a Get of x. It uses an old request number, so it does not depend on gap 12.
 func read(id, client int64) op { return op{Id: id, Client: client, Number: 1, Kind: "Get", Key: "x"} }
 
 // write appends 2 to x.
 func write(number int) op { return op{Client: 3, Number: number, Kind: "Append", Key: "x", Value: "2"} }
 
-// waiting has the ops for which requests wait, and one op that is carried out.
+// waiting holds the ids that requests are waiting for, and the op that is applied.
 type waiting struct {
 	ids []int64
 	op  op
 }
 
-// service has the gaps 11 to 15.
+// service holds the cases of gaps 11 to 15.
 var service = []Table{
 	{
-		Gap: 11, You: "Then %s.", Needs: []int{12}, maps: true,
+		Gap: 11, Needs: []int{12}, randomized: true,
 		Rows: []Row{
-			{"A request waits for op 7. Op 7 is carried out: it reads x, which is 1.", "op 7 gets 1",
+			{"A request waits for operation 7, a read of x=1. You apply it. Who input a result?", "request 7 input 1",
 				state{}, waiting{[]int64{7}, read(7, 3)}},
-			{"Nobody waits at this server. Op 7 is carried out.", "nobody gets an answer", state{}, waiting{nil, read(7, 3)}},
-			{"A request waits for op 7. Op 8 is carried out.", "nobody gets an answer",
+			{"No request waits at this server. You apply operation 7. Who input a result?", "nobody", state{}, waiting{nil, read(7, 3)}},
+			{"A request waits for operation 7. You apply operation 8. Who input a result?", "nobody",
 				state{}, waiting{[]int64{7}, read(8, 3)}},
-			{"Two requests wait, for op 7 and op 8. Op 8 is carried out.", "op 8 gets 1",
+			{"Requests wait for operations 7 and 8. You apply 8. Who input a result?", "request 8 input 1",
 				state{}, waiting{[]int64{7, 8}, read(8, 3)}},
-			{"A request waits for op 7. Op 8 is carried out, of client 7.", "nobody gets an answer",
+			{"A request waits for operation 7. You apply operation 8, from client 7. Who input a result?", "nobody",
 				state{}, waiting{[]int64{7}, read(8, 7)}},
 		},
-		ask: func(p *program, _ state, gets any) string {
+		run: func(p *program, _ state, input any) string {
 			kv, requests := p.startService(-1, silent), map[int64]chan string{}
-			for _, id := range gets.(waiting).ids {
+			for _, id := range input.(waiting).ids {
 				requests[id] = make(chan string, 1)
 			}
 			*variable[map[int64]chan string](kv, "waiting") = maps.Clone(requests)
-			kv.carryOut(gets.(waiting).op)
+			kv.apply(input.(waiting).op)
 			text := ""
-			for _, id := range gets.(waiting).ids {
+			for _, id := range input.(waiting).ids {
 				select {
 				case value := <-requests[id]:
-					text += fmt.Sprintf(" and op %d gets %s", id, value)
+					text += fmt.Sprintf(" and request %d input %s", id, value)
 				default:
 				}
 			}
 			if text == "" {
-				return "nobody gets an answer"
+				return "nobody"
 			}
 			return strings.TrimPrefix(text, " and ")
 		},
 	},
 	{
-		Gap: 12, You: "Then x is %s.", Needs: []int{11},
+		Gap: 12, Question: "x is 1, and this client's last write was number 5.",
+		Needs: []int{11},
 		Rows: []Row{
-			{"x is 1. The last write of client 3 was number 5. Its number 6 comes: append 2.", "12", state{}, []op{write(6)}},
-			{"x is 1. Number 5 of client 3 comes again: append 2.", "1", state{}, []op{write(5)}},
-			{"x is 1. Number 4 of client 3 comes late: append 2.", "1", state{}, []op{write(4)}},
-			{"x is 1. Number 6 is in the log twice: append 2.", "12", state{}, []op{write(6), write(6)}},
-			{"x is 1. Number 6 of client 3 comes: put 2.", "2",
+			{"Write 6 appends 2. What is x?", "12", state{}, []op{write(6)}},
+			{"Write 5, which appends 2, is retried. What is x?", "1", state{}, []op{write(5)}},
+			{"Write 4, which appends 2, arrives late. What is x?", "1", state{}, []op{write(4)}},
+			{"Write 6 appends 2, and is in the log twice. What is x?", "12", state{}, []op{write(6), write(6)}},
+			{"Write 6 puts 2. What is x?", "2",
 				state{}, []op{{Client: 3, Number: 6, Kind: "Put", Key: "x", Value: "2"}}},
-			{"x is 1. The numbers 6 and 7 come: append 2, twice.", "122", state{}, []op{write(6), write(7)}},
-			{"x is 1. The client has read something as number 6. Now number 7 is in the log twice: append 2.", "12",
+			{"Writes 6 and 7 each append 2. What is x?", "122", state{}, []op{write(6), write(7)}},
+			{"Number 6 was a read. Write 7 appends 2, and is in the log twice. What is x?", "12",
 				state{}, []op{write(7), write(7)}},
-			{"x is 1. Number 6 only reads x.", "1", state{}, []op{{Client: 3, Number: 6, Kind: "Get", Key: "x"}}},
+			{"Number 6 only reads x. What is x?", "1", state{}, []op{{Client: 3, Number: 6, Kind: "Get", Key: "x"}}},
 		},
-		ask: func(p *program, _ state, gets any) string {
+		run: func(p *program, _ state, input any) string {
 			kv := p.startService(-1, silent)
-			for _, op := range gets.([]op) {
-				// Also where nobody is answered, because of gap 11, the write has an effect.
-				go kv.carryOut(op)
+			for _, op := range input.([]op) {
+				// apply runs in a goroutine because a wrong answer to gap 11 may block after the write.
+				go kv.apply(op)
 				synctest.Wait()
 			}
 			return (*variable[map[string]string](kv, "data"))["x"]
 		},
 	},
 	{
-		Gap: 13, You: "You answer %s.", Needs: []int{11, 14},
+		Gap: 13, Needs: []int{11, 14},
 		Rows: []Row{
-			{"You lead, and x is 1. A client reads x.", "1", state{role: leader}, obedient},
-			{"You do not lead. A client reads x.", "that it should ask another server", state{}, silent},
-			{"You lead, and have x=1. You are cut off, and cannot know whether another leader has changed x. A client reads x.",
-				"nothing", state{role: leader}, silent},
-			{"You lead, and have x=1. Then you learn that the others follow a new leader. A client reads x.",
-				"that it should ask another server", state{role: leader}, following},
+			{"You are the leader, and x is 1. What does Get(x) return?", "1", state{role: leader}, obedient},
+			{"You are a follower. What does Get(x) return?", "ErrWrongLeader", state{}, silent},
+			{"You are the leader but cut off, so x may have changed elsewhere. What does Get(x) return?",
+				"no reply yet", state{role: leader}, silent},
+			{"You believe you are the leader, but the others follow a new one. What does Get(x) return?",
+				"ErrWrongLeader", state{role: leader}, following},
 		},
-		ask: func(p *program, has state, gets any) string {
-			return p.asked(has, gets.(answering), "Get", struct {
+		run: func(p *program, given state, input any) string {
+			return p.reply(given, input.(peerBehavior), "Get", struct {
 				Key    string
 				Client int64
 				Number int
@@ -146,19 +147,19 @@ var service = []Table{
 		},
 	},
 	{
-		Gap: 14, You: "You answer %s.", Needs: []int{11},
+		Gap: 14, Needs: []int{11},
 		Rows: []Row{
-			{"You lead. A client writes, and a majority has the write at once.", "that it is done",
+			{"You are the leader, and a Put commits at once. What do you reply?", "OK",
 				state{role: leader}, obedient},
-			{"You lead. A client writes, and a majority has the write after 0.2 s.", "that it is done",
+			{"You are the leader, and a Put takes 0.2 s to commit. What do you reply?", "OK",
 				state{role: leader}, slow},
-			{"You lead. A client writes, and then you learn that the others follow a new leader.",
-				"that it should ask another server", state{role: leader}, following},
-			{"You lead term 4. A client writes. You lose your office, and get it back in term 9.",
-				"that it should ask another server", state{role: leader, currentTerm: 9}, silent},
+			{"You start a Put, and then learn that there is a new leader. What do you reply?",
+				"ErrWrongLeader", state{role: leader}, following},
+			{"You start a Put in term 4, are deposed, and are reelected in term 9. What do you reply?",
+				"ErrWrongLeader", state{role: leader, currentTerm: 9}, silent},
 		},
-		ask: func(p *program, has state, gets any) string {
-			return p.asked(has, gets.(answering), "PutAppend", struct {
+		run: func(p *program, given state, input any) string {
+			return p.reply(given, input.(peerBehavior), "PutAppend", struct {
 				Key, Value, Op string
 				Client         int64
 				Number         int
@@ -166,20 +167,21 @@ var service = []Table{
 		},
 	},
 	{
-		Gap: 15, You: "You take %s.", Needs: []int{11},
+		Gap: 15, Question: "You have just applied entry 3.",
+		Needs: []int{11},
 		Rows: []Row{
-			{"maxraftstate is 100, and Raft's state has 300 bytes. Op 3 was carried out.", "a snapshot up to op 3",
+			{"maxraftstate is 100 and Raft's state has 300 bytes. Do you take a snapshot?", "yes, up to entry 3",
 				state{}, size{100, 300}},
-			{"maxraftstate is 100, and Raft's state has 100 bytes. Op 3 was carried out.", "a snapshot up to op 3",
+			{"maxraftstate is 100 and Raft's state has 100 bytes. Do you take a snapshot?", "yes, up to entry 3",
 				state{}, size{100, 100}},
-			{"maxraftstate is 100, and Raft's state has 99 bytes. Op 3 was carried out.", "no snapshot", state{}, size{100, 99}},
-			{"maxraftstate is -1, and Raft's state has 300 bytes. Op 3 was carried out.", "no snapshot", state{}, size{-1, 300}},
+			{"maxraftstate is 100 and Raft's state has 99 bytes. Do you take a snapshot?", "no", state{}, size{100, 99}},
+			{"maxraftstate is -1 and Raft's state has 300 bytes. Do you take a snapshot?", "no", state{}, size{-1, 300}},
 		},
-		ask: func(p *program, _ state, gets any) string {
-			kv := p.startService(gets.(size).limit, silent)
+		run: func(p *program, _ state, input any) string {
+			kv := p.startService(input.(size).limit, silent)
 			rf := kv.raft()
-			rf.become(state{currentTerm: 4, votedFor: nobody, log: []int{0, 1, 1, 1, 1}, commitIndex: 4})
-			kv.persister.Save(make([]byte, gets.(size).state), nil)
+			rf.setState(state{currentTerm: 4, votedFor: nobody, log: []int{0, 1, 1, 1, 1}, commitIndex: 4})
+			kv.persister.Save(make([]byte, input.(size).state), nil)
 			messages := kv.variable("applyCh")
 			msg := reflect.New(messages.Type().Elem()).Elem()
 			fill(msg, struct{ CommandIndex int }{3})
@@ -191,23 +193,23 @@ var service = []Table{
 			defer rf.Unlock()
 			switch n := rf.number("snapshotIndex"); {
 			case n == 0:
-				return "no snapshot"
+				return "no"
 			case kv.persister.SnapshotSize() == 0:
-				return "an empty snapshot"
+				return "yes, but an empty one"
 			default:
-				return fmt.Sprintf("a snapshot up to op %d", n)
+				return fmt.Sprintf("yes, up to entry %d", n)
 			}
 		},
 	},
 }
 
-// size is a limit for the size of Raft's state, and the size.
+// size holds maxraftstate and the actual size of Raft's state.
 type size struct{ limit, state int }
 
 // service returns a function of the student's service.
 func (p *program) service(name string) reflect.Value { return reflect.ValueOf(p.find(name)) }
 
-// find returns a function of a package below that of the Raft.
+// find returns a registered function from a subpackage of the student's Raft.
 func (p *program) find(name string) any {
 	in := func(f any) string { return runtime.FuncForPC(reflect.ValueOf(f).Pointer()).Name() }
 	raft, _, _ := strings.Cut(in(p.make), ".Make")
@@ -220,7 +222,7 @@ func (p *program) find(name string) any {
 }
 
 // startService starts a server of the service, in which x is 1 and the last write of client 3 had the number 5.
-func (p *program) startService(maxraftstate int, answer answering) server {
+func (p *program) startService(maxraftstate int, answer peerBehavior) server {
 	start, persister := p.service("StartKVServer"), tester.MakePersister()
 	if t := start.Type(); t.NumIn() != 4 || t.In(0) != reflect.TypeFor[[]*labrpc.ClientEnd]() ||
 		t.In(2) != reflect.TypeFor[*tester.Persister]() {
@@ -238,22 +240,22 @@ func (p *program) startService(maxraftstate int, answer answering) server {
 // raft returns the Raft below a server of the service.
 func (s server) raft() server { return serverOf(s.variable("rf"), s.persister) }
 
-// op returns a command of ours as one of the student's.
+// op converts a command to the student's Op type.
 func (s server) op(from op) reflect.Value {
 	to := reflect.New(s.function("apply", 1).Type().In(1)).Elem()
 	fill(to, from)
 	return to
 }
 
-func (s server) carryOut(op op) { s.function("apply", 1).Call([]reflect.Value{s.value, s.op(op)}) }
+func (s server) apply(op op) { s.function("apply", 1).Call([]reflect.Value{s.value, s.op(op)}) }
 
-// asked lets a client ask a server of the service, and says what it answers. The server leads term 4, unless has is a
-// follower. If has is a leader of a later term, the server becomes that while the client waits.
-func (p *program) asked(has state, answer answering, method string, args any) string {
+// reply sends a client's request to a key/value server and describes the reply. A leader starts in term 4. If
+// given.currentTerm is set, the server moves to that term while the request is waiting.
+func (p *program) reply(given state, answer peerBehavior, method string, args any) string {
 	kv := p.startService(-1, answer)
 	rf := kv.raft()
-	if has.role == leader {
-		rf.become(state{role: leader, currentTerm: 4, votedFor: 2, log: []int{0}, matchIndex: []int{0, 0, 0}})
+	if given.role == leader {
+		rf.setState(state{role: leader, currentTerm: 4, votedFor: 2, log: []int{0}, matchIndex: []int{0, 0, 0}})
 		put(rf.variable("nextIndex"), reflect.ValueOf([]int{1, 1, 1}))
 		rf.variable("awaiting").Set(reflect.ValueOf(make([]bool, 3)))
 	}
@@ -262,24 +264,24 @@ func (p *program) asked(has state, answer answering, method string, args any) st
 		reply := kv.request(method, args)
 		switch err := field(reply, "Err").String(); {
 		case err == "ErrWrongLeader":
-			text <- "that it should ask another server"
+			text <- "ErrWrongLeader"
 		case !reply.FieldByName("Value").IsValid():
-			text <- "that it is done"
+			text <- "OK"
 		default:
-			text <- cmp.Or(reply.FieldByName("Value").String(), "with an empty text")
+			text <- cmp.Or(reply.FieldByName("Value").String(), "an empty value")
 		}
 	}()
 	synctest.Wait()
-	if has.currentTerm > 0 {
+	if given.currentTerm > 0 {
 		rf.Lock()
-		put(rf.variable("currentTerm"), reflect.ValueOf(has.currentTerm))
+		put(rf.variable("currentTerm"), reflect.ValueOf(given.currentTerm))
 		rf.Unlock()
 	}
-	defer rf.end()
+	defer rf.kill()
 	select {
 	case is := <-text:
 		return is
 	case <-time.After(time.Second):
-		return "nothing"
+		return "no reply yet"
 	}
 }

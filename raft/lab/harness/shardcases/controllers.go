@@ -1,7 +1,6 @@
 package shardcases
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"runtime"
@@ -17,30 +16,31 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// controllers.go: the gaps in the controller.
+// This file has the cases of gaps 16 and 20, which are in the controller.
 
 const (
-	// patience is how long a controller may ask, in virtual time.
-	patience = 5 * time.Second
-	// never is a number of requests that no controller reaches.
+	// timeout is how long a controller may run, in virtual time.
+	timeout = 5 * time.Second
+	// never is a request budget that no controller exhausts.
 	never = 1 << 20
 )
 
-// A world is what controllers see: the store of configurations, and two groups with one server each.
-type world struct {
-	began   time.Time
-	store   map[string]entry
-	read    string                             // the key that was read last
-	current string                             // the key with the current configuration
-	groups  map[string]*[shardcfg.NShards]held // by server
-	leave   bool                               // the second group leaves, and does not join
-	refuse  bool                               // the groups know a later configuration
-	left    int                                // after so many requests for shards the controller stops
-	told    string                             // who had data when clients learned of the new configuration
+// A cluster simulates everything that a controller talks to: the configuration store, and two groups of one server
+// each.
+type cluster struct {
+	began     time.Time
+	store     map[string]entry
+	read      string                                   // the key that was read last
+	current   string                                   // the key with the current configuration
+	groups    map[string]*[shardcfg.NShards]shardState // by server
+	leave     bool                                     // group 2 leaves instead of joining
+	refuse    bool                                     // the groups reject moves, as if they knew a later configuration
+	budget    int                                      // the number of requests after which the controller crashes
+	published *int                                     // the number of shards in group 2 when the configuration was published; nil until then
 }
 
-// held is what a group knows of a shard, as in the plain service.
-type held struct {
+// shardState is a group's state for one shard, as in the reference service.
+type shardState struct {
 	num         shardcfg.Tnum
 	serves, has bool
 }
@@ -52,15 +52,15 @@ type entry struct {
 
 var oldGroup, newGroup = tester.ServerName(first, 0), tester.ServerName(second, 0)
 
-// end leads to a server of a world.
+// end is the transport to one server of a cluster.
 type end struct {
-	*world
+	*cluster
 	server string
 }
 
 // RoundTrip implements labrpc.Transport.
 func (e end) RoundTrip(request labrpc.Request) ([]byte, bool) {
-	if time.Since(e.began) > patience {
+	if time.Since(e.began) > timeout {
 		runtime.Goexit()
 	}
 	time.Sleep(time.Millisecond)
@@ -79,18 +79,19 @@ func (e end) answer(request any) any {
 		return rpc.GetReply{Value: found.text, Version: found.version, Err: rpc.OK}
 	case *rpc.PutArgs:
 		if args.Key == e.current {
-			e.count()
+			e.spend()
 		}
 		if e.store[args.Key].version != args.Version {
 			return rpc.PutReply{Err: rpc.ErrVersion}
 		}
 		if args.Key == e.current {
-			e.told = e.data()
+			installed := e.count(newGroup, stored)
+			e.published = &installed
 		}
 		e.store[args.Key] = entry{args.Value, args.Version + 1}
 		return rpc.PutReply{Err: rpc.OK}
 	}
-	e.count()
+	e.spend()
 	switch args := request.(type) {
 	case *shardrpc.FreezeShardArgs:
 		s := &e.groups[e.server][args.Shard]
@@ -105,7 +106,7 @@ func (e end) answer(request any) any {
 			return shardrpc.InstallShardReply{Err: rpc.ErrWrongGroup}
 		}
 		if args.Num > s.num {
-			*s = held{args.Num, true, true}
+			*s = shardState{args.Num, true, true}
 		}
 		return shardrpc.InstallShardReply{Err: rpc.OK}
 	case *shardrpc.DeleteShardArgs:
@@ -119,33 +120,56 @@ func (e end) answer(request any) any {
 	return nil
 }
 
-// count lets the controller stop when its time has come.
-func (w *world) count() {
-	if w.left == 0 {
+// spend counts one request, and crashes the controller when its budget is used up.
+func (w *cluster) spend() {
+	if w.budget == 0 {
 		runtime.Goexit()
 	}
-	w.left--
+	w.budget--
 }
 
-// data says of how many shards each group has the data, and serving how many it serves.
-func (w *world) data() string { return w.say("has", func(s held) bool { return s.has }) }
-func (w *world) serving() string {
-	return w.say("serves", func(s held) bool { return s.serves })
-}
+func stored(s shardState) bool { return s.has }
+func served(s shardState) bool { return s.serves }
 
-func (w *world) say(what string, counts func(held) bool) string {
-	n := map[string]int{}
-	for server, shards := range w.groups {
-		for _, s := range shards {
-			if counts(s) {
-				n[server]++
-			}
+// count returns the number of matching shards in a group.
+func (w *cluster) count(group string, matches func(shardState) bool) (n int) {
+	for _, s := range w.groups[group] {
+		if matches(s) {
+			n++
 		}
 	}
-	return fmt.Sprintf("group 1 %s %d shards, and group 2 %d", what, n[oldGroup], n[newGroup])
+	return n
 }
 
-func (w *world) controller(find gapcases.Finder) shardcfg.Controller {
+// serving describes how many shards each group serves.
+func (w *cluster) serving() string {
+	return fmt.Sprintf("group 1: %d, group 2: %d", w.count(oldGroup, served), w.count(newGroup, served))
+}
+
+// installed describes how many shards group 2 had when the configuration was published.
+func (w *cluster) installed() string {
+	switch {
+	case w.published == nil:
+		return "never published"
+	case *w.published == shardcfg.NShards/2:
+		return "all 6"
+	}
+	return fmt.Sprint(*w.published)
+}
+
+// leftovers describes how many copies the old group still stores of the shards that should have moved.
+func (w *cluster) leftovers() string {
+	n := w.count(oldGroup, stored) - shardcfg.NShards/2
+	if w.leave {
+		n = w.count(newGroup, stored)
+	}
+	if n == 0 {
+		return "none"
+	}
+	return fmt.Sprint(n)
+}
+
+func (w *cluster) controller(find gapcases.Finder) shardcfg.Controller {
 	create := reflect.ValueOf(find("MakeShardCtrler"))
 	if t := create.Type(); t.NumIn() != 1 || t.In(0) != reflect.TypeFor[*tester.Clnt]() || t.NumOut() != 1 {
 		panic(gapcases.Missing("MakeShardCtrler"))
@@ -158,8 +182,8 @@ func (w *world) controller(find gapcases.Finder) shardcfg.Controller {
 	return sck
 }
 
-// change lets a second group join, which gets every other shard, or leave.
-func (w *world) change(find gapcases.Finder) {
+// change runs the student's controller while group 2 joins or leaves. Group 2 owns the odd shards.
+func (w *cluster) change(find gapcases.Finder) {
 	one, two := shardcfg.MakeShardConfig(), shardcfg.MakeShardConfig()
 	one.Groups = map[tester.Tgid][]string{first: {oldGroup}}
 	two.Groups = map[tester.Tgid][]string{first: {oldGroup}, second: {newGroup}}
@@ -172,9 +196,9 @@ func (w *world) change(find gapcases.Finder) {
 	}
 	old.Num, next.Num = 1, 2
 	w.began, w.store = time.Now(), map[string]entry{}
-	w.groups = map[string]*[shardcfg.NShards]held{oldGroup: {}, newGroup: {}}
+	w.groups = map[string]*[shardcfg.NShards]shardState{oldGroup: {}, newGroup: {}}
 	for s, gid := range old.Shards {
-		w.groups[tester.ServerName(gid, 0)][s] = held{serves: true, has: true}
+		w.groups[tester.ServerName(gid, 0)][s] = shardState{serves: true, has: true}
 	}
 	sck := w.controller(find)
 	sck.InitConfig(old)
@@ -183,8 +207,8 @@ func (w *world) change(find gapcases.Finder) {
 	w.wait(func() { sck.ChangeConfigTo(next) })
 }
 
-// wait calls a function of a controller, and waits until it ends or the controller has stopped.
-func (w *world) wait(f func()) {
+// wait runs f until it returns, the controller crashes, or the timeout expires.
+func (w *cluster) wait(f func()) {
 	over := make(chan struct{})
 	go func() {
 		defer close(over)
@@ -192,62 +216,64 @@ func (w *world) wait(f func()) {
 	}()
 	select {
 	case <-over:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 	}
 }
 
-// changes are the rows of gap 16.
+// changes are the cases of gap 16.
 var changes = []struct {
 	situation, right string
-	world            world
-	says             func(w *world) string
+	cluster          cluster
+	describe         func(w *cluster) string
 }{
-	{"Group 2 joins, and gets 6 of the 12 shards.", "group 1 serves 6 shards, and group 2 6", world{left: never},
-		(*world).serving},
-	{"Group 2 leaves, and group 1 gets its 6 shards.", "group 1 serves 12 shards, and group 2 0",
-		world{left: never, leave: true}, (*world).serving},
-	{"Group 2 joins. Clients look there as soon as they read the new configuration.",
-		"group 1 has 12 shards, and group 2 6", world{left: never}, (*world).known},
-	{"Group 2 has joined, and the change is over. Old data takes memory.", "group 1 has 6 shards, and group 2 6",
-		world{left: never}, (*world).data},
-	{"Group 2 has left, and the change is over. Old data takes memory.", "group 1 has 12 shards, and group 2 0",
-		world{left: never, leave: true}, (*world).data},
-	{"Another controller has gone on to a later configuration, so the groups refuse to move a shard for you.",
-		"clients never read your configuration", world{left: never, refuse: true}, (*world).known},
+	{"Group 2 joins. How many shards does each group serve afterwards?", "group 1: 6, group 2: 6", cluster{budget: never},
+		(*cluster).serving},
+	{"Group 2 leaves. How many shards does each group serve afterwards?", "group 1: 12, group 2: 0",
+		cluster{budget: never, leave: true}, (*cluster).serving},
+	{"Group 2 joins. How many of its 6 shards are installed when you publish the configuration?",
+		"all 6", cluster{budget: never}, (*cluster).installed},
+	{"Group 2 has joined. How many frozen copies are left in group 1?", "none",
+		cluster{budget: never}, (*cluster).leftovers},
+	{"Group 2 has left. How many frozen copies are left in it?", "none",
+		cluster{budget: never, leave: true}, (*cluster).leftovers},
+	{"A move fails because another controller has taken over. Do you still publish?",
+		"no", cluster{budget: never, refuse: true}, func(w *cluster) string { return yes(w.published != nil) }},
 }
 
-// known says who had data when clients learned of the configuration.
-func (w *world) known() string { return cmp.Or(w.told, "clients never read your configuration") }
-
 func init() {
-	t := gapcases.Table{Gap: 16, You: "Then %s."}
+	t := gapcases.Table{Gap: 16}
 	for _, c := range changes {
-		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Paper: c.right})
+		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Expected: c.right})
 	}
 	gapcases.Add(t, func(find gapcases.Finder, row int) string {
-		w := changes[row].world
+		w := changes[row].cluster
 		w.change(find)
-		return changes[row].says(&w)
+		return changes[row].describe(&w)
 	})
 
-	// By row: how many requests for shards the first controller sends before it stops.
+	// For each case, the number of requests that the first controller sends before it crashes.
 	stops := []int{0, 1, 5, shardcfg.NShards, never}
-	const done = "configuration 2 is there: group 1 serves 6 shards, and group 2 6"
-	gapcases.Add(gapcases.Table{Gap: 20, You: "Then %s.", Needs: []int{16}, Rows: []gapcases.Row{
-		{Case: "Another controller has written the next configuration, and has stopped. You start.", Paper: done},
-		{Case: "Another controller has stopped when it had frozen the first shard. You start.", Paper: done},
-		{Case: "Another controller has stopped when it had moved two shards and frozen a third one. You start.", Paper: done},
-		{Case: "Another controller has moved all shards, and stopped before clients learned of it. You start.", Paper: done},
-		{Case: "Another controller has ended its change, and nothing is left to do. You start.", Paper: "you change nothing"},
-	}}, func(find gapcases.Finder, row int) string {
-		w := world{left: stops[row]}
+	const done = "finish the change"
+	gapcases.Add(gapcases.Table{Gap: 20, Question: "Group 2 was joining when the last controller stopped. You take over.",
+		Needs: []int{16}, Rows: []gapcases.Row{
+			{Case: "It had only stored the next configuration. What do you do?", Expected: done},
+			{Case: "It had frozen the first shard. What do you do?", Expected: done},
+			{Case: "It had moved two shards and frozen a third. What do you do?", Expected: done},
+			{Case: "It had moved all shards, but not published. What do you do?", Expected: done},
+			{Case: "It had finished the change. What do you do?", Expected: "nothing"},
+		}}, func(find gapcases.Finder, row int) string {
+		w := cluster{budget: stops[row]}
 		w.change(find)
-		w.left, w.began = never, time.Now()
+		w.budget, w.began = never, time.Now()
 		next := w.controller(find)
 		w.wait(next.InitController)
-		if w.left == never {
-			return "you change nothing"
+		if w.budget == never {
+			return "nothing"
 		}
-		return fmt.Sprintf("configuration %d is there: %s", next.Query().Num, w.serving())
+		num := next.Query().Num
+		if num == 2 && w.count(oldGroup, served) == 6 && w.count(newGroup, served) == 6 {
+			return done
+		}
+		return fmt.Sprintf("leave configuration %d; shards served by %s", num, w.serving())
 	})
 }

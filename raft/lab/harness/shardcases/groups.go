@@ -1,12 +1,12 @@
-// Package shardcases has the tables of cases for the gaps in the service with shards: see package gapcases. Only programs
-// with such a service contain it.
+// Package shardcases adds the cases of the sharded service's gaps to package gapcases. It is a separate package so that
+// only programs with such a service link it.
 //
-// It calls what the course's tests call, too: a server of a group carries out requests as if they came from Raft's log,
-// and a controller has groups that only remember what they were asked.
+// groups.go applies requests to one of the student's group servers as if they came from the Raft log. controllers.go
+// runs the student's controller against simulated groups.
 package shardcases
 
 import (
-	"fmt"
+	"cmp"
 	"testing/synctest"
 
 	"tabraft/raft/lab/harness/gapcases"
@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// key is the key of all requests. Most rows are about its shard.
+// key is the key that all requests use.
 const key = "x"
 
 var shard = shardcfg.Key2Shard(key)
@@ -26,13 +26,13 @@ var shard = shardcfg.Key2Shard(key)
 type member struct {
 	machine interface{ DoOp(request any) any }
 	version rpc.Tversion // of key
-	moved   []byte       // what the last freeze has returned
+	moved   []byte       // the state returned by the last freeze
 }
 
 type startFunc = func([]*labrpc.ClientEnd, tester.Tgid, int, *tester.Persister, int) []tester.IService
 
-// with starts a server of a group, and ends it after do.
-func with(find gapcases.Finder, gid tester.Tgid, do func(*member) string) string {
+// withServer starts a server of a group, runs do, and kills the server.
+func withServer(find gapcases.Finder, gid tester.Tgid, do func(*member) string) string {
 	start, ok := find("StartServerShardGrp").(startFunc)
 	if !ok {
 		panic(gapcases.Missing("StartServerShardGrp"))
@@ -65,9 +65,9 @@ func (m *member) write(value string) string {
 	reply, _ := m.machine.DoOp(rpc.PutArgs{Key: key, Value: value, Version: m.version}).(rpc.PutReply)
 	if reply.Err == rpc.OK {
 		m.version++
-		return "that it is done"
+		return "OK"
 	}
-	return said(reply.Err)
+	return errorName(reply.Err)
 }
 
 func (m *member) read() string {
@@ -75,20 +75,14 @@ func (m *member) read() string {
 	if reply.Err == rpc.OK {
 		return reply.Value
 	}
-	return said(reply.Err)
+	return errorName(reply.Err)
 }
 
-func said(err rpc.Err) string {
-	switch err {
-	case rpc.ErrWrongGroup:
-		return "that it is the wrong group"
-	case rpc.ErrNoKey:
-		return "that there is no x"
-	}
-	return fmt.Sprintf("%q", string(err))
+func errorName(err rpc.Err) string {
+	return cmp.Or(string(err), "an empty Err")
 }
 
-// freeze returns whether the server has frozen the shard.
+// freeze reports whether the server agreed to freeze the shard.
 func (m *member) freeze(num shardcfg.Tnum) bool {
 	reply, _ := m.machine.DoOp(shardrpc.FreezeShardArgs{Shard: shard, Num: num}).(shardrpc.FreezeShardReply)
 	m.moved = reply.State
@@ -105,19 +99,19 @@ func (m *member) delete(num shardcfg.Tnum) {
 	m.machine.DoOp(shardrpc.DeleteShardArgs{Shard: shard, Num: num})
 }
 
-// A groupRow is a case with the steps that lead to it. The last one returns what the student's code does.
-type groupRow struct {
-	situation, paper string
-	gid              tester.Tgid
-	steps            func(m *member, other others) string
+// A groupCase is a case for a group's server. steps sets up the situation and returns the student's answer.
+type groupCase struct {
+	situation, expected string
+	gid                 tester.Tgid
+	steps               func(m *member, other others) string
 }
 
-// others are the groups that have had the shard before, or get it next.
+// others simulates the shard's previous and next owners, with the student's code.
 type others struct{ find gapcases.Finder }
 
-// give returns the shard while x has a value.
-func (o others) give(value string) (state []byte) {
-	with(o.find, first, func(m *member) string {
+// frozenWith returns the frozen state of a shard in which x has the given value.
+func (o others) frozenWith(value string) (state []byte) {
+	withServer(o.find, first, func(m *member) string {
 		m.write(value)
 		m.freeze(shardcfg.NumFirst)
 		state = m.moved
@@ -126,12 +120,12 @@ func (o others) give(value string) (state []byte) {
 	return state
 }
 
-// take says what another group gets when the shard is frozen.
-func (o others) take(m *member, num shardcfg.Tnum) string {
+// receive freezes the shard at m, and describes the state that the next owner receives.
+func (o others) receive(m *member, num shardcfg.Tnum) string {
 	if !m.freeze(num) {
-		return "nothing"
+		return "an error"
 	}
-	return with(o.find, second, func(next *member) string {
+	return withServer(o.find, second, func(next *member) string {
 		next.install(num, m.moved)
 		if next.read() == "1" {
 			return "the shard with x=1"
@@ -141,114 +135,111 @@ func (o others) take(m *member, num shardcfg.Tnum) string {
 }
 
 // addGroup adds the table of a gap in a group's server.
-func addGroup(gap int, you string, needs []int, cases []groupRow) {
-	t := gapcases.Table{Gap: gap, You: you, Needs: needs}
+func addGroup(gap int, needs []int, cases []groupCase) {
+	t := gapcases.Table{Gap: gap, Needs: needs}
 	for _, c := range cases {
-		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Paper: c.paper})
+		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Expected: c.expected})
 	}
 	gapcases.Add(t, func(find gapcases.Finder, row int) string {
-		return with(find, cases[row].gid, func(m *member) string { return cases[row].steps(m, others{find}) })
+		return withServer(find, cases[row].gid, func(m *member) string { return cases[row].steps(m, others{find}) })
 	})
 }
 
 const first, second = shardcfg.Gid1, shardcfg.Gid1 + 1
 
 func init() {
-	addGroup(17, "You answer %s.", []int{19}, []groupRow{
-		{"You serve the shard of x, and x is 1. A client reads x.", "1", first, func(m *member, _ others) string {
+	addGroup(17, []int{19}, []groupCase{
+		{"You serve the shard of x, and x is 1. What does Get(x) return?", "1", first, func(m *member, _ others) string {
 			m.write("1")
 			return m.read()
 		}},
-		{"You serve the shard of x. A client writes x.", "that it is done", first,
+		{"You serve the shard of x. What does Put(x) return?", "OK", first,
 			func(m *member, _ others) string { return m.write("1") }},
-		{"You have frozen the shard of x, where x is 1. A client reads x.", "that it is the wrong group", first,
+		{"You have frozen the shard of x, where x is 1. What does Get(x) return?", "ErrWrongGroup", first,
 			func(m *member, _ others) string {
 				m.write("1")
 				m.freeze(2)
 				return m.read()
 			}},
-		{"You have frozen the shard of x. A client writes x.", "that it is the wrong group", first,
+		{"You have frozen the shard of x. What does Put(x) return?", "ErrWrongGroup", first,
 			func(m *member, _ others) string {
 				m.freeze(2)
 				return m.write("1")
 			}},
-		{"You have never had the shard of x. A client reads x.", "that it is the wrong group", second,
+		{"You have never had the shard of x. What does Get(x) return?", "ErrWrongGroup", second,
 			func(m *member, _ others) string { return m.read() }},
-		{"You have never had the shard of x. A client writes x.", "that it is the wrong group", second,
+		{"You have never had the shard of x. What does Put(x) return?", "ErrWrongGroup", second,
 			func(m *member, _ others) string { return m.write("1") }},
 	})
-	addGroup(18, "Then you answer %s.", []int{17, 19}, []groupRow{
-		{"The shard of x comes for configuration 2, with x=1. A client reads x.", "1", second,
+	addGroup(18, []int{17, 19}, []groupCase{
+		{"You install a shard with x=1 for configuration 2. What does Get(x) return?", "1", second,
 			func(m *member, other others) string {
-				m.install(2, other.give("1"))
+				m.install(2, other.frozenWith("1"))
 				return m.read()
 			}},
-		{"It comes for configuration 2, with x=1. A client writes x=2. The same request comes again, and a client reads x.",
+		{"You install x=1, a client writes x=2, and the install request is repeated. What does Get(x) return?",
 			"2", second, func(m *member, other others) string {
-				m.install(2, other.give("1"))
+				m.install(2, other.frozenWith("1"))
 				m.version = 1
 				m.write("2")
-				m.install(2, other.give("1"))
+				m.install(2, other.frozenWith("1"))
 				return m.read()
 			}},
-		{"It has come for configuration 2. The controller did not hear that, and asks again.", "yes", second,
+		{"Your reply is lost, and the install request is repeated. Do you acknowledge it?", "yes", second,
 			func(m *member, other others) string {
-				m.install(2, other.give("1"))
-				return yes(m.install(2, other.give("1")))
+				m.install(2, other.frozenWith("1"))
+				return yes(m.install(2, other.frozenWith("1")))
 			}},
-		{"It has come for configuration 4, with x=4. Now a late request for configuration 2 brings x=2. A client reads x.",
+		{"You install x=4 for configuration 4. A late request for configuration 2 brings x=2. What does Get(x) return?",
 			"4", second, func(m *member, other others) string {
-				m.install(4, other.give("4"))
-				m.install(2, other.give("2"))
+				m.install(4, other.frozenWith("4"))
+				m.install(2, other.frozenWith("2"))
 				return m.read()
 			}},
-		{"You had it, and gave it away for configuration 3. It comes back for configuration 4, with x=4. A client reads x.",
+		{"The shard left in configuration 3, and returns in configuration 4 with x=4. What does Get(x) return?",
 			"4", second, func(m *member, other others) string {
-				m.install(2, other.give("2"))
+				m.install(2, other.frozenWith("2"))
 				m.freeze(3)
-				m.install(4, other.give("4"))
+				m.install(4, other.frozenWith("4"))
 				return m.read()
 			}},
-		{"You gave it away for configuration 3. Now a late request for configuration 2 brings it. A client reads x.",
-			"that it is the wrong group", second, func(m *member, other others) string {
-				m.install(2, other.give("2"))
+		{"The shard left in configuration 3. A late install request for configuration 2 arrives. What does Get(x) return?",
+			"ErrWrongGroup", second, func(m *member, other others) string {
+				m.install(2, other.frozenWith("2"))
 				m.freeze(3)
-				m.install(2, other.give("2"))
+				m.install(2, other.frozenWith("2"))
 				return m.read()
 			}},
 	})
-	addGroup(19, "You give %s.", []int{17, 18}, []groupRow{
-		{"You serve the shard of x, and x is 1. A controller freezes it for configuration 2.", "the shard with x=1", first,
+	addGroup(19, []int{17, 18}, []groupCase{
+		{"You serve the shard of x, and x is 1. A controller freezes it. What do you return?", "the shard with x=1", first,
 			func(m *member, other others) string {
 				m.write("1")
-				return other.take(m, 2)
+				return other.receive(m, 2)
 			}},
-		{"Your answer got lost, and the controller freezes it for configuration 2 again.", "the shard with x=1", first,
+		{"Your reply is lost, and the controller repeats the freeze. What do you return?", "the shard with x=1", first,
 			func(m *member, other others) string {
 				m.write("1")
 				m.freeze(2)
-				return other.take(m, 2)
+				return other.receive(m, 2)
 			}},
-		{"You have the shard since configuration 3. An old controller wants to freeze it for configuration 2.", "nothing",
+		{"You got the shard in configuration 3. A late freeze for configuration 2 arrives. What do you return?", "an error",
 			second, func(m *member, other others) string {
-				m.install(3, other.give("1"))
-				return other.take(m, 2)
+				m.install(3, other.frozenWith("1"))
+				return other.receive(m, 2)
 			}},
-		{"You have frozen the shard for configuration 2, and then deleted it. An old controller freezes it again.", "nothing",
+		{"You have frozen and deleted the shard. The freeze is repeated. What do you return?", "an error",
 			first, func(m *member, other others) string {
 				m.write("1")
 				m.freeze(2)
 				m.delete(2)
-				return other.take(m, 2)
+				return other.receive(m, 2)
 			}},
-		{"You have frozen the shard for configuration 2. A client reads x.", "no value", first,
+		{"You have frozen the shard. Can a client still read x?", "no", first,
 			func(m *member, _ others) string {
 				m.write("1")
 				m.freeze(2)
-				if value := m.read(); value == "1" {
-					return "the value 1"
-				}
-				return "no value"
+				return yes(m.read() == "1")
 			}},
 	})
 }

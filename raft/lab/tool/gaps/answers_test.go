@@ -8,7 +8,7 @@ import (
 // An answer is what a student may write into a gap: the textbook's lines with one condition missing,
 // turned round, or off by one.
 type answer struct {
-	// name is used in an import path, like mutants.Bug.Name.
+	// name is used in an import path, like mutants.Mutant.Name.
 	name string
 	// belief is what the student thought.
 	belief string
@@ -142,7 +142,7 @@ var mergeAnswers = []answer{
 // serviceAnswers has the answers to each gap of the service. in has the names of 2023, as the plain service's
 // tests have them.
 var serviceAnswers = [][]answer{
-	{ // Ask another server
+	{ // Find the leader
 		{"next-without-end", "The next one is one more.", "(ck.leader + 1) % len(ck.servers)", "ck.leader + 1", "Basic3A", broke(causes.BeyondLast)},
 		{"next-is-before", "Backwards is as good.", "(ck.leader + 1) %", "(ck.leader - 1) %", "Basic3A", broke(causes.BeyondLast)},
 		{"next-is-the-same", "It will answer one day.", "(ck.leader + 1) %", "ck.leader %", "ManyPartitionsManyClients3A", broke(causes.ClientStays)},

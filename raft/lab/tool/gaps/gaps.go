@@ -1,9 +1,11 @@
-// Package gaps is the textbook's Raft with nine gaps. It is one of two ways to start the lab: a
-// student fills one gap after another, each with a few lines for a rule of the paper, and sees a
-// test pass each time. A key/value service on it has six more, and one with shards has others.
+// Package gaps makes the guided version of the lab, in which a student writes a few lines at a time and sees one more
+// test pass after each. It removes those lines from the reference implementations.
 //
-// Some gaps are not empty. If the tests of earlier gaps need code there, the gap has a first guess.
-// It is wrong in a way that the gap's own test finds.
+// A gap that earlier tests depend on is not empty: it starts with a plausible but wrong Guess, which the gap's own test
+// detects. Package gapcases checks each answer in isolation.
+//
+// Read gaps.go (the nine gaps of the Raft), then service.go (six in the database) and shards.go (five in the sharded
+// service).
 package gaps
 
 import (
@@ -19,23 +21,20 @@ import (
 
 // A Gap is a part of the textbook that the student must write.
 type Gap struct {
-	// Title names it.
 	Title string
-	// File is the file with the gap. Text is the textbook's code there. Guess is the code that the
-	// student finds there.
+	// File contains the gap. Text is the reference code, and Guess the code that the student finds in its place.
 	File, Text, Guess string
-	// Task is the task in plain words. It becomes a comment above the gap.
+	// Rule states the task in one sentence, above the editor. Code that follows it literally passes the gap's cases.
+	Rule string
+	// Task gives the names and details needed to write the code. It becomes the gap's comment.
 	Task string
-	// Test passes after this gap and all gaps before it are filled. Until then it fails, and its
-	// report names the first of Rules. Mistakes in this gap can also break the other Rules.
-	Test  string
+	// Test passes once this gap and all earlier ones are filled.
+	Test string
+	// Rules lists the Raft rules that a mistake in this gap can violate. The unfilled gap violates the first.
 	Rules []rules.Rule
-	// Rule and Kinds are for a gap of a service: the rule in a sentence, and the ways in which tests fail
-	// because of a mistake in the gap. Until it is filled, Test fails in the first way.
-	Rule  string
+	// Kinds is the equivalent of Rules for a gap in a service.
 	Kinds []rules.Kind
-	// Hint helps somebody who has no idea what to write.
-	Hint string
+	Hint  string
 }
 
 // All returns the gaps in the order in which they are to be filled.
@@ -49,13 +48,14 @@ func All() []Gap {
 			Guess: `	grant := false
 	if grant &&
 `,
-			Task: `Write the rule above in place of false: two conditions with &&
-between them, one for args.Term and one for args.CandidateId. "null"
-is called nobody here. The condition for the logs is there already:
-gap 6 is about it.`,
-			Test: "InitialElection2A", Rules: []rules.Rule{rules.VoteRefused, rules.DoubleVote, rules.OldTermVote, rules.StaleLogVote},
-			Hint: "There are two conditions. The candidate's term must be ours, " +
-				"and our vote must be free or belong to this candidate already.",
+			Rule: "Grant your vote if the request is from your current term, and you have either not voted in this " +
+				"term or voted for this same candidate.",
+			Task: `Replace false with two conditions joined by &&: one on args.Term
+and one on rf.votedFor. The paper's "null" is called nobody here.
+Leave the log check as it is: that is gap 6.`,
+			Test:  "InitialElection2A",
+			Rules: []rules.Rule{rules.VoteRefused, rules.DoubleVote, rules.OldTermVote, rules.StaleLogVote},
+			Hint:  "args.Term must equal rf.currentTerm, and rf.votedFor must be nobody or args.CandidateId.",
 		},
 		{
 			Title: "A new term", File: "raft.go",
@@ -65,10 +65,12 @@ gap 6 is about it.`,
 `,
 			Guess: `	rf.currentTerm = term
 `,
-			Task: `"Set currentTerm = T, convert to follower." The vote belonged to the
-old term: nobody has it in the new one.`,
-			Test: "ReElection2A", Rules: []rules.Rule{rules.VoteRefused, rules.StaysLeader, rules.TermNotAdopted},
-			Hint: "Three variables change: currentTerm, votedFor and role.",
+			Rule: "When you see a higher term, adopt it, clear your vote and become a follower.",
+			Task: `"Set currentTerm = T, convert to follower." A vote is valid for
+one term only, so votedFor starts the new term as nobody.`,
+			Test:  "ReElection2A",
+			Rules: []rules.Rule{rules.VoteRefused, rules.StaysLeader, rules.TermNotAdopted},
+			Hint:  "Three variables change: currentTerm, votedFor and role.",
 		},
 		{
 			Title: "Count the votes", File: "election.go",
@@ -80,11 +82,11 @@ old term: nobody has it in the new one.`,
 		return
 	}
 `,
+			Rule: "Become leader only with the votes of more than half of all servers.",
 			Task: `"If votes received from majority of servers: become leader." Two
 votes are a majority of three servers. What if there are seven?`,
 			Test: "ManyElections2A", Rules: []rules.Rule{rules.ElectedWithoutMajority, rules.NotElected},
-			Hint: "More than half of the servers must have voted, so compare votes with len(rf.peers)/2. " +
-				"Half of four is no majority.",
+			Hint: "Compare votes with len(rf.peers)/2. Exactly half, such as two of four, is not a majority.",
 		},
 		{
 			Title: "Commit", File: "leader.go",
@@ -92,14 +94,16 @@ votes are a majority of three servers. What if there are seven?`,
 `,
 			Guess: `	n := sorted[0] // all servers have at least this
 `,
-			Task: `sorted has the matchIndex of all servers, the smallest first. Which
-of them is the highest index that a majority has?`,
-			Test: "FollowerFailure2B", Rules: []rules.Rule{rules.NotCommitted, rules.CommitWithoutMajority},
-			Hint: "With five servers, three must have the entry. So it is the third largest index, or the third smallest. " +
-				"Then try it with four.",
+			Rule: "Find the highest log index that more than half of all servers have stored.",
+			Task: `sorted holds the matchIndex of every server, in ascending order.
+Which element is the highest index that a majority has reached?`,
+			Test:  "FollowerFailure2B",
+			Rules: []rules.Rule{rules.NotCommitted, rules.CommitWithoutMajority},
+			Hint: "With five servers, three must have the entry, so you need the third largest index. Then check " +
+				"your formula with four servers.",
 		},
 		{
-			Title: "Refuse what does not fit", File: "follower.go",
+			Title: "The consistency check", File: "follower.go",
 			Text: `	if prev > rf.lastIndex() {
 		reply.XIndex = rf.lastIndex() + 1
 		return
@@ -118,34 +122,39 @@ of them is the highest index that a majority has?`,
 		return
 	}
 `,
-			Task: `To refuse is to return before reply.Success is set. If you like,
-also tell the leader where to try next, which saves time: see
+			Rule: "Reject AppendEntries unless your log has an entry at prevLogIndex with the term prevLogTerm.",
+			Task: `To reject, return before reply.Success is set. Optionally, tell
+the leader where to retry, which saves round trips: see
 AppendEntriesReply.`,
-			Test: "FailAgree2B", Rules: []rules.Rule{rules.LogNotChecked, rules.AppendRefused, rules.NoBackup, rules.SlowBackup},
-			Hint: "There are two ways in which the entry before the new ones can be missing: our log is too short, " +
-				"or it has an entry of another term there.",
+			Test:  "FailAgree2B",
+			Rules: []rules.Rule{rules.LogNotChecked, rules.AppendRefused, rules.NoBackup, rules.SlowBackup},
+			Hint:  "The check can fail in two ways: your log is too short, or its entry at prev has a different term.",
 		},
 		{
-			Title: "Whose log is better", File: "election.go",
+			Title: "The election restriction", File: "election.go",
 			Text: `	ours := rf.termAt(rf.lastIndex())
 	return lastTerm > ours || lastTerm == ours && lastIndex >= rf.lastIndex()
 `,
 			Guess: `	return lastIndex >= rf.lastIndex()
 `,
-			Task: `This lets the longer log win. See what the rule says about terms.`,
+			Rule: "A candidate's log is up-to-date if its last term is higher than yours, or if that term is equal " +
+				"and its log is at least as long.",
+			Task: `This code compares only the lengths of the logs. The terms of
+their last entries matter more.`,
 			Test: "Rejoin2B", Rules: []rules.Rule{rules.StaleLogVote, rules.VoteRefused},
-			Hint: "First compare the terms of the last entries. Only if they are equal, the length decides.",
+			Hint: "Compare lastTerm with rf.termAt(rf.lastIndex()) first. The length decides only if they are equal.",
 		},
 		{
-			Title: "An old term", File: "leader.go",
+			Title: "Entries of earlier terms", File: "leader.go",
 			Text: `	if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {
 `,
 			Guess: `	if n > rf.commitIndex {
 `,
+			Rule: "Advance commitIndex to a new index only if the entry there is from your current term.",
 			Task: `The rule above has one more condition. Figure 8 of the paper shows
 what happens without it.`,
 			Test: "FailNoAgree2B", Rules: []rules.Rule{rules.OldTermCommit},
-			Hint: "The entry at n must be of the term in which this server leads.",
+			Hint: "Compare rf.termAt(n) with rf.currentTerm.",
 		},
 		{
 			Title: "Survive a crash", File: "persist.go",
@@ -158,11 +167,13 @@ what happens without it.`,
 		}
 	}
 `,
-			Task: `Encode the four values that readPersist decodes, in the same order,
-with labgob.NewEncoder(&buf). The third is snapshotIndex, where the
-log begins.`,
-			Test: "Persist12C", Rules: []rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved, rules.NotRestored},
-			Hint: "There are four values to encode: see readPersist below, which decodes them.",
+			Rule: "Save currentTerm, votedFor, snapshotIndex and the log, in this order.",
+			Task: `Encode the four values that readPersist decodes, in the same
+order, with labgob.NewEncoder(&buf). The third is snapshotIndex,
+where the log begins.`,
+			Test:  "Persist12C",
+			Rules: []rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved, rules.NotRestored},
+			Hint:  "Create one encoder and call its Encode method four times. readPersist, below, does the reverse.",
 		},
 		{
 			Title: "Merge the entries", File: "follower.go",
@@ -188,43 +199,43 @@ log begins.`,
 	rf.log = append(rf.log, entries...)
 	rf.persist()
 `,
+			Rule: "Skip the entries that you already have. At the first new or conflicting one, truncate your log, " +
+				"append the rest and persist.",
 			Task: `3. If an existing entry conflicts with a new one (same index but
-different terms), delete the existing entry and all that follow it.
-4. Append any new entries not already in the log. This deletes more
-than that. What if an old request arrives late?`,
-			Test: "UnreliableAgree2C", Rules: []rules.Rule{rules.OldAppendTruncates, rules.HeartbeatTruncates, rules.ConflictKept, rules.AcknowledgedLost},
-			Hint: "Go through the new entries one by one. Skip each entry that the log has already. At the first other one, " +
-				"delete from there on, append the rest, and stop.",
+different terms), delete the existing entry and all that follow
+it.
+4. Append any new entries not already in the log.
+This code deletes too much. What if an old request arrives late?`,
+			Test:  "UnreliableAgree2C",
+			Rules: []rules.Rule{rules.OldAppendTruncates, rules.HeartbeatTruncates, rules.ConflictKept, rules.AcknowledgedLost},
+			Hint: "Loop over the entries: entries[i] belongs at index first+i. You already have it if that index is " +
+				"in your log and has the same term.",
 		},
 	}
 }
 
-// Help is what the page knows of a gap, besides its code: the cases that show whether an answer is right, a hint, and
-// the textbook's answer.
+// Help holds the page's data about a gap: its cases, task, hint and reference solution.
 type Help struct {
 	gapcases.Table
+	Rule   string `json:"rule"`
 	Hint   string `json:"hint"`
 	Answer string `json:"answer"`
 }
 
-// Helps returns the help for all gaps, of the Raft and of the service.
+// Helps returns the Help of every gap, in order.
 func Helps() []Help {
+	tables := gapcases.Tables()
 	var all []Help
 	for i, g := range slices.Concat(All(), Service(), Shards()) {
-		h := Help{Table: gapcases.Table{Gap: i + 1, Rows: []gapcases.Row{}}, Hint: g.Hint, Answer: g.Text}
-		if at := slices.IndexFunc(gapcases.Tables(), func(t gapcases.Table) bool { return t.Gap == i+1 }); at >= 0 {
-			h.Table = gapcases.Tables()[at]
-		}
-		all = append(all, h)
+		all = append(all, Help{Table: tables[i], Rule: g.Rule, Hint: g.Hint, Answer: g.Text})
 	}
 	return all
 }
 
-// Patches returns the patches that open the gaps from the given number on, counted from 0.
+// Patches returns the patches that open the Raft's gaps, leaving the first from gaps filled.
 func Patches(from int) []mutants.Patch { return open(All(), from, 0) }
 
-// open returns the patches that open some gaps from the given one on. before is the number of gaps before
-// all of them.
+// open returns the patches that open gaps[from:]. The gaps are numbered from before+1.
 func open(gaps []Gap, from, before int) []mutants.Patch {
 	var patches []mutants.Patch
 	for i, g := range gaps[from:] {
@@ -233,7 +244,7 @@ func open(gaps []Gap, from, before int) []mutants.Patch {
 	return patches
 }
 
-// comment returns the comment above a gap, which is inside a function.
+// comment returns the comment that marks the gap in the student's file. The page finds gaps by its first line.
 func (g Gap) comment(number int) string {
 	test := g.Test
 	if c, err := suite.Find(test); err == nil {

@@ -144,20 +144,6 @@ var inFolder = map[string][]int{
 	"": {1, 2, 3, 4, 5, 6, 7, 8, 9}, Plain: {10, 11, 12, 13, 14, 15}, Sharded: {16, 17, 18, 19, 20},
 }
 
-// The textbook is right in all rows.
-func TestTextbookIsRightInAllRows(t *testing.T) {
-	tier.Lab(t)
-	for folder, gaps := range inFolder {
-		program := compiled(t, folder, []mutants.Mutant{{Name: "right"}})["right"]
-		answers := ask(t, program, gaps...)
-		for _, gap := range gaps {
-			if why := refused(gap, answers); why != "" {
-				t.Errorf("gap %d: %s", gap, why)
-			}
-		}
-	}
-}
-
 // A panic in a goroutine of the student's ends the program. The answers before it remain.
 func TestPanicLeavesEarlierRows(t *testing.T) {
 	tier.Lab(t)
@@ -325,7 +311,7 @@ func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "lab")
 	must.Succeed(t, p.Build(t.Context(), program))
 	const want = "Gap 1 is not right yet. " +
-		"S0 asks again for the vote that you gave it in term 4, since your answer got lost. You say no."
+		"You voted for S0 in term 4, but your reply was lost. S0 asks again. Do you grant your vote? Your code: no."
 	if said := p.FirstWrongGap(t.Context(), program); !strings.HasPrefix(said, want) {
 		t.Errorf("it says %q", said)
 	}

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// Plain is the folder of the service with the gaps, in raft/lab/service and in the student's files.
+// Plain is the folder of the unsharded key/value service, both in raft/lab/service and in the student's files.
 const Plain = "kvraft"
 
 // Service returns the gaps in a key/value service on the student's Raft. Their numbers follow those of
@@ -18,17 +18,18 @@ const Plain = "kvraft"
 func Service() []Gap {
 	return []Gap{
 		{
-			Title: "Ask another server", File: "client.go",
+			Title: "Find the leader", File: "client.go",
 			Text: `	ck.leader = (ck.leader + 1) % len(ck.servers)
 `,
-			Task: `The server ck.leader has not answered, or does not lead. Choose the
-next one in ck.servers. After the last server the first one follows.`,
-			Test: "Basic4A", Rule: "A client asks one server after another, until the leader answers.",
-			Hint:  "Add one, and begin again at 0 after the last server: the remainder (%) of len(ck.servers) does that.",
+			Rule: "When a request fails, retry at the next server, and wrap around after the last one.",
+			Task: `Server ck.leader did not answer, or is not the leader. Set
+ck.leader to the next index in ck.servers.`,
+			Test:  "Basic4A",
+			Hint:  "Add 1, and take the remainder (%) by len(ck.servers) to wrap around to 0.",
 			Kinds: []rules.Kind{kvsuite.NoAnswer, rules.Panicked},
 		},
 		{
-			Title: "Who waits for an op", File: "server.go",
+			Title: "Answer the right client", File: "server.go",
 			Text: `	if result := kv.waiting[op.Id]; result != nil {
 		result <- kv.data[op.Key] // it has room for one
 	}
@@ -38,30 +39,33 @@ next one in ck.servers. After the last server the first one follows.`,
 		delete(kv.waiting, id)
 	}
 `,
-			Task: `This answers all requests that wait. Answer the one that waits for
-this op, if there is one here: on the other servers nobody waits for
-it.`,
-			Test: "Concurrent4A", Rule: "A request gets the result of its own op. Its place in the log does not identify an op: after a change of leader another one can have the same place.",
-			Hint: "Look into kv.waiting with op.Id. The map gives nil if nobody here waits for the op, " +
-				"and a send to nil never ends.",
+			Rule: "After applying an operation, send its result only to the request that waits for its Id, if there " +
+				"is one.",
+			Task: `This code answers every waiting request. Answer only the one that
+waits for this op. On a follower there is none.`,
+			Test: "Concurrent4A",
+			Hint: "Look up op.Id in kv.waiting. The result is nil if no request waits, and a send on a nil channel " +
+				"blocks forever.",
 			Kinds: []rules.Kind{kvsuite.Contradiction, rules.Blocked, rules.Deadlock},
 		},
 		{
-			Title: "Once, not twice", File: "server.go",
+			Title: "Detect duplicates", File: "server.go",
 			Text: `	if op.Kind != "Get" && op.Number > kv.last[op.Client] {
 		kv.last[op.Client] = op.Number
 `,
 			Guess: `	if op.Kind != "Get" {
 `,
-			Task: `A client without an answer sends its request again, with the same
-number. So the log can have it twice. kv.last is for the number of
-each client's last write.`,
-			Test: "Unreliable4A", Rule: "A request changes the data once, however often it comes.",
-			Hint:  "A write is new if its number is higher than the one in kv.last for this client. Then keep its number there.",
+			Rule: "Apply a write only if its number is higher than that of the client's last write, and remember " +
+				"the new number.",
+			Task: `A client that gets no reply retries with the same op.Number, so
+the log can contain a write twice. Use kv.last to remember the
+number of each client's last write.`,
+			Test:  "Unreliable4A",
+			Hint:  "Compare op.Number with kv.last[op.Client]. If it is higher, store it there and apply the write.",
 			Kinds: []rules.Kind{kvsuite.Contradiction},
 		},
 		{
-			Title: "Read through the log", File: "server.go",
+			Title: "Linearizable reads", File: "server.go",
 			Text: `	reply.Value, reply.Err = kv.execute(Op{Request: args.Request, Kind: "Get", Key: args.Key})
 `,
 			Guess: `	if _, leads := kv.rf.GetState(); !leads {
@@ -72,41 +76,43 @@ each client's last write.`,
 	defer kv.mu.Unlock()
 	reply.Value, reply.Err = kv.data[args.Key], OK
 `,
-			Task: `This leader answers with what it has. After a restart that is
-nothing, until it knows what is committed. PutAppend shows another
-way.`,
-			Test: "PersistOneClient4A", Rule: "A read goes through the log like a write. A leader may not know yet what is committed, or that it was replaced.",
-			Hint:  "PutAppend gives an Op to kv.execute, and its answer to the client. A Get can do the same.",
+			Rule: "Send a Get through the Raft log like a write, because a leader's own store may be stale.",
+			Task: `This code reads the local store, which is stale if the leader has
+been replaced or has just restarted. Do as PutAppend does.`,
+			Test:  "PersistOneClient4A",
+			Hint:  "PutAppend passes an Op to kv.execute and returns its result. Get can do the same.",
 			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.Minority},
 		},
 		{
-			Title: "No longer the leader", File: "server.go",
+			Title: "Losing leadership", File: "server.go",
 			Text: `		leads = leads && now == term
 `,
 			Guess: `		if leads = leads && now == term; !leads && op.Kind != "Get" {
 			return "", OK // it is in the log
 		}
 `,
-			Task: `This server has lost its office, and says that the write is done. Is
-it? See below for what other requests are told.`,
-			Test: "OnePartition4A", Rule: "A leader that was replaced does not know what will become of an op. It tells the client to ask another server.",
-			Hint: "It may go on waiting only while it leads in the term in which it has started. " +
-				"Otherwise the end of the function answers.",
+			Rule: "Keep waiting only while you are the leader in the term in which you started the operation. " +
+				"Otherwise tell the client to retry.",
+			Task: `This server is no longer the leader, yet it reports success. The
+next leader may overwrite the entry. The end of the function has
+the right reply.`,
+			Test:  "OnePartition4A",
+			Hint:  "Do not return here. Let the loop end when leads is false or now differs from term.",
 			Kinds: []rules.Kind{kvsuite.Contradiction, kvsuite.NoAnswer},
 		},
 		{
-			Title: "Cut the log", File: "server.go",
+			Title: "Compact the log", File: "server.go",
 			Text: `		if kv.maxraftstate != -1 && kv.persister.RaftStateSize() >= kv.maxraftstate {
 			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())
 		}
 `,
-			Task: `If Raft's saved state has kv.maxraftstate bytes or more, give Raft a
-snapshot and the index of the last op in it.
-kv.persister.RaftStateSize() returns the size. If kv.maxraftstate is
--1, the service takes no snapshots.`,
-			Test: "SnapshotSize4B", Rule: "When the log has become long, a snapshot of the state takes its place.",
-			Hint: "Two conditions: kv.maxraftstate is not -1, and the size has reached it. " +
-				"Then call kv.rf.Snapshot with msg.CommandIndex and kv.snapshot().",
+			Rule: "Take a snapshot when Raft's state has reached maxraftstate bytes, unless maxraftstate is -1.",
+			Task: `kv.persister.RaftStateSize() returns the size of Raft's state.
+kv.snapshot() encodes the store. Pass it to kv.rf.Snapshot, with
+the index of the op that was just applied.`,
+			Test: "SnapshotSize4B",
+			Hint: "Check that kv.maxraftstate is not -1 and that the size has reached it. Then call kv.rf.Snapshot " +
+				"with msg.CommandIndex and kv.snapshot().",
 			Kinds: []rules.Kind{rules.LogTooLarge, kvsuite.TooLarge},
 		},
 	}
@@ -115,12 +121,12 @@ kv.persister.RaftStateSize() returns the size. If kv.maxraftstate is
 // ServicePatches is like Patches, for the gaps of the service.
 func ServicePatches(from int) []mutants.Patch { return open(Service(), from, len(All())) }
 
-// textbookImport is the import of the Raft below the plain service, with the line before it.
+// textbookImport is the reference service's import of the textbook Raft, with the preceding line as context.
 const textbookImport = `	"tabraft/raft/lab/labrpc"
 	raft "tabraft/raft/lab/textbook"
 `
 
-// serviceSources returns the files of the plain service, by name.
+// serviceSources returns the files of the reference service, by name.
 func serviceSources(root string) (map[string]string, error) {
 	plain := map[string]string{}
 	for _, name := range []string{"client.go", "server.go", "common.go"} {

@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// Sharded is the folder of the service with shards, in raft/lab/service and in the student's files.
+// Sharded is the folder of the sharded service, both in raft/lab/service and in the student's files.
 const Sharded = string(course.Shards)
 
 const (
@@ -24,7 +24,7 @@ const (
 	controller = "shardctrler/shardctrler.go"
 )
 
-// Shards returns the gaps in the service with shards. Their numbers follow those of the other service.
+// Shards returns the gaps in the sharded service. Their numbers follow those of Service.
 func Shards() []Gap {
 	return []Gap{
 		{
@@ -45,19 +45,22 @@ func Shards() []Gap {
 		}
 	}
 `,
-			Task: `Three steps, in the right order. sck.move(shard, old, cfg) moves one
-shard: it freezes it in its old group and installs it in the new one. If
-it returns false, another controller has gone on: return.
-sck.store.Put(currentKey, cfg.String(), version) tells all clients where
-the shards are now. DeleteShard(shard, cfg.Num) of the old group's client
-makes room: shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).`,
-			Test: "JoinBasic5A", Rule: "First a shard moves, then clients learn of it.",
-			Hint: "Only shards whose group changes have to move: old.Shards[shard] != cfg.Shards[shard]. " +
-				"When all of them are in their new groups, the configuration is true. Then it may become the current one.",
+			Rule: "Move every shard whose group changes, and stop if a move fails. Then publish the new " +
+				"configuration, and delete the old copies.",
+			Task: `old.Shards[i] and cfg.Shards[i] are the old and the new group of
+shard i. With shard := shardcfg.Tshid(i):
+Move: sck.move(shard, old, cfg) freezes and installs. It returns
+false if another controller has taken over.
+Publish: sck.store.Put(currentKey, cfg.String(), version)
+Delete: shardgrp.MakeClerk(sck.clnt, old.Groups[old.Shards[i]])
+has DeleteShard(shard, cfg.Num).`,
+			Test: "JoinBasic5A",
+			Hint: "Write two loops over the shards with old.Shards[i] != cfg.Shards[i]: one that moves and one that " +
+				"deletes. Publish between them.",
 			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 		{
-			Title: "Not our shard", File: shardGroup,
+			Title: "Wrong group", File: shardGroup,
 			Text: `	case rpc.GetArgs:
 		reply := rpc.GetReply{Err: rpc.ErrWrongGroup}
 		if s := &kv.shards[shardcfg.Key2Shard(args.Key)]; s.serves {
@@ -84,16 +87,16 @@ makes room: shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).`,
 		}
 		return reply
 `,
-			Task: `This group answers as long as it has the data of a shard. While a
-shard moves, two groups have its data. Look at the type shard below:
-which of its variables says who may answer?`,
+			Rule: "Answer Get and Put only for a shard that your group serves. Having its frozen data is not enough.",
+			Task: `This code answers whenever the group has a shard's data, but
+during a move two groups have it. Which field of the type shard,
+below, says that this group may answer?`,
 			Test:  "JoinLeave5B",
-			Rule:  "A group answers only for the shards that it serves. It refuses all others, so that clients look elsewhere.",
 			Hint:  "A frozen shard still has its data, but s.serves is false. Get and Put need the same condition.",
 			Kinds: []rules.Kind{rules.RuleBroken, kvsuite.NotSharded, kvsuite.Contradiction},
 		},
 		{
-			Title: "Take what is newer", File: shardGroup,
+			Title: "Install a shard", File: shardGroup,
 			Text: `	if num < s.num {
 		return rpc.ErrWrongGroup
 	}
@@ -108,16 +111,19 @@ which of its variables says who may answer?`,
 	*s = shard{num: num, serves: true, data: kvsrv.MakeKVServer()}
 	s.data.Restore(state)
 `,
-			Task: `num is the configuration for which the shard comes, and s.num that of its
-last move here. A shard can come back later. The same request can come
-twice, and clients may have written in between. An old one can be late.`,
-			Test:  "JoinLeaveBasic5A",
-			Rule:  "A group installs a shard only for a newer configuration than that of its last move.",
-			Hint:  "There are three cases: an older num is refused, the same one changes nothing, a newer one brings the state.",
+			Rule: "Install a shard only for a newer configuration. Acknowledge a repeated request without changing " +
+				"anything, and reject an older one.",
+			Task: `num is the configuration of this request, and s.num that of the
+shard's last move here. A shard can come back later, a request can
+be repeated after clients have written, and an old request can
+arrive late.`,
+			Test: "JoinLeaveBasic5A",
+			Hint: "There are three cases: num < s.num returns ErrWrongGroup, num == s.num changes nothing, and num " +
+				"> s.num installs the state.",
 			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 		{
-			Title: "Freeze it again", File: shardGroup,
+			Title: "Freeze a shard", File: shardGroup,
 			Text: `	if num < s.num || s.data == nil {
 		return shardrpc.FreezeShardReply{Err: rpc.ErrWrongGroup}
 	}
@@ -128,37 +134,42 @@ twice, and clients may have written in between. An old one can be late.`,
 	}
 	s.num, s.serves = num, false
 `,
-			Task: `num is the configuration for which the shard moves, and s.num that of
-its last move here. If the answer gets lost, the same request comes
-again. What does this say then?`,
-			Test: "ManyJoinLeaveUnreliable5A", Rule: "To freeze a shard again for the same configuration gives the same answer.",
-			Hint:  "Only an older configuration is to be refused. The same one may ask as often as it needs.",
+			Rule: "Answer a repeated freeze like the first one. Reject a freeze only if its configuration is older " +
+				"or the data is gone.",
+			Task: `num is the configuration of this request, and s.num that of the
+shard's last move here. If the reply is lost, the controller
+repeats the request. What does this code answer then?`,
+			Test:  "ManyJoinLeaveUnreliable5A",
+			Hint:  "After the first freeze, s.num equals num. Only a smaller num is out of date.",
 			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.Contradiction, rules.RuleBroken, kvsuite.NoAnswer},
 		},
 		{
-			Title: "Finish what another began", File: controller,
+			Title: "Recover from a crash", File: controller,
 			Text: `	old, version := sck.read(currentKey)
 	if next, _ := sck.read(nextKey); next.Num > old.Num {
 		sck.change(old, next, version)
 	}
 `,
-			Task: `A controller can stop in the middle of a change. Then the store has a
-next configuration that is newer than the current one. Read both
-(ChangeConfigTo shows how) and finish the change with sck.change.`,
-			Test: "RecoverCtrler5B", Rule: "A new controller first finishes the change that another one has begun.",
-			Hint:  "sck.read(currentKey) returns the current configuration and its version, which change needs. Compare Num.",
+			Rule: "When a controller starts and the next configuration is newer than the current one, finish that " +
+				"change.",
+			Task: `A controller can crash in the middle of a change. Read the current
+and the next configuration, as ChangeConfigTo does, and finish the
+change with sck.change.`,
+			Test: "RecoverCtrler5B",
+			Hint: "sck.read(currentKey) returns the current configuration and the version that sck.change needs. " +
+				"Compare its Num with that of sck.read(nextKey).",
 			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 	}
 }
 
-// ShardPatches is like Patches, for the gaps of the service with shards.
+// ShardPatches is like Patches, for the sharded service.
 func ShardPatches(from int) []mutants.Patch {
 	return open(Shards(), from, len(All())+len(Service()))
 }
 
-// shardSources has the files of the service with shards below raft/lab/service, by their names in the student's folder.
-// The course has other labs for the last three.
+// shardSources maps each file in the student's folder to its source below raft/lab/service. The last three are the
+// subject of earlier labs in the course.
 var shardSources = map[string]string{
 	"client.go":                          Sharded + "/client.go",
 	controller:                           Sharded + "/" + controller,
@@ -169,7 +180,7 @@ var shardSources = map[string]string{
 	string(course.KVSrv1) + "/client.go": "kvsrv1/client.go",
 }
 
-// plainShards returns the files of the plain service with shards, by their names in the student's folder.
+// plainShards returns the files of the reference sharded service, by their names in the student's folder.
 func plainShards(root string) (map[string]string, error) {
 	files := map[string]string{}
 	for name, from := range shardSources {
@@ -182,7 +193,7 @@ func plainShards(root string) (map[string]string, error) {
 	return files, nil
 }
 
-// inModule lets a file of the plain service import the packages of a module in place of the lab's.
+// inModule rewrites the imports of a reference file to point to the copies of those packages in module.
 func inModule(module, text string) string {
 	const plain = `"tabraft/raft/lab/service/`
 	own := `"` + module + "/" + Sharded
@@ -190,7 +201,7 @@ func inModule(module, text string) string {
 		own+`/shardgrp"`, plain+`kvsrv1"`, own+`/kvsrv1"`, plain+`kvraft1/rsm"`, own+`/rsm"`).Replace(text)
 }
 
-// ShardFiles returns the files of the student's service with shards, with all gaps open, by name.
+// ShardFiles returns the student's starter files for the sharded service, with all gaps open, by name.
 func ShardFiles(root string) (map[string]string, error) {
 	files, err := plainShards(root)
 	if err != nil {

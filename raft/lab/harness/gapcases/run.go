@@ -17,25 +17,24 @@ import (
 )
 
 const (
-	// patience is how long a row may take, in virtual time. A server that waits for a majority answers within
-	// a second.
-	patience = 10 * time.Second
-	// looksMost is how often a loop may call loopcheck.Look before it counts as one that never ends.
-	looksMost = 500
-	// maxStack is how many bytes of all stacks are read.
+	// timeout is how long a case may take, in virtual time.
+	timeout = 10 * time.Second
+	// maxLoopChecks is the number of calls of loopcheck.Look after which a loop counts as infinite.
+	maxLoopChecks = 500
+	// maxStack limits the size of the goroutine dump, in bytes.
 	maxStack = 1 << 20
 )
 
-// Missing is the panic of a row that needs something that the student's code does not have.
+// Missing is the panic value of a case that needs a function or field that the student's code lacks.
 type Missing string
 
-// endless is the panic of a loop that never ends.
+// endless is the panic value that ends an infinite loop.
 type endless struct{}
 
-// try runs a row in virtual time. It returns false if the student's code lacks something.
+// try runs a case in virtual time. It returns false if the case panics with Missing.
 func try(row func() string) (a Answer, ok bool) {
 	defer func() {
-		// goroutines that wait for ever stay there
+		// synctest reports goroutines that are still blocked, which is expected here.
 		if v := recover(); v != nil && !strings.HasPrefix(fmt.Sprint(v), "deadlock: ") {
 			panic(v)
 		}
@@ -48,18 +47,18 @@ func try(row func() string) (a Answer, ok bool) {
 		}()
 		select {
 		case <-over:
-		case <-time.After(patience):
+		case <-time.After(timeout):
 			a, ok = stuck(), true
 		}
 	})
 	return a, ok
 }
 
-// answer runs a row and explains its panic.
+// answer runs a case, and converts a panic into an Answer.
 func answer(row func() string) (a Answer, ok bool) {
 	looks := 0
 	loopcheck.Look = func() {
-		if looks++; looks > looksMost {
+		if looks++; looks > maxLoopChecks {
 			panic(endless{})
 		}
 	}
@@ -70,18 +69,18 @@ func answer(row func() string) (a Answer, ok bool) {
 		case Missing:
 			ok = false
 		case endless:
-			a, ok = ended("no end", panicked(),
-				"this loop never ends. If it should run only once, write if in place of for"), true
+			a, ok = ended("hangs", panicked(),
+				"this loop never ends. If it should run only once, use if instead of for"), true
 		default:
 			text, _, _ := strings.Cut(fmt.Sprint(v), "\n")
-			a, ok = ended("a panic", panicked(), "your code panics: "+strings.TrimPrefix(text, "runtime error: ")), true
+			a, ok = ended("panics", panicked(), "your code panics: "+strings.TrimPrefix(text, "runtime error: ")), true
 		}
 	}()
 	return Answer{You: row()}, true
 }
 
-// panicked returns the student's innermost call below a panic that is in a function with a gap. The panic itself can be
-// in one that was given.
+// panicked returns the location of the current panic. It prefers a frame in a function with a gap to the innermost
+// frame, which may be in given code.
 func panicked() *rules.Code {
 	var inner *rules.Code
 	calls := make([]uintptr, 64)
@@ -101,7 +100,7 @@ func panicked() *rules.Code {
 	}
 }
 
-// ended returns the answer of code that has not come to its end.
+// ended returns the Answer for code that panicked or hung.
 func ended(you string, code *rules.Code, why string) Answer {
 	if code != nil {
 		why = fmt.Sprintf("At %s:%d %s", code.File, code.Line, why)
@@ -109,7 +108,7 @@ func ended(you string, code *rules.Code, why string) Answer {
 	return Answer{You: you, Code: code, Why: why + "."}
 }
 
-// stuck explains why a row waits for ever. A stack has two lines for each call:
+// stuck explains why a case is blocked, from a goroutine dump. The dump has two lines for each frame:
 //
 //	goroutine 12 [chan send (nil chan), synctest bubble 3]:
 //	myraft/kvraft.(*KVServer).apply(0x14000112000, ...)
@@ -120,12 +119,12 @@ func stuck() Answer {
 		if !strings.Contains(text, "gapcases.answer(") {
 			continue
 		}
-		why, lines := "your code waits for ever", strings.Split(text, "\n")
+		why, lines := "your code blocks forever", strings.Split(text, "\n")
 		switch {
 		case strings.Contains(lines[0], "(nil chan)"):
-			why = "your code waits for ever, since this channel does not exist: it is nil"
+			why = "your code blocks forever on a nil channel"
 		case strings.Contains(lines[0], "Mutex"):
-			why = "your code waits for a lock that it holds already"
+			why = "your code waits for a lock that it already holds"
 		}
 		var inner *rules.Code
 		for i := 1; i+1 < len(lines); i += 2 {
@@ -138,18 +137,18 @@ func stuck() Answer {
 			number, _ := strconv.Atoi(line)
 			code := codeOf(function, file, number)
 			if hasGap(code.Func) {
-				return ended("no end", code, why)
+				return ended("hangs", code, why)
 			}
 			inner = cmp.Or(inner, code)
 		}
 		if inner != nil {
-			return ended("no end", inner, why)
+			return ended("hangs", inner, why)
 		}
 	}
-	return ended("no end", nil, "Your code has returned and still holds the lock") // we wait for it
+	return ended("hangs", nil, "Your code returned without releasing the lock")
 }
 
-// hasGap reports whether the rows call this function, or one inside it.
+// hasGap reports whether the cases call a function, or the function that encloses it.
 func hasGap(function string) bool {
 	for _, names := range Offered {
 		if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(function, name) }) {

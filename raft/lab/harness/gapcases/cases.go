@@ -1,0 +1,139 @@
+// Package gapcases unit-tests a student's answer to each gap. A gap has a table of cases. Each case creates one server
+// from the student's code, sets its state, calls the function that contains the gap, and compares the outcome with the
+// expected answer. No other server runs.
+//
+// Those functions are unexported, so the lab adds a file to the student's package that registers them (see File). If
+// the student has renamed something that a table needs, the table is skipped and the gap's test decides instead.
+//
+// Read cases.go, then the tables in elections.go, logs.go and service.go. server.go accesses the student's code by
+// reflection, network.go simulates its peers, and run.go turns panics and hangs into answers.
+package gapcases
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// A Table holds the cases of one gap.
+type Table struct {
+	Gap int `json:"gap"`
+	// Question is the question or the premise that all cases share. It heads the table.
+	Question string `json:"question"`
+	// Needs lists other gaps in which a mistake can also fail these cases.
+	Needs []int `json:"needs,omitempty"`
+	Rows  []Row `json:"rows"`
+	// run creates a server in the given state, delivers the input, and describes the outcome.
+	run func(p *program, given state, input any) string
+	// randomized is set if the student's code may iterate over a map, so that a wrong answer can pass by chance.
+	randomized bool
+}
+
+// A Row is one case of a Table.
+type Row struct {
+	// Case describes the server's state and the input.
+	Case string `json:"case"`
+	// Expected is the correct answer.
+	Expected string `json:"paper"`
+	given    state
+	input    any
+}
+
+// An Answer is the behavior of the student's code in one case.
+type Answer struct {
+	You string `json:"you"`
+	// Code is the location of a panic or a hang, and Why explains it.
+	Code *rules.Code `json:"code,omitempty"`
+	Why  string      `json:"why,omitempty"`
+}
+
+// Answers holds the Answer to each case of a gap.
+type Answers struct {
+	Gap  int      `json:"gap"`
+	Rows []Answer `json:"rows"`
+}
+
+// Tables returns the tables of all gaps, ordered by gap.
+func Tables() []Table {
+	tables := slices.Concat(elections, logs, clients, service, added)
+	slices.SortFunc(tables, func(a, b Table) int { return cmp.Compare(a.Gap, b.Gap) })
+	return tables
+}
+
+// added holds the tables registered by Add.
+var added []Table
+
+// A Finder returns a function of the student's service by name. It panics with Missing if there is none.
+type Finder func(name string) any
+
+// Add registers a table from another package. ask runs the case with the given index and describes the outcome.
+func Add(t Table, ask func(find Finder, row int) string) {
+	for i := range t.Rows {
+		t.Rows[i].input = i
+	}
+	t.run = func(p *program, _ state, row any) string { return ask(p.find, row.(int)) }
+	t.randomized = true
+	added = append(added, t)
+}
+
+// Wrong describes the first wrong answer. It returns "" if all answers are correct.
+func (a Answers) Wrong() string {
+	tables := Tables()
+	table := tables[slices.IndexFunc(tables, func(t Table) bool { return t.Gap == a.Gap })]
+	for i, r := range table.Rows {
+		if answer := a.Rows[i]; answer.You != r.Expected {
+			situation := r.Case + " " + table.Question
+			if strings.HasSuffix(r.Case, "?") {
+				situation = table.Question + " " + r.Case
+			}
+			got := cmp.Or(answer.Why, "Your code: "+answer.You+".")
+			return fmt.Sprintf("%s %s Expected: %s.", strings.TrimSpace(situation), got, r.Expected)
+		}
+	}
+	return ""
+}
+
+// Ask runs the cases of the given gaps, or of all gaps if none is given. student is the student's Make function. report
+// is called after each gap, because a panic in one of the student's goroutines would end the program.
+func Ask(student any, report func(Answers), gaps ...int) {
+	for _, t := range Tables() {
+		if len(gaps) > 0 && !slices.Contains(gaps, t.Gap) {
+			continue
+		}
+		if rows := t.answers(student); rows != nil {
+			report(Answers{t.Gap, rows})
+		}
+	}
+}
+
+// repeat runs a case once or, in a randomized table, until it fails or has passed 20 times.
+func (t Table) repeat(p *program, r Row) (a Answer, ok bool) {
+	const tries = 20
+	for range tries {
+		a, ok = try(func() string { return t.run(p, r.given, r.input) })
+		if !ok || a.You != r.Expected || !t.randomized {
+			break
+		}
+	}
+	return a, ok
+}
+
+// answers runs all cases. It returns nil if the student's code lacks something that the table needs.
+func (t Table) answers(student any) []Answer {
+	p := &program{make: student}
+	var all []Answer
+	for _, r := range t.Rows {
+		a, ok := t.repeat(p, r)
+		if !ok {
+			return nil
+		}
+		if r.given.snapshotIndex > 0 && strings.Contains(a.Why, "index out of range") {
+			a.Why += " After a snapshot the log starts at a later index: use termAt, and check the bounds first."
+		}
+		all = append(all, a)
+	}
+	return all
+}
