@@ -91,12 +91,12 @@ func goOnWithDatabase(t *testing.T, tb *tab) {
 	t.Helper()
 	tb.writeFiles("", goFiles(t, textbook), "package textbook", "package raft")
 	tb.labPress(".offer", "+ a database")
-	tb.waitGaps("10 Ask another server, 11 Who waits for an op")
+	tb.waitGaps("10 Find the leader, 11 Answer the right client")
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("Basic4A"); r.State != "failed" || !contains(r.Line, "client 0 has waited") {
 		t.Errorf("the test of the first open gap %s: %s", r.State, r.Line)
 	}
-	waitText(t, tb, "#test-Basic4A > .actions", "Go to gap 10: Ask another server", labRunTimeout)
+	waitText(t, tb, "#test-Basic4A > .actions", "Go to gap 10: Find the leader", labRunTimeout)
 	wantReadable(t, tb, "lab, part E")
 	tb.writeService()
 	for _, test := range []string{"OnePartition4A", "SnapshotSize4B"} {

@@ -60,8 +60,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	}
 	// The tests of later gaps wait until the student comes to them.
 	waitText(t, tb, ".summary", "1 of 1 tests passed. 2 more come with later gaps.", labRunTimeout)
-	waitText(t, tb, ".rows[data-state=wrong] h2",
-		"S0 asks again for the vote that you gave it in term 4, since your answer got lost. You say no.", labRunTimeout)
+	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 6 cases fails.", labRunTimeout)
+	waitText(t, tb, ".rows [data-right=false]", "your reply was lost. S0 asks again.", labRunTimeout)
 	tb.waitGaps("1 When to vote, 2 A new term")
 	wantReadable(t, tb, "lab, half a rule")
 	tb.eval(`(() => {

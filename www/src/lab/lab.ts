@@ -12,7 +12,7 @@ import { count } from "../ui/labels";
 import { readVariant } from "./run/what-if";
 import type { Builds } from "./compile/builds";
 import { Compiler, type Lab, type Large } from "./compile/compiler";
-import { type Desk, showsFolder } from "./workspace/workspace";
+import { type Workspace, showsFolder } from "./workspace/workspace";
 import { keepPaper, newPaper, readQuestions } from "./exam/paper";
 import type { Figure } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
@@ -56,12 +56,12 @@ async function begin(): Promise<void> {
   });
   if (own) await model.builds.prepare(); // to draw the page takes a moment
   const reader = new Reader({ exec: address("exec"), worker: address("reader"), program: address("files") });
-  const { desk, editor, figure } = drawPage(model, lab, reader, () => void runInTabs(model, desk));
-  const first = await desk.open(() => void model.builds.build());
+  const { workspace, editor, figure } = drawPage(model, lab, reader, () => void runInTabs(model, workspace));
+  const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
   window.lab = calls(model, figure);
-  window.addEventListener("hashchange", () => void followLink(model, desk));
-  await followLink(model, desk);
+  window.addEventListener("hashchange", () => void followLink(model, workspace));
+  await followLink(model, workspace);
   await model.warmUp();
 }
 
@@ -80,30 +80,27 @@ function large(name: string): Large {
 }
 
 /** Opens the Raft and runs the test that the address names. */
-async function followLink({ files, runs, gaps, builds }: Model, desk: Desk): Promise<void> {
+async function followLink({ files, runs, builds }: Model, workspace: Workspace): Promise<void> {
   const asked = linkFields(location.hash),
     run = asked.get("test") ?? "",
     seed = Number.parseInt(asked.get("seed") ?? "", 10);
   if (asked.has("work")) {
     try {
-      const given = await desk.reader.readText(location.hash);
+      const given = await workspace.reader.readText(location.hash);
       // The link is opened only once, so that later changes survive a reload.
       const what = asked.get("what");
       history.replaceState(null, "", run ? `#test=${run}&seed=${seed}${what ? `&what=${what}` : ""}` : "#");
       if (writeArchive(given) !== files.text)
-        await desk.replace(given, "before a link was opened", "This Raft came with a link.");
+        await workspace.replace(given, "before a link was opened", "This Raft came with a link.");
     } catch (error) {
-      desk.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
+      workspace.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }
   }
   if (asked.has("exam")) {
-    await makeExam(builds, desk);
+    await makeExam(builds, workspace);
     return;
   }
-  const gap = Number(asked.get("gap"));
-  const isHere = gaps.steps().some(({ number }) => number === gap);
-  if (gap > gaps.lab.gaps.length && !isHere && !files.readOnly) desk.offerService(gap);
-  else if (gap > 0) gaps.go(gap);
+  await workspace.goTo(Number(asked.get("gap")), asked.get("part") ?? undefined);
   const test = runs.find(run);
   if (!test || !Number.isSafeInteger(seed) || seed < 1) return;
   await runs.run(test, seed);
@@ -113,8 +110,8 @@ async function followLink({ files, runs, gaps, builds }: Model, desk: Desk): Pro
 
 /** Goes to questions about the student's own Raft. If it does not pass enough short runs, they are
  * about another one. */
-async function makeExam(builds: Builds, desk: Desk): Promise<void> {
-  desk.say("Your Raft runs, and the questions are made from that…");
+async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
+  workspace.say("Your Raft runs, and the questions are made from that…");
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
   const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examWithin)).catch(() => []));
@@ -124,7 +121,7 @@ async function makeExam(builds: Builds, desk: Desk): Promise<void> {
 }
 
 /** Runs the Raft in tabs, one server in each. */
-async function runInTabs({ files, builds, gaps }: Model, desk: Desk): Promise<void> {
+async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): Promise<void> {
   const open = gaps.steps().filter(({ changed }) => !changed).length;
   const warning =
     open > 0
@@ -136,7 +133,7 @@ async function runInTabs({ files, builds, gaps }: Model, desk: Desk): Promise<vo
     // Browsers open a tab only right after a click, and the compiler may take longer.
     const { room, opened } = await openRoom(seats);
     if (opened)
-      desk.say(
+      workspace.say(
         `Your Raft runs in a new tab.${warning} `,
         true,
         h("a", { href: opened, target: "_blank", rel: "noopener" }, "Open the tab here if your browser did not."),
@@ -144,9 +141,9 @@ async function runInTabs({ files, builds, gaps }: Model, desk: Desk): Promise<vo
     if (!(await builds.program())) return;
     await sendProgram(joinPrograms(await fetchBytes("base"), builds.bytes!).buffer, room);
     noteLab({ inTabs: true });
-    if (!opened) desk.say(`The tabs of your room run this version now, with an empty log.${warning}`, true);
+    if (!opened) workspace.say(`The tabs of your room run this version now, with an empty log.${warning}`, true);
   } catch (error) {
-    desk.say(`Your Raft cannot be handed to other tabs: ${String(error)}`);
+    workspace.say(`Your Raft cannot be handed to other tabs: ${String(error)}`);
   }
 }
 

@@ -31,12 +31,15 @@ const lab = {
       tests: ["Basic4A", "Speed4A"].map((name) => ({ id: name, name, part: "E", title: "", servers: 5 })),
       gaps: [{ rule: "Ask again.", kinds: ["no answer"] }],
     },
+    shardkv1: {
+      title: "shards",
+      program: "",
+      files: [{ name: "shardkv1/client.go", text: `package shardkv\n\n${gap(4, "Move", "Join5A", "return")}` }],
+      tests: [{ id: "Join5A", name: "Join5A", part: "F", title: "", servers: 3 }],
+      gaps: [{ rule: "Move.", kinds: ["no answer"] }],
+    },
   },
   gaps: [["vote-refused"], ["not-committed"]],
-  figure: [
-    ["Vote once.", "vote-refused"],
-    ["Commit what a majority has.", "not-committed"],
-  ].map(([text, rule]) => ({ part: "", text: text!, rules: [rule!], trials: [] })),
 };
 
 /** A compiler that refuses the word "wrong", and programs whose runs end as verdict says. Its program
@@ -44,7 +47,14 @@ const lab = {
 function begin(
   verdict: (order: Order, program: string) => object | "loops" = () => ({ verdict: "passed" }),
   first?: First,
-  help: Help[] = [],
+  help: Help[] = ["Vote once.", "Commit what a majority has.", "Ask again."].map((rule, i) => ({
+    gap: i + 1,
+    rule,
+    question: "",
+    rows: [],
+    hint: "",
+    answer: "",
+  })),
 ) {
   mock.timers.reset();
   mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
@@ -228,7 +238,8 @@ test("a gap is done when it was changed, its test passes, and no failure points 
 /** Rows for both gaps. The second one also needs the first. */
 const help: Help[] = [1, 2].map((gap) => ({
   gap,
-  you: "You say %s.",
+  rule: "",
+  question: "Do you say yes?",
   rows: [{ case: "S1 asks.", paper: "yes" }],
   hint: "Say yes.",
   answer: "yes()",
@@ -253,6 +264,7 @@ test("rows decide about a gap, although its test passes", async () => {
   assert.deepEqual(model.gaps.cases(model.gaps.current()!), [
     { case: "S1 asks.", paper: "yes", you: "half", right: false },
   ]);
+  assert.equal(model.gaps.verdict, "Gap 1: 1 of 1 cases fails.");
   assert.deepEqual(await write("yes", "no"), [[true, false], 2, 2]);
   assert.deepEqual(await write("half", "no"), [[false, false], 1, 1]);
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
@@ -300,7 +312,7 @@ test("after some tries the last hint of a gap is a right answer", async () => {
   const { model } = begin(({ rows }, program) => (rows ? inRows(program) : { verdict: "passed" }), undefined, help);
   const gap = model.gaps.current()!;
   model.gaps.hint(gap);
-  const hints = ["The code here is still as it was given. Say yes."];
+  const hints = ["You have not changed this gap yet. Say yes."];
   assert.deepEqual(model.gaps.hints(gap), { hints, answer: "", more: false });
   for (let i = 0; i < 3; i++) await model.runs.runPart();
   assert.equal(model.gaps.hints(gap).more, true);
@@ -481,6 +493,32 @@ test("a service brings a part with its own tests and gaps, and the results of th
   );
   files.replace(given);
   assert.deepEqual([runs.parts, runs.part, runs.selected], [["A", "B"], "A", undefined]);
+});
+
+test("the database and shards keep their code, results and solved gaps side by side, also after a reload", async () => {
+  const { model, compiled } = begin();
+  const solve = async ({ name, text }: SourceFile, number: number) => {
+    model.files.write(name, text.replace("return", `solved${number}()`));
+    model.gaps.go(number);
+    await model.runs.runPart();
+  };
+  await solve(lab.services.kvraft.files[0]!, 3);
+  await solve(lab.services.shardkv1.files[0]!, 4);
+  const programs = compiled.map((text) => text.match(/solved\d/g));
+  assert.deepEqual(programs, [["solved3"], ["solved4"]]);
+  const { model: again } = begin();
+  again.files.replace(model.files.list, model.files.open);
+  again.runs.restore(model.runs.results);
+  again.gaps.restore(model.gaps.kept);
+  for (const [folder, number, part] of [
+    ["kvraft", 3, "E"],
+    ["shardkv1", 4, "F"],
+  ] as const) {
+    const [first] = again.runs.ofService(folder);
+    assert.deepEqual([first!.state, first!.earlier], ["passed", false]);
+    again.gaps.resume(folder);
+    assert.deepEqual([again.gaps.current()?.number, again.gaps.current()?.done, again.runs.part], [number, true, part]);
+  }
 });
 
 test("a failed test of a service runs on another Raft, to find out which of the two is at fault", async () => {

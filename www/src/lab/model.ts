@@ -28,14 +28,14 @@ export class Model {
   readonly gaps: Gaps;
 
   constructor(
-    lab: Pick<Lab, "tests" | "services" | "starts" | "gaps" | "help" | "figure">,
+    lab: Pick<Lab, "tests" | "services" | "starts" | "gaps" | "help">,
     { compiler, sandbox, first, width }: Parts,
   ) {
     this.files = new Files(Object.keys(lab.services));
     this.builds = new Builds(this.files, sandbox, compiler, first);
     this.runs = new Runs(lab, this.files, this.builds, width);
     this.gaps = new Gaps(this.files, this.runs, lab);
-    this.builds.built.on((program) => void this.gaps.ask(program));
+    this.builds.built.on((program) => void this.gaps.check(program));
   }
 
   /** Loads the compiler while the student looks around. Many first press Run. On a school's computer that test would

@@ -4,17 +4,17 @@ import { button, h, onKey, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { SafariNote } from "../room/elements/safari-note";
 import { StoryDiagram } from "../pictures/diagram";
-import { noteLab, noteWork } from "../ui/progress";
 import { at } from "../ui/site";
 import { LabBench } from "./results/test-runner";
 import { CodeEditor } from "./editor/code-editor";
 import type { Lab } from "./compile/compiler";
 import { compilerLine } from "./editor/compiler-line";
-import { Desk } from "./workspace/workspace";
+import { Workspace } from "./workspace/workspace";
 import { Figure } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
-import { nextService, sharded } from "./gaps/next-service";
+import { nextService } from "./gaps/next-service";
+import { recordProgress } from "./gaps/progress";
 import type { Outcome } from "./run/program";
 import type { Reader } from "./workspace/reader";
 import { TestPanel } from "./results/test-panel";
@@ -33,11 +33,11 @@ export function drawPage(
   lab: Lab,
   reader: Reader,
   runInTabs: () => void,
-): { desk: Desk; editor: CodeEditor; figure: Figure } {
+): { workspace: Workspace; editor: CodeEditor; figure: Figure } {
   const editor = document.createElement("code-editor") as CodeEditor,
     bench = document.createElement("lab-bench") as LabBench;
   const figure = new Figure(model.runs),
-    desk = new Desk(model, lab, editor, reader);
+    workspace = new Workspace(model, lab, editor, reader);
   editor.begin(model.files);
   bench.begin(model);
   figure.begin(lab.figure);
@@ -48,7 +48,7 @@ export function drawPage(
     h(
       "section",
       { class: "write", "aria-label": "Your Raft" },
-      gapPath(model),
+      gapPath(model, (folder) => void workspace.openService(folder)),
       editor,
       compilerLine(model, editor),
       figure.element,
@@ -66,7 +66,7 @@ export function drawPage(
         h(
           "nav",
           { class: "actions" },
-          desk.menu,
+          workspace.menu,
           button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
           h("a", { href: at("lab/bugs/") }, "Find the bug"),
           h("a", { href: "#exam", title: "Ten questions about a run of your own Raft" }, "Questions"),
@@ -83,17 +83,17 @@ export function drawPage(
         ),
       ),
     ),
-    desk.notice,
+    workspace.notice,
     h("safari-note" as "div", { for: "lab" }),
     main,
   );
   shareWidth(main, model);
-  noteProgress(model);
-  bench.addEventListener("copylink", (event) => void desk.copyLink((event as CustomEvent<string>).detail));
+  recordProgress(model);
+  bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
   bench.addEventListener("runintabs", runInTabs);
   bench.addEventListener("addservice", () => {
     const next = nextService(lab.services, model.files.service);
-    if (next) void desk.addService(next.folder);
+    if (next) void workspace.openService(next.folder);
   });
   onKey(
     document,
@@ -104,11 +104,11 @@ export function drawPage(
       if (event.key !== "Enter" && !saves) return;
       event.preventDefault();
       event.stopPropagation(); // otherwise the editor would add a line
-      void (saves ? desk.save() : model.runs.runPart());
+      void (saves ? workspace.save() : model.runs.runPart());
     },
     { capture: true },
   );
-  return { desk, editor, figure };
+  return { workspace, editor, figure };
 }
 
 /** Gives most of the width to a new failure, and to the code when somebody goes there. */
@@ -124,27 +124,4 @@ function shareWidth(main: HTMLElement, { runs, files }: Model): void {
   runs.asked.on(show);
   main.addEventListener("seek", show);
   files.shown.on(() => set(main, "data-failed", false));
-}
-
-/** Notes what is done, for the page that shows the whole way. */
-function noteProgress({ runs, gaps, files }: Model): void {
-  const note = () => noteWork(gaps.current() ? `gap ${gaps.current()!.number}` : "lab");
-  gaps.changed.on(note);
-  runs.ended.on(note);
-  for (const emitter of [runs.ended, gaps.changed])
-    emitter.on(() => {
-      const steps = gaps.steps().filter(({ test }) => !runs.find(test)?.service);
-      const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
-      const broken = new Set(
-        runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])),
-      );
-      noteLab({ tests: passed.length, testsOf: runs.raft.length, passed, broken: [...broken] });
-      const service = runs.all.slice(runs.raft.length);
-      const of = service.length,
-        done = service.filter((test) => test.passedEveryTime).length;
-      if (of > 0)
-        noteLab(files.service === sharded ? { shards: done, shardsOf: of } : { service: done, serviceOf: of });
-      if (steps.length > 0)
-        noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: steps.length });
-    });
 }

@@ -94,7 +94,7 @@ export class Builds {
 
   /** The reason why the present files did not run; "" if there is none. */
   get refused(): string {
-    return this.#refused.text === this.files.text ? this.#refused.why : "";
+    return this.#refused.text === this.files.active.text ? this.#refused.why : "";
   }
 
   /** Builds the present files, unless this was done already. */
@@ -115,9 +115,9 @@ export class Builds {
       if (this.loaded) return;
       this.loaded = true;
       this.#say("Go's compiler is there.");
-      const { list, text } = this.files,
+      const { list, text } = this.files.active,
         { problems } = await this.#compiler.compile(list, true);
-      if (this.files.text === text) this.#found(problems);
+      if (this.files.active.text === text) this.#found(problems);
     } catch (error) {
       this.#fail(error);
     }
@@ -129,7 +129,7 @@ export class Builds {
     let why = "";
     if (!this.#built) why = "Go's compiler is not there.";
     else if (first) why = `Go does not accept ${first.file ? `${first.file}:${first.line}` : "the files"}.`;
-    this.#refused = { text: this.files.text, why };
+    this.#refused = { text: this.files.active.text, why };
     return this.#built?.program;
   }
 
@@ -137,7 +137,7 @@ export class Builds {
    * service does not compile with it. */
   async onTextbook(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
     const own = this.bytes,
-      { list, text } = this.files;
+      { list, text } = this.files.active;
     const { program } = await this.#compiler.compile(list, true, true);
     if (!program || !own || own !== this.bytes) return [];
     const other = new Program(this.sandbox, text);
@@ -157,14 +157,14 @@ export class Builds {
   async #build(): Promise<Problem[]> {
     try {
       await this.#takeFirst();
-      if (this.#built?.text !== this.files.text) {
+      if (this.#built?.text !== this.files.active.text) {
         await this.#compiler.loaded;
         this.loaded = true;
         void this.sandbox.prepare(); // while the compiler works
       }
       // The files are read only now, so that changes made while the compiler was loading need no
       // further build.
-      const { list, text, raft } = this.files;
+      const { list, text, raft } = this.files.active;
       if (this.#built?.text === text) return this.#built.problems;
       this.#compiling = true;
       this.#say("Compiling…");
@@ -188,10 +188,8 @@ export class Builds {
 
   /** Takes the program that was built before the page opened, if it is that of the present files. */
   async #takeFirst(): Promise<void> {
-    const {
-      first,
-      files: { text, raft },
-    } = this;
+    const { first } = this,
+      { text, raft } = this.files.active;
     if (text !== first?.text || text === this.#built?.text) return;
     const program = await first.load().catch(() => undefined); // the compiler can build it, too
     if (!program) return;
@@ -220,7 +218,7 @@ export class Builds {
     if (this.#checking) return;
     this.#checking = true;
     await this.#building; // it may be of these files, and finds the same
-    const { list, text } = this.files;
+    const { list, text } = this.files.active;
     if (this.#built?.text === text) {
       this.#checking = false;
       this.#found(this.#built.problems);
@@ -231,14 +229,14 @@ export class Builds {
     }, checkSlow);
     try {
       const { problems } = await this.#compiler.compile(list, false);
-      if (this.files.text === text && this.#built?.text !== text) this.#found(problems);
+      if (this.files.active.text === text && this.#built?.text !== text) this.#found(problems);
     } catch {
       return; // build reports the error
     } finally {
       clearTimeout(slow);
       this.#checking = false;
     }
-    if (this.files.text !== text) void this.check(); // the text has changed meanwhile
+    if (this.files.active.text !== text) void this.check(); // the text has changed meanwhile
   }
 
   /** Shows the problems that a check has found. While a build runs, the page reports only on the

@@ -30,11 +30,12 @@ export interface Lab {
 }
 
 /** gaps.Help of raft/lab/tool/gaps: the cases that show whether the answer to a gap is right, a hint, and a right answer.
- * you has %s for what the student's code does in a case. A mistake in one of the gaps needs can also fail the
+ * rule is its task, and question heads its cases. A mistake in one of the gaps needs can also fail the
  * cases. */
 export interface Help {
   gap: number;
-  you: string;
+  rule: string;
+  question: string;
   needs?: number[];
   rows: Row[];
   hint: string;

@@ -18,6 +18,12 @@ export interface Position {
   length?: number;
 }
 
+/** The files that make one program, as a list and as one text. */
+interface Build {
+  list: SourceFile[];
+  text: string;
+}
+
 /** The editor knows only this line end. */
 const withLineEnds = (text: string) => text.replace(/\r\n?/g, "\n");
 /** The files rest when no text has changed for this many milliseconds. */
@@ -30,7 +36,7 @@ export class Files {
   open = "";
   /** True if the files are edited in another program. */
   readOnly = false;
-  /** The folder of the student's service, or "". */
+  /** The folder of the active service, or "". It is the service whose file was open last. */
   service = "";
   /** All files were replaced. */
   readonly replaced = new Emitter();
@@ -41,7 +47,7 @@ export class Files {
   readonly shown = new Emitter<Position>();
   #texts = new Map<string, string>();
   #text: string | undefined;
-  #raft: string | undefined;
+  #builds = new Map<string, Build>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** services are the folders that a service can have. */
@@ -57,12 +63,40 @@ export class Files {
   get text(): string {
     return (this.#text ??= writeArchive(this.list));
   }
-  /** The files without those of the service, as one text. The results of a Raft's tests depend on it. */
+  /** The files of the Raft alone, as one text. The results of the Raft's tests depend only on it. */
   get raft(): string {
-    return (this.#raft ??= this.service ? writeArchive(this.withoutService) : this.text);
+    return this.buildOf("").text;
   }
   get withoutService(): SourceFile[] {
-    return this.list.filter(({ name }) => !this.service || !name.startsWith(`${this.service}/`));
+    return this.buildOf("").list;
+  }
+  /** The files that are compiled: those of the Raft and of the active service. */
+  get active(): Build & { raft: string } {
+    return { ...this.buildOf(this.service), raft: this.raft };
+  }
+  /** The folders of the services that the student has. A folder with only subpackages is another service's library. */
+  get present(): string[] {
+    const folders = new Set([...this.#texts.keys()].map((name) => name.slice(0, name.lastIndexOf("/"))));
+    return this.services.filter((folder) => folders.has(folder));
+  }
+
+  /** Returns the files of the Raft, of the service in a folder, and of any other service that it imports. */
+  buildOf(service: string): Build {
+    let build = this.#builds.get(service);
+    if (build) return build;
+    const isIn = (folder: string, { name }: SourceFile) => name.startsWith(`${folder}/`);
+    const own = this.list.filter((file) => isIn(service, file));
+    const needed = (folder: string) => folder === service || own.some(({ text }) => text.includes(`"myraft/${folder}`));
+    const list = this.list.filter((file) => this.services.every((folder) => !isIn(folder, file) || needed(folder)));
+    this.#builds.set(service, (build = { list, text: writeArchive(list) }));
+    return build;
+  }
+
+  /** Makes a service the one that is compiled and tested. */
+  activate(folder: string): void {
+    if (folder === this.service || !this.present.includes(folder)) return;
+    this.service = folder;
+    this.#change();
   }
 
   read(name: string): string | undefined {
@@ -74,6 +108,8 @@ export class Files {
     this.readOnly = readOnly;
     this.#texts = new Map(this.given.map(({ name, text }) => [name, text]));
     this.open = this.#texts.has(open) ? open : (files[0]?.name ?? "");
+    if (open) this.service = this.present.find((folder) => open.startsWith(`${folder}/`)) ?? this.service;
+    this.#update();
     this.replaced.emit();
     this.#change();
   }
@@ -90,12 +126,13 @@ export class Files {
   choose(name: string): void {
     if (name === this.open || !this.#texts.has(name)) return;
     this.open = name;
+    this.activate(name.split("/")[0]!);
     this.changed.emit();
   }
 
   /** Shows a position, and puts the cursor there. */
   show(position: Position): void {
-    const names = [...this.#texts.keys()];
+    const names = this.active.list.map(({ name }) => name);
     // A stack has names without their folders.
     const name =
       names.find((known) => position.file === known || position.file.endsWith(`/${known}`)) ??
@@ -105,9 +142,14 @@ export class Files {
     this.shown.emit({ ...position, file: name });
   }
 
+  #update(): void {
+    this.#text = undefined;
+    this.#builds.clear();
+    if (!this.present.includes(this.service)) this.service = serviceIn(this.list, this.services);
+  }
+
   #change(): void {
-    this.#text = this.#raft = undefined;
-    this.service = serviceIn(this.list, this.services);
+    this.#update();
     this.changed.emit();
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.rested.emit(), restAfter);

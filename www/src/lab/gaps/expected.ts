@@ -1,104 +1,100 @@
-// Shows on the stage what should happen at the gap where the student is, until a test has run.
+// Shows the correct behavior for the current gap in the simulator, until a test has run.
 
-import { h, say } from "../../ui/dom";
+import { drawOnce, h } from "../../ui/dom";
 import { pack } from "../../learn/link";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
+import { introduction } from "./introduction";
+import { sharded } from "./next-service";
 
 const quiet = "prevote=off stickiness=off checkquorum=off timeout=10s";
 
-/** For each gap: what happens if its rule is kept, and the commands of the stage that show it. The stage calls its
- * servers 1, 2 and 3. They are shown as S0, S1 and S2, as in the student's code. */
-const scenes: readonly { words: string; commands: string }[] = [
+/** A scenario for each gap, in the simulator's commands. They number the servers from 1, and the picture from S0, as
+ * the student's code does. */
+const scenes: readonly { caption: string; commands: string }[] = [
   {
-    words: "S0 asks for votes. S1 and S2 have not voted in this term, so they vote for it.",
+    caption: "S0 asks for votes. S1 and S2 have not voted in this term, so they vote for it.",
     commands: `new 1 2 3 ${quiet}\ntick 1\nplay 14ms`,
   },
   {
-    words: "S1 begins a new term. S0 led the old one. It follows now, and its vote is free again.",
+    caption: "S1 starts a new term. S0, the old leader, steps down and may vote again.",
     commands: `new 1 2 3 ${quiet}\ntick 1\nplay 60ms\ntick 2\nplay 14ms`,
   },
   {
-    words: "Of seven servers, four must vote for S0 before it leads, itself included.",
+    caption: "Of seven servers, four must vote for S0 before it becomes leader, including S0 itself.",
     commands: `new 1 2 3 4 5 6 7 ${quiet}\ntick 1\nplay 21ms`,
   },
   {
-    words: "Three of five servers have x=1, so it is committed. S3 and S4 are cut off.",
+    caption: "Three of five servers have x=1, so it is committed. S3 and S4 are cut off.",
     commands: `new 1 2 3 4 5 ${quiet}\ntick 1\nplay 60ms\ncut 4\ncut 5\npropose 1 x=1\nplay 60ms`,
   },
   {
-    words: "S1 lacks the entry before the new one, and refuses. S0 tries again from further back.",
+    caption: "S1 lacks the entry before the new one, and refuses. S0 retries from an earlier index.",
     commands: `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1) term=2\nstored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms`,
   },
   {
-    words: "The log of S0 is longer, but its last entry has an older term. So S1 and S2 refuse.",
+    caption: "The log of S0 is longer, but its last entry has an older term. So S1 and S2 refuse.",
     commands: `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 1) term=2\nstored 2 terms=(1 2) term=2\nstored 3 terms=(1 2) term=2\ntick 1\nplay 25ms`,
   },
   {
-    words:
-      "S0 leads, and its entry t2 is on three of five servers. It is of an older term, so S0 does not commit it yet.",
+    caption: "Three of five servers have an entry from term 2. S0 leads a later term, so it does not commit it yet.",
     commands: `new 1 2 3 4 5 ${quiet} append=1\nstored 1 terms=(1 2) term=3\nstored 2 terms=(1 2) term=3\nstored 3 terms=(1) term=3\nstored 4 terms=(1) term=3\nstored 5 terms=(1 3) term=3
 tick 1\ndeliver type=RequestVote\ndeliver type=RequestVoteReply\ndeliver to=2\ndrop to=4\ndrop to=5\ndeliver to=3\ndeliver to=1\ndeliver to=3\ndeliver to=1`,
   },
   {
-    words: "S1 has crashed and comes back. It still has its term, its vote and its log.",
+    caption: "S1 crashes and restarts. It still has its term, its vote and its log.",
     commands: `new 1 2 3 ${quiet}\ntick 1\nplay 60ms\npropose 1 x=1\nplay 60ms\ncrash 2\nplay 60ms\nrestart 2`,
   },
   {
-    words: "S1 had two entries that S0 does not have. They conflict with new ones and go. All others stay.",
+    caption: "Two entries of S1 conflict with the leader's log and are deleted. The matching entries stay.",
     commands: `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1 1 1 1) term=2\nstored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms`,
   },
   {
-    words: "S0 has crashed before it answered. The client asks another server, and gets its answer there.",
+    caption: "S0 crashes before it replies. The client retries at another server, and gets its answer there.",
     commands:
       "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 15ms\ncrash 1\nplay 500ms\nask leader 1 again\nplay 80ms",
   },
   {
-    words: "Two clients wait at S0 at the same time. Each gets the answer to what it has asked.",
+    caption: "Two clients wait at S0 at the same time. Each gets the result of its own operation.",
     commands: "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nask 1 2 y=2\nplay 80ms",
   },
   {
-    words:
-      "Client 1 had no answer, and sends x=1 again. The log has it twice. It counts once, so client 2 still reads x=2.",
+    caption: "Client 1 retries x=1, so the log has it twice. It is applied only once, so client 2 still reads x=2.",
     commands:
       "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 15ms\ncrash 1\nplay 500ms\nask leader 2 x=2\nplay 80ms\nask leader 1 again\nplay 80ms\nask leader 2\nplay 80ms",
   },
   {
-    words: "S0 is cut off and still has x=1, while the others have x=2. So it must not answer the read.",
+    caption: "S0 is cut off and still has x=1, while the others have x=2. So it must not answer the read.",
     commands:
       "new 1 2 3 checkquorum=off timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 80ms\ncut 1\nplay 500ms\nask leader 1 x=2\nplay 80ms\nask 1 2\nplay 60ms",
   },
   {
-    words:
-      "S0 was cut off when client 1 asked it. Another server leads now, and x=1 will never be committed: the client has to ask again.",
+    caption: "S0 accepts x=1 while it is cut off. A new leader overwrites that entry, so the client must retry.",
     commands:
       "new 1 2 3 checkquorum=off timeout=150ms\ntick 1\nplay 80ms\ncut 1\nask 1 1 x=1\nplay 500ms\nask leader 2 x=2\nplay 80ms\nheal\nplay 80ms",
   },
   {
-    words: "S0 has a snapshot in place of its first entries. S2 was away, and gets the snapshot.",
+    caption: "S0 replaces its first entries with a snapshot. S2 has fallen behind, and receives the snapshot.",
     commands:
       "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\ncut 3\nask 1 1 x=1\nplay 80ms\nask 1 1 x=2\nplay 80ms\ncompact 1\nheal\nplay 150ms",
   },
 ];
 
 export function expected({ gaps, runs, files }: Model): HTMLElement {
-  const title = h("h2"),
-    words = h("p");
-  const frame = h("iframe", { title: "The stage" });
-  const element = h("section", { class: "expected", "aria-label": "What should happen" }, title, words, frame);
-  let shown = 0;
+  const element = h("section", { class: "expected", "aria-label": "What should happen" });
   const draw = () => {
-    const number = gaps.current()?.number ?? 0,
-      scene = scenes[number - 1];
-    element.hidden = runs.selected !== undefined || !scene;
-    if (element.hidden || number === shown) return;
-    shown = number;
-    say(title, `What should happen at gap ${number}`);
-    say(words, scene!.words);
-    // The stage stands still at the end of the scene, so that it leaves the processor to the compiler.
-    // Without another address before #, the browser would not load it again.
-    void pack(scene!.commands).then((packed) => {
-      frame.src = at(`embed/?gap=${number}#s=${packed}&first=0&at=${Number.MAX_SAFE_INTEGER}`);
+    const gap = gaps.current(),
+      scene = gap && scenes[gap.number - 1];
+    element.hidden = runs.selected !== undefined || !gap;
+    if (!gap || element.hidden) return;
+    drawOnce(element, gap.number, () => {
+      if (!scene) return [introduction(sharded)]; // the simulator has no shards
+      const frame = h("iframe", { title: "Simulation" });
+      // The simulation opens paused at its end, which leaves the processor to the compiler.
+      void pack(scene.commands).then((packed) => {
+        frame.src = at(`embed/?gap=${gap.number}#s=${packed}&first=0&at=${Number.MAX_SAFE_INTEGER}`);
+      });
+      return [h("h2", {}, "What should happen"), h("p", {}, scene.caption), frame];
     });
   };
   for (const emitter of [gaps.changed, runs.changed, files.replaced]) emitter.on(draw);

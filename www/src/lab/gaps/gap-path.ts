@@ -1,62 +1,60 @@
-// Shows the gaps as a path above the editor: a number for each, ✓ when it is done, and the rule of the
-// gap where the student is.
+// The navigation above the editor: a tab for each part of the lab (Raft, database, shards), a numbered step for each
+// gap of the current part, and the task of the current gap.
 
-import { button, h, say, set } from "../../ui/dom";
+import { button, drawOnce, h, say, set } from "../../ui/dom";
 import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
+import { showIntroduction } from "./introduction";
+import { guidedServices } from "./next-service";
 
-export function gapPath({ gaps, files, runs }: Model): HTMLElement {
+/** openService adds a service to the student's files if necessary, and resumes it. */
+export function gapPath({ gaps, files, runs }: Model, openService: (folder: string) => void): HTMLElement {
+  const parts = [{ folder: "", title: "Raft" }, ...guidedServices(gaps.lab.services)].map(({ folder, title }) => {
+    const tab = button(title, () => (folder ? openService(folder) : gaps.resume("")));
+    return { folder, tab, score: tab.appendChild(h("small")) };
+  });
   const steps = h("ol", { class: "gaps", "aria-label": "Gaps to fill" });
   const title = h("strong"),
-    rule = h("span"),
-    test = h("span", { class: "test" }),
-    lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" });
-  const element = h(
-    "section",
-    { class: "path", "aria-label": "Your way" },
-    steps,
-    h("p", {}, title, " ", rule, " ", test, " ", lesson),
-  );
-  let shown = 0;
+    task = h("span"),
+    lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" }),
+    introduction = button("Introduction", () => showIntroduction(files.service), { class: "link" });
+  const tabs = h("nav", { class: "chapters", "aria-label": "Parts of the lab" }, ...parts.map(({ tab }) => tab));
+  const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
+  const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text);
   const draw = () => {
-    const all = gaps.steps(),
-      current = gaps.current(all);
-    element.hidden = !current;
-    if (!current) return;
-    while (steps.childElementCount < all.length) {
-      const i = steps.childElementCount; // other files have other gaps here
-      steps.append(
-        h(
-          "li",
-          {},
-          button("", () => gaps.go(gaps.steps()[i]!.number)),
-        ),
-      );
+    const current = gaps.current(),
+      here = current ? gaps.folderOf(current) : files.service,
+      all = gaps.stepsIn(here);
+    element.hidden = files.readOnly && !current;
+    for (const { folder, tab, score } of parts) {
+      const own = gaps.stepsIn(folder);
+      say(score, own.length > 0 ? ` ${own.filter(({ done }) => done).length}/${own.length}` : "");
+      set(tab, "aria-current", folder === here && "true");
+      tab.hidden = files.readOnly && own.length === 0;
     }
-    while (steps.childElementCount > all.length) steps.lastElementChild!.remove();
+    const numbers = all.map(({ number }) => number);
+    const stepTo = (number: number) => button("", () => gaps.go(number));
+    drawOnce(steps, numbers, () => numbers.map((number) => h("li", {}, stepTo(number))));
     all.forEach(({ number, title, done }, i) => {
       const step = steps.children[i]!.firstElementChild as HTMLButtonElement;
       say(step, done ? "✓" : String(number));
       step.title = `${number} ${title}`;
       set(step, "aria-label", `${done ? "✓" : number} ${title}`);
-      set(step, "aria-current", number === current.number && "step");
+      set(step, "aria-current", number === current?.number && "step");
       set(step, "data-done", done);
     });
-    const now = steps.children[all.indexOf(current)] as HTMLElement | undefined;
-    if (now && current.number !== shown)
-      steps.scrollLeft = now.offsetLeft - steps.offsetLeft - (steps.clientWidth - now.offsetWidth) / 2; // on a phone
-    shown = current.number;
-    say(title, `${current.number} ${current.title}`);
-    say(rule, current.rule);
+    text.hidden = !current;
+    if (!current) return;
+    say(title, `Gap ${current.number}: ${current.title}.`);
+    say(task, current.rule);
+    introduction.hidden = here === "";
     const number = lessonOfGap[current.number - 1];
     lesson.hidden = number === undefined;
     if (number) {
       set(lesson, "href", at(`learn/#lesson=${number}&gap=${current.number}`));
-      say(lesson, `Lesson ${lessons.indexOf(number) + 1}`);
+      say(lesson, `Lesson\u00a0${lessons.indexOf(number) + 1}`);
     }
-    say(test, `Then ${current.test} tests it.`);
-    test.hidden = current.done;
   };
   for (const emitter of [files.replaced, files.rested, runs.ended, gaps.changed]) emitter.on(draw);
   draw();

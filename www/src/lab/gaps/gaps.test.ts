@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { findGaps, GapList } from "./gaps";
+import { findGaps, GapList } from "./gap-list";
 
 const file = (vote: string, term: string, count: string) => [
   {

@@ -1,179 +1,73 @@
-// The gaps of raft/lab/tool/gaps in the student's files. A gap is found by its comment:
-//
-//   // GAP 3: Count the votes. Then run ManyElections.
+// The student's progress through the gaps: which gap is current, which ones are solved, and their hints.
 
 import { Emitter } from "../../ui/emitter";
-import type { Help, Lab, Row, Statement } from "../compile/compiler";
+import type { Help, Lab, Row } from "../compile/compiler";
 import type { Files } from "../editor/files";
+import type { SourceFile } from "../editor/source";
 import type { Answers, Code, Program } from "../run/program";
 import type { Breach, Runs } from "../run/runs";
-import type { SourceFile } from "../editor/source";
 import type { TestRuns } from "../run/test-runs";
+import { findGaps, type Gap, GapList } from "./gap-list";
 
-const comment = /\/\/ GAP (\d+): (.+?)\. Then run (\w+)\./;
+export type { Gap } from "./gap-list";
 
-export interface Gap {
-  number: number;
-  title: string;
-  /** This test passes when this gap and all earlier ones are filled. */
-  test: string;
-  file: string;
-  /** The line of the comment, and the last one of the gap. */
-  line: number;
-  end: number;
-  /** The code below the comment, up to the end of the function or the next gap, without comments and white
-   * space. */
-  text: string;
-  /** The first line of its function. */
-  within: string;
-}
-
-/** Returns the gaps in files, ordered by number. */
-export function findGaps(files: readonly SourceFile[]): Gap[] {
-  const gaps: Gap[] = [];
-  for (const { name, text } of files) {
-    const lines = text.split("\n");
-    for (const [i, line] of lines.entries()) {
-      const found = comment.exec(line);
-      if (!found) continue;
-      const within =
-        lines
-          .slice(0, i)
-          .reverse()
-          .find((earlier) => earlier.startsWith("func ")) ?? "";
-      gaps.push({ number: Number(found[1]), title: found[2]!, test: found[3]!, within, ...placeOf(name, lines, i) });
-    }
-  }
-  return gaps.sort((a, b) => a.number - b.number);
-}
-
-/** Returns the place of a gap that begins after a line, and its code. */
-function placeOf(file: string, lines: readonly string[], at: number): Pick<Gap, "file" | "line" | "end" | "text"> {
-  const found = lines.findIndex((later, k) => k > at && (later.startsWith("}") || comment.test(later)));
-  const end = found < 0 ? lines.length : found;
-  const code = lines.slice(at + 1, end).filter((line) => !line.trim().startsWith("//"));
-  return { file, line: at + 1, end, text: code.join("").replace(/\s/g, "") };
-}
-
-/** Tidy people delete the comment of a gap together with the task. While other gaps of the package have theirs, such a
- * gap is all of its function. */
-function withoutComment(files: readonly SourceFile[], found: readonly Gap[], given: readonly Gap[]): Gap[] {
-  const folder = ({ file }: Gap) => file.slice(0, file.lastIndexOf("/") + 1);
-  return given.flatMap((gap) => {
-    if (found.some(({ number }) => number === gap.number)) return [];
-    if (!found.some((other) => folder(other) === folder(gap))) return [];
-    return files.flatMap(({ name, text }) => {
-      const lines = text.split("\n");
-      const at = folder({ ...gap, file: name }) === folder(gap) ? lines.indexOf(gap.within) : -1;
-      return at < 0 ? [] : [{ ...gap, ...placeOf(name, lines, at) }];
-    });
-  });
-}
-
-/** The gaps in a student's files. */
-export class GapList {
-  readonly gaps: readonly Gap[];
-
-  /** given has the gaps of the files that the student began with. rules has the rules that a
-   * mistake in each gap can break. */
-  constructor(
-    files: readonly SourceFile[],
-    readonly given: readonly Gap[],
-    readonly rules: readonly (readonly string[])[],
-  ) {
-    const found = findGaps(files);
-    this.gaps = [...found, ...withoutComment(files, found, given)].sort((a, b) => a.number - b.number);
-  }
-
-  changed({ number, text }: Gap): boolean {
-    return this.given.find((gap) => gap.number === number)?.text !== text;
-  }
-
-  /** Returns the gap in which a line is. */
-  at({ file, line }: Code): Gap | undefined {
-    return this.gaps.find(
-      (gap) => (gap.file === file || gap.file.endsWith(`/${file}`)) && gap.line <= line && line <= gap.end,
-    );
-  }
-
-  /** Returns the gaps that can have broken the rule. A gap that is right has not. If one of them is not changed
-   * yet, only that gap is returned. Otherwise it is the gap to which the failed test belongs, if that is one of
-   * them. A gap's test needs no later gap. */
-  suspects({ test, rule }: Breach, isRight: (gap: Gap) => boolean = () => false): Gap[] {
-    const last = this.gaps.find((gap) => gap.test === test)?.number ?? Infinity;
-    const able = this.gaps.filter(
-      (gap) => gap.number <= last && this.rules[gap.number - 1]?.includes(rule) && !isRight(gap),
-    );
-    const likely = able.find((gap) => !this.changed(gap)) ?? able.find((gap) => gap.test === test);
-    return likely ? [likely] : able;
-  }
-}
-
-/** A gap as a step of the student's way. rule is its rule in one sentence. */
+/** A gap with the student's progress on it. rule is its task in one sentence. */
 export interface Step extends Gap {
   changed: boolean;
   done: boolean;
   rule: string;
 }
 
-/** A row of a gap, and what the student's code does in it, if the present answer has run. was has the same of an
- * earlier answer. */
+/** A case with the answer of the student's code, if the current text of the gap has run. Otherwise previous holds the
+ * result of the last run. */
 export interface Case extends Row {
   you?: string;
   why?: string;
   right?: boolean;
   code?: Code;
-  was?: Case;
+  previous?: Case;
 }
 
-/** What is stored about the gaps: the answers that are right, by the number of the gap, and the gap where the student
- * is. */
+/** The stored progress: the accepted code of each solved gap, by gap number, and the current gap. */
 export interface KeptGaps {
   right: Record<number, string>;
   chosen: number;
+  /** The gap last visited in each service, by folder. Absent in the data of older versions. */
+  visited?: Record<string, number>;
 }
 
-/** After so many tries at a gap, the last hint shows a right answer. */
-const triesMost = 3;
+/** The number of runs at one gap after which the page offers a solution. */
+const triesBeforeSolution = 3;
 
 export class Gaps {
-  /** The student has gone to a gap, or its answers have been judged. */
+  /** Emitted when the current gap changes, or when gaps have been checked. */
   readonly changed = new Emitter();
   readonly #given: readonly Gap[];
-  /** The rule of each gap in a sentence: for a Raft that of Figure 2. */
-  readonly #sentences: readonly string[];
-  /** What a mistake in each gap can break. */
+  /** For each gap, the rules that a mistake in it can violate. */
   readonly #rules: readonly (readonly string[])[];
   #chosen = 0;
-  /** The text of the last right answer to each gap. */
+  #visited: Record<string, number> = {};
+  /** The most recently accepted code of each gap. */
   #right: Record<number, string> = {};
-  /** What the code of the last build does in the rows, with the texts of the gaps at that time. */
+  /** The answers of the last build to each gap's cases, with the gap's code in that build. */
   #answers: ReadonlyMap<number, Answers & { text: string }> = new Map();
-  /** The gaps that have no rows, since the student's code lacks something. */
-  #without: ReadonlySet<number> = new Set();
-  /** How often the tests have run while the student was at a gap, and how many hints there were. */
+  /** Gaps whose cases cannot run, because the student has renamed or removed something that the cases need. */
+  #untestable: ReadonlySet<number> = new Set();
+  /** The number of runs and of requested hints at each gap. */
   #tries = new Map<number, number>();
   #hints = new Map<number, number>();
-  #asking = new AbortController();
-  #read: { text: string; list: GapList } | undefined;
+  #checking = new AbortController();
+  #cache: Partial<Record<"active" | "all", { text: string; list: GapList }>> = {};
 
-  /** The lab has the files with all gaps open, and the rules that a mistake in each gap can break. */
   constructor(
     readonly files: Files,
     readonly runs: Runs,
-    readonly lab: Pick<Lab, "starts" | "services" | "gaps" | "help" | "figure">,
+    readonly lab: Pick<Lab, "starts" | "services" | "gaps" | "help">,
   ) {
     const services = Object.values(lab.services),
       ofServices = services.flatMap((service) => service.gaps);
     this.#given = findGaps([lab.starts[0]!, ...services].flatMap(({ files }) => files));
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
-    this.#sentences = [
-      ...lab.gaps.map((rules) => {
-        const about = (statement: Statement) => rules.filter((rule) => statement.rules.includes(rule)).length;
-        return lab.figure.reduce((best, next) => (about(next) > about(best) ? next : best)).text;
-      }),
-      ...ofServices.map(({ rule }) => rule),
-    ];
     runs.due = (tests) => this.#due(tests);
     runs.begun.on(() => {
       const { number } = this.current() ?? { number: 0 };
@@ -182,56 +76,64 @@ export class Gaps {
     runs.ended.on(() => this.#judgeByTests());
   }
 
-  /** The gaps in the present files. The page asks for them at each draw, so they are read once. */
+  /** The gaps of the Raft and of the active service. */
   get #list(): GapList {
-    const { text, list } = this.files;
-    if (this.#read?.text !== text) this.#read = { text, list: new GapList(list, this.#given, this.#rules) };
-    return this.#read.list;
+    return this.#parse("active", this.files.active);
+  }
+
+  /** The page asks for the gaps on every redraw, so they are cached until the text changes. */
+  #parse(key: "active" | "all", { text, list }: { text: string; list: SourceFile[] }): GapList {
+    if (this.#cache[key]?.text !== text) this.#cache[key] = { text, list: new GapList(list, this.#given, this.#rules) };
+    return this.#cache[key].list;
   }
   #isRight = ({ number, text }: Gap): boolean => this.#right[number] === text;
-  /** Reports whether rows decide about a gap. If not, its test does. */
-  #hasRows = ({ number }: Gap): boolean => Boolean(this.helpOf(number)?.rows.length) && !this.#without.has(number);
+  /** Reports whether a gap is judged by its cases. Otherwise its test decides. */
+  #hasCases = ({ number }: Gap): boolean => Boolean(this.helpOf(number)?.rows.length) && !this.#untestable.has(number);
 
   helpOf(number: number): Help | undefined {
     return this.lab.help.find(({ gap }) => gap === number);
   }
 
-  /** What is stored. */
+  /** The progress to be stored. */
   get kept(): KeptGaps {
-    return { right: this.#right, chosen: this.#chosen };
+    return { right: this.#right, chosen: this.#chosen, visited: this.#visited };
   }
 
-  /** Goes on with what was stored. Older pages stored nothing about gaps: there the tests decide at first. */
+  /** Restores stored progress. Early versions stored none, so it is then derived from the test results. */
   restore(kept: KeptGaps | undefined): void {
     if (kept) [this.#right, this.#chosen] = [kept.right, kept.chosen];
     else {
       this.#chosen = 0;
       for (const gap of this.#list.gaps) if (this.runs.passed(gap.test)) this.#right[gap.number] = gap.text;
     }
+    const current = this.current();
+    this.#visited = { ...kept?.visited, ...(current && { [this.folderOf(current)]: current.number }) };
     this.changed.emit();
   }
 
-  /** Goes to the first gap that is not done, after a new beginning. */
+  /** Goes to the first unsolved gap. Call it after all files have been replaced. */
   begin(): void {
     this.#chosen = 0;
-    this.#answers = new Map(); // they were about other files
+    this.#visited = {};
+    this.#answers = new Map();
     const next = this.next();
     if (next) this.go(next.number);
     else this.changed.emit();
   }
 
-  /** The gap where the student is: the last one that was chosen, or the first one that is not done. */
+  /** Returns the current gap: the one chosen last, or else the first unsolved one. */
   current(steps = this.steps()): Step | undefined {
-    return steps.find(({ number }) => number === this.#chosen) ?? this.next(steps) ?? steps.at(-1);
+    const find = (number?: number) => steps.find((step) => step.number === number);
+    return find(this.#chosen) ?? find(this.#visited[this.files.service]) ?? this.next(steps) ?? steps.at(-1);
   }
 
-  /** The first gap that is not done. */
+  /** Returns the first unsolved gap. */
   next(steps = this.steps()): Step | undefined {
     return steps.find(({ done }) => !done);
   }
 
-  /** Leaves out the tests that fail only because a gap is open to which the student has not come yet: those
-   * of such gaps, and those without a gap of their own that come later. If none is left, it returns all. */
+  /** Filters out tests that cannot pass yet because they depend on a gap that the student has not reached. If that
+   * leaves no test, all are returned. */
   #due(tests: readonly TestRuns[]): readonly TestRuns[] {
     const steps = this.steps(),
       now = this.current(steps),
@@ -245,22 +147,41 @@ export class Gaps {
     return due.length > 0 ? due : tests;
   }
 
-  /** Returns all gaps. A gap is done if its answer is right. */
-  steps(): Step[] {
-    const list = this.#list;
+  /** Returns the gaps of the Raft and of the active service. */
+  steps(list = this.#list): Step[] {
     return list.gaps.map((gap) => {
       const changed = list.changed(gap);
       return { ...gap, rule: this.ruleOf(gap), changed, done: changed && this.#isRight(gap) };
     });
   }
 
-  /** Tries the rows of all gaps that have an answer. */
-  async ask(program: Pick<Program, "rows">): Promise<void> {
+  /** Returns the gaps of the service in a folder, active or not. The folder "" enclosing for the Raft. */
+  stepsIn(folder: string): Step[] {
+    return this.steps(this.#parse("all", this.files)).filter((gap) => this.folderOf(gap) === folder);
+  }
+
+  folderOf({ file }: Gap): string {
+    return this.files.services.find((folder) => file.startsWith(`${folder}/`)) ?? "";
+  }
+
+  /** Returns to the gap that the student last visited in a folder or, if that one is solved, to the first unsolved. */
+  resume(folder: string): void {
+    const steps = this.stepsIn(folder),
+      last = steps.find(({ number }) => number === this.#visited[folder]);
+    const step = last && !last.done ? last : (this.next(steps) ?? last ?? steps[0]);
+    if (step) return this.go(step.number);
+    const inFolder = ({ name }: SourceFile) => !folder || name.startsWith(`${folder}/`);
+    this.files.choose(this.files.list.find(inFolder)?.name ?? "");
+    this.runs.choose(this.runs.parts.at(folder ? -1 : 0)!);
+  }
+
+  /** Runs the cases of every gap that the student has changed. */
+  async check(program: Pick<Program, "rows">): Promise<void> {
     const list = this.#list;
     const gaps = list.gaps.filter((gap) => list.changed(gap) && this.helpOf(gap.number)?.rows.length);
-    this.#asking.abort();
-    this.#asking = new AbortController();
-    const { signal } = this.#asking;
+    this.#checking.abort();
+    this.#checking = new AbortController();
+    const { signal } = this.#checking;
     if (gaps.length === 0) return;
     const answers = await program
       .rows(
@@ -275,34 +196,34 @@ export class Gaps {
         return found ? [[number, { ...found, text }]] : [];
       }),
     );
-    this.#without = new Set(gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number)));
-    const wrong = list.gaps.filter((gap) => this.#wrongRow(gap));
+    this.#untestable = new Set(gaps.map(({ number }) => number).filter((number) => !this.#answers.has(number)));
+    const wrong = list.gaps.filter((gap) => this.#failingCase(gap));
     for (const gap of gaps) {
-      const row = this.#wrongRow(gap);
+      const row = this.#failingCase(gap);
       const needs = this.helpOf(gap.number)!.needs ?? [];
       const elsewhere = row?.code && list.at(row.code);
       if (!this.#answers.has(gap.number)) continue;
       if (!row) this.#right[gap.number] = gap.text;
-      // A mistake in another gap can fail the rows of this one.
+      // A solved gap stays solved if the failure may come from a gap that it depends on.
       else if (!wrong.some(({ number }) => needs.includes(number)) && (!elsewhere || elsewhere.number === gap.number))
         delete this.#right[gap.number];
     }
     this.#judgeByTests();
   }
 
-  /** Without rows, an answer is right if its test passes, and no failed test points to it. */
+  /** Judges the gaps that have no cases: such a gap is solved if its test passes and no failed test implicates it. */
   #judgeByTests(): void {
     const list = this.#list,
       suspects = this.runs.breaches.flatMap((breach) => this.#suspects(breach, list));
     for (const gap of list.gaps) {
-      if (this.#hasRows(gap)) continue;
+      if (this.#hasCases(gap)) continue;
       if (suspects.some(({ number }) => number === gap.number)) delete this.#right[gap.number];
       else if (list.changed(gap) && this.runs.passed(gap.test)) this.#right[gap.number] = gap.text;
     }
     this.changed.emit();
   }
 
-  /** Returns the rows of a gap. If its present answer has run, they have what the student's code does. */
+  /** Returns the cases of a gap, with the answers of the student's code if it has run. */
   cases(gap: Gap): Case[] {
     const help = this.helpOf(gap.number),
       answers = this.#answers.get(gap.number);
@@ -310,26 +231,38 @@ export class Gaps {
       const answer = answers?.rows[i];
       if (!answer) return row;
       const tried = { ...row, ...answer, right: answer.you === row.paper };
-      return answers.text === gap.text ? tried : { ...row, was: tried };
+      return answers.text === gap.text ? tried : { ...row, previous: tried };
     });
   }
 
-  #wrongRow(gap: Gap): Case | undefined {
+  #failingCase(gap: Gap): Case | undefined {
     return this.cases(gap).find(({ right }) => right === false);
   }
 
-  /** Returns the gap whose answer is wrong in a row, if there is one. */
+  /** The first gap that fails one of its cases, if any. */
   get wrong(): Gap | undefined {
-    return this.#list.gaps.find((gap) => !this.#isRight(gap) && this.#wrongRow(gap));
+    return this.#list.gaps.find((gap) => !this.#isRight(gap) && this.#failingCase(gap));
   }
 
-  /** The hints so far for a gap, and whether there is another one. The last one is a right answer. */
+  /** The one-line verdict while a gap fails its cases, or "". It takes precedence over any tests that pass. */
+  get verdict(): string {
+    const { wrong } = this;
+    return wrong ? this.verdictOn(wrong) : "";
+  }
+
+  verdictOn(gap: Gap): string {
+    const cases = this.cases(gap),
+      failing = cases.filter(({ right }) => right === false).length;
+    return `Gap ${gap.number}: ${failing} of ${cases.length} cases ${failing === 1 ? "fails" : "fail"}.`;
+  }
+
+  /** Returns the hints revealed so far, the solution if it was revealed, and whether more help is available. */
   hints(gap: Gap): { hints: readonly string[]; answer: string; more: boolean } {
     const { number } = gap;
-    const now = this.isOpen(gap) ? "The code here is still as it was given. " : "";
+    const now = this.isOpen(gap) ? "You have not changed this gap yet. " : "";
     const help = this.helpOf(number);
     const asked = this.#hints.get(number) ?? 0;
-    const stuck = (this.#tries.get(number) ?? 0) >= triesMost;
+    const stuck = (this.#tries.get(number) ?? 0) >= triesBeforeSolution;
     return {
       hints: help && asked > 0 ? [now + help.hint] : [],
       answer: help && asked > 1 ? help.answer : "",
@@ -346,34 +279,35 @@ export class Gaps {
     return !this.#list.changed(gap);
   }
   ruleOf({ number }: Gap): string {
-    return this.#sentences[number - 1] ?? "";
+    return this.helpOf(number)?.rule ?? "";
   }
 
   #suspects(breach: Breach, list = this.#list): Gap[] {
-    return list.suspects(breach, (gap) => this.#hasRows(gap) && this.#isRight(gap));
+    return list.suspects(breach, (gap) => this.#hasCases(gap) && this.#isRight(gap));
   }
 
-  /** Returns the gap that has broken a rule, or undefined if that is not certain. */
+  /** Returns the gap that caused a violation, or undefined if that is uncertain. */
   suspect(breach: Breach): Gap | undefined {
     const [gap, another] = this.#suspects(breach);
     return another ? undefined : gap;
   }
 
-  /** Returns the gap to which a failed test points: one that is wrong in a row, the one where the code has panicked or
-   * waits, or the one that has broken the rule. */
+  /** Returns the gap to blame for a failed test: one that fails a case, one that contains the panic or the blocked
+   * call, or one that can violate the reported rule. */
   blamed({ test, shown, broken }: Pick<TestRuns, "test" | "shown" | "broken">): Gap | undefined {
     const { wrong } = this,
-      stands = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
+      enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
     if (wrong) return wrong;
-    if (stands && !(this.#hasRows(stands) && this.#isRight(stands))) return stands;
+    if (enclosing && !(this.#hasCases(enclosing) && this.#isRight(enclosing))) return enclosing;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
   }
 
-  /** Puts the cursor into a gap, and shows the part of its test. A result of another test stays until
-   * the gap's own test has run. */
+  /** Moves the cursor into a gap and selects the part with its test. A failure stays visible until the next run. */
   go(number: number): void {
-    const gap = this.#list.gaps.find((found) => found.number === number);
+    const gap = this.#parse("all", this.files).gaps.find((found) => found.number === number);
     if (!gap) return;
+    this.files.choose(gap.file); // activates the gap's service, and with it the gap's test
+    this.#visited[this.folderOf(gap)] = number;
     const lines = this.files.read(gap.file)!.split("\n");
     let line = gap.line;
     while (lines[line]?.trim().startsWith("//")) line++;

@@ -1,40 +1,44 @@
-// The parts of the lab after the Raft: a database on it, and then shards.
+// The parts of the lab that build on the student's Raft: a database, and then shards.
 
 import type { Lab } from "../compile/compiler";
-import { findGaps } from "./gaps";
+import { findGaps } from "./gap-list";
 
-/** The folder of the service with shards. */
+/** The folder of the sharded service. */
 export const sharded = "shardkv1";
 
-/** The part in which a service is, by its folder. The Raft has the parts before. */
+/** Returns the letter of the part that tests the service in a folder. */
 export function partOf(services: Lab["services"], folder: string): string {
   return services[folder]?.tests[0]?.part ?? "";
 }
 
-/** A service with gaps. name says in two words what it is. */
-export interface NextService {
+/** A service that comes with gaps. */
+export interface GuidedService {
   folder: string;
   part: string;
+  /** For use in a sentence: "a database". */
   name: string;
+  /** For a tab or heading: "Database". */
+  title: string;
 }
 
-const names: Record<string, string> = { E: "a database", F: "shards" };
-
-/** Returns the service with gaps that comes after the present one. "" is the Raft without a service. */
-export function nextService(services: Lab["services"], present: string): NextService | undefined {
-  return withGaps(services).find(({ part }) => part > partOf(services, present));
+/** Returns the services that come with gaps, in the order of the lab. */
+export function guidedServices(services: Lab["services"]): GuidedService[] {
+  return Object.keys(services)
+    .filter((folder) => services[folder]!.gaps.length > 0)
+    .map((folder) => ({
+      folder,
+      part: partOf(services, folder),
+      ...(folder === sharded ? { name: "shards", title: "Shards" } : { name: "a database", title: "Database" }),
+    }));
 }
 
-/** Returns the service in which a gap is. */
-export function serviceOfGap(services: Lab["services"], gap: number): NextService | undefined {
-  return withGaps(services).find(({ folder }) =>
-    findGaps(services[folder]!.files).some(({ number }) => number === gap),
-  );
+/** Returns the guided service that follows the one in a folder. The folder "" stands for the Raft itself. */
+export function nextService(services: Lab["services"], folder: string): GuidedService | undefined {
+  return guidedServices(services).find(({ part }) => part > partOf(services, folder));
 }
 
-function withGaps(services: Lab["services"]): NextService[] {
-  return Object.entries(services)
-    .filter(([, { gaps }]) => gaps.length > 0)
-    .map(([folder]) => ({ folder, part: partOf(services, folder) }))
-    .map(({ folder, part }) => ({ folder, part, name: names[part] ?? folder }));
+/** Returns the folder of the service that contains a gap, or "" for a gap in the Raft. */
+export function folderOfGap(services: Lab["services"], gap: number): string {
+  const hasGap = (folder: string) => findGaps(services[folder]!.files).some(({ number }) => number === gap);
+  return Object.keys(services).find(hasGap) ?? "";
 }

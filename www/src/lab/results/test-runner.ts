@@ -9,7 +9,7 @@ import { expected } from "../gaps/expected";
 import { gapRows } from "../gaps/gap-cases";
 import type { Step } from "../gaps/gaps";
 import type { Model } from "../model";
-import { type NextService, nextService } from "../gaps/next-service";
+import { type GuidedService, nextService } from "../gaps/next-service";
 import { runLimit, silenceLimit } from "../run/program";
 import type { TestPanel } from "./test-panel";
 import type { TestRuns } from "../run/test-runs";
@@ -213,7 +213,7 @@ export class LabBench extends HTMLElement {
     );
   }
 
-  get #nextService(): NextService | undefined {
+  get #nextService(): GuidedService | undefined {
     const {
       files: { service, readOnly },
       gaps,

@@ -80,7 +80,7 @@ export class Runs {
     this.#labs = new Map(
       Object.entries(lab.services).map(([folder, { tests }]) => [
         folder,
-        [...this.raft, ...tests.map((test) => new TestRuns(test, files, true))],
+        [...this.raft, ...tests.map((test) => new TestRuns(test, files, folder))],
       ]),
     );
     this.#part = remembered(partKey);
@@ -164,14 +164,28 @@ export class Runs {
 
   /** The results of the tests, to be stored. */
   get results(): Kept[] {
-    return this.all.flatMap((runs) => runs.kept ?? []);
+    return this.#everyTest.flatMap((runs) => runs.kept ?? []);
+  }
+
+  /** Returns the tests of the service in a folder, whether it is active or not. */
+  ofService(folder: string): readonly TestRuns[] {
+    return this.#labs.get(folder)?.slice(this.raft.length) ?? [];
+  }
+
+  /** The tests of the Raft and of every service that the student has, the active one first. */
+  get #everyTest(): TestRuns[] {
+    return [...new Set([...this.all, ...this.#files.present.flatMap((folder) => this.ofService(folder))])];
   }
 
   /** Replaces the results by those that were stored with the present files. selected is the id of the test that was
    * shown; without it, the first failure is. */
   restore(results: readonly Kept[], selected?: string): void {
     this.clear();
-    for (const kept of results) this.find(kept.shown.test)?.restore(kept);
+    const unrestored = new Set(this.#everyTest); // two services can have a test with the same id
+    for (const kept of results) {
+      const runs = [...unrestored].find(({ test }) => test.id === kept.shown.test);
+      if (runs && unrestored.delete(runs)) runs.restore(kept);
+    }
     this.selected = selected === undefined ? this.chosen.find(({ state }) => state === "failed") : this.find(selected);
     this.changed.emit();
   }

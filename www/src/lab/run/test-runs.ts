@@ -56,12 +56,16 @@ export class TestRuns {
   /** The text of the files of the latest run. */
   #text = "";
 
-  /** service is true for a test of a service. */
+  /** folder is that of the service under test, or "" for a test of the Raft. */
   constructor(
     readonly test: Test,
     readonly files: Files,
-    readonly service = false,
+    readonly folder = "",
   ) {}
+
+  get service(): boolean {
+    return this.folder !== "";
+  }
 
   get state(): TestState {
     if (this.#running > 0) return "running";
@@ -92,7 +96,7 @@ export class TestRuns {
   }
   /** True if the results belong to other files than the present ones. */
   get earlier(): boolean {
-    return this.#text !== this.#textOf(this.files);
+    return this.#text !== this.files.buildOf(this.folder).text;
   }
   /** True for a verdict on earlier files. */
   get outdated(): boolean {
@@ -128,7 +132,7 @@ export class TestRuns {
     const passes = Array.from({ length: passed }, () => ({ seed: 0, passed: true })); // their seeds are not known
     this.ended = ended ?? [...failing.map((seed) => ({ seed, passed: false })), ...passes];
     this.#show(shown);
-    this.#text = earlier ? "" : this.#textOf(this.files);
+    this.#text = earlier ? "" : this.files.buildOf(this.folder).text;
     this.changed.emit();
   }
 

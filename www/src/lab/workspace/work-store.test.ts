@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { newer } from "./work-store";
+import { displacedService, newer } from "./work-store";
 
 const files = (text: string) => [{ name: "raft.go", text: `${text}\n` }];
 const archive = (text: string) => `-- raft.go --\n${text}\n`;
@@ -16,4 +16,20 @@ test("the text that was changed since the page last saved goes on", () => {
   assert.equal(newer(archive("same"), known, stored("same", 2)), "mine");
   // The page has saved this, but was left before it knew.
   assert.equal(newer(archive("new"), known, stored("between", 1)), "mine");
+});
+
+test("a service that an older page set aside is found, but not one that the student chose to replace", () => {
+  const version = (why: string, folder: string) => ({
+    at: 0,
+    why,
+    archive: `${archive("")}-- ${folder}/client.go --\n`,
+  });
+  const versions = [
+    version("before part E was reset", "kvraft"),
+    version("before a database with six gaps", "shardkv1"),
+    version("before shards, with 5 gaps", "kvraft"),
+  ];
+  assert.equal(displacedService(versions, "kvraft"), versions[2]);
+  assert.equal(displacedService(versions, "shardkv1"), versions[1]);
+  assert.equal(displacedService(versions.slice(0, 2), "kvraft"), undefined);
 });

@@ -18,6 +18,8 @@ import { writeArchive } from "./work";
 export interface Work {
   files: EditedFile[];
   open: string;
+  /** The folder of the active service. Older versions kept only one service, and did not store this. */
+  service?: string;
   /** The results of the tests. */
   results: Kept[];
   /** The id of the test whose result is shown, or "". Older pages did not store it. */
@@ -33,6 +35,14 @@ export interface Version {
   at: number;
   why: string;
   archive: string;
+}
+
+/** Returns the newest version in which a service was set aside. Older versions of the page kept one service at a time:
+ * opening another one moved all files into a version, named after the title of the new service. */
+export function displacedService(versions: readonly Version[], folder: string): Version | undefined {
+  return versions.find(
+    ({ why, archive }) => /^before (a database|shards,) /.test(why) && archive.includes(`\n-- ${folder}/`),
+  );
 }
 
 /** The stored work, and the number of the page that stored it. */

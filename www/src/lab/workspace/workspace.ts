@@ -8,14 +8,14 @@ import type { CodeEditor } from "../editor/code-editor";
 import type { Lab } from "../compile/compiler";
 import { NewerData } from "./indexed-db";
 import { follow } from "./follow";
-import { findGaps } from "../gaps/gaps";
+import { showIntroduction } from "../gaps/introduction";
 import type { Model } from "../model";
-import { partOf, serviceOfGap } from "../gaps/next-service";
+import { folderOfGap, guidedServices, partOf } from "../gaps/next-service";
 import { fileMost, type Given, type Reader } from "./reader";
 import type { SourceFile } from "../editor/source";
 import { isWholeRaft } from "./whole-raft";
 import { pack, writeArchive } from "./work";
-import { type Version, type Work, WorkStore } from "./work-store";
+import { displacedService, type Version, type Work, WorkStore } from "./work-store";
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;
@@ -38,7 +38,7 @@ export function showsFolder(): boolean {
   return location.search === "?folder";
 }
 
-export class Desk {
+export class Workspace {
   /** The folder of the files, if they are edited in another program. Otherwise "". */
   folder = "";
   #store = new WorkStore();
@@ -48,6 +48,7 @@ export class Desk {
   /** See Work. */
   #replaced: Work["replaced"];
   #failed = false;
+  #introduced = new Set<string>();
   /** The open file is a whole Raft beside other files. */
   #whole = false;
   #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar", hidden: true });
@@ -78,6 +79,7 @@ export class Desk {
       if (persisted && !this.folder) this.#begin().catch((error: unknown) => this.#complain(error));
     });
     model.files.changed.on(() => this.#changed());
+    model.files.replaced.on(() => this.#list());
     model.files.rested.on(() => this.#offerWhole());
     model.runs.ended.on(() => this.#changed());
     model.gaps.changed.on(() => this.#changed());
@@ -88,6 +90,7 @@ export class Desk {
     return {
       files: this.editor.edited,
       open: files.open,
+      service: files.service,
       results: runs.results,
       gaps: gaps.kept,
       selected: runs.selected?.test.id ?? "",
@@ -129,6 +132,7 @@ export class Desk {
 
   #show(work: Work): void {
     this.model.files.replace(work.files, work.open);
+    this.model.files.activate(work.service ?? "");
     this.model.runs.restore(work.results, work.selected);
     this.model.gaps.restore(work.gaps);
     this.#replaced = work.replaced;
@@ -151,36 +155,60 @@ export class Desk {
     this.#sayReplaced(words, written);
   }
 
-  /** Adds the beginning of a service to the Raft, in place of any other one, and goes to its first gap. */
-  async addService(folder: string): Promise<void> {
-    const { files, gaps, runs } = this.model,
-      { title, files: given } = this.lab.services[folder]!;
-    const written = await this.#makeVersion(`before ${title}`),
-      raft = files.withoutService.map(({ name }) => name);
-    files.replace([...this.editor.edited.filter(({ name }) => raft.includes(name)), ...given], given[0]!.name);
-    runs.choose(runs.parts.at(-1)!);
-    const [first] = findGaps(given),
-      open = gaps.next();
-    if (first) gaps.go(first.number);
-    const advice =
-      open && open.number <= gaps.lab.gaps.length
-        ? ` Your Raft is not finished: fill gap ${open.number} first, or tests fail because of it.`
-        : "";
-    this.#sayReplaced(
-      `Part ${partOf(this.lab.services, folder)} is in the folder ${folder}, beside your Raft.${advice}`,
-      written,
-    );
+  /** Resumes a service, or goes to one of its gaps. A service that the student does not have yet is added beside the
+   * other files. */
+  async openService(folder: string, gap?: number): Promise<void> {
+    const { files, gaps } = this.model;
+    if (!files.present.includes(folder) && !files.readOnly) {
+      const recovered = await this.#recoverService(folder);
+      if (!files.present.includes(folder)) this.#putService(folder, recovered ?? this.lab.services[folder]!.files);
+      if (recovered) this.say("Your earlier work on this part was restored from File, Earlier versions.", true);
+    }
+    if (gap) gaps.go(gap);
+    else gaps.resume(folder);
+    const steps = gaps.stepsIn(folder),
+      unsolved = gaps.next(gaps.stepsIn(""));
+    if (steps.length === 0 || steps.some(({ changed }) => changed)) return;
+    if (!this.#introduced.has(folder)) showIntroduction(folder);
+    this.#introduced.add(folder);
+    if (unsolved) this.say(`The tests of this part need a working Raft, and gap ${unsolved.number} is unsolved.`, true);
   }
 
-  /** Offers the service in which a gap is. */
-  offerService(gap: number): void {
-    const found = serviceOfGap(this.lab.services, gap);
-    if (!found) return;
-    this.say(
-      `Gap ${gap} is in part ${found.part}: ${found.name} on your Raft. `,
-      false,
-      button(`Begin part ${found.part}`, () => void this.addService(found.folder).then(() => this.model.gaps.go(gap))),
+  /** Follows the lab's links to a gap (#gap=12) or to a part (#part=E). */
+  async goTo(gap: number, part: string | undefined): Promise<void> {
+    const { services } = this.lab;
+    const folder = guidedServices(services).find((service) => service.part === part)?.folder;
+    if (folder) await this.openService(folder);
+    else if (folderOfGap(services, gap)) await this.openService(folderOfGap(services, gap), gap);
+    else if (gap > 0) this.model.gaps.go(gap);
+  }
+
+  /** Returns the files of a service that an older version of this page set aside when it opened another service. */
+  async #recoverService(folder: string): Promise<SourceFile[] | undefined> {
+    const version = displacedService(this.#versions, folder);
+    const files = version && (await this.reader.readText(version.archive).catch(() => undefined));
+    return files?.filter(({ name }) => name.startsWith(`${folder}/`));
+  }
+
+  /** Sets the files of one service. All other files keep their text and their undo history. */
+  #putService(folder: string, given: readonly SourceFile[]): void {
+    const others = this.editor.edited.filter(({ name }) => !given.some((file) => file.name === name));
+    const kept = others.filter(
+      ({ name }) => !this.model.files.present.includes(folder) || !name.startsWith(`${folder}/`),
     );
+    this.model.files.replace([...kept, ...given], given[0]!.name);
+  }
+
+  /** Resets a service to its starter files, or adds them. */
+  async #startService(folder: string): Promise<void> {
+    if (this.model.files.present.includes(folder)) {
+      const part = partOf(this.lab.services, folder),
+        written = await this.#makeVersion(`before part ${part} was reset`);
+      this.#putService(folder, this.lab.services[folder]!.files);
+      for (const test of this.model.runs.ofService(folder)) test.clear();
+      this.#sayReplaced(`Part ${part} was reset.`, written);
+    }
+    await this.openService(folder);
   }
 
   /** Makes the present files a version, if the student had written anything. */
@@ -314,7 +342,7 @@ export class Desk {
               "On your Raft",
               Object.entries(this.lab.services).map(([folder, { title }]) => [
                 `service ${folder}`,
-                `Part ${partOf(this.lab.services, folder)}: ${title}`,
+                `${this.model.files.present.includes(folder) ? "Reset" : "Add"} part ${partOf(this.lab.services, folder)}: ${title}`,
               ]),
             ),
           ]),
@@ -337,7 +365,7 @@ export class Desk {
     if (kind === "link") await this.copyLink();
     const start = kind === "start" ? this.lab.starts[Number(index)] : undefined;
     if (start) await this.replace(start.files, `before ${start.title}`, "A new beginning.");
-    if (kind === "service") await this.addService(index!);
+    if (kind === "service") await this.#startService(index!);
     const version = kind === "version" ? this.#versions[Number(index)] : undefined;
     if (version) {
       await this.reader

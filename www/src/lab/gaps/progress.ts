@@ -1,0 +1,29 @@
+// Records the student's progress in the lab for the "My progress" dialog and for a class.
+
+import { noteLab, noteWork } from "../../ui/progress";
+import type { Model } from "../model";
+import { sharded } from "./next-service";
+
+export function recordProgress({ runs, gaps, files }: Model): void {
+  const record = () => {
+    const current = gaps.current();
+    noteWork(current ? `gap ${current.number}` : "lab");
+    const passed = runs.raft.filter((test) => test.passedEveryTime).map(({ test }) => test.id);
+    const broken = new Set(
+      runs.raft.flatMap(({ failed, shown }) => (failed && shown?.finding?.certain ? [shown.finding.rule] : [])),
+    );
+    noteLab({ tests: passed.length, testsOf: runs.raft.length, passed, broken: [...broken] });
+    for (const folder of files.present) {
+      const tests = runs.ofService(folder),
+        done = tests.filter((test) => test.passedEveryTime).length;
+      noteLab(
+        folder === sharded ? { shards: done, shardsOf: tests.length } : { service: done, serviceOf: tests.length },
+      );
+    }
+    const steps = gaps.stepsIn("");
+    if (steps.length > 0)
+      noteLab({ gaps: steps.filter(({ done }) => done).map(({ number }) => number), gapsOf: steps.length });
+  };
+  runs.ended.on(record);
+  gaps.changed.on(record);
+}
