@@ -90,7 +90,10 @@ func TestLabPageHelps(t *testing.T) {
 func goOnWithDatabase(t *testing.T, tb *tab) {
 	t.Helper()
 	tb.writeFiles("", goFiles(t, textbook), "package textbook", "package raft")
-	tb.labPress(".offer", "+ a database")
+	tb.labPress(".chapters", "Database")
+	waitText(t, tb, "dialog .introduction", "linearizable", loadTimeout)
+	wantReadable(t, tb, "lab, introduction")
+	tb.labPress("dialog", "Go to the code")
 	tb.waitGaps("10 Find the leader, 11 Answer the right client")
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("Basic4A"); r.State != "failed" || !contains(r.Line, "client 0 has waited") {
@@ -104,6 +107,13 @@ func goOnWithDatabase(t *testing.T, tb *tab) {
 			t.Errorf("%s %s: %s\n%s", test, r.State, r.Line, r.Report)
 		}
 	}
+	// Opening the shards keeps the database and its results.
+	tb.eval(`window.database = lab.save(); location.hash = "#part=F"`, nil)
+	tb.waitGaps("16 Move the shards")
+	tb.labPress("dialog", "Go to the code")
+	tb.eval(`location.hash = "#part=E"`, nil)
+	waitTrue(t, tb, "the database and its results", loadTimeout,
+		`lab.save().startsWith(database) && document.querySelector("[aria-label='OnePartition4A: passed']") !== null`)
 }
 
 // everySystemCall uses all functions of the packages that tell a program about its computer.

@@ -1,7 +1,7 @@
 // What was done in this browser, and the next step. The header of every page opens it.
 
 import { button, dialog, h, set, showOnce } from "../../ui/dom";
-import { firstOfShards, progress, lessons, type Progress } from "../../ui/progress";
+import { progress, lessons, type Progress } from "../../ui/progress";
 import { at } from "../../ui/site";
 
 /** One part of what people can do here: its name, what it is, how much of it is done, and the page that goes on
@@ -111,7 +111,7 @@ export function partsOf(now: Progress): Part[] {
       done: now.service,
       of: now.serviceOf,
       next: now.service > 0 ? "Go on" : "Begin",
-      page: `lab/#gap=${now.gapsOf + 1}`,
+      page: "lab/#part=E",
     },
     {
       what: "Shards",
@@ -119,7 +119,7 @@ export function partsOf(now: Progress): Part[] {
       done: now.shards,
       of: now.shardsOf,
       next: now.shards > 0 ? "Go on" : "Begin",
-      page: `lab/#gap=${firstOfShards}`,
+      page: "lab/#part=F",
     },
   ];
 }
