@@ -10,39 +10,37 @@ import (
 	"time"
 )
 
-// A Bus carries messages between the machines that run a [Server]. It may lose messages. The
-// messages of one machine arrive in the order in which they were sent.
+// A Bus carries messages between the machines that run a [Server]. It may lose messages, but preserves the order of
+// each sender.
 type Bus interface {
-	// Listen calls hear, from one goroutine, with each message that is sent to all or to this name.
-	Listen(name string, hear func(message []byte)) error
+	// Listen calls receive, from one goroutine, with each message that is broadcast or sent to name.
+	Listen(name string, receive func(message []byte)) error
 	// Send sends a message to one machine, or to all others if to is empty.
 	Send(to string, message []byte) error
-	// Close sends the waiting messages, and ends.
+	// Close flushes pending messages and disconnects.
 	Close()
 }
 
-// The limits between machines.
+// Timing and limits of the protocol between machines.
 const (
-	// BeatInterval is the time between two beats of a machine.
-	BeatInterval = 500 * time.Millisecond
-	// MachineTimeout is how long a machine may be silent. After it, the people of the machine have
-	// left, unless they are on another machine by then. Silence is checked at each beat, so a lost
-	// machine is noticed after at most 2.75 s.
+	// HeartbeatInterval is the time between two heartbeats of a machine.
+	HeartbeatInterval = 500 * time.Millisecond
+	// MachineTimeout is how long a machine may be silent before its clients are removed from their rooms. It is
+	// checked at each heartbeat, so a failure is detected within 2.75 s.
 	MachineTimeout = 2250 * time.Millisecond
-	// maxNotices bounds the notices that wait to be sent to other machines. Further notices are
-	// lost, and the next beat repairs this.
+	// maxNotices limits the queue of outgoing notices. Further ones are dropped, and the next heartbeat triggers a
+	// repair.
 	maxNotices = 1 << 14
-	// peoplePart is how many people one notice lists, so that it stays well below the 1 MB that
-	// NATS allows.
-	peoplePart = 1000
+	// connsPerNotice keeps a notice well below the 1 MB limit of NATS.
+	connsPerNotice = 1000
 )
 
-// person is a peer's connection, as machines describe it to one another.
-type person struct {
+// connInfo describes a client connection to other machines.
+type connInfo struct {
 	Room string `json:"room"`
 	Peer Peer   `json:"peer"`
-	// Socket names the connection: 16 random hex digits. A peer may have several connections, if it
-	// opens a new one before the old one has ended.
+	// Socket identifies the connection by 16 random hex digits. A peer has several connections if it reconnects
+	// before the old one has closed.
 	Socket string `json:"socket"`
 }
 
@@ -52,9 +50,8 @@ func newSocket() string {
 	return hex.EncodeToString(b[:])
 }
 
-// sum returns a hash of p. The hashes of all people of a machine, combined by XOR, show whether
-// another machine knows the same people.
-func (p *person) sum() uint64 {
+// hash returns a hash of p. The XOR of these hashes is a checksum of a machine's connections.
+func (p *connInfo) hash() uint64 {
 	h := fnv.New64a()
 	for _, s := range []string{p.Room, p.Peer.ID, p.Peer.Incarnation, p.Socket} {
 		h.Write([]byte(s))
@@ -67,26 +64,25 @@ type notice struct {
 	From string     `json:"from"`
 	Kind noticeKind `json:"kind"`
 
-	Sum    uint64   `json:"sum,omitempty"`    // beat
-	People []person `json:"people,omitempty"` // people: a list; came, went, signal: one person
-	// After and Upto are for kind people. The notice lists everybody whose room has a token t with
-	// After < t <= Upto.
+	Checksum uint64     `json:"sum,omitempty"`    // heartbeat
+	Conns    []connInfo `json:"people,omitempty"` // for a list, many; for joined, left and signal, one
+	// A list covers the rooms with After < token <= Upto.
 	After   string          `json:"after,omitempty"`
 	Upto    string          `json:"upto,omitempty"`
-	Message json.RawMessage `json:"message,omitempty"` // signal: for the person in People
+	Message json.RawMessage `json:"message,omitempty"` // signal: the message for the connection in Conns
 
-	to *machine // nil for all
+	to *machine // nil for a broadcast
 }
 
 type noticeKind string
 
 // The kinds of notices.
 const (
-	noticeBeat   noticeKind = "beat"   // I am running, and this is the sum of my people
-	noticeAsk    noticeKind = "ask"    // my list of your people is wrong: send yours
-	noticePeople noticeKind = "people" // these are my people
-	noticeCame   noticeKind = "came"   // this person is here now
-	noticeWent   noticeKind = "went"   // this person has left
-	noticeSignal noticeKind = "signal" // relay this message to this person
-	noticeBye    noticeKind = "bye"    // I end, and all my people have left
+	noticeHeartbeat   noticeKind = "beat"   // the sender is alive; carries the checksum of its connections
+	noticeRequestList noticeKind = "ask"    // the checksum differs, so the sender requests the list
+	noticeList        noticeKind = "people" // the sender's connections
+	noticeJoined      noticeKind = "came"   // a client has connected to the sender
+	noticeLeft        noticeKind = "went"   // a client has disconnected
+	noticeSignal      noticeKind = "signal" // relay Message to a client
+	noticeBye         noticeKind = "bye"    // the sender is shutting down, and all its clients have left
 )

@@ -14,38 +14,38 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// cluster is this server as one of several that share their rooms over a [Bus]. Each machine tells
-// the others when a client comes or goes. A notice may be lost. Therefore each beat carries a sum
-// of the machine's people. A machine that computes another sum asks for the list. A machine that
-// starts, or that was cut off, learns everything in the same way.
+// cluster shares this server's rooms with other machines over a [Bus]. Each machine broadcasts a notice when a client
+// joins or leaves. Because notices can be lost, each heartbeat carries a checksum of the machine's connections, and a
+// machine that computes a different one requests the full list (anti-entropy). A machine that has just started, or
+// was partitioned, catches up in the same way.
 //
-// A nil cluster is a server alone.
+// A nil cluster is a standalone server.
 type cluster struct {
 	s    *Server
 	bus  Bus
 	self *machine
-	out  chan notice   // nil once the cluster is left
+	out  chan notice   // nil after leave
 	done chan struct{} // closed when the bus is closed
 
 	// Guarded by the server's lock.
 	machines map[string]*machine // the other machines, by name
 }
 
-// machine is one run of a signaling server.
+// machine is one process of a signaling server.
 type machine struct {
-	name   string
-	heard  time.Duration // time of the last notice
-	sum    uint64        // of its people, as this server knows them
-	people int
+	name     string
+	lastSeen time.Duration // when its last notice arrived
+	checksum uint64        // checksum of its connections, as known here
+	conns    int
 }
 
-// count adds p to the machine's people if n is 1, or removes it if n is -1.
-func (m *machine) count(p *place, n int) {
+// count adds p to the machine's connections if n is 1, or removes it if n is -1.
+func (m *machine) count(p *presence, n int) {
 	if m == nil {
 		return
 	}
-	m.sum ^= p.sum()
-	m.people += n
+	m.checksum ^= p.hash()
+	m.conns += n
 }
 
 // newCluster connects this server to the other machines.
@@ -53,39 +53,39 @@ func newCluster(s *Server, bus Bus) (*cluster, error) {
 	var name [8]byte
 	rand.Read(name[:])
 	c := &cluster{
-		s: s, bus: bus, self: &machine{name: hex.EncodeToString(name[:])}, out: make(chan notice, maxNotices), done: make(chan struct{}),
+		s: s, bus: bus, self: &machine{name: hex.EncodeToString(name[:])}, out: make(chan notice, maxNotices),
+		done:     make(chan struct{}),
 		machines: map[string]*machine{},
 	}
-	if err := bus.Listen(c.self.name, c.hear); err != nil {
+	if err := bus.Listen(c.self.name, c.handleNotice); err != nil {
 		return nil, fmt.Errorf("signaling: listening to the other machines: %w", err)
 	}
-	go c.speak(c.out)
-	go c.beat()
+	go c.sendLoop(c.out)
+	go c.heartbeatLoop()
 	return c, nil
 }
 
-func (c *cluster) here() *machine {
+func (c *cluster) localMachine() *machine {
 	if c == nil {
 		return nil
 	}
 	return c.self
 }
 
-// tell queues a notice. It is called under the server's lock, so that notices are sent in the order
-// of the events.
-func (c *cluster) tell(n notice) {
+// publish queues a notice. The caller holds the server's lock, so notices are sent in the order of the events.
+func (c *cluster) publish(n notice) {
 	if c == nil {
 		return
 	}
 	n.From = c.self.name
 	select {
 	case c.out <- n:
-	default: // the next beat repairs the loss
+	default: // the next heartbeat triggers a repair
 	}
 }
 
-// speak sends notices until leave is called.
-func (c *cluster) speak(out <-chan notice) {
+// sendLoop sends notices until leave is called.
+func (c *cluster) sendLoop(out <-chan notice) {
 	defer close(c.done)
 	for n := range out {
 		b, err := json.Marshal(n)
@@ -103,25 +103,24 @@ func (c *cluster) speak(out <-chan notice) {
 	c.bus.Close()
 }
 
-// beat tells the others that this machine is running, and removes machines that are silent for too
-// long.
-func (c *cluster) beat() {
-	ticker := time.NewTicker(BeatInterval)
+// heartbeatLoop sends heartbeats, and removes machines that have timed out.
+func (c *cluster) heartbeatLoop() {
+	ticker := time.NewTicker(HeartbeatInterval)
 	defer ticker.Stop()
 	last := c.s.now()
 	for {
 		c.s.mu.Lock()
 		now := c.s.now()
 		for _, m := range c.machines {
-			if now-last > 2*BeatInterval {
-				m.heard = now // this machine was suspended, which does not count as silence
+			if now-last > 2*HeartbeatInterval {
+				m.lastSeen = now // we were suspended, which says nothing about the other machine
 			}
-			if now-m.heard > MachineTimeout {
-				c.lose(m, "silent")
+			if now-m.lastSeen > MachineTimeout {
+				c.removeMachine(m, "silent")
 			}
 		}
 		last = now
-		c.tell(notice{Kind: noticeBeat, Sum: c.self.sum})
+		c.publish(notice{Kind: noticeHeartbeat, Checksum: c.self.checksum})
 		c.s.mu.Unlock()
 		select {
 		case <-ticker.C:
@@ -134,23 +133,24 @@ func (c *cluster) beat() {
 // alone reports whether there is no other machine that clients could move to.
 func (c *cluster) alone() bool { return c == nil || len(c.machines) == 0 }
 
-// leave says goodbye and closes the bus.
+// leave announces the shutdown and closes the bus.
 func (c *cluster) leave() {
 	if c == nil {
 		return
 	}
 	c.s.mu.Lock()
-	c.tell(notice{Kind: noticeBye})
+	c.publish(notice{Kind: noticeBye})
 	close(c.out)
 	c.out = nil
 	c.s.mu.Unlock()
 	<-c.done
 }
 
-// lose removes a machine and its people.
-func (c *cluster) lose(m *machine, why string) {
+// removeMachine removes a machine and its connections.
+func (c *cluster) removeMachine(m *machine, why string) {
 	delete(c.machines, m.name)
-	c.s.log.Info("a machine has gone", "machine", m.name, "reason", why, "people", m.people, "machines", 1+len(c.machines))
+	c.s.log.Info("a machine has gone", "machine", m.name, "reason", why, "people", m.conns, "machines",
+		1+len(c.machines))
 	for _, room := range c.s.rooms {
 		for _, p := range room {
 			if p.machine == m {
@@ -160,99 +160,100 @@ func (c *cluster) lose(m *machine, why string) {
 	}
 }
 
-// hear handles a notice.
-func (c *cluster) hear(b []byte) {
+// handleNotice handles a message from the bus.
+func (c *cluster) handleNotice(b []byte) {
 	var n notice
 	if err := json.Unmarshal(b, &n); err != nil || n.From == "" || n.From == c.self.name {
-		c.s.log.Debug("a notice of another machine makes no sense", "error", err)
+		c.s.log.Debug("invalid notice from another machine", "error", err)
 		return
 	}
-	people := n.People[:0]
-	for _, p := range n.People {
+	conns := n.Conns[:0]
+	for _, p := range n.Conns {
 		if ValidToken(p.Room) && p.Peer.Check() == nil {
-			people = append(people, p)
+			conns = append(conns, p)
 		}
 	}
-	n.People = people
+	n.Conns = conns
 
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	m := c.machines[n.From]
 	if m == nil {
-		if n.Kind != noticeBeat {
-			return // we accept notices only after its first beat
+		if n.Kind != noticeHeartbeat {
+			return // a machine is known only after its first heartbeat
 		}
 		m = &machine{name: n.From}
 		c.machines[m.name] = m
 		c.s.log.Info("a machine has come", "machine", m.name, "machines", 1+len(c.machines))
-		c.tell(notice{Kind: noticeBeat, Sum: c.self.sum, to: m}) // so that m need not wait for our next beat
+		// so that m need not wait for our next heartbeat
+		c.publish(notice{Kind: noticeHeartbeat, Checksum: c.self.checksum, to: m})
 	}
-	m.heard = c.s.now()
+	m.lastSeen = c.s.now()
 	switch n.Kind {
-	case noticeBeat:
-		if n.Sum != m.sum {
-			c.tell(notice{Kind: noticeAsk, to: m})
+	case noticeHeartbeat:
+		if n.Checksum != m.checksum {
+			c.publish(notice{Kind: noticeRequestList, to: m})
 		}
-	case noticeAsk:
-		c.list(m)
-	case noticePeople:
-		c.learn(m, n)
+	case noticeRequestList:
+		c.sendList(m)
+	case noticeList:
+		c.applyList(m, n)
 	case noticeBye:
-		c.lose(m, "it ended")
+		c.removeMachine(m, "it ended")
 	default:
-		for _, p := range n.People {
-			c.about(m, n, p)
+		for _, p := range n.Conns {
+			c.apply(m, n, p)
 		}
 	}
 }
 
-// about handles a notice about one person.
-func (c *cluster) about(m *machine, n notice, p person) {
+// apply applies a notice about one connection.
+func (c *cluster) apply(m *machine, n notice, p connInfo) {
 	known := c.s.rooms[p.Room][p.Socket]
 	switch {
-	case n.Kind == noticeCame && known == nil:
-		c.s.put(&place{person: p, machine: m})
-	case n.Kind == noticeWent && known != nil && known.machine == m:
+	case n.Kind == noticeJoined && known == nil:
+		c.s.add(&presence{connInfo: p, machine: m})
+	case n.Kind == noticeLeft && known != nil && known.machine == m:
 		c.s.remove(known)
 	case n.Kind == noticeSignal && known != nil && known.conn != nil:
 		known.conn.enqueue(outgoing{kind: websocket.TextMessage, data: n.Message})
 	}
 }
 
-// list sends m everybody who is connected here, in parts that m can use independently.
-func (c *cluster) list(m *machine) {
-	var people []person
+// sendList sends all local connections to m, in chunks that can be applied independently.
+func (c *cluster) sendList(m *machine) {
+	var conns []connInfo
 	for _, room := range c.s.rooms {
 		for _, p := range room {
 			if p.machine == c.self {
-				people = append(people, p.person)
+				conns = append(conns, p.connInfo)
 			}
 		}
 	}
-	slices.SortFunc(people, func(a, b person) int { return cmp.Compare(a.Room, b.Room) })
+	slices.SortFunc(conns, func(a, b connInfo) int { return cmp.Compare(a.Room, b.Room) })
 	after := ""
 	for {
-		part := people[:min(len(people), peoplePart)]
-		for len(part) < len(people) && people[len(part)].Room == part[len(part)-1].Room {
-			part = people[:len(part)+1] // rooms stay whole
+		part := conns[:min(len(conns), connsPerNotice)]
+		for len(part) < len(conns) && conns[len(part)].Room == part[len(part)-1].Room {
+			part = conns[:len(part)+1] // a room is never split
 		}
-		people = people[len(part):]
+		conns = conns[len(part):]
 		upto := "g" // greater than every token
-		if len(people) > 0 {
+		if len(conns) > 0 {
 			upto = part[len(part)-1].Room
 		}
-		c.tell(notice{Kind: noticePeople, People: part, After: after, Upto: upto, to: m})
-		if len(people) == 0 {
+		c.publish(notice{Kind: noticeList, Conns: part, After: after, Upto: upto, to: m})
+		if len(conns) == 0 {
 			return
 		}
 		after = upto
 	}
 }
 
-// learn replaces a part of what we know of m's people by a part of its list.
-func (c *cluster) learn(m *machine, n notice) {
-	listed := make(map[person]bool, len(n.People))
-	for _, p := range n.People {
+// applyList replaces m's connections in a range of rooms by those in a chunk of its list.
+func (c *cluster) applyList(m *machine, n notice) {
+	listed := make(map[connInfo]bool, len(n.Conns))
+	for _, p := range n.Conns {
 		listed[p] = true
 	}
 	for token, room := range c.s.rooms {
@@ -260,12 +261,12 @@ func (c *cluster) learn(m *machine, n notice) {
 			continue
 		}
 		for _, p := range room {
-			if p.machine == m && !listed[p.person] {
+			if p.machine == m && !listed[p.connInfo] {
 				c.s.remove(p)
 			}
 		}
 	}
-	for _, p := range n.People {
-		c.about(m, notice{Kind: noticeCame}, p)
+	for _, p := range n.Conns {
+		c.apply(m, notice{Kind: noticeJoined}, p)
 	}
 }

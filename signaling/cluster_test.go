@@ -90,7 +90,7 @@ type world struct {
 // A human is a client without a socket. The test reads the messages that the server queued for it.
 type human struct {
 	*world
-	person  person
+	person  connInfo
 	conn    *conn         // nil while the human is away
 	at      int           // machine
 	hung    []*conn       // closed sockets that the servers have not noticed yet
@@ -104,7 +104,7 @@ func newWorld(t *testing.T, random *rand.Rand, machines int) *world {
 		w.machines = append(w.machines, nil)
 		w.start(len(w.machines) - 1)
 	}
-	time.Sleep(BeatInterval)
+	time.Sleep(HeartbeatInterval)
 	return w
 }
 
@@ -126,11 +126,11 @@ func (w *world) kill(i int) {
 			h.conn = nil
 		}
 	}
-	s.ending.Do(s.end)
+	s.ending.Do(s.stop)
 }
 
 func (w *world) human(room, id int) *human {
-	h := &human{world: w, person: person{Room: fmt.Sprintf("%032x", room+1), Peer: peer(id+1, 1)}}
+	h := &human{world: w, person: connInfo{Room: fmt.Sprintf("%032x", room+1), Peer: peer(id+1, 1)}}
 	w.people = append(w.people, h)
 	return h
 }
@@ -140,7 +140,7 @@ func (h *human) join(machine int) {
 	s := h.machines[machine]
 	h.person.Socket = newSocket()
 	c := &conn{srv: s, writing: true} // so that no writer empties the queue
-	c.wire.Conn, _ = net.Pipe()
+	c.sock.Conn, _ = net.Pipe()
 	h.conn, h.at, h.present = c, machine, nil
 	p := h.person
 	go func() {
@@ -326,8 +326,8 @@ func TestMoveWhileMachineIsCutOff(t *testing.T) {
 		time.Sleep(time.Second)
 		w.split(func(string) int { return 0 })
 		time.Sleep(time.Second)
-		if moves.conn.over() != nil {
-			t.Errorf("the new socket was closed: %v", moves.conn.over())
+		if moves.conn.failure() != nil {
+			t.Errorf("the new socket was closed: %v", moves.conn.failure())
 		}
 		moves.notice()
 		time.Sleep(10 * time.Millisecond)
@@ -335,7 +335,7 @@ func TestMoveWhileMachineIsCutOff(t *testing.T) {
 			t.Errorf("the other client got %d messages, want welcome and joined", len(watcher.conn.queue))
 		}
 		watcher.conn.mu.Unlock()
-		if n := w.machines[0].people(); n != 0 {
+		if n := w.machines[0].localPresences(); n != 0 {
 			t.Errorf("the old machine still has %d people", n)
 		}
 		w.end()
@@ -378,7 +378,7 @@ func TestDrain(t *testing.T) {
 		go func() { done <- s.Shutdown(t.Context()) }()
 		time.Sleep(100 * time.Millisecond)
 		for _, h := range []*human{moves, goes} {
-			if reason := h.conn.over(); reason == nil || reason.Code != CodeGoingAway {
+			if reason := h.conn.failure(); reason == nil || reason.Code != CodeGoingAway {
 				t.Fatalf("told %v, want %s", reason, CodeGoingAway)
 			}
 			h.read()

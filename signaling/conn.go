@@ -17,72 +17,70 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// conn is one client's socket. On Linux a quiet client needs no goroutine: the server's watcher
-// handles incoming messages, and one goroutine writes to all clients. A client gets a goroutine
-// only for work that may have to wait, such as an incomplete message or a client that does not
-// read. On other systems each client has a goroutine that reads.
+// conn is one client's socket. On Linux an idle client needs no goroutine: the server's watcher handles incoming
+// messages, and one goroutine writes to all clients. A client gets a goroutine only for work that may block, such as
+// an incomplete message or a full send buffer. On other systems each client has a reading goroutine.
 //
-// A connection ends in one way only: somebody calls fail with the reason. The writer sends the last
-// messages. The reader leaves the room, waits at most CloseGrace until the client has closed its
-// side, and closes the socket.
+// Every connection ends through fail. The writer then sends the final messages. The reader leaves the room, waits up
+// to CloseGrace for the client to close its side, and closes the socket.
 type conn struct {
 	srv    *Server
 	ws     *websocket.Conn
-	wire   wire
+	sock   bufferedConn
 	number int32 // identifies the connection for the server and the watcher
 
 	// Used by the reader only.
-	messages meter
-	bytes    meter
-	room     string // that the client asked for, or empty
+	messages tokenBucket
+	bytes    tokenBucket
+	room     string // the token from the hello, or empty
 
-	heard atomic.Int64 // time of the last message, since the server's start
+	lastSeen atomic.Int64 // when the last message arrived, as a value of Server.now
 
-	host  string // the host that the client connected to
-	place *place // nil if it was refused; set once, by join under the server's lock
-	// introduced reports whether the client was given TURN servers. Guarded by the server's lock.
-	introduced bool
+	host     string    // the host that the client connected to
+	presence *presence // nil if the client was refused; set once by join, under the server's lock
+	// hasTURN reports whether the client has TURN credentials. Guarded by the server's lock.
+	hasTURN bool
 
-	mu      sync.Mutex // guards what follows, and is held for moments only
+	mu      sync.Mutex // guards the fields below; never held while blocking
 	queue   []outgoing // messages that wait to be written
 	queued  int        // bytes in queue
-	writing bool       // a goroutine writes
-	watched bool       // no goroutine reads
+	writing bool       // a writer is active or scheduled
+	watched bool       // the watcher owns the read side, and no goroutine is reading
 	reason  *Error     // why the connection ends, set by fail
 }
 
 // outgoing is a message, or a pong with its data.
 type outgoing struct {
-	kind int // websocket.TextMessage or websocket.PongMessage
-	data []byte
-	lent bool // data is from borrow, and is given back after it is written
+	kind   int // websocket.TextMessage or websocket.PongMessage
+	data   []byte
+	pooled bool // data comes from getBuffer, and is recycled after it is written
 }
 
-// lentBytes is the size of the slices that borrow lends. Most signals fit.
-const lentBytes = 2 << 10
+// pooledBytes is the size of the buffers in signalBuffers. Most signals fit.
+const pooledBytes = 2 << 10
 
-var lent = sync.Pool{New: func() any { return new([lentBytes]byte) }}
+var signalBuffers = sync.Pool{New: func() any { return new([pooledBytes]byte) }}
 
-// borrow returns an empty slice with room for n bytes. Otherwise signals would be most of the
-// garbage, and the garbage collector would delay clients.
-func borrow(n int) []byte {
-	if n > lentBytes {
+// getBuffer returns an empty slice with a capacity of at least n. Without pooling, signals would be most of the
+// garbage, and collecting it would add latency.
+func getBuffer(n int) []byte {
+	if n > pooledBytes {
 		return make([]byte, 0, n)
 	}
-	return lent.Get().(*[lentBytes]byte)[:0]
+	return signalBuffers.Get().(*[pooledBytes]byte)[:0]
 }
 
-// giveBack ends the use of a slice from borrow.
-func giveBack(b []byte) {
-	if cap(b) == lentBytes {
-		lent.Put((*[lentBytes]byte)(b[:lentBytes]))
+// putBuffer recycles a slice from getBuffer.
+func putBuffer(b []byte) {
+	if cap(b) == pooledBytes {
+		signalBuffers.Put((*[pooledBytes]byte)(b[:pooledBytes]))
 	}
 }
 
-// gone is the reason for a connection that the client ended, or that broke.
+// gone is the close reason when the client disconnected or the connection broke.
 var gone = &Error{Text: "the peer has gone"}
 
-// open begins to use the socket. The handshake has already set c.wire.
+// open installs the handlers for control frames. The handshake has already set c.sock.
 func (c *conn) open(ws *websocket.Conn) {
 	c.ws = ws
 	control := func(kind int) func(string) error {
@@ -98,27 +96,27 @@ func (c *conn) open(ws *websocket.Conn) {
 	}
 	ws.SetPingHandler(control(websocket.PingMessage))
 	ws.SetPongHandler(control(websocket.PongMessage))
-	ws.SetCloseHandler(func(int, string) error { return nil }) // finish sends the answer
+	ws.SetCloseHandler(func(int, string) error { return nil }) // finish sends the close frame
 }
 
-// info returns the attributes of the connection for the log.
-func (c *conn) info(pairs ...any) []any {
-	pairs = append(pairs, "remote", c.wire.RemoteAddr())
+// logAttrs appends the connection's log attributes to pairs.
+func (c *conn) logAttrs(pairs ...any) []any {
+	pairs = append(pairs, "remote", c.sock.RemoteAddr())
 	if c.room != "" {
 		pairs = append(pairs, "room", c.room[:8])
 	}
-	if p := c.place; p != nil {
+	if p := c.presence; p != nil {
 		pairs = append(pairs, "peer", p.Peer.ID, "incarnation", p.Peer.Incarnation, "kind", p.Peer.Kind)
 	}
 	return pairs
 }
 
 // LastActive implements fair.Holder.
-func (c *conn) LastActive() int64 { return c.srv.started.UnixNano() + c.heard.Load() }
+func (c *conn) LastActive() int64 { return c.srv.started.UnixNano() + c.lastSeen.Load() }
 
 // ClientIP implements fair.Holder.
 func (c *conn) ClientIP() netip.Addr {
-	from, _ := netip.ParseAddrPort(c.wire.RemoteAddr().String()) // the zero Addr if it has no IP address
+	from, _ := netip.ParseAddrPort(c.sock.RemoteAddr().String()) // the zero Addr if it has no IP address
 	return from.Addr()
 }
 
@@ -131,13 +129,13 @@ func (c *conn) fail(reason *Error) {
 		return
 	}
 	c.reason = reason
-	c.wire.Conn.SetWriteDeadline(time.Now().Add(c.srv.limits.CloseGrace)) // for a write that may be blocked now
+	c.sock.Conn.SetWriteDeadline(time.Now().Add(c.srv.limits.CloseGrace)) // unblocks a write in progress
 	c.startWriter()
 	c.startReader()
 }
 
-// over returns the reason why the connection ends, or nil.
-func (c *conn) over() *Error {
+// failure returns the reason passed to fail, or nil.
+func (c *conn) failure() *Error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.reason
@@ -157,9 +155,8 @@ func (c *conn) startReader() {
 	}
 }
 
-// wake is called by the watcher when data has come, or when the client has closed its side. It
-// handles complete messages at once, and most messages are complete. It leaves everything that may
-// have to wait to a goroutine.
+// wake is called by the watcher when the socket is readable or the client has closed its side. It handles complete
+// messages inline, which covers most, and leaves anything that may block to a goroutine.
 func (c *conn) wake(ended bool) {
 	c.mu.Lock()
 	mine := c.watched
@@ -168,14 +165,14 @@ func (c *conn) wake(ended bool) {
 	if !mine {
 		return
 	}
-	all := c.wire.take() && !ended
-	for c.wire.whole() {
+	all := c.sock.tryFill() && !ended
+	for c.sock.hasMessage() {
 		if reason := c.next(); reason != nil {
 			c.fail(reason)
 			break
 		}
 	}
-	if !all || !c.wire.idle() || !c.rest() {
+	if !all || !c.sock.idle() || !c.resumeWatching() {
 		c.srv.do(c.read)
 	}
 }
@@ -193,50 +190,51 @@ func (c *conn) enqueue(m outgoing) {
 	}
 	c.mu.Unlock()
 	if full {
-		c.fail(refuse(CodeSlow, "too much is waiting for you: you do not read what you are sent"))
+		c.fail(refuse(CodeSlow, "the send queue is full: the client is not reading its messages"))
 	}
 }
 
 // read handles messages until the socket can be watched again, or until the connection ends.
 func (c *conn) read() {
-	for c.over() == nil {
+	for c.failure() == nil {
 		if reason := c.next(); reason != nil {
 			c.fail(reason)
-		} else if c.wire.idle() && c.watch() {
+		} else if c.sock.idle() && c.watch() {
 			return
 		}
 	}
 	c.srv.leave(c)
-	// Closing a socket with unread input resets it, and the client would lose our last messages.
-	io.Copy(io.Discard, c.wire.Conn)
-	c.wire.Close()
-	reason := c.over()
-	c.srv.log.Log(context.Background(), c.srv.counters.refused(reason.Code), "disconnected", c.info("code", reason.Code, "reason", reason.Text)...)
+	// Closing a socket with unread input sends a TCP reset, and the client would lose our final messages.
+	io.Copy(io.Discard, c.sock.Conn)
+	c.sock.Close()
+	reason := c.failure()
+	c.srv.log.Log(context.Background(), c.srv.counters.refused(reason.Code), "disconnected",
+		c.logAttrs("code", reason.Code, "reason", reason.Text)...)
 	c.srv.release(c)
 }
 
-// rest lets the watcher call wake again. It returns false if the connection ends.
-func (c *conn) rest() bool {
+// resumeWatching hands the read side back to the watcher. It returns false if the connection is closing.
+func (c *conn) resumeWatching() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.watched = c.reason == nil
 	return c.watched
 }
 
-// watch makes the watcher call wake when data comes, or at once if data is there already. It
-// returns false if the socket cannot be watched or the connection ends.
+// watch registers the socket with the watcher, which calls wake as soon as it is readable. It returns false if the
+// socket cannot be watched or the connection is closing.
 func (c *conn) watch() bool {
-	if c.wire.raw == nil {
+	if c.sock.raw == nil {
 		return false
 	}
 	w := c.srv.watcher()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.watched = w != nil && c.reason == nil && w.watch(c.wire.raw, c.number)
+	c.watched = w != nil && c.reason == nil && w.watch(c.sock.raw, c.number)
 	return c.watched
 }
 
-// inputs are the buffers of messages that are being read.
+// inputs pools the buffers for incoming messages.
 var inputs = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // next reads one message and handles it. It returns the reason why the connection must end, or nil.
@@ -263,12 +261,13 @@ func (c *conn) next() *Error {
 	if kind != websocket.TextMessage {
 		b = nil // a binary message: Decode refuses it
 	}
-	c.heard.Store(int64(now)) // before the client has an answer
+	c.lastSeen.Store(int64(now)) // before replying, so that a client with a reply is never considered idle
 	refusal := c.handle(b)
 	if refusal == nil || refusal.Code.Close() != 0 {
 		return refusal
 	}
-	c.srv.log.Log(context.Background(), c.srv.counters.refused(refusal.Code), "refused", c.info("code", refusal.Code, "reason", refusal.Text)...)
+	c.srv.log.Log(context.Background(), c.srv.counters.refused(refusal.Code), "refused",
+		c.logAttrs("code", refusal.Code, "reason", refusal.Text)...)
 	c.send(Message{Type: TypeError, Code: refusal.Code, Text: refusal.Text})
 	return nil
 }
@@ -282,10 +281,10 @@ func (c *conn) handle(b []byte) *Error {
 	if errors.As(err, &refusal) {
 		return refusal
 	}
-	return c.act(m)
+	return c.dispatch(m)
 }
 
-// readError returns the reason for ending the connection after an error of reading.
+// readError converts a read error to a close reason.
 func (c *conn) readError(err error) *Error {
 	var refusal *Error
 	if errors.As(err, &refusal) {
@@ -295,28 +294,29 @@ func (c *conn) readError(err error) *Error {
 }
 
 func (c *conn) flood() *Error {
-	return refuse(CodeFlood, "more than %v messages or %v bytes a second", c.srv.limits.MessagesPerSecond, c.srv.limits.BytesPerSecond)
+	return refuse(CodeFlood, "more than %v messages or %v bytes per second", c.srv.limits.MessagesPerSecond,
+		c.srv.limits.BytesPerSecond)
 }
 
-// hello lets the client into its room.
+// hello parses the client's hello and joins its room.
 func (c *conn) hello(text string) *Error {
 	room, peer, refusal := parseHello(text)
 	if refusal == nil {
 		c.room = room
-		refusal = c.srv.join(c, person{Room: room, Peer: peer, Socket: newSocket()})
+		refusal = c.srv.join(c, connInfo{Room: room, Peer: peer, Socket: newSocket()})
 	}
 	if refusal != nil {
 		return refusal
 	}
 	c.srv.counters.handshakes.Add(1)
 	if c.srv.log.Enabled(context.Background(), slog.LevelDebug) {
-		c.srv.log.Debug("joined", c.info()...)
+		c.srv.log.Debug("joined", c.logAttrs()...)
 	}
 	return nil
 }
 
-// act handles a well-formed message.
-func (c *conn) act(m Message) *Error {
+// dispatch handles a decoded message.
+func (c *conn) dispatch(m Message) *Error {
 	switch m.Type {
 	case TypeSignal:
 		if m.Peer != nil {
@@ -326,31 +326,32 @@ func (c *conn) act(m Message) *Error {
 	case TypePing:
 		c.send(Message{Type: TypePong})
 		return nil
-	case TypePong: // next notes that the client is there
+	case TypePong: // next has already recorded the activity
 		return nil
 	}
 	return refuse(CodeBadMessage, "a client in a room may send signal, ping and pong, not %s", m.Type)
 }
 
-// write writes the queue until it is empty, or until the connection ends. If wait is false, write
-// leaves a message that may have to wait for the client to a goroutine.
+// write drains the queue, or finishes a connection that has failed. If wait is false, it hands any write that may
+// block to another goroutine.
 func (c *conn) write(wait bool) {
 	for {
 		c.mu.Lock()
 		queue, reason := c.queue, c.reason
-		if len(queue) == 0 && reason == nil && c.wire.writing == nil {
+		if len(queue) == 0 && reason == nil && c.sock.writing == nil {
 			c.writing = false
 			c.mu.Unlock()
 			return
 		}
-		if !wait && (reason != nil || c.wire.raw == nil || c.wire.unsent+c.queued+len(queue)*maxFrameHead > bufferBytes) {
+		if !wait && (reason != nil || c.sock.raw == nil ||
+			c.sock.unsent+c.queued+len(queue)*maxFrameHeader > bufferBytes) {
 			c.mu.Unlock()
 			c.srv.do(func() { c.write(true) })
 			return
 		}
 		c.queue, c.queued = nil, 0
 		if wait && reason == nil {
-			c.wire.Conn.SetWriteDeadline(time.Now().Add(c.srv.limits.WriteTimeout))
+			c.sock.Conn.SetWriteDeadline(time.Now().Add(c.srv.limits.WriteTimeout))
 		}
 		c.mu.Unlock()
 		if reason != nil {
@@ -358,30 +359,29 @@ func (c *conn) write(wait bool) {
 			return
 		}
 		var err error
-		c.wire.hold()
+		c.sock.cork()
 		for _, m := range queue {
 			err = errors.Join(err, c.ws.WriteMessage(m.kind, m.data))
-			if m.lent {
-				giveBack(m.data)
+			if m.pooled {
+				putBuffer(m.data)
 			}
 		}
 		switch {
 		case wait:
-			if errors.Join(err, c.wire.release()) != nil {
+			if errors.Join(err, c.sock.uncork()) != nil {
 				c.fail(gone)
 			}
-		case !c.wire.try():
+		case !c.sock.tryUncork():
 			c.srv.do(func() { c.write(true) })
 			return
 		}
 	}
 }
 
-// finish sends the last messages and the closing frame. It ignores errors, since the client may
-// have gone.
+// finish sends the final messages and the close frame. It ignores errors, since the client may be gone.
 func (c *conn) finish(queue []outgoing, reason *Error) {
 	code := reason.Code
-	c.wire.hold()
+	c.sock.cork()
 	if code != "" && code != CodeSlow {
 		for _, m := range queue {
 			c.ws.WriteMessage(m.kind, m.data)
@@ -395,16 +395,16 @@ func (c *conn) finish(queue []outgoing, reason *Error) {
 		}
 	}
 	c.ws.WriteMessage(websocket.CloseMessage, websocket.FormatCloseMessage(status, closeReason(reason.Text)))
-	err := c.wire.release()
-	half, ok := c.wire.Conn.(interface{ CloseWrite() error })
+	err := c.sock.uncork()
+	half, ok := c.sock.Conn.(interface{ CloseWrite() error })
 	if err != nil || reason == gone || !ok {
-		c.wire.Close()
+		c.sock.Close()
 		return
 	}
-	c.wire.SetReadDeadline(time.Now().Add(c.srv.limits.CloseGrace))
+	c.sock.SetReadDeadline(time.Now().Add(c.srv.limits.CloseGrace))
 	half.CloseWrite()
 }
 
-// closeReason cuts a reason to the length that a closing frame can hold: 125 bytes, of which the
-// code takes 2 (RFC 6455, section 5.5). Our texts are ASCII.
+// closeReason truncates a reason to fit a close frame: 125 bytes, of which the code takes 2 (RFC 6455, section 5.5).
+// Our texts are ASCII.
 func closeReason(text string) string { return text[:min(len(text), 123)] }

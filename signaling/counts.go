@@ -25,8 +25,8 @@ type counters struct {
 	refusals map[Code]uint64
 }
 
-// refused counts a refusal and returns the level at which to log it. It does not count a client
-// that left by itself, or that left because the server shuts down.
+// refused counts a refusal and returns the level at which to log it. Normal disconnects and shutdowns are not
+// counted.
 func (c *counters) refused(code Code) slog.Level {
 	if code == "" || code == CodeGoingAway {
 		return slog.LevelDebug
@@ -51,5 +51,6 @@ func (c *counters) refused(code Code) slog.Level {
 func (s *Server) Counts() Counts {
 	s.counters.mu.Lock()
 	defer s.counters.mu.Unlock()
-	return Counts{Handshakes: s.counters.handshakes.Load(), Relayed: s.counters.relayed.Load(), Refusals: maps.Clone(s.counters.refusals)}
+	return Counts{Handshakes: s.counters.handshakes.Load(), Relayed: s.counters.relayed.Load(),
+		Refusals: maps.Clone(s.counters.refusals)}
 }

@@ -1,59 +1,57 @@
-// Package signaling introduces the servers of a room to one another, so that they can open WebRTC
-// connections between themselves.
+// Package signaling introduces the servers of a room to each other, so that they can open WebRTC connections.
 //
-// It carries no Raft traffic and stores nothing. When it stops, established connections go on. When
-// it starts again, its clients reconnect and their hellos tell it who is in which room.
+// It carries no Raft traffic and stores nothing. If it stops, established connections continue. When it restarts, the
+// clients reconnect, and their hellos rebuild the rooms.
 //
-// # What the server can and cannot do
+// # Reading order
 //
-// The server knows a room only by a token of 32 hex digits, derived from the room's name and key,
-// which stay with the clients. The clients seal their signals with the room's key (package
-// signaling/client). So this server can introduce peers and refuse them, but it cannot read or
-// alter signals, or impersonate a peer. It trusts no input: every size, rate and count has a limit
-// (limits.go). Every refusal gives its reason in an `error` message, and in the code and reason of
-// the closing frame.
+//	message.go, hello.go, errors.go, limits.go   the protocol
+//	server.go, rooms.go, ice.go                  the HTTP handler, rooms, and STUN and TURN credentials
+//	conn.go                                      one client connection
+//	buffered.go, watch_linux.go, signal.go       optimizations: pooled buffers, epoll, relaying without decoding
+//	bus.go, cluster.go                           several machines that share their rooms
 //
-// Several servers can share their rooms over a [Bus], as if they were one: see cluster.go. There,
-// too, any message may be lost.
+// # Trust
+//
+// The server knows a room only by a token of 32 hex digits, derived from the room's name and key, which stay with the
+// clients. Clients encrypt and authenticate their signals with the room's key (package signaling/client). So the
+// server can introduce or refuse peers, but cannot read or alter signals, or impersonate a peer. It trusts no input:
+// every size, rate and count has a limit. Every refusal gives its reason in an `error` message and in the close
+// frame.
 //
 // # Protocol, version 1
 //
-// A client names its room and itself in the request that opens a WebSocket at /signal: see [Hello].
-// Then JSON text messages follow, each at most [MaxMessageBytes] bytes. Ids and incarnations are 16
-// lower-case hex digits.
+// A client names its room and itself in the request that opens a WebSocket at /signal: see [Hello]. JSON text
+// messages of at most [MaxMessageBytes] follow. IDs and incarnations are 16 lower-case hex digits.
 //
-//	server  welcome  peers, ice               you are in the room, with these peers
-//	server  joined   peer                     a peer came
-//	server  left     peer                     a peer's last socket ended
+//	server  welcome  peers, ice               the client has joined a room with these peers
+//	server  joined   peer                     a peer has joined
+//	server  left     peer                     a peer's last socket has closed
 //	server  ice      ice                      STUN and TURN servers to use from now on
-//	client  signal   to, payload              relay this
-//	server  signal   peer, payload            relayed from peer
-//	client  ping                              are you there? (a page cannot see WebSocket pings)
-//	server  pong                              yes
-//	server  ping                              are you there? (the client was silent for a while)
-//	client  pong                              yes
-//	server  error    code, message            refused; after some codes the socket closes
+//	client  signal   to, payload              relay this payload
+//	server  signal   peer, payload            a payload relayed from peer
+//	client  ping                              keepalive, because a page cannot see WebSocket pings
+//	server  pong
+//	server  ping                              keepalive, after the client has been silent
+//	client  pong
+//	server  error    code, message            a refusal; most codes close the socket
 //
-// A client receives welcome before anything else, and then every joined and left in order. So the
-// list in welcome, changed by each joined and left, is always the room as the server saw it. The
-// list does not contain the client itself.
+// A client receives welcome first, and then every joined and left in order. Applying these to the list in welcome
+// always gives the room as the server saw it, without the client itself.
 //
-// Passwords of TURN servers end after [CredentialsLast]. The server gives them only to clients that
-// are not alone in their room: in the welcome, or in an `ice` message before the first joined. It
-// sends new ones before the old ones end.
+// TURN credentials expire after [CredentialTTL], and the server renews them before that. Only clients that are not
+// alone in their room get them: in the welcome, or in an `ice` message before the first joined.
 //
-// An id is not reserved. The server also admits a client whose id is in use already: by an earlier
-// run whose socket has not ended yet, by a copy of a browser's profile, or by an impostor. It lists
-// each of them, by id and incarnation, and relays a signal to every connection with the receiver's
-// id. The signal is sealed, and names the incarnation that it is for. The peers find out among
-// themselves which of them is genuine (package wasm/internal/mesh). A tab may reconnect before its old
-// socket has ended. Its incarnation is then listed once, until its last socket has ended.
+// IDs are not reserved. The server admits a client whose ID is already in use, whether by an earlier incarnation
+// whose socket is still open, a copied browser profile, or an impostor. It lists each by ID and incarnation, and
+// relays a signal to every connection with the receiver's ID. The encrypted payload names the intended incarnation,
+// and the peers determine which one is genuine (package wasm/internal/mesh). An incarnation that reconnects before
+// its old socket has closed is listed once, until its last socket closes.
 //
 // # Classes
 //
-// A class is a star around its teacher (www/src/class). Its pages use the same protocol, with a token
-// that is derived from the code of the class, and with the kinds teacher and student. Pages of the
-// teacher meet only those of students, and the other way round: nobody else is in their lists, and
-// nobody else gets their signals. All pages of one person have the same id, so each of them gets the
-// person's signals. These are sealed between the teacher and the student.
+// A class is a star topology around its teacher (www/src/class). Its pages use the same protocol, with the kinds
+// teacher and student, and a token derived from the class code. Teacher pages see and signal only student pages, and
+// vice versa. All pages of one person share an ID, so each of them receives that person's signals, which are
+// encrypted between the teacher and the student.
 package signaling

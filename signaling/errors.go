@@ -11,13 +11,13 @@ const (
 	CodeBadHello   Code = "bad-hello"    // the subprotocol is not a well-formed hello
 	CodeVersion    Code = "version"      // the hello names another protocol version
 	CodeRoomFull   Code = "room-full"    // MaxPeersPerRoom
-	CodeOrigin     Code = "origin"       // the page comes from another address than the server's, and from none of Config.Origins
+	CodeOrigin     Code = "origin"       // the page's origin is neither the server's nor in Config.Origins
 	CodeTooLarge   Code = "too-large"    // MaxMessageBytes or MaxPayloadBytes
 	CodeFlood      Code = "flood"        // MessagesPerSecond
 	CodeSlow       Code = "slow"         // MaxQueueMessages or MaxQueueBytes: the client does not read its messages
 	CodeBadMessage Code = "bad-message"  // not JSON, unknown, or malformed
 	CodeGoingAway  Code = "going-away"   // the server is shutting down
-	CodeBroker     Code = "broker"       // an MQTT broker in place of a signaling server does not let us use it
+	CodeBroker     Code = "broker"       // the MQTT broker that replaces the signaling server denies access
 	CodeNoSuchPeer Code = "no-such-peer" // the receiver of a signal is not in the room; never closes
 )
 
@@ -49,7 +49,7 @@ func CodeOfClose(closeCode int) Code {
 	return ""
 }
 
-// Fatal reports whether trying again soon is useless until somebody changes something.
+// Fatal reports whether retrying is pointless until the configuration or the room changes.
 func (c Code) Fatal() bool {
 	switch c {
 	case CodeBadHello, CodeVersion, CodeRoomFull, CodeOrigin, CodeBroker:
@@ -62,7 +62,7 @@ func (c Code) Fatal() bool {
 // error.
 type Error struct {
 	Code Code
-	Text string // a sentence for people, without payloads or keys
+	Text string // human-readable; never contains payloads or keys
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("signaling: %s (%s)", e.Text, e.Code) }

@@ -5,17 +5,16 @@ import (
 	"strings"
 )
 
-// Hello returns the first message of a client: its room and itself. The client sends it as the
-// subprotocol of its WebSocket, the only text that a browser can send with the request. So the
-// welcome can come together with the answer to the request.
+// Hello returns a client's first message, which names its room and itself. It is sent as the WebSocket subprotocol,
+// the only header that a browser lets a page set. This saves a round trip, because the welcome can accompany the
+// handshake response.
 //
 //	tabraft.VERSION.ROOM.ID.INCARNATION.KIND
 func Hello(room string, p Peer) string {
 	return strings.Join([]string{"tabraft", strconv.Itoa(Version), room, p.ID, p.Incarnation, string(p.Kind)}, ".")
 }
 
-// parseHello reads a hello. The first version of the page sent its hello as a message, so it names no
-// subprotocol.
+// parseHello parses a hello. It is empty for the first version of the page, which sent its hello as a message.
 func parseHello(hello string) (room string, p Peer, refusal *Error) {
 	text, isHello := strings.CutPrefix(hello, "tabraft.")
 	number, text, _ := strings.Cut(text, ".")
@@ -24,9 +23,10 @@ func parseHello(hello string) (room string, p Peer, refusal *Error) {
 	parts := strings.Split(text, ".")
 	switch {
 	case hello == "" || isHello && version < Version:
-		return "", p, refuse(CodeVersion, "this page is older than its server: reload it. If this is a tabraft peer, update its program")
+		return "", p, refuse(CodeVersion, "this page is older than its server: reload it. If this is a tabraft peer, "+
+			"update its program")
 	case isHello && version > Version:
-		return "", p, refuse(CodeVersion, "this page is newer than its server: the people who run the server have to update it")
+		return "", p, refuse(CodeVersion, "this page is newer than its server: the server's operator has to update it")
 	case !isHello:
 		return "", p, refuse(CodeBadHello, "the subprotocol must be a hello, not %.40q", hello)
 	case len(parts) != 4 || !ValidToken(parts[0]):

@@ -17,10 +17,9 @@ import (
 	"time"
 )
 
-// ParseICE checks the address of one ICE server, as people write it on a command line:
-// `stun:host:port` or `turn:host:port`. It also accepts `stuns:` and `turns:`. The port may be
-// missing. After a TURN server `?transport=tcp` or `?transport=udp` may follow. A browser refuses
-// every connection if one address has another form (RFC 7064, 7065).
+// ParseICE validates an ICE server's URL from the command line: `stun:`, `stuns:`, `turn:` or `turns:`, a host, and
+// an optional port. A TURN URL may end in `?transport=tcp` or `?transport=udp` (RFC 7064, 7065). One malformed URL
+// would make browsers refuse every connection.
 func ParseICE(s string) (string, error) {
 	fail := func(format string, args ...any) (string, error) {
 		return "", fmt.Errorf("ICE server %q: "+format, append([]any{redact(s)}, args...)...)
@@ -35,7 +34,7 @@ func ParseICE(s string) (string, error) {
 	case scheme != "stun" && scheme != "stuns" && !IsRelay(s):
 		return fail("unknown scheme %q: use stun, stuns, turn or turns", scheme)
 	case strings.Contains(rest, "@"):
-		return fail("write it without user and password: everybody gets a password of their own")
+		return fail("omit the user and password: each client gets its own credentials")
 	}
 	host, query, hasQuery := strings.Cut(rest, "?")
 	switch {
@@ -50,15 +49,14 @@ func ParseICE(s string) (string, error) {
 	return s, nil
 }
 
-// IsRelay reports whether the address of an ICE server is that of a TURN server.
+// IsRelay reports whether an ICE URL names a TURN server.
 func IsRelay(address string) bool {
 	return strings.HasPrefix(address, "turn:") || strings.HasPrefix(address, "turns:")
 }
 
-// SilentRelays returns the addresses of those TURN servers that Chrome, Edge and Safari never ask,
-// since they are on another port than 53, 80, 443 or one from 1024 on (TurnPort::AllowedTurnPort in
-// libwebrtc). Firefox asks them.
-func SilentRelays(addresses ...string) (silent []string) {
+// BlockedRelays returns the TURN URLs that Chrome, Edge and Safari ignore because their port is below 1024 and is not
+// 53, 80 or 443 (TurnPort::AllowedTurnPort in libwebrtc). Firefox uses them.
+func BlockedRelays(addresses ...string) (silent []string) {
 	for _, address := range addresses {
 		_, rest, _ := strings.Cut(address, ":")
 		host, _, _ := strings.Cut(rest, "?")
@@ -80,22 +78,22 @@ func (s *Server) iceServers(c *conn) []ICEServer {
 		case len(addresses) == 0:
 		case !IsRelay(addresses[0]):
 			servers = append(servers, ICEServer{URLs: addresses})
-		case c.introduced:
-			user, password := Credential(s.secret, c.place.Room, time.Now().Add(s.limits.CredentialsLast))
+		case c.hasTURN:
+			user, password := Credential(s.secret, c.presence.Room, time.Now().Add(s.limits.CredentialTTL))
 			servers = append(servers, ICEServer{URLs: addresses, Username: user, Credential: password})
 		}
 	}
 	for _, address := range s.ice {
 		add(address)
 	}
-	stun, turn := s.own(c.host)
+	stun, turn := s.builtinURLs(c.host)
 	add(stun...)
 	add(turn...)
 	return servers
 }
 
-// ownServers is the greatest number of ICE servers that are this program.
-const ownServers = 2
+// builtinServers is the number of ICE entries for the built-in server: one for STUN and one for TURN.
+const builtinServers = 2
 
 // publicHost returns the host and port to which a client connected. Clients omit the default port of the scheme (RFC
 // 9110, section 4.2.3). Behind a proxy that terminates TLS, only the headers show that the scheme is https.
@@ -111,9 +109,9 @@ func publicHost(r *http.Request) string {
 	return net.JoinHostPort(u.Hostname(), "80")
 }
 
-// own returns the addresses of the STUN and TURN server in this program, for a client that connected to this
-// host. The port in host may belong to a proxy, or be mapped to ours. So the client tries both ports.
-func (s *Server) own(host string) (stun, turn []string) {
+// builtinURLs returns the URLs of the built-in STUN and TURN server, for a client that connected to host. The port in
+// host may belong to a proxy or be mapped to ours, so the client gets both ports.
+func (s *Server) builtinURLs(host string) (stun, turn []string) {
 	if s.stunPort == 0 || len(host) > MaxICEFieldBytes/2 || checkHostPort(host) != nil {
 		return nil, nil
 	}
@@ -132,47 +130,46 @@ func (s *Server) own(host string) (stun, turn []string) {
 	return stun, turn
 }
 
-// warnUnreached warns once if nobody has asked our STUN server since two people met in a room. Browsers do so when
-// they connect to one another.
+// warnUnreached warns once if two peers have met in a room but no client has contacted the STUN server, which
+// browsers do when they connect to each other.
 func (s *Server) warnUnreached(now time.Duration) {
 	if s.metAt == 0 || now-s.metAt < s.limits.PingInterval {
 		return
 	}
 	if s.reached != nil && !s.reached() {
-		s.log.Warn("nobody reaches this server for STUN and TURN, so people in different networks cannot connect: "+
-			"let its port through the firewall, over UDP and TCP, also if there is a proxy", "port", s.stunPort)
+		s.log.Warn("no client has reached the STUN and TURN port, so peers in different networks cannot connect: "+
+			"let its port through the firewall, over UDP and TCP, even behind a proxy", "port", s.stunPort)
 	}
 	s.metAt, s.reached = 0, nil
 }
 
-// introduce gives TURN servers to clients that were alone in the room until now.
-func (s *Server) introduce(room map[string]*place) {
+// issueCredentials sends TURN credentials to the clients that lack them, unless a client is alone in the room.
+func (s *Server) issueCredentials(room map[string]*presence) {
 	for _, p := range room {
 		if s.metAt == 0 && len(room) > 1 && !p.Peer.Kind.inClass() {
 			s.metAt = s.now()
 		}
-		if c := p.conn; c != nil && s.secret != "" && len(room) > 1 && !c.introduced && !p.Peer.Kind.inClass() {
-			c.introduced = true
+		if c := p.conn; c != nil && s.secret != "" && len(room) > 1 && !c.hasTURN && !p.Peer.Kind.inClass() {
+			c.hasTURN = true
 			c.send(Message{Type: TypeICE, ICE: s.iceServers(c)})
 		}
 	}
 }
 
-// renew gives clients new passwords for TURN servers.
-func (s *Server) renew() {
+// renewCredentials sends new TURN credentials to all clients.
+func (s *Server) renewCredentials() {
 	for _, room := range s.rooms {
 		for _, p := range room {
 			if p.conn != nil {
-				p.conn.introduced = false
+				p.conn.hasTURN = false
 			}
 		}
-		s.introduce(room)
+		s.issueCredentials(room)
 	}
 }
 
-// Credential returns a user name and password for TURN servers that share the secret, by the
-// convention of coturn's REST API. The user name contains the time until which it can open relays,
-// and a hash of the room. The password is the authentication code of the user name.
+// Credential returns a TURN user name and password in the format of coturn's REST API. The user name contains the
+// expiry time and a hash of the room; the password is its HMAC under the shared secret.
 func Credential(secret, room string, until time.Time) (user, password string) {
 	sum := sha256.Sum256([]byte("tabraft relay " + room))
 	user = fmt.Sprintf("%d:%x", until.Unix(), sum[:8])
@@ -201,7 +198,7 @@ func checkHostPort(s string) error {
 		return fmt.Errorf("write an IPv6 address in brackets, such as [%s]:3478", s)
 	}
 	if h, port, err := net.SplitHostPort(s); err == nil {
-		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 { // browsers know no names of ports
+		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 { // browsers do not accept service names
 			return fmt.Errorf("%q is not a port", port)
 		}
 		host = h
@@ -212,21 +209,20 @@ func checkHostPort(s string) error {
 	switch {
 	case strings.HasPrefix(host, "//"):
 		return errors.New("write it without //")
-	case host == "" || net.ParseIP(host) == nil && strings.ContainsFunc(host, notOfHost):
+	case host == "" || net.ParseIP(host) == nil && strings.ContainsFunc(host, invalidInHost):
 		return errors.New("the host is missing or malformed")
 	}
 	return nil
 }
 
-// notOfHost reports whether a character cannot be in the name of a host. Names with other letters have
-// a form that begins with xn--.
-func notOfHost(r rune) bool {
+// invalidInHost reports whether a host name cannot contain r. Internationalized names must be given in Punycode.
+func invalidInHost(r rune) bool {
 	return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("-._", r))
 }
 
 // CheckICE checks the addresses in ICE, and that TURN servers among them have a Secret.
 func (cfg Config) CheckICE() error {
-	if most := MaxICEServers - ownServers; len(cfg.ICE) > most {
+	if most := MaxICEServers - builtinServers; len(cfg.ICE) > most {
 		return fmt.Errorf("%d ICE servers: at most %d are allowed", len(cfg.ICE), most)
 	}
 	for _, address := range cfg.ICE {
@@ -234,7 +230,7 @@ func (cfg Config) CheckICE() error {
 			return err
 		}
 		if IsRelay(address) && cfg.Secret == "" {
-			return fmt.Errorf("%s is a TURN server: name the secret that it shares with us, -turn-secret", address)
+			return fmt.Errorf("%s is a TURN server: give its shared secret with -turn-secret", address)
 		}
 	}
 	return nil

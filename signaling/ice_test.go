@@ -42,10 +42,10 @@ func TestParseICE(t *testing.T) {
 	}
 }
 
-func TestSilentRelays(t *testing.T) {
+func TestBlockedRelays(t *testing.T) {
 	asked := []string{"turn:h", "turns:h", "turn:h:53", "turn:h:80", "turns:h:443?transport=tcp", "turn:[::1]:1024", "turn:h:3478", "stun:h:444"}
 	silent := []string{"turn:h:444", "turns:[2001:db8::1]:843?transport=tcp", "turn:h:1023"}
-	if got := SilentRelays(append(asked, silent...)...); !slices.Equal(got, silent) {
+	if got := BlockedRelays(append(asked, silent...)...); !slices.Equal(got, silent) {
 		t.Errorf("got %v, want %v", got, silent)
 	}
 }
@@ -82,7 +82,7 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 	} {
 		r := httptest.NewRequest("GET", c.url, nil)
 		r.Header.Set(c.header, c.value)
-		if stun, _ := (&Server{stunPort: c.port}).own(publicHost(r)); fmt.Sprint(stun) != c.want {
+		if stun, _ := (&Server{stunPort: c.port}).builtinURLs(publicHost(r)); fmt.Sprint(stun) != c.want {
 			t.Errorf("%+v: got %v", c, stun)
 		}
 	}
@@ -92,7 +92,7 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 // joins, and a new one before the old one ends.
 func TestTURNPasswordsForPeopleInARoom(t *testing.T) {
 	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north",
-		STUNPort: 3478, Relay: true, Limits: Limits{CredentialsLast: 2 * time.Second}})
+		STUNPort: 3478, Relay: true, Limits: Limits{CredentialTTL: 2 * time.Second}})
 	port := web.Listener.Addr().(*net.TCPAddr).Port
 	first := connect(t, web, Hello(tokenA, peer(1, 1)))
 	plain := fmt.Sprintf("[stun:h:1 stun:127.0.0.1:3478 stun:127.0.0.1:%d]", port)

@@ -39,18 +39,18 @@ const (
 	KindStudent Kind = "student"
 )
 
-// inClass reports whether peers of this kind are in a class, and not in a room.
+// inClass reports whether peers of this kind belong to a class rather than a room.
 func (k Kind) inClass() bool { return k == KindTeacher || k == KindStudent }
 
-// meets reports whether peers of these kinds learn of one another and can send signals to one another.
-func (k Kind) meets(other Kind) bool {
+// canSee reports whether peers of these kinds are listed to each other and can exchange signals.
+func (k Kind) canSee(other Kind) bool {
 	return k.inClass() == other.inClass() && (!k.inClass() || k != other)
 }
 
-// Peer is one run of one server.
+// Peer identifies one incarnation of a server.
 type Peer struct {
 	ID          string `json:"id"`          // 16 hex digits, not all zero: the server's identity
-	Incarnation string `json:"incarnation"` // 16 hex digits, not all zero: this run, random
+	Incarnation string `json:"incarnation"` // 16 hex digits, not all zero: changes with each restart
 	Kind        Kind   `json:"kind"`
 }
 
@@ -81,7 +81,7 @@ type Message struct {
 	Peers   []Peer      `json:"peers,omitzero"`    // welcome
 	ICE     []ICEServer `json:"ice,omitzero"`      // welcome, ice
 	To      string      `json:"to,omitempty"`      // signal from a client: the receiver's id
-	Payload []byte      `json:"payload,omitempty"` // signal: sealed, base64 in JSON, at most MaxPayloadBytes
+	Payload []byte      `json:"payload,omitempty"` // signal: encrypted, base64 in JSON, at most MaxPayloadBytes
 	Code    Code        `json:"code,omitempty"`    // error
 	Text    string      `json:"message,omitempty"` // error
 }

@@ -12,17 +12,17 @@ import (
 	"tabraft/signaling/fair"
 )
 
-// place is one connection of a peer, to this machine or to another one.
-type place struct {
-	person
+// presence is a peer's connection to a room, on this machine or another one.
+type presence struct {
+	connInfo
 	conn    *conn    // nil if the peer is on another machine
-	machine *machine // of the connection; nil without a bus
+	machine *machine // the machine that holds the connection; nil without a bus
 }
 
 // join puts c into its room. It admits a peer even if its id is in use; see the package comment.
 // All messages to the room are queued under the server's lock, so that all clients see the same
 // order.
-func (s *Server) join(c *conn, p person) *Error {
+func (s *Server) join(c *conn, p connInfo) *Error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -31,25 +31,24 @@ func (s *Server) join(c *conn, p person) *Error {
 	room := s.rooms[p.Room]
 	present := others(room, p.Peer)
 	if p.Peer.Kind.inClass() {
-		s.thin(room)
+		s.evictIfFull(room)
 	} else if len(present) >= s.limits.PeersPerRoom || len(room) >= 2*s.limits.PeersPerRoom {
-		// Those who come back may still have their old sockets here. These do not fill the room.
+		// Reconnecting peers may still have their old sockets, which count only against the second limit.
 		return refuse(CodeRoomFull, "the room is full: %d peers are here", s.limits.PeersPerRoom)
 	}
-	c.place = &place{person: p, conn: c, machine: s.cluster.here()}
-	c.introduced = len(present) > 0 && !p.Peer.Kind.inClass()
+	c.presence = &presence{connInfo: p, conn: c, machine: s.cluster.localMachine()}
+	c.hasTURN = len(present) > 0 && !p.Peer.Kind.inClass()
 	c.send(Message{Type: TypeWelcome, Peers: present, ICE: s.iceServers(c)})
-	s.put(c.place)
-	s.cluster.tell(notice{Kind: noticeCame, People: []person{p}})
+	s.add(c.presence)
+	s.cluster.publish(notice{Kind: noticeJoined, Conns: []connInfo{p}})
 	return nil
 }
 
-// thin ends connections of a class that is full, so that a student who opens hundreds of pages keeps
-// nobody out.
-func (s *Server) thin(class map[string]*place) {
+// evictIfFull makes room in a full class, so that a student with hundreds of pages cannot lock others out.
+func (s *Server) evictIfFull(class map[string]*presence) {
 	var pages []*conn
 	for _, p := range class {
-		if p.conn != nil && p.conn.over() == nil {
+		if p.conn != nil && p.conn.failure() == nil {
 			pages = append(pages, p.conn)
 		}
 	}
@@ -60,41 +59,41 @@ func (s *Server) thin(class map[string]*place) {
 	}
 }
 
-// put enters p into its room. It tells the room, unless the same incarnation is there already with
-// another socket. If that socket has ended, the peer has moved, and put removes the old place.
-func (s *Server) put(p *place) {
+// add adds p to its room and announces it, unless its incarnation is already present through another socket. If that
+// socket is closing, the peer has reconnected, and the old presence is removed.
+func (s *Server) add(p *presence) {
 	room := s.rooms[p.Room]
 	if room == nil {
-		room = map[string]*place{}
+		room = map[string]*presence{}
 		s.rooms[p.Room] = room
 	}
-	same := socketsOf(room, p.Peer)
+	same := presencesOf(room, p.Peer)
 	room[p.Socket] = p
 	p.machine.count(p, 1)
-	s.introduce(room)
+	s.issueCredentials(room)
 	if len(same) == 0 {
 		broadcast(room, p, Message{Type: TypeJoined, Peer: &p.Peer})
 	}
 	for _, old := range same {
-		if old.conn != nil && old.conn.over() != nil && s.remove(old) {
-			s.cluster.tell(notice{Kind: noticeWent, People: []person{old.person}})
+		if old.conn != nil && old.conn.failure() != nil && s.remove(old) {
+			s.cluster.publish(notice{Kind: noticeLeft, Conns: []connInfo{old.connInfo}})
 		}
 	}
 }
 
-// socketsOf returns the places of one incarnation.
-func socketsOf(room map[string]*place, who Peer) (places []*place) {
+// presencesOf returns the presences of one incarnation.
+func presencesOf(room map[string]*presence, who Peer) (presences []*presence) {
 	for _, p := range room {
 		if p.Peer == who {
-			places = append(places, p)
+			presences = append(presences, p)
 		}
 	}
-	return places
+	return presences
 }
 
-// remove takes p out of its room. If that was the last socket of its incarnation, remove tells the
-// room. It reports whether p was in the room.
-func (s *Server) remove(p *place) bool {
+// remove takes p out of its room, and announces this if it was the last socket of its incarnation. It reports whether
+// p was present.
+func (s *Server) remove(p *presence) bool {
 	room := s.rooms[p.Room]
 	if room[p.Socket] != p {
 		return false
@@ -104,41 +103,42 @@ func (s *Server) remove(p *place) bool {
 	if len(room) == 0 {
 		delete(s.rooms, p.Room)
 	}
-	if len(socketsOf(room, p.Peer)) == 0 {
+	if len(presencesOf(room, p.Peer)) == 0 {
 		broadcast(room, p, Message{Type: TypeLeft, Peer: &p.Peer})
 	}
 	return true
 }
 
-// leave is called when c has ended. At a shutdown, a client that was sent to another machine keeps
-// its place here until it has one there.
+// leave is called when c has closed. During a shutdown, a client that was sent to another machine stays present until
+// it has reconnected there.
 func (s *Server) leave(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c.place == nil || s.closed && c.over().Code == CodeGoingAway {
+	if c.presence == nil || s.closed && c.failure().Code == CodeGoingAway {
 		return
 	}
-	if s.remove(c.place) {
-		s.cluster.tell(notice{Kind: noticeWent, People: []person{c.place.person}})
+	if s.remove(c.presence) {
+		s.cluster.publish(notice{Kind: noticeLeft, Conns: []connInfo{c.presence.connInfo}})
 	}
 }
 
-// relay hands a payload, in base64, from c to all connections in its room with this id. The payload
-// is sealed for one of them.
+// relay forwards a base64 payload from c to all connections in its room with the given ID. The payload names the
+// incarnation that it is for.
 func (s *Server) relay(c *conn, to string, payload []byte) *Error {
 	s.counters.relayed.Add(uint64(base64.StdEncoding.DecodedLen(len(payload))))
-	message := func() []byte { return appendSignal(borrow(len(payload)+maxEnvelope), &c.place.Peer, payload) }
+	message := func() []byte { return appendSignal(getBuffer(len(payload)+maxEnvelope), &c.presence.Peer, payload) }
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	found := false
-	for _, receiver := range s.rooms[c.place.Room] {
+	for _, receiver := range s.rooms[c.presence.Room] {
 		switch {
-		case receiver.Peer.ID != to || receiver == c.place || !receiver.Peer.Kind.meets(c.place.Peer.Kind):
+		case receiver.Peer.ID != to || receiver == c.presence || !receiver.Peer.Kind.canSee(c.presence.Peer.Kind):
 			continue
 		case receiver.conn != nil:
 			receiver.conn.enqueue(outgoing{websocket.TextMessage, message(), true})
 		default:
-			s.cluster.tell(notice{Kind: noticeSignal, to: receiver.machine, People: []person{receiver.person}, Message: message()})
+			s.cluster.publish(notice{Kind: noticeSignal, to: receiver.machine, Conns: []connInfo{receiver.connInfo},
+				Message: message()})
 		}
 		found = true
 	}
@@ -148,11 +148,11 @@ func (s *Server) relay(c *conn, to string, payload []byte) *Error {
 	return nil
 }
 
-// broadcast queues m, which is about one place, for every other client in room on this machine.
-func broadcast(room map[string]*place, about *place, m Message) {
+// broadcast queues m, a message about one presence, for the room's other clients on this machine.
+func broadcast(room map[string]*presence, about *presence, m Message) {
 	var b []byte
 	for _, p := range room {
-		if p == about || p.conn == nil || !p.Peer.Kind.meets(about.Peer.Kind) {
+		if p == about || p.conn == nil || !p.Peer.Kind.canSee(about.Peer.Kind) {
 			continue
 		}
 		if b == nil {
@@ -162,16 +162,19 @@ func broadcast(room map[string]*place, about *place, m Message) {
 	}
 }
 
-// others lists the peers of a room except for one, each incarnation once. Machines that could not
-// reach one another may have admitted more peers than a welcome may list, so the list is cut.
-func others(room map[string]*place, but Peer) []Peer {
+// others lists the incarnations in a room, except one. The list is truncated, because partitioned machines may
+// together have admitted more peers than a welcome may list.
+func others(room map[string]*presence, but Peer) []Peer {
 	peers := make([]Peer, 0, len(room))
 	for _, p := range room {
-		if p.Peer != but && p.Peer.Kind.meets(but.Kind) {
+		if p.Peer != but && p.Peer.Kind.canSee(but.Kind) {
 			peers = append(peers, p.Peer)
 		}
 	}
-	slices.SortFunc(peers, func(a, b Peer) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Incarnation, b.Incarnation)) })
+	slices.SortFunc(peers, func(a, b Peer) int {
+		return cmp.Or(cmp.Compare(a.ID, b.ID),
+			cmp.Compare(a.Incarnation, b.Incarnation))
+	})
 	peers = slices.Compact(peers)
 	return peers[:min(len(peers), MaxPeersPerRoom)]
 }

@@ -20,27 +20,26 @@ import (
 
 // Config configures a [Server]. The zero value works.
 type Config struct {
-	// ICE are addresses of STUN and TURN servers, each accepted by ParseICE. Within one LAN the
-	// servers of a room connect without them.
+	// ICE lists URLs of STUN and TURN servers, in the form that ParseICE accepts. Peers in one LAN connect without
+	// them.
 	ICE []string
-	// Secret is shared with the TURN servers. They admit users with a password made from it.
+	// Secret is shared with the TURN servers, and signs their credentials.
 	Secret string
-	// STUNPort is the port of a STUN server at this server's own address, or 0.
+	// STUNPort is the port of the built-in STUN server, or 0 if there is none.
 	STUNPort int
-	// Relay is set if that is a TURN server, too.
+	// Relay is set if the built-in server also offers TURN.
 	Relay bool
-	// Reached reports whether anybody has asked that server. The log warns if nobody does. It may be nil.
+	// Reached, if set, reports whether any client has contacted the built-in server. The log warns if none has.
 	Reached func() bool
 	// Origins are the origins, such as https://raft.example, of pages from other hosts that may
 	// connect. Pages from the same host always may.
 	Origins []string
-	Bus     Bus          // connects the server to those on other machines; nil for a server alone. The server closes it
+	Bus     Bus          // connects to other machines, and is closed by the server; nil for a standalone server
 	Logger  *slog.Logger // nil: no logs. Payloads, keys and whole room tokens are never logged
 	Limits  Limits
 }
 
-// Limits sets tighter limits than the constants of the same names, for a program or a test. A zero
-// field means the constant.
+// Limits overrides the constants in limits.go. A zero field means the default.
 type Limits struct {
 	PeersPerRoom      int
 	PagesPerClass     int
@@ -54,7 +53,7 @@ type Limits struct {
 	QueueBytes        int
 	WriteTimeout      time.Duration
 	CloseGrace        time.Duration
-	CredentialsLast   time.Duration
+	CredentialTTL     time.Duration
 }
 
 func (l Limits) withDefaults() Limits {
@@ -70,7 +69,7 @@ func (l Limits) withDefaults() Limits {
 	orDefault(&l.QueueBytes, MaxQueueBytes)
 	orDefault(&l.WriteTimeout, WriteTimeout)
 	orDefault(&l.CloseGrace, CloseGrace)
-	orDefault(&l.CredentialsLast, CredentialsLast)
+	orDefault(&l.CredentialTTL, CredentialTTL)
 	l.PeersPerRoom = min(l.PeersPerRoom, MaxPeersPerRoom) // clients refuse a longer welcome
 	return l
 }
@@ -92,9 +91,9 @@ type Server struct {
 	upgrader websocket.Upgrader
 	running  sync.WaitGroup  // one for each open connection
 	origins  []string        // see Config
-	watcher  func() *watcher // of idle sockets, made by the first call; nil if the system has none
+	watcher  func() *watcher // watches idle sockets; created by the first call, and nil without epoll
 	watching atomic.Pointer[watcher]
-	cluster  *cluster      // nil for a server alone
+	cluster  *cluster      // nil for a standalone server
 	ended    chan struct{} // closed by Shutdown
 	ending   sync.Once
 	work     chan func()
@@ -106,16 +105,16 @@ type Server struct {
 	reached  func() bool
 	counters counters
 
-	mu     sync.Mutex // guards what follows, and is never held while a socket is read or written
+	mu     sync.Mutex // guards the fields below; never held during socket I/O
 	open   int        // connections, from before the upgrade to after the last byte
-	last   int32      // the number given to a connection most recently
+	last   int32      // the most recently assigned conn.number
 	conns  map[int32]*conn
-	rooms  map[string]map[string]*place // token -> socket -> place; no empty rooms
+	rooms  map[string]map[string]*presence // token -> socket -> presence; no empty rooms
 	closed bool
-	// renewAt is when clients get new passwords for TURN servers. It is a time of the wall clock, by
-	// which the old ones end, also while this computer sleeps.
+	// renewAt is when to renew the TURN credentials. It is wall-clock time, because credentials also expire while
+	// this machine sleeps.
 	renewAt time.Time
-	metAt   time.Duration // when two people first met in a room; 0 before that, and after warnUnreached
+	metAt   time.Duration // when two peers first met in a room; 0 before that, and after warnUnreached
 }
 
 // New returns a server. It returns an error if the ICE configuration is invalid, or if the server
@@ -132,7 +131,7 @@ func New(cfg Config) (*Server, error) {
 		started: time.Now(),
 		mux:     http.NewServeMux(),
 		conns:   map[int32]*conn{},
-		rooms:   map[string]map[string]*place{},
+		rooms:   map[string]map[string]*presence{},
 
 		secret:   cfg.Secret,
 		stunPort: cfg.STUNPort,
@@ -155,7 +154,7 @@ func New(cfg Config) (*Server, error) {
 			return nil, err
 		}
 	}
-	go s.keep()
+	go s.maintain()
 	s.work, s.writes = make(chan func()), make(chan *conn, 1024)
 	go s.serveWrites()
 	for range workers {
@@ -166,9 +165,9 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// checkOrigin returns a refusal unless a page comes from the same host or from one of Config.Origins. A client
-// that sends no Origin is not a browser, and may connect. Browsers do not tell a page why they could not open a
-// WebSocket. So the page gets the refusal by one.
+// checkOrigin refuses pages whose origin is neither this host nor in Config.Origins. Clients without an Origin header
+// are not browsers, and may connect. The refusal is sent over the WebSocket, because browsers hide handshake errors
+// from the page.
 func (s *Server) checkOrigin(r *http.Request) *Error {
 	origin := r.Header.Get("Origin")
 	u, err := url.Parse(origin)
@@ -176,7 +175,7 @@ func (s *Server) checkOrigin(r *http.Request) *Error {
 		return nil
 	}
 	if origin == "null" {
-		return refuse(CodeOrigin, "a page from a file, or in a frame with a sandbox, has no address that could be let in")
+		return refuse(CodeOrigin, "a page from a file, or in a sandboxed frame, has no origin that could be allowed")
 	}
 	return refuse(CodeOrigin, "start it with -origin %+.90q to let this page in", origin)
 }
@@ -194,9 +193,10 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "tabraft signaling: shutting down; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	c := &conn{srv: s, host: publicHost(r), writing: true} // writing is set, so that the answer and the welcome are sent together
+	// writing holds back the handshake response until the welcome is queued
+	c := &conn{srv: s, host: publicHost(r), writing: true}
 	hello, _, _ := strings.Cut(r.Header.Get("Sec-Websocket-Protocol"), ",")
-	ws, err := s.upgrader.Upgrade(hijacker{w, &c.wire}, r, http.Header{"Sec-Websocket-Protocol": {hello}})
+	ws, err := s.upgrader.Upgrade(hijacker{w, &c.sock}, r, http.Header{"Sec-Websocket-Protocol": {hello}})
 	if err != nil {
 		s.log.Debug("refused a WebSocket", "remote", r.RemoteAddr, "error", err)
 		s.release(c)
@@ -211,10 +211,10 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 	if refusal != nil {
 		c.fail(refusal)
 	}
-	c.write(c.wire.raw == nil)
+	c.write(c.sock.raw == nil)
 	if !c.watch() {
 		go c.read()
-	} // then this goroutine ends, and net/http frees its memory
+	} // returning lets net/http free its buffers
 }
 
 // reserve counts one more connection. It returns false if the server is closed.
@@ -229,7 +229,7 @@ func (s *Server) reserve() bool {
 	return true
 }
 
-// release ends what reserve and track began.
+// release undoes reserve and track.
 func (s *Server) release(c *conn) {
 	s.mu.Lock()
 	s.open--
@@ -247,11 +247,10 @@ func (s *Server) track(c *conn) {
 		c.number = s.last
 	}
 	s.conns[c.number] = c
-	c.heard.Store(int64(s.now()))
+	c.lastSeen.Store(int64(s.now()))
 }
 
-// workers is how many goroutines wait for work. A goroutine that has worked before has a large
-// enough stack. A new one would have to grow its stack each time.
+// workers is the size of the worker pool. Reusing goroutines avoids growing a new stack for each task.
 const workers = 16
 
 // do runs f in a goroutine.
@@ -263,8 +262,8 @@ func (s *Server) do(f func()) {
 	}
 }
 
-// startWriter has a connection's queue written. One goroutine writes to all clients that read their
-// messages, so that many messages are sent together.
+// startWriter schedules a write of the connection's queue. One goroutine writes to all clients that keep up, which
+// batches their messages.
 func (s *Server) startWriter(c *conn) {
 	select {
 	case s.writes <- c:
@@ -318,9 +317,8 @@ func (s *Server) newWatcher() *watcher {
 	return w
 }
 
-// keep pings silent connections, ends those that stay silent, and renews passwords, until the
-// server ends.
-func (s *Server) keep() {
+// maintain pings silent connections, closes those that stay silent, and renews credentials, until the server stops.
+func (s *Server) maintain() {
 	ticker := time.NewTicker(s.limits.PingInterval / 10)
 	defer ticker.Stop()
 	for {
@@ -331,13 +329,13 @@ func (s *Server) keep() {
 		}
 		s.mu.Lock()
 		if wall := time.Now().Round(0); s.secret != "" && !wall.Before(s.renewAt) {
-			s.renewAt = wall.Add(s.limits.CredentialsLast / 2)
-			s.renew()
+			s.renewAt = wall.Add(s.limits.CredentialTTL / 2)
+			s.renewCredentials()
 		}
 		now := s.now()
 		s.warnUnreached(now)
 		for _, c := range s.conns {
-			silent := now - time.Duration(c.heard.Load())
+			silent := now - time.Duration(c.lastSeen.Load())
 			switch {
 			case silent >= s.limits.PongWait:
 				c.fail(gone)
@@ -351,23 +349,21 @@ func (s *Server) keep() {
 
 func goingAway() *Error { return refuse(CodeGoingAway, "the server is shutting down") }
 
-// The times of a shutdown while other machines are running.
+// Timing of a graceful shutdown while other machines are running.
 const (
 	// DrainPause is the time between closing one connection and the next. DrainTime bounds the time
 	// for closing all.
 	DrainPause = 5 * time.Millisecond
 	DrainTime  = 5 * time.Second
-	// MoveWait is how long the clients may then take to reach another machine. After it they have
-	// left.
+	// MoveWait is how long clients then have to reconnect to another machine before they count as having left.
 	MoveWait = 3 * time.Second
 )
 
-// Shutdown refuses new connections, closes the open ones with code 1001 and waits until they have
-// ended. If ctx ends first, Shutdown cuts them off and returns ctx's error.
+// Shutdown refuses new connections, closes the open ones with code 1001 and waits for them to end. If ctx is done
+// first, it closes them forcibly and returns ctx's error.
 //
-// If other machines are on the bus, Shutdown closes the connections one after another, so that the
-// clients do not all reach the other machines at once. It waits until the clients are there. Their
-// rooms do not see them leave.
+// If other machines are on the bus, Shutdown drains the connections gradually to avoid a thundering herd, and waits
+// until the clients have reconnected elsewhere. Their rooms do not see them leave.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.closed = true
@@ -389,25 +385,25 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}()
 	select {
 	case <-gone:
-		for left := s.now(); !alone && s.people() > 0 && s.now()-left < MoveWait && ctx.Err() == nil; {
+		for left := s.now(); !alone && s.localPresences() > 0 && s.now()-left < MoveWait && ctx.Err() == nil; {
 			sleep(ctx, 10*time.Millisecond)
 		}
 	case <-ctx.Done():
 		s.mu.Lock()
 		for _, c := range s.conns {
-			c.wire.Close()
+			c.sock.Close()
 		}
 		s.mu.Unlock()
 	}
-	s.ending.Do(s.end)
+	s.ending.Do(s.stop)
 	return ctx.Err()
 }
 
-// people returns the number of places on this machine.
-func (s *Server) people() int {
+// localPresences returns the number of presences on this machine.
+func (s *Server) localPresences() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cluster.self.people
+	return s.cluster.self.conns
 }
 
 func sleep(ctx context.Context, d time.Duration) {
@@ -417,8 +413,8 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// end ends the server's own goroutines.
-func (s *Server) end() {
+// stop stops the server's own goroutines.
+func (s *Server) stop() {
 	close(s.ended)
 	s.cluster.leave()
 	if w := s.watching.Load(); w != nil {

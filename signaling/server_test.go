@@ -156,7 +156,7 @@ func (c *client) expectClose(code Code) {
 func (c *client) conn(s *Server) *conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return socketsOf(s.rooms[tokenA], c.peer)[0].conn
+	return presencesOf(s.rooms[tokenA], c.peer)[0].conn
 }
 
 // expectRefusal expects an error message and the closing frame that goes with it.
@@ -408,7 +408,7 @@ func TestSilentPeerLeaves(t *testing.T) {
 	s, web := start(t, Config{Limits: Limits{PingInterval: 10 * time.Millisecond, PongWait: time.Hour}})
 	silent := join(t, web, tokenA, peer(2, 1)) // it never reads again, so it never answers a ping
 	watcher := join(t, web, tokenA, peer(1, 1), silent.peer)
-	silent.conn(s).heard.Add(-int64(time.Hour)) // as if an hour had passed for it
+	silent.conn(s).lastSeen.Add(-int64(time.Hour)) // as if an hour had passed for it
 	watcher.expectPeer(TypeLeft, silent.peer)
 }
 
@@ -421,7 +421,7 @@ func TestAnsweredClientWasHeard(t *testing.T) {
 		asked := s.now()
 		c.write(Message{Type: TypePing})
 		c.expect(TypePong)
-		if heard := time.Duration(end.heard.Load()); heard < asked {
+		if heard := time.Duration(end.lastSeen.Load()); heard < asked {
 			t.Fatalf("it asked at %v, has its answer, and was heard last at %v", asked, heard)
 		}
 	}
@@ -434,7 +434,7 @@ func TestSlowReceiver(t *testing.T) {
 	sender := join(t, web, tokenA, peer(1, 1), slow.peer)
 	receiver := slow.conn(s)
 	big := string(Message{Type: TypeSignal, To: slow.peer.ID, Payload: make([]byte, MaxPayloadBytes)}.Encode())
-	for receiver.over() == nil {
+	for receiver.failure() == nil {
 		sender.raw(big)
 	}
 	slow.ws.SetReadDeadline(time.Now().Add(patience))
@@ -461,14 +461,14 @@ func TestSlowReceiver(t *testing.T) {
 // A queue is bounded in bytes too.
 func TestQueueBytes(t *testing.T) {
 	c := &conn{srv: &Server{limits: Limits{QueueBytes: 100}.withDefaults()}, writing: true} // and stuck
-	c.wire.Conn, _ = net.Pipe()
+	c.sock.Conn, _ = net.Pipe()
 	c.enqueue(outgoing{kind: websocket.TextMessage, data: make([]byte, 60)})
 	c.enqueue(outgoing{kind: websocket.TextMessage, data: make([]byte, 40)})
-	if reason := c.over(); reason != nil {
+	if reason := c.failure(); reason != nil {
 		t.Fatalf("closed within the limit: %v", reason)
 	}
 	c.enqueue(outgoing{kind: websocket.TextMessage, data: []byte("x")})
-	if reason := c.over(); reason == nil || reason.Code != CodeSlow {
+	if reason := c.failure(); reason == nil || reason.Code != CodeSlow {
 		t.Fatal(reason)
 	}
 }

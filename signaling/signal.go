@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// signal.go relays a payload in base64, as it was received. Decoding and encoding it again would
-// take half of the server's time.
+// This file relays a payload in base64, as it was received. Decoding and re-encoding it would take half of the
+// server's CPU time.
 
 // isBase64 reports for each byte whether it is a base64 digit. The padding `=` is not.
 var isBase64 = func() (is [256]bool) {
@@ -19,8 +19,8 @@ var isBase64 = func() (is [256]bool) {
 	return is
 }()
 
-// cutSignal splits a client's signal into its fields. It knows only the form that Encode produces.
-// For any other form ok is false, and Decode must read the message.
+// cutSignal is the fast path for parsing a client's signal. It recognizes only the exact output of Encode; for
+// anything else ok is false, and the caller falls back to Decode.
 func cutSignal(b []byte) (to string, payload []byte, ok bool) {
 	rest, ok := bytes.CutPrefix(b, []byte(`{"type":"signal","to":"`))
 	if !ok || len(rest) < 16 {
@@ -34,19 +34,21 @@ func cutSignal(b []byte) (to string, payload []byte, ok bool) {
 	payload, ok = bytes.CutSuffix(rest, []byte(`"}`))
 	text := bytes.TrimSuffix(bytes.TrimSuffix(payload, []byte("=")), []byte("="))
 	to = string(receiver)
-	if !ok || len(text) == 0 || len(payload)%4 != 0 || len(payload) > base64.StdEncoding.EncodedLen(MaxPayloadBytes) || !ValidID(to) {
+	if !ok || len(text) == 0 || len(payload)%4 != 0 || len(payload) > base64.StdEncoding.EncodedLen(MaxPayloadBytes) ||
+		!ValidID(to) {
 		return "", nil, false
 	}
 	return to, payload, !slices.ContainsFunc(text, func(c byte) bool { return !isBase64[c] })
 }
 
-// maxEnvelope is the most bytes that appendSignal appends besides the payload.
+// maxEnvelope is an upper bound on the bytes that appendSignal adds to the payload.
 const maxEnvelope = 128
 
 // appendSignal appends a signal from p with this payload, in base64. The result is the same as that
 // of Encode.
 func appendSignal(b []byte, p *Peer, payload []byte) []byte {
-	for _, s := range []string{`{"type":"signal","peer":{"id":"`, p.ID, `","incarnation":"`, p.Incarnation, `","kind":"`, string(p.Kind), `"},"payload":"`} {
+	for _, s := range []string{`{"type":"signal","peer":{"id":"`, p.ID, `","incarnation":"`, p.Incarnation,
+		`","kind":"`, string(p.Kind), `"},"payload":"`} {
 		b = append(b, s...)
 	}
 	return append(append(b, payload...), `"}`...)

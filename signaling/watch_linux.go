@@ -7,8 +7,7 @@ import (
 	"unsafe"
 )
 
-// watcher watches idle sockets, so that they need no waiting goroutines. 10,000 such goroutines
-// take 50 MB.
+// watcher monitors idle sockets with epoll, so that they need no blocked goroutines, of which 10,000 take 50 MB.
 type watcher struct {
 	epoll *os.File
 	raw   syscall.RawConn
@@ -22,7 +21,7 @@ func newWatcher(wake func(number int32, ended bool)) (*watcher, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	syscall.SetNonblock(fd, true) // so that Go's poller watches it, and no thread waits
+	syscall.SetNonblock(fd, true) // so that Go's netpoller waits for it, not a thread
 	w := &watcher{epoll: os.NewFile(uintptr(fd), "epoll"), fd: fd}
 	if w.raw, err = w.epoll.SyscallConn(); err != nil {
 		w.epoll.Close()
@@ -50,8 +49,8 @@ func (w *watcher) run(wake func(number int32, ended bool)) {
 	})
 }
 
-// watch makes the watcher call wake with this number when the socket has data, now or later. It
-// reports whether it succeeded.
+// watch registers a socket, so that wake is called with number whenever it is readable. It reports whether it
+// succeeded.
 func (w *watcher) watch(raw syscall.RawConn, number int32) bool {
 	event := syscall.EpollEvent{Events: syscall.EPOLLIN | syscall.EPOLLRDHUP | edgeTriggered, Fd: number}
 	var failed error
@@ -68,8 +67,8 @@ const edgeTriggered = 1 << 31
 
 func (w *watcher) close() { w.epoll.Close() }
 
-// rawOf returns the raw connection for watch, or nil if conn cannot be watched. TLS cannot, since
-// it holds data that the socket does not show.
+// rawOf returns the raw connection for watch, or nil if conn cannot be watched. A TLS connection cannot, because it
+// buffers data that epoll does not see.
 func rawOf(conn net.Conn) syscall.RawConn {
 	if c, ok := conn.(syscall.Conn); ok {
 		if raw, err := c.SyscallConn(); err == nil {
@@ -79,19 +78,18 @@ func rawOf(conn net.Conn) syscall.RawConn {
 	return nil
 }
 
-// tryRead reads available data without waiting. The next read that waits returns any error or the
-// end.
-func tryRead(raw syscall.RawConn, b []byte) int { return try(syscall.SYS_READ, raw, b) }
+// tryRead reads available data without blocking. Errors and EOF are left to the next blocking read.
+func tryRead(raw syscall.RawConn, b []byte) int { return nonblocking(syscall.SYS_READ, raw, b) }
 
-// tryWrite writes as much as the socket takes without waiting. The next write that waits returns
-// any error.
-func tryWrite(raw syscall.RawConn, b []byte) int { return try(syscall.SYS_WRITE, raw, b) }
+// tryWrite writes as much as possible without blocking. Errors are left to the next blocking write.
+func tryWrite(raw syscall.RawConn, b []byte) int { return nonblocking(syscall.SYS_WRITE, raw, b) }
 
-// try makes a system call that does not wait. It bypasses Go's scheduler, which would otherwise
-// start another thread.
-func try(call uintptr, raw syscall.RawConn, b []byte) (n int) {
+// nonblocking makes a system call that cannot block. It bypasses Go's scheduler, which might otherwise start another
+// thread.
+func nonblocking(call uintptr, raw syscall.RawConn, b []byte) (n int) {
 	raw.Control(func(fd uintptr) {
-		if done, _, failed := syscall.RawSyscall(call, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))); failed == 0 {
+		if done, _, failed := syscall.RawSyscall(call, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))),
+			uintptr(len(b))); failed == 0 {
 			n = int(done)
 		}
 	})

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// watcher exists on Linux only. On other systems each socket has a goroutine that waits.
+// watcher is implemented on Linux only. Elsewhere each socket has a reading goroutine.
 type watcher struct{}
 
 func newWatcher(func(int32, bool)) (*watcher, error) { return nil, errors.ErrUnsupported }

@@ -15,46 +15,46 @@ import (
 	"tabraft/signaling/client"
 )
 
-// A contender is a signaling server, and the way in which its clients talk to it.
+// A contender is a signaling server under test, together with its client protocol.
 type contender struct {
-	name     string
-	command  func(port string) []string
-	path     func(t *tab) string
-	protocol func(t *tab) string    // the subprotocol that a tab names
-	hello    func(t *tab)           // sends a tab's first messages
-	hear     func(t *tab, b []byte) // handles a message to a tab
-	beat     string                 // the message by which a tab shows that it is there, as in the original client
-	every    time.Duration          // the time between two beats
+	name              string
+	command           func(port string) []string
+	path              func(t *tab) string
+	protocol          func(t *tab) string    // the WebSocket subprotocol that a tab requests
+	hello             func(t *tab)           // sends a tab's first messages
+	handle            func(t *tab, b []byte) // handles a message to a tab
+	keepalive         string                 // the keepalive message of the original client
+	keepaliveInterval time.Duration          // the interval between keepalives
 }
 
-// sdp is as long as the offer of a data channel.
+// sdp has the length of a typical offer for a data channel.
 var (
-	sdp    = strings.Repeat("a=candidate:1 1 udp 1 192.0.2.1 9 typ host ", 24)[:1000]
-	sealed = base64.StdEncoding.EncodeToString([]byte("1" + sdp + strings.Repeat(" ", 27))) // nonce and tag take 28 bytes
+	sdp = strings.Repeat("a=candidate:1 1 udp 1 192.0.2.1 9 typ host ", 24)[:1000]
+	// nonce and tag take 28 bytes
+	encrypted = base64.StdEncoding.EncodeToString([]byte("1" + sdp + strings.Repeat(" ", 27)))
 )
 
 var contenders = []*contender{
 	{
-		name:     "floor",
-		command:  func(port string) []string { return []string{os.Args[0], "-floor", port} },
-		path:     func(*tab) string { return "/" },
-		protocol: func(*tab) string { return "" },
-		beat:     `{"type":"ping"}`,
-		every:    5 * time.Second,
-		// The server returns a tab's own offers. The tab answers them itself, in place of the other
-		// tabs.
+		name:              "floor",
+		command:           func(port string) []string { return []string{os.Args[0], "-floor", port} },
+		path:              func(*tab) string { return "/" },
+		protocol:          func(*tab) string { return "" },
+		keepalive:         `{"type":"ping"}`,
+		keepaliveInterval: 5 * time.Second,
+		// The server echoes a tab's offers, so the tab answers them itself in place of the other tabs.
 		hello: func(t *tab) {
 			for range t.seat {
 				t.text(`{"type":"offer","sdp":"%s"}`, sdp)
 			}
-			t.met()
+			t.completeStep()
 		},
-		hear: func(t *tab, b []byte) {
+		handle: func(t *tab, b []byte) {
 			switch {
 			case bytes.HasPrefix(b, []byte(`{"type":"offer"`)):
 				t.text(`{"type":"answer","sdp":"%s"}`, sdp)
 			case bytes.HasPrefix(b, []byte(`{"type":"answer"`)):
-				t.met()
+				t.completeStep()
 			}
 		},
 	},
@@ -64,12 +64,13 @@ var contenders = []*contender{
 		path:    func(*tab) string { return "/signal" },
 		protocol: func(t *tab) string {
 			id := fmt.Sprintf("%016x", t.seat+1)
-			return signaling.Hello(fmt.Sprintf("%032x", t.room.number+1), signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab})
+			return signaling.Hello(fmt.Sprintf("%032x", t.room.number+1),
+				signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindTab})
 		},
-		hello: func(*tab) {},
-		beat:  `{"type":"ping"}`,
-		every: client.PingInterval,
-		hear: func(t *tab, b []byte) {
+		hello:             func(*tab) {},
+		keepalive:         `{"type":"ping"}`,
+		keepaliveInterval: client.PingInterval,
+		handle: func(t *tab, b []byte) {
 			switch {
 			case bytes.HasPrefix(b, []byte(`{"type":"welcome"`)):
 				for rest := b; ; {
@@ -77,17 +78,17 @@ var contenders = []*contender{
 					if !found {
 						break
 					}
-					t.text(`{"type":"signal","to":"%s","payload":"0%s"}`, after[:16], sealed[1:])
+					t.text(`{"type":"signal","to":"%s","payload":"0%s"}`, after[:16], encrypted[1:])
 					rest = after
 				}
-				t.met()
+				t.completeStep()
 			case bytes.HasPrefix(b, []byte(`{"type":"signal"`)):
 				_, from, _ := bytes.Cut(b, []byte(`"id":"`))
 				_, payload, _ := bytes.Cut(b, []byte(`"payload":"`))
 				if payload[0] == '0' {
-					t.text(`{"type":"signal","to":"%s","payload":"1%s"}`, from[:16], sealed[1:])
+					t.text(`{"type":"signal","to":"%s","payload":"1%s"}`, from[:16], encrypted[1:])
 				} else {
-					t.met()
+					t.completeStep()
 				}
 			}
 		},
@@ -95,27 +96,30 @@ var contenders = []*contender{
 	{
 		name: "peerjs-server",
 		command: func(port string) []string {
-			return []string{"node", "build/rivals/node_modules/peer/dist/bin/peerjs.js", "--host", "127.0.0.1", "--port", port, "--concurrent_limit", "100000"}
+			return []string{"node", "build/rivals/node_modules/peer/dist/bin/peerjs.js", "--host", "127.0.0.1",
+				"--port", port, "--concurrent_limit", "100000"}
 		},
 		path: func(t *tab) string {
 			return fmt.Sprintf("/peerjs?key=peerjs&id=%s&token=%d&version=1.5.5", t.peerjs(t.seat), t.seat)
 		},
-		protocol: func(*tab) string { return "" },
-		hello:    func(*tab) {},
-		beat:     `{"type":"HEARTBEAT"}`,
-		every:    5 * time.Second,
-		hear: func(t *tab, b []byte) {
+		protocol:          func(*tab) string { return "" },
+		hello:             func(*tab) {},
+		keepalive:         `{"type":"HEARTBEAT"}`,
+		keepaliveInterval: 5 * time.Second,
+		handle: func(t *tab, b []byte) {
 			switch {
 			case bytes.Contains(b, []byte(`"type":"OPEN"`)):
 				for seat := range t.seat {
-					t.text(`{"type":"OFFER","payload":{"sdp":{"type":"offer","sdp":"%s"},"type":"data","connectionId":"dc_%d"},"dst":"%s"}`, sdp, t.seat, t.peerjs(seat))
+					t.text(`{"type":"OFFER","payload":{"sdp":{"type":"offer","sdp":"%s"},`+
+						`"type":"data","connectionId":"dc_%d"},"dst":"%s"}`, sdp, t.seat, t.peerjs(seat))
 				}
-				t.met()
+				t.completeStep()
 			case bytes.Contains(b, []byte(`"type":"OFFER"`)):
 				_, from, _ := bytes.Cut(b, []byte(`"src":"`))
-				t.text(`{"type":"ANSWER","payload":{"sdp":{"type":"answer","sdp":"%s"},"type":"data","connectionId":"dc_%d"},"dst":"%s"}`, sdp, t.seat, from[:bytes.IndexByte(from, '"')])
+				t.text(`{"type":"ANSWER","payload":{"sdp":{"type":"answer","sdp":"%s"},`+
+					`"type":"data","connectionId":"dc_%d"},"dst":"%s"}`, sdp, t.seat, from[:bytes.IndexByte(from, '"')])
 			case bytes.Contains(b, []byte(`"type":"ANSWER"`)):
-				t.met()
+				t.completeStep()
 			}
 		},
 	},
@@ -124,19 +128,20 @@ var contenders = []*contender{
 		command: func(port string) []string {
 			return []string{"env", "PORT=" + port, "node", "build/rivals/node_modules/y-webrtc/bin/server.js"}
 		},
-		path:     func(*tab) string { return "/" },
-		protocol: func(*tab) string { return "" },
-		beat:     `{"type":"ping"}`,
-		every:    15 * time.Second,
+		path:              func(*tab) string { return "/" },
+		protocol:          func(*tab) string { return "" },
+		keepalive:         `{"type":"ping"}`,
+		keepaliveInterval: 15 * time.Second,
 		hello: func(t *tab) {
 			t.text(`{"type":"subscribe","topics":["room-%d"]}`, t.room.number)
-			t.text(`{"type":"publish","topic":"room-%d","data":{"type":"announce","from":"seat-%d"}}`, t.room.number, t.seat)
+			t.text(`{"type":"publish","topic":"room-%d","data":{"type":"announce","from":"seat-%d"}}`, t.room.number,
+				t.seat)
 		},
-		// The server sends every message to the whole room. The tabs that are there make the
-		// offers.
-		hear: func(t *tab, b []byte) {
+		// The server broadcasts every message to the room. The tabs already present make the offers.
+		handle: func(t *tab, b []byte) {
 			publish := func(kind string, to int) {
-				t.text(`{"type":"publish","topic":"room-%d","data":{"type":"signal","from":"seat-%d","to":"seat-%d","signal":{"type":"%s","sdp":"%s"}}}`, t.room.number, t.seat, to, kind, sdp)
+				t.text(`{"type":"publish","topic":"room-%d","data":{"type":"signal","from":"seat-%d","to":"seat-%d",`+
+					`"signal":{"type":"%s","sdp":"%s"}}}`, t.room.number, t.seat, to, kind, sdp)
 			}
 			from := func() int {
 				_, seat, _ := bytes.Cut(b, []byte(`"from":"seat-`))
@@ -149,13 +154,13 @@ var contenders = []*contender{
 				if newcomer := from(); newcomer != t.seat {
 					publish("offer", newcomer)
 				} else {
-					t.met()
+					t.completeStep()
 				}
 			case !forUs():
 			case bytes.Contains(b, []byte(`"type":"offer"`)):
 				publish("answer", from())
 			case bytes.Contains(b, []byte(`"type":"answer"`)):
-				t.room.tabs[from()].met()
+				t.room.tabs[from()].completeStep()
 			}
 		},
 	},

@@ -16,13 +16,13 @@ import (
 
 const (
 	roomSize = 5
-	// filling is how many rooms fill at the same time. In each room one tab joins after another.
+	// filling is the number of rooms that fill concurrently. Within a room, tabs join one after another.
 	filling = 100
 	// joinTimeout is how long the benchmark waits for a server to start, or for the next tab to be
 	// introduced.
 	joinTimeout = 30 * time.Second
-	// beatPause is the longest time between two checks which tabs must send a beat.
-	beatPause = time.Millisecond
+	// keepalivePoll is the longest time between two checks for due keepalives.
+	keepalivePoll = time.Millisecond
 )
 
 // A room holds the tabs that want to meet.
@@ -31,8 +31,8 @@ type room struct {
 	tabs   [roomSize]*tab
 }
 
-// A tab joins its room and is introduced to each tab that is there already. Two tabs are introduced
-// when one has sent an offer and the other an answer.
+// A tab joins its room and exchanges an offer and an answer with each tab already there. It is then called
+// introduced.
 type tab struct {
 	crowd   *crowd
 	room    *room
@@ -40,21 +40,21 @@ type tab struct {
 	fd      int
 	open    bool          // the server has answered the handshake
 	rest    []byte        // the received part of an incomplete message
-	missing int           // how many things the tab waits for: the welcome and introductions
-	began   time.Time     // before it connected
-	took    time.Duration // from began until missing was 0
+	missing int           // outstanding steps: the welcome, and one answer for each earlier tab
+	began   time.Time     // just before connecting
+	took    time.Duration // from began until the tab was introduced
 }
 
-// met notes that the tab has received one of the things that it waits for.
-func (t *tab) met() {
+// completeStep counts one of the steps that the tab is waiting for.
+func (t *tab) completeStep() {
 	if t.missing--; t.missing == 0 {
 		t.took = time.Since(t.began)
 		t.crowd.ready = append(t.crowd.ready, t)
 	}
 }
 
-// A crowd is all tabs of one server. One thread serves them, and uses only the parts of WebSocket
-// that they need. So the crowd takes little time compared with the system's work for its sockets.
+// A crowd is the load generator: all tabs of one server. One thread serves them with a minimal WebSocket client, so
+// that the generator costs little compared with the kernel's work for its sockets.
 type crowd struct {
 	*contender
 	server *syscall.SockaddrInet4
@@ -62,10 +62,10 @@ type crowd struct {
 	tabs   []*tab // by file descriptor
 	ready  []*tab // introduced since the last call of serve
 	in     [64 << 10]byte
-	out    []byte // what the tab that is being served wants to send
+	out    []byte // pending output of the tab being served
 
-	quiet []*tab // introduced tabs, which only send beats
-	turn  int    // index in quiet, modulo its length, of the tab that sends the next beat
+	quiet []*tab // introduced tabs, which only send keepalives
+	turn  int    // index in quiet, modulo its length, of the next tab to send a keepalive
 	due   float64
 	last  time.Time // when due was updated
 }
@@ -75,19 +75,20 @@ func newCrowd(c *contender, port int) (*crowd, error) {
 	return &crowd{contender: c, server: &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}, poll: p}, err
 }
 
-// A visit is the result of opening a number of tabs.
-type visit struct {
+// A result holds the timings of opening a number of tabs.
+type result struct {
 	took  time.Duration
-	times []time.Duration // of each tab until it was introduced, sorted; without the first tab of each room, which meets no other
+	times []time.Duration // sorted latencies until introduced, except for the first tab of each room
 }
 
-// of returns the quantile of the times: of(0.99) is p99.
-func (v *visit) of(part float64) time.Duration { return v.times[int(part*float64(len(v.times)-1))] }
+// quantile returns a quantile of the latencies: quantile(0.99) is p99.
+func (v *result) quantile(part float64) time.Duration {
+	return v.times[int(part*float64(len(v.times)-1))]
+}
 
-// visit opens tabs. Without a pause it opens them as fast as the server takes them. Otherwise it
-// begins with one room each pause.
-func (c *crowd) visit(first, tabs int, pause time.Duration) (*visit, error) {
-	v := &visit{}
+// openTabs opens tabs, starting one room per pause, or as fast as the server allows if pause is 0.
+func (c *crowd) openTabs(first, tabs int, pause time.Duration) (*result, error) {
+	v := &result{}
 	began := time.Now()
 	heard := began
 	for begun, full := 0, 0; full < tabs/roomSize; {
@@ -162,24 +163,24 @@ func (c *crowd) join(r *room, seat int) error {
 		protocol = "Sec-WebSocket-Protocol: " + protocol + "\r\n"
 	}
 	c.out = fmt.Appendf(c.out, "GET %s HTTP/1.1\r\nHost: %v\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"+
-		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n%s\r\n", c.path(t), net.IP(c.server.Addr[:]), protocol)
+		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n%s\r\n", c.path(t),
+		net.IP(c.server.Addr[:]), protocol)
 	return errors.Join(t.flush(), c.poll.add(fd))
 }
 
-// serve sends beats and handles messages. It waits for messages until the given time, or for
-// beatPause if that is shorter.
+// serve sends keepalives and handles messages. It waits until the given time, but at most keepalivePoll.
 func (c *crowd) serve(until time.Time) error {
 	now := time.Now()
-	for c.due += float64(len(c.quiet)) * float64(now.Sub(c.last)) / float64(c.every); c.due >= 1; c.due-- {
+	for c.due += float64(len(c.quiet)) * float64(now.Sub(c.last)) / float64(c.keepaliveInterval); c.due >= 1; c.due-- {
 		t := c.quiet[c.turn%len(c.quiet)]
 		c.turn++
-		t.write(opText, []byte(c.beat))
+		t.write(opText, []byte(c.keepalive))
 		if err := t.flush(); err != nil {
 			return err
 		}
 	}
 	c.last = now
-	if next := now.Add(beatPause); next.Before(until) {
+	if next := now.Add(keepalivePoll); next.Before(until) {
 		until = next
 	}
 	return c.poll.wait(until, func(fd int) error {
@@ -191,7 +192,7 @@ func (c *crowd) serve(until time.Time) error {
 	})
 }
 
-// read handles all messages that have come for the tab.
+// read handles all messages that have arrived for the tab.
 func (t *tab) read() error {
 	c := t.crowd
 	for {
@@ -221,7 +222,7 @@ func (t *tab) read() error {
 			b = rest
 			switch op {
 			case opText:
-				c.hear(t, message)
+				c.handle(t, message)
 			case opPing:
 				t.write(opPong, message)
 			case opClose:
@@ -283,7 +284,7 @@ func (t *tab) flush() error {
 		return nil
 	}
 	if n, err := syscall.Write(t.fd, out); n < len(out) {
-		return fmt.Errorf("the server does not take what it is sent: %w", err)
+		return fmt.Errorf("the server is not reading: %w", err)
 	}
 	return nil
 }

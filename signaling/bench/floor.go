@@ -9,28 +9,29 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// floor serves the least that a server in Go can do for a WebSocket. It takes the handshake, and
-// returns what it receives.
+// floor runs the baseline: the least that a WebSocket server in Go can do. It accepts the handshake and echoes
+// everything.
 func floor(port int) error {
 	upgrader := websocket.Upgrader{ReadBufferSize: 256, WriteBufferSize: 512}
-	return http.ListenAndServe(fmt.Sprintf("127.0.0.1:%d", port), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ws, err := upgrader.Upgrade(w, r, nil)
-		if err != nil {
-			return // Upgrade has answered the request
-		}
-		conn := ws.NetConn()
-		go func() { // so that the request's goroutine ends, and net/http frees its memory
-			defer conn.Close()
-			b := make([]byte, 8<<10)
-			for {
-				n, err := conn.Read(b)
-				if err != nil {
-					return
-				}
-				if _, err := conn.Write(b[:n]); err != nil {
-					return
-				}
+	return http.ListenAndServe(fmt.Sprintf("127.0.0.1:%d", port),
+		http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			ws, err := upgrader.Upgrade(w, r, nil)
+			if err != nil {
+				return // Upgrade has answered the request
 			}
-		}()
-	}))
+			conn := ws.NetConn()
+			go func() { // so that the request's goroutine ends, and net/http frees its memory
+				defer conn.Close()
+				b := make([]byte, 8<<10)
+				for {
+					n, err := conn.Read(b)
+					if err != nil {
+						return
+					}
+					if _, err := conn.Write(b[:n]); err != nil {
+						return
+					}
+				}
+			}()
+		}))
 }

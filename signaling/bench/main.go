@@ -1,23 +1,19 @@
 //go:build linux
 
-// The program bench measures signaling servers. It opens 10,000 tabs in rooms of five at tabraft's
-// server, at peerjs-server and at that of y-webrtc, one after another on the same computer. `make
-// bench-signaling` runs it.
+// Command bench measures signaling servers. It opens 10,000 tabs in rooms of five against tabraft's server,
+// peerjs-server and y-webrtc's server, one after another on the same machine. Run it with `make bench-signaling`.
 //
-// The tabs do the same at each server. A tab connects and learns who is in its room. Then it
-// exchanges an offer and an answer of 1,000 bytes with each of the other tabs. After this it is
-// introduced. From then on it shows that it is there as often as the server's original client does.
-// There is no TLS. Each server runs with its makers' settings, on one processor core. The generator
-// has another core.
+// The workload is the same for each server. A tab connects, learns who is in its room, and exchanges an offer and an
+// answer of 1,000 bytes with each other tab; it is then called introduced. Afterwards it sends keepalives as often as
+// the server's original client does. There is no TLS. Each server runs with its default settings on one core, and the
+// load generator on another.
 //
-// First 10,000 tabs come as fast as they can, 100 rooms at a time. Then some more come at a pace
-// that all servers can handle; p50 and p99 are the times that these tabs need until they are
-// introduced. The table also has the processor time of the server and of the generator for each
-// join. It shows which of the two limited the speed.
+// The first 10,000 tabs join as fast as possible, 100 rooms at a time, which measures throughput. More tabs then join
+// at a rate that every server sustains, which measures p50 and p99 latency. The table also shows the CPU time per
+// join of the server and of the generator, so that the bottleneck is visible.
 //
-// The row "floor" is not a signaling server. It takes the same handshake as tabraft's server, and
-// returns each message to its sender, as many messages as the others. It shows how much of each
-// figure belongs to the system, to Go's HTTP server and to the generator.
+// The row "floor" is a baseline, not a signaling server. It performs tabraft's handshake and echoes the same number
+// of messages, which shows the share of the kernel, Go's HTTP server and the generator in each figure.
 package main
 
 import (
@@ -33,11 +29,10 @@ import (
 	"time"
 )
 
-// settle is how long a server is left alone with its tabs before its memory is measured.
+// settle is how long a server idles with its tabs before its memory is measured.
 const settle = 5 * time.Second
 
-// After the first 10,000, paced more tabs come at an even pace: a room each roomPause, which is
-// 1,000 tabs a second.
+// For the latency measurement, paced more tabs join at one room per roomPause, which is 1,000 tabs per second.
 const (
 	paced     = 5000
 	roomPause = 5 * time.Millisecond
@@ -46,7 +41,7 @@ const (
 // serverCore is the processor core on which the servers run. The generator runs on another one.
 const serverCore = "0"
 
-// firstPort is below the ports that systems give to clients.
+// firstPort is below the range of ephemeral ports.
 const firstPort = 21500
 
 func main() {
@@ -58,8 +53,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, "bench:", floor(*floorPort))
 		os.Exit(1)
 	}
-	debug.SetGCPercent(-1) // a pause of the generator would look like a slow server
-	fmt.Printf("%-14s %12s %9s %9s %9s %11s %14s\n", "", "memory a tab", "joins/s", "p50", "p99", "CPU a join", "generator's")
+	debug.SetGCPercent(-1) // a GC pause in the generator would look like a slow server
+	fmt.Printf("%-14s %12s %9s %9s %9s %11s %14s\n", "", "memory a tab", "joins/s", "p50", "p99", "CPU a join",
+		"generator's")
 	for _, c := range contenders {
 		if *only != "" && *only != c.name {
 			continue
@@ -99,9 +95,9 @@ func measure(c *contender, tabs int) error {
 	if err != nil {
 		return err
 	}
-	cpu, own := processor(cmd.Process.Pid), processor(os.Getpid())
-	first, err := crowd.visit(0, tabs, 0)
-	cpu, own = processor(cmd.Process.Pid)-cpu, processor(os.Getpid())-own
+	cpu, own := cpuTime(cmd.Process.Pid), cpuTime(os.Getpid())
+	first, err := crowd.openTabs(0, tabs, 0)
+	cpu, own = cpuTime(cmd.Process.Pid)-cpu, cpuTime(os.Getpid())-own
 	if err == nil {
 		err = crowd.wait(settle)
 	}
@@ -112,16 +108,18 @@ func measure(c *contender, tabs int) error {
 	if err != nil {
 		return err
 	}
-	later, err := crowd.visit(tabs, paced, roomPause)
+	later, err := crowd.openTabs(tabs, paced, roomPause)
 	if err != nil {
 		return err
 	}
-	fmt.Printf(" %9.1f KB %9.0f %9v %9v %11v %14v\n", float64(after-before)/float64(tabs)/1024, float64(tabs)/first.took.Seconds(),
-		later.of(0.5).Round(10*time.Microsecond), later.of(0.99).Round(10*time.Microsecond), cpu/time.Duration(tabs), own/time.Duration(tabs))
+	fmt.Printf(" %9.1f KB %9.0f %9v %9v %11v %14v\n", float64(after-before)/float64(tabs)/1024,
+		float64(tabs)/first.took.Seconds(),
+		later.quantile(0.5).Round(10*time.Microsecond), later.quantile(0.99).Round(10*time.Microsecond),
+		cpu/time.Duration(tabs), own/time.Duration(tabs))
 	return nil
 }
 
-// memory returns the anonymous memory of a process, in bytes. It excludes the program's own file.
+// memory returns a process's anonymous resident memory in bytes, which excludes its executable.
 func memory(pid int) (int, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -132,8 +130,8 @@ func memory(pid int) (int, error) {
 	return kilobytes << 10, err
 }
 
-// processor returns how much processor time a process has used.
-func processor(pid int) time.Duration {
+// cpuTime returns the CPU time that a process has used.
+func cpuTime(pid int) time.Duration {
 	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	_, rest, _ := strings.Cut(string(b), ") ")
 	fields := strings.Fields(rest)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A poll reports which sockets have received data. With it, the sockets need no goroutines.
+// A poll reports readable sockets using epoll, so that they need no goroutines.
 type poll struct {
 	fd     int
 	events [256]syscall.EpollEvent
@@ -22,7 +22,7 @@ func newPoll() (*poll, error) {
 // edgeTriggered is syscall.EPOLLET, which is a negative constant and does not fit a uint32.
 const edgeTriggered = 1 << 31
 
-// add adds a socket. wait reports it once for all data that has come until then.
+// add registers a socket, edge-triggered.
 func (p *poll) add(fd int) error {
 	event := syscall.EpollEvent{Events: syscall.EPOLLIN | syscall.EPOLLRDHUP | edgeTriggered, Fd: int32(fd)}
 	return os.NewSyscallError("epoll_ctl", syscall.EpollCtl(p.fd, syscall.EPOLL_CTL_ADD, fd, &event))

@@ -6,17 +6,14 @@ import "time"
 const (
 	// FirstRetry bounds the wait after the first failure.
 	FirstRetry = 200 * time.Millisecond
-	// MaxRetry bounds every wait. After a refusal that a quick retry cannot cure, the wait is
-	// between MaxRetry/2 and MaxRetry.
+	// MaxRetry bounds every wait. After a fatal refusal, the wait is between MaxRetry/2 and MaxRetry.
 	MaxRetry = 5 * time.Second
-	// StableAfter is how long a connection must have lasted before the next failure counts as the
-	// first.
+	// StableAfter is how long a connection must last to reset the backoff.
 	StableAfter = 5 * time.Second
 )
 
-// backoff is exponential with full jitter: after n failures in a row the wait is uniform in [0,
-// min(MaxRetry, FirstRetry*2^n)). So many tabs that lost the same server do not come back all at
-// once.
+// backoff is exponential with full jitter: after n consecutive failures the wait is uniform in [0, min(MaxRetry,
+// FirstRetry*2^n)). This keeps the tabs of a failed server from all reconnecting at once.
 type backoff struct {
 	failures int
 	random   func() float64 // uniform in [0, 1)
@@ -32,7 +29,7 @@ func (b *backoff) next() time.Duration {
 	return time.Duration(b.random() * float64(bound))
 }
 
-// refused returns the wait after a refusal that a quick retry cannot cure.
+// refused returns the wait after a fatal refusal.
 func (b *backoff) refused() time.Duration {
 	b.failures++
 	return MaxRetry/2 + time.Duration(b.random()*float64(MaxRetry/2))

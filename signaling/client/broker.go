@@ -15,37 +15,38 @@ import (
 	"tabraft/signaling"
 )
 
-// broker.go: a room on an MQTT broker, which knows nothing of rooms. So the servers introduce themselves.
+// This file implements a room on an MQTT broker. A broker knows nothing about rooms, so the servers announce
+// themselves.
 //
 //	mqtt+wss://USER:PASSWORD@HOST:PORT/PATH#topic=PREFIX&stun=HOST:PORT
 //
-// Everybody in a room reads the topic PREFIX/TOKEN, and PREFIX/TOKEN/ID for what is for one server. PREFIX is
-// tabraft if nothing else is said. A message is a signaling.Message, sealed with the room's key for this topic. Peer is
-// always the sender:
+// Each server subscribes to PREFIX/TOKEN for broadcasts, and to PREFIX/TOKEN/ID for its own messages. PREFIX defaults
+// to tabraft. A message is a signaling.Message whose Peer is the sender, encrypted with the room's key and bound to
+// its topic:
 //
-//	ping    who is here? Each server answers with joined
-//	joined  I am here. To all every announceEvery, and to a server that asks
-//	left    the broker sends it when the connection of a server has ended
+//	ping    asks who is present; each server answers with joined
+//	joined  announces the sender: broadcast every announceEvery, and sent in reply to a ping
+//	left    the MQTT will, which the broker publishes when a server's connection ends
 //	signal  as with a signaling server
 //
-// A socket of this kind speaks the protocol of a signaling server with its session. So nothing else knows of brokers.
+// brokerSocket translates this to the signaling protocol, so the rest of the client is unaware of brokers.
 
 const (
-	// BrokerPrefix begins the address of a broker. The address of its WebSocket follows.
+	// BrokerPrefix, followed by a WebSocket URL, is the address of a broker.
 	BrokerPrefix = "mqtt+"
 
-	// listWithin is how long a broker may take to pass on our first message, before we give up.
-	listWithin = 3 * time.Second
-	// gatherLeast is how long others may answer at least.
-	gatherLeast = 200 * time.Millisecond
-	// announceEvery is how often a server says that it is here. After goneAfter without a word it is gone.
+	// echoTimeout limits the wait for the broker to deliver our first ping back to us.
+	echoTimeout = 3 * time.Second
+	// minGatherTime is the minimum wait for the other servers to answer that ping.
+	minGatherTime = 200 * time.Millisecond
+	// announceEvery is how often a server announces itself. One that is silent for goneAfter has left.
 	announceEvery = 10 * time.Second
 	goneAfter     = 3*announceEvery + announceEvery/2
-	// aliveSeconds is the time after which the broker ends a silent connection, less a half.
-	aliveSeconds = 15
+	// keepAliveSeconds is the MQTT keep-alive. The broker closes a connection that is silent for 1.5 times as long.
+	keepAliveSeconds = 15
 )
 
-// brokerSocket is a socket to a broker.
+// brokerSocket implements socket on top of an MQTT connection.
 type brokerSocket struct {
 	raw   socket
 	room  Room
@@ -59,16 +60,16 @@ type brokerSocket struct {
 	closing sync.Once
 	end     error // set before inbox is closed
 
-	// The goroutine of run uses these.
-	stream   []byte                       // received, and not a whole packet yet
-	peers    map[signaling.Peer]time.Time // when each was heard last
-	asked    time.Time                    // when we asked who is there
-	heard    bool                         // the broker has passed our question on, also to us
-	welcomed bool
-	list     *time.Timer // ends the wait for the others
+	// Used only by the goroutine of run.
+	stream      []byte                       // received bytes that do not form a whole packet yet
+	peers       map[signaling.Peer]time.Time // when each peer was last seen
+	pingedAt    time.Time                    // when we published our ping
+	echoed      bool                         // the broker has delivered our ping back to us
+	welcomed    bool
+	gatherTimer *time.Timer // fires when the wait for answers is over
 }
 
-// dialBroker connects to a broker, and reads the room's topics.
+// dialBroker connects to a broker and subscribes to the room's topics.
 func dialBroker(ctx context.Context, address string, room Room, self signaling.Peer) (socket, error) {
 	u, err := url.Parse(strings.TrimPrefix(address, BrokerPrefix))
 	if err != nil {
@@ -92,28 +93,28 @@ func dialBroker(ctx context.Context, address string, room Room, self signaling.P
 	if s.raw, err = dial(ctx, u.String(), mqttProtocol); err != nil {
 		return nil, err
 	}
-	if err := s.enter(ctx, user); err != nil {
+	if err := s.handshake(ctx, user); err != nil {
 		s.raw.close()
 		return nil, err
 	}
-	s.asked, s.list = time.Now(), time.NewTimer(listWithin)
+	s.pingedAt, s.gatherTimer = time.Now(), time.NewTimer(echoTimeout)
 	go s.run()
 	return s, nil
 }
 
-// enter logs in, subscribes, and asks who is there.
-func (s *brokerSocket) enter(ctx context.Context, user *url.Userinfo) error {
+// handshake connects, subscribes, and publishes a ping.
+func (s *brokerSocket) handshake(ctx context.Context, user *url.Userinfo) error {
 	id := make([]byte, 8)
 	rand.Read(id) // never fails
 	flags := byte(connectClean | connectWill)
-	who := field("tabraft"+hex.EncodeToString(id)) + field(s.topic) + field(s.seal(s.topic, signaling.TypeLeft, nil))
+	who := field("tabraft"+hex.EncodeToString(id)) + field(s.topic) + field(s.encrypt(s.topic, signaling.TypeLeft, nil))
 	if user != nil {
 		password, _ := user.Password()
 		flags |= connectUser | connectPassword
 		who += field(user.Username()) + field(password)
 	}
-	head := field("MQTT") + string([]byte{mqttLevel, flags, 0, aliveSeconds})
-	answer, err := s.ask(ctx, packet(mqttConnect, head, who), mqttConnected)
+	head := field("MQTT") + string([]byte{mqttLevel, flags, 0, keepAliveSeconds})
+	answer, err := s.request(ctx, packet(mqttConnect, head, who), mqttConnack)
 	switch {
 	case err != nil:
 		return err
@@ -126,7 +127,7 @@ func (s *brokerSocket) enter(ctx context.Context, user *url.Userinfo) error {
 	}
 	const number, quality = "\x00\x01", "\x00"
 	read := packet(mqttSubscribe, number, field(s.topic), quality, field(s.topic+"/"+s.self.ID), quality)
-	if answer, err = s.ask(ctx, read, mqttListens); err != nil {
+	if answer, err = s.request(ctx, read, mqttSuback); err != nil {
 		return err
 	}
 	if len(answer) != 4 || answer[2]|answer[3] != 0 {
@@ -137,8 +138,8 @@ func (s *brokerSocket) enter(ctx context.Context, user *url.Userinfo) error {
 
 func refusedBy(why string) error { return &signaling.Error{Code: signaling.CodeBroker, Text: why} }
 
-// ask sends a packet, and returns the body of its answer.
-func (s *brokerSocket) ask(ctx context.Context, b []byte, want byte) ([]byte, error) {
+// request sends a packet and returns the body of the response of type want.
+func (s *brokerSocket) request(ctx context.Context, b []byte, want byte) ([]byte, error) {
 	if err := s.send(b); err != nil {
 		return nil, err
 	}
@@ -148,7 +149,7 @@ func (s *brokerSocket) ask(ctx context.Context, b []byte, want byte) ([]byte, er
 			return body, err
 		}
 		if first != 0 {
-			continue // it is for later, and will be said again
+			continue // an early announcement, which will be repeated
 		}
 		select {
 		case b, ok := <-s.raw.messages():
@@ -162,7 +163,7 @@ func (s *brokerSocket) ask(ctx context.Context, b []byte, want byte) ([]byte, er
 	}
 }
 
-// next returns the next packet that was received; first is 0 if there is none.
+// next returns the next received packet; first is 0 if there is none.
 func (s *brokerSocket) next() (first byte, body []byte, err error) {
 	first, body, s.stream, err = cutPacket(s.stream)
 	return first, body, err
@@ -174,22 +175,22 @@ func (s *brokerSocket) send(b []byte) error {
 	return s.raw.write(b)
 }
 
-func (s *brokerSocket) seal(topic string, kind signaling.Type, payload []byte) string {
+func (s *brokerSocket) encrypt(topic string, kind signaling.Type, payload []byte) string {
 	nonce := make([]byte, nonceBytes)
 	rand.Read(nonce) // never fails
 	m := signaling.Message{Type: kind, Peer: &s.self, Payload: payload}
-	return string(s.room.sealWith(nonce, topic, "", "", m.Encode()))
+	return string(s.room.encryptWith(nonce, topic, "", "", m.Encode()))
 }
 
 func (s *brokerSocket) publish(topic string, kind signaling.Type, payload []byte) error {
-	return s.send(packet(mqttPublish, field(topic), s.seal(topic, kind, payload)))
+	return s.send(packet(mqttPublish, field(topic), s.encrypt(topic, kind, payload)))
 }
 
-// run takes what the broker sends.
+// run handles the broker's packets and the timers.
 func (s *brokerSocket) run() {
 	defer close(s.inbox)
 	defer s.raw.close()
-	defer s.list.Stop()
+	defer s.gatherTimer.Stop()
 	announce := time.NewTicker(announceEvery)
 	defer announce.Stop()
 	for s.end == nil {
@@ -200,9 +201,9 @@ func (s *brokerSocket) run() {
 				return
 			}
 			s.stream = append(s.stream, b...)
-			s.end = s.takePackets()
-		case <-s.list.C:
-			if !s.heard && !s.welcomed {
+			s.end = s.handlePackets()
+		case <-s.gatherTimer.C:
+			if !s.echoed && !s.welcomed {
 				s.end = refusedBy("the broker does not pass on what this user writes to " + s.topic)
 			} else if !s.welcomed {
 				s.welcome()
@@ -210,7 +211,7 @@ func (s *brokerSocket) run() {
 		case <-announce.C:
 			for p, heard := range s.peers {
 				if time.Since(heard) > goneAfter {
-					s.lose(p)
+					s.removePeer(p)
 				}
 			}
 			s.end = s.publish(s.topic, signaling.TypeJoined, nil)
@@ -218,25 +219,25 @@ func (s *brokerSocket) run() {
 	}
 }
 
-func (s *brokerSocket) takePackets() error {
+func (s *brokerSocket) handlePackets() error {
 	for {
 		first, body, err := s.next()
 		switch {
 		case err != nil || first == 0:
 			return err
 		case first == mqttPong:
-			s.tell(signaling.Message{Type: signaling.TypePong})
+			s.deliver(signaling.Message{Type: signaling.TypePong})
 		case first&0xf0 == mqttPublish:
-			topic, sealed, ok := cutField(body)
+			topic, encrypted, ok := cutField(body)
 			if !ok {
 				return ErrProtocol
 			}
-			plain, err := s.room.Open(string(topic), "", "", sealed)
+			plain, err := s.room.Decrypt(string(topic), "", "", encrypted)
 			if err != nil {
-				continue // somebody else uses the topic
+				continue // not encrypted with this room's key
 			}
 			if m, err := signaling.Decode(plain); err == nil && m.Peer != nil && m.Peer.Check() == nil {
-				if err := s.hear(m); err != nil {
+				if err := s.handleMessage(m); err != nil {
 					return err
 				}
 			}
@@ -244,27 +245,27 @@ func (s *brokerSocket) takePackets() error {
 	}
 }
 
-// hear takes a message of a server of the room.
-func (s *brokerSocket) hear(m signaling.Message) error {
+// handleMessage handles a message from a server of the room.
+func (s *brokerSocket) handleMessage(m signaling.Message) error {
 	from := *m.Peer
 	if from == s.self {
 		switch {
-		case m.Type == signaling.TypePing && !s.heard: // the others get it now, and their answers take as long
-			s.heard = true
-			s.list.Reset(max(gatherLeast, 2*time.Since(s.asked)))
-		case m.Type == signaling.TypeLeft: // an earlier connection of this server
+		case m.Type == signaling.TypePing && !s.echoed: // the others' answers will take about one more round trip
+			s.echoed = true
+			s.gatherTimer.Reset(max(minGatherTime, 2*time.Since(s.pingedAt)))
+		case m.Type == signaling.TypeLeft: // the will of this server's previous connection
 			return s.publish(s.topic, signaling.TypeJoined, nil)
 		}
 		return nil
 	}
 	if m.Type == signaling.TypeLeft {
-		s.lose(from)
+		s.removePeer(from)
 		return nil
 	}
 	if _, known := s.peers[from]; !known && len(s.peers) >= signaling.MaxPeersPerRoom {
 		return nil
 	} else if s.peers[from] = time.Now(); !known && s.welcomed {
-		s.tell(signaling.Message{Type: signaling.TypeJoined, Peer: &from})
+		s.deliver(signaling.Message{Type: signaling.TypeJoined, Peer: &from})
 	}
 	switch m.Type {
 	case signaling.TypePing:
@@ -273,27 +274,27 @@ func (s *brokerSocket) hear(m signaling.Message) error {
 		if !s.welcomed {
 			s.welcome()
 		}
-		s.tell(m)
+		s.deliver(m)
 	}
 	return nil
 }
 
-// welcome gives the session the list of the others.
+// welcome sends the list of peers to the session.
 func (s *brokerSocket) welcome() {
 	s.welcomed = true
-	s.tell(signaling.Message{Type: signaling.TypeWelcome, Peers: slices.Collect(maps.Keys(s.peers)), ICE: s.ice})
+	s.deliver(signaling.Message{Type: signaling.TypeWelcome, Peers: slices.Collect(maps.Keys(s.peers)), ICE: s.ice})
 }
 
-func (s *brokerSocket) lose(p signaling.Peer) {
+func (s *brokerSocket) removePeer(p signaling.Peer) {
 	if _, known := s.peers[p]; known {
 		delete(s.peers, p)
 		if s.welcomed {
-			s.tell(signaling.Message{Type: signaling.TypeLeft, Peer: &p})
+			s.deliver(signaling.Message{Type: signaling.TypeLeft, Peer: &p})
 		}
 	}
 }
 
-func (s *brokerSocket) tell(m signaling.Message) {
+func (s *brokerSocket) deliver(m signaling.Message) {
 	select {
 	case s.inbox <- m.Encode():
 	case <-s.closed:
@@ -304,7 +305,7 @@ func (s *brokerSocket) messages() <-chan []byte { return s.inbox }
 
 func (s *brokerSocket) err() error { return s.end }
 
-// write takes a message of the session for a signaling server.
+// write translates a message of the signaling protocol to MQTT.
 func (s *brokerSocket) write(b []byte) error {
 	m, err := signaling.Decode(b)
 	switch {
@@ -321,6 +322,6 @@ func (s *brokerSocket) write(b []byte) error {
 func (s *brokerSocket) close() {
 	s.closing.Do(func() {
 		close(s.closed)
-		s.raw.close() // the broker tells the others
+		s.raw.close() // the broker then publishes our will
 	})
 }

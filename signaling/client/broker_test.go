@@ -100,19 +100,19 @@ func (b *broker) handle(r *reader, first byte, body []byte) {
 			fields = append(fields, f)
 		}
 		if string(fields[3]) != "mia" || string(fields[4]) != b.password {
-			answer(packet(mqttConnected, "\x00\x05"))
+			answer(packet(mqttConnack, "\x00\x05"))
 			return
 		}
 		r.will = packet(mqttPublish, field(string(fields[1])), string(fields[2]))
 		b.people[r] = true
-		answer(packet(mqttConnected, "\x00\x00"))
+		answer(packet(mqttConnack, "\x00\x00"))
 	case mqttSubscribe:
 		for rest := body[2:]; len(rest) > 0; rest = rest[1:] {
 			var topic []byte
 			topic, rest, _ = cutField(rest)
 			r.topics = append(r.topics, string(topic))
 		}
-		answer(packet(mqttListens, "\x00\x01\x00\x00"))
+		answer(packet(mqttSuback, "\x00\x01\x00\x00"))
 	case mqttPublish:
 		b.pass(packet(mqttPublish, string(body)))
 	case mqttPing:

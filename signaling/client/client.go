@@ -15,10 +15,10 @@ import (
 const (
 	// MaxOutbox bounds the payloads that wait to be sent. At the limit, Send returns [ErrBusy].
 	MaxOutbox = 1024
-	// MaxForged is how many payloads of one incarnation may fail to open on one connection. Then
-	// the client drops further payloads of this incarnation unopened, since opening takes time.
+	// MaxForged is how many payloads of one incarnation may fail to decrypt on one connection. Further ones are
+	// dropped without decrypting them, to save CPU time.
 	MaxForged = 16
-	// maxForgers is how many incarnations the client counts such failures for.
+	// maxForgers limits the incarnations for which such failures are counted.
 	maxForgers = 1024
 	// sendsPerSecond and sendBurst keep a client well within the server's limits for one
 	// connection.
@@ -31,12 +31,11 @@ const (
 	// connection is dead.
 	PingInterval = 5 * time.Second
 	DeadAfter    = 3 * PingInterval
-	// ProbeWait replaces PingInterval after Retry on a connection that seems to work.
+	// ProbeWait replaces PingInterval when Retry checks an existing connection.
 	ProbeWait = time.Second
 )
 
-// Errors of Send, besides [ErrTooLarge], and of Handler.Connection, besides *signaling.Error and
-// errors of the network.
+// Errors returned by Send or passed to Handler.Connection. See also [ErrTooLarge] and [signaling.Error].
 var (
 	ErrNotConnected = errors.New("signaling: not connected")
 	ErrBusy         = errors.New("signaling: too many payloads wait to be sent")
@@ -54,32 +53,29 @@ type Handler interface {
 	Welcome(peers []signaling.Peer)
 	Joined(peer signaling.Peer)
 	Left(peer signaling.Peer)
-	// Signal brings a payload that this peer sealed for us. The payload is authentic, but may be a
-	// repetition of an earlier one.
+	// Signal delivers a decrypted payload. It is authenticated, but may be a replay.
 	Signal(from signaling.Peer, payload []byte)
-	// Connection reports that the client entered the room, or why the connection ended or an
-	// attempt failed. An *[signaling.Error] is the server's refusal. If its Code is Fatal, somebody
-	// has to change something, although the client keeps trying.
+	// Connection reports that the client has joined the room, or why a connection ended or failed. A
+	// *[signaling.Error] is the server's refusal. The client keeps retrying, even if the code is Fatal.
 	Connection(connected bool, err error)
 }
 
 // Config configures a [Client].
 type Config struct {
-	// URL is that of the server's WebSocket, or of an MQTT broker: see SignalURL. If it is empty, the client reports
-	// ErrNoServer once and stays alone.
+	// URL is the server's WebSocket URL or a broker's address: see SignalURL. If it is empty, the client reports
+	// ErrNoServer once and never connects.
 	URL     string
 	Room    Room
 	Peer    signaling.Peer
 	Handler Handler
-	// ICE, if set, receives the STUN and TURN servers for new connections. It is called before each
-	// Welcome, and when there are new credentials. The rules for the Handler's methods hold for it,
-	// too.
+	// ICE, if set, receives the STUN and TURN servers for new connections, before each Welcome and whenever the
+	// credentials are renewed. Like the Handler's methods, it must not block.
 	ICE    func([]signaling.ICEServer)
 	Logger Logger // nil: no logs
 }
 
-// Client is a connection to a signaling server. It reconnects by itself. Its methods may be called
-// from any goroutine, and do not block.
+// Client is a connection to a signaling server that reconnects automatically. It is safe for concurrent use, and its
+// methods do not block.
 type Client struct {
 	cfg     Config
 	log     Logger
@@ -87,7 +83,7 @@ type Client struct {
 	backoff backoff
 	ctx     context.Context
 	cancel  context.CancelFunc
-	retry   chan struct{} // has room for one request
+	retry   chan struct{} // buffers one request
 	done    chan struct{}
 
 	mu      sync.Mutex
@@ -95,8 +91,8 @@ type Client struct {
 	sock    socket   // nil unless there is a socket, with or without a welcome
 }
 
-// Logger takes messages for operators. A *slog.Logger implements it. Because this is an interface,
-// a tab does not have to load log/slog.
+// Logger is the subset of *slog.Logger that the client uses. It is an interface so that tab.wasm need not link
+// log/slog.
 type Logger interface {
 	Debug(message string, pairs ...any)
 	Info(message string, pairs ...any)
@@ -109,7 +105,7 @@ func (noLog) Debug(string, ...any) {}
 func (noLog) Info(string, ...any)  {}
 func (noLog) Warn(string, ...any)  {}
 
-// Start begins to connect and returns at once. The handler hears of the result.
+// Start connects in the background, and reports the outcome to the handler.
 func Start(cfg Config) *Client {
 	if !strings.HasPrefix(cfg.URL, BrokerPrefix) {
 		return start(cfg, dial, rand.Float64)
@@ -120,11 +116,13 @@ func Start(cfg Config) *Client {
 	return start(cfg, broker, rand.Float64)
 }
 
-func start(cfg Config, dial func(ctx context.Context, url, hello string) (socket, error), random func() float64) *Client {
+func start(cfg Config, dial func(ctx context.Context, url, hello string) (socket, error),
+	random func() float64) *Client {
 	if cfg.ICE == nil {
 		cfg.ICE = func([]signaling.ICEServer) {}
 	}
-	c := &Client{cfg: cfg, log: cfg.Logger, dial: dial, backoff: backoff{random: random}, retry: make(chan struct{}, 1), done: make(chan struct{})}
+	c := &Client{cfg: cfg, log: cfg.Logger, dial: dial, backoff: backoff{random: random},
+		retry: make(chan struct{}, 1), done: make(chan struct{})}
 	if c.log == nil {
 		c.log = noLog{}
 	}
@@ -133,9 +131,8 @@ func start(cfg Config, dial func(ctx context.Context, url, hello string) (socket
 	return c
 }
 
-// Send seals payload for the peer with the given id and queues it. The error is [ErrNotConnected],
-// [ErrTooLarge], [ErrBusy] or [ErrBadReceiver]. A queued payload may still be lost, since the
-// connection can break and the peer can leave.
+// Send encrypts payload for the peer with the given ID and queues it. The error is [ErrNotConnected], [ErrTooLarge],
+// [ErrBusy] or [ErrBadReceiver]. Delivery is not guaranteed.
 func (c *Client) Send(to string, payload []byte) error {
 	if !signaling.ValidID(to) {
 		return ErrBadReceiver
@@ -146,12 +143,12 @@ func (c *Client) Send(to string, payload []byte) error {
 	if s == nil {
 		return ErrNotConnected
 	}
-	sealed, err := c.cfg.Room.Seal(c.cfg.Peer.ID, c.cfg.Peer.Incarnation, to, payload)
+	encrypted, err := c.cfg.Room.Encrypt(c.cfg.Peer.ID, c.cfg.Peer.Incarnation, to, payload)
 	if err != nil {
 		return err
 	}
 	select {
-	case s.out <- signaling.Message{Type: signaling.TypeSignal, To: to, Payload: sealed}.Encode():
+	case s.out <- signaling.Message{Type: signaling.TypeSignal, To: to, Payload: encrypted}.Encode():
 		return nil
 	default:
 		return ErrBusy
@@ -165,9 +162,8 @@ func (c *Client) Connected() bool {
 	return c.current != nil
 }
 
-// Retry ends a wait before the next attempt, and makes the waits after it short again. If the
-// client seems to be connected, Retry makes it find out within 2*[ProbeWait] whether it is. Call
-// Retry on the browser's `online` event and after a suspension.
+// Retry resets the backoff and reconnects immediately. If the client appears connected, it checks the connection
+// instead, which takes at most 2*[ProbeWait]. Call Retry on the browser's `online` event and after a suspension.
 func (c *Client) Retry() {
 	select {
 	case c.retry <- struct{}{}:
@@ -175,8 +171,8 @@ func (c *Client) Retry() {
 	}
 }
 
-// Close leaves the room at once and for good. If a method of the handler is running, it may finish,
-// and no other method starts. [Client.Done] reports when it has finished.
+// Close leaves the room permanently. A handler method that is running may finish, but no other one starts: see
+// [Client.Done].
 func (c *Client) Close() {
 	c.cancel()
 	c.mu.Lock()
@@ -192,7 +188,7 @@ func (c *Client) Close() {
 // returned.
 func (c *Client) Done() <-chan struct{} { return c.done }
 
-// run connects again and again until Close.
+// run reconnects until Close.
 func (c *Client) run() {
 	defer close(c.done)
 	if c.cfg.URL == "" {

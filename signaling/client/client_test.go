@@ -177,10 +177,10 @@ func TestConversation(t *testing.T) {
 		}
 		must.Succeed(t, w.client.Send(bob, []byte("offer")))
 		sent := <-s.sent
-		if payload, err := golden.Open(alice, aliceInc, bob, sent.Payload); err != nil || string(payload) != "offer" || sent.To != bob {
+		if payload, err := golden.Decrypt(alice, aliceInc, bob, sent.Payload); err != nil || string(payload) != "offer" || sent.To != bob {
 			t.Fatalf("sent %+v: %q, %v", sent, payload, err)
 		}
-		sealed, _ := golden.Seal(bob, bobInc, alice, []byte("answer"))
+		sealed, _ := golden.Encrypt(bob, bobInc, alice, []byte("answer"))
 		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
 		s.say(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
 		s.say(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
@@ -210,9 +210,9 @@ func TestForgersAreMuted(t *testing.T) {
 			s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: make([]byte, 100)})
 		}
 		// A correctly sealed payload of this incarnation is not opened either.
-		sealed, _ := golden.Seal(bob, mallory.Incarnation, alice, []byte("late"))
+		sealed, _ := golden.Encrypt(bob, mallory.Incarnation, alice, []byte("late"))
 		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: sealed})
-		sealed, _ = golden.Seal(bob, bobInc, alice, []byte("sound"))
+		sealed, _ = golden.Encrypt(bob, bobInc, alice, []byte("sound"))
 		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
 		w.expect(t, "signal "+bob+" sound")
 	})
@@ -226,9 +226,9 @@ func TestForgeriesAreDropped(t *testing.T) {
 		other.Key[0]++
 		mallory := bobPeer
 		mallory.ID = "3333333333333333"
-		good, _ := golden.Seal(bob, bobInc, alice, []byte("good"))
-		wrongKey, _ := other.Seal(bob, bobInc, alice, []byte("bad"))
-		otherReceiver, _ := golden.Seal(bob, bobInc, mallory.ID, []byte("bad"))
+		good, _ := golden.Encrypt(bob, bobInc, alice, []byte("good"))
+		wrongKey, _ := other.Encrypt(bob, bobInc, alice, []byte("bad"))
+		otherReceiver, _ := golden.Encrypt(bob, bobInc, mallory.ID, []byte("bad"))
 		for _, m := range []signaling.Message{
 			{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: wrongKey},
 			{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: otherReceiver},

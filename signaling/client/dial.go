@@ -24,8 +24,8 @@ const (
 // nativeSocket is a socket over gorilla/websocket.
 type nativeSocket struct {
 	ws    *websocket.Conn
-	kind  int       // of its messages
-	rest  io.Reader // of the message that is being read
+	kind  int       // the expected WebSocket message type
+	rest  io.Reader // the unread part of the current message
 	inbox chan []byte
 	end   error // set before inbox is closed
 
@@ -41,7 +41,8 @@ func dial(ctx context.Context, url, protocol string) (socket, error) {
 		if answer.StatusCode == http.StatusServiceUnavailable {
 			return nil, errors.New("signaling: the server has too many connections, or is shutting down")
 		}
-		return nil, fmt.Errorf("signaling: %s answered %s, which is not a WebSocket: is it a tabraft server?", url, answer.Status)
+		return nil, fmt.Errorf("signaling: %s answered %s, which is not a WebSocket: is it a tabraft server?", url,
+			answer.Status)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("signaling: %w", err)
@@ -83,8 +84,8 @@ func (s *nativeSocket) readLoop() {
 	}
 }
 
-// read returns the next message. A broker may put any number of packets into one [MQTT-6.0.0-2], and its
-// messages are a stream anyway. So a long one is returned in pieces.
+// read returns the next message. A broker may put any number of packets into one message [MQTT-6.0.0-2], so a long
+// one is returned in pieces, which the caller treats as a stream.
 func (s *nativeSocket) read() (kind int, b []byte, err error) {
 	if s.rest == nil {
 		if kind, s.rest, err = s.ws.NextReader(); err != nil || kind != s.kind {
@@ -114,7 +115,8 @@ func (s *nativeSocket) close() {
 	s.closing.Do(func() {
 		close(s.closed)
 		// WriteControl gives up if another write blocks for 100 ms.
-		s.ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""), time.Now().Add(100*time.Millisecond))
+		s.ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""),
+			time.Now().Add(100*time.Millisecond))
 		s.ws.Close()
 	})
 }

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// maxInbox bounds the messages that wait to be handled. At the limit the socket ends, because a
-	// browser cannot be told to stop reading. A tab that was frozen can find hundreds of messages.
+	// maxInbox bounds the messages that wait to be handled. At the limit the socket is closed, because a browser's
+	// WebSocket has no backpressure. A tab that was frozen can have hundreds of messages waiting.
 	maxInbox = 4096
-	// maxBuffered bounds the bytes that the browser has not sent yet. At the limit the socket ends,
-	// since the server does not read.
+	// maxBuffered bounds the bytes that the browser has not sent yet. Beyond it the server is evidently not reading,
+	// and the socket is closed.
 	maxBuffered = 1 << 20
 )
 
@@ -21,11 +21,11 @@ var (
 	errWrongKind = errors.New("a message of the wrong kind")
 )
 
-// jsSocket is a socket over the browser's WebSocket. Its callbacks do not wait. Under js all
-// goroutines share one thread and yield only when they block, so the fields need no lock.
+// jsSocket is a socket over the browser's WebSocket. Its callbacks do not block. With GOOS=js all goroutines share
+// one thread and yield only when they block, so the fields need no lock.
 type jsSocket struct {
 	ws     js.Value
-	binary bool // its messages are packets of MQTT
+	binary bool // the messages are MQTT packets
 	inbox  chan []byte
 	opened chan struct{} // closed when the WebSocket has opened or ended
 	isOpen bool
@@ -41,7 +41,8 @@ func dial(ctx context.Context, url, protocol string) (socket, error) {
 		return nil, err
 	}
 	ws.Set("binaryType", "arraybuffer")
-	s := &jsSocket{ws: ws, binary: protocol == mqttProtocol, inbox: make(chan []byte, maxInbox), opened: make(chan struct{})}
+	s := &jsSocket{ws: ws, binary: protocol == mqttProtocol, inbox: make(chan []byte, maxInbox),
+		opened: make(chan struct{})}
 	s.on("onopen", func(js.Value) {
 		s.isOpen = true
 		close(s.opened)
@@ -86,7 +87,7 @@ func recoverTo(err *error) {
 	}
 }
 
-// on sets an event handler. A panic in it ends the socket, not the program.
+// on sets an event handler. A panic in it closes the socket instead of crashing the program.
 func (s *jsSocket) on(name string, handle func(event js.Value)) {
 	f := js.FuncOf(func(_ js.Value, args []js.Value) any {
 		var err error
@@ -108,8 +109,8 @@ func (s *jsSocket) on(name string, handle func(event js.Value)) {
 func (s *jsSocket) arrived(data js.Value) {
 	switch t := data.Type(); {
 	case s.binary && t == js.TypeObject:
-		// A broker may put any number of packets into a message [MQTT-6.0.0-2], and its messages are a
-		// stream anyway. So a long one is passed on in pieces.
+		// A broker may put any number of packets into one message [MQTT-6.0.0-2], so a long one is delivered in
+		// pieces, which the receiver treats as a stream.
 		array := js.Global().Get("Uint8Array").New(data)
 		for at, n := 0, array.Length(); at < n && !s.ended; at += maxPacket {
 			b := make([]byte, min(maxPacket, n-at))
@@ -130,7 +131,7 @@ func (s *jsSocket) deliver(b []byte) {
 	select {
 	case s.inbox <- b:
 	default:
-		s.fail(fmt.Errorf("signaling: %d messages wait and nobody handles them", maxInbox))
+		s.fail(fmt.Errorf("signaling: %d messages are waiting to be handled", maxInbox))
 	}
 }
 
@@ -157,8 +158,7 @@ func (s *jsSocket) write(b []byte) (err error) {
 
 func (s *jsSocket) close() { s.fail(ErrNotConnected) }
 
-// fail closes the WebSocket and ends the socket. It does not wait for the close event, which comes
-// late or never if the server is gone.
+// fail closes the WebSocket without waiting for the close event, which comes late or never if the server is gone.
 func (s *jsSocket) fail(err error) {
 	if s.ended {
 		return
@@ -168,7 +168,7 @@ func (s *jsSocket) fail(err error) {
 	s.ws.Call("close")
 }
 
-// finish ends the socket, once.
+// finish releases the socket's resources. It is idempotent.
 func (s *jsSocket) finish(err error) {
 	if s.ended {
 		return

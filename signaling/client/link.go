@@ -13,12 +13,12 @@ import (
 // maxLinkBytes bounds a link before it is parsed.
 const maxLinkBytes = 2048
 
-// ParseLink reads an invite link. It accepts the page's whole address, or only its fragment, and
-// what [input.FindLink] forgives. base is the address without the fragment, or empty if link is only
-// a fragment. The error is [ErrBadLink] or an error of [ParseFragment].
+// ParseLink parses an invite link: a whole URL or only its fragment, with the damage that [input.FindLink] tolerates.
+// base is the URL without the fragment, or empty. The error is [ErrBadLink] or an error of [ParseFragment].
 func ParseLink(link string) (r Room, base string, err error) {
 	if len(link) > maxLinkBytes {
-		return Room{}, "", fmt.Errorf("%w: it has %d characters, at most %d are allowed", ErrBadLink, len(link), maxLinkBytes)
+		return Room{}, "", fmt.Errorf("%w: it has %d characters, at most %d are allowed", ErrBadLink, len(link),
+			maxLinkBytes)
 	}
 	found := input.FindLink(link, "room")
 	if found.Field("room") != "" {
@@ -34,14 +34,15 @@ func ParseLink(link string) (r Room, base string, err error) {
 	}
 	for _, part := range strings.Split(link, "room=")[1:] {
 		if other, err := ParseFragment("room=" + part); err == nil && other != r {
-			return Room{}, "", fmt.Errorf("%w: it has the links of two rooms, %s and %s; give only one", ErrBadLink, other.Name, r.Name)
+			return Room{}, "", fmt.Errorf("%w: it has the links of two rooms, %s and %s; give only one", ErrBadLink,
+				other.Name, r.Name)
 		}
 	}
 	return r, found.Page, nil
 }
 
-// withScheme adds the scheme that browsers hide and people leave out. Like a browser it takes https only
-// for a name of the internet without a port.
+// withScheme adds the scheme if the user left it out. Like a browser, it assumes https only for a domain name without
+// a port.
 func withScheme(page string) string {
 	u, err := url.Parse("//" + page)
 	switch {
@@ -92,7 +93,8 @@ func checkBroker(address string) error {
 func parseBase(base string) (*url.URL, error) {
 	u, err := url.Parse(base)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.Opaque != "" {
-		return nil, fmt.Errorf("%w: it should look like http://HOST:PORT/#room=NAME&key=KEY, not like %.40q", ErrBadLink, base)
+		return nil, fmt.Errorf("%w: it should look like http://HOST:PORT/#room=NAME&key=KEY, not like %.40q",
+			ErrBadLink, base)
 	}
 	u.Fragment, u.RawFragment, u.User = "", "", nil
 	return u, nil

@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// mqtt.go: the packets of MQTT 3.1.1 that a room needs. All messages have QoS 0: they may be lost.
+// This file encodes the subset of MQTT 3.1.1 that a room needs. All messages use QoS 0, so they may be lost.
 
 const (
 	mqttProtocol = "mqtt" // the subprotocol of the WebSocket
 	mqttLevel    = 4      // 3.1.1
-	// maxPacket bounds a packet from the broker, in bytes: a sealed message with its topic.
+	// maxPacket bounds a packet from the broker, in bytes: an encrypted message and its topic.
 	maxPacket = maxReceived + 2<<10
 )
 
-// The first bytes of packets: the kind and its flags.
+// The first byte of a packet: its type and flags.
 const (
 	mqttConnect   = 0x10
-	mqttConnected = 0x20
+	mqttConnack   = 0x20
 	mqttPublish   = 0x30
 	mqttSubscribe = 0x82
-	mqttListens   = 0x90 // SUBACK
+	mqttSuback    = 0x90
 	mqttPing      = 0xc0
 	mqttPong      = 0xd0
 )
@@ -34,17 +34,17 @@ const (
 	connectUser     = 0x80
 )
 
-// packet makes a packet of its parts.
+// packet prefixes the concatenated parts with the fixed header.
 func packet(first byte, parts ...string) []byte {
 	body := strings.Join(parts, "")
-	b := binary.AppendUvarint([]byte{first}, uint64(len(body))) // MQTT's own form is the same
+	b := binary.AppendUvarint([]byte{first}, uint64(len(body))) // MQTT's remaining length is the same varint
 	return append(b, body...)
 }
 
-// field returns text or bytes with their length before them.
+// field returns s with a two-byte length prefix.
 func field(s string) string { return string([]byte{byte(len(s) >> 8), byte(len(s))}) + s }
 
-// cutField is the opposite of field. ok is false if b is too short.
+// cutField parses a field from the start of b. ok is false if b is too short.
 func cutField(b []byte) (is, rest []byte, ok bool) {
 	if len(b) < 2 || len(b)-2 < int(binary.BigEndian.Uint16(b)) {
 		return nil, nil, false

@@ -5,11 +5,13 @@ import (
 	"strconv"
 )
 
-// The words of random room names: short, plain, and hard to mishear. The name is for people. Only
-// the key makes a room unique and secret.
+// The words of random room names are short and hard to mishear. The name is only a label; the key makes a room unique
+// and secret.
 var (
-	colours = []string{"amber", "azure", "coral", "cream", "ebony", "green", "hazel", "indigo", "ivory", "jade", "lemon", "lilac", "mint", "olive", "pearl", "ruby"}
-	animals = []string{"badger", "beaver", "crane", "falcon", "ferret", "gecko", "heron", "lemur", "lynx", "marten", "otter", "panda", "puffin", "robin", "seal", "wren"}
+	colors = []string{"amber", "azure", "coral", "cream", "ebony", "green", "hazel", "indigo", "ivory", "jade",
+		"lemon", "lilac", "mint", "olive", "pearl", "ruby"}
+	animals = []string{"badger", "beaver", "crane", "falcon", "ferret", "gecko", "heron", "lemur", "lynx", "marten",
+		"otter", "panda", "puffin", "robin", "seal", "wren"}
 )
 
 // RandomRoom makes a room with a pleasant random name, such as amber-otter-42, and a new random
@@ -17,9 +19,10 @@ var (
 func RandomRoom() Room {
 	var b [3]byte
 	rand.Read(b[:]) // never fails
-	r, err := NewRoom(colours[int(b[0])%len(colours)] + "-" + animals[int(b[1])%len(animals)] + "-" + strconv.Itoa(10+int(b[2])%90))
+	color, animal := colors[int(b[0])%len(colors)], animals[int(b[1])%len(animals)]
+	r, err := NewRoom(color + "-" + animal + "-" + strconv.Itoa(10+int(b[2])%90))
 	if err != nil {
-		panic(err) // our own words
+		panic(err) // the word lists contain only valid characters
 	}
 	return r
 }

@@ -153,7 +153,7 @@ func TestTokenIsNotEnough(t *testing.T) {
 	must.Succeed(t, err)
 	defer ws.Close()
 	other, _ := NewRoom(golden.Name)
-	forged, _ := other.Seal(bob, bobInc, alice, []byte("forged"))
+	forged, _ := other.Encrypt(bob, bobInc, alice, []byte("forged"))
 	m := signaling.Message{Type: signaling.TypeSignal, To: alice, Payload: forged}
 	must.Succeed(t, ws.WriteMessage(websocket.TextMessage, m.Encode()))
 	heardA.expect(t, "joined "+bob)

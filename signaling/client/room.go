@@ -18,13 +18,13 @@ const MaxNameLength = 64
 
 const (
 	keyBytes    = 16
-	secretBytes = 13 // of the key are random; the others are the mark of ID and the number of the key
+	secretBytes = 13 // the secret part of the key; the other bytes are the room's ID and the rotation count
 	checkBytes  = 2
 	keyChars    = 24 // of base64url, for keyBytes + checkBytes
 )
 
-// Room is a name and a secret key. Everybody who has both can join. A room can get a new key and
-// keeps its ID. The zero value is not a valid room.
+// Room is a name and a secret key; anyone who has both can join. The key can be rotated without changing the ID. The
+// zero value is not a valid room.
 type Room struct {
 	Name string // 1 to MaxNameLength characters of a-z 0-9 -
 	Key  [keyBytes]byte
@@ -51,8 +51,8 @@ func NewRoom(name string) (Room, error) {
 	return r, nil
 }
 
-// Renew returns the room with a new key. The new key cannot be derived from the old one.
-func (r Room) Renew() Room {
+// RotateKey returns the room with a new key, which cannot be derived from the old one.
+func (r Room) RotateKey() Room {
 	rand.Read(r.Key[:secretBytes]) // never fails
 	r.Key[keyBytes-1]++
 	return r
@@ -61,8 +61,7 @@ func (r Room) Renew() Room {
 // Newer reports whether the key of r is newer than the key of than. Both must be the same room.
 func (r Room) Newer(than Room) bool { return int8(r.Key[keyBytes-1]-than.Key[keyBytes-1]) > 0 }
 
-// ID returns an id that stays when the room gets a new key. It is not secret, and nobody can join
-// with it.
+// ID returns an identifier that survives key rotation. It is not secret, and does not allow joining.
 func (r Room) ID() string { return r.Name + "-" + hex.EncodeToString(r.Key[secretBytes:keyBytes-1]) }
 
 func checkName(name string) error {
@@ -77,9 +76,8 @@ func checkName(name string) error {
 	return nil
 }
 
-// ParseFragment reads a room from the fragment of a page's address, with or without its `#`. It
-// ignores unknown fields, and what [input.FindLink] forgives. The error is one of [ErrNoRoom],
-// [ErrBadName], [ErrNoKey] and [ErrDamagedKey].
+// ParseFragment parses a room from a URL fragment, with or without its `#`. It ignores unknown fields and the damage
+// that [input.FindLink] tolerates. The error is one of [ErrNoRoom], [ErrBadName], [ErrNoKey] and [ErrDamagedKey].
 func ParseFragment(fragment string) (Room, error) {
 	return fromFields(input.FindLink(fragment, "room"))
 }
@@ -96,18 +94,20 @@ func fromFields(link input.Link) (Room, error) {
 		return Room{}, fmt.Errorf("%w: it should end in #room=%s&key=KEY; %s", ErrNoKey, name, copyAgain)
 	}
 	r := Room{Name: name}
-	// Other text may follow the key. The checksum tells whether this is the key.
+	// Other text may follow the key; the checksum verifies that we cut at the right place.
 	key = key[:min(len(key), keyChars)]
 	if len(key) != keyChars {
-		return Room{}, fmt.Errorf("%w: it has %d characters where %d belong; %s", ErrDamagedKey, len(key), keyChars, copyAgain)
+		return Room{}, fmt.Errorf("%w: it has %d characters instead of %d; %s", ErrDamagedKey, len(key), keyChars,
+			copyAgain)
 	}
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(key)
 	if err != nil {
-		return Room{}, fmt.Errorf("%w: it has a character that no key has; %s", ErrDamagedKey, copyAgain)
+		return Room{}, fmt.Errorf("%w: it contains an invalid character; %s", ErrDamagedKey, copyAgain)
 	}
 	copy(r.Key[:], raw)
 	if check := r.check(); string(check[:]) != string(raw[keyBytes:]) {
-		return Room{}, fmt.Errorf("%w: a character of the room's name or of the key was changed; %s", ErrDamagedKey, copyAgain)
+		return Room{}, fmt.Errorf("%w: a character of the room's name or of the key was changed; %s", ErrDamagedKey,
+			copyAgain)
 	}
 	return r, nil
 }
@@ -128,8 +128,8 @@ func (r Room) check() (sum [checkBytes]byte) {
 	return sum
 }
 
-// Token returns the name under which the signaling server knows the room: 32 hex digits, from which
-// neither name nor key can be found.
+// Token returns the name under which the signaling server knows the room: 32 hex digits that reveal neither its name
+// nor its key.
 func (r Room) Token() string {
 	mac := hmac.New(sha256.New, r.Key[:])
 	mac.Write([]byte("tabraft room token\n" + r.Name))

@@ -40,40 +40,40 @@ func TestGolden(t *testing.T) {
 	for i := range nonce {
 		nonce[i] = byte(i)
 	}
-	if got := hex.EncodeToString(golden.sealWith(nonce, alice, aliceInc, bob, []byte("hello"))); got != goldenSealed {
+	if got := hex.EncodeToString(golden.encryptWith(nonce, alice, aliceInc, bob, []byte("hello"))); got != goldenSealed {
 		t.Errorf("sealed %s, want %s", got, goldenSealed)
 	}
 	sealed, _ := hex.DecodeString(goldenSealed)
-	if payload, err := golden.Open(alice, aliceInc, bob, sealed); err != nil || string(payload) != "hello" {
+	if payload, err := golden.Decrypt(alice, aliceInc, bob, sealed); err != nil || string(payload) != "hello" {
 		t.Errorf("opened %q, %v", payload, err)
 	}
 }
 
 func TestSealBindsEverything(t *testing.T) {
-	sealed, err := golden.Seal(alice, aliceInc, bob, []byte("hello"))
+	sealed, err := golden.Encrypt(alice, aliceInc, bob, []byte("hello"))
 	must.Succeed(t, err)
 	other := golden
 	other.Key[15]++
 	damaged := bytes.Clone(sealed)
 	damaged[len(damaged)-1] ^= 1
 	for name, open := range map[string]func() ([]byte, error){
-		"key":         func() ([]byte, error) { return other.Open(alice, aliceInc, bob, sealed) },
-		"sender":      func() ([]byte, error) { return golden.Open(bob, aliceInc, bob, sealed) },
-		"incarnation": func() ([]byte, error) { return golden.Open(alice, bobInc, bob, sealed) },
-		"receiver":    func() ([]byte, error) { return golden.Open(alice, aliceInc, alice, sealed) },
-		"damage":      func() ([]byte, error) { return golden.Open(alice, aliceInc, bob, damaged) },
-		"cut":         func() ([]byte, error) { return golden.Open(alice, aliceInc, bob, sealed[:sealBytes-1]) },
-		"empty":       func() ([]byte, error) { return golden.Open(alice, aliceInc, bob, nil) },
+		"key":         func() ([]byte, error) { return other.Decrypt(alice, aliceInc, bob, sealed) },
+		"sender":      func() ([]byte, error) { return golden.Decrypt(bob, aliceInc, bob, sealed) },
+		"incarnation": func() ([]byte, error) { return golden.Decrypt(alice, bobInc, bob, sealed) },
+		"receiver":    func() ([]byte, error) { return golden.Decrypt(alice, aliceInc, alice, sealed) },
+		"damage":      func() ([]byte, error) { return golden.Decrypt(alice, aliceInc, bob, damaged) },
+		"cut":         func() ([]byte, error) { return golden.Decrypt(alice, aliceInc, bob, sealed[:overheadBytes-1]) },
+		"empty":       func() ([]byte, error) { return golden.Decrypt(alice, aliceInc, bob, nil) },
 	} {
-		if _, err := open(); !errors.Is(err, ErrNotOurs) {
+		if _, err := open(); !errors.Is(err, ErrNotAuthentic) {
 			t.Errorf("with another %s it opened: %v", name, err)
 		}
 	}
-	again, _ := golden.Seal(alice, aliceInc, bob, []byte("hello"))
+	again, _ := golden.Encrypt(alice, aliceInc, bob, []byte("hello"))
 	if bytes.Equal(again, sealed) {
 		t.Error("two seals are alike: the nonce was used twice")
 	}
-	if _, err := golden.Seal(alice, aliceInc, bob, make([]byte, MaxPayload+1)); !errors.Is(err, ErrTooLarge) {
+	if _, err := golden.Encrypt(alice, aliceInc, bob, make([]byte, MaxPayload+1)); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("sealed too much: %v", err)
 	}
 }
@@ -251,11 +251,11 @@ func FuzzParseLink(f *testing.F) {
 }
 
 func FuzzOpen(f *testing.F) {
-	sealed, _ := golden.Seal(alice, aliceInc, bob, []byte("hello"))
+	sealed, _ := golden.Encrypt(alice, aliceInc, bob, []byte("hello"))
 	f.Add(sealed)
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if payload, err := golden.Open(alice, aliceInc, bob, b); err == nil && string(payload) != "hello" {
+		if payload, err := golden.Decrypt(alice, aliceInc, bob, b); err == nil && string(payload) != "hello" {
 			t.Fatalf("opened a forgery: %q", payload)
 		}
 	})
@@ -265,7 +265,7 @@ func TestRenew(t *testing.T) {
 	first := RandomRoom()
 	seen := map[[16]byte]bool{first.Key: true}
 	for before, i := first, 0; i < 300; i++ { // more often than the key's number can count
-		r := before.Renew()
+		r := before.RotateKey()
 		if r.ID() != first.ID() || r.Name != first.Name || r.Token() == before.Token() || seen[r.Key] {
 			t.Fatalf("new link %d: %+v after %+v", i, r, before)
 		}
@@ -275,7 +275,7 @@ func TestRenew(t *testing.T) {
 		seen[r.Key] = true
 		before = r
 	}
-	if a, b := first.Renew(), first.Renew(); a.Key == b.Key {
+	if a, b := first.RotateKey(), first.RotateKey(); a.Key == b.Key {
 		t.Error("the new key can be derived from the old one")
 	}
 	if other := (Room{Name: golden.Name}); other.ID() == golden.ID() {

@@ -14,7 +14,8 @@ import (
 // MaxPayloadBytes leaves room for the server's larger envelope.
 const maxReceived = signaling.MaxMessageBytes
 
-// socket is one WebSocket, in a browser (dial_js.go) or not (dial.go). Its messages are text, or packets of MQTT.
+// socket is one WebSocket, implemented in dial_js.go for browsers and in dial.go otherwise. Its messages are text, or
+// MQTT packets.
 type socket interface {
 	// messages returns the messages in order, none longer than maxReceived, or maxPacket with MQTT. The channel is
 	// closed when the socket has ended.
@@ -41,20 +42,19 @@ func (e *closeError) Error() string {
 	return fmt.Sprintf("signaling: the connection was closed: %s (code %d)", e.reason, e.code)
 }
 
-// session is the client's conversation over one socket. Only the client's goroutine uses it, except
-// that Send writes to out.
+// session is the protocol state of one socket. Only the client's goroutine uses it, except that Send writes to out.
 type session struct {
 	*Client
 	sock    socket
 	out     chan []byte
 	limiter *rate.Limiter
-	since   time.Time        // of the welcome; zero before
+	since   time.Time        // when the welcome arrived; zero before that
 	refusal *signaling.Error // the last refusal that the server sent
-	forged  map[string]int   // incarnation -> number of payloads that did not open
+	forged  map[string]int   // payloads that failed to decrypt, by incarnation
 
-	silence  *time.Timer   // runs since the last message
-	asked    int           // pings since the last message
-	patience time.Duration // between pings
+	silence    *time.Timer   // restarted by each message
+	unanswered int           // pings since the last message
+	pingWait   time.Duration // the wait before the next ping
 }
 
 func newSession(c *Client, sock socket) *session {
@@ -64,7 +64,7 @@ func newSession(c *Client, sock socket) *session {
 		out:      make(chan []byte, MaxOutbox),
 		forged:   map[string]int{},
 		limiter:  rate.NewLimiter(sendsPerSecond, sendBurst),
-		patience: PingInterval,
+		pingWait: PingInterval,
 	}
 }
 
@@ -81,15 +81,15 @@ func (s *session) serve() error {
 		select {
 		case b, ok := <-s.sock.messages():
 			if !ok {
-				return s.ended(s.sock.err())
+				return s.closeReason(s.sock.err())
 			}
-			s.heard()
+			s.resetSilence()
 			if err := s.receive(b); err != nil {
 				return err
 			}
 		case b := <-out:
 			if err := s.sock.write(b); err != nil {
-				return s.ended(err)
+				return s.closeReason(err)
 			}
 			if wait := s.limiter.Reserve().Delay(); wait > 0 {
 				out = nil
@@ -99,18 +99,19 @@ func (s *session) serve() error {
 			out = s.out
 		case <-s.silence.C:
 			if len(s.sock.messages()) > 0 {
-				s.silence.Reset(s.patience) // they arrived while this program was suspended, so the server was not silent
+				// they arrived while this program was suspended, so the server was not silent
+				s.silence.Reset(s.pingWait)
 				continue
 			}
-			if err := s.ask(); err != nil {
+			if err := s.sendPing(); err != nil {
 				return err
 			}
 		case <-s.reprobe():
-			if s.patience == ProbeWait {
+			if s.pingWait == ProbeWait {
 				continue // a probe is running
 			}
-			s.asked, s.patience = 0, ProbeWait
-			if err := s.ask(); err != nil {
+			s.unanswered, s.pingWait = 0, ProbeWait
+			if err := s.sendPing(); err != nil {
 				return err
 			}
 		case <-s.ctx.Done():
@@ -127,24 +128,24 @@ func (s *session) reprobe() <-chan struct{} {
 	return s.retry
 }
 
-// heard starts the silence timer again.
-func (s *session) heard() {
+// resetSilence restarts the silence timer.
+func (s *session) resetSilence() {
 	if s.since.IsZero() {
-		return // no message prolongs the wait for the welcome
+		return // other messages do not extend the wait for the welcome
 	}
-	s.asked, s.patience = 0, PingInterval
-	s.silence.Reset(s.patience)
+	s.unanswered, s.pingWait = 0, PingInterval
+	s.silence.Reset(s.pingWait)
 }
 
-// ask sends a ping. After two unanswered pings, or without a welcome, it returns ErrSilent.
-func (s *session) ask() error {
-	if s.since.IsZero() || s.asked == 2 {
+// sendPing sends a ping. It returns ErrSilent instead after two unanswered pings, or if the welcome never came.
+func (s *session) sendPing() error {
+	if s.since.IsZero() || s.unanswered == 2 {
 		return ErrSilent
 	}
-	s.asked++
-	s.silence.Reset(s.patience)
+	s.unanswered++
+	s.silence.Reset(s.pingWait)
 	if err := s.sock.write(signaling.Message{Type: signaling.TypePing}.Encode()); err != nil {
-		return s.ended(err)
+		return s.closeReason(err)
 	}
 	return nil
 }
@@ -168,7 +169,7 @@ func (s *session) receive(b []byte) error {
 		return nil
 	}
 	if s.since.IsZero() != (m.Type == signaling.TypeWelcome) {
-		return fmt.Errorf("%w: %s came where it does not belong", ErrProtocol, m.Type)
+		return fmt.Errorf("%w: unexpected %s message", ErrProtocol, m.Type)
 	}
 	handler := s.cfg.Handler
 	switch m.Type {
@@ -182,11 +183,11 @@ func (s *session) receive(b []byte) error {
 		s.cfg.ICE(m.ICE)
 	case signaling.TypePing: // we were silent for a while
 		if err := s.sock.write(signaling.Message{Type: signaling.TypePong}.Encode()); err != nil {
-			return s.ended(err)
+			return s.closeReason(err)
 		}
 	case signaling.TypeSignal:
 		if m.Peer == nil {
-			return fmt.Errorf("%w: a signal from nobody", ErrProtocol)
+			return fmt.Errorf("%w: a signal without a sender", ErrProtocol)
 		}
 		s.signal(*m.Peer, m.Payload)
 	}
@@ -195,7 +196,7 @@ func (s *session) receive(b []byte) error {
 
 func (s *session) welcome(m signaling.Message) {
 	s.since = time.Now()
-	s.heard()
+	s.resetSilence()
 	s.mu.Lock()
 	closed := s.ctx.Err() != nil
 	if !closed {
@@ -213,14 +214,14 @@ func (s *session) welcome(m signaling.Message) {
 	}
 }
 
-// signal opens a payload and passes it to the handler. It drops a payload that does not open. The
-// server, or somebody who knows only the token, forged or damaged it.
-func (s *session) signal(from signaling.Peer, sealed []byte) {
+// signal decrypts a payload and passes it to the handler. It drops a payload that fails authentication, which the
+// server or someone who knows only the token must have forged.
+func (s *session) signal(from signaling.Peer, encrypted []byte) {
 	forged := s.forged[from.Incarnation]
 	if forged >= MaxForged {
 		return
 	}
-	payload, err := s.cfg.Room.Open(from.ID, from.Incarnation, s.cfg.Peer.ID, sealed)
+	payload, err := s.cfg.Room.Decrypt(from.ID, from.Incarnation, s.cfg.Peer.ID, encrypted)
 	if err == nil {
 		s.cfg.Handler.Signal(from, payload)
 		return
@@ -234,9 +235,8 @@ func (s *session) signal(from signaling.Peer, sealed []byte) {
 	s.forged[from.Incarnation]++
 }
 
-// ended returns the reason to report for the end of a socket. This is the server's refusal, if
-// there was one.
-func (s *session) ended(err error) error {
+// closeReason returns the error to report for a closed socket, preferring the server's refusal if there was one.
+func (s *session) closeReason(err error) error {
 	for draining := true; draining; { // a write can fail before the server's explanation was read
 		select {
 		case b, ok := <-s.sock.messages():

@@ -14,7 +14,8 @@ import (
 // because NATs drop replies from any other address.
 //
 // That address comes with each packet as a control message, which must accompany the reply. pion accepts only a
-// *net.UDPAddr as a client's address and passes it unchanged to WriteTo, so the control message is appended to its Zone.
+// *net.UDPAddr as a client's address and passes it unchanged to WriteTo, so the control message is appended to its
+// Zone.
 type udpSocket struct {
 	*net.UDPConn
 	reached *atomic.Bool

@@ -120,11 +120,11 @@ func TestChooseRoom(t *testing.T) {
 	if room, _ := choose(""); room != own {
 		t.Error("after a class the plain address leads to the room of the class")
 	}
-	choose("#" + theirs.Renew().Fragment()) // a link that leads nowhere must not replace a link that works
+	choose("#" + theirs.RotateKey().Fragment()) // a link that leads nowhere must not replace a link that works
 	if room, _ := choose("#" + theirs.Fragment()); room != theirs {
 		t.Errorf("by the right link, after a wrong one: %+v", room)
 	}
-	next := own.Renew()
+	next := own.RotateKey()
 	if room, _ := choose("#" + next.Fragment()); room != next {
 		t.Errorf("by a new link: %+v", room)
 	}

@@ -149,8 +149,8 @@ func TestProve(t *testing.T) {
 // room by the new one. A server that was away can be started with a link that it does not know yet.
 func TestOpenDirAfterNewLink(t *testing.T) {
 	dir, first := t.TempDir(), client.RandomRoom()
-	second := first.Renew()
-	third := second.Renew()
+	second := first.RotateKey()
+	third := second.RotateKey()
 	h := mustOpenDir(t, dir, first)
 	id := h.ID()
 	must.Succeed(t, h.SetRoom(second))

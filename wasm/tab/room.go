@@ -29,7 +29,7 @@ func (s *Server) NewLink() error {
 	if err != nil {
 		return err
 	}
-	change := kv.Command{Op: kv.CAS, Key: linkKey, Value: s.currentRoom().Renew().Fragment()}
+	change := kv.Command{Op: kv.CAS, Key: linkKey, Value: s.currentRoom().RotateKey().Fragment()}
 	old, found := r.machine.Get(linkKey)
 	change.Old, change.OldAbsent = old, !found
 	if _, err := s.wait(change); err != nil && err.Code != CodeMismatch { // somebody else made one

@@ -119,7 +119,7 @@ func TestTwoNewLinksAtOnce(t *testing.T) {
 		both.Wait()
 		before := w.room
 		w.awaitLink(servers...)
-		if w.room.Newer(before.Renew()) {
+		if w.room.Newer(before.RotateKey()) {
 			t.Error("the link was changed twice")
 		}
 	})

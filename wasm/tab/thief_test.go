@@ -49,7 +49,7 @@ func (f *tokenThief) join(t *testing.T) []signaling.Peer {
 // send sends a peer an offer under the wrong seal.
 func (f *tokenThief) send(t *testing.T, to signaling.Peer) {
 	t.Helper()
-	sealed, err := f.seal.Seal(f.self.ID, f.self.Incarnation, to.ID, []byte(`{"v":1,"kind":"offer"}`))
+	sealed, err := f.seal.Encrypt(f.self.ID, f.self.Incarnation, to.ID, []byte(`{"v":1,"kind":"offer"}`))
 	must.Succeed(t, err)
 	f.write(t, signaling.Message{Type: signaling.TypeSignal, To: to.ID, Payload: sealed})
 }

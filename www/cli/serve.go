@@ -129,7 +129,7 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 	config.Reached = between.Reached
 	entrance := newDoor(listener, maxSockets, logger, between)
 	defer entrance.shut()
-	for _, address := range signaling.SilentRelays(relays...) {
+	for _, address := range signaling.BlockedRelays(relays...) {
 		logger.Warn("Chrome, Edge and Safari do not ask this TURN server, because of its port: use 443, 80, 53 or one from 1024 on", "server", address)
 	}
 	if o.bus != "" {

@@ -1,4 +1,4 @@
-// Command tabraft is the one program beside the page: see package cli.
+// Command tabraft serves the pages and runs the command-line tools. Package cli implements it.
 package main
 
 import (

@@ -79,7 +79,7 @@ func TestProofDuringAMove(t *testing.T) {
 		})
 		younger := Peer{1, "ffffffffffffffff", signaling.KindTab}
 		a.do(func(time.Duration) { a.handleOwnSignal(younger, signal{Kind: signalProve}) })
-		a.Move(w.room.Renew(), func(raft.ID) bool { return true })
+		a.Move(w.room.RotateKey(), func(raft.ID) bool { return true })
 		time.Sleep(time.Minute)
 	})
 }

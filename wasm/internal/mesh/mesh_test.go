@@ -169,7 +169,7 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				time.Sleep(time.Minute)
 				stranger.linked(a, b, c)
 				a.told()
-				room := w.room.Renew()
+				room := w.room.RotateKey()
 				member := func(id raft.ID) bool { return id != 9 }
 				for _, g := range []*guest{b, a, c} {
 					g.Move(room, member)

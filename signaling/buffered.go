@@ -17,9 +17,9 @@ const bufferBytes = 8 << 10
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 
-// wire is the connection under a WebSocket. It has a buffer only while the buffer holds data. The
-// permanent buffers of net/http and gorilla/websocket would take more memory than everything else.
-type wire struct {
+// bufferedConn is the connection under a WebSocket. It holds pooled buffers only while they contain data, because the
+// permanent buffers of net/http and gorilla/websocket would dominate the server's memory.
+type bufferedConn struct {
 	net.Conn
 	raw syscall.RawConn // to watch the socket; nil if that is not possible
 	in  *bufio.Reader   // of smallReader bytes
@@ -27,7 +27,7 @@ type wire struct {
 	reading *[bufferBytes]byte
 	unread  []byte // the part of reading that was not read yet
 
-	writing *[bufferBytes]byte // from hold to release
+	writing *[bufferBytes]byte // held from cork to uncork
 	unsent  int                // number of bytes in writing
 }
 
@@ -35,10 +35,10 @@ type wire struct {
 // larger one.
 const smallReader = 257
 
-// hijacker hands a wire to gorilla/websocket in place of the connection.
+// hijacker gives gorilla/websocket a bufferedConn in place of the real connection.
 type hijacker struct {
 	http.ResponseWriter
-	wire *wire
+	sock *bufferedConn
 }
 
 func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
@@ -46,21 +46,21 @@ func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	h.wire.Conn, h.wire.raw = conn, rawOf(conn)
-	h.wire.hold()                        // the answer to the handshake waits for the welcome
+	h.sock.Conn, h.sock.raw = conn, rawOf(conn)
+	h.sock.cork()                        // the handshake response is sent together with the welcome
 	if buffered.Reader.Buffered() == 0 { // otherwise the handshake fails
-		h.wire.in = bufio.NewReaderSize(h.wire, smallReader)
-		buffered.Reader = h.wire.in
+		h.sock.in = bufio.NewReaderSize(h.sock, smallReader)
+		buffered.Reader = h.sock.in
 	}
-	return h.wire, buffered, nil
+	return h.sock, buffered, nil
 }
 
 // idle reports whether all received data has been read.
-func (w *wire) idle() bool { return len(w.unread) == 0 && w.in.Buffered() == 0 }
+func (w *bufferedConn) idle() bool { return len(w.unread) == 0 && w.in.Buffered() == 0 }
 
-// Read reads the available data. If the socket can be watched, Read holds a buffer while it waits,
-// but then it hardly ever waits. Otherwise Read waits without a buffer.
-func (w *wire) Read(p []byte) (int, error) {
+// Read reads the available data. Watched sockets are read only when they are ready, so they rarely block while
+// holding a buffer. Other sockets are read without one.
+func (w *bufferedConn) Read(p []byte) (int, error) {
 	if w.raw == nil {
 		return w.Conn.Read(p)
 	}
@@ -77,10 +77,10 @@ func (w *wire) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// whole reports whether a complete text message was received, so that reading it does not wait.
-func (w *wire) whole() bool {
+// hasMessage reports whether a complete text message is buffered, so that reading it cannot block.
+func (w *bufferedConn) hasMessage() bool {
 	there := w.in.Buffered() + len(w.unread)
-	const shortest = 8 // bytes: a head of 2, a mask of 4 and a message of 2
+	const shortest = 8 // bytes: a header of 2, a mask of 4 and a payload of 2
 	if there < shortest {
 		return false
 	}
@@ -99,7 +99,7 @@ func (w *wire) whole() bool {
 }
 
 // fill waits for data and reads it into a buffer. All earlier data must have been read.
-func (w *wire) fill() error {
+func (w *bufferedConn) fill() error {
 	b := buffers.Get().(*[bufferBytes]byte)
 	n, err := w.Conn.Read(b[:])
 	if n == 0 {
@@ -110,8 +110,8 @@ func (w *wire) fill() error {
 	return nil
 }
 
-// take is fill without waiting. It reports whether the socket has no more data for now.
-func (w *wire) take() bool {
+// tryFill is fill without blocking. It reports whether the socket is drained.
+func (w *bufferedConn) tryFill() bool {
 	b := buffers.Get().(*[bufferBytes]byte)
 	n := tryRead(w.raw, b[:])
 	if n == 0 {
@@ -122,24 +122,24 @@ func (w *wire) take() bool {
 	return n < bufferBytes
 }
 
-// maxFrameHead is the greatest length of the head of a frame from a server, in bytes.
-const maxFrameHead = 10
+// maxFrameHeader is the maximum size of the header of a server's frame, in bytes.
+const maxFrameHeader = 10
 
-// hold makes Write collect data until release, so that several messages are sent in one packet.
-func (w *wire) hold() {
+// cork makes Write buffer data until uncork, so that several messages share a packet.
+func (w *bufferedConn) cork() {
 	if w.writing == nil {
 		w.writing = buffers.Get().(*[bufferBytes]byte)
 	}
 }
 
-func (w *wire) flush() error {
+func (w *bufferedConn) flush() error {
 	_, err := w.Conn.Write(w.writing[:w.unsent])
 	w.unsent = 0
 	return err
 }
 
-// release sends the collected data and gives the buffer back.
-func (w *wire) release() error {
+// uncork sends the buffered data and recycles the buffer.
+func (w *bufferedConn) uncork() error {
 	var err error
 	if w.unsent > 0 {
 		err = w.flush()
@@ -149,19 +149,18 @@ func (w *wire) release() error {
 	return err
 }
 
-// try is release without waiting. It returns false if the socket did not take all data, and keeps
-// the rest.
-func (w *wire) try() bool {
+// tryUncork is uncork without blocking. If the socket does not take all data, it keeps the rest and returns false.
+func (w *bufferedConn) tryUncork() bool {
 	n := tryWrite(w.raw, w.writing[:w.unsent])
 	w.unsent = copy(w.writing[:], w.writing[n:w.unsent])
 	if w.unsent > 0 {
 		return false
 	}
-	w.release()
+	w.uncork()
 	return true
 }
 
-func (w *wire) Write(p []byte) (int, error) {
+func (w *bufferedConn) Write(p []byte) (int, error) {
 	if len(p) > bufferBytes-w.unsent {
 		if err := w.flush(); err != nil {
 			return 0, err
@@ -176,4 +175,4 @@ func (w *wire) Write(p []byte) (int, error) {
 
 // SetWriteDeadline does nothing, since gorilla/websocket calls it for each message. The server sets
 // the deadline of the connection itself.
-func (w *wire) SetWriteDeadline(time.Time) error { return nil }
+func (w *bufferedConn) SetWriteDeadline(time.Time) error { return nil }
