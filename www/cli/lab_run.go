@@ -18,7 +18,6 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
@@ -67,7 +66,7 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "tabraft lab run: %v\n", err)
 		return exitFailed
 	case !passed:
-		return runner.Failed
+		return exitFailed
 	}
 	return exitOK
 }

@@ -221,7 +221,7 @@ func main() {
 	// little more, and one run in five would differ.
 	order := filepath.Join(s.t.TempDir(), "order.js")
 	text := `globalThis.tabraftLab = {
-		order: JSON.stringify({ test: process.env.TEST, seed: process.env.TABRAFT_SEED, replay: "" }),
+		order: JSON.stringify({ test: process.env.TEST, seed: process.env.TABRAFT_SEED, replay: "", mode: "complete" }),
 		tell(kind, json) { if (kind === "result") console.log(json); },
 	};`
 	must.Succeed(s.t, os.WriteFile(order, []byte(text), 0o644))

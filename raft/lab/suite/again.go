@@ -25,9 +25,9 @@ const resultTo = "TABRAFT_LAB_RESULT"
 // other process at once.
 var standsStill atomic.Bool
 
-// again runs the test of a function and a seed in the other process. It returns false if that is
+// runPatched runs the test of a function and a seed in the other process. It returns false if that is
 // not possible, and says why. Then the result of this process counts.
-func again(function string, seed uint64) (r Result, ok bool) {
+func runPatched(function string, seed uint64) (r Result, ok bool) {
 	if os.Getenv(resultTo) != "" {
 		return r, false // this is the other process
 	}
@@ -66,8 +66,8 @@ func inOtherProcess(function string, seed uint64, r *Result) error {
 	return json.Unmarshal(text, r)
 }
 
-// report writes the result to the process that asked for it, if there is one.
-func report(r Result) {
+// reportToParent writes the result to the process that asked for it, if there is one.
+func reportToParent(r Result) {
 	if file := os.Getenv(resultTo); file != "" {
 		if text, err := json.Marshal(r); err == nil {
 			os.WriteFile(file, text, 0o600)

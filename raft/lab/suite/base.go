@@ -39,24 +39,25 @@ const (
 // of the student's code, limits, and the first failure. Only goroutines in its bubble may use it.
 type Base struct {
 	Case
-	subject Subject
-	n       int
-	seed    uint64
-	real    bool
-	id      string // marks the goroutines of this run
-	began   time.Time
-	past    time.Duration // see Options
-	mode    Mode          // see Options
-	lines   bool          // see Options
-	tells   bool          // see Options.Story
-	changes []labrpc.Change
-	hears   func(labrpc.Event) // see Options
+	subject   Subject
+	n         int
+	seed      uint64
+	real      bool
+	id        string // marks the goroutines of this run
+	began     time.Time
+	past      time.Duration // see Options
+	mode      Mode          // see Options
+	lines     bool          // see Options
+	tells     bool          // see Options.Story
+	changes   []labrpc.Change
+	hears     func(labrpc.Event) // see Options
+	onFinding func(Result)
 
 	net   *labrpc.Network
 	watch *rules.Observer
 	rules rules.Config // of watch
-	// suspect is the observer that explains the failure, or nil for watch: see Suspect.
-	suspect *rules.Observer
+	// explainer, if set, replaces watch in the report of a failure.
+	explainer atomic.Pointer[rules.Observer]
 
 	ticks    atomic.Int64 // grows while virtual time passes: see watchdog.go
 	bubble   atomic.Pointer[string]
@@ -65,8 +66,12 @@ type Base struct {
 	asServer []context.Context
 
 	opened atomic.Bool // all fields above are set
-	// through is set when the course's steps have passed, and added during a step that the lab adds among them.
-	through, added atomic.Bool
+
+	coursePassed, inExtraSteps atomic.Bool
+	// In a Complete run, hasFinding is set at the first finding, and finding once that has been explained.
+	hasFinding atomic.Bool
+	finding    atomic.Pointer[Failure]
+	harm       atomic.Pointer[string] // the first safety violation that a watch has seen
 
 	// The test's numbers: see measure.
 	measured bool
@@ -178,7 +183,7 @@ func (l *Base) open() {
 	l.rules = rules.Config{
 		Servers: l.n, StartTime: l.began, Virtual: !l.real,
 		Persistence: l.Service || l.Part >= 'C',
-		OnViolation: func(f rules.Finding) { l.ruleBroken(f) }, KeepAfterViolation: l.past > 0, RecordStacks: l.lines,
+		OnViolation: func(f rules.Finding) { l.ruleBroken(nil, f) }, KeepAfterViolation: l.past > 0, RecordStacks: l.lines,
 	}
 	l.watch = rules.New(l.rules)
 }
@@ -254,23 +259,10 @@ func (l *Base) fail(kind rules.Kind, message string) {
 		return
 	}
 	l.failure = &Failure{Kind: kind, Message: message, At: l.now().Seconds()}
-	l.course = l.courseOf(kind)
+	l.course = l.courseVerdict(kind)
 	l.look()
 	l.watch.Stop()
 	close(l.failed)
-}
-
-// ruleBroken ends the run, at once or after Options.Past, if its mode asks for that. It reports whether it does.
-func (l *Base) ruleBroken(f rules.Finding) bool {
-	switch {
-	case l.mode == CourseOnly, l.mode == Aimed && !f.IsHarm():
-		return false
-	case l.past == 0:
-		l.fail(rules.RuleBroken, f.Text)
-		return true
-	}
-	time.AfterFunc(l.past, func() { l.fail(rules.RuleBroken, f.Text) })
-	return true
 }
 
 // failf fails the test and ends the calling goroutine, which must belong to the test.

@@ -21,7 +21,7 @@ const patience = 3 * electionTimeout
 // goOn runs the extra steps of a test.
 func (l *lab) goOn(steps []func(*lab)) {
 	l.measure()
-	l.through.Store(true)
+	l.coursePassed.Store(true)
 	for _, step := range steps {
 		step(l)
 		for i := range l.n {

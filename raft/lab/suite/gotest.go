@@ -3,6 +3,7 @@
 package suite
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -11,18 +12,21 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/rules"
 )
 
 // The flags of `go test` with the suite:
 //
 //	-seed N  the run with this seed; with -count, N, N+1, ...
 //	-real    in real time
+//	-strict  a finding beyond the course's checks also fails the test
 //	-look    run no test, only see whether the lab takes the student's Make
 var (
-	seedFlag *uint64
-	realFlag *bool
-	lookFlag *bool
-	runFlag  *anyYear // the flag -run of go test
+	seedFlag   *uint64
+	realFlag   *bool
+	lookFlag   *bool
+	strictFlag *bool
+	runFlag    *anyYear // the flag -run of go test
 )
 
 // testsOf is the year whose lab Test runs.
@@ -39,6 +43,7 @@ func init() {
 	seedFlag = flag.Uint64("seed", 0, "seed of the lab's tests; 0 is a random one")
 	realFlag = flag.Bool("real", false, "run the lab's tests in real time instead of virtual time")
 	lookFlag = flag.Bool("look", false, "do not run the lab's tests, only see whether they can start this Raft")
+	strictFlag = flag.Bool("strict", false, "also fail a test if the lab finds something beyond the course's checks")
 	testing.Init()
 	for _, name := range []string{"test.run", "test.skip"} {
 		f := flag.Lookup(name)
@@ -104,22 +109,44 @@ func Test(t *testing.T, mk any) {
 		played.times[t.Name()]++
 		played.Unlock()
 	}
-	o := Options{
-		Real: *realFlag, Out: os.Stdout, Year: testsOf,
-		Replay: func(_ string, seed uint64) string {
-			return fmt.Sprintf("go test -run '^%s$' -seed %d%s", name, seed, map[bool]string{true: " -real"}[*realFlag])
-		},
+	head, replay := resultOf(c, seed), fmt.Sprintf("go test -run '^%s$' -seed %d", name, seed)
+	if !c.Service {
+		head.Year = testsOf
 	}
-	o.again = func() (Result, bool) { return again(name, seed) }
-	o.After = report
-	switch r := o.one(t, c, lab, seed); {
+	if *realFlag {
+		replay += " -real"
+	}
+	fmt.Print(head.Head())
+	r, running := judge(t, c, lab, seed)
+	fmt.Print(r.Text(replay))
+	reportToParent(r)
+	switch {
 	case r.Verdict == Skipped:
 		t.Skip(r.Why)
-	case r.Verdict == Failed && r.Failure.Running:
-		fmt.Println("A goroutine cannot be stopped: the tests that follow are not run.")
-		fmt.Println("FAIL")
+	case running:
+		fmt.Println("A goroutine cannot be stopped, so the remaining tests do not run.\nFAIL")
 		os.Exit(1)
-	case r.Verdict != Passed:
+	case r.Verdict != Passed, r.Beyond != nil && *strictFlag:
 		t.Fail()
 	}
+}
+
+// judge runs a test, and its follow-up runs, in this process. running reports whether a goroutine was left spinning.
+func judge(t *testing.T, c Case, lab Lab, seed uint64) (r Result, running bool) {
+	run := func(mode Mode) (Result, error) {
+		o := Options{Real: *realFlag, Year: testsOf, Mode: mode, OnFinding: func(r Result) {
+			fmt.Printf("  ... finding after %.3f s: %s; the test continues\n", r.Failure.At, indent(r.Failure.Message))
+		}}
+		r := o.one(t, c, lab, seed)
+		running = running || r.Failure != nil && r.Failure.Running
+		return r, nil
+	}
+	r, _ = run(Complete)
+	if f := cmp.Or(r.Failure, r.Beyond); f != nil && !*realFlag && (f.Kind == rules.Spin || f.Kind == rules.Deadlock) {
+		if other, ok := runPatched(t.Name(), seed); ok {
+			return other, other.Failure != nil && other.Failure.Running
+		}
+	}
+	r, _ = Judge(r, run)
+	return r, running
 }

@@ -17,31 +17,16 @@ func (l *Base) AddServers(names ...string) {
 func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Observer) {
 	cfg := l.rules
 	cfg.Group, cfg.Name, cfg.Servers = group, name, servers
-	cfg.OnViolation = func(f rules.Finding) {
-		if l.ruleBroken(f) {
-			l.ExplainWith(w)
-		}
-	}
+	cfg.OnViolation = func(f rules.Finding) { l.ruleBroken(w, f) }
 	w = rules.New(cfg)
 	return w
 }
 
-// ExplainWith names the observer that explains the failure and draws its story. Without it, that is Watch. Only the first
-// call counts.
-func (l *Base) ExplainWith(w *rules.Observer) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.suspect == nil {
-		l.suspect = w
-	}
-}
+// ExplainWith selects the watch of the group that the report of a failure shows. Only the first call counts.
+func (l *Base) ExplainWith(w *rules.Observer) { l.explainer.CompareAndSwap(nil, w) }
 
-// HasExplainer reports whether Suspect was called.
-func (l *Base) HasExplainer() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.suspect != nil
-}
+// HasExplainer reports whether ExplainWith was called.
+func (l *Base) HasExplainer() bool { return l.explainer.Load() != nil }
 
 // CallAs is like Ask, for somebody who is no client.
 func (l *Base) CallAs(who, what string, f func()) {

@@ -4,60 +4,78 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A Mode says which checks end a run.
+// A Mode selects the checks that end a run. A finding is the failure of a check that the lab has and the course does
+// not: a rule of the paper, or an extra step.
 type Mode string
 
 const (
-	// Strict ends a run at the first failed check, whether it is the course's or one that the lab adds: a rule, or a
-	// step after the course's. This gives the shortest story of a bug, but not always the course's verdict.
-	Strict Mode = ""
+	// StopAtFinding ends a run at the first failed check of either kind. It is the fastest way to detect a bug, but
+	// may leave the course's verdict open. Searches and the lab's own mutation tests use it.
+	StopAtFinding Mode = ""
+	// Complete records the first finding and continues to the end of the course's steps. Students' tests use it.
+	Complete Mode = "complete"
 	// CourseOnly runs the course's steps with the course's checks, and nothing else.
 	CourseOnly Mode = "course"
-	// Aimed runs, in place of a Raft test's steps, those that turn a broken rule into harm.
+	// Aimed replaces the steps of a Raft test with steps that turn a broken rule into a safety violation.
 	Aimed Mode = "aimed"
 )
 
-// Judge separates the two results of a Strict run: Verdict and Failure become the course's alone, and Beyond has what
-// the lab found beyond the course's tests. again repeats the run in another mode, and is called only if needed.
-func Judge(first Result, again func(Mode) (Result, error)) (Result, error) {
-	if first.Verdict != Failed || first.Course == Failed {
-		return first, nil
-	}
-	r, found := first, first.Failure
-	if first.Course != Passed {
-		var err error
-		if r, err = again(CourseOnly); err != nil {
+// Judge makes the follow-up runs that a result needs, if any: a CourseOnly run if the course's verdict is still open,
+// and an Aimed run if a finding is only a suspicion. In the returned result, Verdict and Failure are the course's
+// alone, and Beyond has the finding. rerun repeats the test with the same seed in another mode.
+func Judge(first Result, rerun func(Mode) (Result, error)) (r Result, err error) {
+	if r = first.separated(); r.verdictIsOpen() {
+		if r, err = rerun(CourseOnly); err != nil {
 			return first, err
 		}
-	} else {
-		r.Verdict, r.Failure = Passed, nil
-	}
-	if r.Verdict == Failed && found.Kind == rules.RuleBroken { // the first run ends where the rule was broken
-		f := r.Failure
-		f.Finding, f.Also, f.Code, f.Trace, f.Story = found.Finding, found.Also, found.Code, found.Trace, found.Story
-		if f.Harm == "" {
-			f.Harm = found.Harm
+		if r.Course = r.Verdict; r.Verdict == Passed {
+			r.Beyond = first.Failure
+		} else if r.Verdict == Failed && first.Failure.Kind == rules.RuleBroken {
+			r.Failure.ExplainBy(first.Failure)
 		}
 	}
-	if r.Course = r.Verdict; r.Verdict != Passed {
-		return r, nil
+	if r.isSuspicion() {
+		aimed, err := rerun(Aimed)
+		if err != nil {
+			return r, err
+		}
+		r.Beyond.TakeHarm(aimed)
 	}
-	r.Beyond = found
-	if found.Harm != "" || found.Finding == nil || r.Service {
-		return r, nil
-	}
-	aimed, err := again(Aimed)
-	if err == nil {
-		found.TakeHarm(aimed)
-	}
-	return r, err
+	return r, nil
 }
 
-// TakeHarm takes the harm of an Aimed run for a finding, if that run has broken the same rule.
+// NeedsJudge reports whether Judge would make a follow-up run.
+func (r Result) NeedsJudge() bool { return r.verdictIsOpen() || r.isSuspicion() }
+
+func (r Result) verdictIsOpen() bool { return r.Verdict == Failed && r.Course == "" }
+
+// isSuspicion reports whether a Raft has broken a rule without observed harm. Services have no Aimed run.
+func (r Result) isSuspicion() bool {
+	return r.Beyond != nil && r.Beyond.Finding != nil && r.Beyond.Harm == "" && !r.Service
+}
+
+// separated moves a failure in the extra steps, which run after the course's test has passed, to Beyond.
+func (r Result) separated() Result {
+	if r.Verdict == Failed && r.Course == Passed {
+		r.Verdict, r.Failure, r.Beyond = Passed, nil, r.Failure
+	}
+	return r
+}
+
+// ExplainBy gives a failure of the course's test the rule, line and diagram of an earlier finding.
+func (f *Failure) ExplainBy(found *Failure) {
+	f.Finding, f.Also, f.Code, f.Trace, f.Story = found.Finding, found.Also, found.Code, found.Trace, found.Story
+	if f.Harm == "" {
+		f.Harm = found.Harm
+	}
+}
+
+// TakeHarm copies the harm that an Aimed run observed, if that run broke the same rule.
 func (f *Failure) TakeHarm(aimed Result) {
 	if other := aimed.Failure; other != nil && other.Harm != "" && other.Names(f.Finding.Rule) {
 		f.Harm = "in a second run that was aimed at it, " + other.Harm
@@ -78,7 +96,7 @@ func (f *Failure) Label() string {
 	return "Suspected"
 }
 
-// Summary returns the label and the rule, or else the message, in one line.
+// Summary returns one line with the label and the rule, or with the message if no rule is known.
 func (f *Failure) Summary() string {
 	if f.Finding != nil {
 		return fmt.Sprintf("%s: %s [%s]", f.Label(), f.Finding.Sentence, f.Finding.Rule)
@@ -87,12 +105,12 @@ func (f *Failure) Summary() string {
 	return strings.TrimSuffix(f.Label()+": "+message, ": ")
 }
 
-// harmful has the kinds of failures that violate safety, however a Raft or a service is written.
+// harmful lists the kinds of failure that are safety violations in any implementation.
 var harmful = []rules.Kind{
 	rules.TwoLeaders, rules.ApplyDiffers, rules.LostCommand, rules.ApplyOrder, rules.BadSnapshot, rules.Contradiction,
 }
 
-// FindHarm sets Harm if the failure or one of its findings is a violation of safety.
+// FindHarm sets Harm if the failure or one of its findings is a safety violation.
 func (f *Failure) FindHarm() {
 	if slices.Contains(harmful, f.Kind) {
 		f.Harm, _, _ = strings.Cut(f.Message, "\n")
@@ -107,41 +125,87 @@ func (f *Failure) FindHarm() {
 	}
 }
 
+// runsExtraSteps reports whether the steps that the lab adds to a test should run. One finding is enough.
+func (l *Base) runsExtraSteps() bool {
+	return l.mode == StopAtFinding || l.mode == Complete && !l.hasFinding.Load()
+}
+
 // ExtraSteps runs steps that the course's test does not have, in the middle of a test.
 func (l *Base) ExtraSteps(steps func()) {
-	if l.mode == Strict {
-		l.added.Store(true)
+	if l.runsExtraSteps() {
+		l.inExtraSteps.Store(true)
 		steps()
-		l.added.Store(false)
+		l.inExtraSteps.Store(false)
 	}
 }
 
-// Violation reports that a check of the lab has failed which the course's test does not have. Any goroutine may call it.
+// Violation reports a finding. The mode decides whether it ends the run. Any goroutine may call it.
 func (l *Base) Violation(text string) {
-	if l.mode == Strict {
+	switch {
+	case l.mode == CourseOnly:
+	case l.mode == Complete && !l.coursePassed.Load():
+		l.recordFinding(text)
+	default:
 		l.fail(rules.RuleBroken, text)
 	}
 }
 
-// courseOf returns what the course's steps say if a run fails now, or "" if the lab ends it before they are through.
-func (l *Base) courseOf(kind rules.Kind) Verdict {
+// ruleBroken handles a certain finding of a watch.
+func (l *Base) ruleBroken(watch *rules.Observer, f rules.Finding) {
+	if l.mode == CourseOnly || l.mode == Aimed && !f.IsHarm() {
+		return
+	}
+	l.ExplainWith(watch)
+	if f.IsHarm() {
+		l.harm.CompareAndSwap(nil, &f.Text)
+	}
+	if l.past == 0 {
+		l.Violation(f.Text)
+	} else {
+		time.AfterFunc(l.past, func() { l.Violation(f.Text) })
+	}
+}
+
+// recordFinding explains the first finding of a Complete run at once, while the watch still has the events that led to
+// it. The run continues.
+func (l *Base) recordFinding(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.failure != nil || l.ended || l.hasFinding.Swap(true) {
+		return
+	}
+	r := resultOf(l.Case, l.seed)
+	r.Verdict, r.Failure = Failed, &Failure{Kind: rules.RuleBroken, Message: text, At: l.now().Seconds()}
+	l.look()
+	go func() { // the caller may hold locks of the subject
+		l.explain(&r)
+		l.finding.Store(r.Failure)
+		if l.onFinding != nil {
+			l.onFinding(r)
+		}
+	}()
+}
+
+// courseVerdict returns the course's verdict for a run that fails now, or "" if the lab has cut the course's steps
+// short.
+func (l *Base) courseVerdict(kind rules.Kind) Verdict {
 	switch {
-	case l.through.Load():
+	case l.coursePassed.Load():
 		return Passed
-	case kind == rules.RuleBroken || l.added.Load():
+	case kind == rules.RuleBroken || l.inExtraSteps.Load():
 		return ""
 	}
 	return Failed
 }
 
-// HasExtraSteps reports whether the test goes on after the course's steps.
+// HasExtraSteps reports whether the test continues after the course's steps.
 func (c Case) HasExtraSteps() bool { return c.extra != nil }
 
-// aimedServers is the number of servers of an Aimed run. With three, one wrong vote or lost entry decides.
+// aimedServers is the cluster size of an Aimed run. With three servers, one wrong vote or lost entry decides.
 const aimedServers = 3
 
-// aim is the body of an Aimed run. Each step sets up a situation in which a wrong vote, a shortened log or unsaved
-// state leads to two leaders or to a lost command, and the agreement after it brings that to light.
+// aim is the body of an Aimed run. Each step sets up a situation in which a wrong vote, a truncated log or unsaved
+// state leads to two leaders or a lost command, which the agreement after the step then detects.
 func aim(l *lab) {
 	steps := []func(*lab){rivals, lateVote, fewVotes, shorterLog, isolatedLeader, lateAppends}
 	if l.Part >= 'C' {
@@ -153,7 +217,7 @@ func aim(l *lab) {
 	}
 }
 
-// isolatedLeader: a leader takes a command that reaches nobody, while the others commit another one at that index.
+// isolatedLeader gives a command to a partitioned leader, while the others commit another command at that index.
 func isolatedLeader(l *lab) {
 	leader := l.oneLeader()
 	l.disconnect(leader)
@@ -161,7 +225,7 @@ func isolatedLeader(l *lab) {
 	l.agree(l.rand(), l.n-1, true)
 }
 
-// forgetfulMajority: two servers commit a command. One of them restarts at once and forms a majority with the third.
+// forgetfulMajority lets two servers commit a command. One of them restarts and forms a majority with the third.
 func forgetfulMajority(l *lab) {
 	for _, leaderRestarts := range []bool{false, true} {
 		leaves, restarts, third := l.threeServers()

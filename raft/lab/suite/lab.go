@@ -68,7 +68,7 @@ func (l *lab) Start() {
 // Steps implements Subject.
 func (l *lab) Steps() {
 	l.body(l)
-	if l.extra != nil && l.mode == Strict {
+	if l.extra != nil && l.runsExtraSteps() {
 		l.goOn(l.extra)
 	}
 }

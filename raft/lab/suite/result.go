@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -182,7 +183,7 @@ func (r Result) Text(replay string) string {
 	case Untested:
 		b.WriteString("  ... could not be tested: " + indent(r.Why) + "\n")
 	case Failed:
-		r.Failure.write(&b, r)
+		r.Failure.write(&b)
 		if replay != "" {
 			fmt.Fprintf(&b, "  Again:    %s\n", replay)
 		}
@@ -193,18 +194,12 @@ func (r Result) Text(replay string) string {
 	return b.String()
 }
 
-func (f *Failure) write(b *strings.Builder, r Result) {
+func (f *Failure) write(b *strings.Builder) {
 	if f.Message == "" { // package disclosure has cut it
 		b.WriteString("  ... FAILED\n")
 		return
 	}
 	fmt.Fprintf(b, "  ... FAILED after %.3f s: %s\n", f.At, indent(f.Message))
-	switch {
-	case r.Course == Passed:
-		b.WriteString("  Course:   its own steps had passed; the lab found this in a step that it adds\n")
-	case r.Course == "" && f.Kind == rules.RuleBroken:
-		b.WriteString("  Course:   not known, as the lab ended the run at this finding; tabraft lab run gives both results\n")
-	}
 	f.explain(b)
 }
 
@@ -255,68 +250,79 @@ func indent(s string) string {
 
 // resultOf returns the result of a test that has only begun.
 func resultOf(c Case, seed uint64) Result {
-	r := Result{Test: c.ID(), Title: c.Title, Service: c.Service, Seed: seed, Peers: c.Servers, Verdict: Passed}
-	if c.Service {
-		r.Year = c.Year
-	}
-	return r
+	return Result{Test: c.ID(), Title: c.Title, Service: c.Service, Year: c.Year, Seed: seed, Peers: c.Servers,
+		Verdict: Passed}
 }
 
-// result returns the result of the run. stuck is the failure if the goroutines of the run were left
-// in their bubble. Then result reads only fields that are safe to read from outside.
+// result returns the result of the run. stuck is the failure if the watchdog has abandoned the run's goroutines in
+// their bubble. In that case result reads only fields that are safe to read from outside.
 func (l *Base) result(stuck *Failure) Result {
 	r := resultOf(l.Case, l.seed)
-	f := stuck
 	if stuck == nil {
 		l.mu.Lock()
-		f, r.Course = l.failure, l.course
+		r.Failure, r.Course = l.failure, l.course
 		r.Seconds, r.RPCs, r.Bytes = l.seconds.Seconds(), l.rpcs, l.bytes
 		r.Commits, r.Agreed = l.commits, l.agreed
 		r.Gauges, r.Warnings = l.gauges, l.warnings
 		l.mu.Unlock()
-		if f == nil {
-			r.Story = l.whole
-			if left := l.leftover(); left != "" && !l.Service { // a service waits for its applyCh for ever
-				r.Warnings = append(r.Warnings, left)
-			}
-		}
 	} else {
-		r.Seconds, r.Course = l.ticked().Seconds(), l.courseOf(stuck.Kind)
+		r.Failure, r.Seconds, r.Course = stuck, l.ticked().Seconds(), l.courseVerdict(stuck.Kind)
 		if r.Course == Passed {
-			r.Course = "" // Judge repeats the run, which has no numbers, and may have left a goroutine running
+			r.Course = "" // this run has no statistics, so Judge repeats it
 		}
 	}
 	if l.opened.Load() {
 		r.Digest = l.watch.Digest()
 	}
-	if f != nil && f.Kind == labFailed {
-		r.Verdict, r.Why, r.Course = Untested, f.Message, ""
+	switch {
+	case r.Failure == nil:
+		r.Story = l.whole
+		if left := l.leftover(); left != "" && !l.Service { // a service waits on its applyCh forever
+			r.Warnings = append(r.Warnings, left)
+		}
+	case r.Failure.Kind == labFailed:
+		r.Verdict, r.Why, r.Course, r.Failure = Untested, r.Failure.Message, "", nil
+		return r
+	default:
+		r.Verdict = Failed
+	}
+	l.explain(&r)
+	if l.mode != Complete {
 		return r
 	}
-	if f != nil {
-		r.Verdict, r.Failure = Failed, f
-		if l.opened.Load() {
-			kind, watch := l.subject.AsOfRaft(f), l.watch
-			if l.suspect != nil {
-				watch = l.suspect
-			}
-			d := watch.Explain(kind)
-			if f.Finding == nil {
-				f.Finding = d.Finding
-				if f.Code == nil {
-					f.Code = d.Code
-				}
-			} else { // found in the stacks
-				d.Timeline = watch.Timeline(f.Finding)
-			}
-			f.Also, f.Trace, f.Story = d.Also, d.Trace, d.Timeline
+	if found := l.finding.Load(); found != nil {
+		beyond := *found
+		if harm := l.harm.Load(); harm != nil {
+			beyond.Harm = *harm
+		}
+		if r.Failure != nil && r.Course == Failed {
+			r.Failure.ExplainBy(&beyond)
+		} else if r.Failure == nil {
+			r.Beyond, r.Course = &beyond, Passed
 		}
 	}
-	if l.opened.Load() {
-		l.subject.Report(&r)
+	return r.separated()
+}
+
+// explain adds what the watch and the subject know to a result: for a failure, the rule, the line and the diagram.
+func (l *Base) explain(r *Result) {
+	f := r.Failure
+	if f != nil {
+		defer f.FindHarm()
+	}
+	if !l.opened.Load() {
+		return
 	}
 	if f != nil {
-		f.FindHarm()
+		kind := l.subject.AsOfRaft(f) // which may call ExplainWith
+		watch := cmp.Or(l.explainer.Load(), l.watch)
+		e := watch.Explain(kind)
+		if f.Finding == nil {
+			f.Finding, f.Code = e.Finding, cmp.Or(f.Code, e.Code)
+		} else { // the stacks have shown the rule
+			e.Timeline = watch.Timeline(f.Finding)
+		}
+		f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
 	}
-	return r
+	l.subject.Report(r)
 }

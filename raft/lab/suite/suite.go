@@ -2,7 +2,6 @@ package suite
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 )
 
@@ -59,17 +57,16 @@ type Options struct {
 	Clock func() time.Duration
 	// Out, if not nil, gets the course's lines and reports as text.
 	Out io.Writer
-	// Replay, if not nil, returns the command that repeats a test. It is printed with a failure.
-	Replay func(test string, seed uint64) string
 	// Before and After, if not nil, are called around each run of a test.
 	Before func(c Case, seed uint64)
 	After  func(Result)
-	// again, if not nil, runs a test again in which virtual time stood still.
-	again func() (Result, bool)
+	// OnFinding, if not nil, gets the first finding of a Complete run at once, as the result of a run that ends there.
+	// So the finding is not lost if the process crashes later.
+	OnFinding func(Result)
+	// KeepGoing reports whether to continue after a failed test. nil means always.
+	KeepGoing func(Result) bool
 	// hears, if not nil, gets each step of each RPC.
 	hears func(labrpc.Event)
-	// KeepGoing reports whether to go on after a failed test. nil means always.
-	KeepGoing func(Result) bool
 }
 
 // A Report is the result of Run.
@@ -119,14 +116,15 @@ func Run(o Options) (Report, error) {
 	for k := range max(o.Count, 1) {
 		for _, c := range cases {
 			r := o.one(nil, c, lab, o.Seed+uint64(k))
+			if o.Out != nil {
+				io.WriteString(o.Out, r.Head()+r.Text(""))
+			}
+			if o.After != nil {
+				o.After(r)
+			}
 			report.Results = append(report.Results, r)
-			switch {
-			case r.Verdict != Failed:
-			case r.Failure.Running:
-				report.Aborted = fmt.Sprintf("%s did not stop running", r.Test)
-				return report, nil
-			case o.KeepGoing != nil && !o.KeepGoing(r):
-				report.Aborted = fmt.Sprintf("%s failed", r.Test)
+			if r.Verdict == Failed && (r.Failure.Running || o.KeepGoing != nil && !o.KeepGoing(r)) {
+				report.Aborted = r.Test + " failed"
 				return report, nil
 			}
 		}
@@ -156,45 +154,24 @@ func (o *Options) one(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	if o.Before != nil {
 		o.Before(c, seed)
 	}
-	r := resultOf(c, seed)
-	r.Verdict, r.Why = Skipped, lab.Lacks(c)
 	if !c.Service {
-		r.Year = o.Year
+		c.Year = o.Year
 	}
-	if o.Out != nil {
-		io.WriteString(o.Out, r.Head())
+	if why := lab.Lacks(c); why != "" {
+		r := resultOf(c, seed)
+		r.Verdict, r.Why = Skipped, why
+		return r
 	}
-	if r.Why == "" {
-		if o.Mode == Aimed && !c.Service {
-			c.Servers, c.Unreliable, c.body = aimedServers, false, aim
-		}
-		l := newBase(c, seed, o.Real)
-		l.subject = lab.Subject(l)
-		l.changes, l.hears, l.mode = o.Changes, o.hears, o.Mode
-		l.past, l.lines, l.tells = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story
-		if o.Clock != nil {
-			stop := watchTurns(l, o.Clock, func(f *Failure) { o.After(l.result(f)) })
-			defer stop()
-		}
-		r = l.run(t, cmp.Or(o.RealLimit, RealLimit), cmp.Or(o.SpinLimit, SpinLimit))
-		if o.again != nil && !o.Real && r.Failure != nil && (r.Failure.Kind == rules.Spin || r.Failure.Kind == rules.Deadlock) {
-			if other, ok := o.again(); ok {
-				r = other
-			}
-		}
+	if o.Mode == Aimed && !c.Service {
+		c.Servers, c.Unreliable, c.body, c.extra = aimedServers, false, aim, nil
 	}
-	if !c.Service {
-		r.Year = o.Year
+	l := newBase(c, seed, o.Real)
+	l.subject = lab.Subject(l)
+	l.changes, l.hears, l.mode, l.onFinding = o.Changes, o.hears, o.Mode, o.OnFinding
+	l.past, l.lines, l.tells = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story
+	if o.Clock != nil {
+		stop := watchTurns(l, o.Clock, func(f *Failure) { o.After(l.result(f)) })
+		defer stop()
 	}
-	if o.Out != nil {
-		replay := ""
-		if o.Replay != nil {
-			replay = o.Replay(c.ID(), seed)
-		}
-		io.WriteString(o.Out, r.Text(replay))
-	}
-	if o.After != nil {
-		o.After(r)
-	}
-	return r
+	return l.run(t, cmp.Or(o.RealLimit, RealLimit), cmp.Or(o.SpinLimit, SpinLimit))
 }

@@ -1,11 +1,15 @@
 package textbook
 
 import (
+	"flag"
 	"testing"
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/util/tier"
 )
+
+// The textbook must also be free of findings beyond the course's checks.
+func init() { flag.Set("strict", "true") }
 
 // Part A: leader election.
 

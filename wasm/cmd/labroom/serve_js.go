@@ -8,7 +8,7 @@ import (
 )
 
 // serve_js.go: talks to the student's program. A stranger may have written the program. So it runs
-// in the page's sandbox, and its messages may be anything. raft/lab/harness/runner/order.go lists them.
+// in the page's sandbox, and its messages may be anything. raft/lab/harness/runner/protocol.go lists them.
 
 // serve connects a new program with the room, and gives it its saved state.
 func (t *tab) serve(program uint64, port js.Value) {

@@ -18,7 +18,6 @@ const maxKept = 32 << 10
 type output struct {
 	stdout, stderr *os.File
 	direct         *os.File // the standard output, past Written
-	results        *os.File
 
 	mu               sync.Mutex
 	tester, student  []byte
@@ -26,12 +25,7 @@ type output struct {
 }
 
 func newOutput() output {
-	direct := os.NewFile(os.Stdout.Fd(), "stdout")
-	results := direct
-	if runtime.GOOS == "wasip1" {
-		results, _ = os.OpenFile("/dev/events", os.O_WRONLY, 0) // without a host there are no results
-	}
-	return output{stdout: os.Stdout, stderr: os.Stderr, direct: direct, results: results}
+	return output{stdout: os.Stdout, stderr: os.Stderr, direct: os.NewFile(os.Stdout.Fd(), "stdout")}
 }
 
 // Written is called for each write to a file. It reports whether it has taken the bytes.

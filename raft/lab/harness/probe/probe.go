@@ -1,9 +1,8 @@
 // Package probe is linked into the test binary of a course's own tests. It runs one test in virtual time, feeds what
 // the hooks see to the rules, and reports the result. It has no say in the verdict, which comes from package testing.
 //
-// The host writes two lines to the standard input: a seal, and the JSON of an order. The result is the line "SEAL
-// result JSON", on the standard output or, under WASI, in /dev/events as for the lab's own tests. Every package of
-// the checkout imports this one, so the seal is read before any code under test runs.
+// The program speaks the protocol of package runner. Every package of the checkout imports this one, so the request is
+// read before any code under test runs.
 //
 //	probe.go    the order, the end of the test, the result
 //	output.go   what the tester and the student's code print
@@ -12,10 +11,8 @@
 package probe
 
 import (
-	"bufio"
 	"cmp"
 	crand "crypto/rand"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -23,13 +20,13 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
-	"runtime/metrics"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 )
 
@@ -45,19 +42,9 @@ type Settings struct {
 	Service bool
 }
 
-// An Request names the run. Its JSON is a subset of that of runner.Order.
-type Request struct {
-	Test  string `json:"test"`
-	Seed  uint64 `json:"seed,omitempty,string"`
-	Real  bool   `json:"real,omitempty"`
-	Lines bool   `json:"lines,omitempty"`
-}
-
 const (
 	// headStart is how far the processor time of a run may be ahead of its virtual time.
 	headStart = 10 * time.Second
-	// maxMemory is how many bytes a run may hold.
-	maxMemory = 2 << 30
 	// The garbage collector reorders goroutines, so it should not run before the heap has 64 MB. Near softMemory it
 	// runs as often as needed.
 	gcPercent, softMemory = 1600, 384 << 20
@@ -65,9 +52,8 @@ const (
 
 // A Run is the only run of the process.
 type Run struct {
-	Request
+	*runner.Host
 	Settings
-	seal  string
 	guest suite.External
 	began time.Time
 	out   output
@@ -89,14 +75,8 @@ func Begin(s Settings) *Run {
 	if run != nil {
 		panic("probe: the run has begun already")
 	}
-	r := &Run{Settings: s, deadline: s.Limit, out: newOutput()}
-	in := bufio.NewReader(os.Stdin)
-	seal, _ := in.ReadString('\n') // if it is missing, so is the order
-	if err := json.NewDecoder(in).Decode(&r.Request); err != nil {
-		fmt.Fprintln(os.Stderr, "this program is for tabraft lab run and lab grade only:", err)
-		os.Exit(1)
-	}
-	run, r.seal = r, strings.TrimSpace(seal)
+	r := &Run{Host: runner.Connect(), Settings: s, deadline: s.Limit, out: newOutput()}
+	run = r
 	os.Args = []string{os.Args[0], "-test.v", "-test.run=^Test" + regexp.QuoteMeta(r.Test) + "$"}
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
 	r.guest = suite.NewExternal(r.Test, r.Seed)
@@ -153,14 +133,14 @@ func (r *Run) Start() {
 // TooSlow is Result.Why of a run in which virtual time passes, but more slowly than real time.
 const TooSlow = "the servers compute so much that real time is faster"
 
-// watchLimits ends a run that holds too much memory, or that would be faster in real time.
+// watchLimits ends a run that uses too much memory, or that would be faster in real time.
 func (r *Run) watchLimits() {
-	held := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	go func() {
+		runner.WaitForMaxMemory()
+		message := fmt.Sprintf("the test uses more than %d MiB of memory", runner.MaxMemory>>20)
+		r.finish(suite.Failed, &suite.Failure{Kind: rules.BadState, Message: message})
+	}()
 	for last := time.Duration(0); ; time.Sleep(500 * time.Millisecond) {
-		if metrics.Read(held); held[0].Value.Uint64() > maxMemory {
-			message := fmt.Sprintf("the test holds more than %d MiB of memory", maxMemory>>20)
-			r.finish(suite.Failed, &suite.Failure{Kind: rules.BadState, Message: message})
-		}
 		now := r.guest.Elapsed() // while it stands still, the watchdog finds the loop
 		if !r.Real && now > last && r.guest.ProcessorTime() > now+headStart {
 			r.finish(suite.Untested, &suite.Failure{Message: TooSlow})
@@ -293,11 +273,7 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	lines, rest := r.out.texts()
 	result.Title, _, _ = strings.Cut(lines, "\n")
 	result.Lines = fmt.Sprintf("=== RUN   Test%s\n%s", r.Test, lines)
-	text, err := json.Marshal(result)
-	if err != nil {
-		text, _ = json.Marshal(suite.Result{Test: r.Test, Seed: r.Seed, Verdict: suite.Untested, Why: err.Error()})
-	}
 	r.out.direct.WriteString(rest)
-	fmt.Fprintf(r.out.results, "\n%s result %s\n", r.seal, text)
+	r.Emit(runner.ResultEvent, result)
 	syscall.Exit(0)
 }

@@ -21,28 +21,28 @@ type port struct {
 
 func (p port) post(message ...any) { p.Call("postMessage", message) }
 
-// sit runs the student's server on a seat. It returns only if the server cannot start.
-func sit(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) error {
+// serveSeat runs the student's server in a room. It returns only if the server cannot start.
+func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) error {
 	p := port{channel, make(chan struct{}, 1)}
 	type stored struct{ state, snapshot []byte }
 	begin := make(chan stored, 1)
 	var server atomic.Pointer[room.Server] // nil until Make has returned
 	p.Set("onmessage", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		message := args[0].Get("data")
-		word := message.Index(0).String()
+		kind := message.Index(0).String()
 		switch s := server.Load(); {
-		case word == "begin":
+		case kind == "begin":
 			begin <- stored{bytesFrom(message.Index(1)), bytesFrom(message.Index(2))}
-		case word == "saved":
+		case kind == "saved":
 			p.saved <- struct{}{}
 		case s != nil:
-			p.receive(s, word, message)
+			p.receive(s, kind, message)
 		}
 		return nil
 	}))
 	old := <-begin
 	s, err := room.NewServer(context.Background(), room.Config{
-		Seats: seat.Seats, Me: seat.Me, Make: makeRaft, Database: databaseIn(services), State: old.state, Snapshot: old.snapshot, Store: p,
+		Seats: seat.Seats, Me: seat.Me, Make: makeRaft, Database: serviceIn(services), State: old.state, Snapshot: old.snapshot, Store: p,
 		Send: func(to int, frame []byte) { p.post("frame", to, bytesTo(frame)) },
 		Tell: func(d room.Digest) {
 			text, err := json.Marshal(d)
@@ -62,12 +62,12 @@ func sit(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) error 
 	select {}
 }
 
-// startDatabase is room.Config.Database.
-type startDatabase = func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
+// startService is room.Config.Database.
+type startService = func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
 
-// databaseIn returns the function that starts a server of the student's key/value service, or nil if there
+// serviceIn returns the function that starts a server of the student's key/value service, or nil if there
 // is none. The services are kvsuite.Labs: see Main.
-func databaseIn(services []suite.Lab) startDatabase {
+func serviceIn(services []suite.Lab) startService {
 	for _, s := range services {
 		if s, ok := s.(interface {
 			CanRun() bool
@@ -80,8 +80,8 @@ func databaseIn(services []suite.Lab) startDatabase {
 }
 
 // receive takes a message for the server. It must not wait.
-func (p port) receive(s *room.Server, word string, message js.Value) {
-	switch word {
+func (p port) receive(s *room.Server, kind string, message js.Value) {
+	switch kind {
 	case "frame":
 		s.Receive(message.Index(1).Int(), bytesFrom(message.Index(2)))
 	case "down":

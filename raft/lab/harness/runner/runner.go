@@ -1,120 +1,179 @@
-// Package runner is the program around a student's package. It runs the suite and writes each
-// result as a line of JSON. `tabraft lab run` builds the program with the student's package and
-// starts it once for each core. In a page, a Worker runs one test with it (see Order).
+// Package runner is the main function of the program that tests a student's package. Its host is `tabraft lab run`,
+// the grader's sandbox, or a Worker of the lab's page.
+//
+// There is one protocol: the host sends one Request as JSON, the program handles it, emits events, and exits. An event
+// is a kind and a JSON value. The program never waits for the host meanwhile, so a run depends only on its seed.
+// Package probe speaks the same protocol for a course's own tests.
+//
+// Only the transport differs. A process or a WASI module uses streams (host.go). A Worker uses a JavaScript object
+// (host_js.go), because its streams are asynchronous, and a test cannot yield to the event loop in virtual time.
+//
+// Read protocol.go first, then runner.go. room_js.go runs the student's Raft as a server of a room.
 package runner
 
 import (
 	"encoding/json"
-	"flag"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"regexp"
+	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"slices"
-	"sync/atomic"
+	"strings"
 	"time"
 
+	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/suite"
 )
 
-// Exit statuses of the program. A panic gives 2.
+// Misused is the exit status of a program that was not started by a host.
+const Misused = 10
+
 const (
-	// Passed: all tests that ran passed.
-	Passed = 0
-	// Failed: at least one test failed.
-	Failed = 1
-	// Misused: no test ran.
-	Misused = 10
-	// Aborted: a goroutine of a test cannot be stopped, so the remaining tests did not run.
-	Aborted = 11
-	// OutOfMemory: the program used more than MaxMemory.
-	OutOfMemory = 12
+	// MaxMemory is the heap size, in bytes, at which a native program is stopped.
+	MaxMemory = 2 << 30
+	// gcPercent is so high that a test in WebAssembly, which needs less than 64 MB, ends before the first garbage
+	// collection. The collector shares its random numbers with select and map iteration, so a collection would make
+	// the run depend on the size of the program and of the request.
+	gcPercent = 1600
+	// softMemoryLimit makes the garbage collector run well before the 1 GiB at which a program in a page dies. With
+	// gcPercent alone, 64 MB of live data would be enough to exhaust that.
+	softMemoryLimit = 512 << 20
 )
 
-// MaxMemory is how many bytes the program may use.
-const MaxMemory = 2 << 30
-
-// ModeVariable is the environment variable with the suite.Mode of the runs. It is no flag, because folders of
-// `tabraft lab new` keep an older copy of this package, which would refuse an unknown flag.
-const ModeVariable = "TABRAFT_LAB_MODE"
-
-// memoryInterval is the time between checks of MaxMemory.
-const memoryInterval = 100 * time.Millisecond
-
-// Main runs the tests that the command line selects, with a student's Make in the form of any year.
-// services are the student's services on that Raft, each as a kvsuite.Lab. Main does not return.
-//
-//	-run PATTERN   which tests, as go test's -run: those of the Raft, or else those of a service
-//	-seed N        of the first run
-//	-count N       runs of each test, with seeds N, N+1, ...
-//	-real          in real time
-//	-past TIME     how long a run goes on after a rule was broken
-//	-rows GAPS     try the rows of these gaps instead, as 1,2 or all, and write one gapcases.Answers for each gap
-//	-results FD    the file descriptor (on Windows, the handle) for the results; the default is the standard
-//	               output, which the student's code also writes to
-//
-// Under GOOS=js, if the host has set tabraftLab, Main carries out its order instead: see Order.
-//
-// This package must not import database. Otherwise the programs of all students would contain it, also
-// of those who have no service.
-func Main(makeRaft any, services ...suite.Lab) {
-	if served(makeRaft, services) {
-		os.Exit(Passed)
-	}
-	o := suite.Options{Mode: suite.Mode(os.Getenv(ModeVariable))}
-	flag.StringVar(&o.Run, "run", "", "which tests, as go test's -run")
-	flag.Uint64Var(&o.Seed, "seed", 0, "seed of the first run")
-	flag.IntVar(&o.Count, "count", 1, "runs of each test")
-	flag.BoolVar(&o.Real, "real", false, "in real time")
-	flag.DurationVar(&o.Past, "past", 0, "how long to go on after a rule was broken")
-	inRows := flag.String("rows", "", "try the rows of these gaps instead, as 1,2 or all")
-	results := flag.Uint("results", 1, "file descriptor for the results")
-	flag.Parse()
-	o.Make = tested(makeRaft, services, o.Run)
-
-	// Ctrl-C reaches all programs of a terminal. The program that started this one stops it, and
-	// must not report a crash of the Raft.
-	signal.Ignore(os.Interrupt)
-	var running atomic.Pointer[string]
-	go watchMemory(&running)
-	out := json.NewEncoder(os.Stdout)
-	if *results != 1 {
-		out = json.NewEncoder(os.NewFile(uintptr(*results), "results"))
-	}
-	if *inRows != "" {
-		var gaps []int
-		if *inRows != "all" {
-			if err := json.Unmarshal([]byte("["+*inRows+"]"), &gaps); err != nil {
-				end(Misused, err.Error())
-			}
-		}
-		gapcases.Ask(makeRaft, func(a gapcases.Answers) { out.Encode(a) }, gaps...)
-		os.Exit(Passed)
-	}
-	o.Before = func(c suite.Case, seed uint64) {
-		what := fmt.Sprintf("test %s with seed %d", c.ID(), seed)
-		running.Store(&what)
-	}
-	o.After = func(r suite.Result) {
-		if err := out.Encode(r); err != nil {
-			end(Misused, err.Error())
-		}
-	}
-	report, err := suite.Run(o)
-	switch {
-	case err != nil:
-		end(Misused, err.Error())
-	case report.Aborted != "":
-		end(Aborted, report.Aborted)
-	case !report.Passed():
-		os.Exit(Failed)
-	}
-	os.Exit(Passed)
+// A Host is the program's connection to whoever started it.
+type Host struct {
+	Request
+	send func(kind string, value []byte)
+	// Only a Worker has these: a clock for suite.Options, and a function that handles Request.Room.
+	clock    func() time.Duration
+	joinRoom func(makeRaft any, services []suite.Lab) error
 }
 
-// tested returns what has the tests that a pattern matches: the student's Make, or one of the services.
-func tested(makeRaft any, services []suite.Lab, pattern string) any {
+// Emit sends an event to the host.
+func (h *Host) Emit(kind string, value any) {
+	text, err := json.Marshal(value)
+	if err != nil {
+		kind, text = RefusedEvent, []byte(`"a result cannot be encoded as JSON"`)
+	}
+	h.send(kind, text)
+}
+
+// Connect returns the host with its request. It exits if there is none.
+func Connect() *Host {
+	h, err := connect()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "this program must be started by tabraft lab:", err)
+		os.Exit(Misused)
+	}
+	return h
+}
+
+// Main handles the host's request and exits. makeRaft is the student's Make, in the form of any year, and services are
+// the student's services on that Raft. Each is a kvsuite.Lab, but importing kvsuite here would link it into the
+// programs of students who have no service.
+func Main(makeRaft any, services ...suite.Lab) {
+	h := Connect()
+	if err := h.handle(makeRaft, services); err != nil {
+		h.Emit(RefusedEvent, err.Error())
+	}
+	os.Exit(0)
+}
+
+func (h *Host) handle(makeRaft any, services []suite.Lab) error {
+	switch {
+	case h.Explain != "":
+		h.Emit(CrashEvent, h.explainCrash())
+	case h.AllGaps || len(h.Gaps) > 0:
+		var all []gapcases.Answers
+		gapcases.Ask(makeRaft, func(a gapcases.Answers) {
+			all = append(all, a)
+			h.Emit(GapsEvent, all) // after each gap, because the next one may crash
+		}, h.Gaps...)
+	case h.Shorten != "" && h.Disclosure.Has(disclosure.Everything):
+		h.Emit(ShortEvent, suite.Shortest(makeRaft, h.Shorten, func(tried int) { h.Emit(TriedEvent, tried) }))
+	case h.Room != nil && h.joinRoom == nil:
+		return errors.New("only a page can join a room")
+	case h.Room != nil:
+		return h.joinRoom(makeRaft, services)
+	case h.Exam:
+		limitProcess()
+		questions, err := exam.Make(makeRaft, h.Seed)
+		h.Emit(ExamEvent, questions)
+		return err
+	default:
+		limitProcess()
+		return h.runTest(makeRaft, services)
+	}
+	return nil
+}
+
+func (h *Host) explainCrash() CrashReport {
+	switch crash, found := suite.ExplainCrash(h.Explain); {
+	case !found:
+		return CrashReport{}
+	case h.Disclosure.Has(disclosure.Everything):
+		return CrashReport{Found: true, Text: crash.String(), Code: crash.Code}
+	}
+	return CrashReport{Found: true, Text: "see the program's output"}
+}
+
+func (h *Host) runTest(makeRaft any, services []suite.Lab) error {
+	pattern := "^Test" + regexp.QuoteMeta(strings.TrimPrefix(h.Test, "Test")) + "$"
+	o := suite.Options{
+		Make: labFor(makeRaft, services, pattern), Run: pattern, Seed: h.Seed, Count: h.Count, Mode: h.Mode,
+		Real: h.Real, Past: h.Past, Changes: h.Changes, Lines: h.Lines, Story: h.Story, Clock: h.clock,
+	}
+	if h.Judge != nil {
+		return h.judge(o)
+	}
+	o.OnFinding = func(r suite.Result) { h.emitResult(FindingEvent, r) }
+	o.After = func(r suite.Result) {
+		if h.emitResult(ResultEvent, r); r.Failure != nil && r.Failure.Running {
+			os.Exit(0) // After may be called from inside an endless loop
+		}
+	}
+	_, err := suite.Run(o)
+	return err
+}
+
+// judge handles Request.Judge. If a follow-up run cannot be stopped, it exits without a result.
+func (h *Host) judge(o suite.Options) error {
+	var first suite.Result
+	if err := json.Unmarshal(h.Judge, &first); err != nil {
+		return err
+	}
+	r, err := suite.Judge(first, func(mode suite.Mode) (next suite.Result, err error) {
+		o.Mode, o.After = mode, func(r suite.Result) {
+			if next = r; r.Failure != nil && r.Failure.Running {
+				os.Exit(0)
+			}
+		}
+		_, err = suite.Run(o)
+		return next, err
+	})
+	if err == nil {
+		h.emitResult(ResultEvent, r)
+	}
+	return err
+}
+
+func (h *Host) emitResult(kind string, r suite.Result) {
+	r = h.Disclosure.Cut(r)
+	out := Result{Result: r, Text: r.Text(h.Replay), NeedsJudge: h.Mode == suite.Complete && r.NeedsJudge()}
+	if r.Verdict == suite.Passed {
+		out.Line = r.Stats()
+	}
+	h.Emit(kind, out)
+}
+
+// labFor returns the value for suite.Options.Make that has a test matching the pattern: the Raft or a service.
+func labFor(makeRaft any, services []suite.Lab, pattern string) any {
 	if _, err := suite.Select(pattern); err != nil {
 		for _, s := range append(slices.Clip(services), suite.Scenes(makeRaft)) {
 			if _, err := suite.SelectFrom(s.Cases(), pattern); err == nil {
@@ -125,23 +184,26 @@ func tested(makeRaft any, services []suite.Lab, pattern string) any {
 	return makeRaft
 }
 
-func end(status int, why string) {
-	fmt.Fprintln(os.Stderr, why)
-	os.Exit(status)
+// limitProcess sets up memory limits and signals for running tests.
+func limitProcess() {
+	if runtime.GOARCH == "wasm" { // the host enforces a hard limit
+		debug.SetGCPercent(gcPercent)
+		debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // the grader's sandbox sets a lower limit
+		return
+	}
+	// Ctrl-C reaches all processes of a terminal. The host stops this one, and must not see that as a crash.
+	signal.Ignore(os.Interrupt)
+	go func() {
+		WaitForMaxMemory()
+		fmt.Fprintf(os.Stderr, "the test uses more than %d MiB of memory\n", MaxMemory>>20)
+		os.Exit(1)
+	}()
 }
 
-// watchMemory ends the program before it uses all memory of the machine. It also runs while another
-// goroutine never waits, except under GOOS=js. There the page checks the memory, too.
-func watchMemory(running *atomic.Pointer[string]) {
-	held := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
-	for {
-		time.Sleep(memoryInterval)
-		if metrics.Read(held); held[0].Value.Uint64() > MaxMemory {
-			what := "the program"
-			if p := running.Load(); p != nil {
-				what = *p
-			}
-			end(OutOfMemory, fmt.Sprintf("%s holds more than %d MiB of memory", what, MaxMemory>>20))
-		}
+// WaitForMaxMemory returns when the heap exceeds MaxMemory. It must be called outside a test's bubble.
+func WaitForMaxMemory() {
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	for metrics.Read(heap); heap[0].Value.Uint64() <= MaxMemory; metrics.Read(heap) {
+		time.Sleep(100 * time.Millisecond)
 	}
 }

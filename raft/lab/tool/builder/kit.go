@@ -88,7 +88,7 @@ func Find(ctx context.Context, dir string) (*Package, error) {
 		return nil, fmt.Errorf("%s has no package that can be tested: %s", dir, why)
 	case p.Name == "main":
 		return nil, fmt.Errorf("%s is a program (package main); the lab tests a package with a function Make", dir)
-	case runner.Name == "":
+	case runner.Name == "" && ownLibrary(p.Module.Dir) == nil:
 		return nil, fmt.Errorf("%s is in a module without the lab's packages; `tabraft lab new FOLDER` makes one with them, into which you can put your raft.go", dir)
 	}
 	return &Package{Dir: p.Dir, Root: p.Module.Dir, Import: p.ImportPath, Name: p.Name}, nil
@@ -205,6 +205,11 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 	}
 	changed.Replace[filepath.Join(p.Root, folder, "main.go")] = file
 	maps.Copy(changed.Replace, other)
+	if mod := ownLibrary(p.Root); mod != nil && !p.copied {
+		if changed.Replace[filepath.Join(p.Root, "go.mod")], err = withCurrentLibrary(mod, temp); err != nil {
+			return err
+		}
+	}
 	if out, err = filepath.Abs(out); err != nil {
 		return err
 	}

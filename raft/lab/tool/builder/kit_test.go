@@ -2,7 +2,6 @@ package builder
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"os"
@@ -13,7 +12,6 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/util/must"
@@ -44,15 +42,9 @@ func TestNewModuleBuildsAndRuns(t *testing.T) {
 	}
 	program := filepath.Join(t.TempDir(), "program")
 	must.Succeed(t, p.Build(t.Context(), program))
-	out, err := exec.CommandContext(t.Context(), program, "-run", "InitialElection", "-seed", "7").Output()
-	var exit *exec.ExitError
-	if !errors.As(err, &exit) || exit.ExitCode() != runner.Failed {
-		t.Fatalf("%v: %s", err, out)
-	}
-	var r suite.Result
-	if err := json.Unmarshal(out, &r); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	report, err := Run(t.Context(), program, Options{Run: "InitialElection", Seed: 7, Count: 1, Parallel: 1})
+	must.Succeed(t, err)
+	r := report.Results[0]
 	if r.Test != "InitialElection2A" || r.Seed != 7 || r.Verdict == suite.Passed || r.Failure == nil {
 		t.Fatalf("%+v", r)
 	}

@@ -9,8 +9,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing/fstest"
+
+	"golang.org/x/mod/modfile"
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
@@ -251,4 +254,24 @@ func writeLibrary(dir string) error {
 	files["README"] = "The packages of tabraft's Raft lab that your Raft is tested with.\n" +
 		"Leave them as they are: your grade comes from others like them.\n"
 	return toolchain.WriteFiles(dir, files)
+}
+
+// ownLibrary returns the go.mod in root if the module has its own copy of the lab's packages, and otherwise nil.
+func ownLibrary(root string) *modfile.File {
+	text, _ := os.ReadFile(filepath.Join(root, "go.mod")) // the go command reports errors
+	mod, err := modfile.Parse("go.mod", text, nil)
+	if err != nil || !slices.ContainsFunc(mod.Replace, func(r *modfile.Replace) bool {
+		return r.Old.Path == "tabraft" && filepath.Clean(r.New.Path) == libraryFolder
+	}) {
+		return nil
+	}
+	return mod
+}
+
+// withCurrentLibrary writes the lab's packages into temp, and returns the path of a go.mod that uses them. The module's
+// own copy is as old as the module, so its runner may speak another protocol. Only go test uses that copy.
+func withCurrentLibrary(mod *modfile.File, temp string) (string, error) {
+	library, file := filepath.Join(temp, libraryFolder), filepath.Join(temp, "module.mod")
+	err := errors.Join(writeLibrary(library), mod.AddReplace("tabraft", "", library, ""))
+	return file, errors.Join(err, os.WriteFile(file, modfile.Format(mod.Syntax), 0o600))
 }

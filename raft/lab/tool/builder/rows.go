@@ -1,19 +1,18 @@
 package builder
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"strings"
 
 	"tabraft/raft/lab/harness/gapcases"
+	"tabraft/raft/lab/harness/runner"
 )
 
 // buildWithRows is like build. If the Raft has gaps, its program can try their rows: see FirstWrongRow.
@@ -67,16 +66,13 @@ func (p *Package) FirstWrongGap(ctx context.Context, program string) string {
 	if p.offersToRows() == "" {
 		return ""
 	}
-	said, err := exec.CommandContext(ctx, program, "-rows", "all").Output()
-	if err != nil {
-		return "" // the tests say why
-	}
-	for line := range bytes.Lines(said) {
-		var a gapcases.Answers
-		if json.Unmarshal(line, &a) != nil { // the student's code has printed it
-			continue
-		}
-		if why := a.Wrong(); why != "" {
+	var answers []gapcases.Answers
+	err := (&Process{Path: program}).Run(ctx, runner.Request{AllGaps: true}, func(_ string, value []byte) error {
+		answers = nil
+		return json.Unmarshal(value, &answers)
+	})
+	for _, a := range answers {
+		if why := a.Wrong(); err == nil && why != "" {
 			return fmt.Sprintf("Gap %d is not right yet. %s", a.Gap, why)
 		}
 	}

@@ -1,20 +1,11 @@
 package builder
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
 	"regexp"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"tabraft/raft/lab/harness/course"
@@ -28,10 +19,6 @@ import (
 const (
 	// chunk is the number of seeds of a test that one program runs.
 	chunk = 10
-	// maxOutput is how many bytes of a student's output are kept, at least. They are the last ones.
-	maxOutput = 64 << 10
-	// maxResult is the maximum length of a line with a result, in bytes.
-	maxResult = 64 << 20
 	// maxLoops is how many runs in a row may end in a loop that never waits. Each takes
 	// suite.SpinLimit or more, and the next runs would end in the same way.
 	maxLoops = 2
@@ -155,13 +142,16 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 
 // tasks returns the starts of the program that run some tests.
 func (o Options) tasks(cases []suite.Case) (all []task) {
-	size := chunk
+	size, mode := chunk, suite.StopAtFinding
+	if o.Judge {
+		mode = suite.Complete
+	}
 	if o.Real || o.Once != nil { // goroutines that go on after Kill would take time from the next run
 		size = 1
 	}
 	for at := 0; at < o.Count; at += size {
 		for _, c := range cases {
-			all = append(all, task{c, o.Seed + uint64(at), min(size, o.Count-at), suite.Strict})
+			all = append(all, task{c, o.Seed + uint64(at), min(size, o.Count-at), mode})
 		}
 	}
 	return all
@@ -248,151 +238,43 @@ func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err 
 	return r, err
 }
 
-// earlierRun matches the end of a program in which a package variable has a channel, a timer or a
-// WaitGroup of an earlier run, such as that of a goroutine that prints. In virtual time Go forbids to
-// use it. It is no mistake, so the next run gets a program of its own.
-var earlierRun = regexp.MustCompile(`(?m)^fatal error: .*synctest`)
+// staleBubble matches the crash of a program whose package variables hold a channel, timer or WaitGroup of an earlier
+// run, for example that of a logging goroutine. Go forbids using it in another bubble. This is not the student's
+// mistake, so the run is repeated in a new process.
+var staleBubble = regexp.MustCompile(`(?m)^fatal error: .*synctest`)
 
-// runProgram starts the program once and returns how many runs it made, at least one.
+// runProgram starts the program once and returns the number of runs that it made, at least one.
 func runProgram(ctx context.Context, program string, real bool, t task, done func(Result)) (ran int, err error) {
-	results, w, err := os.Pipe()
-	if err != nil {
-		return 0, err
-	}
-	defer results.Close()
-	c := exec.CommandContext(ctx, program, "-run", "^Test"+t.test.ID()+"$", "-seed", strconv.FormatUint(t.seed, 10),
-		"-count", strconv.Itoa(t.count))
-	c.Args = append(c.Args, "-results", fmt.Sprint(inherit(c, w)))
-	if real {
-		c.Args = append(c.Args, "-real")
-	}
-	c.Env = append(c.Environ(), runner.ModeVariable+"="+string(t.mode))
-	var printed, said Tail
-	c.Stdout, c.Stderr = &printed, &said
-	if err := c.Start(); err != nil {
-		w.Close()
-		return 0, err
-	}
-	w.Close()
-	lines := bufio.NewScanner(results)
-	lines.Buffer(nil, maxResult)
-	for lines.Scan() {
+	p := &Process{Path: program}
+	var finding *suite.Failure // of the current run
+	stuck := false
+	request := runner.Request{Test: t.test.ID(), Seed: t.seed, Count: t.count, Mode: t.mode, Real: real}
+	err = p.Run(ctx, request, func(kind string, value []byte) error {
 		var r Result
-		if err := json.Unmarshal(lines.Bytes(), &r.Result); err != nil {
-			return 0, fmt.Errorf("the program gave a result that cannot be read: %w", err)
+		if err := json.Unmarshal(value, &r.Result); err != nil {
+			return fmt.Errorf("cannot read a result of the test program: %w", err)
+		}
+		if finding = r.Failure; kind == runner.FindingEvent {
+			return nil
 		}
 		if r.Verdict != suite.Passed {
-			r.Output = LastLines(printed.String() + said.String())
+			r.Output = p.Output()
 		}
-		ran++
+		ran, finding, stuck = ran+1, nil, r.Failure != nil && r.Failure.Running
 		done(r)
-	}
-	io.Copy(io.Discard, results)
-	err = c.Wait()
-	if ctx.Err() != nil {
-		return ran, ctx.Err()
-	}
-	var exit *exec.ExitError
-	switch {
-	case err != nil && !errors.As(err, &exit):
+		return nil
+	})
+	if err != nil || ran == t.count || stuck || ran > 0 && staleBubble.MatchString(p.Stderr.String()) {
 		return ran, err
-	case ran == t.count:
-		return ran, nil
-	case err != nil && exit.ExitCode() == runner.Misused:
-		return ran, errors.New(said.String())
-	case err != nil && exit.ExitCode() == runner.Aborted && ran > 0:
-		return ran, nil // the result says why
-	case ran > 0 && earlierRun.MatchString(said.String()):
-		return ran, nil
 	}
-	// The program ended in the run after the last reported one: by a panic, or by the student's
-	// os.Exit or log.Fatal, with any status.
-	r := CrashResult(t.test.ID(), t.seed+uint64(ran), cmp.Or(said.String(), c.ProcessState.String()), printed.String())
+	r := p.Crash(t.test.ID(), t.seed+uint64(ran))
 	r.Title, r.Service, r.Peers = t.test.Title, t.test.Service, t.test.Servers
-	if r.Service && r.Failure != nil {
+	if r.Failure != nil && finding != nil { // after a finding, only the course's steps run
+		r.Course = suite.Failed
+		r.Failure.ExplainBy(finding)
+	} else if r.Failure != nil && r.Service {
 		r.Failure.Finding = causes.Panicked(r.Failure.Message)
 	}
 	done(r)
 	return ran + 1, nil
-}
-
-// CrashResult returns the result of a run in which the program died. said is what the program wrote to the
-// standard error, and printed what it wrote to the standard output.
-func CrashResult(test string, seed uint64, said, printed string) Result {
-	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed, Course: suite.Failed}, Output: printed}
-	if c, err := suite.Find(test); err == nil {
-		r.Title, r.Peers = c.Title, c.Servers
-		if c.HasExtraSteps() { // the program may have died in them
-			r.Course = ""
-		}
-	}
-	// A student's println writes to the standard error, too.
-	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
-		if i := strings.Index(said, begin); i >= 0 {
-			printed += said[:i+1]
-			said = said[i+1:]
-		}
-	}
-	r.Failure = &suite.Failure{}
-	if crash, ok := suite.ExplainCrash(said); ok && crash.InLab() {
-		r.Verdict, r.Why, r.Failure, r.Course = suite.Untested, suite.LabPanic(crash.Message), nil, ""
-	} else if ok {
-		r.Failure.Message, r.Failure.Stacks = crash.String(), crash.Stack
-	} else { // the last line says why, as after log.Fatal
-		said = strings.TrimSpace(said)
-		last := strings.LastIndexByte(said, '\n') + 1
-		r.Failure.Message, printed = "the program ended: "+said[last:], printed+said[:last]
-	}
-	r.Output = LastLines(printed)
-	return r
-}
-
-// shownLines is the maximum number of lines of a student's output in a report.
-const shownLines = 40
-
-// LastLines returns the end of a student's output.
-func LastLines(s string) string {
-	lines := strings.SplitAfter(s, "\n")
-	if n := len(lines) - shownLines; n > 0 {
-		return fmt.Sprintf("(%d lines before these are left out)\n%s", n, strings.Join(lines[n:], ""))
-	}
-	return s
-}
-
-// A Tail keeps the end of the text that is written to it, and counts the lines that it drops.
-type Tail struct {
-	mu      sync.Mutex
-	buf     []byte
-	dropped int // lines
-}
-
-var crashStart = regexp.MustCompile(`(?m)^(panic|fatal error): `)
-
-func (t *Tail) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.buf = append(t.buf, p...)
-	if len(t.buf) > 2*maxOutput {
-		cut := len(t.buf) - maxOutput
-		if i := bytes.IndexByte(t.buf[cut:], '\n'); i >= 0 {
-			cut += i + 1
-		}
-		var crash []byte // the beginning of a crash report has the cause, and may be followed by thousands of stacks
-		if at := crashStart.FindIndex(t.buf[:cut]); at != nil {
-			crash = t.buf[at[0]:min(cut, at[0]+maxOutput/4)]
-			crash = crash[:bytes.LastIndexByte(crash, '\n')+1]
-		}
-		t.dropped += bytes.Count(t.buf[:cut], []byte("\n")) - bytes.Count(crash, []byte("\n"))
-		t.buf = slices.Concat(crash, t.buf[cut:])
-	}
-	return len(p), nil
-}
-
-func (t *Tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.dropped == 0 {
-		return string(t.buf)
-	}
-	return fmt.Sprintf("(%d lines before these are left out)\n%s", t.dropped, t.buf)
 }

@@ -2,9 +2,7 @@ package builder
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -30,26 +28,21 @@ func TestMain(m *testing.M) {
 	if how == "" {
 		os.Exit(m.Run())
 	}
-	flags := flag.NewFlagSet("", flag.ExitOnError)
-	test := flags.String("run", "", "")
-	seed := flags.Uint64("seed", 0, "")
-	results := flags.Uint("results", 3, "")
-	flags.Int("count", 1, "")
-	flags.Parse(os.Args[1:])
+	host := runner.Connect()
 	if how == "fatal" {
 		log.SetFlags(0)
 		log.Print("server 1 leads")
 		log.Fatal("no entry at this index")
 	}
-	r := suite.Result{Test: strings.TrimSuffix(strings.TrimPrefix(*test, "^Test"), "$"), Seed: *seed, Verdict: suite.Verdict(how)}
+	r := suite.Result{Test: host.Test, Seed: host.Seed, Verdict: suite.Verdict(how)}
 	if how == "loops" {
-		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Kind: rules.Spin, Message: "it never waits",
+		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Kind: rules.Spin, Message: "it never waits", Running: true,
 			Loop: &suite.Loop{Server: "1", Still: 5, Calls: []rules.Code{{File: "raft.go", Line: 3, Func: "(*Raft).killed"}, {File: "raft.go", Line: 7, Func: "(*Raft).ticker"}}}}
 	}
-	json.NewEncoder(os.NewFile(uintptr(*results), "results")).Encode(r)
+	host.Emit(runner.ResultEvent, r)
 	switch {
 	case how == "loops":
-		os.Exit(runner.Aborted)
+		os.Exit(0)
 	case os.Getenv(endsBy) != "":
 		fmt.Fprintln(os.Stderr, os.Getenv(endsBy))
 		os.Exit(2)

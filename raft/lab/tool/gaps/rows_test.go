@@ -1,13 +1,11 @@
 package gaps
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -16,6 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/gapcases"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/mutants"
@@ -103,23 +102,27 @@ func ask(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	said, err := exec.CommandContext(ctx, program, "-rows",
-		strings.Trim(strings.ReplaceAll(fmt.Sprint(gaps), " ", ","), "[]")).Output()
+	answers := answersOf(ctx, t, program, gaps...)
 	all := map[int]gapcases.Answers{}
-	if err != nil {
-		for _, gap := range gaps {
-			if len(gaps) > 1 {
-				maps.Copy(all, ask(t, program, gap))
-			}
-		}
-		return all
-	}
-	for in := json.NewDecoder(bytes.NewReader(said)); in.More(); {
-		var a gapcases.Answers
-		if err := in.Decode(&a); err != nil {
-			t.Fatalf("%s: %v\n%s", program, err, said)
-		}
+	for _, a := range answers {
 		all[a.Gap] = a
+	}
+	for _, gap := range gaps {
+		if _, answered := all[gap]; !answered && len(gaps) > 1 {
+			maps.Copy(all, ask(t, program, gap))
+		}
+	}
+	return all
+}
+
+// answersOf returns the answers that a program gives before it ends.
+func answersOf(ctx context.Context, t *testing.T, program string, gaps ...int) (all []gapcases.Answers) {
+	err := (&builder.Process{Path: program}).Run(ctx, runner.Request{Gaps: gaps}, func(_ string, value []byte) error {
+		all = nil
+		return json.Unmarshal(value, &all)
+	})
+	if err != nil && ctx.Err() == nil {
+		t.Fatalf("%s: %v", program, err)
 	}
 	return all
 }
@@ -148,9 +151,8 @@ var inFolder = map[string][]int{
 func TestPanicLeavesEarlierRows(t *testing.T) {
 	tier.Lab(t)
 	program := compiled(t, "", []mutants.Mutant{answered("panics", map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
-	said, err := exec.Command(program, "-rows", "7,8,9").Output()
-	if lines := strings.Count(string(said), "\n"); err == nil || lines != 2 {
-		t.Errorf("%d gaps have answers (%v)\n%s", lines, err, said)
+	if answers := answersOf(t.Context(), t, program, 7, 8, 9); len(answers) != 2 {
+		t.Errorf("%d gaps have answers: %+v", len(answers), answers)
 	}
 }
 

@@ -234,7 +234,7 @@ func (c *chance) Read(b []byte) (int, error) {
 }
 
 // sealed is the file /dev/events. Lines that begin with the seal are events of the program around the submission: see
-// raft/lab/harness/runner/served_wasip1.go. It ignores all others.
+// raft/lab/harness/runner/host.go. It ignores all others.
 type sealed struct {
 	seal   []byte
 	line   []byte

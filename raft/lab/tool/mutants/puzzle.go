@@ -1,18 +1,17 @@
 package mutants
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os/exec"
-	"strconv"
 	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
 )
 
 // A Puzzle is a run of a Raft with one bug, for people who want to find it: which server made a
@@ -113,20 +112,19 @@ func find(name string) (Mutant, error) {
 
 // puzzle returns the shortest story in which the bug's rule was broken.
 func (b Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
-	run := exec.CommandContext(ctx, program, "-run", "^Test"+test+"$", "-seed", "1", "-count", strconv.Itoa(puzzleSeeds), "-past", past.String())
-	out, err := run.Output()
-	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
-		return Puzzle{}, err
-	}
 	var best Puzzle
-	for line := range bytes.Lines(out) {
+	request := runner.Request{Test: test, Seed: 1, Count: puzzleSeeds, Past: past}
+	err := (&builder.Process{Path: program}).Run(ctx, request, func(_ string, value []byte) error {
 		var r suite.Result
-		if err := json.Unmarshal(line, &r); err != nil {
-			return Puzzle{}, err
-		}
-		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == b.Rule && (best.Story == nil || len(f.Story.Events) < len(best.Story.Events)) {
+		err := json.Unmarshal(value, &r)
+		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == b.Rule &&
+			(best.Story == nil || len(f.Story.Events) < len(best.Story.Events)) {
 			best = Puzzle{Test: r.Title, Story: f.Story, Finding: f.Finding, Belief: b.Belief}
 		}
+		return err
+	})
+	if err != nil {
+		return Puzzle{}, err
 	}
 	if best.Story == nil {
 		return Puzzle{}, fmt.Errorf("%d runs of %s do not break the rule %s", puzzleSeeds, test, b.Rule)

@@ -263,7 +263,9 @@ func (t *taking) root() string {
 // placeOf returns the folder in the Work for a folder of the checkout. The top of the Work is for the
 // package that is taken over, so a Raft from there gets a folder.
 func (t *taking) placeOf(folder string) string {
-	if folder == "." {
+	if folder == "." && t.service == "." { // a module of `lab new -from` has the service at its top
+		return string(ServiceIn(t.from, "."))
+	} else if folder == "." {
 		return "raft"
 	}
 	if inside, ok := strings.CutPrefix(folder+"/", t.service+"/"); ok && t.service != "" {

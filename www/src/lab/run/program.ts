@@ -15,8 +15,10 @@ export interface Job {
 export interface Order {
   test?: string;
   seed?: string;
-  /** "course" runs the course's steps alone, without the lab's rules: suite.Mode. */
-  mode?: "course";
+  /** suite.Mode. Without one, a run stops at the first finding. */
+  mode?: "complete" | "course";
+  /** An earlier result that needs follow-up runs. */
+  judge?: object;
   replay?: string;
   lines?: boolean;
   story?: boolean;
@@ -84,7 +86,8 @@ export interface Outcome {
    * that prove it. */
   story?: Story;
   finding?: Finding;
-  /** What the course's own steps say of a failed run. It is missing while a finding has ended the run early. */
+  /** The course's verdict on a failed run. If it is "passed", the other fields describe a finding beyond the course's
+   * test. It is missing in runs with changed messages, which stop at the first finding. */
   course?: "passed" | "failed";
   /** The violation of safety that was observed. Without one, a finding is a suspicion. */
   harm?: string;
@@ -149,15 +152,19 @@ interface Told {
   story?: Story;
   trials?: string[];
   course?: "passed" | "failed";
-  failure?: {
-    kind: string;
-    message: string;
-    harm?: string;
-    finding?: Finding;
-    story?: Story;
-    code?: Code;
-    stacks?: string;
-  };
+  needsJudge?: boolean;
+  failure?: Failure;
+  /** A finding in a run that passes the course's test. */
+  beyond?: Failure;
+}
+interface Failure {
+  kind: string;
+  message: string;
+  harm?: string;
+  finding?: Finding;
+  story?: Story;
+  code?: Code;
+  stacks?: string;
 }
 interface Explained {
   found: boolean;
@@ -167,7 +174,7 @@ interface Explained {
 
 /** The connections of a server of a room. */
 export interface Around {
-  /** The port for the messages that raft/lab/harness/runner/order.go describes. */
+  /** The port for the messages that raft/lab/harness/runner/protocol.go describes. */
   port: MessagePort;
   /** Is called with the whole output of the program so far. */
   printed(output: Printed): void;
@@ -196,10 +203,15 @@ export class Program {
   async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
     const begun = performance.now(),
       replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
+    const request: Order = { test, seed: String(seed), replay };
     const end = await this.#start(
-      { test, seed: String(seed), replay, ...(changes && { changes, story: true }) },
+      { ...request, ...(changes ? { changes, story: true } : { mode: "complete" }) },
       signal,
     );
+    let result = read<Told>(end, "result");
+    if (result?.needsJudge)
+      // the course's verdict is still open, or a second run may turn a suspicion into harm
+      result = read<Told>(await this.#start({ ...request, judge: result }, signal), "result") ?? result;
     const outcome: Outcome = {
       test,
       seed: isOpen("seed") ? seed : 0,
@@ -211,27 +223,9 @@ export class Program {
       output: join(end.output, end.errors),
       took: (performance.now() - begun) / 1000,
     };
-    const result = read<Told>(end, "result");
-    if (result) {
-      outcome.verdict = result.verdict === "untested" ? "skipped" : result.verdict;
-      outcome.digest = result.digest;
-      outcome.loops = result.failure?.kind === "endless loop";
-      if (result.course) outcome.course = result.course;
-      if (result.failure?.harm) outcome.harm = result.failure.harm;
-      if (result.trials) outcome.trials = result.trials;
-      const story = result.failure?.story ?? result.story;
-      if (story) outcome.story = story;
-      if (result.failure?.finding) outcome.finding = result.failure.finding;
-      if (result.service && result.failure && !breaksRaft(result.failure.finding)) outcome.kind = result.failure.kind;
-      if (result.failure?.code) outcome.code = result.failure.code;
-      outcome.located = Boolean(result.failure?.stacks) || !isOpen("everything"); // the stacks name the line
-      outcome.report = shorten(result.text);
-      outcome.line =
-        result.verdict === "failed"
-          ? firstLine(result.failure?.message || "it fails")
-          : (result.line || result.text).trim();
-      return outcome;
-    }
+    if (result) return { ...outcome, ...describe(result, changes === undefined) };
+    const finding = read<Told>(end, "finding"); // it explains a later crash
+    Object.assign(outcome, finding && describe(finding, true), { course: "failed", loops: end.loops });
     const refused = read<string>(end, "refused");
     if (refused) return { ...outcome, line: refused };
     if (end.stopped) {
@@ -240,6 +234,11 @@ export class Program {
         ? `  Test ${test}, seed ${seed}. Its Worker was ended.\n  Again:    ${replay}\n`
         : "";
       return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}` };
+    }
+    if (!finding && !changes) {
+      // The program may have crashed in a step that the lab adds to the course's test.
+      const courseOnly = read<Told>(await this.#start({ ...request, mode: "course" }, signal), "result");
+      if (courseOnly?.verdict === "passed") outcome.course = "passed";
     }
     return this.#explain(outcome, end, replay, signal);
   }
@@ -383,6 +382,30 @@ export class Program {
       if (signal.aborted) abort();
     });
   }
+}
+
+/** Returns the fields of an Outcome that a result determines. complete is false if the run stopped at a finding. */
+function describe(result: Told, complete: boolean): Partial<Outcome> {
+  const failure = result.failure ?? result.beyond,
+    story = failure?.story ?? result.story,
+    course = result.beyond ? "passed" : complete && failure ? "failed" : result.course;
+  return {
+    verdict: failure ? "failed" : result.verdict === "untested" ? "skipped" : result.verdict,
+    digest: result.digest,
+    loops: failure?.kind === "endless loop",
+    located: Boolean(failure?.stacks) || !isOpen("everything"), // the stacks name the line
+    report: shorten(result.text),
+    line: failure
+      ? firstLine(failure.message || (result.beyond ? "the lab found a problem" : "it fails"))
+      : (result.line || result.text).trim(),
+    ...(course && { course }),
+    ...(story && { story }),
+    ...(result.trials && { trials: result.trials }),
+    ...(failure?.harm && { harm: failure.harm }),
+    ...(failure?.finding && { finding: failure.finding }),
+    ...(failure?.code && { code: failure.code }),
+    ...(failure && result.service && !breaksRaft(failure.finding) && { kind: failure.kind }),
+  };
 }
 
 interface End {

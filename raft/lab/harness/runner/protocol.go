@@ -1,0 +1,95 @@
+package runner
+
+import (
+	"encoding/json"
+	"time"
+
+	"tabraft/raft/lab/harness/disclosure"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/labrpc"
+	"tabraft/raft/lab/suite"
+)
+
+// A Request tells the program what to do. Unless one of the fields from Judge on is set, it runs a test.
+type Request struct {
+	// Test names the test. It runs Count times, at least once, with the seeds Seed, Seed+1, and so on.
+	Test  string `json:"test,omitempty"`
+	Seed  uint64 `json:"seed,omitempty,string"`
+	Count int    `json:"count,omitempty"`
+	// These fields have the same meaning as in suite.Options.
+	Mode    suite.Mode      `json:"mode,omitempty"`
+	Real    bool            `json:"real,omitempty"`
+	Past    time.Duration   `json:"past,omitempty"`
+	Changes []labrpc.Change `json:"changes,omitempty"`
+	Lines   bool            `json:"lines,omitempty"`
+	Story   bool            `json:"story,omitempty"`
+	// Replay tells the reader of a report how to repeat the run.
+	Replay string `json:"replay,omitempty"`
+	// Disclosure is how much the teacher lets students see. Withheld details never leave the program.
+	Disclosure disclosure.Step `json:"tells,omitempty"`
+	// Events is the file descriptor (on Windows, the handle) for the events of a native program. 0 selects the
+	// standard output, which the student's code also writes to.
+	Events uintptr `json:"events,omitempty"`
+
+	// Judge is an earlier Result of Test and Seed with NeedsJudge set. The program makes the follow-up runs.
+	Judge json.RawMessage `json:"judge,omitempty"`
+	// Shorten is a broken rule. The program searches for short runs that break it.
+	Shorten rules.Rule `json:"shorten,omitempty"`
+	// Explain is the standard error of a program that crashed. The program finds the cause in it.
+	Explain string `json:"explain,omitempty"`
+	// Gaps lists the gaps whose cases the program tries, and AllGaps selects all of them. See package gapcases.
+	Gaps    []int `json:"rows,omitempty"`
+	AllGaps bool  `json:"allGaps,omitempty"`
+	// Exam asks for questions about short runs, chosen by Seed.
+	Exam bool `json:"exam,omitempty"`
+	// Room makes the program a server of a room until it is stopped. It works only in a page.
+	Room *Seat `json:"room,omitempty"`
+}
+
+// The kinds of events, each with the type of its JSON value.
+const (
+	ResultEvent  = "result"  // Result: a run has ended
+	FindingEvent = "finding" // Result: a suite.Complete run has its first finding, and continues
+	CrashEvent   = "crash"   // CrashReport: the answer to Explain
+	GapsEvent    = "rows"    // []gapcases.Answers: the answers to Gaps so far
+	ShortEvent   = "short"   // []suite.ShortRun: the answer to Shorten
+	TriedEvent   = "tried"   // int: the number of runs that Shorten has taken so far
+	ExamEvent    = "exam"    // []exam.Question: the answer to Exam
+	RefusedEvent = "refused" // string: why the request cannot be handled
+)
+
+// A Result is a suite.Result with its report as text.
+type Result struct {
+	suite.Result
+	Line       string `json:"line"` // the statistics of a passed run
+	Text       string `json:"text"`
+	NeedsJudge bool   `json:"needsJudge,omitempty"` // see Request.Judge
+}
+
+// A CrashReport says why a program ended.
+type CrashReport struct {
+	Found bool   `json:"found"`
+	Text  string `json:"text"`
+	// Code is the line of the student's code at which the program ended, if there is one.
+	Code *rules.Code `json:"code,omitempty"`
+}
+
+// A Seat identifies a server in a room. The program exchanges messages with the room through a MessagePort, which the
+// Worker sets as tabraftLab.port. A message is an array that begins with its kind:
+//
+//	to the program                    from the program
+//	"begin", state, snapshot
+//	"frame", seat, frame              "frame", seat, frame
+//	"down", seat                      "digest", JSON of a room.Digest
+//	"saved"                           "save", state, snapshot
+//	"start", number, command          "answer", number, text, whether it is an error
+//	"snapshot", number
+//	"ask", number, operation
+//
+// States, snapshots and frames are Uint8Arrays. "begin" comes first. For the others, see package
+// room. "saved" answers "save" when the state is durable. "answer" follows when the student's
+// method has returned. An operation is the JSON of a room.Operation, and so is its answer.
+type Seat struct {
+	Seats int `json:"seats"`
+	Me    int `json:"me"`
+}

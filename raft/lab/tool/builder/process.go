@@ -1,0 +1,167 @@
+package builder
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/suite"
+)
+
+const (
+	// maxOutput is the minimum number of bytes that a Tail keeps.
+	maxOutput = 64 << 10
+	// maxEvent is the maximum length of an event, in bytes.
+	maxEvent = 64 << 20
+	// shownLines is the maximum number of lines of a student's output in a report.
+	shownLines = 40
+)
+
+// A Process is one execution of a test program: the host's side of the protocol of package runner.
+type Process struct {
+	Path string
+	Dir  string // the working directory; empty for the current one
+
+	Stdout, Stderr Tail
+	status         string // how the process ended, such as "exit status 2"
+}
+
+// Run starts the program with a request, passes each event to handle, and waits for the program to exit. It returns an
+// error if the program refuses the request, but not if it crashes.
+func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind string, value []byte) error) error {
+	events, w, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer events.Close()
+	c, token := exec.CommandContext(ctx, p.Path), rand.Text()
+	r.Events = inherit(c, w)
+	request, err := json.Marshal(r)
+	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
+	c.Stdin = strings.NewReader(fmt.Sprintf("%s\n%s\n", token, request))
+	if err == nil {
+		err = c.Start()
+	}
+	if w.Close(); err != nil {
+		return err
+	}
+	lines := bufio.NewScanner(events)
+	lines.Buffer(nil, maxEvent)
+	for err == nil && lines.Scan() {
+		event, ok := bytes.CutPrefix(lines.Bytes(), []byte(token+" "))
+		if kind, value, _ := bytes.Cut(event, []byte(" ")); ok && string(kind) == runner.RefusedEvent {
+			var why string
+			err = cmp.Or(json.Unmarshal(value, &why), errors.New(why))
+		} else if ok {
+			err = handle(string(kind), value)
+		}
+	}
+	io.Copy(io.Discard, events)
+	if failed := c.Wait(); c.ProcessState == nil {
+		return failed
+	}
+	if p.status = c.ProcessState.String(); !c.ProcessState.Exited() {
+		select { // Ctrl-C reaches all processes of a terminal, and may end the program just before it cancels ctx
+		case <-ctx.Done():
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+	return cmp.Or(ctx.Err(), err)
+}
+
+// Output returns the last lines that the program has printed so far.
+func (p *Process) Output() string { return LastLines(p.Stdout.String() + p.Stderr.String()) }
+
+// Crash returns the result of a run during which the program ended.
+func (p *Process) Crash(test string, seed uint64) Result {
+	return CrashResult(test, seed, cmp.Or(p.Stderr.String(), p.status), p.Stdout.String())
+}
+
+// CrashResult returns the result of a run during which the program ended: by a panic, by log.Fatal or by os.Exit.
+func CrashResult(test string, seed uint64, stderr, stdout string) Result {
+	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed, Course: suite.Failed}}
+	if c, err := suite.Find(test); err == nil {
+		r.Title, r.Peers = c.Title, c.Servers
+		if c.HasExtraSteps() { // the crash may have happened after the course's steps
+			r.Course = ""
+		}
+	}
+	// A student's println also writes to the standard error.
+	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
+		if i := strings.Index(stderr, begin); i >= 0 {
+			stdout, stderr = stdout+stderr[:i+1], stderr[i+1:]
+		}
+	}
+	if crash, ok := suite.ExplainCrash(stderr); ok && crash.InLab() {
+		r.Verdict, r.Why, r.Course = suite.Untested, suite.LabPanic(crash.Message), ""
+	} else if ok {
+		r.Failure = &suite.Failure{Message: crash.String(), Stacks: crash.Stack}
+	} else { // the last line has the reason, as after log.Fatal
+		stderr = strings.TrimSpace(stderr)
+		last := strings.LastIndexByte(stderr, '\n') + 1
+		r.Failure, stdout = &suite.Failure{Message: "the program ended: " + stderr[last:]}, stdout+stderr[:last]
+	}
+	r.Output = LastLines(stdout)
+	return r
+}
+
+// LastLines returns the end of a student's output.
+func LastLines(s string) string {
+	lines := strings.SplitAfter(s, "\n")
+	if n := len(lines) - shownLines; n > 0 {
+		return fmt.Sprintf("(%d lines before these are left out)\n%s", n, strings.Join(lines[n:], ""))
+	}
+	return s
+}
+
+// A Tail keeps the end of the text that is written to it, and counts the lines that it drops.
+type Tail struct {
+	mu      sync.Mutex
+	buf     []byte
+	dropped int // lines
+}
+
+var crashStart = regexp.MustCompile(`(?m)^(panic|fatal error): `)
+
+func (t *Tail) Write(p []byte) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.buf = append(t.buf, p...)
+	if len(t.buf) > 2*maxOutput {
+		cut := len(t.buf) - maxOutput
+		if i := bytes.IndexByte(t.buf[cut:], '\n'); i >= 0 {
+			cut += i + 1
+		}
+		var crash []byte // the beginning of a crash report has the cause, and may be followed by thousands of stacks
+		if at := crashStart.FindIndex(t.buf[:cut]); at != nil {
+			crash = t.buf[at[0]:min(cut, at[0]+maxOutput/4)]
+			crash = crash[:bytes.LastIndexByte(crash, '\n')+1]
+		}
+		t.dropped += bytes.Count(t.buf[:cut], []byte("\n")) - bytes.Count(crash, []byte("\n"))
+		t.buf = slices.Concat(crash, t.buf[cut:])
+	}
+	return len(p), nil
+}
+
+func (t *Tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.dropped == 0 {
+		return string(t.buf)
+	}
+	return fmt.Sprintf("(%d lines before these are left out)\n%s", t.dropped, t.buf)
+}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// TestMain lets lab grade start this program as its sandbox, as it starts tabraft.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "lab" {
+		os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
+	}
+	os.Exit(m.Run())
+}
+
+// releasedFolders lists the kinds of folders that `lab new` of 027124a made, each with one of its tests.
+var releasedFolders = []struct{ lab, testFile, test, pageFile, points string }{
+	{"raft", "raft_test.go", "InitialElection2A", "raft.go", "runs 1\nInitialElection 7\n"},
+	{"kvraft", "service_test.go", "Basic3A", "kvraft/server.go", "service kvraft\nyear 2023\nruns 1\nBasic3A 7\n"},
+}
+
+// releasedFolder writes such a folder around a correct Raft or service, and returns it.
+func releasedFolder(t *testing.T, lab, testFile string) string {
+	t.Helper()
+	from, err := builder.Files(filepath.Join(sample.Checkout(t, "../..", "").Write(t), "src", lab))
+	must.Succeed(t, err)
+	files := map[string]string{}
+	for name, text := range from {
+		files[name] = strings.ReplaceAll(text, `"myraft/`, `"mine/`)
+	}
+	old, err := txtar.ParseFile("testdata/new-027124a.txtar")
+	must.Succeed(t, err)
+	for _, f := range old.Files {
+		if f.Name == testFile || !strings.HasSuffix(f.Name, "_test.go") {
+			files[f.Name] = string(f.Data)
+		}
+	}
+	dir := filepath.Join(t.TempDir(), "mine")
+	must.Succeed(t, toolchain.WriteFiles(dir, files))
+	return dir
+}
+
+func TestFoldersOfAnEarlierLabNewRunAndServe(t *testing.T) {
+	tier.Lab(t)
+	t.Setenv("GOPROXY", "off")
+	for _, c := range releasedFolders {
+		dir := releasedFolder(t, c.lab, c.testFile)
+		status, out, errs := lab(t, "run", "-seed", "1", "-run", c.test, dir)
+		if status != exitOK || !strings.Contains(out, "Passed") || !strings.Contains(errs, "2023") {
+			t.Errorf("%s: status %d\n%s%s", c.lab, status, out, errs)
+		}
+		served := (&labFolder{dir: dir}).read()
+		if !slices.ContainsFunc(served.Files, func(f labFile) bool { return f.Name == c.pageFile }) {
+			t.Errorf("%s: the page does not get %s: %s", c.lab, c.pageFile, served.Problem)
+		}
+	}
+}
+
+func TestFoldersOfAnEarlierLabNewAreGraded(t *testing.T) {
+	tier.Nightly(t)
+	for _, c := range releasedFolders {
+		points := filepath.Join(t.TempDir(), "points.txt")
+		must.Succeed(t, os.WriteFile(points, []byte(c.points), 0o644))
+		status, out, errs := lab(t, "grade", "-points", points, filepath.Dir(releasedFolder(t, c.lab, c.testFile)))
+		if status != exitOK || !strings.Contains(out, "7 of 7") {
+			t.Errorf("%s: status %d\n%s%s", c.lab, status, out, errs)
+		}
+	}
+}
