@@ -481,7 +481,7 @@ func TestOrigin(t *testing.T) {
 		"": "", web.URL: "", "https://raft.example": "",
 		"http://raft.example": `start it with -origin "http://raft.example" to let this page in`,
 		"http://evil.example": "start it with -origin",
-		"null":                "has no address",
+		"null":                "has no origin",
 	} {
 		if origin != "" {
 			header.Set("Origin", origin)
