@@ -93,7 +93,7 @@ func TestServerFromOldBackupJoinsAnew(t *testing.T) {
 		checkWords(t, state.Problem, state.Reason)
 		tabs[1].close()
 		tabs[1], tabs[2] = shelves[1].open(), shelves[2].open()
-		w.await("the new server is in", func() bool { return tabs[1].HasMap() })
+		w.await("the new server is in", func() bool { return tabs[1].CaughtUp() })
 		w.awaitSame(tabs...)
 		if tabs[1].id == before || !tabs[1].has("a", a.writes) || !tabs[2].has("a", a.writes) {
 			t.Errorf("%v became %v, with %v", before, tabs[1].id, tabs[1].Map().Entries())
@@ -163,7 +163,7 @@ func TestPeopleChooseBetweenTwoHistories(t *testing.T) {
 				w.await("no majority is counted where there is none", func() bool { return tabs[0].State().Quorum.Alive == 1 })
 				state := tabs[0].State()
 				checkWords(t, state.Problem, state.Reason)
-				must.Succeed(t, tabs[keep].FoundAnew(raft.None))
+				must.Succeed(t, tabs[keep].ForceNewCluster(raft.None))
 				w.settle(shelves, tabs)
 				first, second := a.writes, 0
 				if keep == 2 {

@@ -9,34 +9,33 @@ import (
 	"tabraft/raft/node/wal"
 )
 
-// bootstrap.go: the storage of a server that founds a cluster: see force_cluster.go.
+// This file writes the storage of a new cluster's first server: see force_cluster.go.
 
 const (
 	generationShift = 48
-	// maxGeneration is the last generation. Between two clusters of it, the random part of the id
-	// decides.
+	// maxGeneration is where the generation saturates. Between two such clusters, the random part of the ID decides.
 	maxGeneration = 1<<16 - 1
 )
 
-// A Foundation is the command to found the room's cluster anew.
-type Foundation struct {
-	// From is the server with whose log the new cluster begins.
+// A ForceRequest is a request to force a new cluster.
+type ForceRequest struct {
+	// From is the server whose log the new cluster inherits.
 	From raft.ID
-	// After is the id of the newest known cluster. The new cluster has a greater id.
+	// After is the greatest known cluster ID. The new cluster gets a greater one.
 	After uint64
 }
 
-// newCluster makes a cluster's id from an id that no other cluster was made from.
+// newCluster returns a cluster ID made of a generation and the upper bits of a unique random ID.
 func newCluster(generation uint64, unique raft.ID) uint64 {
 	return min(generation, maxGeneration)<<generationShift | uint64(unique)>>(64-generationShift)
 }
 
-// replaces reports whether the servers of cluster old have to join cluster other.
+// replaces reports whether the servers of cluster old must join cluster other.
 func replaces(other, old uint64) bool { return other > old && other>>generationShift > 0 }
 
-// writeFounder writes the log of a new server, the only voter of a new cluster. It has all entries
-// of another server's log.
-func writeFounder(to, from wal.Store, id raft.ID, after uint64) error {
+// writeForcedCluster copies the log in from to a new server's log, and appends a configuration in which that server
+// is the only voter.
+func writeForcedCluster(to, from wal.Store, id raft.ID, after uint64) error {
 	old, err := wal.Open(from)
 	if err != nil {
 		return err
@@ -51,7 +50,7 @@ func writeFounder(to, from wal.Store, id raft.ID, after uint64) error {
 		last += stored.Snapshot.Index
 	}
 	if last == 0 {
-		return errors.New("nothing is stored")
+		return errors.New("the log is empty")
 	}
 	log, err := wal.Open(to)
 	if err != nil {
@@ -66,13 +65,14 @@ func writeFounder(to, from wal.Store, id raft.ID, after uint64) error {
 	}
 	alone := raft.Configuration{Voters: []raft.ID{id}}
 	save := &raft.Save{HardState: stored.HardState, Snapshot: stored.Snapshot,
-		Entries: append(stored.Entries, raft.Entry{Index: last + 1, Term: stored.HardState.Term, Kind: raft.EntryConfiguration, Data: alone.Encode()})}
+		Entries: append(stored.Entries, raft.Entry{Index: last + 1, Term: stored.HardState.Term,
+			Kind: raft.EntryConfiguration, Data: alone.Encode()})}
 	save.HardState.Vote = raft.None
-	return store(log, save)
+	return saveAndWait(log, save)
 }
 
-// store saves s in a log, and waits until it is durable.
-func store(log *wal.Log, s *raft.Save) error {
+// saveAndWait saves s, and waits until it is durable.
+func saveAndWait(log *wal.Log, s *raft.Save) error {
 	saved := make(chan error, 1)
 	log.Save(s, func(err error) { saved <- err })
 	return <-saved

@@ -65,7 +65,7 @@ func TestCrashWhileStorageIsBusy(t *testing.T) {
 		go func() { restarted <- s.Restart() }()
 		s.home.slow <- struct{}{}
 		s.Crash()
-		if err := s.Restart(); !errors.Is(err, errStarts) {
+		if err := s.Restart(); !errors.Is(err, errStarting) {
 			t.Errorf("restarted meanwhile: %v", err)
 		}
 		s.home.slow <- struct{}{}

@@ -6,38 +6,36 @@ import (
 	"tabraft/raft/node"
 )
 
-// Codes of a node.Failure, those of package node among them. `go generate ./wasm/cmd/tab` writes their comments
+// The codes of a node.Failure, including those of package node. `go generate ./wasm/cmd/tab` copies their comments
 // into the manual.
 const (
-	// The key, the value or another argument is not possible. The message says why. Not executed.
+	// An argument is invalid; the message says why. Not executed.
 	CodeInvalid = "invalid"
-	// cas() found another value. Nothing changed.
+	// cas() found a different value. Nothing changed.
 	CodeMismatch = "mismatch"
 	// There was no leader for 5 s. Not executed.
 	CodeNoLeader = "no-leader"
-	// A leader got the command and did not answer within 5 s, or more on a slow network. Perhaps
-	// executed, but never twice.
+	// A leader received the command but did not answer within 5 s (longer on a slow network). Executed at most once.
 	CodeUncertain = "uncertain"
-	// Too many commands wait. Not executed.
+	// Too many commands are pending (backpressure). Not executed.
 	CodeOverloaded = "overloaded"
-	// The map is full. Not executed.
+	// The key-value store is full. Not executed.
 	CodeRefused = "refused"
-	// Another page has the lock, and lock() was not to wait longer. Its function was not called.
+	// Another page holds the lock, and the timeout of lock() has expired. Its function was not called.
 	CodeTaken = "taken"
 	// This page has lost the lock. Not executed.
 	CodeLost = "lost"
-	// An open page is too old for the command. The message names it. Or the room has a newer
-	// `version` of this page's state machine. Not executed.
+	// An open page, which the message names, is too old for the command, or the room has a newer `version` of this
+	// page's state machine. Not executed.
 	CodeOutdated = "outdated"
-	// This server does not run. Perhaps executed, if the command waited when the server stopped.
-	// Otherwise not.
+	// This server is not running. Not executed, unless the command was in flight when it stopped.
 	CodeStopped = "stopped"
-	// The reducer of a state machine has thrown this error. Nothing changed.
+	// The state machine's reducer threw this error. Nothing changed.
 	CodeRejected = "rejected"
-	// The reducer of a state machine is not deterministic: this page has computed another state than
-	// another page. Not executed, unless the action was under way.
+	// The state machine's reducer is not deterministic: two pages computed different states. Not executed, unless the
+	// action was in flight.
 	CodeDiverged = "diverged"
-	// Something else than a command did not work, such as the removal of an unknown server.
+	// An operation other than a command failed, such as removing an unknown server.
 	CodeFailed = "failed"
 )
 
@@ -45,7 +43,7 @@ func newFailure(code, message string) *node.Failure {
 	return &node.Failure{Code: code, Message: message}
 }
 
-// FailureOf returns an error as a Failure. An error without a code gets the given one.
+// FailureOf converts an error to a Failure, using the given code unless the error has its own.
 func FailureOf(err error, code string) *node.Failure {
 	if known := (*node.Failure)(nil); errors.As(err, &known) {
 		code = known.Code
@@ -53,6 +51,5 @@ func FailureOf(err error, code string) *node.Failure {
 	return newFailure(code, err.Error())
 }
 
-// refusal returns the Failure of a command that a node refused. An error without a code is the reason why
-// the node has stopped.
-func refusal(err error) *node.Failure { return FailureOf(err, CodeStopped) }
+// nodeFailure converts an error of the node. An error without a code means that the node has stopped.
+func nodeFailure(err error) *node.Failure { return FailureOf(err, CodeStopped) }

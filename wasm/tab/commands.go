@@ -7,52 +7,51 @@ import (
 	"tabraft/raft/node"
 )
 
-// commands.go: put, get, cas, delete and update for this server's own client. Each run opens one session of
-// the replicated map before its first write. So a command that is sent twice is applied once. A get
-// reads this server's copy of the map as soon as the copy is known to be new enough.
+// This file runs put, get, cas, delete and update for the server's own client. Each incarnation opens a session
+// before its first write, so a retried command is applied exactly once. A get is linearizable: it reads the local
+// copy of the key-value store after a ReadIndex round.
 
 // Result is the result of a command.
 type Result struct {
-	Value *string `json:"value,omitempty"` // that a get or delete found; nil if there was none
-	// Index and Term are those of the command's entry. If the log has two copies of the command, it
-	// may be the second one, which had no effect. For a get, they are those of the last applied
-	// entry.
+	Value *string `json:"value,omitempty"` // found by a get or delete; nil if there was none
+	// Index and Term identify the command's log entry, possibly a deduplicated retry. For a get, they identify the
+	// last applied entry.
 	Index uint64 `json:"index,omitempty"`
 	Term  uint64 `json:"term,omitempty"`
 }
 
-// Do runs one command and calls done once, with the result or a failure. done is called from a
-// goroutine of the server or before Do returns, and must not wait.
+// Do runs a command and calls done exactly once, either before it returns or from one of the server's goroutines.
+// done must not block.
 func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
-	r, stopped := s.running()
+	inc, stopped := s.running()
 	if stopped != nil {
 		done(Result{}, stopped)
 		return
 	}
-	if c = oneKey(c); c.Op == kv.Update && c.Batch != nil {
-		r.pages.own(&c)
+	if c = asCAS(c); c.Op == kv.Update && c.Batch != nil {
+		inc.ephemeral.prepare(&c)
 	}
 	switch err := c.Check(); {
 	case err != nil:
 		done(Result{}, newFailure(CodeInvalid, err.Error()))
 	case c.Op == kv.Get:
-		r.get(c.Key, done)
+		inc.get(c.Key, done)
 	case c.Op < kv.Update:
 		s.presence.forget(c.Key)
-		r.commands.do(c, done)
+		inc.commands.do(c, done)
 	default:
-		r.upgrade(c.Op.Version(), func(err *node.Failure) {
+		inc.upgrade(c.Op.Version(), func(err *node.Failure) {
 			if err != nil {
 				done(Result{}, err)
 				return
 			}
-			r.update(c, done)
+			inc.update(c, done)
 		})
 	}
 }
 
-// oneKey returns an update of one key as a CAS. Older pages know it, too, so it needs no upgrade.
-func oneKey(c kv.Command) kv.Command {
+// asCAS rewrites a single-key update as a CAS, which older versions understand without a cluster upgrade.
+func asCAS(c kv.Command) kv.Command {
 	if b := c.Batch; c.Op == kv.Update && b != nil && len(b.Checks) == 1 && len(b.Writes) == 1 {
 		is, w := b.Checks[0], b.Writes[0]
 		if is.Key == w.Key && !w.Delete && !w.Owned {
@@ -63,34 +62,34 @@ func oneKey(c kv.Command) kv.Command {
 }
 
 // update runs an Update or an End.
-func (r *run) update(c kv.Command, done func(Result, *node.Failure)) {
+func (inc *incarnation) update(c kv.Command, done func(Result, *node.Failure)) {
 	if c.Op == kv.Update {
-		r.s.presence.written(&c, false)
+		inc.s.presence.track(&c, false)
 	}
-	r.commands.do(c, func(a Result, err *node.Failure) {
+	inc.commands.do(c, func(a Result, err *node.Failure) {
 		if err == nil && c.Op == kv.Update {
-			r.s.presence.written(&c, true)
+			inc.s.presence.track(&c, true)
 		}
 		done(a, err)
 	})
 }
 
 // get reads a key, without a log entry.
-func (r *run) get(key string, done func(Result, *node.Failure)) {
-	r.node.ReadFunc(0, func(read node.ReadResult, err error) {
+func (inc *incarnation) get(key string, done func(Result, *node.Failure)) {
+	inc.node.ReadFunc(0, func(read node.ReadResult, err error) {
 		if err != nil {
-			done(Result{}, refusal(err))
+			done(Result{}, nodeFailure(err))
 			return
 		}
 		a := Result{Index: read.Index, Term: read.Term}
-		if value, found := r.machine.Get(key); found {
+		if value, found := inc.machine.Get(key); found {
 			a.Value = &value
 		}
 		done(a, nil)
 	})
 }
 
-// commands is the client's session in one run.
+// commands is an incarnation's client session.
 type commands struct{ client *node.Client }
 
 func newCommands(n *node.Node) commands {
@@ -101,12 +100,12 @@ func (q *commands) do(c kv.Command, done func(Result, *node.Failure)) {
 	q.client.Propose(func(s node.Stamp) []byte {
 		c.Session, c.Seq, c.Done = s.Session, s.Seq, s.Done
 		return encode(&c)
-	}, func(r node.Result, err error) {
+	}, func(res node.Result, err error) {
 		if err != nil {
-			done(Result{}, refusal(err))
+			done(Result{}, nodeFailure(err))
 			return
 		}
-		done(q.result(c.Session, r))
+		done(q.result(c.Session, res))
 	})
 }
 
@@ -118,15 +117,15 @@ func encode(c *kv.Command) []byte {
 	return encoded
 }
 
-// result reads the result of a command.
-func (q *commands) result(session uint64, r node.Result) (Result, *node.Failure) {
-	is, err := kv.DecodeResult(r.Value)
+// result decodes the result of a command.
+func (q *commands) result(session uint64, res node.Result) (Result, *node.Failure) {
+	is, err := kv.DecodeResult(res.Value)
 	if err != nil {
 		return Result{}, newFailure(CodeRefused, err.Error())
 	}
 	switch is.Code {
 	case kv.OK:
-		a := Result{Index: r.Index, Term: r.Term}
+		a := Result{Index: res.Index, Term: res.Term}
 		if is.Found {
 			a.Value = &is.Value
 		}
@@ -139,7 +138,8 @@ func (q *commands) result(session uint64, r node.Result) (Result, *node.Failure)
 		return Result{}, newFailure(CodeMismatch, present+", not the expected one; nothing was changed")
 	case kv.SessionExpired:
 		q.client.Expire(session)
-		return Result{}, newFailure(CodeUncertain, "this server's session expired; the command may have been executed or not")
+		return Result{}, newFailure(CodeUncertain,
+			"this server's session expired; the command may have been executed or not")
 	}
 	why := is.Value
 	if why == kv.Full {
@@ -151,8 +151,8 @@ func (q *commands) result(session uint64, r node.Result) (Result, *node.Failure)
 // quote shortens a value for a message.
 func quote(v string) string {
 	const most = 60
-	if r := []rune(v); len(r) > most {
-		v = string(r[:most]) + "…"
+	if runes := []rune(v); len(runes) > most {
+		v = string(runes[:most]) + "…"
 	}
 	return "“" + v + "”"
 }

@@ -271,7 +271,7 @@ func TestCommandErrors(t *testing.T) {
 		node.ErrNoLeader: CodeNoLeader, node.ErrUncertain: CodeUncertain, node.ErrOverloaded: CodeOverloaded,
 		node.ErrTooLarge: CodeInvalid, node.ErrRemoved: CodeStopped, node.ErrStopped: CodeStopped,
 	} {
-		got := refusal(fmt.Errorf("proposing: %w", err))
+		got := nodeFailure(fmt.Errorf("proposing: %w", err))
 		if got.Code != code || got.Message != "proposing: "+err.Error() {
 			t.Errorf("%v: %+v", err, got)
 		}

@@ -10,52 +10,51 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// controls.go: everything that people can do to a server, besides commands.
+// This file has the operations that users can perform on a server, other than key-value commands.
 
-// HasMap reports whether this server is a member, and has applied the latest configuration in its
-// log. Then it has everything that was written before it joined.
-func (s *Server) HasMap() bool {
-	r, _ := s.current()
-	if r == nil {
+// CaughtUp reports whether this server is a member and has applied the latest configuration in its log. It then has
+// everything that was written before it joined.
+func (s *Server) CaughtUp() bool {
+	inc, _ := s.current()
+	if inc == nil {
 		return false
 	}
-	st := r.node.Status()
+	st := inc.node.Status()
 	return st.Configuration.IsMember(s.id) && st.ConfigurationIndex <= st.LastApplied
 }
 
-// Map returns this server's copy of the replicated map. A server that does not run has lost its memory, so
-// its map is empty.
+// Map returns this server's copy of the key-value store, which is empty while the server is stopped.
 func (s *Server) Map() *kv.Map {
-	if r, _ := s.current(); r != nil {
-		return r.machine
+	if inc, _ := s.current(); inc != nil {
+		return inc.machine
 	}
 	return kv.NewMap()
 }
 
-// Faults returns the faults of the links to the other servers. They end with the run.
+// Faults returns the injected faults of this server's links. They last until the incarnation ends.
 func (s *Server) Faults() *node.Faults {
-	if r, _ := s.current(); r != nil {
-		return r.faults
+	if inc, _ := s.current(); inc != nil {
+		return inc.faults
 	}
-	return node.NewFaults(s.slowClock, nil) // of no link, so it draws nothing
+	return node.NewFaults(s.slowClock, nil) // affects no link, so it needs no random source
 }
 
-// Remove takes a server out of the cluster and waits until that is committed.
+// Remove removes a server from the cluster, and waits until the change is committed.
 func (s *Server) Remove(ctx context.Context, id raft.ID) error {
-	r, err := s.running()
+	inc, err := s.running()
 	if err != nil {
 		return err
 	}
-	return r.node.Remove(ctx, id)
+	return inc.node.Remove(ctx, id)
 }
 
-// Transfer has a server lead and waits until it does.
+// Transfer transfers leadership to a server, and waits until it leads.
 func (s *Server) Transfer(ctx context.Context, id raft.ID) error {
-	r, stopped := s.running()
+	inc, stopped := s.running()
 	if stopped != nil {
 		return stopped
 	}
-	err := r.node.Transfer(ctx, id)
+	err := inc.node.Transfer(ctx, id)
 	if errors.Is(err, node.ErrNoLeader) {
 		return newFailure(CodeNoLeader, "no leader is known at the moment")
 	}
@@ -64,52 +63,58 @@ func (s *Server) Transfer(ctx context.Context, id raft.ID) error {
 
 // Snapshot takes a snapshot, waits until it is stored, and returns the last index that it contains.
 func (s *Server) Snapshot(ctx context.Context) (uint64, error) {
-	r, err := s.running()
+	inc, err := s.running()
 	if err != nil {
 		return 0, err
 	}
-	return r.node.Snapshot(ctx)
+	return inc.node.Snapshot(ctx)
 }
 
-// SetHidden notes whether the page is hidden, and tells the others. When the page is shown again,
-// it also calls Retry, so that people do not have to wait for a connection.
+// SetHidden records whether the page is hidden, and publishes it. When the page becomes visible it also calls Retry,
+// so that the user need not wait for a reconnect.
 func (s *Server) SetHidden(hidden bool) {
 	s.mu.Lock()
 	shown := s.page.Hidden && !hidden
 	s.page.Hidden = hidden
-	r := s.run
+	inc := s.inc
 	s.mu.Unlock()
-	if r != nil {
-		r.telemetry.changed()
+	if inc != nil {
+		inc.telemetry.changed()
 	}
 	if shown {
 		s.Retry()
 	}
 }
 
-// SetHost notes the server whose page runs this one as an extra, and tells the others.
+// SetHost records the server whose page runs this one as an extra, and publishes it.
 func (s *Server) SetHost(host raft.ID) {
 	s.mu.Lock()
 	s.page.Host = host
-	r := s.run
+	inc := s.inc
 	s.mu.Unlock()
-	if r != nil {
-		r.telemetry.changed()
+	if inc != nil {
+		inc.telemetry.changed()
 	}
 }
 
-// SetName gives this server another name, and tells the others.
+// SetName changes this server's display name, and publishes it.
 func (s *Server) SetName(name string) {
 	view.GiveName(s.id, name)
-	if r, _ := s.current(); r != nil {
-		r.telemetry.changed()
+	if inc, _ := s.current(); inc != nil {
+		inc.telemetry.changed()
 	}
 }
 
-// Retry is to be called when the network is back, or when the page was frozen and goes on: see
-// mesh.Mesh.Retry.
+// Retry reconnects immediately. Call it when the network comes back or the page resumes: see mesh.Mesh.Retry.
 func (s *Server) Retry() {
-	if r, _ := s.current(); r != nil {
-		r.mesh.Retry()
+	if inc, _ := s.current(); inc != nil {
+		inc.mesh.Retry()
+	}
+}
+
+// AcceptLoss lets a server that is recovering from lost storage continue with any majority: see node.Node.AcceptLoss.
+func (s *Server) AcceptLoss() {
+	if inc, _ := s.current(); inc != nil {
+		inc.node.AcceptLoss()
 	}
 }

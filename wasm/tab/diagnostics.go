@@ -8,27 +8,25 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// diagnostics.go: what a run notes for people, besides the node's status.
+// refusedInterval rate-limits the reports of refused messages, so that a peer cannot flood the log or the page.
+const refusedInterval = time.Second
 
-// refusedPause is the least time between two reports of what was refused. Peers that repeat
-// themselves must not flood the log or the page's listeners.
-const refusedPause = time.Second
-
-type notes struct {
+// diagnostics is the state that an incarnation records for display, in addition to the node's status.
+type diagnostics struct {
 	mu sync.Mutex
-	// members are all that were members during this run, at most maxKnown.
+	// members holds every server that has been a member during this incarnation, up to maxKnown.
 	members    map[raft.ID]bool
-	conf       raft.Configuration // the present one
-	trouble    error              // why the cluster does not let this server in, if a peer has told
-	leaderless time.Duration      // since when no leader is known; negative if one is
+	conf       raft.Configuration // the current configuration
+	joinErr    error              // why the cluster has not admitted this server, if a peer has said so
+	leaderless time.Duration      // when the leader was lost; negative while one is known
 	refused    string             // the sender of the last refused message, and the reason
-	refusedAt  time.Duration      // when this was last reported
-	// arrived is how much has come of the snapshot that a leader sends, and arriving its size, in bytes.
-	arrived, arriving uint64
+	refusedAt  time.Duration      // when a refusal was last reported
+	// The received and the total size of an incoming snapshot, in bytes.
+	snapshotReceived, snapshotSize uint64
 }
 
-// setMembers notes the present members.
-func (n *notes) setMembers(conf raft.Configuration) {
+// setMembers records the current configuration.
+func (n *diagnostics) setMembers(conf raft.Configuration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.members == nil || len(n.members) > maxKnown {
@@ -40,51 +38,51 @@ func (n *notes) setMembers(conf raft.Configuration) {
 	}
 }
 
-// areVoters reports whether both servers vote.
-func (n *notes) areVoters(a, b raft.ID) bool {
+// areVoters reports whether both servers are voters.
+func (n *diagnostics) areVoters(a, b raft.ID) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.conf.IsVoter(a) && n.conf.IsVoter(b)
 }
 
-// setTrouble notes a reason why this server may not be let in.
-func (n *notes) setTrouble(err error) {
+// setJoinError records why this server may not be admitted.
+func (n *diagnostics) setJoinError(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.trouble = err
+	n.joinErr = err
 }
 
-// setSnapshot notes a part of a snapshot, or with nil that there is none under way.
-func (n *notes) setSnapshot(part *raft.Chunk) {
+// setSnapshot records a received chunk of a snapshot. nil means that no transfer is in progress.
+func (n *diagnostics) setSnapshot(part *raft.Chunk) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.arrived, n.arriving = 0, 0
+	n.snapshotReceived, n.snapshotSize = 0, 0
 	if part != nil {
-		n.arrived, n.arriving = part.Offset+uint64(len(part.Data)), part.Size
+		n.snapshotReceived, n.snapshotSize = part.Offset+uint64(len(part.Data)), part.Size
 	}
 }
 
 // wasMember reports whether a server is or was a member.
-func (n *notes) wasMember(id raft.ID) bool {
+func (n *diagnostics) wasMember(id raft.ID) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.members[id]
 }
 
-// refuse notes a message that was refused, and reports whether to tell people.
-func (n *notes) refuse(from raft.ID, why error, now time.Duration) (isNews bool) {
+// refuse records a refused message, and returns whether to report it.
+func (n *diagnostics) refuse(from raft.ID, why error, now time.Duration) (shouldReport bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	isNews = n.refused == "" || now-n.refusedAt >= refusedPause
+	shouldReport = n.refused == "" || now-n.refusedAt >= refusedInterval
 	n.refused = view.Name(from) + ": " + why.Error()
-	if isNews {
+	if shouldReport {
 		n.refusedAt = now
 	}
-	return isNews
+	return shouldReport
 }
 
-// setLeader notes whether a leader is known, and reports whether that has changed.
-func (n *notes) setLeader(known bool, now time.Duration) (changed bool) {
+// setLeader records whether a leader is known, and reports whether that has changed.
+func (n *diagnostics) setLeader(known bool, now time.Duration) (changed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if known == (n.leaderless < 0) {
@@ -97,9 +95,10 @@ func (n *notes) setLeader(known bool, now time.Duration) (changed bool) {
 	return true
 }
 
-// describe fills in what people see.
-func (n *notes) describe(f *view.Run) {
+// describe copies the diagnostics into f.
+func (n *diagnostics) describe(f *view.Run) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f.Trouble, f.Refused, f.Leaderless, f.Arrived, f.Arriving = n.trouble, n.refused, n.leaderless, n.arrived, n.arriving
+	f.Trouble, f.Refused, f.Leaderless, f.Arrived, f.Arriving = n.joinErr, n.refused, n.leaderless,
+		n.snapshotReceived, n.snapshotSize
 }

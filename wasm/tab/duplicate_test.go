@@ -50,7 +50,7 @@ func TestCopiedProfile(t *testing.T) {
 		if second.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up }) {
 			t.Error("the copy was connected")
 		}
-		if err := second.Restart(); !errors.Is(err, ErrCopied) {
+		if err := second.Restart(); !errors.Is(err, ErrDuplicate) {
 			t.Errorf("it restarts: %v", err)
 		}
 		if s := original.State(); s.Role == "stopped" || s.Leader == raft.None {
@@ -82,7 +82,7 @@ func TestCopyIsSilentWhileItIsPutAside(t *testing.T) {
 		if s := second.State(); s.Role != "stopped" || s.Problem != "copied" {
 			t.Errorf("%s, %s: %s", s.Role, s.Problem, s.Reason)
 		}
-		if err := second.Restart(); !errors.Is(err, ErrCopied) || second.rejoins.Load() != 0 {
+		if err := second.Restart(); !errors.Is(err, ErrDuplicate) || second.rejoins.Load() != 0 {
 			t.Errorf("restarted: %v, %d new servers", err, second.rejoins.Load())
 		}
 		close(second.home.heldUp)

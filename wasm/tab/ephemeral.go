@@ -11,81 +11,81 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// ephemeral.go: keys that live as long as the page that wrote them.
+// This file implements ephemeral keys, which live as long as the page that wrote them.
 //
-// The map knows who owns such a key (kv.Owned). Each run of a server has an owner's name of its own. The
-// leader ends the keys of a run that is gone for good, by one command for all of them:
+// The key-value store records each such key's owner (kv.Owned), and each incarnation is a distinct owner. The leader
+// deletes all keys of a dead incarnation with one command:
 //
-//   - at once, if the run has said that it is over, as a page does that is closed, or if another run of
-//     the same server is there, as after a reload;
-//   - when its connection to the leader has been down for pageGoneAfter, as after a crash.
+//   - immediately, if the incarnation announced its end, as a closing page does, or if another incarnation of the
+//     same server has connected, as after a reload;
+//   - otherwise, as after a crash, when it has been disconnected from the leader for ownerTimeout.
 //
-// So the log decides, and a new leader goes on where the old one stopped. A page that was only suspended
-// may find that its keys have ended. It writes them again, as far as nobody else has written them.
+// Since deletions go through the log, a new leader continues where the old one stopped. A page that was only
+// suspended may find its keys deleted, and restores those that nobody else has written since: see presence.go.
 
 const (
-	// pageGoneAfter is how long the connection to a page is down before its keys end.
-	pageGoneAfter = 5 * time.Second
-	// pageDoubtAfter is how long a page may know no leader, or be suspended, before it must doubt that
-	// it still has its locks. It is less than pageGoneAfter, so a page that runs stops in time.
-	pageDoubtAfter = 3 * time.Second
-	// maxOver is how many runs that are over are remembered.
-	maxOver = 256
+	// ownerTimeout is how long an owner may be disconnected before its keys are deleted.
+	ownerTimeout = 5 * time.Second
+	// lockDoubtAfter is how long a page may be leaderless or suspended before it treats its locks as lost. It is less
+	// than ownerTimeout, so a running page stops before another can acquire them.
+	lockDoubtAfter = 3 * time.Second
+	// maxEnded limits how many ended incarnations are remembered.
+	maxEnded = 256
 )
 
-// pageKey is the prefix of a hidden key which every owner has. It ends only with the owner. So an owner
-// without it knows that its keys have ended.
-const pageKey = kv.Hidden + "page/"
+// ownerKey is the prefix of a hidden ephemeral key that every owner has. An owner that finds it missing knows that
+// the leader has deleted its keys.
+const ownerKey = kv.Hidden + "page/"
 
-// pages is a run's part in this.
-type pages struct {
-	run   *run
-	self  string // the owner's name of this run
+// ephemeralKeys manages an incarnation's ephemeral keys and locks and, on the leader, expires those of others.
+type ephemeralKeys struct {
+	inc   *incarnation
+	self  string // this incarnation's name as an owner
 	timer node.Timer
 
 	arming sync.Mutex
 	due    time.Duration // when the timer is to fire; 0 if it is not set
 
-	mu    sync.Mutex
-	moves uint64 // the last kv.Map.OwnedChanges
-	runs  bool   // the run has begun, and is not over
-	// For the leader: runs that have said that they are over, since when others are missing, and those
-	// whose keys are being ended.
-	over    map[string]bool
-	missing map[string]time.Duration
-	ending  map[string]bool
-	// locks are those that were not unlocked, by their keys.
+	mu      sync.Mutex
+	changes uint64 // the last seen value of kv.Map.OwnedChanges
+	isOpen  bool   // between open and close
+	// Leader only: the owners that have announced their end, when others were first found missing, and the owners
+	// whose keys are being deleted.
+	ended    map[string]bool
+	missing  map[string]time.Duration
+	expiring map[string]bool
+	// locks holds the locks that have not been unlocked, by key.
 	locks      map[string]*Lock
-	lookedAt   time.Duration // when the locks were last looked at; 0 if this run waits for none and has none
-	leaderless time.Duration // since when no leader is known; 0 if one is
+	checkedAt  time.Duration // when the locks were last checked; 0 if there are none
+	leaderless time.Duration // when the leader was lost; 0 while one is known
 }
 
-func (p *pages) init(r *run) {
-	p.run, p.self = r, ownerName(r.self)
-	p.over, p.missing, p.ending = map[string]bool{}, map[string]time.Duration{}, map[string]bool{}
+func (p *ephemeralKeys) init(inc *incarnation) {
+	p.inc, p.self = inc, ownerName(inc.self)
+	p.ended, p.missing, p.expiring = map[string]bool{}, map[string]time.Duration{}, map[string]bool{}
 	p.locks = map[string]*Lock{}
-	p.timer = r.s.slowClock.Timer(p.look)
+	p.timer = inc.s.slowClock.Timer(p.check)
 }
 
-// open is called when the run begins.
-func (p *pages) open() {
+// open is called when the incarnation starts.
+func (p *ephemeralKeys) open() {
 	p.mu.Lock()
-	p.runs = true
+	p.isOpen = true
 	p.mu.Unlock()
-	p.soon()
+	p.checkSoon()
 }
 
-// ownerName returns the name under which a run owns keys: its id, and its incarnation.
+// ownerName returns the name under which an incarnation owns keys.
 func ownerName(p mesh.Peer) string { return p.ID.String() + p.Incarnation }
 
 // idLength is the length of a raft.ID as text.
 const idLength = 16
 
-// soon has p look again, from another goroutine. It does not wait.
-func (p *pages) soon() { p.lookAt(p.run.s.slowClock.Now()) }
+// checkSoon schedules an immediate check on another goroutine.
+func (p *ephemeralKeys) checkSoon() { p.checkAt(p.inc.s.slowClock.Now()) }
 
-// lookAt has p look again at a time, or earlier.
-func (p *pages) lookAt(at time.Duration) {
+// checkAt schedules a check no later than the given time.
+func (p *ephemeralKeys) checkAt(at time.Duration) {
 	p.arming.Lock()
 	defer p.arming.Unlock()
 	if p.due == 0 || at < p.due {
@@ -94,69 +94,69 @@ func (p *pages) lookAt(at time.Duration) {
 	}
 }
 
-// applied is called when the map may have changed.
-func (p *pages) applied() {
-	moves := p.run.machine.OwnedChanges()
+// applied is called when the key-value store may have changed.
+func (p *ephemeralKeys) applied() {
+	changes := p.inc.machine.OwnedChanges()
 	p.mu.Lock()
-	changed := moves != p.moves
-	p.moves = moves
+	changed := changes != p.changes
+	p.changes = changes
 	p.mu.Unlock()
 	if changed {
-		p.soon()
+		p.checkSoon()
 	}
 }
 
-// down is called when the connection to a run has ended.
-func (p *pages) down(e mesh.Event) {
+// down is called when a peer has disconnected.
+func (p *ephemeralKeys) down(e mesh.Event) {
 	p.mu.Lock()
 	if e.Ended {
-		if len(p.over) >= maxOver {
-			clear(p.over) // the keys of these runs end later
+		if len(p.ended) >= maxEnded {
+			clear(p.ended) // their keys will expire by timeout instead
 		}
-		p.over[ownerName(e.Peer)] = true
+		p.ended[ownerName(e.Peer)] = true
 	}
 	p.mu.Unlock()
-	p.soon()
+	p.checkSoon()
 }
 
-// look does everything that is due.
-func (p *pages) look() {
+// check updates the locks, expires the keys of dead owners, and restores this page's own keys.
+func (p *ephemeralKeys) check() {
 	p.arming.Lock()
 	p.due = 0
 	p.arming.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.runs {
+	if !p.isOpen {
 		return
 	}
-	owned := p.run.machine.Owned("")
-	st := p.run.node.Status()
-	now := p.run.s.slowClock.Now()
-	again := p.lookAtLocks(now, st)
+	owned := p.inc.machine.Owned("")
+	st := p.inc.node.Status()
+	now := p.inc.s.slowClock.Now()
+	again := p.updateLocks(now, st)
 	if st.Role == raft.Leader && len(owned) > 0 {
-		again = p.endGone(now, owned) || again
+		again = p.expireOwners(now, owned) || again
 	} else {
 		clear(p.missing)
 	}
-	again = p.run.s.presence.look(p, st) || again
+	again = p.inc.s.presence.restore(p, st) || again
 	if again {
-		p.lookAt(now + time.Second)
+		p.checkAt(now + time.Second)
 	}
 }
 
-// endGone ends the keys of the runs that are gone. It reports whether there are others to look at
+// expireOwners deletes the keys of dead owners. It reports whether other owners are missing and must be checked
 // again.
-func (p *pages) endGone(now time.Duration, owned []kv.Owned) (again bool) {
-	links := p.run.mesh.Status().Links
+func (p *ephemeralKeys) expireOwners(now time.Duration, owned []kv.Owned) (again bool) {
+	links := p.inc.mesh.Status().Links
 	for _, o := range owned {
-		if o.Owner == p.self || p.ending[o.Owner] {
+		if o.Owner == p.self || p.expiring[o.Owner] {
 			continue
 		}
-		switch isUp, isOver := p.find(o.Owner, links); {
+		switch isUp, hasEnded := p.ownerStatus(o.Owner, links); {
 		case isUp:
 			delete(p.missing, o.Owner)
-		case isOver || p.missing[o.Owner] > 0 && now-p.missing[o.Owner] >= pageGoneAfter:
-			p.end(o.Owner)
+		case hasEnded || p.missing[o.Owner] > 0 && now-p.missing[o.Owner] >= ownerTimeout:
+			p.expire(o.Owner)
 		default:
 			if p.missing[o.Owner] == 0 {
 				p.missing[o.Owner] = now
@@ -167,52 +167,51 @@ func (p *pages) endGone(now time.Duration, owned []kv.Owned) (again bool) {
 	return again
 }
 
-// find reports whether an owner is connected, or is known to be over.
-func (p *pages) find(owner string, links []mesh.LinkStatus) (isUp, isOver bool) {
+// ownerStatus reports whether an owner is connected, or is known to have ended.
+func (p *ephemeralKeys) ownerStatus(owner string, links []mesh.LinkStatus) (isUp, hasEnded bool) {
 	id := owner[:min(idLength, len(owner))]
-	isOver = p.over[owner] || id == p.self[:idLength]
+	hasEnded = p.ended[owner] || id == p.self[:idLength]
 	for _, k := range links {
 		if k.Transport != "" && k.Peer.ID.String() == id {
 			isUp = ownerName(k.Peer) == owner
-			isOver = !isUp
+			hasEnded = !isUp
 		}
 	}
-	return isUp, isOver
+	return isUp, hasEnded
 }
 
-// end ends the keys of an owner.
-func (p *pages) end(owner string) {
-	p.ending[owner] = true
-	go p.run.s.Do(kv.Command{Op: kv.End, Owner: owner}, func(Result, *node.Failure) {
+// expire deletes an owner's keys.
+func (p *ephemeralKeys) expire(owner string) {
+	p.expiring[owner] = true
+	go p.inc.s.Do(kv.Command{Op: kv.End, Owner: owner}, func(Result, *node.Failure) {
 		p.mu.Lock()
-		delete(p.ending, owner)
+		delete(p.expiring, owner)
 		delete(p.missing, owner)
 		p.mu.Unlock()
-		p.soon()
+		p.checkSoon()
 	})
 }
 
-// close is called when the run is over. Its keys end soon.
-func (p *pages) close() {
+// close is called when the incarnation ends. The leader will delete its keys.
+func (p *ephemeralKeys) close() {
 	p.timer.Stop()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.runs = false
+	p.isOpen = false
 	for _, l := range p.locks {
 		l.lose()
 	}
 }
 
-// own completes an Update. If it has owned keys, they get this run's name, and the key that shows
-// whether they have ended.
-func (p *pages) own(c *kv.Command) {
+// prepare sorts an Update and, if it writes ephemeral keys, sets their owner and adds the ownerKey.
+func (p *ephemeralKeys) prepare(c *kv.Command) {
 	c.Batch = c.Batch.Sorted()
 	if !slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return w.Owned }) {
 		return
 	}
 	c.Owner = p.self
-	if _, found := p.run.machine.Get(pageKey + p.self); !found {
-		c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: pageKey + p.self, Owned: true})
+	if _, found := p.inc.machine.Get(ownerKey + p.self); !found {
+		c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: ownerKey + p.self, Owned: true})
 		c.Batch = c.Batch.Sorted()
 	}
 }

@@ -10,51 +10,49 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// extras.go: one tab is enough.
+// This file lets a single tab restore a quorum.
 //
-// People close all tabs of a room in the evening, and open one the next day. Its server alone is no
-// majority. But the browser has stored the other servers, too. So the page runs them beside its own
-// server, each in a Worker. Such a server is called an extra. It has its own storage and its own
-// vote, like any other, so Raft's rules hold. A tab that opens takes an extra over: see package
-// disk.
+// A user may close all tabs of a room and open only one the next day. That server alone has no quorum, but the
+// browser has also stored the other servers. So the page runs them as well, each in a Worker. Such an extra server
+// has its own storage and vote like any other, so Raft's rules hold. A new tab takes an extra over: see package disk.
 //
-// On some pages people close tabs to see what a majority is. Such a page must not bring the servers
-// of these tabs back: see Extras.AtStart.
+// On the demo pages, users close tabs on purpose to see a quorum being lost. Those pages must not restart the closed
+// servers: see Extras.AtStart.
 
 const (
-	// aloneAfter is how long a server knows no leader before it looks for extras. The time until it
-	// looks again doubles, up to maxAlone.
-	aloneAfter = 500 * time.Millisecond
-	maxAlone   = 10 * time.Second
-	// startTime is how long extras may take to start before their absence counts as a problem.
-	startTime = 10 * time.Second
+	// searchAfter is how long a server must be without a leader before it searches for extras. The interval then
+	// doubles, up to maxSearchInterval.
+	searchAfter       = 500 * time.Millisecond
+	maxSearchInterval = 10 * time.Second
+	// extrasStartTime is how long extras may take to start before their absence is reported as a problem.
+	extrasStartTime = 10 * time.Second
 )
 
-// search looks for extras while a run knows no leader.
-type search struct {
-	run   *run
-	mu    sync.Mutex
-	timer *time.Timer // nil while a leader is known
-	pause time.Duration
-	asked time.Duration // when it first had the page run extras; 0 if it has not
-	known []raft.ID     // the other servers that the browser has stored, when it last looked
+// extrasSearch searches for extras while no leader is known.
+type extrasSearch struct {
+	inc         *incarnation
+	mu          sync.Mutex
+	timer       *time.Timer // nil while a leader is known
+	interval    time.Duration
+	requestedAt time.Duration // when extras were first requested; 0 if they were not
+	known       []raft.ID     // the other servers in the browser's storage, as of the last search
 }
 
-// begin is called when no leader is known any more.
-func (q *search) begin() {
-	if q.run.s.cfg.Extras == nil {
+// begin is called when the leader is lost.
+func (q *extrasSearch) begin() {
+	if q.inc.s.cfg.Extras == nil {
 		return
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.timer == nil {
-		q.pause, q.asked = aloneAfter, 0
-		q.timer = time.AfterFunc(q.pause, q.look)
+		q.interval, q.requestedAt = searchAfter, 0
+		q.timer = time.AfterFunc(q.interval, q.search)
 	}
 }
 
-// end is called when a leader is known, and when the run is over.
-func (q *search) end() {
+// end is called when a leader is known, and when the incarnation ends.
+func (q *extrasSearch) end() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.timer != nil {
@@ -63,35 +61,35 @@ func (q *search) end() {
 	}
 }
 
-// status reports whether extras are being started, and which other servers the browser has stored.
-func (q *search) status() (starts bool, stored []raft.ID) {
+// status reports whether extras are starting, and which other servers the browser has stored.
+func (q *extrasSearch) status() (starts bool, stored []raft.ID) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.asked > 0 && q.run.s.cfg.Clock.Now()-q.asked < startTime, q.known
+	return q.requestedAt > 0 && q.inc.s.cfg.Clock.Now()-q.requestedAt < extrasStartTime, q.known
 }
 
-// stop ends the extras if there is an older tab of this browser after all. On a slow computer its first
-// message can come late. An extra that is still being started would wait for its server, and run it as
-// soon as people close the server's tab.
-func (q *search) stop() {
-	extras := q.run.s.cfg.Extras
-	if extras == nil || !extras.AtStart || !q.run.hasOlderTab(q.run.mesh.Status().Links) {
+// stopIfUnwanted stops the extras if an older tab of this browser turns up after all; on a slow machine its first
+// message can be late. Otherwise an extra that is still starting would wait for that tab's server, and run it as soon
+// as the user closed the tab.
+func (q *extrasSearch) stopIfUnwanted() {
+	extras := q.inc.s.cfg.Extras
+	if extras == nil || !extras.AtStart || !q.inc.hasOlderTab(q.inc.mesh.Status().Links) {
 		return
 	}
-	q.run.s.seen.Store(true)
+	q.inc.s.seenOthers.Store(true)
 	q.mu.Lock()
-	asked := q.asked > 0
-	q.asked = 0
+	asked := q.requestedAt > 0
+	q.requestedAt = 0
 	q.mu.Unlock()
 	if asked {
 		extras.Stop()
 	}
 }
 
-func (q *search) look() {
-	others := q.run.mesh.Status()
+func (q *extrasSearch) search() {
+	others := q.inc.mesh.Status()
 	if others.Started {
-		q.run.findExtras(others.Links)
+		q.inc.findExtras(others.Links)
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -99,55 +97,59 @@ func (q *search) look() {
 		return
 	}
 	if others.Started {
-		q.pause = min(2*q.pause, maxAlone)
+		q.interval = min(2*q.interval, maxSearchInterval)
 	}
-	q.timer.Reset(q.pause)
+	q.timer.Reset(q.interval)
 }
 
-// findExtras has the page run extras if this server needs them. It prefers voters, as far as this
-// server knows: its configuration may be old.
-func (r *run) findExtras(links []mesh.LinkStatus) {
-	extras := r.s.cfg.Extras
-	if !r.lacksMajority() {
+// findExtras asks the page to run extras if this server needs them. It prefers the voters of its own configuration,
+// which may be stale.
+func (inc *incarnation) findExtras(links []mesh.LinkStatus) {
+	extras := inc.s.cfg.Extras
+	if !inc.lacksMajority() {
 		return
 	}
-	if extras.AtStart && r.hasOlderTab(links) {
-		r.s.seen.Store(true)
+	if extras.AtStart && inc.hasOlderTab(links) {
+		inc.s.seenOthers.Store(true)
 	}
 	stored, err := extras.Stored()
 	if err != nil {
-		r.s.cfg.Logger.Warn("look for servers of closed tabs", "error", err)
+		inc.s.cfg.Logger.Warn("look for servers of closed tabs", "error", err)
 	}
-	r.search.mu.Lock()
-	r.search.known = slices.Clone(stored)
-	r.search.mu.Unlock()
-	if extras.AtStart && r.s.seen.Load() {
+	inc.search.mu.Lock()
+	inc.search.known = slices.Clone(stored)
+	inc.search.mu.Unlock()
+	if extras.AtStart && inc.s.seenOthers.Load() {
 		return
 	}
 	missing := slices.DeleteFunc(stored, func(id raft.ID) bool { return view.LinkTo(id, links).Transport != "" })
-	conf := r.node.Status().Configuration
-	if voters := slices.DeleteFunc(slices.Clone(missing), func(id raft.ID) bool { return !conf.IsVoter(id) }); len(voters) > 0 {
+	conf := inc.node.Status().Configuration
+	if voters := slices.DeleteFunc(slices.Clone(missing),
+		func(id raft.ID) bool { return !conf.IsVoter(id) }); len(voters) > 0 {
 		missing = voters
 	}
 	if len(missing) == 0 {
 		return
 	}
-	r.search.mu.Lock()
-	if r.search.asked == 0 {
-		r.search.asked = r.s.cfg.Clock.Now()
+	inc.search.mu.Lock()
+	if inc.search.requestedAt == 0 {
+		inc.search.requestedAt = inc.s.cfg.Clock.Now()
 	}
-	r.search.mu.Unlock()
+	inc.search.mu.Unlock()
 	extras.Run(missing)
 }
 
-// hasOlderTab reports whether a server runs in this browser, and has done so for longer than this one.
-func (r *run) hasOlderTab(links []mesh.LinkStatus) bool {
-	return slices.ContainsFunc(links, func(k mesh.LinkStatus) bool { return k.SameBrowser && k.Peer.Incarnation < r.self.Incarnation })
+// hasOlderTab reports whether another tab of this browser has been running a server for longer.
+func (inc *incarnation) hasOlderTab(links []mesh.LinkStatus) bool {
+	return slices.ContainsFunc(links, func(k mesh.LinkStatus) bool {
+		return k.SameBrowser &&
+			k.Peer.Incarnation < inc.self.Incarnation
+	})
 }
 
-// lacksMajority reports whether this server reaches no majority, though people have cut no link.
-func (r *run) lacksMajority() bool {
-	s := r.s.State()
+// lacksMajority reports whether this server cannot reach a quorum, although no link has been blocked on purpose.
+func (inc *incarnation) lacksMajority() bool {
+	s := inc.s.State()
 	isCut := slices.ContainsFunc(s.Members, func(m view.Member) bool { return m.Blocked })
 	return !isCut && (s.Role == view.RoleJoining || s.Quorum.Alive < s.Quorum.Needed)
 }

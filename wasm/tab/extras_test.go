@@ -246,7 +246,7 @@ func TestLateExtrasDoNotStart(t *testing.T) {
 		house.slow, w.isDeaf = 10*time.Second, true
 		third := house.open(2, true)
 		w.isDeaf = false
-		time.Sleep(2 * aloneAfter)
+		time.Sleep(2 * searchAfter)
 		third.radio.Thaw()
 		w.awaitVoters(first.testServer, second.testServer, third.testServer)
 		if third.requests() == 0 {

@@ -166,7 +166,7 @@ func (w *world) all() []*testServer {
 }
 
 // start starts a server with a Home.
-func (w *world) start(kind signaling.Kind, home Home) *testServer {
+func (w *world) start(kind signaling.Kind, home Store) *testServer {
 	w.t.Helper()
 	s := &testServer{world: w}
 	s.home, _ = home.(*memoryHome)
@@ -189,7 +189,7 @@ func (w *world) start(kind signaling.Kind, home Home) *testServer {
 	server, err := NewServer(Config{
 		Broadcaster: radio, NoWebRTC: w.noWebRTC && kind == signaling.KindTab,
 		Room: room, Signal: signal, Page: "http://" + w.addr + "/",
-		Kind: kind, Home: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
+		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true }, Seed: w.draw(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
 		version: w.version,
@@ -422,8 +422,8 @@ type memoryHome struct {
 	aside   bool
 	refuses error // if set, Begin returns it
 	denies  error // if set, SetCluster, SetRoom and Prove return it
-	keeps   error // if set, SetAside returns it
-	// If heldUp is set, SetAside waits until it is closed, as if another tab blocked the storage.
+	keeps   error // if set, Archive returns it
+	// If heldUp is set, Archive waits until it is closed, as if another tab blocked the storage.
 	heldUp    chan struct{}
 	stillborn error // if set, the storage fails with it as soon as it is opened
 	// If slow is set, Begin receives from it twice: when it is called, and before it goes on.
@@ -496,11 +496,11 @@ func (h *memoryHome) storedRoom() client.Room {
 	return h.room
 }
 
-func (h *memoryHome) FoundAnew(Foundation, uint64) error { return errors.New("see drawer") }
-func (h *memoryHome) Kept() []view.Kept                  { return nil }
-func (h *memoryHome) KeepCopy(uint64)                    {}
+func (h *memoryHome) ForceNewCluster(ForceRequest, uint64) error { return errors.New("see drawer") }
+func (h *memoryHome) Archived() []view.Kept                      { return nil }
+func (h *memoryHome) ArchiveCopy(uint64)                         {}
 
-func (h *memoryHome) SetAside(view.Problem, uint64) error {
+func (h *memoryHome) Archive(view.Problem, uint64) error {
 	if h.heldUp != nil {
 		<-h.heldUp
 	}

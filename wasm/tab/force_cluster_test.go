@@ -95,7 +95,7 @@ func (d *drawer) Close() error { return nil }
 
 // drawerHome is a Home on a shelf, as browserHome is one in a browser.
 type drawerHome struct {
-	*logHome
+	*logStore
 	drawer *drawer
 }
 
@@ -118,22 +118,22 @@ func (s *shelf) replace(d, heir *drawer, why view.Problem) error {
 	return nil
 }
 
-func (h *drawerHome) SetAside(problem view.Problem, _ uint64) error {
+func (h *drawerHome) Archive(problem view.Problem, _ uint64) error {
 	return h.drawer.shelf.replace(h.drawer, nil, problem)
 }
 
-func (h *drawerHome) FoundAnew(f Foundation, _ uint64) error {
+func (h *drawerHome) ForceNewCluster(f ForceRequest, _ uint64) error {
 	h.log.Close()
 	s := h.drawer.shelf
 	to := s.draft(raft.ID(s.w.draw()))
 	i := slices.IndexFunc(s.drawers, func(d *drawer) bool { return d.id == f.From })
-	if err := writeFounder(to, s.drawers[i], to.id, f.After); err != nil {
+	if err := writeForcedCluster(to, s.drawers[i], to.id, f.After); err != nil {
 		return err
 	}
 	return s.replace(h.drawer, to, "founded")
 }
 
-func (h *drawerHome) Kept() (kept []view.Kept) {
+func (h *drawerHome) Archived() (kept []view.Kept) {
 	h.drawer.shelf.mu.Lock()
 	defer h.drawer.shelf.mu.Unlock()
 	for _, d := range h.drawer.shelf.drawers {
@@ -148,7 +148,7 @@ func (h *drawerHome) Kind() string   { return "memory" }
 func (h *drawerHome) Outdated() bool { return false }
 
 func (h *drawerHome) Close() {
-	h.logHome.Close()
+	h.logStore.Close()
 	h.drawer.taken = false
 }
 
@@ -169,15 +169,15 @@ func (s *shelf) open() *testServer {
 	d.taken = true
 	log, err := openLog(d)
 	if err == nil && fresh {
-		err = log.make(wal.Meta{Room: s.w.room.Token(), ID: d.id})
+		err = log.create(wal.Meta{Room: s.w.room.Token(), ID: d.id})
 		if err == nil && len(s.w.all()) == 0 {
-			err = log.foundCluster()
+			err = log.bootstrap()
 		}
 	}
 	if err != nil {
 		s.w.t.Fatal(err)
 	}
-	log.store.aside = func(uint64) (wal.Store, func() error, error) {
+	log.records.newArchive = func(uint64) (wal.Store, func() error, error) {
 		copied := s.draft(raft.ID(s.w.draw()))
 		return copied, func() error { return s.replace(copied, nil, "snapshot") }, nil
 	}
@@ -240,7 +240,7 @@ func (s *testServer) gone() int { return len(s.State().Gone) }
 // close closes the tab. Its server stays on the shelf.
 func (s *testServer) close() {
 	s.Leave()
-	s.cfg.Home.Close()
+	s.cfg.Store.Close()
 }
 
 // Three of five servers are gone for good. The other two go on, from the longer log, with all
@@ -263,7 +263,7 @@ func TestGoOnWithoutAMajority(t *testing.T) {
 		if err := tabs[0].Restart(); err != nil {
 			t.Fatal(err)
 		}
-		if err := tabs[0].FoundAnew(raft.None); err == nil {
+		if err := tabs[0].ForceNewCluster(raft.None); err == nil {
 			t.Error("it goes on without servers that have just left")
 		}
 		began := w.clock.Now()
@@ -272,7 +272,7 @@ func TestGoOnWithoutAMajority(t *testing.T) {
 			t.Errorf("offered after %v", waited)
 		}
 		before := tabs[1].id
-		if err := tabs[0].FoundAnew(raft.None); err != nil {
+		if err := tabs[0].ForceNewCluster(raft.None); err != nil {
 			t.Fatal(err)
 		}
 		left := tabs[:2]
@@ -304,7 +304,7 @@ func TestCrashWhileFounding(t *testing.T) {
 			w.await("the offer to go on", func() bool { return tabs[0].gone() == 2 })
 			writes++
 			shelves[0].crashAt(writes)
-			if err := tabs[0].FoundAnew(raft.None); err != nil {
+			if err := tabs[0].ForceNewCluster(raft.None); err != nil {
 				t.Fatal(err)
 			}
 			w.await("the end of this server", func() bool { return tabs[0].State().Problem == "founded" })
@@ -343,9 +343,9 @@ func TestFoundedTwice(t *testing.T) {
 					w.move(shelves[1], &left[1], meshtest.NewBrowser())
 				}
 				w.await("the offer to go on", func() bool { return left[0].gone() >= 3 && left[1].gone() >= 3 })
-				must.Succeed(t, left[0].FoundAnew(raft.None))
+				must.Succeed(t, left[0].ForceNewCluster(raft.None))
 				// The first call may end the server that the second call needs. Then the second call fails.
-				if err := left[1].FoundAnew(raft.None); err != nil && apart {
+				if err := left[1].ForceNewCluster(raft.None); err != nil && apart {
 					t.Fatal(err)
 				}
 				if apart {
@@ -381,7 +381,7 @@ func TestMajorityWasNotGone(t *testing.T) {
 
 		w.air = here
 		w.await("the offer to go on", func() bool { return tabs[0].gone() == 2 })
-		if err := tabs[0].FoundAnew(raft.None); err != nil {
+		if err := tabs[0].ForceNewCluster(raft.None); err != nil {
 			t.Fatal(err)
 		}
 		w.settle(shelves, tabs[:1])
@@ -397,7 +397,7 @@ func TestMajorityWasNotGone(t *testing.T) {
 		if len(kept) != 1 || kept[0].Why != "replaced" {
 			t.Fatalf("kept: %+v", kept)
 		}
-		if err := tabs[1].FoundAnew(kept[0].ID); err != nil {
+		if err := tabs[1].ForceNewCluster(kept[0].ID); err != nil {
 			t.Fatal(err)
 		}
 		w.await("the foundation", func() bool { return tabs[1].rejoins.Load() > 0 })
@@ -428,7 +428,7 @@ func TestLogReplacedByForgedSnapshotIsKept(t *testing.T) {
 		tabs[0].close()
 		h := w.stranger(w.room, strangerID)
 		h.awaitUp(tabs[1])
-		state, victim := tabs[1].State(), tabs[1].cfg.Home
+		state, victim := tabs[1].State(), tabs[1].cfg.Store
 		conf := raft.Configuration{Voters: []raft.ID{strangerID, victim.ID()}}
 		forged := kv.NewMap()
 		data := forged.Snapshot()
@@ -440,8 +440,8 @@ func TestLogReplacedByForgedSnapshotIsKept(t *testing.T) {
 			return tabs[1].State().SnapshotIndex == 1000 && len(tabs[1].Map().Entries()) == 0
 		})
 		var kept []view.Kept
-		w.await("the replaced log is kept", func() bool { kept = victim.Kept(); return len(kept) == 1 })
-		if err := tabs[1].FoundAnew(kept[0].ID); err != nil || kept[0].Why != "snapshot" {
+		w.await("the replaced log is kept", func() bool { kept = victim.Archived(); return len(kept) == 1 })
+		if err := tabs[1].ForceNewCluster(kept[0].ID); err != nil || kept[0].Why != "snapshot" {
 			t.Fatalf("%+v, %v", kept, err)
 		}
 		w.await("the foundation", func() bool { return tabs[1].rejoins.Load() > 0 })

@@ -11,107 +11,110 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// hubs.go: a large room. Its voters are hubs, which are connected to all servers. Two standbys have
-// no connection, so they get no digests of each other. Each asks a hub what the others have told.
+// In a large room the voters are hubs, which connect to all servers. Learners are not connected to each other, so
+// they poll a hub for each other's digests.
 
 const (
-	// smallRoom is the largest room in which all servers connect to one another.
+	// smallRoom is the largest room that forms a full mesh.
 	smallRoom = 12
-	// askOthers is the time between two questions to a hub. It is less than half of view.StaleAfter,
-	// so one answer may be lost.
-	askOthers = 2 * time.Second
+	// hubPollInterval is less than half of view.StaleAfter, so that one lost reply does no harm.
+	hubPollInterval = 2 * time.Second
 )
 
-// roomChanged is called when the members have changed, or a connection has ended. It does not wait.
-func (r *run) roomChanged() {
+// roomChanged wakes watchRoom after a membership change or a disconnect. It does not block.
+func (inc *incarnation) roomChanged() {
 	select {
-	case r.changed <- struct{}{}:
+	case inc.changed <- struct{}{}:
 	default:
 	}
 }
 
-// followRoom calls lookAtRoom from time to time and after each change, until the node ends.
-func (r *run) followRoom() {
-	tick := time.NewTicker(askOthers)
+// watchRoom calls updateHubs periodically and after each change, until the node stops.
+func (inc *incarnation) watchRoom() {
+	tick := time.NewTicker(hubPollInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-		case <-r.changed:
-		case <-r.node.Done():
+		case <-inc.changed:
+		case <-inc.node.Done():
 			return
 		}
-		r.lookAtRoom()
+		inc.updateHubs()
 	}
 }
 
-// lookAtRoom notes the members, and tells the mesh the hubs. In a large room it asks the server that has the most
-// connections for the others.
-func (r *run) lookAtRoom() {
-	conf, links := r.node.Status().Configuration, r.mesh.Status().Links
-	r.notes.setMembers(conf)
+// updateHubs records the members and passes the hubs to the mesh. In a large room it also polls the server with the
+// most connections.
+func (inc *incarnation) updateHubs() {
+	conf, links := inc.node.Status().Configuration, inc.mesh.Status().Links
+	inc.diagnostics.setMembers(conf)
 	hubs := slices.Concat(conf.Voters, conf.Outgoing)
 	best, most := raft.None, 0
 	for _, k := range links {
 		id := k.Peer.ID
-		switch d, ok := r.freshDigest(k); {
+		switch d, ok := inc.freshDigest(k); {
 		case !ok:
-		case d.Connected == 0: // an older page cannot tell of the others
-			hubs = append(hubs, r.s.id)
-		case d.Connected > most, d.Connected == most && id^r.s.id < best^r.s.id:
-			best, most = id, d.Connected // of equal hubs, different servers choose different ones
+		case d.Connected == 0: // an older version cannot act as a hub, so this server connects to all
+			hubs = append(hubs, inc.s.id)
+		case d.Connected > most, d.Connected == most && id^inc.s.id < best^inc.s.id:
+			best, most = id, d.Connected // break ties differently on each server, to spread the load
 		}
 	}
-	r.mesh.SetHubs(hubs)
-	now := r.s.cfg.Clock.Now()
-	isTime := now-r.askedAt >= askOthers/2 || view.LinkTo(r.asked, links).Transport == ""
-	if isTime && slices.ContainsFunc(links, func(k mesh.LinkStatus) bool { return k.Listed && !k.Needed && k.Transport == "" }) {
-		r.asked, r.askedAt = best, now
-		r.mesh.Send(best, []byte{frameAskOthers})
+	inc.mesh.SetHubs(hubs)
+	now := inc.s.cfg.Clock.Now()
+	isTime := now-inc.polledAt >= hubPollInterval/2 || view.LinkTo(inc.polledHub, links).Transport == ""
+	if isTime && slices.ContainsFunc(links, func(k mesh.LinkStatus) bool {
+		return k.Listed && !k.Needed &&
+			k.Transport == ""
+	}) {
+		inc.polledHub, inc.polledAt = best, now
+		inc.mesh.Send(best, []byte{frameHubPoll})
 	}
 }
 
-// freshDigest returns the digest of a connected server, unless the server has become silent or is cut off.
-func (r *run) freshDigest(k mesh.LinkStatus) (d digest, ok bool) {
-	about := r.telemetry.about(k.Peer.ID)
-	isFresh := about.at > 0 && about.via == raft.None && r.s.cfg.Clock.Now()-about.at <= view.StaleAfter
-	return about.digest, isFresh && k.Transport != "" && !r.faults.Blocked(k.Peer.ID)
+// freshDigest returns the digest of a directly connected server, unless it is stale or the link is blocked.
+func (inc *incarnation) freshDigest(k mesh.LinkStatus) (d digest, ok bool) {
+	report := inc.telemetry.reportOf(k.Peer.ID)
+	isFresh := report.at > 0 && report.via == raft.None && inc.s.cfg.Clock.Now()-report.at <= view.StaleAfter
+	return report.digest, isFresh && k.Transport != "" && !inc.faults.Blocked(k.Peer.ID)
 }
 
-// alike are servers with the same summary. In most rooms all standbys are in a few such groups.
-type alike struct {
+// digestGroup lists servers with the same summary. Usually all learners fall into a few groups.
+type digestGroup struct {
 	summary
 	Names map[raft.ID]string `json:"names"` // digest.Name
 }
 
-// tellOthers answers frameAskOthers with the servers that are connected and send digests.
-func (r *run) tellOthers(to raft.ID) {
-	if r.faults.Blocked(to) {
+// sendHubReport answers frameHubPoll with the fresh digests of the connected servers.
+func (inc *incarnation) sendHubReport(to raft.ID) {
+	if inc.faults.Blocked(to) {
 		return
 	}
-	groups := []alike{}
-	for _, k := range r.mesh.Status().Links {
-		d, ok := r.freshDigest(k)
+	groups := []digestGroup{}
+	for _, k := range inc.mesh.Status().Links {
+		d, ok := inc.freshDigest(k)
 		if !ok {
 			continue
 		}
-		i := slices.IndexFunc(groups, func(g alike) bool { return g.summary == d.summary })
+		i := slices.IndexFunc(groups, func(g digestGroup) bool { return g.summary == d.summary })
 		if i < 0 {
-			i, groups = len(groups), append(groups, alike{d.summary, map[raft.ID]string{}})
+			i, groups = len(groups), append(groups, digestGroup{d.summary, map[raft.ID]string{}})
 		}
 		groups[i].Names[k.Peer.ID] = d.Name
 	}
-	r.mesh.Send(to, jsonFrame(frameOthers, groups))
+	inc.mesh.Send(to, jsonFrame(frameHubReport, groups))
 }
 
-// takeOthers takes a hub's answer. It ignores servers that are connected, or that signaling does not list.
-func (r *run) takeOthers(hub raft.ID, frame []byte) {
-	var groups []alike
+// handleHubReport records a hub's report, ignoring servers that are directly connected or that signaling does not
+// list.
+func (inc *incarnation) handleHubReport(hub raft.ID, frame []byte) {
+	var groups []digestGroup
 	if err := json.Unmarshal(frame[1:], &groups); err != nil {
-		r.refuse(hub, fmt.Errorf("telemetry: %w", err))
+		inc.refuse(hub, fmt.Errorf("telemetry: %w", err))
 		return
 	}
-	links, digests := r.mesh.Status().Links, map[raft.ID]digest{}
+	links, digests := inc.mesh.Status().Links, map[raft.ID]digest{}
 	for _, g := range groups {
 		for id, name := range g.Names {
 			if k := view.LinkTo(id, links); k.Listed && k.Transport == "" {
@@ -119,5 +122,5 @@ func (r *run) takeOthers(hub raft.ID, frame []byte) {
 			}
 		}
 	}
-	r.telemetry.receiveVia(hub, digests)
+	inc.telemetry.receiveVia(hub, digests)
 }

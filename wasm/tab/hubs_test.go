@@ -84,7 +84,7 @@ func TestFoundAnewFromAStandbyBehindAHub(t *testing.T) {
 	if m := asks.sees(longest); m.Via == raft.None {
 		t.Fatalf("the two standbys are connected: %+v", m)
 	}
-	must.Succeed(t, asks.FoundAnew(raft.None))
+	must.Succeed(t, asks.ForceNewCluster(raft.None))
 	w.settle(shelves[5:], tabs[5:])
 	if !tabs[9].has("a", 5) {
 		t.Error("the new cluster lacks what only one standby had")

@@ -16,243 +16,247 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// run is one run of a server. It has everything that a crash ends.
-type run struct {
-	s         *Server
-	number    int // from 1 on
-	self      mesh.Peer
-	began     time.Duration
-	storage   node.Storage
-	mesh      *mesh.Mesh
-	faults    *node.Faults // of the links to the others
-	machine   *kv.Map
-	node      *node.Node
-	telemetry *telemetry
-	commands  commands
-	pages     pages
-	tickets   atomic.Uint64 // for locks
-	link      string        // the room's link in the map, when followLink last looked
-	written   []string      // keys, since the last event "apply"; only the node's loop uses this
-	search    search        // for extras
-	notes     notes
-	elections electionRecorder
-	changed   chan struct{} // holds a value until followRoom has seen a change
-	asked     raft.ID       // the hub that lookAtRoom asked last
-	askedAt   time.Duration
+// incarnation is one run of a server, from a start to a crash or stop. It holds all volatile state.
+type incarnation struct {
+	s           *Server
+	number      int // counts from 1
+	self        mesh.Peer
+	startedAt   time.Duration
+	storage     node.Storage
+	mesh        *mesh.Mesh
+	faults      *node.Faults // injected into the links
+	machine     *kv.Map
+	node        *node.Node
+	telemetry   *telemetry
+	commands    commands
+	ephemeral   ephemeralKeys
+	tickets     atomic.Uint64 // makes the keys of lock queue entries unique
+	link        string        // the value of linkKey that followLink last saw
+	written     []string      // keys written since the last "apply" event; used only by the node's loop
+	search      extrasSearch
+	diagnostics diagnostics
+	elections   electionRecorder
+	changed     chan struct{} // wakes watchRoom
+	polledHub   raft.ID       // the hub that updateHubs polled last
+	polledAt    time.Duration
 }
 
-// begin makes a run: its storage, the mesh, and the node that uses both. The node receives nothing
-// before open.
-func (s *Server) begin(number int) (*run, error) {
-	storage, err := s.cfg.Home.Begin(func(err error) {
+// newIncarnation opens the storage, and creates the mesh and the node. The node receives nothing until open.
+func (s *Server) newIncarnation(number int) (*incarnation, error) {
+	storage, err := s.cfg.Store.Begin(func(err error) {
 		go s.end(number, fmt.Errorf("storage failed: %w", err))
 	})
 	if err != nil {
 		return nil, err
 	}
 	random := rand.New(rand.NewPCG(s.cfg.Seed, uint64(s.id)+uint64(number)))
-	newRand := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), random.Uint64())) } // one for each user
+	newRand := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), random.Uint64())) } // one per consumer
 	self := mesh.Peer{ID: s.id, Incarnation: mesh.NewIncarnation(random.Uint64()), Kind: s.cfg.Kind}
-	r := &run{s: s, number: number, self: self, began: s.cfg.Clock.Now(), storage: storage, faults: node.NewFaults(s.slowClock, newRand()),
+	inc := &incarnation{s: s, number: number, self: self, startedAt: s.cfg.Clock.Now(), storage: storage,
+		faults:  node.NewFaults(s.slowClock, newRand()),
 		machine: kv.NewMap(), changed: make(chan struct{}, 1),
-		notes: notes{leaderless: s.cfg.Clock.Now()}}
-	r.mesh = mesh.Open(mesh.Config{
-		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster, NoWebRTC: s.cfg.NoWebRTC,
-		Clock: s.cfg.Clock, Logger: s.cfg.Logger, Loopback: s.cfg.Loopback, Prove: s.cfg.Home.Prove, Greet: r.greeting,
+		diagnostics: diagnostics{leaderless: s.cfg.Clock.Now()}}
+	inc.mesh = mesh.Open(mesh.Config{
+		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster,
+		NoWebRTC: s.cfg.NoWebRTC,
+		Clock:    s.cfg.Clock, Logger: s.cfg.Logger, Loopback: s.cfg.Loopback, Prove: s.cfg.Store.Prove,
+		Greet:       inc.greeting,
 		MayOvertake: wire.MayOvertake, SmallRoom: cmp.Or(s.cfg.smallRoom, smallRoom), Rand: newRand(),
 	})
-	r.machine.OnWrite(func(key string) { r.written = append(r.written, key) })
-	r.search.run = r
-	r.pages.init(r)
-	r.telemetry = newTelemetry(s.cfg.Clock, r.digest, r.sendDigest)
-	r.node, err = node.Start(node.Config{
-		ID: s.id, Cluster: s.cfg.Home.Cluster(), Storage: storage, Transport: r, Machine: r.machine,
-		Clock: s.slowClock, Rand: newRand(), MayJoin: r.mayJoin, MayTakeOver: r.faults.None, Admitted: s.cfg.Home.SetCluster,
-		Observer: r.observe, Raft: tuning,
+	inc.machine.OnWrite(func(key string) { inc.written = append(inc.written, key) })
+	inc.search.inc = inc
+	inc.ephemeral.init(inc)
+	inc.telemetry = newTelemetry(s.cfg.Clock, inc.digest, inc.sendDigest)
+	inc.node, err = node.Start(node.Config{
+		ID: s.id, Cluster: s.cfg.Store.Cluster(), Storage: storage, Transport: inc, Machine: inc.machine,
+		Clock: s.slowClock, Rand: newRand(), MayJoin: inc.mayJoin, MayTakeOver: inc.faults.None,
+		Admitted: s.cfg.Store.SetCluster,
+		Observer: inc.observe, Raft: tuning,
 	})
 	if err != nil {
-		r.mesh.Close()
+		inc.mesh.Close()
 		storage.Close()
 		return nil, err
 	}
-	r.commands = newCommands(r.node)
-	return r, nil
+	inc.commands = newCommands(inc.node)
+	return inc, nil
 }
 
-// open lets the node receive messages, and waits for its end in a goroutine.
-func (r *run) open() {
-	r.node.SetRemoveAfter(r.s.Settings().RemoveAfter())
-	r.enter(r.s.currentRoom())
-	r.s.applyTeaching()
-	r.telemetry.open()
-	r.pages.open()
-	r.search.begin()
-	if r.node.Status().Leader != raft.None { // the only voter of a cluster leads by now
-		r.search.end()
+// open starts delivering messages to the node, and starts the background work.
+func (inc *incarnation) open() {
+	inc.node.SetRemoveAfter(inc.s.Settings().RemoveAfter())
+	inc.enter(inc.s.currentRoom())
+	inc.s.applyTeaching()
+	inc.telemetry.open()
+	inc.ephemeral.open()
+	inc.search.begin()
+	if inc.node.Status().Leader != raft.None { // a sole voter is already leader
+		inc.search.end()
 	}
-	r.lookAtRoom()
-	go r.followRoom()
-	go r.mesh.Run(r.handle)
+	inc.updateHubs()
+	go inc.watchRoom()
+	go inc.mesh.Run(inc.handle)
 	go func() {
-		<-r.node.Done()
-		r.mesh.Close() // before somebody can start the server again
-		r.s.end(r.number, r.whyEnded())
+		<-inc.node.Done()
+		inc.mesh.Close() // before the server can be restarted
+		inc.s.end(inc.number, inc.stopError())
 	}()
 }
 
-// whyEnded returns the reason why the node has ended. A tab that was frozen is behind, too, if another
-// tab has taken its server over meanwhile. Then the storage is newer, and must not be put aside.
-func (r *run) whyEnded() error {
-	why := r.node.Err()
+// stopError returns the reason why the node has stopped. The node reports a rollback also when this tab was frozen
+// and another tab took its server over. In that case the storage is up to date and must not be archived, so stopError
+// reports the takeover instead.
+func (inc *incarnation) stopError() error {
+	why := inc.node.Err()
 	if errors.Is(why, node.ErrWentBack) {
-		if _, err := r.s.cfg.Home.Prove(""); err != nil {
+		if _, err := inc.s.cfg.Store.Prove(""); err != nil {
 			return fmt.Errorf("storage failed: %w", err)
 		}
 	}
 	return why
 }
 
-// end closes everything. It closes the connections first, so that peers notice at once.
-func (r *run) end() {
-	r.mesh.Close()
-	r.telemetry.close()
-	r.search.end()
-	r.pages.close()
+// close releases everything, starting with the connections so that peers notice immediately.
+func (inc *incarnation) close() {
+	inc.mesh.Close()
+	inc.telemetry.close()
+	inc.search.end()
+	inc.ephemeral.close()
 	go func() {
-		r.node.Stop()
-		r.storage.Close()
+		inc.node.Stop()
+		inc.storage.Close()
 	}()
 }
 
-// pause sleeps for d, or until the run is over.
-func (r *run) pause(d time.Duration) {
+// sleep sleeps for d on the slow clock, or until the node stops.
+func (inc *incarnation) sleep(d time.Duration) {
 	select {
-	case <-time.After(r.s.slowClock.realTime(d)):
-	case <-r.node.Done():
+	case <-time.After(inc.s.slowClock.realTime(d)):
+	case <-inc.node.Done():
 	}
 }
 
-// observe takes the node's events.
-func (r *run) observe(e node.Event) {
+// observe handles the node's events.
+func (inc *incarnation) observe(e node.Event) {
 	if e.Message == nil || len(e.Message.Entries) > 0 { // a heartbeat changes nothing
-		r.telemetry.changed()
+		inc.telemetry.changed()
 	}
 	if e.Message != nil {
-		r.elections.observeMessage(e.Message, e.Kind == node.EventReceived, r.s.cfg.Clock.Now)
+		inc.elections.observeMessage(e.Message, e.Kind == node.EventReceived, inc.s.cfg.Clock.Now)
 	}
 	switch e.Kind {
 	case node.EventRole:
-		r.noteLeader(e.Peer)
-		r.pages.soon()
-		r.s.emit("role", view.RoleEvent{Role: e.Role.String(), Term: e.Term, Leader: e.Peer})
+		inc.updateLeader(e.Peer)
+		inc.ephemeral.checkSoon()
+		inc.s.emit("role", view.RoleEvent{Role: e.Role.String(), Term: e.Term, Leader: e.Peer})
 	case node.EventCommitted:
-		r.s.emit("commit", view.IndexEvent{Index: e.Index})
+		inc.s.emit("commit", view.IndexEvent{Index: e.Index})
 	case node.EventApplied:
 		first, last := e.Entries[0], e.Entries[len(e.Entries)-1]
-		r.followLink()
-		r.pages.applied()
-		r.s.emit("apply", view.AppliedEvent{From: first.Index, Index: last.Index, Term: last.Term, Keys: r.written,
-			Map: r.machine})
-		r.written = r.written[:0]
+		inc.followLink()
+		inc.ephemeral.applied()
+		inc.s.emit("apply", view.AppliedEvent{From: first.Index, Index: last.Index, Term: last.Term, Keys: inc.written,
+			Map: inc.machine})
+		inc.written = inc.written[:0]
 	case node.EventSent:
-		r.noteMessage("sent", e.Peer, e.Message)
+		inc.emitMessage("sent", e.Peer, e.Message)
 	case node.EventReceived:
 		if e.Message.Type == raft.InstallSnapshot {
-			r.notes.setSnapshot(e.Message.Chunk)
+			inc.diagnostics.setSnapshot(e.Message.Chunk)
 		}
-		if e.Stranger { // the sender may be a new member, or a stranger with the room's key
-			r.s.cfg.Home.KeepCopy(e.Index)
+		if e.Stranger { // the sender may be a new member, or an outsider with the room's key
+			inc.s.cfg.Store.ArchiveCopy(e.Index)
 		}
-		r.noteMessage("received", e.Peer, e.Message)
+		inc.emitMessage("received", e.Peer, e.Message)
 	case node.EventMembers:
-		r.roomChanged()
-		r.s.emit("peer", view.PeerEvent{Reason: "members"})
+		inc.roomChanged()
+		inc.s.emit("peer", view.PeerEvent{Reason: "members"})
 	case node.EventSnapshot, node.EventRestored:
-		r.notes.setSnapshot(nil)
-		r.followLink()
-		r.pages.applied()
-		r.s.emit("snapshot", view.SnapshotEvent{Index: e.Index, Bytes: e.Size, Restored: e.Kind == node.EventRestored})
+		inc.diagnostics.setSnapshot(nil)
+		inc.followLink()
+		inc.ephemeral.applied()
+		inc.s.emit("snapshot", view.SnapshotEvent{Index: e.Index, Bytes: e.Size,
+			Restored: e.Kind == node.EventRestored})
 	case node.EventExpired:
-		r.s.cfg.Logger.Info("removing a server that was away for too long", "peer", e.Peer)
-		r.s.emit("peer", view.PeerEvent{Peer: e.Peer, Reason: "it was away for too long and is being removed"})
+		inc.s.cfg.Logger.Info("removing a server that was away for too long", "peer", e.Peer)
+		inc.s.emit("peer", view.PeerEvent{Peer: e.Peer, Reason: "it was away for too long and is being removed"})
 	case node.EventNotYet:
-		r.notes.setTrouble(e.Err)
+		inc.diagnostics.setJoinError(e.Err)
 	case node.EventRejected:
-		r.notes.setTrouble(e.Err)
-		if r.notes.wasMember(e.Peer) {
-			go r.refuseMember(e.Peer, e.Err)
+		inc.diagnostics.setJoinError(e.Err)
+		if inc.diagnostics.wasMember(e.Peer) {
+			go inc.refuseMember(e.Peer, e.Err)
 		} else {
-			r.refuse(e.Peer, e.Err)
+			inc.refuse(e.Peer, e.Err)
 		}
 	case node.EventForeign:
-		go r.noteForeign()
-		r.s.emit("peer", view.PeerEvent{Reason: "clusters"})
+		go inc.handleForeignClusters()
+		inc.s.emit("peer", view.PeerEvent{Reason: "clusters"})
 	case node.EventStorage:
-		r.storageNews(e.Err)
+		inc.reportStorage(e.Err)
 	case node.EventStopped:
 	}
 }
 
-// storageNews reports that the storage has become slow, or has recovered.
-func (r *run) storageNews(slow error) {
+// reportStorage reports that the storage has become slow or, if slow is nil, has recovered.
+func (inc *incarnation) reportStorage(slow error) {
 	if slow == nil {
-		r.s.cfg.Logger.Info("the storage answers again")
+		inc.s.cfg.Logger.Info("the storage answers again")
 		return
 	}
-	r.s.cfg.Logger.Warn("slow storage", "error", slow)
-	r.s.emit("error", view.ErrorEvent{Message: slow.Error()})
+	inc.s.cfg.Logger.Warn("slow storage", "error", slow)
+	inc.s.emit("error", view.ErrorEvent{Message: slow.Error()})
 }
 
-// refuseMember does the same as refuse, unless the server was removed: it is sound, but does not know of
-// its removal yet.
-func (r *run) refuseMember(from raft.ID, why error) {
-	if conf := r.node.Status().Configuration; conf.IsMember(from) {
-		r.refuse(from, why)
+// refuseMember is like refuse, but ignores a removed member, which is not faulty and merely unaware of its removal.
+func (inc *incarnation) refuseMember(from raft.ID, why error) {
+	if conf := inc.node.Status().Configuration; conf.IsMember(from) {
+		inc.refuse(from, why)
 	}
 }
 
-// refuse notes a message that was refused. People must notice strangers and faulty servers.
-func (r *run) refuse(from raft.ID, why error) {
-	if r.notes.refuse(from, why, r.s.cfg.Clock.Now()) {
-		r.s.cfg.Logger.Warn("refused", "peer", from, "error", why)
-		r.s.emit("error", view.ErrorEvent{Message: why.Error(), Peer: from})
+// refuse reports a refused message, so that users notice outsiders and faulty servers.
+func (inc *incarnation) refuse(from raft.ID, why error) {
+	if inc.diagnostics.refuse(from, why, inc.s.cfg.Clock.Now()) {
+		inc.s.cfg.Logger.Warn("refused", "peer", from, "error", why)
+		inc.s.emit("error", view.ErrorEvent{Message: why.Error(), Peer: from})
 	}
 }
 
-// noteLeader is called when the known leader may have changed.
-func (r *run) noteLeader(leader raft.ID) {
+// updateLeader is called when the known leader may have changed.
+func (inc *incarnation) updateLeader(leader raft.ID) {
 	if leader != raft.None {
-		r.s.seen.Store(true)
+		inc.s.seenOthers.Store(true)
 	}
-	if !r.notes.setLeader(leader != raft.None, r.s.cfg.Clock.Now()) {
+	if !inc.diagnostics.setLeader(leader != raft.None, inc.s.cfg.Clock.Now()) {
 		return
 	}
 	if leader != raft.None {
-		r.search.end()
-		r.search.stop()
+		inc.search.end()
+		inc.search.stopIfUnwanted()
 	} else {
-		r.search.begin()
+		inc.search.begin()
 	}
 }
 
-// digest returns what the other servers are told about this one.
-func (r *run) digest() digest {
-	st := r.node.Status()
-	r.s.mu.Lock()
-	page, lesson := r.s.page, r.s.lesson
-	r.s.mu.Unlock()
+// digest returns this server's report about itself.
+func (inc *incarnation) digest() digest {
+	st := inc.node.Status()
+	inc.s.mu.Lock()
+	page, lesson := inc.s.page, inc.s.lesson
+	inc.s.mu.Unlock()
 	lastTerm := st.SnapshotTerm
-	if last := r.node.Entries(st.LastIndex, st.LastIndex); len(last) > 0 {
+	if last := inc.node.Entries(st.LastIndex, st.LastIndex); len(last) > 0 {
 		lastTerm = last[0].Term
 	}
 	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
-		Traces: r.node.Traces(raft.None), Name: view.GivenName(r.s.id), Connected: max(1, r.mesh.Connected())}
-	if e := r.elections.latest(); e != nil && e.Leader == r.s.id {
+		Traces: inc.node.Traces(raft.None), Name: view.GivenName(inc.s.id), Connected: max(1, inc.mesh.Connected())}
+	if e := inc.elections.latest(); e != nil && e.Leader == inc.s.id {
 		d.Election = e
 	}
-	if r.s.cfg.isOld {
+	if inc.s.cfg.isOld {
 		d.Version, d.Connected, d.Election = 0, 0, nil
 	}
-	d.Version = cmp.Or(r.s.cfg.version, d.Version)
+	d.Version = cmp.Or(inc.s.cfg.version, d.Version)
 	return d
 }

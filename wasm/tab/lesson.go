@@ -6,14 +6,13 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// lesson has the settings as servers send them. A lesson must not change once others can see it.
+// lesson is a version of the room's teaching settings, as sent in digests. It is immutable once shared.
 type lesson struct {
-	Version uint64 `json:"version"` // 1 more than that of the previous settings
+	Version uint64 `json:"version"` // incremented with each change
 	view.Teaching
 }
 
-// newer reports whether a replaces b. If two people change the settings at the same time, all
-// servers choose the same ones.
+// newer reports whether a supersedes b. Ties are broken deterministically, so concurrent changes converge.
 func (a *lesson) newer(b *lesson) bool {
 	if a.Version != b.Version {
 		return a.Version > b.Version

@@ -11,20 +11,21 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// lifecycle.go: the runs of a server, one after another. phases.go has the table of what leads to what.
+// This file starts and stops the incarnations of a server. phases.go has the transition table.
 
-// NewServer returns a server, and begins its first run. It waits for storage.
+// NewServer returns a server and starts its first incarnation. It blocks on storage.
 func NewServer(cfg Config) (*Server, error) {
 	cfg.Seed = cmp.Or(cfg.Seed, rand.Uint64())
-	s := &Server{cfg: cfg, phase: stopped, id: cfg.Home.ID(), room: cfg.Room, settings: cfg.Settings, slowClock: newSlowClock(cfg.Clock), lesson: &lesson{Teaching: view.DefaultTeaching}}
+	s := &Server{cfg: cfg, phase: stopped, id: cfg.Store.ID(), room: cfg.Room, settings: cfg.Settings,
+		slowClock: newSlowClock(cfg.Clock), lesson: &lesson{Teaching: view.DefaultTeaching}}
 	if cfg.Name != "" {
 		view.GiveName(s.id, cfg.Name)
 	}
 	return s, s.Restart()
 }
 
-// change changes the phase, and reports whether the event was possible. The caller holds mu.
-func (s *Server) change(e event) bool {
+// transition applies an event, and reports whether it changed the phase. The caller holds mu.
+func (s *Server) transition(e event) bool {
 	next := phases[s.phase][e]
 	if next != same {
 		s.phase = next
@@ -33,23 +34,23 @@ func (s *Server) change(e event) bool {
 }
 
 var (
-	errStarts = errors.New("the server is being started already")
-	errRuns   = errors.New("the server runs already")
+	errStarting = errors.New("the server is already starting")
+	errRunning  = errors.New("the server is already running")
 )
 
-// Restart begins a new run after a crash or a failure. It waits for storage. If the storage does
-// not answer, Restart returns an error, and the server tries again by itself.
+// Restart starts a new incarnation after a crash or failure. It blocks on storage. If the storage does not answer,
+// Restart returns an error, and the server retries automatically.
 func (s *Server) Restart() error {
 	s.mu.Lock()
-	if !s.change(start) {
+	if !s.transition(start) {
 		defer s.mu.Unlock()
 		switch s.phase {
 		case running:
-			return errRuns
+			return errRunning
 		case ended:
 			return s.why
 		}
-		return errStarts
+		return errStarting
 	}
 	s.why = nil
 	return s.start()
@@ -58,7 +59,7 @@ func (s *Server) Restart() error {
 // retryPause is the time between two attempts to start.
 const retryPause = 2 * time.Second
 
-// retryLater starts a server that pauses, if nothing has happened since the run of this number.
+// retryLater restarts a paused server after retryPause, unless an incarnation later than number has started.
 func (s *Server) retryLater(number int) {
 	time.AfterFunc(retryPause, func() {
 		s.mu.Lock()
@@ -66,34 +67,33 @@ func (s *Server) retryLater(number int) {
 			s.mu.Unlock()
 			return
 		}
-		s.change(start) // why stays, for people, until the run begins
+		s.transition(start) // s.why stays visible until the start succeeds
 		s.start()
 	})
 }
 
-// start begins the next run, unless something ends it before. The caller holds mu, and start unlocks
-// it.
+// start starts the next incarnation, unless it is stopped in the meantime. The caller holds mu, and start unlocks it.
 func (s *Server) start() error {
 	s.number++
 	number := s.number
 	s.mu.Unlock()
-	r, err := s.begin(number)
+	inc, err := s.newIncarnation(number)
 	if err != nil {
 		s.end(number, err)
 	}
 	s.mu.Lock()
-	s.change(opened)
+	s.transition(opened)
 	now := s.phase
 	if now == running {
-		s.run, s.why = r, nil
+		s.inc, s.why = inc, nil
 	}
 	why := s.why
 	s.mu.Unlock()
 	switch {
 	case now == running:
-		r.open()
-	case r != nil:
-		r.end()
+		inc.open()
+	case inc != nil:
+		inc.close()
 	}
 	if now == pausing {
 		s.retryLater(number)
@@ -101,66 +101,65 @@ func (s *Server) start() error {
 	return why
 }
 
-// Crash ends the run as the end of a process would: connections close, memory is lost, the storage
-// stays.
-func (s *Server) Crash() { s.end(presentRun, ErrCrashed) }
+// Crash simulates a process crash: connections close and memory is lost, but the storage remains.
+func (s *Server) Crash() { s.end(currentNumber, ErrCrashed) }
 
-// Leave ends the server for good, since its page is being closed. If Settings.HandOver is set, a
-// leader first asks another server to lead. All connections are closed when Leave returns.
-func (s *Server) Leave() { s.end(presentRun, ErrLeft) }
+// Leave stops the server permanently because its page is closing. With Settings.HandOver, a leader first transfers
+// its leadership. All connections are closed when Leave returns.
+func (s *Server) Leave() { s.end(currentNumber, ErrLeft) }
 
-// presentRun stands for the number of the present run.
-const presentRun = 0
+// currentNumber stands for the number of the current incarnation.
+const currentNumber = 0
 
-// end ends the run of a number, or the attempt to begin it. If the end is for good, end waits until
-// the storage is put aside.
+// end stops the incarnation with the given number, even if it is still starting. If the reason calls for archiving
+// the storage, end waits for that.
 func (s *Server) end(number int, why error) {
-	e := endOf(why)
+	e := classify(why)
 	if !s.stop(number, e) || e.event != leave && e.event != finish {
 		return
 	}
 	var err error
-	if e.aside {
-		err = s.cfg.Home.SetAside(e.problem, s.lastIndex())
+	if e.archive {
+		err = s.cfg.Store.Archive(e.problem, s.lastIndex())
 	}
-	s.over(why, err)
+	s.finalize(why, err)
 }
 
-// endFor ends the run of a number. A new server takes its place, and founds the room's cluster anew.
-func (s *Server) endFor(number int, f Foundation) {
-	if s.stop(number, endOf(ErrFounded)) {
-		s.over(ErrFounded, s.cfg.Home.FoundAnew(f, s.lastIndex()))
+// endAndForce stops the incarnation with the given number, and creates the first server of a forced cluster.
+func (s *Server) endAndForce(number int, f ForceRequest) {
+	if s.stop(number, classify(ErrForcedNewCluster)) {
+		s.finalize(ErrForcedNewCluster, s.cfg.Store.ForceNewCluster(f, s.lastIndex()))
 	}
 }
 
-// stop ends the run of a number, or the attempt to begin it. It reports whether there was one.
-func (s *Server) stop(number int, e end) bool {
-	r, _ := s.current()
+// stop stops the incarnation with the given number, even if it is still starting. It reports whether it did.
+func (s *Server) stop(number int, e stopReason) bool {
+	inc, _ := s.current()
 	var last node.Status
-	if r != nil {
-		last = r.node.Status() // not with s.mu, for which the node's loop may wait
+	if inc != nil {
+		last = inc.node.Status() // without s.mu, for which the node's loop may be waiting
 	}
 	s.mu.Lock()
-	if s.run != r { // another run has begun meanwhile, or this one has ended
+	if s.inc != inc { // the incarnation changed in the meantime
 		s.mu.Unlock()
 		return s.stop(number, e)
 	}
-	if number != presentRun && number != s.number || !s.change(e.event) {
+	if number != currentNumber && number != s.number || !s.transition(e.event) {
 		s.mu.Unlock()
 		return false
 	}
-	known := e.event == pause && endOf(s.why).event == pause // another attempt has failed in the same way
-	s.run, s.why = nil, e.why
-	if r != nil {
+	known := e.event == pause && classify(s.why).event == pause // the previous attempt failed in the same way
+	s.inc, s.why = nil, e.why
+	if inc != nil {
 		s.last = last
 	}
 	now, number, term, handOver := s.phase, s.number, s.last.Term, s.settings.HandOver
 	s.mu.Unlock()
-	if r != nil {
+	if inc != nil {
 		if e.event == leave && handOver {
-			r.node.HandOver()
+			inc.node.HandOver()
 		}
-		r.end()
+		inc.close()
 		s.emit("role", view.RoleEvent{Role: view.RoleStopped, Term: term})
 	}
 	if now == pausing {
@@ -176,48 +175,47 @@ func (s *Server) stop(number int, e end) bool {
 	return true
 }
 
-// over is called when the server has ended for good, and its storage was put aside if it had to be.
-// err is the error of that.
-func (s *Server) over(why, err error) {
+// finalize is called when the server has stopped permanently. err is the result of archiving its storage.
+func (s *Server) finalize(why, err error) {
 	if err == nil {
 		if s.cfg.Ended != nil {
 			s.cfg.Ended(why)
 		}
 		return
 	}
-	why = fmt.Errorf("%w, and its state could not be put aside: %w", why, err)
+	why = fmt.Errorf("%w, and its state could not be archived: %w", why, err)
 	s.mu.Lock()
 	s.why = why
 	s.mu.Unlock()
 	s.emit("error", view.ErrorEvent{Message: why.Error()})
 }
 
-// lastIndex returns the last index of the log when the last run ended.
+// lastIndex returns the last log index of the previous incarnation.
 func (s *Server) lastIndex() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last.LastIndex
 }
 
-// current returns the run or, if there is none, the reason.
-func (s *Server) current() (*run, error) {
+// current returns the running incarnation, or else the reason why there is none.
+func (s *Server) current() (*incarnation, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.run, s.why
+	return s.inc, s.why
 }
 
-// Err returns the reason why the server does not run, or nil if it runs.
+// Err returns the reason why the server is stopped, or nil.
 func (s *Server) Err() error {
 	_, stopped := s.current()
 	return stopped
 }
 
-// running returns the run, or an error if the server does not run.
-func (s *Server) running() (*run, *node.Failure) {
-	r, why := s.current()
+// running returns the running incarnation, or else a failure with CodeStopped.
+func (s *Server) running() (*incarnation, *node.Failure) {
+	inc, why := s.current()
 	switch {
-	case r != nil:
-		return r, nil
+	case inc != nil:
+		return inc, nil
 	case why == nil:
 		return nil, newFailure(CodeStopped, "this server is starting")
 	}

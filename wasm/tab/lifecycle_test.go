@@ -94,7 +94,7 @@ func TestCrashAndRestart(t *testing.T) {
 
 		without(servers, s)[0].must(put("meanwhile", "2"))
 		must.Succeed(t, s.Restart())
-		if err := s.Restart(); err == nil || !strings.Contains(err.Error(), "runs already") {
+		if err := s.Restart(); err == nil || !strings.Contains(err.Error(), "already running") {
 			t.Errorf("restart of a running server: %v", err)
 		}
 		w.awaitVoters(servers...)
@@ -373,7 +373,7 @@ func TestServerWithoutObserver(t *testing.T) {
 	founder := w.found()
 	s := &testServer{world: w, home: w.newHome()}
 	cfg := founder.cfg
-	cfg.Home, cfg.Observer = s.home, nil
+	cfg.Store, cfg.Observer = s.home, nil
 	var err error
 	if s.Server, err = NewServer(cfg); err != nil {
 		t.Fatal(err)
@@ -426,7 +426,7 @@ func TestRunsInAnyOrder(t *testing.T) {
 				}
 			}
 			home.refuse(nil)
-			waits := endOf(s.Err()).event == pause
+			waits := classify(s.Err()).event == pause
 			time.Sleep(10 * retryPause)
 			if check(); waits && s.Err() != nil {
 				t.Errorf("seed %d: it does not come back: %v", seed, s.Err())

@@ -11,42 +11,41 @@ import (
 	"tabraft/raft/node"
 )
 
-// lock.go: locks. kv/lock.go says what holds.
+// This file implements distributed locks; kv/lock.go states their guarantees.
 //
-// A server that runs learns from its own copy of the map that it holds a lock, and that it has lost it.
-// It doubts its locks earlier if it has known no leader for pageDoubtAfter, or was suspended for so long:
-// then others may have them by now.
+// A running server learns from its copy of the key-value store that it has acquired or lost a lock. It also gives its
+// locks up if it has known no leader, or has been suspended, for lockDoubtAfter, since others may soon hold them.
 
-// Lock is a server's place in the queue for a lock.
+// Lock is a server's entry in the queue for a lock.
 type Lock struct {
-	run       *run
+	inc       *incarnation
 	name, key string
-	// held is closed when this server holds the lock, and lost when it has lost the lock, or its place
-	// in the queue.
+	// held is closed when this server acquires the lock. lost is closed when it loses the lock or its queue entry.
 	held, lost chan struct{}
 	fence      uint64
-	over       bool        // lost is closed
+	isLost     bool        // lost is closed
 	lease      *time.Timer // unlocks a lock that is not renewed; nil without a lease
 }
 
-// Lock asks for a lock. It waits until the server is in the queue, which takes a majority.
+// Lock requests a lock. It waits until the queue entry is committed, not until the lock is held.
 func (s *Server) Lock(name string) (*Lock, *node.Failure) {
 	if err := kv.CheckLock(name); err != nil {
 		return nil, newFailure(CodeInvalid, err.Error())
 	}
-	r, stopped := s.running()
+	inc, stopped := s.running()
 	if stopped != nil {
 		return nil, stopped
 	}
-	ticket := r.pages.self + strconv.FormatUint(r.tickets.Add(1), 16)
-	l := &Lock{run: r, name: name, key: kv.LockKey(name, ticket), held: make(chan struct{}), lost: make(chan struct{})}
-	ask := kv.Command{Op: kv.Update, Batch: &kv.Batch{
+	ticket := inc.ephemeral.self + strconv.FormatUint(inc.tickets.Add(1), 16)
+	l := &Lock{inc: inc, name: name, key: kv.LockKey(name, ticket), held: make(chan struct{}),
+		lost: make(chan struct{})}
+	enqueue := kv.Command{Op: kv.Update, Batch: &kv.Batch{
 		Checks: []kv.Check{{Key: l.key, Absent: true}},
 		Writes: []kv.Write{{Key: l.key, Owned: true}},
 	}}
-	// After an uncertain answer the key may be in the map. Then a second attempt finds a mismatch.
+	// After an uncertain result the key may exist already, in which case the retry reports a mismatch.
 	for {
-		_, err := s.wait(ask)
+		_, err := s.doSync(enqueue)
 		if err == nil || err.Code == CodeMismatch {
 			break
 		}
@@ -54,23 +53,23 @@ func (s *Server) Lock(name string) (*Lock, *node.Failure) {
 			return nil, err
 		}
 	}
-	r.pages.add(l)
+	inc.ephemeral.add(l)
 	return l, nil
 }
 
-// A lease ends a lock whose page is blocked, by a dialog or an endless loop, while its server runs.
+// A lease releases a lock whose page is blocked, by a dialog or an endless loop, while its server keeps running.
 const (
 	// leaseTime is how long the page may be blocked.
 	leaseTime = 10 * time.Second
-	// renewEvery is how often the page shows that it is not.
+	// renewEvery is how often the page renews the lease.
 	renewEvery = 2 * time.Second
 )
 
-// Lease unlocks l unless Server.Renew is called for it continually. Call it before anybody knows l.Key.
+// Lease unlocks l unless Server.Renew is called for it continually. Call it before l.Key is shared.
 func (l *Lock) Lease() { l.lease = time.AfterFunc(renewEvery+leaseTime, l.Unlock) }
 
-// Renew extends the lease of the lock with a key. It waits until the next renewal is due, so that the page
-// needs no timer, which browsers slow down in hidden tabs. It returns false when the lock has ended.
+// Renew extends the lease of the lock with the given key. It blocks until the next renewal is due, so that the page
+// needs no timer, which browsers throttle in hidden tabs. It returns false once the lock is lost or released.
 func (s *Server) Renew(key string) bool {
 	l := s.findLock(key)
 	if l == nil || l.lease == nil {
@@ -89,51 +88,52 @@ func (s *Server) Renew(key string) bool {
 // Held returns a channel that is closed when this server holds the lock.
 func (l *Lock) Held() <-chan struct{} { return l.held }
 
-// Lost returns a channel that is closed when the lock was unlocked or may be lost. Then its holder
-// should stop what it does, and unlock.
+// Lost returns a channel that is closed when the lock is released or may have been lost. The holder should then stop
+// its work and call Unlock.
 func (l *Lock) Lost() <-chan struct{} { return l.lost }
 
-// Fence returns the fencing number of a held lock. Later holders have higher numbers.
+// Fence returns the fencing token of a held lock. Later holders get higher tokens.
 func (l *Lock) Fence() uint64 { return l.fence }
 
-// Key returns the key of this place in the queue.
+// Key returns the key of the queue entry.
 func (l *Lock) Key() string { return l.key }
 
-// Check returns a check for an Update, which then writes only if this server has the lock.
+// Check returns a precondition that makes an Update succeed only while this server holds the lock.
 func (l *Lock) Check() kv.Check { return kv.LockCheck(l.key) }
 
-// Unlock gives the lock back, or the place in the queue. It does not wait.
+// Unlock releases the lock or leaves its queue. It does not block.
 func (l *Lock) Unlock() {
-	p := &l.run.pages
+	p := &l.inc.ephemeral
 	p.mu.Lock()
 	l.lose()
 	delete(p.locks, l.key)
 	p.mu.Unlock()
-	l.giveBack()
+	l.deleteKey()
 }
 
-// giveBack deletes the key before any later command of this server, which may ask for the same lock.
-func (l *Lock) giveBack() {
-	l.run.s.Do(kv.Command{Op: kv.Delete, Key: l.key}, func(_ Result, err *node.Failure) {
-		if err == nil || l.run.node.Err() != nil {
-			return // without this run the key ends with its owner
+// deleteKey deletes the queue entry, retrying until it succeeds. The first attempt is ordered before this server's
+// later commands, which may request the same lock.
+func (l *Lock) deleteKey() {
+	l.inc.s.Do(kv.Command{Op: kv.Delete, Key: l.key}, func(_ Result, err *node.Failure) {
+		if err == nil || l.inc.node.Err() != nil {
+			return // once the incarnation has ended, the leader deletes its keys
 		}
 		go func() {
-			l.run.pause(retryPause)
-			l.giveBack()
+			l.inc.sleep(retryPause)
+			l.deleteKey()
 		}()
 	})
 }
 
-// Wait waits until this server holds the lock, and returns the fencing number. If another one still has the
-// lock after patience, Wait gives the place in the queue back. patience may be 0, or [Forever].
-func (l *Lock) Wait(ctx context.Context, patience time.Duration) (fence uint64, err error) {
+// Wait waits until this server holds the lock, and returns the fencing token. If the timeout expires first, it leaves
+// the queue. The timeout may be 0 or [Forever].
+func (l *Lock) Wait(ctx context.Context, timeout time.Duration) (fence uint64, err error) {
 	var late <-chan time.Time
 	switch {
-	case patience == 0 && !l.isFirst():
+	case timeout == 0 && !l.isFirst():
 		late = time.After(0)
-	case patience > 0:
-		late = time.After(patience)
+	case timeout > 0:
+		late = time.After(timeout)
 	}
 	select {
 	case <-l.held:
@@ -147,11 +147,11 @@ func (l *Lock) Wait(ctx context.Context, patience time.Duration) (fence uint64, 
 	return 0, newFailure(CodeLost, "this page has lost its place in the queue for the lock")
 }
 
-// Forever is the patience of who waits as long as it takes.
+// Forever is the timeout that never expires.
 const Forever time.Duration = -1
 
-// Patience returns milliseconds from a script as a patience. nil stands for Forever.
-func Patience(ms *float64) time.Duration {
+// LockTimeout converts milliseconds from a script to a timeout; nil means Forever.
+func LockTimeout(ms *float64) time.Duration {
 	const most = 1e12
 	if ms == nil {
 		return Forever
@@ -159,80 +159,80 @@ func Patience(ms *float64) time.Duration {
 	return time.Duration(min(max(*ms, 0), most)) * time.Millisecond
 }
 
-// isFirst reports whether the lock is this server's, as far as its copy of the map knows. The copy has this
-// place in the queue, and all that came before.
+// isFirst reports whether l heads the queue. The local copy suffices, because it contains l's entry and therefore all
+// earlier ones.
 func (l *Lock) isFirst() bool {
-	queue := l.run.machine.LockQueue(l.name)
+	queue := l.inc.machine.LockQueue(l.name)
 	return len(queue) > 0 && queue[0].Key == l.key
 }
 
-// find returns the lock with a key that was not unlocked, or nil.
+// findLock returns the lock with the given key, or nil if it was unlocked.
 func (s *Server) findLock(key string) *Lock {
-	r, _ := s.current()
-	if r == nil {
+	inc, _ := s.current()
+	if inc == nil {
 		return nil
 	}
-	r.pages.mu.Lock()
-	defer r.pages.mu.Unlock()
-	return r.pages.locks[key]
+	inc.ephemeral.mu.Lock()
+	defer inc.ephemeral.mu.Unlock()
+	return inc.ephemeral.locks[key]
 }
 
-// WaitForLock does what Lock.Wait does, for the lock with a key.
-func (s *Server) WaitForLock(key string, patience time.Duration) (fence uint64, err error) {
+// WaitForLock calls Lock.Wait on the lock with the given key.
+func (s *Server) WaitForLock(key string, timeout time.Duration) (fence uint64, err error) {
 	if l := s.findLock(key); l != nil {
-		return l.Wait(context.Background(), patience)
+		return l.Wait(context.Background(), timeout)
 	}
 	return 0, newFailure(CodeLost, "this page has lost its place in the queue for the lock")
 }
 
-// WaitForLoss waits until this server has lost the lock with a key, or has unlocked it.
+// WaitForLoss waits until the lock with the given key is lost or released.
 func (s *Server) WaitForLoss(key string) {
 	if l := s.findLock(key); l != nil {
 		<-l.lost
 	}
 }
 
-// Unlock unlocks the lock with a key.
+// Unlock releases the lock with the given key.
 func (s *Server) Unlock(key string) {
 	if l := s.findLock(key); l != nil {
 		l.Unlock()
 	}
 }
 
-// lose is called with pages.mu.
+// lose marks the lock as lost. The caller holds ephemeralKeys.mu.
 func (l *Lock) lose() {
-	if !l.over {
-		l.over = true
+	if !l.isLost {
+		l.isLost = true
 		close(l.lost)
 	}
 }
 
-func (p *pages) add(l *Lock) {
+func (p *ephemeralKeys) add(l *Lock) {
 	p.mu.Lock()
-	if !p.runs {
+	if !p.isOpen {
 		l.lose()
 	}
 	p.locks[l.key] = l
 	p.mu.Unlock()
-	p.soon()
+	p.checkSoon()
 }
 
-// lookAtLocks tells the owners of locks what has changed. It reports whether there are locks to look at
-// again.
-func (p *pages) lookAtLocks(now time.Duration, st node.Status) (again bool) {
+// updateLocks marks locks as held or lost. It reports whether any remain to be checked again.
+func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status) (again bool) {
 	switch {
 	case st.Leader != raft.None:
 		p.leaderless = 0
 	case p.leaderless == 0:
 		p.leaderless = now
 	}
-	doubt := p.leaderless > 0 && now-p.leaderless >= pageDoubtAfter || p.lookedAt > 0 && now-p.lookedAt >= pageDoubtAfter
-	p.lookedAt = now
+	doubt := p.leaderless > 0 && now-p.leaderless >= lockDoubtAfter || p.checkedAt > 0 &&
+		now-p.checkedAt >= lockDoubtAfter
+	p.checkedAt = now
 	for _, l := range p.locks {
-		if l.over {
+		if l.isLost {
 			continue
 		}
-		queue := p.run.machine.LockQueue(l.name)
+		queue := p.inc.machine.LockQueue(l.name)
 		index := slices.IndexFunc(queue, func(o kv.Owned) bool { return o.Key == l.key })
 		switch {
 		case index < 0 || doubt && l.fence > 0:
@@ -241,10 +241,10 @@ func (p *pages) lookAtLocks(now time.Duration, st node.Status) (again bool) {
 			l.fence = queue[0].Since
 			close(l.held)
 		}
-		again = again || !l.over
+		again = again || !l.isLost
 	}
 	if !again {
-		p.lookedAt = 0
+		p.checkedAt = 0
 	}
 	return again
 }

@@ -145,7 +145,7 @@ func (u *lockUsers) start(s *testServer) {
 func (u *lockUsers) hold(s *testServer, l *Lock, random *rand.Rand) {
 	for range 1 + random.IntN(3) {
 		u.use(u.t, l.Fence(), s.id)
-		a, err := s.wait(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{l.Check()}, Writes: []kv.Write{{Key: "x", Value: s.id.String()}}}})
+		a, err := s.doSync(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{l.Check()}, Writes: []kv.Write{{Key: "x", Value: s.id.String()}}}})
 		u.mu.Lock()
 		if err == nil {
 			u.writes[a.Index] = l.Fence()
@@ -178,7 +178,7 @@ func TestUpdatesUnderFaults(t *testing.T) {
 			mu.Unlock()
 			var is [3]int
 			for i, key := range []string{"n", "a", "b"} {
-				a, err := s.wait(get(key))
+				a, err := s.doSync(get(key))
 				if err != nil {
 					time.Sleep(100 * time.Millisecond)
 					return
@@ -194,7 +194,7 @@ func TestUpdatesUnderFaults(t *testing.T) {
 				c.Batch.Checks = append(c.Batch.Checks, kv.Check{Key: key, Value: strconv.Itoa(is[i])})
 				c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: key, Value: strconv.Itoa(is[i] + []int{1, amount, -amount}[i])})
 			}
-			a, err := s.wait(c)
+			a, err := s.doSync(c)
 			mu.Lock()
 			defer mu.Unlock()
 			switch {

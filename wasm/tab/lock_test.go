@@ -84,7 +84,7 @@ func TestLockPassesOn(t *testing.T) {
 		all[1].Leave()
 		holds(2, time.Second)
 		all[2].radio.Freeze()
-		w.closed("the suspended server doubts its lock", locks[2].Lost(), pageDoubtAfter+2*time.Second)
+		w.closed("the suspended server doubts its lock", locks[2].Lost(), lockDoubtAfter+2*time.Second)
 		holds(3, 15*time.Second)
 		all[2].radio.Thaw()
 		if r := w.answered(all[2].ask(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[2].Check()}, Writes: []kv.Write{{Key: "job", Value: "2"}}}})); r.err == nil || r.err.Code != CodeMismatch {

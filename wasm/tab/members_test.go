@@ -150,7 +150,7 @@ func TestRemove(t *testing.T) {
 				if state.Role != "stopped" || !strings.HasPrefix(state.Reason, "The cluster removed this server. ") {
 					t.Errorf("%+v", state)
 				}
-				w.await("its identity is put aside", func() bool {
+				w.await("its identity is archived", func() bool {
 					gone.home.mu.Lock()
 					defer gone.home.mu.Unlock()
 					return gone.home.aside
@@ -210,7 +210,7 @@ func TestRemovedWhileItWrites(t *testing.T) {
 	})
 }
 
-// A server that was removed while it was away stops, even if its state cannot be put aside. No new
+// A server that was removed while it was away stops, even if its state cannot be archived. No new
 // server takes its place then, since it would have to share that state.
 func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
@@ -223,10 +223,10 @@ func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 		must.Succeed(t, leader.Remove(t.Context(), gone.id))
 		must.Succeed(t, gone.Restart())
 		w.await("it stops", func() bool { return gone.State().Problem == "removed" })
-		w.await("it reports that its state could not be put aside", func() bool {
+		w.await("it reports that its state could not be archived", func() bool {
 			return gone.heard(func(e view.Event) bool {
 				m, ok := e.Data.(view.ErrorEvent)
-				return ok && strings.Contains(m.Message, "could not be put aside: the disk is read-only")
+				return ok && strings.Contains(m.Message, "could not be archived: the disk is read-only")
 			})
 		})
 		if gone.rejoins.Load() != 0 || !errors.Is(gone.Restart(), node.ErrRemoved) {

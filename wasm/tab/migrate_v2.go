@@ -19,15 +19,15 @@ import (
 	"tabraft/signaling/client"
 )
 
-// migrate_v2.go: moves the data of an older server's directory into today's files. The server keeps
-// its id, its vote, its log and its cluster. The directory had two files:
+// This file migrates a data directory of version 2. The server keeps its ID, vote, log and cluster. The directory had
+// two files:
 //
 //	meta.json  meta2
 //	log        header: magic "tabraft\n" 8, version 4 (2), salt 8, whole 8, crc of these 4
 //	           record: length 4, check 4, crc of the payload 4, payload
 //	           payload: saves, each: length 4, the bytes of wire.AppendSave
 //
-// Package wal describes check, whole, and what a crash can damage: these are the same today.
+// The fields check and whole, and the damage that a crash can cause, are as described in package wal.
 
 type meta2 struct {
 	Room    string  // the token of its link
@@ -36,10 +36,9 @@ type meta2 struct {
 	Cluster string  // 16 hex digits
 }
 
-// upgradeDir moves the old data, if there is any. It deletes the old files when the new ones are
-// durable. So after a crash it begins again, or deletes the rest. If the old data cannot be moved,
-// upgradeDir changes nothing and returns an error.
-func upgradeDir(path string, dir *wal.Dir, room client.Room) error {
+// migrateDir migrates the old data, if there is any. It deletes the old files only once the new ones are durable, so
+// it is safe to repeat after a crash. If the data cannot be migrated, it changes nothing and returns an error.
+func migrateDir(path string, dir *wal.Dir, room client.Room) error {
 	metaFile, logFile := filepath.Join(path, "meta.json"), filepath.Join(path, "log")
 	text, err := os.ReadFile(metaFile)
 	if errors.Is(err, os.ErrNotExist) {
@@ -61,9 +60,10 @@ func upgradeDir(path string, dir *wal.Dir, room client.Room) error {
 	switch {
 	case present.ID == old.ID:
 	case present.Cluster != 0:
-		return nil // a later server has the directory, and is a member of a cluster
+		return nil // the directory now belongs to a newer server that has joined a cluster
 	case old.Room != room.Token():
-		return fmt.Errorf("%s belongs to a server of the room %q, which had another link: give that link once, or another directory with -data", path, old.Name)
+		return fmt.Errorf("%s belongs to a server of the room %q, which had another link: give that link once, or "+
+			"another directory with -data", path, old.Name)
 	default:
 		save, err := readLog2(logFile)
 		if err != nil {
@@ -95,7 +95,7 @@ func appendItem(record []byte, kind byte, item []byte) []byte {
 	return append(append(record, kind), item...)
 }
 
-// readLog2 returns everything that an old log has saved, as one save.
+// readLog2 returns the contents of a version 2 log as a single save.
 func readLog2(name string) (*raft.Save, error) {
 	const headerSize, recordHeader = 32, 12
 	b, err := os.ReadFile(name)
@@ -115,7 +115,7 @@ func readLog2(name string) (*raft.Save, error) {
 		check := binary.BigEndian.AppendUint64(append([]byte(nil), b[12:20]...), uint64(at))
 		return crc(append(check, b[at:at+4]...)) == number(b[at+4:])
 	}
-	// record returns the payload of the record at an offset, or nil if it is not whole.
+	// record returns the payload of the record at an offset, or nil if it is incomplete.
 	record := func(at int) []byte {
 		if !begins(at) || uint64(number(b[at:])) > uint64(len(b)-at-recordHeader) {
 			return nil
@@ -141,7 +141,7 @@ func readLog2(name string) (*raft.Save, error) {
 			payload = payload[4+len(save):]
 		}
 	}
-	// A crash can only damage the last record, behind whole.
+	// A crash can tear only the last record, and only beyond the offset in the header's field whole.
 	damaged := uint64(at) < binary.BigEndian.Uint64(b[20:])
 	for later := at + 1; later < len(b) && !damaged; later++ {
 		damaged = begins(later)

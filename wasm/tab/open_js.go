@@ -14,7 +14,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Page describes the page of this server, which is its client: see www/src/client/api.ts.
+// Page describes the page that hosts this server: see www/src/client/api.ts.
 type Page struct {
 	// Signal is the address of the signaling WebSocket. Base is the address of the page without its
 	// fragment. Fragment names the room.
@@ -30,11 +30,12 @@ type Page struct {
 	Extra, Host raft.ID
 	// Volatile is set for a server of tabraft/testing, which stores nothing: see memory_js.go.
 	Volatile bool
-	// Memory has the values that earlier servers asked this tab to remember.
+	// Memory holds the tab's sessionStorage values, as set by earlier "remember" requests.
 	Memory map[string]string
-	// Ask asks the page to "remember" a value of Memory, to begin "again" with a new server, or to
-	// run "extras", or "no extras". An extra is "over" when its program can be ended.
-	Ask func(what string, data any) `json:"-"`
+	// Request sends a request to the page: "remember" stores a value of Memory, "again" starts over with a new
+	// server, "extras" and "no extras" start and stop extra servers, and "over" says that an extra's Worker can be
+	// terminated.
+	Request func(what string, data any) `json:"-"`
 	// WantsMessages is Config.WantsMessages.
 	WantsMessages func() bool `json:"-"`
 }
@@ -45,9 +46,9 @@ type Remembered struct {
 	Value string `json:"value"`
 }
 
-// Open starts the server of this tab, in the room that the page's fragment names. It waits for the
-// browser's storage. If the storage does not answer, or another tab took the server first, Open
-// returns no server, and asks the page to begin again after retryPause.
+// Open starts this tab's server, in the room named by the page's fragment. It blocks on the browser's storage. If the
+// storage does not answer, or another tab took the server first, Open returns no server and asks the page to start
+// over after retryPause.
 func (p *Page) Open(observer func(view.Event)) (*Server, client.Room, error) {
 	if p.Volatile {
 		return p.openInMemory(observer)
@@ -59,13 +60,13 @@ func (p *Page) Open(observer func(view.Event)) (*Server, client.Room, error) {
 			return s, c.Room, err
 		}
 	}
-	if e := endOf(err); e.event == pause || e.rejoins {
-		time.AfterFunc(retryPause, func() { p.Ask("again", nil) })
+	if e := classify(err); e.event == pause || e.rejoins {
+		time.AfterFunc(retryPause, func() { p.Request("again", nil) })
 	}
 	return nil, c.Room, err
 }
 
-// openRoom opens the browser's storage, and returns what all servers of the page have in common.
+// openRoom opens the browser's storage, and returns the Config that all servers of the page share.
 func (p *Page) openRoom() (*disk.Disk, Config, error) {
 	d, err := disk.Open(p.Storage)
 	if err != nil {
@@ -92,17 +93,18 @@ func isOffline() bool { return js.Global().Get("navigator").Get("onLine").Equal(
 
 // openOwn starts the page's own server.
 func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Server, error) {
-	home, err := p.openHome(d, c.Room)
+	store, err := p.openStore(d, c.Room)
 	if err != nil {
 		d.Close()
 		return nil, err
 	}
-	c.Home, c.LastOpened, c.Observer, c.WantsMessages = home, home.lastOpened, observer, p.WantsMessages
-	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: home.others, Run: func(ids []raft.ID) { p.Ask("extras", ids) },
-		Stop: func() { p.Ask("no extras", nil) }}
+	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
+	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.others,
+		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
+		Stop: func() { p.Request("no extras", nil) }}
 	c.Ended = func(why error) {
 		if Rejoins(why) {
-			p.Ask("again", nil)
+			p.Request("again", nil)
 		}
 	}
 	s, err := NewServer(c)
@@ -110,34 +112,34 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 	return s, err
 }
 
-// OpenExtra starts the server Page.Extra, which Page.Host runs beside its own. It asks the page to end
-// this program when the server has ended.
+// OpenExtra starts the server Page.Extra on behalf of Page.Host. When the server has ended, it asks the page to
+// terminate this program.
 func (p *Page) OpenExtra() *Server {
 	d, c, err := p.openRoom()
-	var home *browserHome
+	var store *browserStore
 	if err == nil {
-		home, err = p.openExtraHome(d, c.Room, p.Extra)
+		store, err = p.openExtraStore(d, c.Room, p.Extra)
 	}
-	if home == nil {
-		if !endOf(err).rejoins {
-			c.Logger.Warn("a server of a closed tab does not start", "server", p.Extra, "error", err)
+	if store == nil {
+		if !classify(err).rejoins {
+			c.Logger.Warn("a closed tab's server did not start", "server", p.Extra, "error", err)
 		}
-		p.Ask("over", nil)
+		p.Request("over", nil)
 		return nil
 	}
-	c.Home = home
+	c.Store = store
 	c.Ended = func(why error) {
 		go func() {
-			if others, _ := home.others(); errors.Is(why, ErrFounded) && len(others) > 0 {
-				p.Ask("extras", others[:1]) // the new server, which takes the place of this one
+			if others, _ := store.others(); errors.Is(why, ErrForcedNewCluster) && len(others) > 0 {
+				p.Request("extras", others[:1]) // the new cluster's first server, which replaces this one
 			}
-			home.Close()
-			d.Gave(p.Extra)
-			p.Ask("over", nil)
+			store.Close()
+			d.Released(p.Extra)
+			p.Request("over", nil)
 		}()
 	}
 	s, _ := NewServer(c) // if the storage is busy or full, the server tries again
-	d.OnAsked(p.Extra, s.Leave)
+	d.OnRequest(p.Extra, s.Leave)
 	s.SetHidden(p.Hidden)
 	s.SetHost(p.Host)
 	return s

@@ -1,35 +1,35 @@
 package tab
 
-// phases.go: what a server can be doing, and what leads from one phase to the next.
+// This file is the state machine of a server's lifecycle.
 
-// phase is what a server does at the moment.
+// phase is a state of the lifecycle.
 type phase int
 
 const (
-	same      phase = iota // as before the event
-	stopped                // it crashed, or its storage failed. People can start it again.
-	pausing                // its storage is busy or full. It starts again by itself.
-	opening                // it opens its storage for the next run
-	cancelled              // it was stopped while it opens its storage
-	postponed              // its storage has become busy or full while it opens it
+	same      phase = iota // no transition
+	stopped                // crashed or failed; the user can restart it
+	pausing                // the storage is busy or full; it restarts automatically
+	opening                // opening the storage for the next incarnation
+	cancelled              // stopped while opening
+	postponed              // the storage became busy or full while opening
 	running
-	ended // for good
+	ended // permanently
 )
 
-// event is something that may change the phase.
+// event is an input of the state machine.
 type event int
 
 const (
-	start  event = iota // by people, or after a pause
-	opened              // the storage is open, or could not be opened. Then another event came before
-	crash               // by people
+	start  event = iota // by the user, or after a pause
+	opened              // opening has finished; a failure is reported by an earlier event
+	crash               // by the user
 	fail                // the storage failed
 	pause               // the storage is busy or full
 	leave               // the tab is closed
-	finish              // all other ends that are for good
+	finish              // any other permanent stop
 )
 
-// phases has the next phase for each event. An event that is not listed changes nothing.
+// phases is the transition table. An event that is not listed changes nothing.
 var phases = [...][finish + 1]phase{
 	stopped:   {start: opening, leave: ended},
 	pausing:   {start: opening, leave: ended, crash: stopped},

@@ -11,17 +11,17 @@ import (
 	"tabraft/raft/node"
 )
 
-// presence remembers the owned keys that this server's page has written. The cluster can end them although
-// the page is still open: the page was suspended, or its server has started again. Then they are written
-// again. Keys that others have written or deleted are forgotten.
+// presence restores the ephemeral keys that this server's page has written. The cluster deletes them while the page
+// is still open if the page is suspended or its server restarts. Keys that others have since written or deleted are
+// not restored.
 type presence struct {
 	mu      sync.Mutex
 	values  map[string]string
 	writing bool
 }
 
-// written is called before an Update is sent, and again when it has succeeded.
-func (q *presence) written(c *kv.Command, done bool) {
+// track is called before an Update is sent, and again with done once it has succeeded.
+func (q *presence) track(c *kv.Command, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, w := range c.Batch.Writes {
@@ -44,28 +44,29 @@ func (q *presence) forget(key string) {
 	delete(q.values, key)
 }
 
-// look compares the keys with the map. It reports whether to look again later.
-func (q *presence) look(p *pages, st node.Status) (again bool) {
+// restore rewrites the keys if they have expired. It reports whether to check again later.
+func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.values) == 0 || q.writing {
 		return false
 	}
 	owners := map[string]string{}
-	for _, o := range p.run.machine.Owned("") {
+	for _, o := range p.inc.machine.Owned("") {
 		owners[o.Key] = o.Owner
 	}
-	if owners[pageKey+p.self] != "" {
+	if owners[ownerKey+p.self] != "" {
 		maps.DeleteFunc(q.values, func(key, _ string) bool { return owners[key] != p.self })
 		return false
 	}
-	if !st.Configuration.IsMember(p.run.s.id) || st.ConfigurationIndex > st.LastApplied {
-		return true // this copy of the map may be old
+	if !st.Configuration.IsMember(p.inc.s.id) || st.ConfigurationIndex > st.LastApplied {
+		return true // the local copy may be stale
 	}
 	c := kv.Command{Op: kv.Update, Batch: &kv.Batch{}}
 	for _, key := range slices.Sorted(maps.Keys(q.values)) {
-		value, found := p.run.machine.Get(key)
-		if !found || strings.HasPrefix(owners[key], p.self[:idLength]) { // an earlier run has written it
+		value, found := p.inc.machine.Get(key)
+		// missing, or owned by an earlier incarnation of this server
+		if !found || strings.HasPrefix(owners[key], p.self[:idLength]) {
 			c.Batch.Checks = append(c.Batch.Checks, kv.Check{Key: key, Value: value, Absent: !found})
 			c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: key, Value: q.values[key], Owned: true})
 		}
@@ -75,11 +76,11 @@ func (q *presence) look(p *pages, st node.Status) (again bool) {
 		return false
 	}
 	q.writing = true
-	go p.run.s.Do(c, func(Result, *node.Failure) {
+	go p.inc.s.Do(c, func(Result, *node.Failure) {
 		q.mu.Lock()
 		q.writing = false
 		q.mu.Unlock()
-		p.lookAt(p.run.s.slowClock.Now() + time.Second) // it may have failed
+		p.checkAt(p.inc.s.slowClock.Now() + time.Second) // in case it failed
 	})
 	return false
 }

@@ -16,94 +16,91 @@ import (
 // Config is what a Server needs.
 type Config struct {
 	Room   client.Room // NewLink may change it
-	Guest  bool        // this is no room of the browser's own
-	Name   string      // for people, in place of the one that follows from the id; may be empty
+	Guest  bool        // the room is not this browser's default room
+	Name   string      // a display name to use instead of the one derived from the ID; may be empty
 	Signal string      // address of the signaling WebSocket
 	Page   string      // address of the page that invitations open
 	Kind   signaling.Kind
-	Home   Home
-	Clock  node.Clock // the real time, also in slow motion
-	// Seed determines the server's random choices: election timeouts, retries, injected faults and incarnations. With
-	// 0 the server draws one. Identities and keys are not among them: they come from the Home and the Room.
+	Store  Store
+	Clock  node.Clock // real time, even in slow motion
+	// Seed determines the server's random choices: election timeouts, retries, injected faults and incarnations. 0
+	// means a random seed. IDs and keys do not depend on it; they come from the Store and the Room.
 	Seed   uint64
 	Logger node.Logger
 	// Observer is called for each event, in order, from goroutines of the server. It must not block
 	// or call the Server. AppliedEvent.Keys are valid during the call only.
 	Observer func(view.Event)
-	// WantsMessages reports whether the Observer gets events of kind message. There can be
-	// thousands a second. It must not block. If it is nil, there are no such events.
+	// WantsMessages, if set, reports whether the Observer wants events of kind message, of which there can be
+	// thousands per second. It must not block.
 	WantsMessages func() bool
 	// Broadcaster, NoWebRTC and Loopback: see mesh.Config.
 	Broadcaster mesh.Broadcaster
 	NoWebRTC    bool
 	Loopback    bool
-	// Offline reports whether the device has no network. It must not wait. If it is nil, nobody knows.
+	// Offline, if set, reports whether the device has no network. It must not block.
 	Offline func() bool
 	// Settings are the initial settings. SetSettings changes them.
 	Settings view.Settings
-	// Extras, if set, runs other servers of this browser beside this one.
+	// Extras, if set, lets the server start other stored servers of this browser: see extras.go.
 	Extras *Extras
 	// LastOpened is State.LastOpened.
 	LastOpened float64
-	// Ended, if set, is called when the server has ended for good, and its storage was put aside if
-	// it had to be. If Rejoins(why), a new server should take its place. It must not wait.
+	// Ended, if set, is called when the server has stopped permanently, after any archiving. If Rejoins(why), the
+	// caller should start a new server. It must not block.
 	Ended func(why error)
-	// isOld makes the server look like one whose program knows the first commands only: for tests.
+	// isOld makes the server pose as the first released version, for tests.
 	isOld bool
-	// version, if set, is the version of the commands that the server claims to know: for tests.
+	// version, if set, overrides the command version that the server announces, for tests.
 	version uint8
-	// smallRoom, if set, takes the place of the constant: for tests.
+	// smallRoom, if set, overrides the constant, for tests.
 	smallRoom int
 }
 
-// Extras is how a server has its page run extras.
+// Extras are the callbacks through which a server asks its page to run extra servers.
 type Extras struct {
-	// Stored returns the other servers of the room that this browser has stored, the last used
-	// first. It waits for storage.
+	// Stored returns the room's other servers in this browser's storage, most recently used first. It blocks on
+	// storage.
 	Stored func() ([]raft.ID, error)
-	// Run has the page run these servers, except those that run already. It must not wait.
+	// Run starts those of the given servers that are not running yet. It must not block.
 	Run func(ids []raft.ID)
-	// Stop has the page end all extras, also those that it is still starting. It must not wait.
+	// Stop stops all extras, including those still starting. It must not block.
 	Stop func()
-	// AtStart is set if the page runs extras only when it has just been opened and finds nobody. So
-	// it asks for none after it has known a leader, or an older tab of this browser.
+	// AtStart restricts extras to a freshly opened page that finds nobody: none are requested once a leader or an
+	// older tab of this browser has been seen.
 	AtStart bool
 }
 
-// Server is one server of the room. Its methods may be called from any goroutine. They do not wait,
-// unless their comments say so.
+// Server is one server of a room. It is safe for concurrent use, and its methods do not block unless documented.
 type Server struct {
 	cfg       Config
 	id        raft.ID
 	slowClock *slowClock // slower than Config.Clock in slow motion: see slowmotion.go
 
-	// mu guards the fields below. It is never held during a wait, since the page asks for the state
-	// from callbacks.
+	// mu guards the fields below. It is never held while blocking, since the page reads the state from callbacks.
 	mu       sync.Mutex
 	phase    phase
-	run      *run        // nil unless the phase is running
-	why      error       // why there is no run; nil while the first one begins
-	number   int         // of the latest run, from 1
-	last     node.Status // of the last run when it ended
+	inc      *incarnation // nil unless the phase is running
+	why      error        // why the server is stopped; nil while running or starting
+	number   int          // of the latest incarnation, from 1
+	last     node.Status  // of the previous incarnation, when it stopped
 	room     client.Room
 	settings view.Settings
 	page     view.Tab
 	presence presence
 	lesson   *lesson // never nil
 
-	applying sync.Mutex  // held by applyTeaching
-	moving   sync.Mutex  // held by changeRoom
-	seen     atomic.Bool // a leader has been known, or an older tab of this browser
+	applying   sync.Mutex  // held by applyTeaching
+	moving     sync.Mutex  // held by changeRoom
+	seenOthers atomic.Bool // a leader or an older tab of this browser has been seen
 }
 
-// tuning has values for the core that were measured in tabs. On a data channel the number of
-// messages costs time, not their size. So few messages are in flight, and commands that come
-// meanwhile make the next one larger. Large values and snapshots keep the mesh's window for far servers
-// full, and what exceeds it fits into the mesh's queue.
+// tuning holds the core's parameters, as measured in tabs. On a data channel the cost is per message rather than per
+// byte, so few messages are in flight, and commands that arrive in the meantime are batched. MaxInflightBytes keeps
+// the mesh's window to a distant server full, while the excess still fits into the mesh's queue.
 //
-// The election timeout matters for a leader that is suspended or cut off. A closed tab is noticed
-// earlier: see raft.Core.PeerDown. On a slow computer the timeout grows by itself: see package
-// node. An idle cluster sends a quarter of the heartbeats, to save processor time.
+// The election timeout matters only when the leader is suspended or partitioned, because a closed tab is detected
+// sooner: see raft.Core.PeerDown. On a slow machine the node raises the timeout automatically. An idle cluster sends
+// a quarter of the heartbeats, to save CPU time.
 var tuning = raft.Config{
 	ElectionTimeout:     350 * time.Millisecond,
 	IdleInterval:        200 * time.Millisecond,
@@ -119,21 +116,21 @@ func (s *Server) emit(kind string, data any) {
 	}
 }
 
-// Settings returns the present settings.
+// Settings returns the current settings.
 func (s *Server) Settings() view.Settings {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.settings
 }
 
-// SetSettings changes the settings, for this run and later ones.
+// SetSettings changes the settings, for this incarnation and later ones.
 func (s *Server) SetSettings(to view.Settings) {
 	s.mu.Lock()
 	s.settings = to
-	r := s.run
+	inc := s.inc
 	s.mu.Unlock()
-	if r != nil {
-		r.node.SetRemoveAfter(to.RemoveAfter())
+	if inc != nil {
+		inc.node.SetRemoveAfter(to.RemoveAfter())
 	}
 	s.emit("peer", view.PeerEvent{Reason: "settings"})
 }

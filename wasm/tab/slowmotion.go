@@ -8,18 +8,17 @@ import (
 	"tabraft/raft/node"
 )
 
-// slowmotion.go: slow motion. The timers of a node and the delays of its links use a clock that can
-// be slower than the real one. So people can watch an election that otherwise takes a tenth of a
-// second. Connections, telemetry and storage use Config.Clock.
+// This file implements slow motion, in which users can watch an election that normally takes a tenth of a second. It
+// slows the node's timers and the injected link delays. Connections, telemetry and storage use Config.Clock.
 
-// slowClock is a node.Clock that is slower than another clock. When its pace changes, a timer that
-// had one second left still has one second left, at the new pace.
+// slowClock is a node.Clock that runs slower than another clock. When its speed changes, timers keep their deadlines
+// in the slow clock's time.
 type slowClock struct {
 	real node.Clock
 
 	mu       sync.Mutex
 	factor   time.Duration // how many times slower it is
-	at, from time.Duration // the time of this clock, and of the real one, when factor was set
+	at, from time.Duration // the slow and the real time when factor was last set
 	timers   map[*slowTimer]bool
 }
 
@@ -83,7 +82,7 @@ func (t *slowTimer) arm() {
 	if left := t.at - c.at; left < (math.MaxInt64-c.from)/c.factor {
 		t.real.Reset(c.from + left*c.factor)
 	} else {
-		t.real.Stop() // it would fire after centuries
+		t.real.Stop() // the real deadline would overflow
 	}
 }
 

@@ -8,41 +8,39 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// stop_reasons.go: why a server stops, and what follows.
-
 // Reasons why a server stops, besides those of packages node and disk.
 var (
 	ErrCrashed = errors.New("this server was crashed on purpose")
 	ErrLeft    = errors.New("this tab is being closed")
-	// ErrCopied: an older run of this server lives elsewhere. See mesh.Copied.
-	ErrCopied = errors.New("this server runs already, in another browser or process")
-	// ErrFounded: see force_cluster.go.
-	ErrFounded = errors.New("this server founds the room's cluster anew")
-	// ErrReplaced: the room's cluster was founded anew, without this server.
-	ErrReplaced = errors.New("the room was founded anew by others")
+	// ErrDuplicate: an older incarnation of this server is running elsewhere. See mesh.Duplicate.
+	ErrDuplicate = errors.New("this server is already running in another browser or process")
+	// ErrForcedNewCluster: see force_cluster.go.
+	ErrForcedNewCluster = errors.New("this server is forcing a new cluster")
+	// ErrReplaced: other servers have forced a new cluster, without this one.
+	ErrReplaced = errors.New("other servers have forced a new cluster")
 )
 
-// An end is a reason to stop.
-type end struct {
+// A stopReason is an error that stops a server, and its consequences.
+type stopReason struct {
 	why     error
-	problem view.Problem // for people
-	event   event        // for the server's state: see phases.go
-	// aside: the storage is put aside, so that no tab becomes this server again.
-	aside bool
-	// rejoins: a new server takes the place of this one.
+	problem view.Problem // for display
+	event   event        // for the state machine in phases.go
+	// archive is set if the storage is archived, so that no tab starts this server again.
+	archive bool
+	// rejoins is set if a new server replaces this one.
 	rejoins bool
 }
 
-// knownEnds are checked in this order.
-var knownEnds = []end{
+// stopReasons are matched in this order.
+var stopReasons = []stopReason{
 	{why: ErrCrashed, problem: view.Crashed, event: crash},
 	{why: ErrLeft, problem: view.Left, event: leave},
-	{why: ErrCopied, problem: view.Copied, event: finish, aside: true, rejoins: true},
-	{why: node.ErrWentBack, problem: view.Restored, event: finish, aside: true, rejoins: true},
-	{why: ErrFounded, problem: view.Founded, event: finish, aside: true, rejoins: true},
-	{why: ErrReplaced, problem: view.Replaced, event: finish, aside: true, rejoins: true},
-	{why: node.ErrRemovedAway, problem: view.Removed, event: finish, aside: true, rejoins: true},
-	{why: node.ErrRemoved, problem: view.Removed, event: finish, aside: true},
+	{why: ErrDuplicate, problem: view.Copied, event: finish, archive: true, rejoins: true},
+	{why: node.ErrWentBack, problem: view.Restored, event: finish, archive: true, rejoins: true},
+	{why: ErrForcedNewCluster, problem: view.Founded, event: finish, archive: true, rejoins: true},
+	{why: ErrReplaced, problem: view.Replaced, event: finish, archive: true, rejoins: true},
+	{why: node.ErrRemovedAway, problem: view.Removed, event: finish, archive: true, rejoins: true},
+	{why: node.ErrRemoved, problem: view.Removed, event: finish, archive: true},
 	{why: client.ErrNoRoom, problem: view.BadLink},
 	{why: client.ErrNoKey, problem: view.BadLink},
 	{why: client.ErrDamagedKey, problem: view.BadLink},
@@ -50,28 +48,28 @@ var knownEnds = []end{
 	{why: client.ErrBadLink, problem: view.BadLink},
 }
 
-// endOf returns what follows from an error. Errors that are not known come from the storage.
-func endOf(why error) end {
+// classify returns the consequences of an error. Unknown errors are treated as storage failures.
+func classify(why error) stopReason {
 	if why == nil {
-		return end{problem: view.Starting}
+		return stopReason{problem: view.Starting}
 	}
-	for _, e := range knownEnds {
+	for _, e := range stopReasons {
 		if errors.Is(why, e.why) {
 			e.why = why
 			return e
 		}
 	}
-	e := end{why: why, problem: view.Storage, event: fail}
+	e := stopReason{why: why, problem: view.Storage, event: fail}
 	switch view.CauseOf(why) {
-	case view.CauseBusy, view.CauseFull: // until another tab goes on or is closed, or the disk has space
+	case view.CauseBusy, view.CauseFull: // until the other tab resumes or closes, or space is freed
 		e.event = pause
-	case view.CauseTaken: // by a tab that got no answer from this one. The storage is that tab's now.
+	case view.CauseTaken: // another tab got no answer from this one, and now owns the storage
 		e.event, e.rejoins = finish, true
 	}
 	return e
 }
 
-// Rejoins reports whether a new server takes the place of one that stopped for this reason.
-func Rejoins(why error) bool { return endOf(why).rejoins }
+// Rejoins reports whether a new server should replace one that stopped for this reason.
+func Rejoins(why error) bool { return classify(why).rejoins }
 
-func (e end) words() view.Stopped { return view.Stopped{Problem: e.problem, Err: e.why} }
+func (e stopReason) describe() view.Stopped { return view.Stopped{Problem: e.problem, Err: e.why} }

@@ -9,15 +9,13 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// teaching.go: the settings that a lesson changes for a whole room: the pace of time, partitions,
-// and Raft's refinements.
+// This file has the settings that a lesson changes for a whole room: slow motion, partitions, and Raft's extensions.
 //
-// Every server keeps the newest settings that it knows, and sends them with its digests, which a
-// partition does not stop. They are not in the log, since people must be able to mend a partition
-// without a majority. They are in memory only, and end with the room's last tab.
+// The settings spread by gossip: each server keeps the newest that it knows, and includes them in its digests, which
+// cross partitions. They are not in the log, because users must be able to heal a partition without a quorum. They
+// are not stored, so they end with the room's last tab.
 
-// travelTime is how long a message travels in slow motion, by the slow clock, so that people can
-// see it.
+// travelTime is a message's latency in slow motion, on the slow clock, so that users can see it move.
 const travelTime = 20 * time.Millisecond
 
 // Teaching returns a copy of the room's settings.
@@ -25,21 +23,22 @@ func (s *Server) Teaching() view.Teaching {
 	return s.readTeaching().Clone()
 }
 
-// readTeaching returns the room's settings, which must not be changed.
+// readTeaching returns the room's settings without copying them, so the caller must not modify them.
 func (s *Server) readTeaching() view.Teaching {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.lesson.Teaching
 }
 
-// Teach changes the room's settings. Members that are in no group become one more group.
+// Teach changes the room's settings. Members that are in no group form one additional group.
 func (s *Server) Teach(to view.Teaching) error {
-	r, err := s.running()
+	inc, err := s.running()
 	if err != nil {
 		return err
 	}
-	if !slices.EqualFunc(to.Groups, s.readTeaching().Groups, slices.Equal) { // otherwise new servers stay in their group
-		to.Groups = view.WithRest(to.Groups, r.node.Status().Configuration)
+	// otherwise new servers stay in their group
+	if !slices.EqualFunc(to.Groups, s.readTeaching().Groups, slices.Equal) {
+		to.Groups = view.WithRest(to.Groups, inc.node.Status().Configuration)
 	}
 	if err := to.Check(); err != nil {
 		return newFailure(CodeInvalid, err.Error())
@@ -47,25 +46,25 @@ func (s *Server) Teach(to view.Teaching) error {
 	s.mu.Lock()
 	next := &lesson{s.lesson.Version + 1, to}
 	s.mu.Unlock()
-	s.follow(next)
+	s.adoptLesson(next)
 	return nil
 }
 
-// follow takes settings over if they are newer than the present ones, and sends them on.
-func (s *Server) follow(to *lesson) {
+// adoptLesson adopts the settings if they are newer than the current ones, and passes them on.
+func (s *Server) adoptLesson(to *lesson) {
 	s.mu.Lock()
 	newer := to.newer(s.lesson)
 	if newer {
 		s.lesson = to
 	}
-	r := s.run
+	inc := s.inc
 	s.mu.Unlock()
 	if !newer {
 		return
 	}
 	s.applyTeaching()
-	if r != nil {
-		r.telemetry.changed()
+	if inc != nil {
+		inc.telemetry.changed()
 	}
 	s.emit("peer", view.PeerEvent{Reason: "teaching"})
 }
@@ -75,18 +74,18 @@ func (s *Server) applyTeaching() {
 	s.applying.Lock()
 	defer s.applying.Unlock()
 	s.mu.Lock()
-	to, r := s.lesson, s.run
+	to, inc := s.lesson, s.inc
 	s.mu.Unlock()
 	s.slowClock.slowDown(to.Slow)
-	if r != nil {
-		r.node.SetRefinements(to.PreVote, to.CheckQuorum, to.Stickiness)
+	if inc != nil {
+		inc.node.SetRefinements(to.PreVote, to.CheckQuorum, to.Stickiness)
 	}
 }
 
-// Campaign makes the election timeouts of servers pass now; without ids, that of this server. A
-// leader has no election timeout, and a standby never campaigns.
+// Campaign makes the election timeouts of the given servers expire now, or this server's if ids is empty. It has no
+// effect on leaders and learners.
 func (s *Server) Campaign(ids ...raft.ID) error {
-	r, stopped := s.running()
+	inc, stopped := s.running()
 	if stopped != nil {
 		return stopped
 	}
@@ -95,12 +94,12 @@ func (s *Server) Campaign(ids ...raft.ID) error {
 	for _, id := range ids {
 		if id == s.id {
 			self = true
-		} else if !r.mesh.Send(id, []byte{frameCampaign}) && r.telemetry.about(id).via == raft.None {
+		} else if !inc.mesh.Send(id, []byte{frameCampaign}) && inc.telemetry.reportOf(id).via == raft.None {
 			err = fmt.Errorf("%s is not connected to this server", view.Name(id))
 		}
 	}
 	if self {
-		r.node.Campaign()
+		inc.node.Campaign()
 	}
 	return err
 }

@@ -101,7 +101,7 @@ func TestLargeRoomTellsStandbysMoreRarely(t *testing.T) {
 			tl.change(func(d *digest) { d.LastIndex++ })
 			tl.run(10 * time.Millisecond)
 		}
-		tl.run(50 * gapShare)
+		tl.run(50 * gapPerPeer)
 		sent, _ := tl.look()
 		toAll := slices.DeleteFunc(slices.Clone(sent), func(s sentDigest) bool { return !s.toAll })
 		if len(sent) < 30 || len(toAll) > 6 || toAll[len(toAll)-1].d.LastIndex != 600 {
@@ -119,7 +119,7 @@ func TestLargeRoomTellsStandbysMoreRarely(t *testing.T) {
 }
 
 func TestTelemetryIdle(t *testing.T) {
-	for others, idle := range map[int]time.Duration{2: digestIdle, 20: 20 * digestShare, 100: digestRare} {
+	for others, idle := range map[int]time.Duration{2: digestIdle, 20: 20 * idlePerPeer, 100: maxDigestIdle} {
 		inVirtualTime(t, func(t *testing.T, tl *teller) {
 			tl.lock.Lock()
 			tl.receivers = others
@@ -201,7 +201,7 @@ func TestTelemetryAfterASleep(t *testing.T) {
 		tl.run(time.Second)
 		tl.reset()
 		tl.mu.Lock()
-		tl.toldAt -= time.Hour
+		tl.firedAt -= time.Hour
 		tl.sentAt -= time.Hour
 		tl.mu.Unlock()
 		tl.report()
@@ -239,7 +239,7 @@ func TestTelemetryReceives(t *testing.T) {
 				t.Errorf("%q is accepted", bad)
 			}
 		}
-		if k := tl.about(id); k.digest != next || k.rate != 1000 || k.at != tl.clock.Now() {
+		if k := tl.reportOf(id); k.digest != next || k.rate != 1000 || k.at != tl.clock.Now() {
 			t.Errorf("%+v", k)
 		}
 		for id := range raft.ID(10 * maxKnown) {

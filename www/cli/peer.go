@@ -181,7 +181,7 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 		}
 		aside, next := o.dir+".removed-"+over.id, o.dir+".new"
 		if over.founds != nil {
-			if err := over.founds.Dir(next, o.dir, logger); err != nil {
+			if err := over.founds.WriteDir(next, o.dir, logger); err != nil {
 				return exitFailed, fmt.Errorf("founding the room anew: %w", err)
 			}
 		}
@@ -208,7 +208,7 @@ func exitCode(err error) int {
 type replaced struct {
 	id     string
 	why    error
-	founds *tab.Foundation // how the new server founds the cluster anew; nil if it does not
+	founds *tab.ForceRequest // how the new server founds the cluster anew; nil if it does not
 }
 
 // runServer runs one server until ctx ends or the server stops.
@@ -221,7 +221,7 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 
 	changed, ended := make(chan struct{}, 1), make(chan error, 1)
 	server, err := tab.NewServer(tab.Config{
-		Room: home.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Home: home,
+		Room: home.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Store: home,
 		Clock: node.NewSystemClock(), Logger: logger, Loopback: o.loopback,
 		Settings: o.settings, Ended: func(why error) { ended <- why },
 		Observer: func(e view.Event) {
@@ -249,7 +249,7 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	err = watch(ctx, server, changed, stdout)
 	if tab.Rejoins(server.Err()) {
 		why := <-ended // the server has told home all that it had to
-		return &replaced{server.State().ID.String(), why, home.Founds()}, nil
+		return &replaced{server.State().ID.String(), why, home.ForceRequested()}, nil
 	}
 	return nil, err
 }

@@ -108,7 +108,7 @@ func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failur
 	if err := json.Unmarshal(line, &call); err != nil || len(call) == 0 || json.Unmarshal(call[0], &name) != nil {
 		return nil, wrongCall(`write a call as a list, such as ["put", "colour", "green"]`)
 	}
-	server := p.await(ctx, func(s *tab.Server) bool { return name == "state" || s.HasMap() })
+	server := p.await(ctx, func(s *tab.Server) bool { return name == "state" || s.CaughtUp() })
 	if server == nil {
 		return nil, &node.Failure{Code: tab.CodeStopped, Message: "this server is stopped"}
 	}
@@ -266,7 +266,7 @@ func (p *peerCalls) lock(ctx context.Context, server *tab.Server, arguments []js
 		return nil, err
 	}
 	p.locks[name] = l
-	fence, failed := l.Wait(ctx, tab.Patience(options.WaitMs))
+	fence, failed := l.Wait(ctx, tab.LockTimeout(options.WaitMs))
 	if failed != nil {
 		return nil, tab.FailureOf(failed, tab.CodeLost)
 	}

@@ -162,7 +162,7 @@ func startServer(t *testing.T, room client.Room, base string, founds bool) *tab.
 	t.Cleanup(home.Close)
 	url, err := client.SignalURL(base)
 	must.Succeed(t, err)
-	s, err := tab.NewServer(tab.Config{Room: room, Signal: url, Kind: signaling.KindTab, Home: home,
+	s, err := tab.NewServer(tab.Config{Room: room, Signal: url, Kind: signaling.KindTab, Store: home,
 		Clock: node.NewSystemClock(), Logger: quiet, Loopback: true})
 	must.Succeed(t, err)
 	t.Cleanup(s.Leave)

@@ -91,7 +91,7 @@ func (p *peerCalls) follow(ctx context.Context, to *answers) {
 			return
 		case <-p.watches.wake:
 		}
-		server := p.await(ctx, (*tab.Server).HasMap)
+		server := p.await(ctx, (*tab.Server).CaughtUp)
 		if server == nil {
 			return
 		}

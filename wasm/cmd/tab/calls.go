@@ -269,7 +269,7 @@ var changing = map[string]call{
 	// The tabs of the old servers join as new servers, and the old storage is kept for a week. The
 	// promise resolves when this has begun.
 	"found": {waits: true, do: func(s *tab.Server, a arguments) (any, error) {
-		return nil, s.FoundAnew(a.ID)
+		return nil, s.ForceNewCluster(a.ID)
 	}},
 	// settings(change?: Partial<Settings>): Promise<Settings>
 	//
@@ -309,7 +309,7 @@ var changing = map[string]call{
 		return l.Key(), nil
 	}},
 	"held": {waits: true, do: func(s *tab.Server, a arguments) (any, error) {
-		return s.WaitForLock(a.Name, tab.Patience(a.WaitMs))
+		return s.WaitForLock(a.Name, tab.LockTimeout(a.WaitMs))
 	}},
 	"lost": {waits: true, do: func(s *tab.Server, a arguments) (any, error) {
 		s.WaitForLoss(a.Name)

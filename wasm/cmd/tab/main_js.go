@@ -17,7 +17,7 @@ func main() {
 		panic(err) // our own page wrote it
 	}
 	p := newPage(func(text string) { host.Call("tell", text) })
-	from.Ask = func(kind string, data any) { p.event(kind, data) }
+	from.Request = func(kind string, data any) { p.event(kind, data) }
 	from.WantsMessages = func() bool { return p.wants("message") }
 	p.hidden = from.Hidden
 	if p.isExtra = from.Extra != raft.None; p.isExtra {

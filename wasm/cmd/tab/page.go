@@ -159,7 +159,7 @@ func (p *page) changes(anyway bool) *changes {
 		return nil
 	}
 	var values *kv.Map
-	if p.server != nil && p.watches.needMap() && p.server.HasMap() { // otherwise the room's keys would seem absent
+	if p.server != nil && p.watches.needMap() && p.server.CaughtUp() { // otherwise the room's keys would seem absent
 		values = p.server.Map()
 	}
 	part := p.watches.next(values)

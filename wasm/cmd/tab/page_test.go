@@ -30,7 +30,7 @@ func open(t *testing.T) (*page, <-chan batch) {
 	must.Succeed(t, err)
 	messages := make(chan batch, 1000)
 	p := newTestPage(t, messages)
-	server, err := tab.NewServer(tab.Config{Room: room, Kind: signaling.KindTab, Home: home, Clock: node.NewSystemClock(),
+	server, err := tab.NewServer(tab.Config{Room: room, Kind: signaling.KindTab, Store: home, Clock: node.NewSystemClock(),
 		Logger: logger, Observer: p.observe, Settings: view.DefaultSettings})
 	must.Succeed(t, err)
 	p.open(server, view.State{})

@@ -2,12 +2,12 @@ package browser
 
 import "syscall/js"
 
-// MaxLent is the size of the largest array that Lend returns, in bytes.
-const MaxLent = 256 << 10
+// MaxScratch is the size of the largest array that Scratch returns, in bytes.
+const MaxScratch = 256 << 10
 
 var (
 	uint8Array = js.Global().Get("Uint8Array")
-	lent       = uint8Array.New(MaxLent)
+	scratch    = uint8Array.New(MaxScratch)
 )
 
 // Array copies bytes into a new Uint8Array.
@@ -34,7 +34,6 @@ func Bytes(v js.Value, most int) []byte {
 	return b
 }
 
-// Lend returns a Uint8Array of at most MaxLent bytes, for one call of JavaScript. The call must
-// read or fill the array before it returns, since all these arrays share their memory. A new array
-// for each call would cost more than the call.
-func Lend(size int) js.Value { return lent.Call("subarray", 0, size) }
+// Scratch returns a view of a shared Uint8Array, for use in a single synchronous JavaScript call. Allocating a new
+// array would cost more than the call itself. size must not exceed MaxScratch.
+func Scratch(size int) js.Value { return scratch.Call("subarray", 0, size) }

@@ -23,7 +23,7 @@ func Try(f func()) (err error) {
 	return nil
 }
 
-// Func returns a JavaScript function of one argument. f must not wait.
+// Func wraps f as a JavaScript function of one argument. f must not block.
 func Func(f func(argument js.Value)) js.Func {
 	return js.FuncOf(func(_ js.Value, args []js.Value) any {
 		argument := js.Undefined()
@@ -37,8 +37,8 @@ func Func(f func(argument js.Value)) js.Func {
 	})
 }
 
-// On sets an event handler of a target. name is that of the property, such as onclose. f must not
-// wait. off removes the handler.
+// On sets the event handler property name of target, such as onclose, and returns a function that removes it. f must
+// not block.
 func On(target js.Value, name string, f func(event js.Value)) (off func()) {
 	call := Func(f)
 	target.Set(name, call)
@@ -48,7 +48,7 @@ func On(target js.Value, name string, f func(event js.Value)) (off func()) {
 	}
 }
 
-// Await waits until a promise settles or ctx ends. It must not be called from a callback.
+// Await blocks until a promise settles or ctx is done. It must not be called from a callback.
 func Await(ctx context.Context, promise js.Value) (value js.Value, err error) {
 	settled := make(chan struct{})
 	var fulfilled, rejected js.Func

@@ -14,28 +14,24 @@ const (
 
 // Clock is the node.Clock of a tab.
 //
-// It follows the browser's monotonic clock. But on Linux and macOS this clock stands still while
-// the machine sleeps, and a leader that wakes must not think that its followers heard from it a
-// moment ago. So if the wall clock gains on the monotonic clock between two readings, the gain
-// counts as time slept. The gain may also come from somebody who set the wall clock forward. Hence
-// these limits:
+// It follows the browser's monotonic clock. On Linux and macOS that clock stops while the machine sleeps, but a
+// leader that wakes up must not believe that its followers heard from it a moment ago. So when the wall clock
+// advances more than the monotonic clock, the difference counts as sleep. Since the user may also have set the wall
+// clock, there are limits:
 //
-//   - A gain of less than minSleep does not count: it is slewing or rounding.
-//   - At most maxSleep counts at once. That is longer than any promise that a server makes of its
-//     time (elections, leases), so all of them have run out when it wakes. It is shorter than the
-//     minute after which a leader removes an absent member. So no member is removed because a clock
-//     was set or a lid was shut.
-//   - A wall clock that is set back does not count: time never goes back.
+//   - A difference below minSleep is ignored as slewing or rounding.
+//   - At most maxSleep counts at once. That outlasts every election timeout and lease, but is shorter than the
+//     minute after which a leader removes an absent member. So setting the clock or closing the lid removes nobody.
+//   - Setting the wall clock back has no effect, so time never decreases.
 //
-// A timer that was set before a sleep fires late, by the time slept.
+// A timer that was set before a sleep fires late by the duration of the sleep.
 type Clock struct {
 	start time.Time
 	mu    sync.Mutex
 	up    uptime
 }
 
-// NewClock returns a clock that shows 0 now. The timers of a hidden page are slow, those of its
-// Workers are not.
+// NewClock returns a clock that starts at 0. Browsers throttle the timers of a hidden page, but not of its Workers.
 func NewClock() *Clock {
 	now := time.Now()
 	return &Clock{start: now, up: uptime{wall: time.Duration(now.UnixNano())}}
@@ -58,7 +54,7 @@ type uptime struct {
 	now        time.Duration
 }
 
-// advance takes a reading of both clocks, and returns the time.
+// advance records a reading of both clocks, and returns the combined time.
 func (u *uptime) advance(mono, wall time.Duration) time.Duration {
 	ran := max(mono-u.mono, 0)
 	if sleep := wall - u.wall - ran; sleep >= minSleep {

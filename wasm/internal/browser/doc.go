@@ -1,6 +1,6 @@
-// Package browser lets Go use the browser that it runs in: calls, promises, events, bytes and time.
-// Without GOOS=js only the Clock exists.
+// Package browser wraps the JavaScript facilities that Go code needs: calls, promises and events (call_js.go), byte
+// arrays (bytes_js.go), and time (clock.go). Only Clock also builds natively.
 //
-// Go has one thread there, and a panic in a callback ends the program. So no callback waits, and
-// Func and Try turn a panic into an error.
+// In a browser Go has a single thread, and a panic in a callback ends the program. So callbacks must not block, and
+// Func and Try convert panics to errors.
 package browser

@@ -10,31 +10,31 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// claims_js.go: finds out which servers other tabs run, where there are no files that tell. Tabs
-// use a BroadcastChannel, on which no tab receives its own messages. A message is two words:
+// This file discovers which servers are running in other tabs when there are no file locks, that is, with IndexedDB.
+// The tabs exchange two-word messages on a BroadcastChannel:
 //
-//	who runs  asks for the servers that run
-//	runs ID   this tab runs the server
-//	took ID   this tab runs the server from now on. If another tab had it, that tab has lost it
+//	who runs  asks which servers are running
+//	runs ID   the sender runs this server
+//	took ID   the sender has taken this server over, so its previous tab has lost it
 
 const (
-	// A tab that asks checks answerLooks times, with a pause in between, whether another tab has
-	// claimed a server. It counts the checks, not the time, since on a busy computer both answers
-	// and checks are late.
-	answerPause = 10 * time.Millisecond
-	answerLooks = 100
+	// After asking, a tab polls maxPolls times for answers. It counts polls rather than time, because a busy machine
+	// delays answers and polls alike.
+	pollInterval = 10 * time.Millisecond
+	maxPolls     = 100
 )
 
-// claims are the servers that tabs run.
+// claims tracks which tab runs which server.
 type claims struct {
 	channel js.Value
 	id      raft.ID          // the server of this tab
-	others  map[raft.ID]bool // the servers of other tabs, as far as heard
+	others  map[raft.ID]bool // the servers that other tabs have announced
 	lost    func(error)      // called when another tab has taken this tab's server
 }
 
 func newClaims(name string, lost func(error)) *claims {
-	c := &claims{channel: js.Global().Get("BroadcastChannel").New(name + "/servers"), others: map[raft.ID]bool{}, lost: lost}
+	c := &claims{channel: js.Global().Get("BroadcastChannel").New(name + "/servers"), others: map[raft.ID]bool{},
+		lost: lost}
 	browser.On(c.channel, "onmessage", func(event js.Value) {
 		verb, word, _ := strings.Cut(event.Get("data").String(), " ")
 		id, _ := raft.ParseID(word)
@@ -58,8 +58,8 @@ func (c *claims) post(message string) { c.channel.Call("postMessage", message) }
 func (c *claims) unclaimed(known []Server) []Server {
 	clear(c.others)
 	c.post("who runs")
-	for look := 0; look < answerLooks && len(known) > 0; look++ {
-		time.Sleep(answerPause)
+	for i := 0; i < maxPolls && len(known) > 0; i++ {
+		time.Sleep(pollInterval)
 		known = slices.DeleteFunc(known, func(s Server) bool { return c.others[s.ID] })
 	}
 	return known
@@ -71,7 +71,7 @@ func (c *claims) claim(id raft.ID) {
 	c.post("took " + id.String())
 }
 
-// release notes that this tab does not run a server any more.
+// release records that this tab no longer runs a server.
 func (c *claims) release(id raft.ID) {
 	if id == c.id {
 		c.id = raft.None

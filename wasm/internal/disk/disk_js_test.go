@@ -236,11 +236,11 @@ func TestServersOfARoom(t *testing.T) {
 	ok(t, d.Delete(id+3))
 	listed, _, err := d.Servers("r")
 	ok(t, err)
-	ok(t, d.Put(Server{ID: id + 2, Room: "r", Why: "removed", LastIndex: 5}))
+	ok(t, d.Put(Server{ID: id + 2, Room: "r", ArchiveReason: "removed", LastIndex: 5}))
 	_, err = d.Take("r", listed[0])
 	want(t, err, ErrTaken) // it was put aside since it was listed
 	ok(t, d.run(storeServers, func(x *tx) {
-		x.put(storeServers, Server{ID: id + 1, Room: "r", Why: "removed", LastIndex: 1, ChangedAt: Now() - float64(KeptAside.Milliseconds()) - 1000})
+		x.put(storeServers, Server{ID: id + 1, Room: "r", ArchiveReason: "removed", LastIndex: 1, ChangedAt: Now() - float64(ArchiveRetention.Milliseconds()) - 1000})
 	}))
 	if got, want := servers(), []raft.ID{id}; !reflect.DeepEqual(got, want) {
 		t.Errorf("servers %v, want %v", got, want)
@@ -255,7 +255,7 @@ func TestServersOfARoom(t *testing.T) {
 	}
 	_, aside, err := d.Servers("r")
 	ok(t, err)
-	if len(aside) != 1 || aside[0].ID != id+2 || aside[0].Why != "removed" || aside[0].LastIndex != 5 {
+	if len(aside) != 1 || aside[0].ID != id+2 || aside[0].ArchiveReason != "removed" || aside[0].LastIndex != 5 {
 		t.Errorf("%+v was put aside", aside)
 	}
 	// No tab takes a draft before Put removes its Why.
@@ -265,7 +265,7 @@ func TestServersOfARoom(t *testing.T) {
 	if got, want := servers(), []raft.ID{id}; !reflect.DeepEqual(got, want) {
 		t.Errorf("servers %v with a draft, want %v", got, want)
 	}
-	ok(t, d.Put(Server{ID: id, Room: "r", Why: "founded"}, Server{ID: id + 5, Room: "r"}))
+	ok(t, d.Put(Server{ID: id, Room: "r", ArchiveReason: "founded"}, Server{ID: id + 5, Room: "r"}))
 	if got, want := servers(), []raft.ID{id + 5}; !reflect.DeepEqual(got, want) {
 		t.Errorf("servers %v, want %v", got, want)
 	}
@@ -282,7 +282,7 @@ func TestOneTabFounds(t *testing.T) {
 	var all sync.WaitGroup
 	for n := range raft.ID(10) {
 		all.Go(func() {
-			if founds, err := disks[n%2].Founds("made", id+n); err != nil {
+			if founds, err := disks[n%2].Bootstraps("made", id+n); err != nil {
 				t.Error(err)
 			} else if founds {
 				founders = append(founders, id+n)
@@ -294,11 +294,11 @@ func TestOneTabFounds(t *testing.T) {
 		t.Fatalf("founders: %v", founders)
 	}
 	used(t, disks[0], Room{ID: "made"}) // by its link
-	if founds, err := disks[1].Founds("made", founders[0]); !founds || err != nil {
+	if founds, err := disks[1].Bootstraps("made", founders[0]); !founds || err != nil {
 		t.Errorf("it does not go on: %v", err)
 	}
 	for _, room := range []string{"joined", "unknown"} {
-		if founds, err := disks[0].Founds(room, id); founds || err != nil {
+		if founds, err := disks[0].Bootstraps(room, id); founds || err != nil {
 			t.Errorf("room %s: %v, %v", room, founds, err)
 		}
 	}
@@ -467,12 +467,12 @@ func TestBusy(t *testing.T) {
 		})
 	}()
 	<-begun
-	d.patience = 20 * time.Millisecond
+	d.timeout = 20 * time.Millisecond
 	_, _, err := d.Servers("r")
 	want(t, err, ErrBusy)
 	woken = true
 	ok(t, <-over)
-	d.patience = busyTimeout
+	d.timeout = busyTimeout
 	_, _, err = d.Servers("r")
 	ok(t, err)
 }

@@ -1,47 +1,46 @@
-// Package disk is the storage of a browser: its rooms, its servers, and the records of each server
-// (wal.Store). It exists under GOOS=js only.
+// Package disk is the persistent storage of a browser: its rooms, its servers, and each server's log records (a
+// wal.Store). It builds only with GOOS=js.
 //
-// # One tab for each server
+// Read open_js.go and tx_js.go (the database), rooms_js.go and servers_js.go (the API), files_js.go and records_js.go
+// (the two log backends), then claims_js.go, extras_js.go and migrate_v2_js.go.
 //
-// If the page has a private file system, the records of a server are in two files (wal.Files). A
-// browser opens a file for one tab at a time, so the tab that has the files is the server. This
-// needs a Worker, and a page from https or localhost. Firefox is an exception: see filesCanCrash.
+// # One tab per server
 //
-// Otherwise the records are in IndexedDB, with consecutive numbers. While the browser has servers,
-// this does not change. They are added, never replaced.
-// A tab that takes a server over first adds the next number. If the tab that had the server was
-// only stopped, its next save fails, since the number exists. It then joins as another server. To
-// avoid this, a tab first asks the other tabs which servers they run (claims_js.go).
+// Where the origin private file system (OPFS) is available, a server's records are in two files (wal.Files). The
+// browser locks a file for one tab at a time, so the tab that holds the files is the server. OPFS needs a Worker and
+// a secure context, and is not used in Firefox: see filesCanCrash. The backend never changes while the browser has
+// servers.
 //
-// A page can run servers of closed tabs, too, each in a Worker with a Disk of its own. Such an extra
-// belongs to this Worker until a tab asks for it (extras_js.go).
+// Otherwise the records are in IndexedDB, under consecutive numbers, and are never overwritten. A tab takes a server
+// over by adding the next number. This fences off the previous tab if that was only suspended: its next save fails
+// because the number exists, and it rejoins as a new server. To make this rare, a tab first asks which servers are
+// running (claims_js.go).
+//
+// A page can also run the servers of closed tabs, each in a Worker with its own Disk. The Worker keeps such an extra
+// server until a tab requests it (extras_js.go).
 //
 // # The database
 //
 //	store    key      value
 //	rooms    id       Room
 //	servers  id       Server
-//	records  [id, n]  Uint8Array, if there are no files
+//	records  [id, n]  Uint8Array, unless the records are in files
 //
-// A change of these stores, or of their values, needs a new version of the database. Every later
-// version keeps the data of released ones, and moves it if necessary: see upgrade. A page that is
-// older than the data leaves it as it is.
+// Any change to these stores or their values needs a new schema version, and a migration that preserves the data of
+// every released version: see upgrade. A page that is older than the data leaves it untouched.
 //
-// Ids are 16 hex digits. No tab takes a server that was put aside. It is deleted after a week.
+// IDs are 16 hex digits. An archived server is never started automatically, and is deleted after a week.
 //
 // # Deleted data
 //
-// People delete data. A server must not come back without its votes and entries. So its first
-// record has its id (wal.Meta), and no tab runs a server without this record. If somebody deletes
-// all data of the site, the browser closes the connection to the database. This ends the server,
-// which would otherwise write into files that nobody finds again.
+// Users can clear a site's data, and a server must never come back without its votes and entries. So its first record
+// holds its ID (wal.Meta), and no tab runs a server that lacks this record. Clearing the data also closes the
+// connection to the database. That stops the server, which would otherwise keep writing to unlinked files.
 //
 // # Transactions
 //
-// A transaction of IndexedDB ends by itself when it has no request. So all its requests are made in
-// callbacks, which never wait, and a goroutine waits for its end. A panic in a callback makes the
-// transaction fail.
+// An IndexedDB transaction commits as soon as it has no pending request. So all its requests are made in callbacks,
+// which never block, while a goroutine waits for the outcome. A panic in a callback aborts the transaction.
 //
-// A program in a browser has one thread, and its goroutines take turns. So this package needs no
-// locks.
+// Goroutines in a browser share one thread and are not preempted, so this package needs no locks.
 package disk

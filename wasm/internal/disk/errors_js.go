@@ -9,14 +9,14 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// Errors of this package, for errors.Is. People see their texts.
+// Errors of this package, for errors.Is. Their texts are shown to users.
 var (
 	// ErrDenied: there is no IndexedDB for this page.
-	ErrDenied error = &storageError{"denied", "this browser lets the page store nothing (a private window, or site data is blocked)"}
+	ErrDenied error = &storageError{"denied", "this browser does not let the page store data (a private window, or " +
+		"site data is blocked)"}
 	// ErrNewer: a newer version of the page has changed the database, or is about to.
 	ErrNewer error = &storageError{"newer", "a newer tabraft uses this browser's storage: reload the page"}
-	// ErrBusy: the browser does not answer in time. Another tab may be stopped while it uses the
-	// storage.
+	// ErrBusy: the browser does not answer in time, perhaps because a suspended tab holds a transaction.
 	ErrBusy error = &storageError{"busy", "the browser's storage does not answer"}
 	// ErrQuota: the disk, or this site's share of it, is full.
 	ErrQuota error = &storageError{"full", "the browser's storage is full"}
@@ -30,7 +30,7 @@ var (
 	ErrDamaged error = &storageError{"damaged", "stored data is damaged"}
 )
 
-// storageError is an error that package tab can explain. Its causes are listed there.
+// storageError is an error with a cause that view.CauseOf recognizes.
 type storageError struct{ cause, text string }
 
 func (e *storageError) Error() string { return e.text }
@@ -38,7 +38,7 @@ func (e *storageError) Error() string { return e.text }
 // StorageCause names the cause.
 func (e *storageError) StorageCause() string { return e.cause }
 
-// byName has the error for each kind of DOMException.
+// byName maps the names of DOMExceptions to errors.
 var byName = map[string]error{
 	"QuotaExceededError": ErrQuota,
 	"VersionError":       ErrNewer,
@@ -51,8 +51,8 @@ var byName = map[string]error{
 	"NoModificationAllowedError": ErrTaken,
 }
 
-// reason converts what the browser throws, to one of the errors above if possible.
-func reason(err error) error {
+// translate converts a JavaScript exception or a timeout to one of the errors above, if possible.
+func translate(err error) error {
 	var thrown js.Error
 	switch {
 	case errors.As(err, &thrown):
@@ -77,10 +77,10 @@ func domError(v js.Value) error {
 	return errors.New(text)
 }
 
-// try runs f, which calls JavaScript, and returns what it throws as an error.
-func try(f func()) error { return reason(browser.Try(f)) }
+// try runs f, which calls JavaScript, and returns any exception as an error.
+func try(f func()) error { return translate(browser.Try(f)) }
 
-// guard calls f inside a callback, and gives errors to fail.
+// guard runs f inside a callback, and passes any exception to fail.
 func guard(fail func(error), f func()) {
 	if err := try(f); err != nil {
 		fail(err)

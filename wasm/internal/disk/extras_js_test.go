@@ -27,10 +27,10 @@ func TestTabsTakeExtras(t *testing.T) {
 		s.Extra = true
 		store, err := d.Take("r", s)
 		ok(t, err)
-		time.AfterFunc(3*askPause, func() { // the extra's server starts first
-			d.OnAsked(extra, func() {
+		time.AfterFunc(3*requestInterval, func() { // the extra's server starts first
+			d.OnRequest(extra, func() {
 				store.Close()
-				d.Gave(extra)
+				d.Released(extra)
 			})
 		})
 	}
@@ -72,9 +72,9 @@ func TestTabOpensWhileAnExtraIsTaken(t *testing.T) {
 	go func() {
 		store, err := page.Take("r", s)
 		if err == nil {
-			page.OnAsked(id, func() {
+			page.OnRequest(id, func() {
 				store.Close()
-				page.Gave(id)
+				page.Released(id)
 			})
 		}
 		taken <- err

@@ -19,11 +19,12 @@ func filesCanCrash() bool {
 	return strings.Contains(js.Global().Get("navigator").Get("userAgent").String(), "Firefox/")
 }
 
-// openFolder opens a folder of the private file system. It returns undefined if the page has no
-// such file system, or outside of a Worker, where files cannot be written synchronously.
+// openFolder opens a directory in OPFS. It returns undefined if OPFS is unavailable, or outside a Worker, where files
+// cannot be written synchronously.
 func openFolder(name string) js.Value {
 	files := js.Global().Get("FileSystemFileHandle")
-	if files.Type() != js.TypeFunction || files.Get("prototype").Get("createSyncAccessHandle").Type() != js.TypeFunction {
+	if files.Type() != js.TypeFunction ||
+		files.Get("prototype").Get("createSyncAccessHandle").Type() != js.TypeFunction {
 		return js.Undefined()
 	}
 	var folder js.Value
@@ -45,12 +46,12 @@ func await(promise js.Value) (js.Value, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), busyTimeout)
 	defer cancel()
 	value, err := browser.Await(ctx, promise)
-	return value, reason(err)
+	return value, translate(err)
 }
 
 var fileNames = [2]string{"-a", "-b"}
 
-// openFiles opens a server's files for this tab alone.
+// openFiles opens a server's files exclusively.
 func (d *Disk) openFiles(id raft.ID) (wal.Store, error) {
 	var files [2]wal.File
 	for i, end := range fileNames {
@@ -88,16 +89,16 @@ func (d *Disk) deleteFiles(id raft.ID) error {
 	return nil
 }
 
-// file is a wal.File of the private file system.
+// file is a wal.File in OPFS.
 type file struct {
 	disk   *Disk
 	name   string
 	handle js.Value // the FileSystemSyncAccessHandle
-	at     js.Value // options of a call, with the offset
+	at     js.Value // a reusable options object that holds the offset
 }
 
-// try calls f, unless the site's data was deleted: then the browser would write on without an
-// error, and Chromium would never return from closing a file.
+// try calls do unless the site's data has been deleted. In that case writes would succeed silently, and Chromium
+// would hang when closing the file.
 func (f *file) try(do func()) error {
 	if f.disk.broken != nil {
 		return f.disk.broken
@@ -116,7 +117,7 @@ func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
 	err = f.try(func() {
 		for n < len(b) {
 			f.at.Set("at", float64(offset)+float64(n))
-			part := browser.Lend(min(browser.MaxLent, len(b)-n))
+			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
 			got := f.handle.Call("read", part, f.at).Int()
 			if got == 0 {
 				return
@@ -134,7 +135,7 @@ func (f *file) WriteAt(b []byte, offset int64) (n int, err error) {
 	err = f.try(func() {
 		for n < len(b) {
 			f.at.Set("at", float64(offset)+float64(n))
-			part := browser.Lend(min(browser.MaxLent, len(b)-n))
+			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
 			js.CopyBytesToJS(part, b[n:])
 			wrote := f.handle.Call("write", part, f.at).Int()
 			n += wrote

@@ -16,23 +16,22 @@ const DefaultName = "tabraft"
 // schemaVersion is the version of the database: see the package comment.
 const schemaVersion = 7
 
-// Disk is the storage of this browser. Its methods wait for the browser, so a JavaScript callback
-// must not call them. They fail with ErrBusy if another tab blocks the storage for longer than
-// busyTimeout.
+// Disk is this browser's storage. Its methods block, so a JavaScript callback must not call them. They fail with
+// ErrBusy if another tab holds the storage for longer than busyTimeout.
 type Disk struct {
-	name     string
-	value    js.Value      // the IDBDatabase
-	folder   js.Value      // of the private file system; undefined if there is none
-	patience time.Duration // busyTimeout
-	claims   *claims       // nil if there are files
+	name    string
+	value   js.Value      // the IDBDatabase
+	folder  js.Value      // the OPFS directory; undefined with IndexedDB records
+	timeout time.Duration // busyTimeout, except in tests
+	claims  *claims       // nil with OPFS
 
-	outdated bool        // a newer page has changed the database; the files can still be used
-	broken   error       // why the storage cannot be used any more
-	lost     func(error) // called then
+	outdated bool        // a newer page has upgraded the database; the files remain usable
+	broken   error       // why the storage can no longer be used
+	lost     func(error) // set by OnLost
 }
 
-// Open opens the storage of a name, and makes it if there is none. See ErrDenied, ErrBusy, ErrNewer
-// and ErrQuota.
+// Open opens the storage with the given name, creating it if necessary. See ErrDenied, ErrBusy, ErrNewer and
+// ErrQuota.
 func Open(name string) (*Disk, error) {
 	d, err := open(name, schemaVersion)
 	if errors.Is(err, ErrClosed) { // InvalidStateError: the browser refuses to open a database
@@ -42,16 +41,16 @@ func Open(name string) (*Disk, error) {
 		return nil, fmt.Errorf("open storage %.60q: %w", name, err)
 	}
 	d.name = name
-	if err := d.chooseKind(name); err != nil {
+	if err := d.chooseBackend(name); err != nil {
 		d.Close()
 		return nil, fmt.Errorf("open storage %.60q: %w", name, err)
 	}
 	return d, nil
 }
 
-// chooseKind decides where the records are. While this browser has servers, that does not change:
-// their records would seem to be deleted.
-func (d *Disk) chooseKind(name string) error {
+// chooseBackend decides between OPFS and IndexedDB. The choice must not change while this browser has servers,
+// because their records would appear to be deleted.
+func (d *Disk) chooseBackend(name string) error {
 	var servers []Server
 	if err := d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &servers, func() {}) }); err != nil {
 		return err
@@ -62,22 +61,22 @@ func (d *Disk) chooseKind(name string) error {
 	}
 	if d.folder.IsUndefined() {
 		if inFiles {
-			return ErrBusy // the browser does not give the files now
+			return ErrBusy // OPFS is temporarily unavailable
 		}
-		d.claims = newClaims(name, d.shut)
+		d.claims = newClaims(name, d.closeWith)
 	}
 	return nil
 }
 
-// present stands for the version that a database has.
-const present = 0
+// currentVersion makes open accept whichever version the database has.
+const currentVersion = 0
 
 func open(name string, version int) (*Disk, error) {
 	var request js.Value
 	err := try(func() {
 		// The getter may throw, which js.Value.Get cannot handle.
 		databases := js.Global().Get("Reflect").Call("get", js.Global(), "indexedDB")
-		if version == present {
+		if version == currentVersion {
 			request = databases.Call("open", name)
 		} else {
 			request = databases.Call("open", name, version)
@@ -87,15 +86,15 @@ func open(name string, version int) (*Disk, error) {
 		return nil, err
 	}
 	answer := make(chan error, 4) // one of each event
-	late := false                 // the function has returned
+	late := false                 // open has already returned
 	t := &tx{limit: time.NewTimer(busyTimeout)}
 	defer t.limit.Stop()
 	off := []func(){
 		browser.On(request, "onupgradeneeded", func(event js.Value) {
 			t.limit.Stop() // the upgrade takes as long as the stored data needs
 			t.value = request.Get("transaction")
-			if version == present {
-				t.fail(ErrCleared) // it would be a new database
+			if version == currentVersion {
+				t.fail(ErrCleared) // the database no longer exists
 				return
 			}
 			guard(t.fail, func() { upgrade(t, request.Get("result"), event.Get("oldVersion").Int()) })
@@ -122,7 +121,7 @@ func open(name string, version int) (*Disk, error) {
 		err = ErrBusy
 	}
 	if err != nil {
-		late = true // the handlers stay, since the browser may still answer
+		late = true // keep the handlers, since the browser may still answer
 		return nil, err
 	}
 	for _, off := range append(off, t.off...) {
@@ -134,26 +133,26 @@ func open(name string, version int) (*Disk, error) {
 // firstReleased is the first version of the database that was released, except for version 2.
 const firstReleased = 7
 
-// upgrade changes a database of an older version to this one, in the transaction t. It keeps all
-// data. If a version needs more than new stores, it gets a case here. A version that was never
-// released is left as it is.
+// upgrade migrates a database from an older version in the transaction t, preserving all data. A version that needs
+// more than new stores gets a case here. The data of unreleased versions is refused and left untouched.
 func upgrade(t *tx, database js.Value, from int) {
 	switch {
 	case from == 2:
 		upgradeVersion2(t, database)
 	case from > 0 && from < firstReleased:
-		t.fail(fmt.Errorf("%w: a version of tabraft that was never released has written it (%d)", ErrDamaged, from))
+		t.fail(fmt.Errorf("%w: it was written by a version of tabraft that was never released (%d)", ErrDamaged, from))
 	default:
 		makeStores(database)
 	}
 }
 
-// makeStores makes the stores that the database does not have.
+// makeStores creates the missing object stores.
 func makeStores(database js.Value) {
 	for _, store := range []struct {
 		name    string
 		options map[string]any
-	}{{storeRooms, map[string]any{"keyPath": "id"}}, {storeServers, map[string]any{"keyPath": "id"}}, {storeRecords, nil}} {
+	}{{storeRooms, map[string]any{"keyPath": "id"}}, {storeServers, map[string]any{"keyPath": "id"}},
+		{storeRecords, nil}} {
 		if !database.Get("objectStoreNames").Call("contains", store.name).Bool() {
 			database.Call("createObjectStore", store.name, store.options)
 		}
@@ -161,36 +160,35 @@ func makeStores(database js.Value) {
 }
 
 func newDisk(value js.Value) *Disk {
-	d := &Disk{value: value, patience: busyTimeout}
-	// Somebody deletes the database or opens a newer version. The browser waits until this
-	// connection is closed. A server without files ends by that. A server with files goes on beside
-	// the newer page, which cannot open them.
+	d := &Disk{value: value, timeout: busyTimeout}
+	// Another page is deleting or upgrading the database, and waits until this connection is closed. That stops a
+	// server whose records are in IndexedDB. A server with files keeps running, and the newer page cannot open them.
 	browser.On(value, "onversionchange", func(event js.Value) {
 		switch {
 		case event.Get("newVersion").IsNull():
-			d.shut(ErrCleared)
+			d.closeWith(ErrCleared)
 		case d.claims != nil || d.folder.IsUndefined():
-			d.shut(ErrNewer)
+			d.closeWith(ErrNewer)
 		default:
 			d.outdated = true
 			value.Call("close")
-			go d.follow()
+			go d.watchNewer()
 		}
 	})
 	// The browser has closed the connection. Either the site's data was deleted, or the disk
 	// failed.
-	browser.On(value, "onclose", func(js.Value) { d.shut(ErrClosed) })
+	browser.On(value, "onclose", func(js.Value) { d.closeWith(ErrClosed) })
 	return d
 }
 
-// follow connects to the database of a newer page, only to learn if somebody deletes it.
-func (d *Disk) follow() {
-	newer, err := open(d.name, present)
-	for errors.Is(err, ErrBusy) { // the newer page moves its data
-		newer, err = open(d.name, present)
+// watchNewer connects to the upgraded database, only to learn when it is deleted.
+func (d *Disk) watchNewer() {
+	newer, err := open(d.name, currentVersion)
+	for errors.Is(err, ErrBusy) { // the newer page is still migrating
+		newer, err = open(d.name, currentVersion)
 	}
 	if err != nil {
-		d.shut(err)
+		d.closeWith(err)
 		return
 	}
 	if d.broken != nil {
@@ -200,15 +198,15 @@ func (d *Disk) follow() {
 	d.value = newer.value // for Close
 	newer.OnLost(func(err error) {
 		if errors.Is(err, ErrNewer) {
-			d.follow()
+			d.watchNewer()
 		} else {
-			d.shut(err)
+			d.closeWith(err)
 		}
 	})
 }
 
-// Outdated reports whether a newer version of the page has changed the database. Then a server that
-// has its files goes on, but everything else fails with ErrNewer.
+// Outdated reports whether a newer version of the page has upgraded the database. A server with open files keeps
+// running, but everything else fails with ErrNewer.
 func (d *Disk) Outdated() bool { return d.outdated }
 
 // OnLost sets a function that is called, in a goroutine, when this page loses its storage: the
@@ -223,14 +221,14 @@ func (d *Disk) OnLost(f func(error)) {
 // Close closes the connection.
 func (d *Disk) Close() {
 	d.OnLost(nil)
-	d.shut(ErrClosed)
+	d.closeWith(ErrClosed)
 	if d.claims != nil {
 		d.claims.channel.Call("close")
 	}
 }
 
-// shut closes the connection. The first reason counts.
-func (d *Disk) shut(reason error) {
+// closeWith closes the connection, and records the first reason given.
+func (d *Disk) closeWith(reason error) {
 	if d.broken != nil {
 		return
 	}

@@ -12,8 +12,7 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// records is a wal.Store in IndexedDB: see the package comment. An empty record shows that another
-// tab took the server over.
+// records is a wal.Store in IndexedDB: see the package comment. An empty record marks a takeover by another tab.
 type records struct {
 	disk *Disk
 	id   raft.ID
@@ -22,18 +21,17 @@ type records struct {
 
 func key(id raft.ID, n int) []any { return []any{id.String(), n} }
 
-// before returns the range of a server's keys below a number.
-func before(id raft.ID, n int) js.Value {
+// keysBelow returns the range of a server's keys with numbers below n.
+func keysBelow(id raft.ID, n int) js.Value {
 	return js.Global().Get("IDBKeyRange").Call("bound", key(id, 0), key(id, n), false, true)
 }
 
-// Load implements wal.Store. It takes the server over: a tab that loaded it earlier cannot write
-// any more.
+// Load implements wal.Store. It also takes the server over, so a tab that loaded it earlier can no longer write.
 func (r *records) Load(f func(record []byte) error) error {
 	var values js.Value
 	first := 1
 	err := r.disk.run(storeRecords, func(t *tx) {
-		store, all := t.store(storeRecords), before(r.id, math.MaxInt)
+		store, all := t.store(storeRecords), keysBelow(r.id, math.MaxInt)
 		t.then(store.Call("getAll", all), func(v js.Value) { values = v })
 		t.then(store.Call("getAllKeys", all), func(keys js.Value) {
 			number := func(i int) int { return keys.Index(i).Index(1).Int() }
@@ -73,16 +71,16 @@ func (r *records) Append(record []byte) error { return r.write(record, func(js.V
 
 // Replace implements wal.Store.
 func (r *records) Replace(record []byte) error {
-	return r.write(record, func(store js.Value) { store.Call("delete", before(r.id, r.next)) })
+	return r.write(record, func(store js.Value) { store.Call("delete", keysBelow(r.id, r.next)) })
 }
 
-// write adds a record. It makes all requests at once and commits, so the transaction ends even if
-// this tab is stopped. It waits as long as the browser needs.
+// write adds a record. It issues all requests at once and commits explicitly, so the transaction completes even if
+// this tab is suspended. There is no timeout.
 func (r *records) write(record []byte, then func(store js.Value)) error {
 	err := r.disk.run(storeRecords, func(t *tx) {
 		t.limit.Stop()
 		store := t.store(storeRecords)
-		// The array has a buffer of its own: the browser stores the whole buffer.
+		// Copy into a new array, because the browser would store the whole buffer behind a view.
 		store.Call("add", browser.Array(record[wal.RecordHeader:]), key(r.id, r.next))
 		then(store)
 		t.value.Call("commit")

@@ -8,25 +8,23 @@ import (
 
 // Room is a room that this browser knows.
 type Room struct {
-	ID string `json:"id"` // does not change when the room gets a new link
-	// Link is the fragment of the room's newest link that the cluster has agreed on. It is empty
-	// for a room of others that never got a new link here.
+	ID string `json:"id"` // survives key rotation
+	// Link is the fragment of the newest link that the cluster has committed. It is empty for a joined room whose key
+	// this browser has never seen rotated.
 	Link string `json:"link"`
-	// Made is set in the browser that made the room's key. Only this browser may found the room's
-	// cluster.
+	// Made is set in the browser that created the room. Only that browser may bootstrap its cluster.
 	Made bool `json:"made"`
-	// Class is set if the room was made for a class. It is not this browser's own room.
+	// Class is set if the room was created for a class, so that it is not this browser's default room.
 	Class bool `json:"class"`
-	// Founder is the server that founds the cluster: see Disk.Founds.
-	Founder raft.ID `json:"founder"`
-	// Used is the time when this browser was last in the room, in ms since 1970.
+	// Bootstrapper is the server that bootstraps the cluster: see Disk.Bootstraps.
+	Bootstrapper raft.ID `json:"founder"`
+	// Used is when this browser was last in the room, in Unix milliseconds.
 	Used float64 `json:"used"`
 }
 
-// LastRoomOr returns the room that was used last among this browser's own. People who follow a link are
-// guests in that room, and the plain address brings them back to their own, as it does after a class. If
-// this browser has made no room, LastRoomOr stores and returns fresh. If several tabs open at once,
-// all get the same room.
+// LastRoomOr returns the most recently used room that this browser created, which is where the page's URL without a
+// fragment leads. Rooms joined by invitation and rooms of classes do not count. If there is none, LastRoomOr stores
+// and returns fresh. Tabs that open concurrently all get the same room.
 func (d *Disk) LastRoomOr(fresh Room) (last Room, err error) {
 	err = d.run(storeRooms, func(t *tx) {
 		var known []Room
@@ -48,20 +46,20 @@ func (d *Disk) LastRoomOr(fresh Room) (last Room, err error) {
 	return last, nil
 }
 
-// Founds reports whether a server founds the cluster of a room. In the browser that made the room,
-// the first server for which Founds is called does, for ever.
-func (d *Disk) Founds(room string, id raft.ID) (founds bool, err error) {
+// Bootstraps reports whether a server bootstraps a room's cluster. In the browser that created the room, the first
+// server to ask is chosen permanently.
+func (d *Disk) Bootstraps(room string, id raft.ID) (bootstraps bool, err error) {
 	err = d.changeRoom(room, func(r *Room) {
-		if r.Made && r.Founder == raft.None {
-			r.Founder = id
+		if r.Made && r.Bootstrapper == raft.None {
+			r.Bootstrapper = id
 		}
-		founds = r.Founder == id
+		bootstraps = r.Bootstrapper == id
 	})
-	return founds, err
+	return bootstraps, err
 }
 
-// PutRoom notes that a room is used, and returns the stored Room. It changes only Used of a known
-// room, since an old link must not replace the newest one.
+// PutRoom records the use of a room, and returns the stored Room. For a known room it updates only Used, since an old
+// link must not replace the newest one.
 func (d *Disk) PutRoom(room Room) (known Room, err error) {
 	err = d.changeRoom(room.ID, func(r *Room) {
 		if r.ID == "" {
@@ -78,7 +76,7 @@ func (d *Disk) SetLink(room, link string) error {
 	return d.changeRoom(room, func(r *Room) { r.Link = link })
 }
 
-// changeRoom changes the stored Room of an id, or the zero Room if there is none.
+// changeRoom updates a stored Room in one transaction, starting from the zero Room if there is none.
 func (d *Disk) changeRoom(id string, change func(r *Room)) error {
 	err := d.run(storeRooms, func(t *tx) {
 		var known []Room

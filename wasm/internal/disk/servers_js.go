@@ -13,35 +13,33 @@ import (
 )
 
 const (
-	// KeptAside is how long a server that was put aside is kept. If its log is empty, it is kept
-	// for keptDraft: it is a Draft that was never used.
-	KeptAside = 7 * 24 * time.Hour
-	keptDraft = 10 * time.Minute
-	// ownWait is how long a tab waits for the server that it was before a reload, since its former
-	// page may not have closed the files yet. ownPause is the time between two attempts.
-	ownWait  = time.Second
-	ownPause = 20 * time.Millisecond
+	// ArchiveRetention is how long an archived server is kept. One with an empty log is an abandoned Draft, and is
+	// kept for draftRetention.
+	ArchiveRetention = 7 * 24 * time.Hour
+	draftRetention   = 10 * time.Minute
+	// After a reload, a tab retries its previous server every reloadPoll for up to reloadWait, because the old page
+	// may not have closed the files yet.
+	reloadWait = time.Second
+	reloadPoll = 20 * time.Millisecond
 )
 
-// Server is a server of this browser, or one that was put aside.
+// Server describes one of this browser's servers, active or archived.
 type Server struct {
 	ID   raft.ID `json:"id"`
-	Room string  `json:"room"` // its id
-	// ChangedAt is the time when a tab last took the server, or put it aside, in ms since 1970. If it
-	// has changed, Take fails: another tab had the server meanwhile. It is 0 for a server that no tab
-	// has had yet.
+	Room string  `json:"room"` // the room's ID
+	// ChangedAt is when a tab last took or archived the server, in Unix milliseconds, or 0 for a new server. Take
+	// uses it as a version number to detect that another tab got there first.
 	ChangedAt float64 `json:"used"`
-	// Why is the reason why the server was put aside, or empty. LastIndex is the last index of its
-	// log then.
-	Why       string `json:"why"`
-	LastIndex uint64 `json:"last"`
-	// Files is set if its records are in files.
+	// ArchiveReason is empty unless the server is archived. LastIndex is the last index of the archived log.
+	ArchiveReason string `json:"why"`
+	LastIndex     uint64 `json:"last"`
+	// Files is set if the records are in OPFS.
 	Files bool `json:"files"`
-	// Extra is set if the page that took it runs it beside its own server: see extras_js.go.
+	// Extra is set if a page runs the server in addition to its own: see extras_js.go.
 	Extra bool `json:"extra"`
 }
 
-// Kind names the kind of storage, for people.
+// Kind names the storage backend, for display.
 func (d *Disk) Kind() string {
 	if d.claims != nil {
 		return "IndexedDB"
@@ -49,9 +47,9 @@ func (d *Disk) Kind() string {
 	return "file"
 }
 
-// Servers returns this browser's servers in a room, and those that were put aside and have a log,
-// the last used first. It deletes servers that were put aside long ago.
-func (d *Disk) Servers(room string) (own, aside []Server, err error) {
+// Servers returns this browser's active and archived servers in a room, most recently used first, omitting empty
+// archives. It also deletes expired archives.
+func (d *Disk) Servers(room string) (own, archived []Server, err error) {
 	var all []Server
 	err = d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &all, func() {}) })
 	if err != nil {
@@ -61,34 +59,34 @@ func (d *Disk) Servers(room string) (own, aside []Server, err error) {
 	for _, s := range all {
 		age := time.Since(time.UnixMilli(int64(s.ChangedAt)))
 		switch {
-		case s.Why != "" && (age > KeptAside || age > keptDraft && s.LastIndex == 0):
+		case s.ArchiveReason != "" && (age > ArchiveRetention || age > draftRetention && s.LastIndex == 0):
 			if err := d.Delete(s.ID); err != nil {
 				browser.Log{}.Warn("delete an old server", "error", err)
 			}
 		case s.Room != room:
-		case s.Why == "":
+		case s.ArchiveReason == "":
 			own = append(own, s)
 		case s.LastIndex > 0:
-			aside = append(aside, s)
+			archived = append(archived, s)
 		}
 	}
-	return own, aside, nil
+	return own, archived, nil
 }
 
-// InRoom returns the servers of a room that a tab can take if no other tab runs them, the last used
-// first. A server whose records are elsewhere would seem to be deleted.
+// InRoom returns the room's active servers, most recently used first. It omits those of the other backend, whose
+// records would appear to be deleted.
 func (d *Disk) InRoom(room string) ([]Server, error) {
 	known, _, err := d.Servers(room)
 	return slices.DeleteFunc(known, func(s Server) bool { return s.Files != (d.claims == nil) }), err
 }
 
-// Choose calls take with servers of a room that have no tab, until take accepts one. The first one
-// is own, the server that the tab was before a reload. The others follow, the last used first, and
-// then the extras of other pages.
-func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool, err error)) (accepted bool, err error) {
+// Choose calls take with the room's servers that no tab is running, until take accepts one. It first tries own, the
+// tab's server before a reload, then the others by most recent use, and finally the extras of other pages.
+func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool, err error)) (accepted bool,
+	err error) {
 	asked := map[raft.ID]bool{}
 	isNewExtra := func(s Server) bool { return s.Extra && !asked[s.ID] }
-	end := time.Now().Add(ownWait)
+	end := time.Now().Add(reloadWait)
 	known, err := d.InRoom(room)
 	for err == nil {
 		free := slices.Clone(known)
@@ -104,14 +102,14 @@ func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool
 			}
 			if !accepted && err == nil && isExtra {
 				asked[s.ID] = true
-				d.ask(s.ID)
+				d.requestExtra(s.ID)
 				accepted, err = take(s)
 			}
 			if accepted || err != nil {
 				return accepted, err
 			}
 			if waits = isFree && s.ID == own && time.Now().Before(end); waits {
-				time.Sleep(ownPause)
+				time.Sleep(reloadPoll)
 				break
 			}
 		}
@@ -137,10 +135,10 @@ func inOrder(known []Server, own raft.ID) []Server {
 	return slices.SortedStableFunc(slices.Values(known), func(a, b Server) int { return rank(a) - rank(b) })
 }
 
-// Take gives this tab a server, until the store is closed or the tab ends. It makes a server that
-// is new. It fails with ErrTaken if another tab has the server, or had it after Servers returned s.
+// Take acquires a server for this tab until the store is closed or the tab ends, creating it if it is new. It fails
+// with ErrTaken if another tab has the server, or has had it since Servers returned s.
 func (d *Disk) Take(room string, s Server) (wal.Store, error) {
-	defer d.awaitTurn(s.ID)()
+	defer d.lockTake(s.ID)()
 	store, err := d.Records(s.ID)
 	if err != nil {
 		return nil, fmt.Errorf("take server %v: %w", s.ID, err)
@@ -152,7 +150,8 @@ func (d *Disk) Take(room string, s Server) (wal.Store, error) {
 				t.fail(ErrTaken)
 				return
 			}
-			t.put(storeServers, Server{ID: s.ID, Room: room, ChangedAt: max(Now(), s.ChangedAt+1), Files: d.claims == nil, Extra: s.Extra})
+			t.put(storeServers, Server{ID: s.ID, Room: room, ChangedAt: max(Now(), s.ChangedAt+1),
+				Files: d.claims == nil, Extra: s.Extra})
 		})
 	})
 	if err != nil {
@@ -165,8 +164,7 @@ func (d *Disk) Take(room string, s Server) (wal.Store, error) {
 	return store, nil
 }
 
-// Put stores all of these servers, or fails and stores nothing. No tab takes a server that has a
-// Why.
+// Put stores the given servers atomically.
 func (d *Disk) Put(servers ...Server) error {
 	err := d.run(storeServers, func(t *tx) {
 		for _, s := range servers {
@@ -175,23 +173,23 @@ func (d *Disk) Put(servers ...Server) error {
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("store what becomes of server %v: %w", servers[0].ID, err)
+		return fmt.Errorf("store the state of server %v: %w", servers[0].ID, err)
 	}
 	return nil
 }
 
-// Now returns the time as it is stored, in ms since 1970.
+// Now returns the current time in the stored format, Unix milliseconds.
 func Now() float64 { return float64(time.Now().UnixMilli()) }
 
-// Draft makes a server that no tab takes until Put removes its Why.
+// Draft creates a server that counts as archived until Put clears its ArchiveReason.
 func (d *Disk) Draft(room string, id raft.ID) (wal.Store, error) {
-	if err := d.Put(Server{ID: id, Room: room, Why: "draft"}); err != nil {
+	if err := d.Put(Server{ID: id, Room: room, ArchiveReason: "draft"}); err != nil {
 		return nil, err
 	}
 	return d.Records(id)
 }
 
-// Records opens the records of a server. No other tab may have it.
+// Records opens a server's records. No other tab may be running it.
 func (d *Disk) Records(id raft.ID) (wal.Store, error) {
 	if d.claims != nil {
 		return &records{disk: d, id: id}, nil
@@ -199,11 +197,11 @@ func (d *Disk) Records(id raft.ID) (wal.Store, error) {
 	return d.openFiles(id)
 }
 
-// Delete deletes a server and its records. No tab may have it.
+// Delete deletes a server and its records. No tab may be running it.
 func (d *Disk) Delete(id raft.ID) error {
 	err := d.run([]any{storeServers, storeRecords}, func(t *tx) {
 		t.store(storeServers).Call("delete", id.String())
-		t.store(storeRecords).Call("delete", before(id, math.MaxInt))
+		t.store(storeRecords).Call("delete", keysBelow(id, math.MaxInt))
 	})
 	if err == nil && d.claims == nil {
 		err = d.deleteFiles(id)

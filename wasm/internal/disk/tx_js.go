@@ -10,29 +10,29 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// The stores.
+// The object stores.
 const (
 	storeRooms   = "rooms"
 	storeServers = "servers"
 	storeRecords = "records"
 )
 
-// busyTimeout is how long a transaction may wait to begin. It waits for transactions of other tabs,
-// which end soon unless their tab is stopped.
+// busyTimeout limits the wait for a transaction to start. Other tabs' transactions finish quickly unless their tab is
+// suspended.
 const busyTimeout = 10 * time.Second
 
-// tx is a transaction that has not ended. Only the body of run and the callbacks may call its
-// methods: otherwise the browser has ended it.
+// tx is an active transaction. Its methods may be called only from the body passed to run and from its callbacks,
+// because the browser commits it in between.
 type tx struct {
 	value js.Value
-	off   []func() // the event handlers
+	off   []func() // each removes an event handler
 	limit *time.Timer
 	err   error // why we aborted it
 }
 
-// run opens a transaction over stores, a name or an array of names. body makes the first requests.
-// run waits until the transaction is durable or aborted. A transaction that does not begin in time
-// is aborted, with ErrBusy. In rare cases it has taken effect all the same.
+// run opens a transaction over stores, which is a name or an array of names, and lets body issue the first requests.
+// It waits until the transaction is durable or aborted. A transaction that does not start in time is aborted with
+// ErrBusy, although in rare cases it has still taken effect.
 func (d *Disk) run(stores any, body func(t *tx)) error {
 	if d.broken != nil {
 		return d.broken
@@ -40,7 +40,7 @@ func (d *Disk) run(stores any, body func(t *tx)) error {
 	if d.outdated {
 		return ErrNewer
 	}
-	t := &tx{limit: time.NewTimer(d.patience)}
+	t := &tx{limit: time.NewTimer(d.timeout)}
 	defer t.limit.Stop()
 	outcome := make(chan error, 1)
 	err := try(func() {
@@ -58,7 +58,7 @@ func (d *Disk) run(stores any, body func(t *tx)) error {
 			off()
 		}
 	case <-t.limit.C:
-		t.fail(ErrBusy) // the handlers stay, since the browser may still answer
+		t.fail(ErrBusy) // keep the handlers, since the browser may still answer
 		return ErrBusy
 	}
 	if err != nil && t.err != nil {
@@ -75,7 +75,7 @@ func (t *tx) on(target js.Value, event string, then func(event js.Value)) {
 	t.off = append(t.off, browser.On(target, event, func(event js.Value) { guard(t.fail, func() { then(event) }) }))
 }
 
-// fail aborts the transaction, for a reason. The first reason counts.
+// fail aborts the transaction, and records the first error given.
 func (t *tx) fail(err error) {
 	if t.err == nil {
 		t.err = err
@@ -102,7 +102,7 @@ func (t *tx) then(request js.Value, then func(result js.Value)) {
 	})
 }
 
-// Rooms and servers are stored as objects, which are made from their JSON.
+// Rooms and servers are stored as JavaScript objects, converted through JSON.
 var jsonJS = js.Global().Get("JSON")
 
 // read reads the values of a key, or all values of the store if key is nil, into a slice.

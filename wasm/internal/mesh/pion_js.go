@@ -117,7 +117,7 @@ func (c *browserConnection) Post(message []byte) error { return post(c.dc, messa
 func (c *browserConnection) PostUnordered(message []byte) error { return post(c.unordered, message) }
 
 func post(channel js.Value, message []byte) error {
-	array := browser.Lend(len(message))
+	array := browser.Scratch(len(message))
 	js.CopyBytesToJS(array, message)
 	return browser.Try(func() { channel.Call("send", array) })
 }

@@ -31,12 +31,12 @@ func testDisk(t *testing.T) (open func() *disk.Disk) {
 }
 
 // tabPage is the page of all tabs of a test.
-var tabPage = &Page{Memory: map[string]string{}, Ask: func(string, any) {}}
+var tabPage = &Page{Memory: map[string]string{}, Request: func(string, any) {}}
 
 // home opens the home that a tab in the room gets.
-func home(t *testing.T, d *disk.Disk, room client.Room) *browserHome {
+func home(t *testing.T, d *disk.Disk, room client.Room) *browserStore {
 	t.Helper()
-	h, err := tabPage.openHome(d, room)
+	h, err := tabPage.openStore(d, room)
 	must.Succeed(t, err)
 	t.Cleanup(h.Close)
 	return h
@@ -80,7 +80,7 @@ func TestTabsTakeIdentities(t *testing.T) {
 func TestServerPutAsideIsNotTaken(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	a := home(t, open(), room)
-	must.Succeed(t, a.SetAside("removed", 1))
+	must.Succeed(t, a.Archive("removed", 1))
 	a.Close()
 	if b := home(t, open(), room); b.ID() == a.ID() || b.ID() == raft.None {
 		t.Errorf("a tab took %v", b.ID())
@@ -149,7 +149,7 @@ func TestChooseRoom(t *testing.T) {
 // one.
 func TestDamagedServerIsSkipped(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
-	damage := func(h *browserHome) {
+	damage := func(h *browserStore) {
 		t.Helper()
 		h.Close()
 		d := open()
@@ -177,7 +177,7 @@ func TestDamagedServerIsSkipped(t *testing.T) {
 
 	room = client.RandomRoom()
 	damage(home(t, open(), room))
-	if _, err := tabPage.openHome(open(), room); view.CauseOf(err) != view.CauseDamaged {
+	if _, err := tabPage.openStore(open(), room); view.CauseOf(err) != view.CauseDamaged {
 		t.Errorf("the only server is damaged: %v", err)
 	}
 }

@@ -17,20 +17,18 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// version2_js.go: moves the data of version 2 of the database into today's stores. The browser does
-// this in one transaction. So after a crash all old data is still there, and the next tab begins
-// again.
+// This file migrates version 2 of the database. The migration is one transaction, so after a crash the old data is
+// intact and the next tab starts over. Version 2 had these stores:
 //
 //	store       key            value
 //	rooms       token          room2
 //	servers     id             server2
 //	saves 00    [id, n]        a save (wire.AppendSave); the numbers are consecutive
-//	 to 31      [id, "owner"]  missing if somebody deleted the server's data
+//	 to 31      [id, "owner"]  missing if the server's data was deleted
 //	            [id, "last"]   the number of the last save
 //
-// A server keeps its id, its vote, its log and its cluster. So the old servers of a room have a
-// majority again when they run. Damaged data is moved as it is, and reported when the server is
-// opened.
+// A server keeps its ID, vote, log and cluster, so the old servers of a room still form a quorum. Damaged data is
+// migrated as it is, and reported when the server is opened.
 
 type room2 struct {
 	Token, Cluster string
@@ -41,11 +39,11 @@ type room2 struct {
 
 type server2 struct {
 	ID            raft.ID
-	Room, Cluster string // the room's token, after aside2 if the server was put aside
+	Room, Cluster string // Room is the token, prefixed with archived2 if the server is archived
 	Used          float64
 }
 
-const aside2 = "aside/"
+const archived2 = "archived/"
 
 // savesOf2 returns the store with the saves of a server.
 func savesOf2(id raft.ID) string { return fmt.Sprintf("saves %02d", id%32) }
@@ -68,8 +66,8 @@ func upgradeVersion2(t *tx, database js.Value) {
 	})
 }
 
-// keepLastRoom lets the page's plain address lead to the room that was used last, as it did, if this
-// browser has made no room.
+// keepLastRoom marks the most recently used room as this browser's own if it has created none. The page's URL without
+// a fragment then still leads there, as in version 2.
 func keepLastRoom(rooms []room2) {
 	last := -1
 	for i, r := range rooms {
@@ -90,13 +88,13 @@ func (t *tx) moveRoom(old room2) Room {
 	if link, err := client.ParseFragment(old.Key); err == nil {
 		r.ID, r.Made = link.ID(), old.Made
 	}
-	// No server has the cluster's id. So if there is a cluster, no server founds another one.
-	r.Founder, _ = raft.ParseID(old.Cluster)
+	// The cluster's ID matches no server, so no server bootstraps a second cluster.
+	r.Bootstrapper, _ = raft.ParseID(old.Cluster)
 	t.put(storeRooms, r)
 	return r
 }
 
-// moveServers moves one server after another, and deletes the stores of the saves in the end.
+// moveServers migrates the servers one by one, and then deletes the old stores of saves.
 func (t *tx) moveServers(database js.Value, servers []server2, rooms map[string]Room) {
 	if len(servers) == 0 {
 		for id := range raft.ID(32) {
@@ -105,34 +103,35 @@ func (t *tx) moveServers(database js.Value, servers []server2, rooms map[string]
 		return
 	}
 	old := servers[0]
-	token, aside := strings.CutPrefix(old.Room, aside2)
+	token, archived := strings.CutPrefix(old.Room, archived2)
 	room, known := rooms[token]
 	if !known || room.ID == token {
 		room.ID = token
-		browser.Log{}.Warn("a server of an older version is kept, but cannot run: its room is not known", "server", old.ID)
+		browser.Log{}.Warn("a server of an older version is kept, but cannot run: its room is not known", "server",
+			old.ID)
 	}
 	cluster, _ := strconv.ParseUint(old.Cluster, 16, 64)
 	t.moveSaves(wal.Meta{Room: room.ID, Link: room.Link, ID: old.ID, Cluster: cluster}, func(lastIndex uint64) {
 		s := Server{ID: old.ID, Room: room.ID, ChangedAt: old.Used}
-		if aside {
-			s.Why, s.LastIndex, s.ChangedAt = "removed", lastIndex, Now()
+		if archived {
+			s.ArchiveReason, s.LastIndex, s.ChangedAt = "removed", lastIndex, Now()
 		}
 		t.put(storeServers, s)
 		t.moveServers(database, servers[1:], rooms)
 	})
 }
 
-// moveSaves makes records of a server's saves, behind a first one with its Meta. done gets the last
-// index of its log.
+// moveSaves converts a server's saves to records, preceded by one with its Meta. It calls done with the last index of
+// the log.
 func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
-	from, all := t.store(savesOf2(meta.ID)), before(meta.ID, math.MaxInt)
+	from, all := t.store(savesOf2(meta.ID)), keysBelow(meta.ID, math.MaxInt)
 	var keys, saves, owner js.Value
 	t.then(from.Call("getAllKeys", all), func(v js.Value) { keys = v })
 	t.then(from.Call("getAll", all), func(v js.Value) { saves = v })
 	t.then(from.Call("get", []any{meta.ID.String(), "owner"}), func(v js.Value) { owner = v })
 	t.then(from.Call("get", []any{meta.ID.String(), "last"}), func(last js.Value) {
 		count, first := saves.Length(), 1
-		if count == 0 && owner.IsUndefined() { // the server must not come back
+		if count == 0 && owner.IsUndefined() { // the data was deleted, so the server must not come back
 			done(0)
 			return
 		}
@@ -151,7 +150,8 @@ func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
 			t.putItem(meta.ID, i+2, 1, save)
 			wire.ReplaySave(&log, save) // opening the server reports an error
 		}
-		if owner.IsUndefined() || !last.Equal(js.ValueOf(first+count-1)) { // saves are missing, so a record must be missing
+		// saves are missing, so leave a gap that Load will report
+		if owner.IsUndefined() || !last.Equal(js.ValueOf(first+count-1)) {
 			t.putItem(meta.ID, count+3, 1, nil)
 		}
 		lastIndex := uint64(len(log.Entries))
@@ -162,7 +162,7 @@ func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
 	})
 }
 
-// putItem adds a record that has one item: see package wal.
+// putItem adds a record that holds one item: see package wal.
 func (t *tx) putItem(id raft.ID, n int, kind byte, item []byte) {
 	record := append(binary.BigEndian.AppendUint32(nil, uint32(len(item))), kind)
 	t.store(storeRecords).Call("add", browser.Array(append(record, item...)), key(id, n))

@@ -69,18 +69,18 @@ func TestVersion2(t *testing.T) {
 	makeVersion2(t, where, []string{room2JSON(made, "c0ffee0123456789", true), room2JSON(joined, "0000000000000000", false)}, []saved2{
 		{id: id, room: made.Token(), first: 1, saves: []*raft.Save{entry(1, "a"), entry(2, "b")}, last: 2},
 		{id: id + 32, room: made.Token(), first: 5, saves: []*raft.Save{snapshot, entry(10, "c")}, last: 6},
-		{id: id + 1, room: aside2 + made.Token(), first: 1, saves: []*raft.Save{entry(1, "a")}, last: 1},
+		{id: id + 1, room: archived2 + made.Token(), first: 1, saves: []*raft.Save{entry(1, "a")}, last: 1},
 		{id: id + 2, room: joined.Token(), first: 1, saves: []*raft.Save{entry(1, "a")}, last: 2},
 	})
 	d := opened(t, where)
-	room := Room{ID: made.ID(), Link: made.Fragment(), Made: true, Founder: 0xc0ffee0123456789, Used: 5}
+	room := Room{ID: made.ID(), Link: made.Fragment(), Made: true, Bootstrapper: 0xc0ffee0123456789, Used: 5}
 	if last, err := d.LastRoomOr(Room{}); err != nil || last != room {
 		t.Errorf("the last room is %+v, want %+v (%v)", last, room, err)
 	}
 	if known := used(t, d, Room{ID: joined.ID()}); known.Made || known.Link != joined.Fragment() {
 		t.Errorf("the room of others is %+v", known)
 	}
-	if founds, err := d.Founds(made.ID(), id+5); founds || err != nil {
+	if founds, err := d.Bootstraps(made.ID(), id+5); founds || err != nil {
 		t.Errorf("a new server founds a second cluster (%v)", err)
 	}
 
@@ -122,7 +122,7 @@ func TestVersion2OfAGuest(t *testing.T) {
 		t.Errorf("the last room is %+v (%v)", known, err)
 	}
 	for _, room := range []client.Room{first, last} {
-		if founds, err := d.Founds(room.ID(), id); founds || err != nil {
+		if founds, err := d.Bootstraps(room.ID(), id); founds || err != nil {
 			t.Errorf("it founds a second cluster (%v)", err)
 		}
 	}

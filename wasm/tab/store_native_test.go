@@ -20,7 +20,7 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
-func mustOpenDir(t *testing.T, dir string, room client.Room) *DirHome {
+func mustOpenDir(t *testing.T, dir string, room client.Room) *DirStore {
 	t.Helper()
 	h, err := OpenDir(dir, room, quiet)
 	must.Succeed(t, err)
@@ -85,7 +85,7 @@ func TestServerInADirectory(t *testing.T) {
 	w := newWorld(t)
 	founder := w.found()
 	dir := t.TempDir()
-	start := func() (*DirHome, *testServer) {
+	start := func() (*DirStore, *testServer) {
 		t.Helper()
 		h := mustOpenDir(t, dir, w.room)
 		t.Cleanup(h.Close)
@@ -168,11 +168,11 @@ func TestOpenDirAfterNewLink(t *testing.T) {
 func TestFoundationInADirectory(t *testing.T) {
 	dir, room := t.TempDir(), client.RandomRoom()
 	h := mustOpenDir(t, dir+"/old", room)
-	must.Succeed(t, h.foundCluster())
+	must.Succeed(t, h.bootstrap())
 	h.Close()
-	f := &Foundation{From: h.ID(), After: newCluster(4, 1)}
+	f := &ForceRequest{From: h.ID(), After: newCluster(4, 1)}
 	for range 2 { // a crash may have left files there
-		must.Succeed(t, f.Dir(dir+"/new", dir+"/old", quiet))
+		must.Succeed(t, f.WriteDir(dir+"/new", dir+"/old", quiet))
 	}
 	heir, old := mustOpenDir(t, dir+"/new", room), mustOpenDir(t, dir+"/old", room)
 	defer heir.Close()

@@ -1,0 +1,270 @@
+package tab
+
+import (
+	"errors"
+	"maps"
+	"runtime"
+	"slices"
+	"sync/atomic"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
+	"tabraft/raft/util/input"
+	"tabraft/signaling/client"
+	"tabraft/wasm/internal/disk"
+	"tabraft/wasm/tab/view"
+)
+
+// browserStore is a Store in the browser's storage.
+type browserStore struct {
+	*logStore
+	page *Page
+	disk *disk.Disk
+	// lastOpened is when a tab previously took this server, in Unix milliseconds; 0 for a new server.
+	lastOpened float64
+	archived   atomic.Pointer[[]view.Kept]
+}
+
+// chooseRoom returns the room named by the URL fragment, and its stored record. #new creates a room, and #new=class
+// creates one for a class. Without a fragment it returns this browser's default room, creating it if necessary.
+func chooseRoom(d *disk.Disk, fragment string) (room client.Room, known disk.Room, err error) {
+	link := input.FindLink(fragment, "room")
+	if len(fragment) > 1 && !link.Has("new") {
+		return invitedTo(d, fragment)
+	}
+	room = client.RandomRoom()
+	fresh := disk.Room{ID: room.ID(), Link: room.Fragment(), Made: true, Used: disk.Now()}
+	fresh.Class = link.Field("new") == "class"
+	if link.Has("new") {
+		_, err = d.PutRoom(fresh)
+		return room, fresh, err
+	}
+	if known, err = d.LastRoomOr(fresh); err != nil {
+		return room, fresh, err
+	}
+	room, err = client.ParseFragment(known.Link)
+	return room, known, err
+}
+
+// invitedTo returns the room of a link, with the newest key that this browser knows.
+func invitedTo(d *disk.Disk, fragment string) (room client.Room, known disk.Room, err error) {
+	room, err = client.ParseFragment(fragment)
+	if err != nil {
+		return room, known, err
+	}
+	known, err = d.PutRoom(disk.Room{ID: room.ID(), Used: disk.Now()})
+	if err != nil || known.Link == "" {
+		return room, known, err
+	}
+	agreed, err := client.ParseFragment(known.Link)
+	if agreed.Newer(room) {
+		room = agreed
+	}
+	return room, known, err
+}
+
+// openStore chooses and opens this tab's server: see the package comment. It skips damaged servers, but reports the
+// damage if the browser has no other server in the room.
+func (p *Page) openStore(d *disk.Disk, room client.Room) (*browserStore, error) {
+	var h *browserStore
+	damaged := map[raft.ID]error{}
+	accepted, err := d.Choose(room.ID(), p.lastID(room.ID()), func(s disk.Server) (bool, error) {
+		var err error
+		if h, err = p.openServer(d, room, s); view.CauseOf(err) == view.CauseDamaged {
+			damaged[s.ID] = err
+			return false, nil
+		}
+		return h != nil, err
+	})
+	if accepted || err != nil {
+		return h, err
+	}
+	if len(damaged) > 0 {
+		if servers, _, err := d.Servers(room.ID()); err != nil || len(servers) == len(damaged) {
+			return nil, errors.Join(append(slices.Collect(maps.Values(damaged)), err)...)
+		}
+	}
+	return p.openServer(d, room, disk.Server{ID: newID()})
+}
+
+// openServer opens a server, creating it if it is new. It returns nil if another tab has the server, or if its
+// storage was deleted.
+func (p *Page) openServer(d *disk.Disk, room client.Room, s disk.Server) (*browserStore, error) {
+	store, err := d.Take(room.ID(), s)
+	if errors.Is(err, disk.ErrTaken) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	log, err := openLog(store)
+	if err != nil {
+		store.Close()
+		return nil, err
+	}
+	h := &browserStore{logStore: log, page: p, disk: d, lastOpened: s.ChangedAt}
+	h.records.newArchive = func(lastIndex uint64) (wal.Store, func() error, error) {
+		id := newID()
+		to, err := d.Draft(room.ID(), id)
+		return to, func() error {
+			err := d.Put(disk.Server{ID: id, Room: room.ID(), ArchiveReason: string(view.KeptSnapshot),
+				LastIndex: lastIndex})
+			return errors.Join(err, h.loadArchived())
+		}, err
+	}
+	if s.ChangedAt == 0 { // it is new
+		err = h.create(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: s.ID})
+	}
+	if h.meta().ID != s.ID {
+		h.logStore.Close()
+		return nil, d.Delete(s.ID)
+	}
+	bootstraps := false
+	if err == nil && h.Cluster() == 0 {
+		bootstraps, err = d.Bootstraps(room.ID(), s.ID)
+	}
+	if err == nil && bootstraps {
+		err = h.bootstrap()
+	}
+	if err == nil {
+		err = h.loadArchived()
+	}
+	if err != nil {
+		h.logStore.Close()
+		return nil, err
+	}
+	p.remember(room.ID(), s.ID)
+	return h, nil
+}
+
+// openExtraStore opens a server to run as an extra. It fails with disk.ErrTaken if a tab is running it.
+func (p *Page) openExtraStore(d *disk.Disk, room client.Room, id raft.ID) (*browserStore, error) {
+	s, err := d.Unused(room.ID(), id)
+	if err != nil {
+		return nil, err
+	}
+	s.Extra = true
+	h, err := p.openServer(d, room, s)
+	if h == nil && err == nil {
+		err = disk.ErrTaken
+	}
+	return h, err
+}
+
+// others returns the room's other servers in this browser's storage, most recently used first.
+func (h *browserStore) others() (ids []raft.ID, err error) {
+	known, err := h.disk.InRoom(h.meta().Room)
+	for _, s := range known {
+		if s.ID != h.ID() {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids, err
+}
+
+func (h *browserStore) Begin(failed func(error)) (node.Storage, error) {
+	storage, err := h.logStore.Begin(failed)
+	if err == nil {
+		h.disk.OnLost(failed)
+		storage = syncStorage{storage.(*wal.Log)}
+	}
+	return storage, err
+}
+
+// SetRoom implements Store. It also stores the key where the browser's other tabs find it.
+func (h *browserStore) SetRoom(room client.Room) error {
+	err := h.disk.SetLink(h.meta().Room, room.Fragment())
+	if errors.Is(err, disk.ErrNewer) {
+		err = nil // the newer page stores the link itself
+	}
+	return errors.Join(err, h.logStore.SetRoom(room))
+}
+
+// syncStorage completes a save before Save returns, where the browser allows it. With a single thread this costs
+// nothing, and the node can acknowledge the save in the same iteration of its loop.
+type syncStorage struct{ *wal.Log }
+
+func (p syncStorage) Save(s *raft.Save, done func(error)) {
+	p.Log.Save(s, done)
+	runtime.Gosched() // yield to the goroutine that writes
+}
+
+func (h *browserStore) Archive(problem view.Problem, lastIndex uint64) error {
+	h.page.remember(h.meta().Room, raft.None)
+	return h.disk.Put(disk.Server{ID: h.ID(), Room: h.meta().Room, ArchiveReason: string(problem),
+		LastIndex: lastIndex})
+}
+
+func (h *browserStore) ForceNewCluster(f ForceRequest, lastIndex uint64) error {
+	successor, from := newID(), wal.Store(h.records)
+	h.log.Close() // the previous incarnation may still be writing
+	if f.From != h.ID() {
+		kept, err := h.disk.Records(f.From)
+		if err != nil {
+			return err
+		}
+		defer kept.Close()
+		from = kept
+	}
+	to, err := h.disk.Draft(h.meta().Room, successor)
+	if err != nil {
+		return err
+	}
+	err = writeForcedCluster(to, from, successor, f.After)
+	to.Close()
+	if err == nil {
+		room := h.meta().Room
+		err = h.disk.Put(disk.Server{ID: h.ID(), Room: room, ArchiveReason: string(view.Founded),
+			LastIndex: lastIndex}, disk.Server{ID: successor, Room: room})
+	}
+	if err == nil {
+		h.page.remember(h.meta().Room, successor)
+	}
+	return err
+}
+
+func (h *browserStore) Archived() []view.Kept { return *h.archived.Load() }
+
+// loadArchived refreshes the list that Archived returns.
+func (h *browserStore) loadArchived() error {
+	_, servers, err := h.disk.Servers(h.meta().Room)
+	kept := make([]view.Kept, len(servers))
+	for i, s := range servers {
+		kept[i] = view.Kept{ID: s.ID, Name: view.Name(s.ID), Why: view.Problem(s.ArchiveReason), At: s.ChangedAt,
+			Until: s.ChangedAt + float64(disk.ArchiveRetention.Milliseconds()), LastIndex: s.LastIndex}
+	}
+	h.archived.Store(&kept)
+	return err
+}
+
+func (h *browserStore) Kind() string { return h.disk.Kind() }
+
+func (h *browserStore) Outdated() bool { return h.disk.Outdated() }
+
+func (h *browserStore) Close() {
+	h.logStore.Close()
+	h.disk.Close()
+}
+
+// A tab remembers its server's ID across reloads in sessionStorage. A duplicated tab starts with a copy of it.
+
+func sessionKey(room string) string { return "tabraft/" + room }
+
+// lastID returns the server that this tab previously ran in a room.
+func (p *Page) lastID(room string) raft.ID {
+	id, _ := raft.ParseID(p.Memory[sessionKey(room)])
+	return id
+}
+
+func (p *Page) remember(room string, id raft.ID) {
+	if p.Extra != raft.None { // a tab remembers only its own server, not extras
+		return
+	}
+	key, value := sessionKey(room), ""
+	if id != raft.None {
+		value = id.String()
+	}
+	p.Memory[key] = value
+	p.Request("remember", Remembered{key, value})
+}
