@@ -5,22 +5,23 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// tower has the folders of the repository. Each uses only those before it.
-var tower = []string{"raft", "signaling", "wasm", "www"}
+// layers has the top folders. Each may import only those before it.
+var layers = []string{"raft", "signaling", "wasm", "www"}
 
-// People install the command by a path in signaling, so its main function stands there.
+// People install the command by a path in signaling, so its main function is there.
 const installed = "signaling/cmd/tabraft/"
 
 func TestFoldersUseOnlyThoseBelow(t *testing.T) {
 	files, imports := 0, 0
 	err := fs.WalkDir(os.DirFS(".."), ".", func(name string, entry fs.DirEntry, err error) error {
 		folder, _, _ := strings.Cut(name, "/")
-		level := slices.Index(tower, folder)
+		level := slices.Index(layers, folder)
 		if entry != nil && entry.IsDir() && (name != "." && level < 0 || entry.Name() == "node_modules") {
 			return fs.SkipDir
 		}
@@ -39,13 +40,26 @@ func TestFoldersUseOnlyThoseBelow(t *testing.T) {
 				continue
 			}
 			imports++
-			if slices.Index(tower, above) > level {
-				t.Errorf("%s imports %s, which stands above it", name, path)
+			if slices.Index(layers, above) > level {
+				t.Errorf("%s imports %s, which is in a higher layer", name, path)
 			}
 		}
 		return nil
 	})
 	if err != nil || files < 500 || imports < 500 {
 		t.Errorf("%d files with %d imports, %v", files, imports, err)
+	}
+}
+
+func TestArchitectureNamesPathsThatExist(t *testing.T) {
+	text, err := os.ReadFile("../ARCHITECTURE.md")
+	paths := regexp.MustCompile("[`(]((?:raft|signaling|wasm|www)/[\\w./-]+)[`)]").FindAllStringSubmatch(string(text), -1)
+	if err != nil || len(paths) < 20 {
+		t.Fatalf("%d paths, %v", len(paths), err)
+	}
+	for _, path := range paths {
+		if _, err := os.Stat("../" + path[1]); err != nil {
+			t.Error(err)
+		}
 	}
 }
