@@ -84,8 +84,6 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	switch {
 	case f.plan && f.example+f.gradescope+f.results != "":
 		return errors.New("-plan does not go together with -example, -gradescope or -results")
-	case f.course != "" && (f.exam || f.gradescope != ""):
-		return errors.New("-course does not go together with -exam or -gradescope")
 	case f.table == "" && f.fill != grade.TableOptions{}:
 		return errors.New("-column, -sheet, -max and -overwrite are about a table: name it with -table")
 	case !(f.fill.Max >= 0 && f.fill.Max <= 1e6):
@@ -164,7 +162,11 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 		return fmt.Errorf("%d runs of each test take about %v there, and what has not run by then gets no points: give "+
 			"submissions more time in Gradescope's settings, at most 40 minutes, and say so here: -time 40m", runs, needs)
 	}
-	if err := grade.WriteGradescope(f.gradescope, program, text, runs, f.time, f.tells, f.download); err != nil {
+	autograder := grade.Autograder{
+		Program: program, Points: text, Course: points.Course, Runs: runs, Limit: f.time,
+		Disclosure: f.tells, Download: f.download,
+	}
+	if err := autograder.Write(f.gradescope); err != nil {
 		return err
 	}
 	if runs != points.Runs {

@@ -81,13 +81,19 @@ func (c *gradedClass) writeTable(all []*grade.Marks) (*grade.Filled, error) {
 	if err := os.WriteFile(name, filled.Table, 0o644); err != nil {
 		return nil, err
 	}
-	upload := ""
 	if filled.CSV != nil {
-		upload = fmt.Sprintf(" %s takes only CSV, so upload %s.", filled.Platform, c.tableCopy(".csv"))
 		if err := os.WriteFile(c.tableCopy(".csv"), filled.CSV, 0o644); err != nil {
 			return nil, err
 		}
-	} else if filled.Platform != "" {
+	}
+	upload := ""
+	switch {
+	case filled.Platform == "":
+	case filled.Written == 0:
+		upload = " There is nothing to upload."
+	case filled.CSV != nil:
+		upload = fmt.Sprintf(" %s accepts only CSV, so upload %s.", filled.Platform, c.tableCopy(".csv"))
+	default:
 		upload = " Upload it."
 	}
 	fmt.Fprintf(c.out, "%s is your table, with %s in the column %q.%s\n",

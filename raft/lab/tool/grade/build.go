@@ -99,8 +99,8 @@ func (m *Marks) notBuilt(err error, s *staged) {
 		m.Why = "it needs a Go module that is not on the grading computer\n" + m.Why
 		m.Decide = "grade again with -download, which lets Go fetch the modules that submissions name"
 	case strings.Contains(m.Why, "no matching files found"):
-		m.Why = "it embeds a file that is missing, hidden or too large\n" + m.Why
-		m.Decide = "put the file's content in place of the go:embed line, and grade again"
+		m.Why = "it embeds a file that was not submitted\n" + m.Why
+		m.Decide = "add that file to the submission, and grade again"
 	case systemOnly.MatchString(m.Why):
 		m.Why = "it uses system calls that the sandbox does not have\n" + m.Why
 		m.Decide = "remove those calls from the submission and grade again, or read it and run tabraft lab run"

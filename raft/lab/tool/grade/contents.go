@@ -50,7 +50,8 @@ type tree struct {
 	prefix  string // of its paths in the submission
 	attempt string
 	files   fstest.MapFS // Go's files
-	small   fstest.MapFS // some others
+	small   fstest.MapFS // the other files that were read
+	skipped fstest.MapFS // the files and hidden folders that were not read, without content
 }
 
 // An unreadable is a file whose contents are not known.
@@ -70,13 +71,26 @@ type contents struct {
 	misnamed   []string // other files with a Raft in them
 	hasLink    bool     // a text has a web address
 
-	goFiles                     int
+	wanted map[string]*byteBudget // the files to read although they are large or hidden: see referenced.go
+
+	goFiles, skippedFiles       int
 	goBytes, smallBytes, packed int64
 }
 
 // readContents reads a submission.
 func readContents(s *Submission) (*contents, error) {
-	c := &contents{}
+	c, err := readPass(s, nil)
+	if err != nil {
+		return nil, err
+	}
+	if wanted := c.referenced(); len(wanted) > 0 {
+		return readPass(s, wanted)
+	}
+	return c, nil
+}
+
+func readPass(s *Submission, wanted map[string]*byteBudget) (*contents, error) {
+	c := &contents{wanted: wanted}
 	for _, p := range s.parts {
 		c.attempts = append(c.attempts, p.attempt)
 	}
@@ -98,7 +112,7 @@ func readContents(s *Submission) (*contents, error) {
 }
 
 func (c *contents) newTree(prefix, attempt string) *tree {
-	t := &tree{prefix: prefix, attempt: attempt, files: fstest.MapFS{}, small: fstest.MapFS{}}
+	t := &tree{prefix: prefix, attempt: attempt, files: fstest.MapFS{}, small: fstest.MapFS{}, skipped: fstest.MapFS{}}
 	c.trees = append(c.trees, t)
 	return t
 }
@@ -134,10 +148,13 @@ func (c *contents) addPart(t *tree, p part, all []part) error {
 				name = filepath.ToSlash(at)
 			}
 		}
-		switch hidden := at != p.at && clutter(d.Name()); {
-		case hidden && d.IsDir():
-			return fs.SkipDir
-		case hidden || d.IsDir():
+		switch hidden := at != p.at && clutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil; {
+		case hidden:
+			if c.skip(t, name); d.IsDir() {
+				return fs.SkipDir
+			}
+			return nil
+		case d.IsDir():
 			return nil
 		case !d.Type().IsRegular():
 			c.addLink(t, name)
@@ -162,6 +179,13 @@ func (c *contents) addName(name string) {
 	}
 }
 
+// skip records a file that is not in t.files or t.small.
+func (c *contents) skip(t *tree, name string) {
+	if c.skippedFiles++; c.skippedFiles <= maxNames {
+		t.skipped[name] = &fstest.MapFile{}
+	}
+}
+
 func (c *contents) addLink(t *tree, name string) {
 	name = path.Join(t.prefix, name)
 	c.addName(name)
@@ -176,9 +200,12 @@ var errLink = errors.New("it is a symbolic link, which is not followed")
 func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Reader, error), depth int) error {
 	whole, base := path.Join(t.prefix, name), path.Base(name)
 	isGo := path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum"
-	if !isArchive(base) {
+	budget := c.budgetOf(whole)
+	wanted := !isGo && budget != nil && size >= 0 && size+1024 <= budget.left
+	if wanted || !isArchive(base) {
 		c.addName(whole)
-		if !isGo && (size > maxSmallFile || c.smallBytes+size+1024 > maxSmallFiles) {
+		if !wanted && !isGo && (size > maxSmallFile || c.smallBytes+size+1024 > maxSmallFiles) {
+			c.skip(t, name)
 			return nil
 		}
 	}
@@ -186,7 +213,8 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	if err != nil {
 		return err
 	}
-	if isArchive(base) {
+	if !wanted && isArchive(base) {
+		c.skip(t, name)
 		return c.addArchive(whole, t.attempt, r, size, depth)
 	}
 	if isGo {
@@ -200,8 +228,11 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 		return err
 	case isGo:
 		t.files[name] = &fstest.MapFile{Data: text}
+	case wanted:
+		t.small[name], budget.left = &fstest.MapFile{Data: text}, budget.left-size-1024
 	case looksLikeRaft(text) || path.Ext(base) == "" && bytes.HasPrefix(text, []byte(zipMagic)):
 		c.misnamed = append(c.misnamed, whole)
+		c.skip(t, name)
 	default:
 		t.small[name], c.smallBytes = &fstest.MapFile{Data: text}, c.smallBytes+size+1024
 		c.hasLink = c.hasLink || hasLink(text)
@@ -334,7 +365,11 @@ func (c *contents) untar(t *tree, r io.Reader, depth int) error {
 
 // addEntry adds a file of an archive.
 func (c *contents) addEntry(t *tree, name string, size int64, open func() (io.Reader, error), depth int) error {
-	if name = entryName(name); name == "" || slices.ContainsFunc(strings.Split(name, "/"), clutter) {
+	if name = entryName(name); name == "" {
+		return nil
+	}
+	if slices.ContainsFunc(strings.Split(name, "/"), clutter) && c.budgetOf(path.Join(t.prefix, name)) == nil {
+		c.skip(t, name)
 		return nil
 	}
 	return c.addFile(t, name, size, open, depth+1)

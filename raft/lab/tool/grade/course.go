@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -22,6 +24,7 @@ type Course struct {
 	*checkout.Package
 	// Dir is the folder of the tests.
 	Dir   string
+	files fs.FS       // the checkout around it
 	kind  course.Kind // empty for a Raft
 	cases []suite.Case
 }
@@ -48,7 +51,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
 	}
-	c := &Course{Package: p, Dir: at, kind: submission.ServiceIn(files, folder)}
+	c := &Course{Package: p, Dir: at, files: files, kind: submission.ServiceIn(files, folder)}
 	if p.IsService() && c.kind == "" {
 		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a service that could be found in submissions", at)
 	}
@@ -72,6 +75,28 @@ func (c *Course) Top(submissions string) string {
 	}
 	first, _, _ := strings.Cut(filepath.ToSlash(below), "/")
 	return filepath.Join(submissions, first)
+}
+
+// sources returns the Go files of the course's checkout, with its go.mod and go.sum and the files that they embed.
+func (c *Course) sources() (map[string]string, error) {
+	files := map[string]string{}
+	err := fs.WalkDir(c.files, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && name != "." && (clutter(d.Name()) || madeByTabraft(c.files, name)):
+			return fs.SkipDir
+		case d.IsDir() || path.Ext(name) != ".go" && name != "go.mod" && name != "go.sum":
+			return nil
+		}
+		text, err := fs.ReadFile(c.files, name)
+		files[name] = string(text)
+		for inside, text := range builder.Embedded(c.files, path.Dir(name), string(text)) {
+			files[path.Join(path.Dir(name), inside)] = text
+		}
+		return err
+	})
+	return files, err
 }
 
 // Example returns a points.txt in which each test has one point.

@@ -39,6 +39,25 @@ func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
 	// This Raft fails in virtual time only, where a short sleep is never late.
 	punctual := of("").Replace(t, "rf := &Raft{", "began := time.Now()\n\ttime.Sleep(time.Millisecond / 2)\n"+
 		"\tif time.Since(began) < time.Millisecond/2+time.Microsecond {\n\t\tpanic(\"too punctual\")\n\t}\n\trf := &Raft{")
+	// It also embeds a file, and logs through a pipe.
+	punctual["src/raft/limit.txt"] = "7"
+	punctual["src/raft/limit_linux.go"] = `package raft
+
+import (_ "embed"; "io"; "log"; "os")
+
+//go:embed limit.txt
+var limitText string
+
+func init() {
+	r, w, err := os.Pipe()
+	if err != nil || limitText != "7" {
+		panic(err)
+	}
+	log.SetOutput(w)
+	go io.Copy(os.Stderr, r)
+	log.Print("started")
+}
+`
 	dir := t.TempDir()
 	for name, files := range map[string]sample.Files{
 		"cheat":     of("log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log"),
@@ -47,7 +66,12 @@ func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
 	} {
 		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, name), files))
 	}
-	points, err := ParsePointsOf(sampleCourse(t), []byte("runs 1\n1A 1\n1C 2\n"))
+	// The tests are those of the copy that Gradescope would get.
+	autograder, original := t.TempDir(), sampleCourse(t)
+	must.Succeed(t, (&Autograder{Course: original}).writeCourse(autograder))
+	copied, err := OpenCourse(t.Context(), filepath.Join(autograder, "course", original.Folder))
+	must.Succeed(t, err)
+	points, err := ParsePointsOf(copied, []byte("runs 1\n1A 1\n1C 2\n"))
 	must.Succeed(t, err)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: os.Args[:1], Parallel: 2}
 	all, err := Grade(t.Context(), found(t, dir), o)

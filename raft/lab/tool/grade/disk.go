@@ -19,6 +19,8 @@ import (
 const (
 	// workDir is the working directory of a submission.
 	workDir = "/home/student/src/raft"
+	// executable is the result of os.Executable: see the toolchain's patches/sandbox.
+	executable = "/tmp/raft.test"
 	// dataSuffix follows the name of a program in that of the folder with its data files.
 	dataSuffix = ".data"
 	// maxDiskBytes bounds the contents that a disk keeps. Writes beyond it succeed but are lost, because a Raft that logs
@@ -68,7 +70,7 @@ type node struct {
 // newDisk returns a disk with data files in the working directory, and devices in /dev.
 func newDisk(data map[string][]byte, devices map[string]io.Writer) *disk {
 	d := &disk{root: &node{inode: 1, children: map[string]*node{}}}
-	d.Mkdir("tmp", 0)
+	d.find(executable, true)
 	d.Mkdir(workDir, 0)
 	for _, name := range slices.Sorted(maps.Keys(devices)) {
 		n, _ := d.find("dev/"+name, true)

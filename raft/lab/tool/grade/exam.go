@@ -30,6 +30,7 @@ type Sheet struct {
 // Exams makes an exam for each person. others has the names of those whose Raft does not offer enough questions: they
 // get questions about the textbook's.
 func Exams(ctx context.Context, hands []*Submission, o Options) (sheets []Sheet, others []string, err error) {
+	o.Points = nil // exams always use the lab's own program, also with a course
 	g, err := newGrading(o)
 	if err != nil {
 		return nil, nil, err

@@ -426,7 +426,7 @@ func (g *grading) withSpareSlot(cancel <-chan struct{}, f func()) {
 	}
 }
 
-// unsupported matches the errors of Go's standard library for what WASI does not have, such as os.Pipe.
+// unsupported matches the errors of Go's standard library for what WASI does not have, such as os/exec.
 var unsupported = regexp.MustCompile(`(?i)not implemented (on|for) wasip1|unknown time zone \w+/`)
 
 func (t *Test) add(r builder.Result) {

@@ -51,59 +51,101 @@ func GradescopeNeeds(p *Points, runs int) time.Duration {
 	return (tests + time.Minute).Round(time.Minute)
 }
 
-// setup installs what run_autograder needs. The first build takes long, since it compiles Go's own
-// packages, so it is done here.
-const setup = `#!/usr/bin/env bash
+// setupScript installs Go and grades a skeleton with one test. That fills Go's caches, so that no submission pays for
+// compiling the standard library or needs the network.
+const setupScript = `#!/usr/bin/env bash
 set -euo pipefail
 apt-get update && apt-get install -y --no-install-recommends ca-certificates curl
-curl -fsSL https://go.dev/dl/GO.linux-amd64.tar.gz | tar -C /usr/local -xz
+curl -fsSL https://go.dev/dl/{go}.linux-amd64.tar.gz | tar -C /usr/local -xz
 chmod +x /autograder/source/tabraft
-export PATH=/usr/local/go/bin:$PATH
+export PATH=/usr/local/go/bin:$PATH HOME=/root
 /autograder/source/tabraft lab new /tmp/first
-/autograder/source/tabraft lab grade -count 1 -points /autograder/source/points.txt -results /tmp/first.json /tmp/first
+echo {test} 1 > /tmp/points.txt
+/autograder/source/tabraft lab grade -count 1 {course}-points /tmp/points.txt -results /tmp/first.json {skeleton}
 `
 
-const runAutograder = `#!/usr/bin/env bash
+const runScript = `#!/usr/bin/env bash
 export PATH=/usr/local/go/bin:$PATH HOME=/root
-exec /autograder/source/tabraft lab grade -parallel 1 -time TIME -count COUNT TELLS\
+exec /autograder/source/tabraft lab grade -parallel 1 -time {time} -count {count} {flags}{course}\
   -points /autograder/source/points.txt -results /autograder/results/results.json /autograder/submission
 `
 
-// WriteGradescope writes the files that Gradescope wants in a zip: its two scripts, the points, and program,
-// which must be tabraft for linux/amd64. runs is how often each test runs, limit how long a submission may take, and
-// plan what students see. download is Options.Download.
-func WriteGradescope(
-	dir, program string, points []byte, runs int, limit time.Duration, plan disclosure.Plan, download bool,
-) error {
-	if err := checkLinuxProgram(program); err != nil {
-		return err
+// An Autograder describes the files that Gradescope expects in a zip.
+type Autograder struct {
+	// Program is the path of tabraft for linux/amd64.
+	Program string
+	// Points is the content of points.txt.
+	Points []byte
+	// Course, if not nil, is copied into the autograder, and its tests decide.
+	Course *Course
+	// Runs is the number of runs of each test, and Limit the time for one submission.
+	Runs  int
+	Limit time.Duration
+	// Disclosure and Download are as in Options.
+	Disclosure disclosure.Plan
+	Download   bool
+}
+
+// scripts returns the contents of setup.sh and run_autograder, by name.
+func (a *Autograder) scripts() map[string]string {
+	flags, course, skeleton, test := "", "", "/tmp/first", "TestInitialElection"
+	if a.Disclosure != nil {
+		flags = "-tells " + a.Disclosure.String() + " "
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
+	if a.Download {
+		flags += "-download "
 	}
-	newest := toolchain.Known[len(toolchain.Known)-1]
-	told := ""
-	if plan != nil {
-		told = "-tells " + plan.String() + " "
-	}
-	if download {
-		told += "-download "
+	if c := a.Course; c != nil {
+		const copied = "/autograder/source/course"
+		course, skeleton = "-course "+shellQuote(path.Join(copied, c.Folder))+" ", copied
+		test = "Test" + c.Tests()[0]
 	}
 	fill := strings.NewReplacer(
-		"GO.linux", newest+".linux", "COUNT", strconv.Itoa(runs), "TIME", limit.String(), "TELLS", told)
-	for name, text := range map[string]string{
-		"setup.sh": fill.Replace(setup), "run_autograder": fill.Replace(runAutograder), "points.txt": string(points),
-	} {
+		"{go}", toolchain.Known[len(toolchain.Known)-1], "{count}", strconv.Itoa(a.Runs), "{time}", a.Limit.String(),
+		"{flags}", flags, "{course}", course, "{skeleton}", skeleton, "{test}", test)
+	return map[string]string{"setup.sh": fill.Replace(setupScript), "run_autograder": fill.Replace(runScript)}
+}
+
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+
+// Write writes the autograder into a folder.
+func (a *Autograder) Write(dir string) error {
+	if err := checkLinuxProgram(a.Program); err != nil {
+		return err
+	}
+	if a.Course != nil {
+		if err := a.writeCourse(dir); err != nil {
+			return err
+		}
+	}
+	if err := toolchain.WriteFiles(dir, map[string]string{"points.txt": string(a.Points)}); err != nil {
+		return err
+	}
+	for name, text := range a.scripts() {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
 			return err
 		}
 	}
 	// The program is read whole first, because it may be the file that is about to be written.
-	content, err := os.ReadFile(program)
+	content, err := os.ReadFile(a.Program)
 	if err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, "tabraft"), content, 0o755)
+}
+
+// writeCourse copies the course to dir/course. It refuses an existing folder, which may be the teacher's own, or may
+// hold tests that the course no longer has.
+func (a *Autograder) writeCourse(dir string) error {
+	to := filepath.Join(dir, "course")
+	if _, err := os.Lstat(to); err == nil {
+		return fmt.Errorf("%s exists already: delete it, or give -gradescope another folder", to)
+	}
+	files, err := a.Course.sources()
+	if err != nil {
+		return err
+	}
+	return toolchain.WriteFiles(to, files)
 }
 
 // checkLinuxProgram returns an error unless the file is a Go program that Gradescope's machines can run.

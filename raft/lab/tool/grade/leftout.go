@@ -1,11 +1,10 @@
 package grade
 
 import (
+	"cmp"
 	"go/ast"
-	gobuild "go/build"
 	"go/parser"
 	"go/token"
-	"io"
 	"maps"
 	"path"
 	"regexp"
@@ -16,7 +15,7 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// leftout.go: finds out whether a Raft fails to compile for lack of a file that was submitted, such as log_linux.go,
+// leftout.go: finds out whether a Raft fails to compile for lack of a file that was submitted, such as log_darwin.go,
 // log.go.txt, or a file of an earlier attempt. A 0 might be wrong then.
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
@@ -26,8 +25,10 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 	var clause string
 	compiled := map[string]bool{}
 	for name, text := range s.files {
-		if !strings.Contains(name, "/") && inSandbox(name, text) {
-			compiled[path.Join(chosen.prefix, chosen.folder, name)], clause = true, packageClause.FindString(text)
+		if !strings.Contains(name, "/") && compilesOn(target, name, text) {
+			name = path.Join(chosen.folder, name)
+			compiled[path.Join(chosen.prefix, cmp.Or(s.renamed[name], name))] = true
+			clause = packageClause.FindString(text)
 		}
 	}
 	found, common := map[string]string{}, pathWords(chosen.name())
@@ -45,15 +46,6 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 		}
 	}
 	return found
-}
-
-// inSandbox reports whether the name and the build constraint of a file allow the sandbox's system.
-func inSandbox(name, text string) bool {
-	system := gobuild.Default
-	system.GOOS, system.GOARCH, _ = strings.Cut(target, "/")
-	system.OpenFile = func(string) (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
-	ok, _ := system.MatchFile(".", name) // the compiler reports a bad constraint
-	return ok
 }
 
 // undefined matches the compiler's errors about a missing name.

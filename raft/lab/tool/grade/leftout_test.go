@@ -12,11 +12,11 @@ import (
 func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 	const log = "package raft\n\nconst (\n\tlimit = 1\n)\n\nfunc (rf *Raft) last() { var local int }\n"
 	for _, test := range []struct{ file, text, error, want string }{
-		{"log_linux.go", log, "undefined: limit", "limit from log_linux.go"},
-		{"log.go", "//go:build unix\n\n" + log, "undefined: limit", "limit from log.go"},
+		{"log_darwin.go", log, "undefined: limit", "limit from log_darwin.go"},
+		{"log.go", "//go:build windows\n\n" + log, "undefined: limit", "limit from log.go"},
 		{"log.go.txt", log, "rf.last undefined (type *Raft has no field or method last)", "last from log.go.txt"},
 		{"more.zip", files{"log.go": log}.zip(t), "undefined: limit", "limit from more.zip/log.go"},
-		{"log_linux.go", log, "undefined: local", ""},
+		{"log_darwin.go", log, "undefined: local", ""},
 		{"log.go", log, "e.last undefined (type Entry has no field or method last)", ""},
 		{"old/log.go", log, "undefined: limit", ""},
 		{"mr/log.go", strings.Replace(log, "raft", "mr", 1), "undefined: limit", ""},

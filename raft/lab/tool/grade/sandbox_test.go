@@ -69,11 +69,14 @@ import "embed"
 var settings embed.FS
 
 func init() {
-	if text, _ := settings.ReadFile("my settings/mode"); string(text) != "on" {
+	mode, _ := settings.ReadFile("my settings/mode")
+	large, _ := settings.ReadFile("my settings/large")
+	if string(mode) != "on" || len(large) != 2<<20 || system != "linux" {
 		panic("off")
 	}
 }
-`).with(t, "package textbook", "package raft")
+`).with(t, "package textbook", "package raft").and("my settings/large", strings.Repeat("x", 2<<20)).
+		and("system_linux.go", "package raft\n\nconst system = \"linux\"\n")
 	must.Succeed(t, toolchain.WriteFiles(dir, raft.and("my settings/mode", "on").below("a/src/raft")))
 	must.Succeed(t, toolchain.WriteFiles(dir, raft.and("my settings/mode", "off").below("b/src/raft")))
 	all := gradeFolder(t, dir, Options{})

@@ -56,6 +56,7 @@ type staged struct {
 	// embedded has the files that go:embed lines name, and leftOut the Go code that is not compiled. Both are by their
 	// paths in the submission.
 	embedded, leftOut map[string]string
+	renamed           map[string]string // see selectPlatformFiles
 }
 
 // A candidate is one of the Rafts of a submission.
@@ -122,6 +123,9 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		if syntax := chosen.syntaxError(); errors.Is(err, submission.ErrNoRaft) && syntax != nil {
 			selection.Why = "the package does not compile: " + syntax.Error()
 		}
+		if embed := (*embedError)(nil); errors.As(err, &embed) {
+			selection.Decide = "make that file smaller or remove it, and grade again"
+		}
 		if errors.Is(err, errNotCopied) {
 			selection.Decide = "repair the names of its files, and grade again"
 		}
@@ -165,15 +169,13 @@ func (ch *chooser) candidates() (all []candidate) {
 	return all
 }
 
-var ignoredByGo = regexp.MustCompile(`(?m)^//(go:build| \+build) `)
-
 // raftsIn returns the Rafts in a folder, given its files.
 func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
 	var makers []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		text, base := files[name].Data, path.Base(name)
-		if declaresMake.Match(text) && looksLikeRaft(text) && !ignoredByGo.Match(text) &&
-			!strings.HasSuffix(base, "_test.go") && !strings.HasPrefix(base, "_") {
+		if declaresMake.Match(text) && looksLikeRaft(text) && compilesOn(linux, base, string(text)) &&
+			!strings.HasSuffix(base, "_test.go") {
 			makers = append(makers, base)
 		}
 	}
@@ -346,6 +348,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 			files[at], s.embedded[path.Join(c.prefix, at)] = text, text
 		}
 	}
+	s.renamed = selectPlatformFiles(files)
 	err := toolchain.WriteFiles(top, files)
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", errNotCopied, err)
@@ -353,12 +356,8 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	if s.files, err = builder.Files(s.at); err != nil {
 		return s, err
 	}
-	code := strings.Join(slices.Collect(maps.Values(s.files)), "\n")
-	for name, file := range c.small {
-		inside, ok := strings.CutPrefix("./"+name, strings.TrimSuffix("./"+c.folder, "/.")+"/")
-		if ok && (strings.Contains(code, `"`+path.Base(name)+`"`) || strings.Contains(code, "/"+path.Base(name)+`"`)) {
-			s.data[inside] = string(file.Data)
-		}
+	if err := s.addReferenced(c); err != nil {
+		return s, err
 	}
 	sum := sha256.New()
 	for _, files := range []map[string]string{s.files, s.data, s.embedded} {
@@ -410,6 +409,11 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
 				used[path.Join(chosen.prefix, name)] = true
 			}
+		}
+	}
+	for portable, name := range s.renamed {
+		if _, own := s.files[path.Base(portable)]; own {
+			used[path.Join(chosen.prefix, name)] = true
 		}
 	}
 	for name := range s.data {

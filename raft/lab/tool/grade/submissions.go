@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -167,7 +168,7 @@ func (f *finder) list(dir string) (*Download, error) {
 		delete(named, e.Name())
 		switch {
 		case s != nil:
-		case e.IsDir() && madeByTabraft(at):
+		case e.IsDir() && madeByTabraft(os.DirFS(at), "."):
 			d.Skipped = append(d.Skipped, f.relative(at))
 			continue
 		case e.IsDir():
@@ -265,11 +266,6 @@ func isFolder(at string) bool {
 	return err == nil && info.IsDir()
 }
 
-func exists(elements ...string) bool {
-	_, err := os.Lstat(filepath.Join(elements...))
-	return err == nil
-}
-
 // holdsCode reports whether a folder is one person's: it has a file or folder of a checkout.
 func holdsCode(dir string) bool {
 	entries, _ := os.ReadDir(dir)
@@ -290,9 +286,12 @@ func holdsCode(dir string) bool {
 }
 
 // madeByTabraft reports whether -similar or -gradescope has written a folder.
-func madeByTabraft(dir string) bool {
-	return exists(dir, "base", "skeleton") && exists(dir, "base", "textbook") ||
-		exists(dir, "run_autograder") && exists(dir, "setup.sh") && exists(dir, "tabraft")
+func madeByTabraft(files fs.FS, folder string) bool {
+	has := func(name string) bool {
+		_, err := fs.Stat(files, path.Join(folder, name))
+		return err == nil
+	}
+	return has("base/skeleton") && has("base/textbook") || has("run_autograder") && has("setup.sh") && has("tabraft")
 }
 
 // clutter reports whether systems and tools add files of this name by themselves.
