@@ -39,9 +39,9 @@ var rules = [...]rule{
 	{"Log Matching", "If two logs contain an entry with the same index and term, then the logs are identical in all entries up through the given index."},
 	{"Leader Completeness", "If a log entry is committed in a given term, then that entry will be present in the logs of the leaders for all higher-numbered terms."},
 	{"State Machine Safety", "If a server has applied a log entry at a given index, no other server will ever apply a different log entry for the same index."},
-	{"Fresh reads", "A read sees every write that was committed before somebody asked."},
-	{"Linearizable", "The answers are as if there were one copy of the value, and each operation happened at one moment between its question and its answer."},
-	{"The core's contract", "Nothing is promised before it is stored."},
+	{"Fresh reads", "A read sees every write that was committed before the read began."},
+	{"Linearizable", "Each operation appears to take effect at one instant between its request and its reply."},
+	{"The core's contract", "Nothing is acknowledged before it is durable."},
 }
 
 // Broken names the rule that broke, and says how.
@@ -89,13 +89,24 @@ type history struct {
 	before  map[place]uint64     // the term of the entry before it
 	facts   []fact               // every committed entry
 	// For the goals of lessons.
-	written  bool             // a client was told that its write is safe
-	replaced bool             // a command was deleted from a log
-	refused  map[raft.ID]bool // servers that were refused a vote
+	written     bool                // a client was told that its write is safe
+	lastDiscard string              // describes the last command that was deleted from a log
+	lastRefusal string              // describes the last vote that was refused
+	received    map[voteKey]raft.ID // the votes that have reached their candidate
+	refused     map[raft.ID]bool    // servers that were refused a vote
 }
 
 func newHistory() history {
-	return history{leaders: map[uint64]voice{}, votes: map[voteKey]voice{}, born: map[place]raft.Entry{}, before: map[place]uint64{}, refused: map[raft.ID]bool{}}
+	return history{leaders: map[uint64]voice{}, votes: map[voteKey]voice{}, born: map[place]raft.Entry{},
+		before: map[place]uint64{}, refused: map[raft.ID]bool{}, received: map[voteKey]raft.ID{}}
+}
+
+// lastLedTerm returns the newest term that has had a leader, or 0.
+func (w *World) lastLedTerm() (newest uint64) {
+	for term := range w.leaders {
+		newest = max(newest, term)
+	}
+	return newest
 }
 
 // committed returns the index of the last entry that any server has committed.
@@ -148,7 +159,9 @@ func (w *World) observe(h *host) {
 func (w *World) checkLog(h *host, was *seen) {
 	log, old := &h.seen.log, &was.log
 	for i := log.same(old) + 1; i <= old.last(); i++ {
-		w.replaced = w.replaced || old.at(i).Kind == raft.EntryCommand
+		if e := old.at(i); e.Kind == raft.EntryCommand {
+			w.lastDiscard = fmt.Sprintf("S%d has discarded %s", h.id, e.Data)
+		}
 	}
 	if was.Role == raft.Leader && h.seen.Role == raft.Leader && was.Term == h.seen.Term && log.same(old) < old.last() {
 		w.fail(ruleAppendOnly, h, "S%d leads in term %d and deletes from its own log", h.id, was.Term)
@@ -293,7 +306,7 @@ func (w *World) checkPromise(h *host, m raft.Message) {
 	case m.Type == raft.RequestVote:
 		w.checkVote(h, m.Term, h.id)
 	case m.Type == raft.RequestVoteReply && m.Reject:
-		w.refused[m.To] = true
+		w.refused[m.To], w.lastRefusal = true, w.explainRefusal(h, &m)
 	case m.Type == raft.RequestVoteReply:
 		w.checkVote(h, m.Term, m.To)
 	case (m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot || m.Type == raft.TimeoutNow) && w.leaders[m.Term].ID != h.id:

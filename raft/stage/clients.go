@@ -73,11 +73,11 @@ func (w *World) give(h *host, what string, op int) {
 func (w *World) refusal(h *host, err error) string {
 	switch {
 	case err != raft.ErrNotLeader:
-		return fmt.Sprintf("S%d says: not now (%v)", h.id, err)
+		return fmt.Sprintf("S%d refuses: %v", h.id, err)
 	case h.seen.Leader == raft.None:
-		return fmt.Sprintf("S%d says: I know no leader", h.id)
+		return fmt.Sprintf("S%d refuses: it knows no leader", h.id)
 	}
-	return fmt.Sprintf("S%d says: ask S%d, it leads", h.id, h.seen.Leader)
+	return fmt.Sprintf("S%d refuses: the leader is S%d", h.id, h.seen.Leader)
 }
 
 // answerWrites answers the clients that wait for the entry that h has just applied.
@@ -88,11 +88,11 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 			return false
 		case c.index == e.Index && c.term == e.Term:
 			w.written = true
-			w.note("raft", h, fmt.Sprintf("S%d says: %s is written", h.id, e.Data))
+			w.note("raft", h, fmt.Sprintf("S%d confirms: %s is committed", h.id, e.Data))
 			w.repeated = w.repeated || !w.flaws[runTwice] && w.repeats(e.Index)
 			w.answer(h, c.op, "written")
 		default:
-			w.note("raft", h, fmt.Sprintf("S%d says: your write was not kept", h.id))
+			w.note("raft", h, fmt.Sprintf("S%d reports that the write was discarded", h.id))
 		}
 		return true
 	})
@@ -133,7 +133,7 @@ func (w *World) mayRead(h *host, r raft.Read) {
 	}
 	delete(h.clients.asked, r.Ticket)
 	if r.Index < least.index {
-		w.fail(ruleReads, h, "S%d may read at entry %d, when %d were committed before somebody asked", h.id, r.Index, least.index)
+		w.fail(ruleReads, h, "S%d may read at entry %d, when %d were committed before the read began", h.id, r.Index, least.index)
 	}
 	h.clients.reads = append(h.clients.reads, reading{r.Index, least.op})
 }
@@ -208,7 +208,7 @@ func (w *World) ask(a args) {
 	if text == "again" {
 		ops := w.ops.Ops()
 		if !known || ops[op].Return != 0 || ops[op].Kind != linear.Put {
-			panic(usagef("client %d waits for no write", client))
+			panic(usagef("client %d has no pending write to retry", client))
 		}
 		w.give(h, theKey+"="+ops[op].Value, op)
 		w.output(h)

@@ -16,7 +16,7 @@ const entryBytes = 64
 
 func (w *World) create(a args) {
 	if len(w.hosts) > 0 {
-		panic(usage("new begins a story"))
+		panic(usage("new must be the first command"))
 	}
 	off := func(name string) bool { return a.text(name, "on") == "off" }
 	cfg := raft.Config{
@@ -46,7 +46,7 @@ func (w *World) create(a args) {
 
 func (w *World) found(a args) {
 	if len(w.hosts) > 0 {
-		panic(usage("found begins a story"))
+		panic(usage("found must be the first command"))
 	}
 	id := number(a.word(0))
 	s := raft.Bootstrap(id)
@@ -58,7 +58,7 @@ func (w *World) join(a args) { w.begin(w.addHost(number(a.word(0)), raft.Stored{
 func (w *World) stored(a args) {
 	h := w.running(number(a.word(0)))
 	if h.disk.Snapshot != nil || len(h.disk.Entries) == 0 {
-		panic(usagef("server %d has no founding entry", h.id))
+		panic(usagef("server %d has no bootstrap entry", h.id))
 	}
 	terms := a.list("terms")
 	if len(terms) == 0 {
@@ -253,7 +253,7 @@ func (w *World) save(a args) {
 	for _, n := range numbers(a.words[1:]) {
 		seq := uint64(n)
 		if !slices.Contains(h.unreported, seq) && !slices.ContainsFunc(h.writing, func(s *raft.Save) bool { return s.Seq == seq }) {
-			panic(usagef("no save %d of S%d waits", seq, h.id))
+			panic(usagef("save %d of S%d is not pending", seq, h.id))
 		}
 		seqs = append(seqs, seq)
 	}

@@ -24,10 +24,7 @@ var conditions = map[string]func(what string) condition{
 	// newest down: the server that led last is down.
 	"newest down": func(string) condition {
 		return func(w *World) bool {
-			var newest uint64
-			for term := range w.leaders {
-				newest = max(newest, term)
-			}
+			newest := w.lastLedTerm()
 			return newest > 0 && w.host(w.leaders[newest].ID).core == nil
 		}
 	},
@@ -91,13 +88,13 @@ var conditions = map[string]func(what string) condition{
 	// split vote: in some term two servers have half of the votes each.
 	"split vote": func(string) condition {
 		return func(w *World) bool {
-			got := map[voteKey]int{}
-			for key, candidate := range w.votes {
-				got[voteKey{candidate.ID, key.term}]++
+			got := map[voteKey]int{} // by candidate and term, without its own vote
+			for key, candidate := range w.received {
+				got[voteKey{candidate, key.term}]++
 			}
 			halves := map[uint64]int{}
 			for key, votes := range got {
-				if 2*votes == len(w.hosts) {
+				if 2*(votes+1) == len(w.hosts) {
 					halves[key.term]++
 				}
 			}
@@ -120,7 +117,7 @@ var conditions = map[string]func(what string) condition{
 		}
 	},
 	// replaced: a command was deleted from a log, because a new leader has another entry there.
-	"replaced": func(string) condition { return func(w *World) bool { return w.replaced } },
+	"replaced": func(string) condition { return func(w *World) bool { return w.lastDiscard != "" } },
 	// refused 3: server 3 asked for a vote and was refused.
 	"refused": func(id string) condition { return func(w *World) bool { return w.refused[number(id)] } },
 	// unanswered: a read waits at a server whose value is out of date.

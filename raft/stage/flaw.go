@@ -20,10 +20,10 @@ const (
 
 // flaws are the names for the command "flaw", and their descriptions.
 var flaws = [flawCount]struct{ name, label string }{
-	{"forget-votes", "A restarted server has forgotten its vote"},
-	{"commit-by-counting", "A leader commits every entry that most servers have"},
-	{"read-at-once", "Reads are answered at once, without asking the others"},
-	{"run-twice", "A write that was sent twice takes effect twice"},
+	{"forget-votes", "A restarted server forgets its vote"},
+	{"commit-by-counting", "A leader commits every entry that a quorum has, whatever its term"},
+	{"read-at-once", "Reads are answered without checking with a quorum"},
+	{"run-twice", "A retried write takes effect twice"},
 }
 
 func (w *World) flaw(a args) {
@@ -59,7 +59,7 @@ func (w *World) votedTwice(term uint64) string {
 	return ""
 }
 
-// countCommitted lets a flawed leader commit every entry that most servers have acknowledged. A
+// countCommitted lets a flawed leader commit every entry that a quorum has, whatever its term acknowledged. A
 // core does so only with entries of its own term (section 5.4.2).
 func (w *World) countCommitted(h *host) {
 	if w.flaws[commitByCounting] && h.seen.Role == raft.Leader {
@@ -112,6 +112,6 @@ func (w *World) readAtOnce(h *host, op int) {
 	}
 	if value != newest {
 		w.proof = []mark{w.facts[w.committed()-1].mark, answer}
-		w.fail(ruleReads, h, "S%d answers %s, but %s was committed before somebody asked", h.id, value, newest)
+		w.fail(ruleReads, h, "S%d answers %s, but %s was committed before the read began", h.id, value, newest)
 	}
 }

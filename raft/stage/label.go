@@ -6,8 +6,8 @@ import (
 	"tabraft/raft"
 )
 
-// label describes a command in a few words, and returns the server if the command is about a single
-// one. It returns "" if the command only prints something, or lets happen what would happen anyway.
+// label describes a command's action (not its outcome) in a few words, and returns the server if it concerns exactly
+// one. It returns "" for commands that only print or only let the simulation proceed.
 func (a args) label() (what string, server raft.ID) {
 	of := strings.Join(a.words, ", S")
 	if len(of) == 1 {
@@ -18,48 +18,48 @@ func (a args) label() (what string, server raft.ID) {
 		return "", raft.None
 	case "drop", "repeat", "delay":
 		if of == "" {
-			return "", raft.None // written stories drop messages only to be short
+			return "", raft.None // scenario files drop messages in bulk only for brevity
 		}
-		return a.name + " a message", raft.None
+		return "message " + map[string]string{"drop": "dropped", "repeat": "duplicated", "delay": "delayed"}[a.name], raft.None
 	case "flaw":
 		if a.has("off") {
-			return "a rule is back", raft.None
+			return "rule restored", raft.None
 		}
-		return "a rule is taken away", raft.None
+		return "rule removed", raft.None
 	case "crash":
-		return "stop S" + of, server
+		return "S" + of + " stopped", server
 	case "tick":
-		return "end the patience of S" + of, server
+		return "timeout on S" + of, server
 	case "cut":
-		return "cut off S" + of, server
+		return "S" + of + " cut off", server
 	case "reconfigure":
-		return "change the members", raft.None
+		return "membership change requested", raft.None
 	case "impose":
-		return "change the members at once", raft.None
+		return "members changed at once", raft.None
 	case "partition":
-		return "part the network", raft.None
+		return "network partitioned", raft.None
 	case "read":
-		return "read from S" + of, server
+		return "read sent to S" + of, server
 	case "heal", "restart":
-		verb := map[string]string{"heal": "mend the links", "restart": "start again"}[a.name]
+		verb := map[string]string{"heal": " reconnected", "restart": " restarted"}[a.name]
 		if of == "" {
-			return verb, raft.None
+			return "all servers" + verb, raft.None
 		}
-		return verb + ": S" + of, server
+		return "S" + of + verb, server
 	case "ask":
 		if len(a.words) < 2 || len(a.words[0]) != 1 {
 			return a.line, raft.None
 		}
 		verb := "reads from"
 		if text := strings.Join(a.words[2:], " "); text == "again" {
-			verb = "asks again:"
+			verb = "retries at"
 		} else if text != "" {
 			verb = "writes " + text + " to"
 		}
 		return "client " + a.words[1] + " " + verb + " S" + a.words[0], raft.ID(a.words[0][0] - '0')
 	case "propose":
 		if to, texts, found := strings.Cut(strings.Join(a.words, " "), " "); found && len(to) == 1 {
-			return "write " + texts + " to S" + to, raft.ID(to[0] - '0')
+			return texts + " sent to S" + to, raft.ID(to[0] - '0')
 		}
 	}
 	return a.line, raft.None

@@ -27,11 +27,14 @@ import (
 //	still:     [condition] and a text: time stands until the condition holds
 //	goal:      [condition, condition] and a text; see conditions.go
 //	again:     a goal for which the student starts over
+//	pause:     for the goal above it: the page pauses when it is reached, and shows this caption (captions.go)
 //	hint:      for the goal above it; each hint says more than the one before
 //	stuck:     [condition] and a text, for the goal above it: what keeps the student from reaching it
 //	do:        the label of a button, and below it the commands that it runs
 //	real:      what to try with real tabs
 //	steps:     commands that reach all goals, for the test
+//
+// Texts name the servers by their numbers in commands, from S1. The page displays them from S0, as the lab does.
 //
 // A goal is reached when the goals before it are reached and all its conditions hold at the same
 // time. It then stays reached, even if the student goes back in time, but not if the student starts over:
@@ -67,6 +70,7 @@ type goal struct {
 	when  []condition
 	again bool // the student starts over for it
 	hints []string
+	pause string // the caption for the moment when it is reached, or ""
 	stuck []goal // conditions under which it cannot be reached
 }
 
@@ -107,7 +111,7 @@ func readLessons() []lesson {
 // keys are the keys of a lesson's items.
 var keys = []string{
 	"title", "text", "question", "wrong", "right", "why", "start", "still", "goal", "again", "hint", "stuck",
-	"do", "real", "steps",
+	"pause", "do", "real", "steps",
 }
 
 func parseLesson(text string) (lesson, error) {
@@ -173,6 +177,8 @@ func (l *lesson) add(key string, lines []string) error {
 	case "hint":
 		its := &l.goals[len(l.goals)-1]
 		its.hints = append(its.hints, text)
+	case "pause":
+		l.goals[len(l.goals)-1].pause = text
 	case "real":
 		l.real = text
 	case "steps":
@@ -204,10 +210,11 @@ func (g *goal) holds(w *World) bool {
 
 // attempt is the present lesson, and its goals.
 type attempt struct {
-	lesson *lesson       // nil if there is none
-	begin  time.Duration // when the student could do something first
-	done   []bool        // by goal: it is reached
-	moves  bool          // time does not stand any more, since the condition for it has held in this story
+	lesson  *lesson       // nil if there is none
+	begin   time.Duration // when the student could do something first
+	done    []bool        // by goal: it is reached
+	moves   bool          // time does not stand any more, since the condition for it has held in this story
+	caption string        // of the last goal that was reached during the current request
 }
 
 // Begin opens the lesson with this number. The first is number 1; 0 ends the present lesson.
@@ -253,7 +260,7 @@ func (a *attempt) stuck(w *World) string {
 	}
 	for _, s := range a.lesson.goals[next].stuck {
 		if s.holds(w) {
-			return s.text
+			return w.expand(s.text)
 		}
 	}
 	return ""
@@ -264,10 +271,17 @@ func (a *attempt) look(w *World) {
 	if a.stands() != "" {
 		a.moves = a.lesson.still.holds(w)
 	}
-	for i := range a.done {
-		if !a.done[i] && !a.lesson.goals[i].holds(w) {
+	for i, done := range a.done {
+		g := &a.lesson.goals[i]
+		if done {
+			continue
+		}
+		if !g.holds(w) {
 			return
 		}
 		a.done[i] = true
+		if g.pause != "" {
+			a.caption = w.expand(g.pause)
+		}
 	}
 }

@@ -140,17 +140,77 @@ func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 	}
 }
 
-// In lesson 2, a student who has stopped three of five followers is told why nothing happens.
-func TestTooManyStoppedFollowers(t *testing.T) {
-	s := try(t, 2, []string{"propose 1 x=1", "play 80ms", "crash 3", "crash 4"})
-	if told := s.attempt.stuck(s.World); told != "" {
-		t.Errorf("with three of five servers it says %q", told)
+// A student who has taken too many servers away is told how many to bring back, and how.
+func TestQuorumAdvice(t *testing.T) {
+	for steps, want := range map[string]string{
+		"crash 3 4":              "",
+		"crash 3 4 5":            "Restart 1 server.",
+		"crash 2 3 4 5":          "Restart 2 servers.",
+		"crash 3 4, cut 5":       "Restart 1 server.",
+		"cut 3 4 5, crash 3 4":   "Reconnect 1 server.",
+		"cut 3 4 5, crash 3 4 5": "Bring back 1 server, running and connected.",
+	} {
+		s := try(t, 2, strings.Split("propose 1 x=1, play 80ms, "+steps+", propose 1 x=2, play 80ms", ", "))
+		if got := s.attempt.stuck(s.World); !strings.HasSuffix(got, want) || (got == "") != (want == "") ||
+			s.attempt.done[1] != (want == "") {
+			t.Errorf("after %s the advice is %q, want %q; the goals are %v", steps, got, want, s.attempt.done)
+		}
 	}
-	for _, step := range []string{"crash 5", "cut 5"} {
-		s := try(t, 2, []string{"propose 1 x=1", "play 80ms", "crash 3", "crash 4", step, "propose 1 x=2", "play 80ms"})
-		if told := s.attempt.stuck(s.World); !strings.Contains(told, "majority") ||
-			!slices.Equal(s.attempt.done, []bool{true, false}) {
-			t.Errorf("after %s it says %q, and the goals are %v", step, told, s.attempt.done)
+}
+
+// Played as the page plays it, each lesson pauses at least once, with these captions.
+func TestLessonsPause(t *testing.T) {
+	want := map[int][]string{
+		1: {"S5 won term 3 with the votes of S3, S4 and S5.",
+			"All five follow S4 in term 4. The old leaders came back as followers."},
+		2: {"S1 has heard from enough followers, so it commits the write.",
+			"Only S1, S2 and S3 have stored this write. Three of five are a quorum, so it is committed."},
+		3: {"The write is committed, and the client has its confirmation.",
+			"S4 won term 3 with the votes of S3, S4 and S5. Your write is in its log.",
+			"All five logs are identical again."},
+		4: {"A split vote: each candidate has two votes, and a quorum is three.",
+			"S4 won term 3 with the votes of S2, S3 and S4."},
+		5: {"The write is in the leader's log, but without a quorum it cannot be committed.",
+			"Now S1 and S2 have the write. That is a quorum, so S1 commits it."},
+		6: {"S3 won term 3, but the old leader has not heard of it. Both now act as leaders.",
+			"S1 has discarded x=1, which was never committed. All logs are identical again."},
+		7: {"S2 refuses to vote for S3: its own log is more up-to-date.",
+			"S2 won term 4 with the votes of S2 and S3."},
+		8: {"S1 won term 8 with the votes of S1, S2, S3 and S6. Watch the logs as you continue.",
+			"All seven logs now match the log of S1."},
+		9:   {"S5 won term 5 with the votes of S3, S4 and S5. S2 has discarded t2."},
+		10:  {"The read waits. This server's value is stale, and no quorum has confirmed that it may answer."},
+		105: {"The read returned the old value while the write was still in progress. This is still linearizable."},
+		107: {"The log has x=1 twice, but it took effect only once. The servers have x=2."},
+		11:  {"S3 refuses to vote for S2: it has already voted for S1 in term 2."},
+		12:  {"The new configuration is committed: the cluster has five voters."},
+	}
+	for _, l := range readLessons() {
+		s := try(t, l.number, nil)
+		var got []string
+		for _, step := range l.steps {
+			verb, at, end := "run", s.at, s.at
+			if d, ok := strings.CutPrefix(step, "play "); ok {
+				verb, end = "play", s.at+duration(d)
+			} else if step == "back" {
+				at, step = s.attempt.begin, "play 0s"
+			}
+			for first := true; first || verb == "play" && s.at < end && s.broken == nil; first = false {
+				if verb == "play" {
+					step = (end - s.at).String()
+				}
+				var reply struct{ Caption string }
+				must.Succeed(t, json.Unmarshal([]byte(s.Call(verb, float64(at)/1e6, step)), &reply))
+				if reply.Caption != "" {
+					got = append(got, reply.Caption)
+				}
+			}
+		}
+		if len(got) == 0 || !slices.Equal(got, want[l.number]) {
+			t.Errorf("lesson %d pauses with %q", l.number, got)
+		}
+		if whole := try(t, l.number, l.steps); !slices.Equal(s.events, whole.events) {
+			t.Errorf("lesson %d has other events when it is played with pauses", l.number)
 		}
 	}
 }
@@ -203,7 +263,7 @@ func TestBrokenRuleIsExplained(t *testing.T) {
 	}{
 		{9, "S5 leads in term 5 without entry 2 of term 2, which was committed in term 4. It will replace it in every log",
 			[]string{`"commitIndex":2`, `"role":"leader"`}},
-		{10, "S1 answers x=1, but x=2 was committed before somebody asked", []string{`"commitIndex"`, "answers: x=1"}},
+		{10, "S1 answers x=1, but x=2 was committed before the read began", []string{`"commitIndex"`, "answers: x=1"}},
 		{11, "S1 and S2 both lead in term 2: S3 has voted for S1 and for S2",
 			[]string{`"server":0,"role":"leader"`, `"server":1,"role":"leader"`, `"from":2,"to":0`, `"from":2,"to":1`}},
 		{105, "Client 2 read x=1 after client 1 had been told x=2", []string{"write x=1", "write x=2", `"asked","operation":3`, "x=1"}},

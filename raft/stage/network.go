@@ -30,7 +30,7 @@ func (w *World) chosen(a args) []flight {
 		}
 	}
 	if len(chosen) < len(ids) {
-		panic(usagef("not all of the messages %d are under way", ids))
+		panic(usagef("not all of the messages %d are in flight", ids))
 	}
 	return chosen
 }
@@ -75,7 +75,7 @@ func (w *World) arrive(f *flight) {
 		if h == nil || h.core == nil {
 			w.showLost(f, "the server is down")
 		} else {
-			w.showLost(f, "their link is cut")
+			w.showLost(f, "the link is cut")
 		}
 		return
 	}
@@ -83,6 +83,9 @@ func (w *World) arrive(f *flight) {
 		w.printf("%d receives %s from %d", f.To, f.Type, f.From)
 	}
 	w.showReceived(f)
+	if f.Type == raft.RequestVoteReply && !f.Reject && h.seen.Role == raft.Candidate {
+		w.received[voteKey{f.From, f.Term}] = f.To
+	}
 	w.act(h, func(c *raft.Core) {
 		if err := c.Step(h.now, f.Message); err != nil {
 			w.printf("  %v", err)
@@ -135,7 +138,7 @@ func (w *World) deliverAll() {
 			return
 		}
 	}
-	panic(usage("it does not settle"))
+	panic(usage("the cluster does not settle"))
 }
 
 // setApart cuts or mends the links between two servers.

@@ -13,7 +13,10 @@ func (s *Story) Call(verb string, ms float64, text string) string {
 	before, known, at := s.World, len(s.events), time.Duration(ms*1000+0.5)*time.Microsecond
 	var out string
 	var err error
+	s.attempt.caption = ""
 	switch verb {
+	case "play":
+		err = s.playUntilCaption(text)
 	case "run":
 		out, err = s.Do(at, text)
 	case "next":
@@ -58,6 +61,9 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 	o.raw("done", list(done))
 	o.text("stands", s.attempt.stands())
 	o.text("stuck", s.attempt.stuck(s.World))
+	if verb == "play" || verb == "run" || verb == "next" {
+		o.text("caption", s.attempt.caption)
+	}
 	if verb == "lesson" && s.attempt.lesson != nil {
 		o.raw("lesson", s.attempt.json())
 	}
@@ -169,6 +175,6 @@ func (s *Story) branchList() string {
 // Failure is the reply when the stage itself has failed.
 func Failure(what string) string {
 	o := object{'{'}
-	o.text("error", "The stage has failed, which is a mistake in tabraft: "+what)
+	o.text("error", "The simulator has failed, which is a bug in tabraft: "+what)
 	return o.end()
 }

@@ -63,7 +63,7 @@ func (w *World) Run(line string) (out string, err error) {
 	}
 	switch {
 	case w.broken != nil:
-		return "", usagef("the world has stopped: %s. Go back in time, or start over", w.broken.Text)
+		return "", usagef("the simulation has stopped: %s. Go back in time, or start over", w.broken.Text)
 	case w.moments == maxMoments:
 		return "", tooLong
 	}
@@ -164,7 +164,7 @@ func (w *World) latest() (latest *host) {
 // word returns the nth argument.
 func (a args) word(n int) string {
 	if n >= len(a.words) {
-		panic(usagef("%s needs more than that", a.name))
+		panic(usagef("%s needs more arguments", a.name))
 	}
 	return a.words[n]
 }

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// sentenceOf puts a message into plain words, as one server would say it to another.
+// sentenceOf paraphrases a message as a sentence from its sender to its receiver.
 func sentenceOf(m *raft.Message) string {
 	end := "My log is empty."
 	if m.LogIndex > 0 {
@@ -18,36 +18,36 @@ func sentenceOf(m *raft.Message) string {
 		return fmt.Sprintf("Would you vote for me in term %d? %s", m.Term, end)
 	case raft.RequestPreVoteReply:
 		if m.Reject {
-			return "I would not."
+			return "No, I would not vote for you."
 		}
-		return "I would."
+		return "Yes, I would vote for you."
 	case raft.RequestVote:
 		return fmt.Sprintf("Vote for me in term %d. %s", m.Term, end)
 	case raft.RequestVoteReply:
 		if m.Reject {
-			return fmt.Sprintf("You do not get my vote in term %d.", m.Term)
+			return fmt.Sprintf("Vote refused in term %d.", m.Term)
 		}
-		return fmt.Sprintf("You have my vote in term %d.", m.Term)
+		return fmt.Sprintf("Vote granted in term %d.", m.Term)
 	case raft.AppendEntries:
 		if len(m.Entries) == 0 {
 			return fmt.Sprintf("I lead term %d. Entries up to %d are committed.", m.Term, m.Commit)
 		}
-		return fmt.Sprintf("After entry %d of term %d comes %s.", m.LogIndex, m.LogTerm, namesOf(m.Entries))
+		return fmt.Sprintf("After entry %d of term %d, append %s.", m.LogIndex, m.LogTerm, namesOf(m.Entries))
 	case raft.AppendEntriesReply:
 		if m.Reject {
-			return fmt.Sprintf("My log has no such entry %d. Try entry %d.", m.LogIndex, m.Hint)
+			return fmt.Sprintf("My log does not match at entry %d. Try entry %d.", m.LogIndex, m.Hint)
 		}
-		return fmt.Sprintf("My log is the same up to entry %d.", m.LogIndex)
+		return fmt.Sprintf("My log matches yours up to entry %d.", m.LogIndex)
 	case raft.InstallSnapshot:
-		return fmt.Sprintf("Here is a part of the state after entry %d.", m.LogIndex)
+		return fmt.Sprintf("Here is a chunk of the snapshot up to entry %d.", m.LogIndex)
 	case raft.InstallSnapshotReply:
 		return fmt.Sprintf("I have %d bytes of it.", m.Hint)
 	case raft.TimeoutNow:
 		return "Take over: campaign now."
 	case raft.ReadIndex:
-		return "Somebody wants to read here. How far must I be?"
+		return "A client wants to read. Up to which entry must I apply first?"
 	}
-	return fmt.Sprintf("Entry %d is far enough to read.", m.LogIndex)
+	return fmt.Sprintf("Apply up to entry %d, then answer the read.", m.LogIndex)
 }
 
 // namesOf describes entries.
@@ -56,9 +56,9 @@ func namesOf(entries []raft.Entry) string {
 	for i, e := range entries {
 		switch e.Kind {
 		case raft.EntryNoop:
-			names[i] = fmt.Sprintf("the start of term %d", e.Term)
+			names[i] = fmt.Sprintf("the no-op of term %d", e.Term)
 		case raft.EntryConfiguration:
-			names[i] = "a list of members"
+			names[i] = "a configuration"
 		default:
 			names[i] = string(e.Data)
 		}

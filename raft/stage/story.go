@@ -47,7 +47,7 @@ func NewStory() *Story { return &Story{World: New()} }
 // line ---- to the next empty line. These are the answers in a file of testdata.
 func (s *Story) Open(text string) error {
 	if len(text) > maxText {
-		return usagef("a story may have %d bytes, this one has %d", maxText, len(text))
+		return usagef("a scenario is limited to %d bytes, and this one has %d", maxText, len(text))
 	}
 	s.replay(nil)
 	s.branches = nil
@@ -120,9 +120,23 @@ func (s *Story) Do(at time.Duration, text string) (string, error) {
 func (s *Story) Next() (string, error) {
 	due, happen := s.next()
 	if happen == nil {
-		return "", usage("nothing is going to happen by itself")
+		return "", usage("no message or timer is pending")
 	}
 	return s.do(playText(due - s.at))
+}
+
+// playUntilCaption lets time pass for a duration such as "5ms", but stops at the input that reaches a goal with a
+// caption.
+func (s *Story) playUntilCaption(duration string) error {
+	d, err := time.ParseDuration(duration)
+	if err != nil || d > maxDuration {
+		return usagef("%q is not a duration like 50ms or 2s", duration)
+	}
+	for end := s.at + d.Truncate(tick); s.at < end && s.attempt.caption == "" && err == nil; {
+		due, _ := s.next()
+		_, err = s.do(playText(min(due, end) - s.at))
+	}
+	return err
 }
 
 // GoBackTo returns to a branch. The present story becomes a branch in its place.
@@ -147,7 +161,7 @@ func (s *Story) leave(at time.Duration) {
 			}
 		}
 	}
-	label := "as it went on by itself"
+	label := "no actions"
 	if len(did) > 0 {
 		label = strings.Join(did[:min(3, len(did))], ", ")
 	}
@@ -198,7 +212,7 @@ func (s *Story) Text() string {
 func (s *Story) OpenNamed(name string) error {
 	text, err := testdata.Stories.ReadFile(name + ".txt")
 	if err != nil {
-		return usagef("there is no story %q", name)
+		return usagef("there is no scenario %q", name)
 	}
 	return s.Open(string(text))
 }

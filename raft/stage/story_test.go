@@ -168,7 +168,7 @@ func TestBranches(t *testing.T) {
 	if _, err := s.Do(200*time.Millisecond, "crash 2"); err != nil {
 		t.Fatal(err)
 	}
-	if len(s.branches) != 1 || s.branches[0].label != "stop S1" || s.branches[0].at != 200*time.Millisecond {
+	if len(s.branches) != 1 || s.branches[0].label != "S1 stopped" || s.branches[0].at != 200*time.Millisecond {
 		t.Fatalf("%+v", s.branches)
 	}
 	if s.host(1).core == nil || s.host(2).core != nil {
@@ -177,7 +177,7 @@ func TestBranches(t *testing.T) {
 	if err := s.GoBackTo(0); err != nil || s.at != end || !slices.Equal(s.events, events) {
 		t.Errorf("%v, at %s", err, s.at)
 	}
-	if len(s.branches) != 1 || s.branches[0].label != "stop S2" {
+	if len(s.branches) != 1 || s.branches[0].label != "S2 stopped" {
 		t.Errorf("%+v", s.branches)
 	}
 }

@@ -78,7 +78,7 @@ func (w *World) addHost(id raft.ID, disk raft.Stored) *host {
 		panic(usage("servers have the numbers 1 to 9"))
 	}
 	if w.host(id) != nil {
-		panic(usagef("there is a server %d already", id))
+		panic(usagef("server %d already exists", id))
 	}
 	h := &host{id: id, cfg: w.cfg, disk: disk, seed: uint64(id) + w.seed*1_000_000, shown: shown{up: true}}
 	h.cfg.ID = id
@@ -124,7 +124,7 @@ func (w *World) count() {
 }
 
 // tooLong is the message for people.
-const tooLong usage = "this story is as long as a story may be. Go back in time, or start over"
+const tooLong usage = "this scenario has reached its maximum length. Go back in time, or start over"
 
 // pass advances all clocks.
 func (w *World) pass(d time.Duration) {

@@ -178,9 +178,9 @@ func TestClass(t *testing.T) {
 	scans.eval(`classroom.rename("Alexandria Montgomery-Smythe")`, nil)
 	scans.view(1366, 768, "light")
 	var hidden int
-	scans.eval(`(({ scrollWidth: all, clientWidth: seen }) => all - seen)(document.querySelector(".steps ol"))`, &hidden)
+	scans.eval(`(({ scrollWidth: all, clientWidth: seen }) => all - seen)(document.querySelector("tabraft-header"))`, &hidden)
 	if hidden > 0 {
-		t.Errorf("a long name hides %d pixels of the lessons", hidden)
+		t.Errorf("a long name hides %d pixels of the header", hidden)
 	}
 	scans.eval(`classroom.rename("Zoë <b>")`, nil)
 	waitPupils(t, teacher, "the short name", spreadTimeout, done)

@@ -43,6 +43,9 @@ func stopFirstLeader(t *testing.T, tb hands) {
 	waitText(t, tb, "stage-scene .menu", "Stop", spreadTimeout)
 	tb.click(`stage-scene .menu button`)
 	tb.press("++")
+	waitText(t, tb, "stage-scene [data-caption]", "with the votes of", stageTimeout)
+	stageHas(t, tb, "a pause at the election", `!stage.playing && s.servers.some((x) => x.up && x.role === "leader")`)
+	tb.click("stage-scene [data-caption] button")
 	stageHas(t, tb, "another leader", `s.servers.some((x) => !x.up) && `+stageLeads)
 	waitTrue(t, tb, "two goals to tick", spreadTimeout, `document.querySelectorAll(".goals [data-done]").length === 2`)
 }
@@ -104,16 +107,16 @@ func TestLearnPage(t *testing.T) {
 		tb.front()
 		var up bool
 		tb.eval(`stage.state().servers[0].up`, &up)
-		tb.press("1")
-		waitText(t, tb, "stage-scene .menu", "S1", spreadTimeout)
+		tb.press("0")
+		waitText(t, tb, "stage-scene .menu", "S0", spreadTimeout)
 		tb.press("\r")
-		stageHas(t, tb, "S1 to stop or start", fmt.Sprintf(`s.servers[0].up === %v`, !up))
+		stageHas(t, tb, "S0 to stop or start", fmt.Sprintf(`s.servers[0].up === %v`, !up))
 	})
 	t.Run("another lesson does not keep the last one's sentence", func(t *testing.T) {
 		tb.eval(`stage.pause(), stage.run("cut 4")`, nil)
-		waitText(t, tb, "stage-scene .said", "S4 is cut off", spreadTimeout)
+		waitText(t, tb, "stage-scene .said", "S3 is cut off", spreadTimeout)
 		tb.eval(`void (location.hash = "lesson=3")`, nil)
-		waitText(t, tb, "stage-scene .said", "S1 leads", spreadTimeout)
+		waitText(t, tb, "stage-scene .said", "S0 leads", spreadTimeout)
 	})
 	t.Run("a broken rule stops the world until one goes back", func(t *testing.T) {
 		tb.eval(`void (location.hash = "lesson=10")`, nil)

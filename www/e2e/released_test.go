@@ -88,7 +88,7 @@ func TestReleasedLab(t *testing.T) {
 		"lab, a test and a seed": {"#test-InitialElection2A", "seed 7"},
 		"lesson":                 {".which", "Lesson 3"},
 		"story":                  {".which", "figure8"},
-		"story of one's own":     {".which", "A story"},
+		"story of one's own":     {".which", "A scenario"},
 		"puzzle":                 {".panel", "Run 3 of 10"},
 		"room":                   {"tabraft-room", "indigo-robin-33"},
 		"lesson in a room":       {"tabraft-room", "indigo-robin-33"},

@@ -1,5 +1,4 @@
-// /embed/ is the stage alone, for other people's pages. The part of the address after # says what
-// it shows.
+// /embed/ is the simulator alone, for iframes in other sites. The URL fragment selects the scenario.
 
 import { at } from "../ui/site";
 import { failed, startPage } from "../learn/page";

@@ -1,4 +1,4 @@
-// The actions that people can take on a server or a message, as commands of the stage's language.
+// The menu actions for a server or a message, as simulator commands.
 
 import type { Flight, Moment, ServerNow } from "../pictures/story";
 
@@ -11,34 +11,34 @@ export interface Action {
 /** Returns the actions for a server, the most useful one first. */
 export function serverActions(server: ServerNow, index: number, moment: Moment): Action[] {
   const id = index + 1;
-  if (!server.up) return [{ label: "Start", command: `restart ${id}`, title: "With what it had stored" }];
-  const value = `x=${writes(moment) + 1}`;
+  if (!server.up) return [{ label: "Restart", command: `restart ${id}`, title: "It recovers its state from disk" }];
+  const value = `x=${lastValue(moment) + 1}`;
   return [
-    { label: "Stop", command: `crash ${id}`, title: "It loses its memory and keeps what it stored" },
+    { label: "Stop", command: `crash ${id}`, title: "A crash: it loses its memory and keeps its disk" },
     server.cut
-      ? { label: "Mend its links", command: `heal ${id}` }
-      : { label: "Cut off", command: `cut ${id}`, title: "It goes on, and reaches nobody" },
+      ? { label: "Reconnect", command: `heal ${id}`, title: "Heal its network partition" }
+      : { label: "Cut off", command: `cut ${id}`, title: "A network partition: it keeps running, but reaches nobody" },
     server.role === "leader"
       ? { label: "Send heartbeats", command: `tick ${id}` }
-      : { label: "End its patience", command: `tick ${id}`, title: "Its election timer runs out now" },
+      : { label: "Time out now", command: `tick ${id}`, title: "Its election timeout expires immediately" },
     { label: `Write ${value}`, command: `propose ${id} ${value}` },
     { label: "Read x", command: `read ${id}` },
   ];
 }
 
-/** Returns the actions for a message on its way. */
+/** Returns the actions for a message in flight. */
 export function messageActions(flight: Flight): Action[] {
   const id = flight.message;
   return [
     { label: "Deliver now", command: `deliver ${id}` },
     { label: "Drop", command: `drop ${id}` },
     { label: "Delay by 50 ms", command: `delay ${id} 50ms` },
-    { label: "Send it twice", command: `repeat ${id}` },
+    { label: "Duplicate", command: `repeat ${id}` },
   ];
 }
 
 /** Returns the greatest n in the entries x=n. */
-function writes(moment: Moment): number {
+function lastValue(moment: Moment): number {
   return Math.max(
     0,
     ...moment.servers.flatMap((server) => server.log.map((entry) => Number(/^x=(\d+)$/.exec(entry.text)?.[1] ?? 0))),

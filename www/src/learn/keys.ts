@@ -1,4 +1,4 @@
-// The keys of the stage, and the dialog that explains the keys and the signs in the pictures.
+// The simulator's keyboard shortcuts, and the help dialog with the shortcuts and a legend.
 
 import { button, dialog, h, onKey, showOnce } from "../ui/dom";
 import type { StageControls } from "./stage-controls";
@@ -11,42 +11,43 @@ interface Key {
   run: () => void;
 }
 
-/** Signs that the pictures themselves do not explain. */
-const signs = [
-  ["number in a circle", "the server's term: it grows with each election"],
-  ["ring around it", "patience: how long it still waits for a leader"],
-  ["candidate", "asks the others for their votes"],
-  ["pre-candidate", "asks first whether it could win"],
-  ["✓ x=1", "the server knows that this entry is committed"],
-  ["committed", "no later leader can be without the entry"],
-  ["dashed box", "an entry of which the server does not know this yet"],
-  ["full box", "a committed entry"],
-  ["members", "an entry that lists the servers"],
-  ["new leader", "the first entry of a new leader"],
+/** Symbols and terms that the pictures do not explain themselves. */
+const legend = [
+  ["number in a circle", "the server's term, which increases with each election"],
+  ["ring around it", "the time left until its election timeout"],
+  ["candidate", "a server that is asking for votes"],
+  ["pre-candidate", "a server that first checks whether it could win"],
+  ["quorum", "a majority of the voting servers"],
+  ["committed", "every future leader will have the entry"],
+  ["✓ x=1", "the server has learned that this entry is committed"],
+  ["dashed box", "an entry not yet known to be committed"],
+  ["solid box", "a committed entry"],
+  ["members", "a configuration entry, which lists the servers"],
+  ["no-op", "the empty entry with which a leader begins its term"],
 ];
 
-/** Listens to the keys, unless the focus is in a field. help opens the dialog. */
+/** Installs the shortcuts, which are inactive while a form field has the focus. help opens the dialog. */
 export function listenToKeys(scene: StageScene, controls: StageControls): { help: () => void } {
   const keys: Key[] = [
     { keys: [" "], shown: "Space", does: "play or pause", run: () => controls.toggle() },
-    { keys: ["ArrowRight"], shown: "→", does: "one event on", run: () => controls.step(1) },
-    { keys: ["ArrowLeft"], shown: "←", does: "one event back", run: () => controls.step(-1) },
+    { keys: ["ArrowRight"], shown: "→", does: "next event", run: () => controls.step(1) },
+    { keys: ["ArrowLeft"], shown: "←", does: "previous event", run: () => controls.step(-1) },
     { keys: ["Home"], shown: "Home", does: "to the beginning", run: () => controls.jump("begin") },
     { keys: ["End"], shown: "End", does: "to the end", run: () => controls.jump("end") },
     { keys: ["+", "="], shown: "+", does: "faster", run: () => controls.faster(1) },
     { keys: ["-"], shown: "−", does: "slower", run: () => controls.faster(-1) },
-    ...Array.from({ length: 7 }, (_, i) => ({
-      keys: [String(i + 1)],
-      shown: i === 0 ? "1, 2, …" : "",
-      does: "what can be done to S1, S2, …",
-      run: () => scene.pick({ server: i }),
+    ...Array.from({ length: 10 }, (_, i) => ({
+      keys: [String(i)],
+      shown: i === 0 ? "0, 1, …" : "",
+      does: "actions for S0, S1, …",
+      run: () => scene.pickByName(`S${i}`),
     })),
-    { keys: ["m"], shown: "M", does: "what can be done to the next message", run: () => scene.pickMessage() },
+    { keys: ["m"], shown: "M", does: "actions for the next message", run: () => scene.pickMessage() },
     { keys: ["o"], shown: "O", does: "back to the earlier attempt", run: () => controls.otherStory() },
     { keys: ["?"], shown: "?", does: "this list", run: () => help() },
-    // The header of a page listens to it.
+    // <tabraft-header> handles this key.
     ...(document.querySelector("tabraft-header")
-      ? [{ keys: [], shown: "H", does: "larger text, for a hall", run: () => {} }]
+      ? [{ keys: [], shown: "H", does: "large text, for a lecture hall", run: () => {} }]
       : []),
   ];
   const help = () => {
@@ -58,8 +59,8 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
         h(
           "section",
           {},
-          h("h2", { id: "keys-title" }, "Signs"),
-          table(signs.map(([sign, means]) => [h("strong", {}, sign!), means!])),
+          h("h2", { id: "keys-title" }, "Legend"),
+          table(legend.map(([sign, means]) => [h("strong", {}, sign!), means!])),
         ),
         h(
           "section",
@@ -72,7 +73,7 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
       button("Done", () => shown.close(), { class: "primary" }),
     );
     showOnce(shown);
-    shown.scrollTop = 0; // the focus on the button at its end has scrolled it down
+    shown.scrollTop = 0; // focusing the last button has scrolled the dialog down
   };
   onKey(document, (event) => {
     const target = event.target as HTMLElement;

@@ -1,8 +1,6 @@
-// <learn-lesson> shows a lesson: its text, its question and its goals. A goal is ticked when it is
-// reached.
+// <learn-lesson> shows a lesson's text, question and goals, and checks off each goal when it is reached.
 //
-// People first guess, and then try. The answer appears as soon as they have seen it: after the goal that
-// shows it.
+// Students guess first and then experiment. The answer is revealed after the goal that demonstrates it.
 
 import { button, byHand, h, say, set } from "../ui/dom";
 import { gapOfLesson } from "../ui/progress";
@@ -10,14 +8,14 @@ import { at } from "../ui/site";
 import { stepTime } from "./player";
 import type { Flaw, Goal, Lesson, Opened } from "./stage";
 
-export interface Around {
-  /** Which of all lessons it is, from 1, and how many there are. */
+export interface LessonContext {
+  /** The lesson's position, from 1, and the number of lessons. */
   nth: number;
   last: number;
   guess: number | undefined;
-  /** True if all goals were reached before. Then people can go on at once. */
+  /** True if the lesson was completed earlier, in which case the link to the next one is shown at once. */
   done: boolean;
-  /** The gap of the lab from which people came, or 0. */
+  /** The lab gap that linked to this lesson, or 0. */
   gap: number;
   /** Address of the same lesson in real tabs. */
   realTabs: string;
@@ -44,32 +42,31 @@ export class LearnLesson extends HTMLElement {
   /** The number of goals that are reached. */
   #reached = 0;
 
-  /** Shows a lesson, or the title and text of a story. */
-  show({ lesson, title, text }: Opened, around: Around): void {
+  /** Shows a lesson, or the title and description of a scenario. */
+  show({ lesson, title, text }: Opened, context: LessonContext): void {
     const [first = title, ...more] = text;
     this.replaceChildren(
       h(
         "section",
         { class: "say", "aria-labelledby": "lesson-title" },
-        h("p", { class: "which" }, lesson ? `Lesson ${around.nth} of ${around.last}: ${title}` : title),
         h("h1", { id: "lesson-title" }, first),
         ...more.map((paragraph) => h("p", {}, paragraph)),
       ),
     );
     this.#lesson = lesson;
-    if (lesson) this.append(this.#tasks(lesson, around));
+    if (lesson) this.append(this.#tasks(lesson, context));
   }
 
-  #tasks(lesson: Lesson, around: Around): HTMLElement {
-    this.#guess = around.guess;
-    this.#done = around.done;
+  #tasks(lesson: Lesson, context: LessonContext): HTMLElement {
+    this.#guess = context.guess;
+    this.#done = context.done;
     const choices = h("div", { class: "choices" });
     this.#choices = lesson.question.choices.map((text, i) =>
       button(text, () => {
-        // A phone has room for the guess only. Another tap on it brings the other choices back.
+        // A phone shows only the chosen answer. Tapping it again shows the other choices.
         set(choices, "data-all", i === this.#guess && !choices.hasAttribute("data-all"));
         this.#guess = i;
-        around.guessed(i);
+        context.guessed(i);
         this.#answer(false);
       }),
     );
@@ -88,18 +85,18 @@ export class LearnLesson extends HTMLElement {
     );
     this.#actions = lesson.actions.map(({ label, commands }, i) =>
       button(label, () =>
-        around.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${commands} off` : commands),
+        context.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${commands} off` : commands),
       ),
     );
     choices.append(...this.#choices);
-    const gap = gapOfLesson(lesson.number, around.gap);
+    const gap = gapOfLesson(lesson.number, context.gap);
     this.#end.replaceChildren(
-      around.nth < around.last
-        ? h("a", { href: `#${around.nth + 1}`, class: "next" }, "Next lesson")
+      context.nth < context.last
+        ? h("a", { href: `#${context.nth + 1}`, class: "next" }, "Next lesson")
         : h("a", { href: at("lab/bugs/"), class: "next" }, "Find the bug"),
-      ...(gap > 0 ? [h("a", { href: at(`lab/#gap=${gap}`), title: `Gap ${gap} of the lab` }, "Program it")] : []),
+      ...(gap > 0 ? [h("a", { href: at(`lab/#gap=${gap}`), title: `Gap ${gap} of the lab` }, "Implement it")] : []),
       ...(lesson.realTabs
-        ? [h("a", { href: around.realTabs, class: "real", title: lesson.realTabs }, "In real tabs")]
+        ? [h("a", { href: context.realTabs, class: "real", title: lesson.realTabs }, "In real tabs")]
         : []),
     );
     const tasks = h(
@@ -113,7 +110,7 @@ export class LearnLesson extends HTMLElement {
         "div",
         { class: "actions" },
         ...this.#actions,
-        button("Start over", around.back, { title: "To the beginning of this lesson" }),
+        button("Start over", context.back, { title: "To the beginning of this lesson" }),
         this.#hint,
       ),
       this.#end,
@@ -122,9 +119,9 @@ export class LearnLesson extends HTMLElement {
     return tasks;
   }
 
-  /** Ticks the goals that are reached. Returns whether all of them are. A later goal has no text yet, since it
-   * could answer the question. For the same reason a rule can be taken away only after the first goal. stuck is
-   * what keeps the student from reaching the next one. */
+  /** Checks off the goals that are reached, and returns whether all are. Later goals are hidden because they could
+   * give away the answer, and so are buttons that remove a rule until the first goal is reached. stuck explains why
+   * the next goal is unreachable, if it is. */
   goals(goals: readonly Goal[], stuck: string): boolean {
     const next = goals.findIndex((goal) => !goal.done);
     this.#goals.forEach((element, i) => {
@@ -152,7 +149,8 @@ export class LearnLesson extends HTMLElement {
     }
     this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
     if (reached > this.#reached) {
-      // A small screen shows a part of the lesson only. The logs above it can grow until the step is shown.
+      // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
+      // it can grow.
       const ahead = all ? this.#end : this.#goals[next]!;
       setTimeout(() => ahead.scrollIntoView({ block: "nearest" }), stepTime + 50);
     }
@@ -160,14 +158,14 @@ export class LearnLesson extends HTMLElement {
     return all;
   }
 
-  /** Takes over a guess that was made elsewhere, when the teacher asked the class. */
+  /** Adopts a guess that was made in the teacher's poll. */
   guessed(choice: number | undefined): void {
     if (choice === undefined || choice === this.#guess) return;
     this.#guess = choice;
     this.#answer(!this.#why.hidden);
   }
 
-  /** Shows on the buttons which rules are switched off. */
+  /** Marks the buttons whose injected bugs are active. */
   flaws(flaws: readonly Flaw[]): void {
     this.#lesson?.actions.forEach(({ commands }, i) => {
       const flaw = flaws.find(({ name }) => commands === `flaw ${name}`);
@@ -186,9 +184,8 @@ export class LearnLesson extends HTMLElement {
     });
     const news = revealed && this.#why.hidden;
     this.#why.hidden = !revealed;
-    const verdict =
-      this.#guess === undefined ? "" : this.#guess === question.right ? "You guessed right. " : "Not quite. ";
+    const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "Correct. " : "Not quite. ";
     if (revealed) say(this.#why, verdict + question.why);
-    if (news) this.#why.scrollIntoView({ block: "nearest" }); // on a small screen the question has little room, and scrolls
+    if (news) this.#why.scrollIntoView({ block: "nearest" }); // the question scrolls on a small screen
   }
 }

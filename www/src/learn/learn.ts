@@ -1,7 +1,6 @@
-// /learn/ has the lessons on the stage. This browser stores which goals were reached, and the
-// guesses.
+// The /learn/ page: lessons on the simulator. Guesses and reached goals are stored in the browser.
 
-import { button, h, say, set } from "../ui/dom";
+import { button, h, popover, say, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { linkFields } from "../ui/link";
 import { lessonProgress, noted, noteLesson, noteWork, type LessonProgress } from "../ui/progress";
@@ -19,23 +18,23 @@ applyTheme();
 customElements.define("tabraft-header", PageHeader);
 customElements.define("learn-lesson", LearnLesson);
 customElements.define("stage-rules", StageRules);
-if (location.hash !== "") say(document.querySelector(".say h1")!, "One moment …"); // the page is written for lesson 1
-startPage(kept).then(lead, failed);
+if (location.hash !== "") say(document.querySelector(".say h1")!, "Loading…"); // the static HTML shows lesson 1
+startPage(kept).then(runLessons, failed);
 
-/** Returns a link to the story in which some goals of a lesson were reached. */
+/** Returns the link to the saved session of a partly completed lesson. */
 function kept(lesson: number): string | undefined {
   return lessonProgress()[lesson]?.story;
 }
 
-function lead({ stage, player, opened, hash, help }: Page): void {
+function runLessons({ stage, player, opened, hash, help }: Page): void {
   const panel = document.querySelector<LearnLesson>("learn-lesson")!;
   let progress = lessonProgress(),
     number = 0,
     reached = 0;
   const sent = location.hash !== "" && location.hash !== hash; // the teacher has sent the class to another lesson
-  const steps = stage.lessons.map((title, i) =>
-    h("li", {}, h("a", { href: `#${i + 1}`, title, "aria-label": `Lesson ${i + 1}: ${title}` }, String(i + 1))),
-  );
+  const links = stage.lessons.map((title, i) => h("a", { href: `#${i + 1}` }, h("span", {}, String(i + 1)), title));
+  const segments = links.map(() => h("i"));
+  const which = h("span", { class: "which" });
   const note = (change: LessonProgress) => {
     noteLesson(number, change);
     progress = lessonProgress(); // another tab may have changed it, too
@@ -43,11 +42,11 @@ function lead({ stage, player, opened, hash, help }: Page): void {
     ahead();
   };
   const mark = () =>
-    steps.forEach((step, i) => {
-      const its = stage.numbers[i]!;
-      set(step, "data-done", progress[its]?.done === true);
-      set(step.firstElementChild!, "aria-current", its === number ? "step" : false);
-      if (its === number) step.parentElement?.scrollTo({ left: step.offsetLeft - 100 });
+    stage.numbers.forEach((its, i) => {
+      for (const element of [links[i]!, segments[i]!]) {
+        set(element, "data-done", progress[its]?.done === true);
+        set(element, "aria-current", its === number && "step");
+      }
     });
   const ahead = () => loadAhead(Object.values(progress).filter(({ done }) => done).length);
   const goalsReached = () => stage.goals().filter(({ done }) => done).length;
@@ -57,7 +56,7 @@ function lead({ stage, player, opened, hash, help }: Page): void {
     const nth = stage.numbers.indexOf(number) + 1;
     if (number > 0) {
       noteWork(`lesson ${number}`);
-      // The address shows the number that people see, unless a teacher has sent the class elsewhere meanwhile.
+      // Show the lesson's position in the URL, unless a teacher has changed the URL meanwhile.
       const { hash } = location,
         fields = linkFields(hash);
       if (!fields.has("s") && stage.lessonIn(fields) === number) {
@@ -65,7 +64,7 @@ function lead({ stage, player, opened, hash, help }: Page): void {
       }
     }
     document.title = `${now.title} · tabraft`;
-    set(document.body, "data-lesson", String(number));
+    say(which, number > 0 ? `Lesson ${nth} of ${links.length}: ${now.title}` : now.title);
     panel.show(now, {
       nth,
       last: stage.numbers.length,
@@ -79,8 +78,10 @@ function lead({ stage, player, opened, hash, help }: Page): void {
     });
     mark();
   };
-  document.querySelector(".steps ol")!.append(...steps);
-  document.querySelector("tabraft-header .actions")!.append(button("Copy link", () => void stage.link().then(share)));
+  document
+    .querySelector(".lessons")!
+    .append(popover(which, ...links), h("div", { class: "segments", "aria-hidden": "true" }, ...segments));
+  document.querySelector(".tools")!.append(button("Share", () => void stage.link().then(share), { class: "quiet" }));
   document.querySelector("tabraft-header")!.addEventListener("help", (event) => {
     event.preventDefault();
     help();
@@ -95,7 +96,7 @@ function lead({ stage, player, opened, hash, help }: Page): void {
     if (all && !progress[number]?.done) note({ done: true, story: undefined });
     else if (reached !== before && !progress[number]?.done) void keep(number);
   });
-  /** Keeps the story, so that the goals reached in it stay reached when the lesson is opened again. */
+  /** Saves the session, so that its goals are still reached when the lesson is reopened. */
   const keep = async (lesson: number) => {
     const story = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
     if (lesson === number) note({ story });

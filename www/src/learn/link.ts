@@ -1,10 +1,8 @@
-// Puts stories into links: the commands are compressed, and written with letters that are allowed
-// in addresses.
+// Encodes a scenario for a URL: its commands are deflated and written in base64url.
 
 import { deflate, fromText, inflate, toLink } from "../ui/bytes";
 
-/** The longest text of a link in bytes, since a link can come from anybody. It is the same as
- * maxText in raft/stage/story.go. */
+/** The limit on the decoded text in bytes, because links are untrusted. It equals maxText in raft/stage/story.go. */
 const longest = 64 * 1024;
 
 export async function pack(text: string): Promise<string> {
@@ -16,6 +14,6 @@ export async function unpack(packed: string, most = longest): Promise<string> {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(await inflate(fromText(/^[\w-]*/.exec(packed)![0]), most));
   } catch {
-    throw new Error("This link is damaged: the story in it cannot be read. Copy it again, to its end.");
+    throw new Error("This link is damaged: its scenario cannot be read. Copy the whole link again.");
   }
 }

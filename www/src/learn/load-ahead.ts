@@ -1,5 +1,4 @@
-// Loads the compiler of /lab/ into the browser's cache during the lessons, for users who will
-// probably go there. It has 11 MB.
+// Prefetches the lab's compiler (11 MB) during the lessons, for users who are likely to need it.
 
 import { inClass } from "../class/entry";
 
@@ -13,8 +12,8 @@ interface Connection {
 
 let begun = false;
 
-/** Loads ahead when enough lessons are done. It does not do so on phones, on which nobody writes
- * code, on connections where data costs money, or in a class, which takes turns (class/load-lab.ts). */
+/** Prefetches once enough lessons are done, except on phones, on metered connections, and in a class, which staggers
+ * its downloads (class/load-lab.ts). */
 export function loadAhead(lessonsDone: number): void {
   const { saveData, type } = (navigator as Navigator & { connection?: Connection }).connection ?? {};
   if (
@@ -28,7 +27,6 @@ export function loadAhead(lessonsDone: number): void {
     return;
   begun = true;
   for (const { content } of document.querySelectorAll<HTMLMetaElement>("meta[name=ahead]")) {
-    // The link must not be in the head, since offline.ts stores everything that the head names.
     document.body.append(Object.assign(document.createElement("link"), { rel: "prefetch", href: content }));
   }
 }

@@ -1,4 +1,4 @@
-// The common part of /learn/ and /embed/: the stage, its pictures and its keys.
+// Setup shared by /learn/ and /embed/: the simulator, its pictures and its shortcuts.
 
 import { StoryDiagram } from "../pictures/diagram";
 import { StoryLogs } from "../pictures/logs";
@@ -11,13 +11,13 @@ import { StageHistory } from "./stage-history";
 import { StageScene } from "./stage-scene";
 
 declare global {
-  /** For people's scripts, and for tests. */
+  /** For user scripts and tests. */
   interface Window {
     stage?: Stage;
   }
 }
 
-/** hash is the part of the address that was opened. The address may have changed since. */
+/** hash is the URL fragment that was opened; the URL may have changed since. */
 export interface Page {
   stage: Stage;
   player: Player;
@@ -28,7 +28,7 @@ export interface Page {
 
 const element = <E extends Element>(name: string) => document.querySelector<E>(name)!;
 
-/** Starts the stage, opens the story or lesson that the address names, and plays it. kept: see Player.open. */
+/** Starts the simulator, then opens and plays the scenario or lesson in the URL. For `kept`, see Player.open. */
 export async function startPage(kept?: (lesson: number) => string | undefined): Promise<Page> {
   customElements.define("story-ring", StoryRing);
   customElements.define("story-diagram", StoryDiagram);
@@ -52,14 +52,14 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
   window.stage = stage;
   const { hash } = location,
     opened = await player.open(hash, kept);
-  document.addEventListener("visibilitychange", () => void player.putAside());
+  document.addEventListener("visibilitychange", () => void player.saveWhileHidden());
   return { stage, player, opened, hash, ...listenToKeys(scene, controls) };
 }
 
-/** Shows the reason why the stage does not start. */
+/** Shows why the simulator could not start. */
 export function failed(error: unknown): void {
   const said = document.createElement("p");
   said.className = "notice";
-  said.textContent = `The stage does not start: ${(error as Error).message ?? error}. It needs a browser with WebAssembly; reloading may help.`;
+  said.textContent = `The simulator could not start: ${(error as Error).message ?? error}. It needs a browser with WebAssembly; reloading may help.`;
   element("stage-scene").append(said);
 }

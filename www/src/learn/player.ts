@@ -1,8 +1,7 @@
-// The player keeps the pictures up to date. The stage has the playhead. The player follows it, adds
-// up the story to that moment, and gives both to everything that draws.
+// The Player follows the Stage's playhead, computes the cluster's state at that moment, and passes both to everything
+// that draws.
 //
-// A step moves the playhead in one jump. People need to see what happened in it. So the pictures
-// run through a short jump in a quarter of a second.
+// Stepping moves the playhead instantly, so short jumps are animated over a quarter of a second to show what happened.
 
 import { linkFields } from "../ui/link";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
@@ -14,28 +13,26 @@ export interface Scene {
   moment: Moment;
   /** The time to show. */
   at: number;
-  /** The time for the messages. It is null if the user prefers reduced motion: then they stand
-   * still half way. */
+  /** The time that positions the messages. Null if the user prefers reduced motion; messages are then drawn halfway. */
   moving: number | null;
   playing: boolean;
-  /** The place of the first event that is new since the last scene; Infinity if there is no new
-   * event. */
+  /** The index of the first event added since the last scene, or Infinity if there is none. */
   from: number;
 }
 
-/** How long a step takes to be shown, and the longest jump that is shown like this, in milliseconds
- * of real and virtual time. */
+/** The duration of a step's animation in real milliseconds, and the longest jump that is animated, in virtual
+ * milliseconds. */
 export const stepTime = 260;
 const longestStep = 400;
 
-/** What a tab remembers of its story while it is hidden: the page's address, and a result of Stage.link. When memory is
- * short, browsers discard hidden tabs, and load them again when people return. */
-interface PutAside {
+/** The session that a hidden tab saves, because browsers discard hidden tabs under memory pressure and reload them
+ * later: the URL fragment, and a result of Stage.link. */
+interface SavedSession {
   hash: string;
   link: string;
   playing: boolean;
 }
-const asideKey = "tabraft/story";
+const sessionKey = "tabraft/story";
 
 export class Player {
   #watchers: ((scene: Scene) => void)[] = [];
@@ -48,15 +45,15 @@ export class Player {
   #frame = 0;
   /** The last error, until it is shown. */
   trouble = "";
-  #calm = matchMedia("(prefers-reduced-motion: reduce)");
+  #reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
   constructor(readonly stage: Stage) {
     stage.listen(({ from }) => {
       this.#from = Math.min(this.#from, from);
       if (this.#moment && from < this.#moment.place) this.#moment = undefined;
-      this.#soon();
+      this.#scheduleDraw();
     });
-    stage.onmove = () => this.#soon();
+    stage.onmove = () => this.#scheduleDraw();
   }
 
   /** Calls fn for each scene that differs from the previous one. */
@@ -64,15 +61,15 @@ export class Player {
     this.#watchers.push(fn);
     this.#from = 0;
     this.#shown = { at: -1, place: -1 };
-    this.#soon();
+    this.#scheduleDraw();
   }
 
-  /** Opens the story or lesson that a link names: hash is the part after #. If the link is damaged,
-   * it opens the first lesson. The story plays, unless the link shows a certain moment. kept returns the link to an
-   * earlier story of the lesson that was opened, to go on with it. A story that was put aside goes on instead. */
+  /** Opens the scenario or lesson in a URL fragment, or lesson 1 if the link is damaged. It plays, unless the link
+   * names a moment. kept returns the link to a lesson's saved session, which is then resumed. A session saved by
+   * saveWhileHidden takes precedence. */
   async open(hash: string, kept?: (lesson: number) => string | undefined): Promise<Opened> {
-    const aside = JSON.parse(rememberedInTab()[asideKey] ?? "null") as PutAside | null;
-    const left = aside?.hash === hash ? aside : undefined;
+    const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
+    const left = saved?.hash === hash ? saved : undefined;
     const opened = await this.stage.open(hash).catch((error: Error) => {
       this.trouble = error.message;
       return this.stage.open("");
@@ -81,28 +78,27 @@ export class Player {
     const earlier = left?.link ?? (!linkFields(hash).has("s") && opened.lesson && kept?.(opened.lesson.number));
     if (earlier) await this.stage.resume(earlier);
     if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
-    void this.putAside();
+    void this.saveWhileHidden();
     return opened;
   }
 
-  /** Remembers the story in this tab while it is hidden. */
-  async putAside(): Promise<void> {
+  /** Saves the session if the tab is hidden, and deletes the saved one otherwise. */
+  async saveWhileHidden(): Promise<void> {
     const link = document.hidden ? await this.stage.link() : "",
       { playing } = this.stage;
-    if (document.hidden !== (link !== "")) return; // somebody has returned
-    rememberInTab(asideKey, link && JSON.stringify({ hash: location.hash, link, playing } satisfies PutAside));
+    if (document.hidden !== (link !== "")) return; // the visibility changed meanwhile
+    rememberInTab(sessionKey, link && JSON.stringify({ hash: location.hash, link, playing } satisfies SavedSession));
   }
 
-  /** Plays, or says why the lesson does not go on by itself. */
+  /** Plays, or shows which action the lesson is waiting for. */
   go(): void {
     this.stage.play();
     if (this.stage.playing) return;
     this.trouble = this.stage.stands;
-    this.again();
+    this.redraw();
   }
 
-  /** Returns to the time at which the story was opened, and begins another story there. The present
-   * story is kept as a branch. */
+  /** Starts over from the time at which the scenario was opened. The current history is kept as a branch. */
   async back(): Promise<void> {
     this.stage.pause();
     this.stage.seek(this.#begin);
@@ -110,38 +106,39 @@ export class Player {
     this.stage.play();
   }
 
-  /** Runs commands. An error goes to trouble. If the stage was playing, it goes on. */
+  /** Runs commands, and puts any error into `trouble`. If the stage was playing or paused at a caption, it then
+   * plays on, unless the commands led to another caption. */
   async run(commands: string): Promise<void> {
-    const { playing } = this.stage;
+    const resume = this.stage.playing || this.stage.caption !== "";
     this.stage.pause();
     try {
       await this.stage.run(commands);
     } catch (error) {
       this.trouble = (error as Error).message;
     }
-    if (playing) this.stage.play();
-    this.again();
+    if (resume && this.stage.caption === "") this.stage.play();
+    this.redraw();
   }
 
   /** Draws the scene again, even if the playhead has not moved. */
-  again(): void {
+  redraw(): void {
     this.#shown = { ...this.#shown, place: -1 };
-    this.#soon();
+    this.#scheduleDraw();
   }
 
-  /** Draws in the next frame, and in those after it while something moves. The browser takes much
-   * processor time for a page that asks for each frame, even if nothing changes in it. */
-  #soon(): void {
+  /** Draws in the next frame, and keeps drawing only while something moves, because requesting every frame costs CPU
+   * even if nothing changes. */
+  #scheduleDraw(): void {
     this.#frame ||= requestAnimationFrame(() => {
       this.#frame = 0;
       this.#draw();
-      if (this.stage.playing || this.#step) this.#soon();
+      if (this.stage.playing || this.#step) this.#scheduleDraw();
     });
   }
 
   #draw(): void {
     const { story, playing } = this.stage;
-    const now = this.#between(this.stage.now());
+    const now = this.#interpolate(this.stage.now());
     if (
       now.at === this.#shown.at &&
       now.place === this.#shown.place &&
@@ -156,7 +153,7 @@ export class Player {
       story,
       moment: this.#moment,
       at: now.at,
-      moving: this.#calm.matches ? null : now.at,
+      moving: this.#reducedMotion.matches ? null : now.at,
       playing,
       from: this.#from,
     };
@@ -164,10 +161,10 @@ export class Player {
     for (const fn of this.#watchers) fn(scene);
   }
 
-  /** Returns the playhead that the pictures show now, on their way to the target. */
-  #between(target: Playhead): Playhead {
+  /** Returns the interpolated playhead during a step's animation. */
+  #interpolate(target: Playhead): Playhead {
     const now = performance.now();
-    if (this.stage.playing || this.#calm.matches || this.#shown.at < 0) {
+    if (this.stage.playing || this.#reducedMotion.matches || this.#shown.at < 0) {
       this.#step = undefined;
       return target;
     }

@@ -1,5 +1,4 @@
-// Shares a link to this story at this moment. The dialog has it as a QR code, too, for everybody in
-// the room.
+// The Share dialog: a link to this scenario at this moment, also as a QR code and as an iframe.
 
 import { copy } from "../ui/clipboard";
 import { button, dialog, h, showOnce } from "../ui/dom";
@@ -20,8 +19,8 @@ export async function share(hash: string): Promise<void> {
     { class: "share", "aria-labelledby": "share-title" },
     h("h2", { id: "share-title" }, copied ? "Copied" : "Copy this link"),
     qrCode(link, "The link as a QR code"),
-    field("Opens this story at this moment", link),
-    field("Shows it in a page of your own", `<iframe src="${embedded}" width="900" height="560"></iframe>`),
+    field("Link to this moment", link),
+    field("Embed it in your own page", `<iframe src="${embedded}" width="900" height="560"></iframe>`),
     button("Done", () => shown.close(), { class: "primary" }),
   );
   shown.addEventListener("focusin", ({ target }) => {

@@ -1,5 +1,5 @@
-// <stage-controls> has the buttons and the slider that control time. The slider shows who led: it
-// has the colour of the leader's term, and is grey without a leader.
+// <stage-controls> has the playback buttons and the time slider. The slider's track has the color of the leader's term,
+// and is gray where there was no leader.
 
 import { button, h, say, set } from "../ui/dom";
 import { clock } from "../pictures/diagram-paint";
@@ -13,20 +13,20 @@ export class StageControls extends HTMLElement {
   #player!: Player;
   #play = button("", () => this.toggle(), { class: "primary play" });
   #back = button("", () => this.step(-1), {
-    title: "One event back (←)",
-    "aria-label": "One event back",
+    title: "Previous event (←)",
+    "aria-label": "Previous event",
     class: "icon back",
   });
-  #on = button("", () => this.step(1), { title: "One event on (→)", "aria-label": "One event on", class: "icon on" });
-  #slider = h("input", { type: "range", min: 0, max: 1, step: "any", value: 0, "aria-label": "Time of the story" });
+  #on = button("", () => this.step(1), { title: "Next event (→)", "aria-label": "Next event", class: "icon on" });
+  #slider = h("input", { type: "range", min: 0, max: 1, step: "any", value: 0, "aria-label": "Simulated time" });
   #time = h("output", { class: "time" });
   #speed = h(
     "select",
-    { title: "As a share of real time (+ and −)", "aria-label": "Speed" },
+    { title: "Relative to real time (+ and −)", "aria-label": "Speed" },
     ...speeds.map((speed) => h("option", { value: speed }, speedText(speed))),
   );
   #other = button("Earlier attempt", () => void this.#player.stage.goBackTo(0), { class: "other", hidden: true });
-  #reigns = new Reigns();
+  #timeline = new LeaderTimeline();
 
   start(player: Player): void {
     this.#player = player;
@@ -75,7 +75,7 @@ export class StageControls extends HTMLElement {
     const playing = stage.playing;
     stage.play(speed);
     if (!playing) stage.pause();
-    this.#player.again();
+    this.#player.redraw();
   }
 
   #draw({ story, at, playing, from }: Scene): void {
@@ -90,9 +90,9 @@ export class StageControls extends HTMLElement {
     this.#speed.value = String(speeds.find((speed) => Math.abs(speed - this.#player.stage.speed) < 1e-9) ?? "");
     const left = this.#player.stage.branches[0];
     this.#other.hidden = left === undefined;
-    if (left) set(this.#other, "title", `Back to what you left: ${left.label}`);
-    if (from < Infinity) this.#reigns.add(story, from);
-    this.#slider.style.setProperty("--reigns", this.#reigns.gradient(end));
+    if (left) set(this.#other, "title", `Return to the earlier attempt: ${left.label}`);
+    if (from < Infinity) this.#timeline.add(story, from);
+    this.#slider.style.setProperty("--timeline", this.#timeline.gradient(end));
   }
 }
 
@@ -100,8 +100,8 @@ function speedText(speed: number): string {
   return speed < 1 ? `1/${Math.round(1 / speed)}` : String(speed);
 }
 
-/** Remembers when there was a leader, and its term. Of several leaders the greatest term counts. */
-class Reigns {
+/** Records the periods that had a leader, with its term. With several leaders, the highest term counts. */
+class LeaderTimeline {
   #list: { at: number; term: number }[] = [];
   #leaders = new Map<number, number>();
   #terms: number[] = [];
@@ -126,7 +126,7 @@ class Reigns {
     }
   }
 
-  /** Returns the colours of a slider that ends at a time. */
+  /** Returns the CSS gradient for a slider that ends at the given time. */
   gradient(end: number): string {
     const colour = (term: number) => (term === 0 ? "var(--line)" : `var(--term-${term % 6})`);
     const stops = this.#list.map(

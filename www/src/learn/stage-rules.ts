@@ -1,7 +1,7 @@
-// <stage-rules> says whether what Raft promises holds. Its checkboxes switch off single rules of Raft, so
-// that people see what they are for.
+// <stage-rules> shows whether Raft's safety properties hold. Its checkboxes inject bugs, to show why each rule is
+// needed.
 
-import { h, say, set } from "../ui/dom";
+import { h, popover, say, set } from "../ui/dom";
 import type { Player } from "./player";
 
 export class StageRules extends HTMLElement {
@@ -12,16 +12,10 @@ export class StageRules extends HTMLElement {
   start(player: Player): void {
     const { stage } = player;
     this.append(
-      h(
-        "details",
-        {},
-        h("summary", { title: "What Raft promises, and ways to break it" }, this.#sum),
-        h(
-          "div",
-          { class: "all" },
-          this.#names,
-          h("fieldset", {}, h("legend", {}, "Take a rule away, and see what it was for"), this.#flaws),
-        ),
+      popover(
+        this.#sum,
+        this.#names,
+        h("fieldset", {}, h("legend", {}, "Remove a rule to see why Raft needs it"), this.#flaws),
       ),
     );
     let drawn = "";
@@ -32,7 +26,7 @@ export class StageRules extends HTMLElement {
       drawn = now;
       const broken = stage.lights.some((light) => !light.holds);
       set(this, "data-broken", broken);
-      say(this.#sum, broken ? "✕ Rules" : "✓ Rules");
+      say(this.#sum, broken ? "✕ Safety violated" : "✓ Safety holds");
       this.#names.replaceChildren(
         ...stage.lights.map((light) =>
           h("li", { "data-holds": light.holds }, h("strong", {}, light.name), ` ${light.text}`),

@@ -1,8 +1,8 @@
 // <stage-scene> shows the ring. A click on a server or a message opens a menu of actions.
 
-import { button, byHand, h, onKey, say } from "../ui/dom";
+import { button, byHand, h, onKey, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
-import { momentOf, type Story } from "../pictures/story";
+import { momentOf, type Moment, type StoryEvent } from "../pictures/story";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
 import { messageActions, serverActions, type Action } from "./actions";
 import type { Player, Scene } from "./player";
@@ -13,6 +13,8 @@ const troubleTime = 6000;
 export class StageScene extends HTMLElement {
   #ring = h("story-ring");
   #said = h("p", { class: "said", role: "status" });
+  #continue = button("Continue", () => this.#player.go(), { hidden: true });
+  #narration = h("div", { class: "narration" }, this.#said, this.#continue);
   #why = h("p");
   #broken = h(
     "div",
@@ -24,8 +26,8 @@ export class StageScene extends HTMLElement {
   #player!: Player;
   #scene: Scene | undefined;
   #picked: Pick | undefined;
-  #goOn = false;
-  /** True if the user has already clicked a server or a message. */
+  #resume = false;
+  /** True once the user has clicked a server or a message. */
   #tried = false;
   #last = 0;
   /** While this timer runs, an error is shown. */
@@ -34,14 +36,14 @@ export class StageScene extends HTMLElement {
   /** Shows the five servers of the first lesson while its program loads. */
   expect(): void {
     this.append(this.#ring);
-    const servers = [1, 2, 3, 4, 5].map((n) => ({ id: `S${n}`, name: `S${n}` }));
+    const servers = [0, 1, 2, 3, 4].map((n) => ({ id: `S${n}`, name: `S${n}` }));
     const events = servers.map((_, server) => ({ kind: "server" as const, at: 0, server, term: 1 }));
     this.#ring.draw(servers, momentOf({ servers, events, end: 0 }, events.length), 0);
   }
 
   start(player: Player): void {
     this.#player = player;
-    this.append(this.#ring, this.#menu, this.#broken, this.#said);
+    this.append(this.#ring, this.#menu, this.#broken, this.#narration);
     this.#ring.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail));
     onKey(this.#menu, (event) => this.#key(event));
     document.addEventListener("pointerdown", (event) => {
@@ -65,13 +67,12 @@ export class StageScene extends HTMLElement {
     this.#narrate(scene);
   }
 
-  /** Describes the last events: all of them while time stands still, the important ones while it
-   * plays. */
+  /** Describes the latest events: all of them while paused, and only the important ones while playing. */
   #narrate({ story, moment, playing, from }: Scene): void {
     const { place, broken } = moment;
     const news = broken !== null && this.#broken.hidden;
     this.#broken.hidden = broken === null;
-    if (broken) say(this.#why, `Broken: ${broken.rule}. ${broken.text.replace(/\.$/, "")}.`);
+    if (broken) say(this.#why, `Violated: ${broken.rule}. ${broken.text.replace(/\.$/, "")}.`);
     if (news) this.#broken.scrollIntoView({ block: "nearest" });
     if (this.#player.trouble) {
       say(this.#said, this.#player.trouble);
@@ -80,24 +81,33 @@ export class StageScene extends HTMLElement {
       this.#trouble = window.setTimeout(() => {
         this.#trouble = 0;
         this.#last = -1;
-        this.#player.again();
+        this.#player.redraw();
       }, troubleTime);
     }
     const first = place > this.#last ? Math.max(this.#last, place - 40) : place - 1;
-    const same = place === this.#last && from === Infinity;
+    const { stage } = this.#player,
+      { stands } = stage;
+    const caption = place === story.events.length ? stage.caption : "";
+    const same = place === this.#last && from === Infinity && this.#continue.hidden === (caption === "");
     this.#last = place;
+    set(this.#narration, "data-caption", caption !== "");
+    set(this.#continue, "hidden", caption === "");
+    this.#continue.classList.toggle(
+      "primary",
+      stage.goals().some(({ done }) => !done),
+    ); // otherwise "Next lesson" is primary
     if (same || this.#trouble > 0) return;
-    const { stands } = this.#player.stage;
+    if (caption !== "") return say(this.#said, caption);
     const lines =
       playing || stands
         ? []
         : sentences(story, Math.max(0, first), place, (event) => event.kind !== "note" || event.by !== "person").slice(
             -2,
           );
-    const words = lines.join(". ") || lastSentence(story, place, matters);
+    const words = lines.join(". ") || lastSentence(story, place, (event) => isImportant(event, moment));
     const invite = !this.#tried && words.endsWith("leads") ? ` ${byHand("Click it.")}` : "";
     if (stands) say(this.#said, words === "" ? stands : `${words}. ${stands}`);
-    else say(this.#said, words === "" ? byHand("Click a server, or a message on its way.") : `${words}.${invite}`);
+    else say(this.#said, words === "" ? byHand("Click a server, or a message in flight.") : `${words}.${invite}`);
   }
 
   /** Opens the menu of a server or a message. The stage pauses until the menu is closed. */
@@ -121,7 +131,7 @@ export class StageScene extends HTMLElement {
       actions = messageActions(flight);
       title = [kindOf(flight), flight.text];
     }
-    this.#goOn = this.#player.stage.playing;
+    this.#resume = this.#player.stage.playing;
     this.#player.stage.pause();
     this.#picked = what;
     this.#menu.replaceChildren(
@@ -136,7 +146,12 @@ export class StageScene extends HTMLElement {
     this.#menu.hidden = false;
     this.#putMenu(what);
     this.#menu.querySelector("button")?.focus({ preventScroll: true });
-    this.#player.again();
+    this.#player.redraw();
+  }
+
+  /** Opens the menu of the server with this name, if there is one. */
+  pickByName(name: string): void {
+    this.pick({ server: this.#scene?.story.servers.findIndex((server) => server.name === name) ?? -1 });
   }
 
   /** Opens the menu of the message that will arrive next. */
@@ -146,7 +161,7 @@ export class StageScene extends HTMLElement {
     if (next) this.pick({ message: next.message });
   }
 
-  /** Puts the menu beside what was clicked, towards the middle of the ring. */
+  /** Positions the menu next to the clicked item, on the side facing the ring's center. */
   #putMenu(what: Pick): void {
     const at = this.#ring.positionOf(what);
     const { offsetWidth: width, offsetHeight: height } = this.#menu;
@@ -157,22 +172,22 @@ export class StageScene extends HTMLElement {
   }
 
   async #run(action: Action): Promise<void> {
-    const goOn = this.#goOn;
+    const resume = this.#resume;
     this.#close(false);
     await this.#player.run(action.command);
-    if (goOn) this.#player.stage.play();
+    if (resume && this.#player.stage.caption === "") this.#player.stage.play();
   }
 
-  #close(goOn = this.#goOn): void {
+  #close(resume = this.#resume): void {
     if (this.#menu.hidden) return;
     const inside = this.#menu.contains(document.activeElement);
     this.#menu.hidden = true;
     const picked = this.#picked;
     this.#picked = undefined;
     if (inside && picked) this.#ring.focusOn(picked);
-    if (goOn) this.#player.stage.play();
-    this.#goOn = false;
-    this.#player.again();
+    if (resume) this.#player.stage.play();
+    this.#resume = false;
+    this.#player.redraw();
   }
 
   #key(event: KeyboardEvent): void {
@@ -187,12 +202,18 @@ export class StageScene extends HTMLElement {
   }
 }
 
-function matters(event: Story["events"][number]): boolean {
+/** Reports whether an event is worth a sentence while the scenario plays. */
+function isImportant(event: StoryEvent, { servers }: Moment): boolean {
   switch (event.kind) {
     case "server":
       return event.up !== undefined || event.cut !== undefined || event.role === "leader" || event.role === "candidate";
     case "sent":
-      return event.type.includes("Vote") && event.yes === false;
+      // A refused vote no longer matters once the term has a leader.
+      return (
+        event.type.includes("Vote") &&
+        event.yes === false &&
+        !servers.some(({ up, cut, role, term }) => up && !cut && role === "leader" && term >= event.term)
+      );
     case "note":
     case "broken":
       return true;

@@ -15,12 +15,14 @@ class FakeWorker {
   branches = 0;
   opened = "";
   stands = "";
+  caption = "";
 
   postMessage(message: Call): void {
     if (!("call" in message)) return;
     const { call, verb, at, text } = message;
     setTimeout(() => {
       if (verb === "run" && at < this.end) this.branches++;
+      if (verb === "play") this.end = at + parseFloat(text);
       if (verb === "open") this.opened = text;
       if (verb === "run") this.end = at + (text.startsWith("play ") ? parseFloat(text.slice(5)) : 1);
       const reply = {
@@ -38,6 +40,8 @@ class FakeWorker {
         branches: [],
         done: [],
         stands: this.stands,
+        stuck: "Restart S2",
+        caption: this.caption,
       };
       this.onmessage({ data: { call, reply: JSON.stringify(reply) } });
     }, 2);
@@ -60,7 +64,7 @@ test("a lesson that waits for an act does not play before it, and then plays by 
   stage.pause();
 });
 
-test("a story beside a student's code counts servers from S0", async () => {
+test("lessons count servers from S0, and other scenarios only if their link says so", async () => {
   const stage = new Stage(new FakeWorker() as unknown as Worker),
     names = () => stage.story.servers.map(({ name }) => name).join(" ");
   const link = await pack("new 1 2");
@@ -68,6 +72,22 @@ test("a story beside a student's code counts servers from S0", async () => {
   assert.equal(names(), "S0 S1");
   await stage.open(`#s=${link}`);
   assert.equal(names(), "S1 S2");
+  await stage.open(`#lesson=3&s=${link}`);
+  assert.deepEqual([names(), stage.stuck, stage.state().servers[0]!.id], ["S0 S1", "Restart S1", 1]);
+  await stage.open(`#s=${link}&first=0`);
+  assert.match(await stage.link(), /&first=0/);
+});
+
+test("a lesson pauses at a caption", async () => {
+  const worker = new FakeWorker();
+  const stage = new Stage(worker as unknown as Worker);
+  worker.caption = "A split vote.";
+  stage.play(1);
+  await new Promise<void>((resolve) => stage.listen(() => stage.playing || resolve()));
+  assert.equal(stage.caption, "A split vote.");
+  stage.play();
+  assert.deepEqual([stage.playing, stage.caption], [true, ""]);
+  stage.pause();
 });
 
 test("a command while the stage plays runs at the end of the story, and makes no branch", async () => {

@@ -1,10 +1,9 @@
-// The client of the stage. The stage is a cluster of real Raft cores in a Worker, in virtual time.
-// All of Raft is computed in the Worker (wasm/cmd/stage, raft/stage). The same commands always give the
-// same story. The page only draws it.
+// The client of the simulator, a cluster of real Raft cores that runs in virtual time in a Worker (wasm/cmd/stage,
+// raft/stage). The simulation is deterministic, and the page only draws its events.
 //
-// The client has the whole story so far, so going back only moves the playhead. If a command is run
-// there, the Worker replays the story up to that moment, and goes on from there. The old
-// continuation is kept as a branch.
+// The client keeps all events so far, so rewinding only moves the playhead. When a command is run at an earlier time,
+// the Worker replays the scenario up to that time and continues from there. The previous continuation is kept as a
+// branch.
 
 import { momentOf, placeAt, type Moment, type Story, type StoryEvent, type StoryServer } from "../pictures/story";
 import { Questions } from "../client/requests";
@@ -13,7 +12,7 @@ import { loadScript } from "../client/program";
 import { pack, unpack } from "./link";
 import type { Answer, Call, Start } from "./stage.worker";
 
-/** Addresses of the stage's parts. */
+/** URLs of the simulator's files. */
 export interface StageFiles {
   /** stage.worker.ts, bundled. */
   worker: string;
@@ -23,34 +22,33 @@ export interface StageFiles {
   program: string;
 }
 
-/** The playhead: a time of the story in milliseconds, and the number of events up to it. */
+/** The playhead: a virtual time in milliseconds, and the number of events up to it. */
 export interface Playhead {
   at: number;
   place: number;
 }
 
-/** A story that was left at a time, when another one began there. */
+/** An abandoned continuation, and the time at which it diverges from the current one. */
 export interface Branch {
   label: string;
   at: number;
 }
 
-/** A property that must always hold. */
-export interface Light {
+/** A safety property, and whether it holds. */
+export interface Property {
   name: string;
   text: string;
   holds: boolean;
 }
 
-/** A rule of Raft that can be switched off. The command "flaw NAME" does so, and "flaw NAME off"
- * switches it on again. */
+/** A bug that can be injected. The command "flaw NAME" enables it, and "flaw NAME off" disables it. */
 export interface Flaw {
   name: string;
   label: string;
   on: boolean;
 }
 
-/** Each hint says more than the previous one. */
+/** A goal of a lesson. Each hint reveals more than the previous one. */
 export interface Goal {
   text: string;
   done: boolean;
@@ -62,7 +60,7 @@ export interface Lesson {
   title: string;
   /** Paragraphs. The first is one short sentence. */
   text: string[];
-  /** seen is the number of goals after which people have seen the answer. */
+  /** seen is the number of goals after which the answer is revealed. */
   question: { text: string; choices: string[]; right: number; why: string; seen: number };
   goals: Goal[];
   /** Buttons for commands that a click on the picture cannot give: `run(commands)`. */
@@ -71,20 +69,19 @@ export interface Lesson {
   realTabs?: string;
 }
 
-/** The story or lesson that a link has opened. `lesson` has the other parts of a lesson. */
+/** The scenario or lesson that a link has opened. lesson is null for a plain scenario. */
 export interface Opened {
   lesson: Lesson | null;
   title: string;
   text: string[];
 }
 
-/** `from` is the place of the first new event. */
+/** `from` is the index of the first new event. */
 export interface StageChange {
   from: number;
 }
 
-/** The state of the stage at the playhead, for scripts. Servers have the same numbers as in
- * commands. */
+/** The cluster's state at the playhead, for scripts. Server ids count from 1, as in commands. */
 export interface StageState {
   at: number;
   servers: {
@@ -99,7 +96,7 @@ export interface StageState {
     commitIndex: number;
     lastApplied: number;
   }[];
-  /** The messages on their way. */
+  /** The messages in flight. */
   messages: {
     number: number;
     from: number;
@@ -121,13 +118,15 @@ interface Reply {
   servers: StoryServer[];
   out: string;
   text: string;
-  lights: Light[];
+  lights: Property[];
   flaws: Flaw[];
   branches: Branch[];
   /** Whether each goal is reached. */
   done: boolean[];
   stands: string;
   stuck: string;
+  /** Set if the request has reached a goal at which the lesson pauses. */
+  caption?: string;
   /** Only in the answer that begins a lesson. */
   lesson?: Omit<Lesson, "goals"> & { goals: Omit<Goal, "done">[] };
   /** The titles and numbers of the lessons, only in the first answer. */
@@ -135,13 +134,28 @@ interface Reply {
   numbers?: number[];
 }
 
-/** At this speed people can see votes travel and election timers run out. */
-export const calmSpeed = 1 / 20;
+/** The default speed, at which one can see votes travel and election timers run down. */
+export const defaultSpeed = 1 / 20;
 const slowest = 1 / 1000;
 const fastest = 10;
-/** The largest step of real time per frame, in milliseconds. So a page does not catch up after it
- * was hidden. */
+/** The cap on real time per frame, in milliseconds, so that the page does not fast-forward after being hidden. */
 const longestFrame = 100;
+
+/** Lessons count servers from S0, as the lab does. Other scenarios count from S1 by default, because their commands and
+ * comments, the pages that embed them, and the paper's figures all do. */
+function defaultFirst(isLesson: boolean): number {
+  return isLesson ? 0 : 1;
+}
+
+/** Parses a reply. The program names servers from S1, so with first = 0 the names in its texts are decremented. A
+ * scenario's own text (its commands, comments and log entries) is left as it is. */
+function parseReply(json: string, first: number): Reply {
+  if (first === 1) return JSON.parse(json) as Reply;
+  return JSON.parse(json, function (this: { by?: string; term?: number; events?: unknown }, key, value: unknown) {
+    const verbatim = this.by === "test" || this.term !== undefined || (this.events && ["text", "out"].includes(key));
+    return typeof value !== "string" || verbatim ? value : value.replace(/\bS([1-9])\b/g, (_, n) => `S${n - 1}`);
+  }) as Reply;
+}
 
 /** Starts the Worker. Rejects if it cannot be loaded. */
 export async function openStage(files: StageFiles): Promise<Stage> {
@@ -151,25 +165,27 @@ export async function openStage(files: StageFiles): Promise<Stage> {
 }
 
 export class Stage {
-  /** The whole present story, including what comes after the playhead. */
+  /** All events of the current history, including those after the playhead. */
   readonly story: Story = { servers: [], events: [], end: 0 };
-  lights: readonly Light[] = [];
+  lights: readonly Property[] = [];
   flaws: readonly Flaw[] = [];
-  /** The stories that were left, the latest first. */
+  /** The abandoned branches, newest first. */
   branches: readonly Branch[] = [];
-  /** The titles of all lessons, and the numbers by which links name them: see raft/stage/lesson.go. */
+  /** The lessons' titles and their stable ids: see raft/stage/lesson.go. */
   lessons: readonly string[] = [];
   numbers: readonly number[] = [];
   /** Virtual time divided by real time: 0.05 shows 50 ms in a second. */
-  speed = calmSpeed;
-  /** The reason why the story does not go on by itself: the lesson waits for an act. Otherwise empty. */
+  speed = defaultSpeed;
+  /** Says which action the lesson is waiting for before time can pass. Empty if it is not waiting. */
   stands = "";
-  /** What keeps the student from reaching the next goal of the lesson, or empty. */
+  /** Explains why the lesson's next goal is unreachable. Empty if it is reachable. */
   stuck = "";
-  /** Is called when the playhead has moved. */
+  /** Describes the decisive moment at which the lesson has paused. Empty at all other times. */
+  caption = "";
+  /** Called whenever the playhead moves. */
   onmove = (): void => undefined;
 
-  /** The first server is S1 in lessons, and S0 beside a student's code. */
+  /** The number in the displayed name of server 1: see open. */
   #first = 1;
   #worker: Worker;
   #calls = new Questions<Reply>();
@@ -178,7 +194,7 @@ export class Stage {
   #at = 0;
   #place = 0;
   #frame: number | undefined;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #moment: Moment | undefined;
   #listeners = new Set<(change: StageChange) => void>();
 
@@ -186,7 +202,7 @@ export class Stage {
     this.#worker = worker;
     worker.onmessage = (event: MessageEvent<Answer>) => {
       if ("failed" in event.data) this.#fail(event.data.failed);
-      else this.#answered(event.data.call, JSON.parse(event.data.reply) as Reply);
+      else this.#answered(event.data.call, parseReply(event.data.reply, this.#first));
     };
     worker.onerror = (event) => this.#fail(event.message || "its Worker could not be loaded");
   }
@@ -209,11 +225,12 @@ export class Stage {
   play(speed = this.speed): void {
     this.speed = Math.min(fastest, Math.max(slowest, speed));
     if (this.playing || this.#waits) return;
+    this.caption = "";
     let last = performance.now();
     const frame = async (time: number) => {
       const passed = Math.min(longestFrame, Math.max(0, time - last)) * this.speed;
       last = time;
-      await this.#inTurn(() => this.#move(passed)).catch(() => this.pause()); // a rule was broken, or the story has reached its longest length
+      await this.#enqueue(() => this.#move(passed)).catch(() => this.pause()); // a safety violation, or the length limit
       if (this.playing) this.#frame = requestAnimationFrame(frame);
     };
     this.#frame = requestAnimationFrame(frame);
@@ -227,11 +244,11 @@ export class Stage {
     this.#changed(this.story.events.length);
   }
 
-  /** Goes some steps on, or back if steps is negative. A step is one input to a server and its
-   * effects. At the end of the story, time goes on to the next input. */
+  /** Steps forward, or backward if steps is negative. A step is one input to a server, with its effects. After the
+   * last event, time advances to the next input. */
   step(steps = 1): Promise<void> {
     this.pause();
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const { events } = this.story;
       for (; steps < 0 && this.#place > 0; steps++) {
         const place = this.#before(events[this.#place - 1]!.at);
@@ -245,7 +262,7 @@ export class Stage {
     });
   }
 
-  /** True at the end of a story that does not go on by itself. */
+  /** True if the playhead is at the end and the lesson is waiting for an action. */
   get #waits(): boolean {
     return this.stands !== "" && this.#place === this.story.events.length;
   }
@@ -262,11 +279,10 @@ export class Stage {
     this.onmove();
   }
 
-  /** Runs commands of the stage's language at the playhead, one per line (www/docs/reference/scripting.md).
-   * Returns a description of what happened. Rejects if a command is wrong or a rule is broken. If this was what
-   * the lesson waited for, the story plays. */
+  /** Runs simulator commands at the playhead, one per line, and returns their output. Rejects on an invalid command
+   * or a safety violation. If the lesson was waiting for these commands, playback starts. */
   run(commands: string): Promise<string> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const stood = this.stands !== "";
       let out = "";
       for (const command of commands.split("\n")) {
@@ -277,38 +293,41 @@ export class Stage {
     });
   }
 
-  /** Returns to a story that was left. The present story takes its place in branches. */
+  /** Switches to an abandoned branch. The current history becomes a branch in turn. */
   goBackTo(branch: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const at = this.branches[branch]?.at ?? 0;
       await this.#call("branch", branch, "");
       this.seek(at);
     });
   }
 
-  /** Opens the part of a link after #: "13" for the 13th lesson, "lesson=11" for the one with this number,
-   * "story=figure8" (a file of raft/testdata), or a result of link(). "s=" is an empty stage. Without any of
-   * these, it opens lesson 1. */
+  /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "story=figure8" for a
+   * file of raft/testdata, or a result of link(). "s=" is an empty scenario, and the default is lesson 1. "first=0"
+   * or "first=1" says whether the servers are displayed from S0 or from S1; commands and state() always count from
+   * 1. */
   open(hash: string): Promise<Opened> {
     const what = linkFields(hash);
     const named = /^[\w-]+/.exec(what.get("story") ?? "")?.[0] ?? null,
       own = what.get("s"),
       at = what.get("at");
-    this.#first = what.get("first") === "0" ? 0 : 1;
+    const lesson = named ? 0 : (this.lessonIn(what) ?? Number(own === undefined));
+    const first = /^[01]/.exec(what.get("first") ?? "")?.[0] ?? defaultFirst(lesson > 0);
     this.pause();
-    return this.#inTurn(async () => {
-      // Words may follow the link.
+    return this.#enqueue(async () => {
+      this.#first = Number(first);
+      // Pasted text may follow the link.
       const text = own && (await unpack(own).catch(() => unpack(linkFields(hash.split("%20")[0]!).get("s")!)));
       if (named) await this.#call("story", 0, named);
-      else await this.#call("lesson", this.lessonIn(what) ?? Number(own === undefined), "");
+      else await this.#call("lesson", lesson, "");
       if (text) await this.#call("open", 0, text);
       this.seek(at ? Number.parseFloat(at) : named ? 0 : this.story.end);
       return this.#opened(named);
     });
   }
 
-  /** Returns the number of the lesson that a link names, if it names one. People type a lesson's place, and some
-   * type it after "lesson=". No lesson's number is the place of another one that has no such number. */
+  /** Returns the id of the lesson that a link names, if any. "#13" is a position. "lesson=13" is an id or, if no
+   * lesson has that id, a position. */
   lessonIn(fields: Map<string, string>): number | undefined {
     const [first = ""] = fields.keys(),
       named = fields.get("lesson");
@@ -317,19 +336,20 @@ export class Stage {
     return this.numbers[typed - 1] ?? typed;
   }
 
-  /** Goes on with a story of the present lesson, whose text is in a result of link(). */
+  /** Resumes a saved session of the current lesson from a result of link(). */
   resume(link: string): Promise<void> {
     const fields = linkFields(link);
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#call("open", 0, await unpack(fields.get("s") ?? ""));
       this.seek(Number.parseFloat(fields.get("at") ?? "Infinity"));
     });
   }
 
-  /** Returns the part after # of a link to this story at this moment. */
+  /** Returns the URL fragment for this scenario at this moment. */
   async link(): Promise<string> {
     const parts = [`s=${await pack(this.#text)}`];
     if (this.#lesson) parts.unshift(`lesson=${this.#lesson.number}`);
+    if (this.#first !== defaultFirst(this.#lesson !== undefined)) parts.push(`first=${this.#first}`);
     if (this.#at < this.story.end) parts.push(`at=${Math.ceil(this.#at * 1000) / 1000}`);
     return `#${parts.join("&")}`;
   }
@@ -337,6 +357,11 @@ export class Stage {
   async lesson(number: number): Promise<Lesson> {
     await this.open(`lesson=${number}`);
     return this.#lesson!;
+  }
+
+  /** The id of the open lesson, or 0. */
+  get lessonNumber(): number {
+    return this.#lesson?.number ?? 0;
   }
 
   goals(): readonly Goal[] {
@@ -375,8 +400,7 @@ export class Stage {
     };
   }
 
-  /** Calls listener after each change, except for moves of the playhead. The function that it
-   * returns ends this. */
+  /** Calls listener after every change other than a move of the playhead. Returns a function that unsubscribes. */
   listen(listener: (change: StageChange) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -386,33 +410,33 @@ export class Stage {
     const lesson = this.#lesson ?? null;
     if (lesson) return { lesson, title: lesson.title, text: lesson.text };
     const note = this.story.events.find((event) => event.kind === "note" && event.by === "test");
-    return { lesson, title: named ?? "A story", text: named && note?.kind === "note" ? [note.text] : [] };
+    return { lesson, title: named ?? "A scenario", text: named && note?.kind === "note" ? [note.text] : [] };
   }
 
-  /** Returns the number of events before a time, which is that of the event before the playhead. */
+  /** Returns the number of events before `at`, which must be the time of the last event before the playhead. */
   #before(at: number): number {
     let place = this.#place;
     while (place > 0 && this.story.events[place - 1]!.at === at) place--;
     return place;
   }
 
-  /** Lets time pass. At the end of the story, the Worker continues it. */
+  /** Advances the playhead. Beyond the last event, the Worker simulates further. */
   async #move(by: number): Promise<void> {
     if (!this.playing) return;
     const more = this.#at + by - this.story.end;
     if (more <= 0) this.seek(this.#at + by);
     else if (this.stands !== "") this.pause();
-    else await this.#act("run", this.story.end, `play ${more.toFixed(3)}ms`);
+    else await this.#act("play", this.story.end, `${more.toFixed(3)}ms`);
   }
 
-  /** Runs acts one after another. Each begins at the playhead, which the previous act may move. */
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(act);
-    this.#turn = done.catch(() => undefined);
+  /** Serializes operations, because each starts at the playhead, which the previous one may move. */
+  #enqueue<T>(act: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(act);
+    this.#queue = done.catch(() => undefined);
     return done;
   }
 
-  /** Runs a command at a time, and moves the playhead to the end of the story, unless it was moved
+  /** Sends a request for the given virtual time, then moves the playhead to the end, unless the user has moved it
    * meanwhile. */
   async #act(verb: string, at: number, text: string): Promise<Reply> {
     const from = this.#at;
@@ -440,7 +464,7 @@ export class Stage {
     }
     for (const event of reply.events) events.push(event);
     this.story.end = reply.end;
-    this.story.servers = reply.servers.map(({ id }) => ({ id, name: `S${Number(id) - 1 + this.#first}` }));
+    this.story.servers = reply.servers;
     this.#text = reply.text;
     this.lessons = reply.lessons ?? this.lessons;
     this.numbers = reply.numbers ?? this.numbers;
@@ -453,10 +477,12 @@ export class Stage {
     });
     this.stands = reply.stands;
     this.stuck = reply.stuck;
+    this.caption = reply.caption ?? "";
     this.lights = reply.lights;
     this.flaws = reply.flaws;
     this.branches = reply.branches;
     this.#changed(reply.from);
+    if (this.caption !== "") this.pause();
   }
 
   #changed(from: number): void {
@@ -464,6 +490,6 @@ export class Stage {
   }
 
   #fail(why: string): void {
-    this.#calls.drop(new Error(`The stage could not be started: ${why}`));
+    this.#calls.drop(new Error(`The simulator could not start: ${why}`));
   }
 }

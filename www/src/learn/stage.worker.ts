@@ -1,6 +1,5 @@
-// Runs the stage's program, wasm/cmd/stage. Its first message is a Start, all others are Calls. It
-// answers each Call with the text that the program returns. In the Worker's script, wasm_exec.js
-// comes before this file.
+// The Worker that runs the simulator, wasm/cmd/stage. The first message is a Start and all others are Calls, each
+// answered with the program's JSON. wasm_exec.js is prepended to this script.
 
 import { asProgram } from "../client/program";
 

@@ -47,7 +47,7 @@ export function sentences(story: Story, from: number, to: number, worth: (event:
     .filter((event) => event.at > 0 && worth(event))
     .map((event) => sentence(story, event, flights))
     .filter((line) => line !== "")
-    .map((line) => line[0]!.toUpperCase() + line.slice(1));
+    .map((line) => line.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()));
 }
 
 /** Returns the last sentence before a place of a story; empty if there is none. worth chooses the
@@ -97,7 +97,7 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
       return asked?.kind === "asked" ? `client ${asked.client} is answered: ${asked.text}: ${event.text}` : "";
     }
     case "note":
-      return event.by === "person" ? `done: ${event.text}` : event.text; // "write x=1" reads like an order
+      return event.text;
     case "broken":
       return event.text;
   }
@@ -105,7 +105,7 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
 
 /** Returns an entry as the logs show it. A new leader begins with an entry of its own. */
 export function entryText(entry: Entry): string {
-  if (entry.kind === "noop") return "new leader";
+  if (entry.kind === "noop") return "no-op";
   if (entry.kind === "configuration") return "members";
   return entry.text;
 }

@@ -1,4 +1,4 @@
-// Stands in place of a page whose programs are still being compiled, and loads it when it has changed.
+// The placeholder for a page whose programs are still being compiled. It reloads when the page changes.
 
 import "../manual/manual";
 
@@ -8,7 +8,7 @@ async function version(): Promise<string | null> {
 
 const shown = version();
 setInterval(() => {
-  // The server may be away for a moment.
+  // Ignore errors: the server may be restarting.
   Promise.all([shown, version()]).then(
     ([before, now]) => {
       if (now !== before) location.reload();

@@ -1,0 +1,105 @@
+package stage
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"tabraft/raft"
+)
+
+// captions.go: the placeholders in a lesson's "pause" and "stuck" texts. They are filled from the state of the world,
+// so that the text is true however the student got there.
+
+var placeholders = map[string]func(*World) string{
+	// The leader of the newest term that had one, that term, and the servers whose votes it had received.
+	"{leader}": func(w *World) string { return serverName(w.leaders[w.lastLedTerm()].ID) },
+	"{term}":   func(w *World) string { return strconv.FormatUint(w.lastLedTerm(), 10) },
+	"{votes}": func(w *World) string {
+		term := w.lastLedTerm()
+		leader := w.leaders[term].ID
+		return w.listHosts(func(h *host) bool { return h.id == leader || w.received[voteKey{h.id, term}] == leader })
+	},
+	// The servers that have stored the last committed entry.
+	"{holders}": func(w *World) string {
+		return w.listHosts(func(h *host) bool { return w.has(&h.disk, w.facts[len(w.facts)-1].Entry) })
+	},
+	"{value}":     func(w *World) string { return w.valueAt(w.committed()) },
+	"{refusal}":   func(w *World) string { return w.lastRefusal },
+	"{discarded}": func(w *World) string { return w.lastDiscard },
+	"{quorum}":    (*World).quorumAdvice,
+}
+
+// expand fills in the placeholders of a text.
+func (w *World) expand(text string) string {
+	for name, value := range placeholders {
+		if strings.Contains(text, name) {
+			text = strings.ReplaceAll(text, name, value(w))
+		}
+	}
+	return text
+}
+
+func serverName(id raft.ID) string { return "S" + strconv.Itoa(int(id)) }
+
+// listHosts names the servers that match, as in "S1, S2 and S4".
+func (w *World) listHosts(match func(*host) bool) string {
+	var names []string
+	for _, h := range w.hosts {
+		if match(h) {
+			names = append(names, serverName(h.id))
+		}
+	}
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
+	return strings.Join(names, "")
+}
+
+// quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if none are missing.
+func (w *World) quorumAdvice() string {
+	// A server counts as cut off if it has no link to the best-connected one.
+	var hub raft.ID
+	most := -1
+	for _, h := range w.hosts {
+		if n := w.countHosts(func(o *host) bool { return !w.apart[link{h.id, o.id}] }); n > most {
+			hub, most = h.id, n
+		}
+	}
+	count := func(up, cut bool) int {
+		return w.countHosts(func(h *host) bool { return (h.core != nil) == up && w.apart[link{hub, h.id}] == cut })
+	}
+	quorum := len(w.hosts)/2 + 1
+	missing := quorum - count(true, false)
+	if missing <= 0 {
+		return ""
+	}
+	servers := "1 server"
+	if missing > 1 {
+		servers = fmt.Sprintf("%d servers", missing)
+	}
+	advice := "Bring back " + servers + ", running and connected."
+	switch {
+	case count(false, false) >= missing:
+		advice = "Restart " + servers + "."
+	case count(true, true) >= missing:
+		advice = "Reconnect " + servers + "."
+	}
+	return fmt.Sprintf("No quorum: elections and commits need %d of the %d servers. %s", quorum, len(w.hosts), advice)
+}
+
+// explainRefusal says why voter has refused the vote that reply answers.
+func (w *World) explainRefusal(voter *host, reply *raft.Message) string {
+	text := fmt.Sprintf("S%d refuses to vote for S%d", voter.id, reply.To)
+	if vote := voter.seen.Vote; vote != raft.None && vote != reply.To {
+		return fmt.Sprintf("%s: it has already voted for S%d in term %d", text, vote, voter.seen.Term)
+	}
+	if candidate := w.host(reply.To); candidate != nil {
+		own, other := &voter.seen.log, &candidate.seen.log
+		ownTerm, otherTerm := own.term(own.last()), other.term(other.last())
+		if ownTerm > otherTerm || ownTerm == otherTerm && own.last() > other.last() {
+			return text + ": its own log is more up-to-date"
+		}
+	}
+	return text
+}
