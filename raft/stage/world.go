@@ -107,7 +107,7 @@ func (w *World) moment(at time.Duration) {
 	}
 	w.at = at
 	w.count()
-	if what, server := w.doing.label(); what != "" {
+	if what, server := w.doing.label(); what != "" && w.doing.name != "crash" { // a crash has its own event
 		w.note("person", w.host(server), what)
 	}
 	w.doing = args{} // each command is told once

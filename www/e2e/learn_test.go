@@ -152,8 +152,7 @@ func TestLearnPage(t *testing.T) {
 		waitText(t, tb, ".which", "Lesson 1", spreadTimeout)
 	})
 	t.Run("it opens without a network", func(t *testing.T) {
-		waitTrue(t, tb, "the page to be kept", spreadTimeout,
-			`caches.open("tabraft-learn").then((c) => c.keys()).then((kept) => kept.length >= 5)`)
+		waitStored(t, tb, "")
 		s.kill()
 		// Many web servers let browsers keep files for minutes only. What the page stored must do.
 		if _, err := call(tb, network.ClearBrowserCache, cdp.Empty{}); err != nil {

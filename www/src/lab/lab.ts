@@ -7,6 +7,7 @@ import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { noteLab, progress } from "../ui/progress";
 import { at, leaveFrames } from "../ui/site";
+import { storeForOffline } from "../ui/offline";
 import { applyTheme } from "../ui/theme";
 import { count } from "../ui/labels";
 import { readVariant } from "./run/what-if";
@@ -62,7 +63,7 @@ async function begin(): Promise<void> {
   window.lab = calls(model, figure);
   window.addEventListener("hashchange", () => void followLink(model, workspace));
   await followLink(model, workspace);
-  await model.warmUp();
+  await model.warmUp().finally(storeForOffline);
 }
 
 /** Returns the element of index.html that has the address of a file. */

@@ -49,7 +49,7 @@ export class LearnLesson extends HTMLElement {
       h(
         "section",
         { class: "say", "aria-labelledby": "lesson-title" },
-        h("h1", { id: "lesson-title" }, first),
+        h("h1", { id: "lesson-title" }, ...first.split(/(?<=[.?] )/).map((sentence) => h("span", {}, sentence))),
         ...more.map((paragraph) => h("p", {}, paragraph)),
       ),
     );

@@ -3,12 +3,12 @@
 import { button, h, popover, say, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { linkFields } from "../ui/link";
+import { storeForOffline } from "../ui/offline";
 import { lessonProgress, noted, noteLesson, noteWork, type LessonProgress } from "../ui/progress";
 import { at } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
-import { keepForOffline } from "./offline";
 import { failed, startPage, type Page } from "./page";
 import { share } from "./share";
 import type { Opened } from "./stage";
@@ -102,11 +102,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     if (lesson === number) note({ story });
   };
   show(opened);
-  keepForOffline(document.querySelector<HTMLMetaElement>("meta[name=service-worker]")!.content)
-    .catch(() => {
-      // The browser forbids it or has no space. The page still works with a network.
-    })
-    .finally(ahead);
+  void storeForOffline().then(ahead);
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
   const follow = () => {
     number = 0; // until the next lesson is shown, no goal counts

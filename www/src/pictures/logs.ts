@@ -6,8 +6,8 @@ import { h, say, set } from "../ui/dom";
 import type { Moment, ServerNow, StoryServer } from "./story";
 import { briefEntries, entryText } from "./words";
 
-/** The width of "new leader", in units of the text size. */
-const wordy = 5.6;
+/** The width of "members", in units of the text size. */
+const wordy = 4.4;
 
 interface Row {
   index: HTMLElement;

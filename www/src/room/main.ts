@@ -25,9 +25,13 @@ import { TeachingPanel } from "./elements/teaching-panel";
 import { TabSet } from "./elements/tab-set";
 import { WelcomePanel } from "./elements/welcome-panel";
 import { StoryRing } from "../pictures/ring";
+import { storeForOffline } from "../ui/offline";
 import { leaveFrames } from "../ui/site";
 import { showInTabStrip } from "../ui/tab-strip";
 import { applyTheme } from "../ui/theme";
+
+/** Joining the cluster comes before storing the page for offline use. In milliseconds. */
+const offlineDelay = 2000;
 
 leaveFrames();
 applyTheme();
@@ -43,6 +47,7 @@ void boot({
     server.on("state", showInTabStrip); // also while the tab is hidden
     showInTabStrip(server.state());
     window.dispatchEvent(new Event("tabraft"));
+    setTimeout(() => void storeForOffline(), offlineDelay);
   },
   failed: (text, details) => {
     live.halt();

@@ -3,12 +3,11 @@
 // also works after the network has gone.
 
 import { h } from "../../ui/dom";
-import { at } from "../../ui/site";
+import { sandboxAttributes } from "../../ui/offline";
 
 export class Sandbox {
   #frame = h("iframe", {
-    sandbox: "allow-scripts",
-    src: at("lab/frame/"),
+    ...sandboxAttributes(),
     title: "The program under test",
     hidden: true,
   });

@@ -1,0 +1,130 @@
+// The site's service worker, which lets /, /learn/ and /lab/ reload without a network. It is at the site's root because
+// its location determines its scope.
+//
+// It precaches nothing. Once a page has finished loading, it asks to be stored (ui/offline.ts).
+//
+// Versions cannot mix. A page names all its files in its HTML, including the Workers and programs that it loads late,
+// and each name contains a content hash. The HTML is stored last, so a stored page is always complete. Files are
+// deleted only when no stored page needs them and no other window is open.
+
+import type { StoreRequest } from "./ui/offline";
+
+interface ExtendableEvent extends Event {
+  waitUntil(work: Promise<unknown>): void;
+}
+interface Events {
+  install: ExtendableEvent;
+  activate: ExtendableEvent;
+  message: ExtendableEvent & { data: StoreRequest };
+  fetch: { request: Request; respondWith(response: Promise<Response>): void };
+}
+const worker = globalThis as unknown as {
+  addEventListener<K extends keyof Events>(type: K, listener: (event: Events[K]) => void): void;
+  skipWaiting(): Promise<void>;
+  clients: {
+    claim(): Promise<void>;
+    matchAll(options: { includeUncontrolled: boolean }): Promise<{ frameType: string }[]>;
+  };
+};
+
+const root = new URL("./", location.href).href;
+/** One origin can host several copies of the site. */
+const cacheName = `tabraft ${root}`;
+const sandboxFrame = "lab/frame/";
+
+/** The pages that can be stored, each with the pages that it shows in frames. */
+const pages = new Map([
+  ["", []],
+  ["learn/", []],
+  ["lab/", [sandboxFrame, "embed/"]],
+]);
+const allPages = [...pages].flat(2);
+
+let storing: Promise<unknown> = Promise.resolve();
+
+worker.addEventListener("install", (event) => event.waitUntil(worker.skipWaiting()));
+worker.addEventListener("activate", (event) => event.waitUntil(worker.clients.claim()));
+worker.addEventListener("message", (event) => {
+  // After a failure (no network, no space, a deployment in progress) the previous version remains stored.
+  storing = storing.then(() => store(event.data)).catch(() => {});
+  event.waitUntil(storing);
+});
+worker.addEventListener("fetch", (event) => {
+  const { request } = event,
+    path = pathOf(request.url);
+  if (request.method !== "GET" || path === undefined) return;
+  if (path.startsWith("assets/")) event.respondWith(cacheFirst(request, path));
+  else if (request.mode === "navigate" && allPages.includes(path))
+    event.respondWith(
+      (path === sandboxFrame && request.url.endsWith("?offline") ? cacheFirst : networkFirst)(request, path),
+    );
+});
+
+/** Returns a URL's path below the site's root, or undefined if it is outside the site. */
+function pathOf(url: string): string | undefined {
+  return url.startsWith(root) ? url.slice(root.length).replace(/(index\.html)?([?#].*)?$/, "") : undefined;
+}
+
+function lookUp(path: string): Promise<Response | undefined> {
+  return caches.match(root + path, { cacheName, ignoreVary: true }).catch(() => undefined);
+}
+
+async function cacheFirst(request: Request, path: string): Promise<Response> {
+  return (await lookUp(path)) ?? fetch(request);
+}
+
+async function networkFirst(request: Request, path: string): Promise<Response> {
+  const response = await fetch(request).catch(() => Response.error());
+  const unreachable = response.type === "error" || response.status >= 500; // a proxy answers 502 for a stopped server
+  return (unreachable && (await lookUp(path))) || response;
+}
+
+/** Returns the paths of the files that a page needs. Link previews and prefetches for other pages do not count. */
+function assetsOf(html: string): string[] {
+  return html.replace(/<meta (name="ahead"|property="og:image")[^>]*>/g, "").match(/assets\/[\w.-]+/g) ?? [];
+}
+
+/** Stores the server's current version of a page. */
+async function store({ page, head }: StoreRequest): Promise<void> {
+  const path = pathOf(page) ?? "?",
+    frames = pages.get(path);
+  if (!frames) return;
+  const cache = await caches.open(cacheName);
+  const documents = await Promise.all([...frames, path].map(fetchPage));
+  for (const asset of new Set(documents.flatMap(({ html }) => assetsOf(html)))) {
+    if (await lookUp(asset)) continue;
+    const response = await fetch(root + asset);
+    // Hosts of single-page applications answer with HTML for a missing file.
+    if (!response.ok || response.headers.get("Content-Type")?.startsWith("text/html")) return;
+    await cache.put(root + asset, response);
+  }
+  for (const { path, html, headers } of documents)
+    await cache.put(root + path, new Response(html.replace("<html ", "<html data-offline "), { headers }));
+  if (path === "learn/") await caches.delete("tabraft-learn"); // left by earlier versions
+  await prune(cache, assetsOf(head));
+}
+
+async function fetchPage(path: string): Promise<{ path: string; html: string; headers: Headers }> {
+  const response = await fetch(root + path, { cache: "no-cache" }),
+    html = await response.text(),
+    headers = new Headers(response.headers);
+  // The response may also be a login page, or the placeholder that `make run` serves while it builds.
+  const isOurs = html.includes(path === sandboxFrame ? "<script>" : '<meta name="tabraft-root"');
+  if (!response.ok || response.redirected || !isOurs || html.includes("assets/waiting-"))
+    throw new Error(`${root}${path} is not available`);
+  headers.delete("Content-Encoding");
+  headers.delete("Content-Length");
+  if (path === sandboxFrame) headers.append("Content-Security-Policy", "sandbox allow-scripts"); // see sandboxAttributes
+  return { path, html, headers };
+}
+
+/** Deletes the files that neither a stored page nor the open one needs. */
+async function prune(cache: Cache, inUse: string[]): Promise<void> {
+  const windows = await worker.clients.matchAll({ includeUncontrolled: true });
+  if (windows.filter(({ frameType }) => frameType !== "nested").length > 1) return; // one may run an older version
+  const needed = new Set([...allPages, ...inUse]);
+  for (const path of allPages)
+    for (const asset of assetsOf((await (await lookUp(path))?.text()) ?? "")) needed.add(asset);
+  for (const request of await cache.keys())
+    if (!needed.has(pathOf(request.url)!)) await cache.delete(request, { ignoreVary: true });
+}

@@ -1,0 +1,40 @@
+// The page's side of offline support; see offline.service.ts. Browsers allow it on https and on localhost.
+
+import { at } from "./site";
+
+/** Asks the service worker to store a page. head is the HTML that names the files of the version that is running. */
+export interface StoreRequest {
+  page: string;
+  head: string;
+}
+
+/** Nothing is stored if the origin has fewer free bytes than this, because logs and students' work come first. */
+const minFreeBytes = 300e6;
+
+/** Has this page and its files stored for use without a network. Call it when the page has finished loading. */
+export async function storeForOffline(): Promise<void> {
+  try {
+    const { quota = Infinity, usage = 0 } = (await navigator.storage.estimate?.()) ?? {};
+    if (quota - usage < minFreeBytes) return;
+    const script = document.querySelector<HTMLMetaElement>('meta[name="service-worker"]')!.content;
+    const { installing, waiting, active } = await navigator.serviceWorker.register(script);
+    const request: StoreRequest = { page: location.href, head: document.head.innerHTML };
+    (installing ?? waiting ?? active)?.postMessage(request);
+    // Earlier versions registered a worker for /learn/ alone, whose narrower scope would take precedence.
+    const nearest = await navigator.serviceWorker.getRegistration();
+    if (nearest?.scope === at("learn/")) await nearest.unregister();
+  } catch {
+    // The browser does not allow it, or there is no network. The page works without it.
+  }
+}
+
+/** Returns the attributes of the iframe in which the lab runs untrusted code.
+ *
+ * A frame with the sandbox attribute bypasses service workers, so it cannot load offline. A stored page therefore omits
+ * the attribute, and its stored frame has the equivalent response header. The frame does nothing unless its origin is
+ * opaque. Online, the query makes the URL specific to this version, so that no HTTP cache supplies an older frame. */
+export function sandboxAttributes(): Record<string, string> {
+  if (document.documentElement.hasAttribute("data-offline")) return { src: at("lab/frame/?offline") };
+  const version = document.querySelector<HTMLScriptElement>("script[src]")?.src.replace(/.*\//, "");
+  return { sandbox: "allow-scripts", src: at(`lab/frame/?${version}`) };
+}
