@@ -13,7 +13,7 @@ import (
 const seededScript = "raft/lab/harness/seeded/seeded.js"
 
 var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/cmd/pack",
-	"www/internal/site", "raft/util/gowasm"}
+	"www/internal/site", "raft/util/gowasm", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
 
 // The site in www/dist, which the program embeds. Both have one stamp, because they write the same files.
 var (

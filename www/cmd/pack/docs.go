@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark"
@@ -67,35 +69,56 @@ type manualPage struct {
 var markdown = goldmark.New(goldmark.WithExtensions(extension.GFM),
 	goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 
+// findManual returns the chapters, the redirects and the search index. Top-level documents such as SECURITY.md are
+// chapters too if the table of contents lists them.
 func findManual(folder string) ([]page, error) {
 	all := make(manual)
-	var pages []page
 	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || path.Ext(name) != ".md" {
 			return err
 		}
-		c := &chapter{file: name, all: all}
-		if c.source, err = os.ReadFile(filepath.Join(folder, name)); err != nil {
-			return err
-		}
-		for _, h := range descendants[*ast.Heading](c.parse()) {
-			if h.Level == 1 {
-				c.title = plainText(h, c.source)
-			} else {
-				c.headings = append(c.headings, navLink{Title: plainText(h, c.source), Address: headingID(h)})
-			}
-		}
-		all[name], pages = c, append(pages, c)
-		return nil
+		return all.read(folder, name)
 	})
 	if err != nil {
 		return nil, err
 	}
-	moved, err := findRedirects(folder, all)
-	return append(pages, moved...), err
+	for _, link := range descendants[*ast.Link](all["README.md"].parse()) {
+		if name := string(link.Destination); topLevel(name) {
+			if err := all.read(folder, name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	pages, err := findRedirects(folder, all)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		pages = append(pages, all[name])
+	}
+	return append(pages, searchIndex(all)), err
 }
 
-func (c *chapter) address() string { return chapterAddress(c.file) }
+func (all manual) read(folder, name string) (err error) {
+	c := &chapter{file: name, all: all}
+	all[name] = c
+	c.source, err = os.ReadFile(filepath.Join(folder, name))
+	for _, h := range descendants[*ast.Heading](c.parse()) {
+		if h.Level == 1 {
+			c.title = plainText(h, c.source)
+		} else {
+			c.headings = append(c.headings, navLink{Title: plainText(h, c.source), Address: headingID(h)})
+		}
+	}
+	return err
+}
+
+// topLevel reports whether a name, relative to the manual, is that of a document at the top of the repository.
+func topLevel(name string) bool { return path.Dir(name) == "../.." && path.Ext(name) == ".md" }
+
+func (c *chapter) address() string {
+	if topLevel(c.file) {
+		return chapterAddress("internals/" + strings.ToLower(path.Base(c.file)))
+	}
+	return chapterAddress(c.file)
+}
 
 func (c *chapter) parse() ast.Node { return markdown.Parser().Parse(text.NewReader(c.source)) }
 
@@ -208,15 +231,25 @@ func (c *chapter) rewriteLinks(doc ast.Node, s surroundings) error {
 		}
 		*destination = []byte(address)
 	}
+	for _, link := range descendants[*ast.Link](doc) {
+		if parent := link.Parent(); len(link.Destination) == 0 {
+			for link.HasChildren() {
+				parent.InsertBefore(parent, link, link.FirstChild())
+			}
+			parent.RemoveChild(parent, link)
+		}
+	}
 	return nil
 }
 
+// resolve returns the address of a link's destination on the site, or "" if the site does not have it.
 func (c *chapter) resolve(destination string, s surroundings) (string, error) {
 	to, err := url.Parse(destination)
 	if err != nil || to.IsAbs() {
 		return destination, err
 	}
 	root, file := rootFrom(c.address()), path.Join(path.Dir(c.file), to.Path)
+	file = strings.TrimPrefix(file, "../../www/docs/")
 	switch {
 	case to.Path == "":
 		_, err := c.addressOf(to.Fragment)
@@ -224,6 +257,8 @@ func (c *chapter) resolve(destination string, s surroundings) (string, error) {
 	case c.all[file] != nil:
 		address, err := c.all[file].addressOf(to.Fragment)
 		return root + address, err
+	case topLevel(c.file) && path.Ext(file) != ".png":
+		return "", nil // these documents link to so much source code that the site has no copies of it
 	case strings.HasPrefix(file, "../examples/") && path.Ext(file) == ".html":
 		_, err := os.Stat(filepath.Join(s.src, "../docs", file))
 		return root + strings.TrimPrefix(file, "../"), err

@@ -4,7 +4,8 @@ package main
 
 import (
 	"compress/gzip"
-	"path/filepath"
+	"io/fs"
+	"os"
 )
 
 // The first `make run` packs with this build, since the first page waits for it. Without the libraries for
@@ -15,10 +16,10 @@ func compressors(bool) []compressor { return []compressor{{".gz", gzip.BestSpeed
 
 // findManual returns pages that say that the manual comes later.
 func findManual(folder string) ([]page, error) {
-	names, err := filepath.Glob(filepath.Join(folder, "*.md"))
-	pages := make([]page, len(names))
-	for i, name := range names {
-		pages[i] = waitingPage{page: templatePage(chapterAddress(filepath.Base(name)))}
+	names, err := fs.Glob(os.DirFS(folder), "*/*.md")
+	var pages []page
+	for _, name := range append(names, "README.md") {
+		pages = append(pages, waitingPage{page: templatePage(chapterAddress(name))})
 	}
 	return pages, err
 }

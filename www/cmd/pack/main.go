@@ -124,7 +124,11 @@ func run(o options) error {
 		if err != nil {
 			return err
 		}
-		pieces = append(pieces, &piece{source: p.address(), target: p.address() + "index.html", raw: body})
+		target := p.address()
+		if filepath.Ext(target) == "" {
+			target += "index.html"
+		}
+		pieces = append(pieces, &piece{source: p.address(), target: target, raw: body})
 	}
 	if err := compressAll(pieces, o.cache, o.fast); err != nil {
 		return err

@@ -1,14 +1,42 @@
-// The manual's pages need a script for the theme and the header, and to run the examples that they name.
+// The script of the manual's pages: theme, header, search, the table of contents, code blocks, and examples that run in place.
 
 import { button, h } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { applyTheme } from "../ui/theme";
+import { ManualSearch } from "./search";
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
+customElements.define("manual-search", ManualSearch);
+
+const contents = document.querySelector<HTMLDetailsElement>(".contents")!;
+const wide = matchMedia("(width > 60rem)");
+contents.open = wide.matches;
+wide.addEventListener("change", () => (contents.open = wide.matches));
+const pages = contents.querySelector("nav")!;
+pages.scrollTop = (pages.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) - pages.clientHeight / 2;
+
+for (const code of document.querySelectorAll<HTMLElement>("pre > code:not(.language-text, .language-mermaid)")) {
+  const text = code.textContent;
+  const parts = text.split(/("[^"\n]*"|(?<=^|\s)(?:\/\/|#) .*)/); // strings and comments are at the odd positions
+  code.replaceChildren(
+    ...parts.map((part, i) => (i % 2 ? h("span", { class: part.startsWith('"') ? "string" : "comment" }, part) : part)),
+  );
+  if (!isSecureContext) continue; // no clipboard
+  const copy = button("Copy", () => void navigator.clipboard.writeText(text).then(() => (copy.textContent = "Copied")));
+  copy.addEventListener("blur", () => (copy.textContent = "Copy"));
+  const listing = h("div", { class: "listing" });
+  code.parentElement!.replaceWith(listing);
+  listing.append(code.parentElement!, copy);
+}
+
+// Keyboard users can scroll wide blocks only if these take the focus.
+for (const block of document.querySelectorAll<HTMLElement>("main :is(pre, table)")) {
+  if (block.scrollWidth > block.clientWidth) block.tabIndex = 0;
+}
 
 for (const link of document.querySelectorAll<HTMLAnchorElement>("main a[href*='examples/'][href$='.html']")) {
-  const run = button("Run it here, in two frames", () => {
+  const run = button("Run in two frames", () => {
     const frames = [1, 2].map((n) => h("iframe", { src: link.href, title: `${link.textContent}, frame ${n}` }));
     (link.closest("p, li, table") ?? link).after(h("div", { class: "frames" }, ...frames));
     run.remove();

@@ -1,0 +1,57 @@
+// Finds and ranks the sections of the manual that match a query.
+
+/** A section of the search index, which www/cmd/pack/docs_search.go writes. */
+export interface Section {
+  page: string;
+  heading: string;
+  address: string;
+  text: string;
+}
+
+const stopWords = new Set("a an and are can do does for how i in is it my of on the to what when with".split(" "));
+
+/** Returns a pattern for each word of a query. It matches from the start of a word, with any ending. */
+export function patternsOf(query: string): RegExp[] {
+  const words = query.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
+  const significant = words.filter((word) => !stopWords.has(word));
+  return (significant.length > 0 ? significant : words).slice(0, 10).map((word) => {
+    const stem = word.replace(/(?<=.{4})(ability|able|ation|ing|ies|ed|es|e|s|y)$/, "");
+    return new RegExp(`(?<![\\p{L}\\p{N}])${stem}[\\p{L}\\p{N}]*`, "giu");
+  });
+}
+
+/** Returns the sections that match the most patterns, best first. Titles, rare words and phrases weigh more. */
+export function rank(sections: Section[], patterns: RegExp[]): Section[] {
+  const count = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
+  const results = sections.map((section) => ({ section, matched: 0, score: 0 }));
+  for (const pattern of patterns) {
+    const weights = sections.map(
+      ({ page, heading, text }) =>
+        4 * count(heading || page, pattern) + count(page, pattern) + Math.log2(1 + count(text, pattern)),
+    );
+    const rarity = Math.log(1 + sections.length / weights.filter((weight) => weight > 0).length);
+    results.forEach((result, i) => {
+      if (!weights[i]) return;
+      result.matched++;
+      result.score += weights[i] * rarity;
+    });
+  }
+  if (patterns.length > 1) {
+    const phrase = new RegExp(patterns.map(({ source }) => source).join(".{1,3}"), "iu");
+    for (const result of results)
+      if (phrase.test(`${result.section.heading} ${result.section.text}`)) result.score *= 3;
+  }
+  return results
+    .filter(({ matched }) => matched > 0)
+    .sort((a, b) => b.matched - a.matched || b.score - a.score)
+    .map(({ section }) => section);
+}
+
+/** Returns the text around the first match, split so that the parts at odd positions are matches. */
+export function excerpt(text: string, patterns: RegExp[]): string[] {
+  const any = new RegExp(`(${patterns.map(({ source }) => source).join("|")})`, "iu");
+  const first = text.search(any);
+  const start = first > 50 ? text.lastIndexOf(" ", first - 40) + 1 : 0;
+  const end = text.indexOf(" ", start + 150);
+  return `${start > 0 ? "… " : ""}${end < 0 ? text.slice(start) : `${text.slice(start, end)} …`}`.split(any);
+}
