@@ -93,5 +93,5 @@ bench-signaling: build ## open 10,000 tabs at our signaling server, peerjs's and
 		npm install --no-save --prefix build/rivals --silent peer@1.0.2 y-webrtc@10.3.0
 	@$(GO) build -o build/bench-signaling ./signaling/bench
 	@ulimit -n $$(ulimit -Hn) && taskset -c 1 build/bench-signaling
-screenshot: ## take the README's picture, www/screenshot.png
+screenshot: ## make the README's animation and the manual's pictures; RUN=failover selects one
 	$(DEV)

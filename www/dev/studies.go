@@ -59,5 +59,5 @@ func benchNetwork(r *testRun) error {
 }
 
 func screenshot(r *testRun) error {
-	return r.inBrowsers(r.one("TestScreenshot", ""), r.anySite(), "TABRAFT_SHOT="+r.abs("www/screenshot.png"))
+	return r.inBrowsers(r.one("TestScreenshot", ""), r.anySite(), "TABRAFT_SHOT=1")
 }

@@ -29,7 +29,7 @@
 //	suspend.go        ways to suspend a tab and wake it
 //	traces.go         files about a failed test, under traces/
 //	display.go        a virtual screen, for a headed browser
-//	picture.go        makes a screenshot small
+//	picture.go        encodes small PNG and GIF files
 //	peer.go           `tabraft peer` as a process
 //	gotest.go         runs GOOS=js test binaries in a tab
 //
@@ -53,7 +53,7 @@
 //	TABRAFT_LONG      any value runs the long forms of tests of suspension
 //	                  and churn: a minute of sleep, 20 tabs
 //	MINUTES           how long TestSoak lasts
-//	TABRAFT_SHOT      file to write the README's screenshot to
+//	TABRAFT_SHOT      any value runs TestScreenshot
 //	TABRAFT_LOOK      any value keeps the pictures of TestLayout, under traces/
 //
 // As root on Linux the tests run in their own network namespace, so nothing leaves the machine.

@@ -1,102 +1,109 @@
 package e2e
 
 import (
+	"bytes"
 	"fmt"
+	"image"
+	"image/draw"
+	"image/png"
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/chromedp/kb"
+	"time"
 
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
-// TestScreenshot makes the README's picture: three servers, a leader, commands. It also makes the pictures
-// that chats show for a link to a page, www/src/ui/cards.
+// TestScreenshot makes the README's animation, the manual's pictures, and the preview cards for links to the pages. It
+// drives the pages through their script interfaces, so that it does not depend on their wording.
 func TestScreenshot(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_SHOT") != "", "make screenshot")
-	path := os.Getenv("TABRAFT_SHOT")
-	r := startRoom(t, browserOptions{})
-	tabs := r.openTabs(3)
-	leader := r.waitCluster(3, tabs...)
-	tb := except(tabs, leader)[0]
-	tb.front()
-	tb.view(1280, 800, "light")
-	tb.press("/")
-	for _, c := range []struct{ line, answer string }{
-		{"put colour green", `colour = "green"`},
-		{"put shape circle", `shape = "circle"`},
-		{"cas colour green blue", `colour = "blue"`},
-	} {
-		tb.press(c.line + kb.Enter)
-		waitText(t, tb, answers, c.answer, spreadTimeout)
+	t.Run("failover", recordFailover)
+	open := func(t *testing.T, page, ready string) *tab {
+		tb := startBrowser(t, browserOptions{}).open(startServer(t).url + page)
+		tb.view(1200, 720, "light")
+		waitTrue(t, tb, page, labBuildTimeout, ready)
+		return tb
 	}
-	r.acked["colour"] = "blue"
-	r.waitAcked(tabs...)
-	waitText(t, tb, "tabraft-log", "shape = circle", spreadTimeout)
-	tb.keepPicture(path, 150_000)
-
-	cards := filepath.Join(filepath.Dir(path), "src", "cards")
-	must.Succeed(t, os.MkdirAll(cards, 0o755))
-	tb.card(1.25)
-	tb.eval(`document.querySelector("tabraft-ring").style.gridArea = "1 / 1 / span 2 / span 2";
-		for (const part of document.querySelectorAll("tabraft-banner, tabraft-facts, tab-set, tabraft-console")) part.hidden = true`, nil)
-	tb.keepPicture(filepath.Join(cards, "tabs.png"), 60_000)
-
-	tb = r.browser.open(r.server.url + "embed/#" + election)
-	tb.card(1.5)
-	stageHas(t, tb, "a candidate", `s.servers.some((x) => x.role === "candidate")`)
-	tb.keepPicture(filepath.Join(cards, "learn.png"), 60_000)
-
-	tb = r.browser.open(r.server.url + "lab/bugs/")
-	tb.card(1.5)
-	waitText(t, tb, ".panel", "Run 1", loadTimeout)
-	tb.eval(fmt.Sprintf(`(async () => {
-		const { story } = (await (await fetch(document.querySelector("meta[name=bugs]").content)).json())[%d], mistake = story.events.pop(), place = Math.max(...mistake.proof);
-		mistake.at = story.events[place].at;
-		mistake.rule = "S3 commits what 2 of 5 have";
-		story.events.splice(place + 1, 0, mistake);
-		for (const part of document.querySelectorAll("tabraft-header, .panel, story-logs")) part.hidden = true;
-		document.querySelector("main").style.display = "flex";
-		document.querySelector(".run").style.flex = 1;
-		const diagram = document.querySelector("story-diagram");
-		diagram.setStory({ servers: [], events: [], end: 0 });
-		diagram.setStory(story);
-		diagram.prove([...mistake.proof, place + 1]);
-		diagram.centre(mistake.at);
-	})()`, committedTooEarly), nil)
-	tb.keepPicture(filepath.Join(cards, "lab.png"), 60_000)
-}
-
-// election is a moment of the stage, as a link to it names it: a candidate asks for votes.
-const election = "s=JYzLDYMwFATvrmIriAA_C3JwMS9hEUg4tmxDlO7D5zir2Umr_tD1j966UMyHX7ToYCFwqEtg3KpvXRMKZmquL-rBzckpc4-VPk4TCjl6GUSeJl1BexjmnbXMWKkj873L-TR_&at=439.694"
-
-// committedTooEarly is the place of this run among those of /lab/bugs/.
-const committedTooEarly = 2
-
-// card gives the page the size of a picture for chats, 1200 x 630, with larger text.
-func (tb *tab) card(scale float64) {
-	tb.browser.t.Helper()
-	mustCall(tb, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
-		Width: int64(1200 / scale), Height: int64(630 / scale), DeviceScaleFactor: scale,
+	t.Run("cluster", func(t *testing.T) {
+		r := startRoom(t, browserOptions{})
+		tabs := r.openTabs(3)
+		tb := except(tabs, r.waitCluster(3, tabs...))[0]
+		tb.front()
+		tb.view(1200, 720, "light")
+		tb.press("/put color green\rput shape circle\r")
+		waitTrue(t, tb, "the writes", spreadTimeout, `tabraft.get("shape").then(({ value }) => value === "circle")`)
+		tb.savePictures("cluster", "tabs")
+	})
+	t.Run("lesson", func(t *testing.T) {
+		tb := open(t, "learn/#3", "stage.goals().length > 0")
+		tb.eval(`stage.pause(), stage.run("propose leader x=1\nplay 60ms\ncrash leader\nplay 400ms")`, nil)
+		tb.savePictures("lesson", "learn")
+	})
+	t.Run("lab", func(t *testing.T) {
+		tb := open(t, "lab/", "lab.files().length > 0")
+		tb.eval(`lab.build().then(() => true)`, nil)
+		tb.savePictures("lab", "")
+		tb.writeFiles("", textbookWith(t, "election.go", "rf.votedFor = args.CandidateId", "_ = args"))
+		must.Succeed(t, tb.evalWithin(labBuildTimeout, `(async () => {
+			await lab.build()
+			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
+		})()`, nil))
+		time.Sleep(10 * time.Second) // the page looks for a shorter run
+		tb.savePictures("failure", "lab")
+	})
+	t.Run("class", func(t *testing.T) {
+		b := startBrowser(t, browserOptions{})
+		teacher, link := b.openClass(startServerAt(t, "").url)
+		for i := range 4 {
+			student := b.openAs(link)
+			me(t, student)
+			waitTrue(t, student, "the lesson", loadTimeout, "stage.goals().length > 0")
+			if i > 0 {
+				student.eval(firstLesson, nil)
+			}
+			student.eval(fmt.Sprintf("stage.lesson(%d).then(() => stage.pause())", i+1), nil)
+		}
+		teacher.front()
+		teacher.view(1200, 720, "light")
+		waitTrue(t, teacher, "the students", loadTimeout, "classroom.people().length === 4")
+		time.Sleep(5 * time.Second) // the board is redrawn
+		teacher.savePictures("class", "")
 	})
 }
 
-// keepPicture writes a picture of the page into a file, which may have so many bytes.
-func (tb *tab) keepPicture(path string, most int) {
-	t := tb.browser.t
-	t.Helper()
-	tb.eval(`new Promise((done) => setTimeout(done, 500))`, nil) // messages on their way arrive
-	picture, err := tb.screenshot()
-	must.Succeed(t, err)
-	if picture, err = smallPNG(picture); err != nil {
-		t.Fatal(err)
+// savePictures saves the page as a picture of the manual and, unless card is empty, as a preview card.
+func (tb *tab) savePictures(picture, card string) {
+	save := func(file string) {
+		time.Sleep(2 * time.Second) // transitions end
+		data, err := encodePNG(tb.capture())
+		must.Succeed(tb.browser.t, err)
+		saveImage(tb.browser.t, file, data, 150_000)
 	}
-	if len(picture) > most {
-		t.Errorf("%s has %d bytes, more than %d", path, len(picture), most)
+	save("docs/pictures/" + picture + ".png")
+	if card != "" {
+		tb.view(1200, 630, "light")
+		save("src/ui/cards/" + card + ".png")
 	}
-	must.Succeed(t, os.WriteFile(path, picture, 0o644))
-	t.Logf("%s, %d bytes", path, len(picture))
+}
+
+func (tb *tab) capture() *image.RGBA {
+	data, err := tb.screenshot()
+	must.Succeed(tb.browser.t, err)
+	decoded, err := png.Decode(bytes.NewReader(data))
+	must.Succeed(tb.browser.t, err)
+	img := image.NewRGBA(decoded.Bounds())
+	draw.Draw(img, img.Rect, decoded, image.Point{}, draw.Src)
+	return img
+}
+
+// saveImage writes a file below www.
+func saveImage(t testing.TB, file string, data []byte, limit int) {
+	if t.Logf("www/%s: %d bytes", file, len(data)); len(data) > limit {
+		t.Fatalf("the limit is %d bytes", limit)
+	}
+	file = filepath.Join("..", file)
+	must.Succeed(t, os.MkdirAll(filepath.Dir(file), 0o755))
+	must.Succeed(t, os.WriteFile(file, data, 0o644))
 }

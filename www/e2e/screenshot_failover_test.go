@@ -1,0 +1,108 @@
+package e2e
+
+import (
+	"fmt"
+	"html"
+	"image"
+	"image/draw"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/util/must"
+)
+
+// The geometry of the animation, in pixels.
+const (
+	paneWidth, paneHeight = 400, 560
+	paneGap, paneTop      = 12, 92
+)
+
+// A recording shows tabs side by side, below a caption and their titles.
+type recording struct {
+	tabs     []*tab // nil for a closed one
+	backdrop *tab
+	frames   []*image.RGBA
+	delays   []int
+}
+
+// recordFailover makes the README's animation.
+func recordFailover(t *testing.T) {
+	r := startRoom(t, browserOptions{})
+	rec := &recording{backdrop: r.openWith("about:blank", openOptions{window: true})}
+	rec.backdrop.view(3*paneWidth+4*paneGap, paneTop+paneHeight+paneGap, "light")
+	r.openTab = func() *tab { return r.openWith(r.server.url, openOptions{window: true}) }
+	rec.tabs = r.openTabs(3)
+	leader := r.waitCluster(3, rec.tabs...)
+	for _, tb := range rec.tabs {
+		tb.view(paneWidth, paneHeight, "light")
+		// The panes are small, so they show only the ring and the console.
+		tb.eval(`for (const part of document.querySelectorAll("body > :not(main), main > :not(tabraft-ring, tabraft-console)"))
+			part.style.setProperty("display", "none", "important")`, nil)
+	}
+	followers := except(rec.tabs, leader)
+
+	rec.record("Three tabs form a Raft cluster. The ★ leads.", 12, 100)
+	rec.typeInto(followers[0], "Write in one tab.", "put color green")
+	waitTrue(t, leader, "the write", spreadTimeout, `tabraft.get("color").then(({ value }) => value === "green")`)
+	rec.record("The write is replicated and committed.", 8, 120)
+	rec.record("Now close the leader.", 4, 80)
+	rec.tabs[slices.Index(rec.tabs, leader)] = nil
+	leader.close()
+	r.waitLeader(leadTimeout, 3, followers...)
+	rec.record("The other two have a new leader, in a new term.", 14, 160)
+	rec.typeInto(followers[1], "Read in another tab.", "get color")
+	waitText(t, followers[1], answers, "green", spreadTimeout)
+	rec.record("The write has survived.", 8, 220)
+
+	data, err := encodeGIF(rec.frames, rec.delays)
+	must.Succeed(t, err)
+	saveImage(t, "failover.gif", data, 1_500_000)
+}
+
+func (rec *recording) typeInto(tb *tab, caption, command string) {
+	tb.press("/")
+	for word := range strings.SplitAfterSeq(command, " ") {
+		tb.press(word)
+		rec.record(caption, 1, 35)
+	}
+	tb.press("\r")
+}
+
+// record adds frames of a tenth of a second each, and holds the last one for some hundredths of a second.
+func (rec *recording) record(caption string, frames, hold int) {
+	backdrop := rec.drawBackdrop(caption)
+	for range frames {
+		frame := image.NewRGBA(backdrop.Rect)
+		copy(frame.Pix, backdrop.Pix)
+		for i, tb := range rec.tabs {
+			if tb != nil {
+				pane := tb.capture()
+				draw.Draw(frame, pane.Rect.Add(image.Pt(paneLeft(i), paneTop)), pane, image.Point{}, draw.Src)
+			}
+		}
+		rec.frames, rec.delays = append(rec.frames, frame), append(rec.delays, 10)
+	}
+	rec.delays[len(rec.delays)-1] = hold
+}
+
+func paneLeft(i int) int { return paneGap + i*(paneWidth+paneGap) }
+
+func (rec *recording) drawBackdrop(caption string) *image.RGBA {
+	page := `<style>body { margin: 0; background: #1f2733; color: #fff; font: 16px system-ui, sans-serif }
+		h1 { margin: 12px; font-size: 26px; text-align: center }
+		div { position: absolute; box-sizing: border-box; overflow: hidden; white-space: nowrap; text-overflow: ellipsis }
+		</style><h1>` + html.EscapeString(caption) + "</h1>"
+	for i, tb := range rec.tabs {
+		title, style := "Tab closed", fmt.Sprintf("border: 2px dashed #8593a4; text-align: center; font-size: 22px; "+
+			"height: %[1]dpx; line-height: %[1]dpx", paneHeight+32)
+		if tb != nil {
+			tb.eval("document.title", &title)
+			style = "height: 32px; padding: 6px 12px; border-radius: 8px 8px 0 0; background: #dde3ea; color: #17202b"
+		}
+		page += fmt.Sprintf(`<div style="left: %dpx; top: %dpx; width: %dpx; %s">%s</div>`,
+			paneLeft(i), paneTop-32, paneWidth, style, html.EscapeString(title))
+	}
+	rec.backdrop.eval(fmt.Sprintf("void (document.body.innerHTML = %q)", page), nil)
+	return rec.backdrop.capture()
+}
