@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"
@@ -156,5 +157,16 @@ func (p *program) hear(part string) string {
 		case <-limit:
 			p.t.Fatalf("no line has %s: %q", part, seen)
 		}
+	}
+}
+
+func TestPeerCallsOfTheManual(t *testing.T) {
+	base := startServe(t, "-addr", "127.0.0.1:0").base
+	calls := newPeerCalls()
+	calls.server.Store(startServer(t, client.RandomRoom(), base, true))
+	var out strings.Builder
+	must.Succeed(t, calls.serve(t.Context(), strings.NewReader(doctest.Blocks(t)[0]), &out))
+	if answers := out.String(); strings.Contains(answers, `"code"`) || !strings.Contains(answers, `{"color":"blue"}`) {
+		t.Errorf("the answers are:\n%s", answers)
 	}
 }

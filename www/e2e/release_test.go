@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -28,9 +29,9 @@ func makeRelease(t *testing.T, repository string) string {
 	output(t, "../..", "sh", "-c", `mkdir "$0/build" && cp -pR www/dist "$0/www" &&
 		cp -pR build/*.* build/stamps build/pack build/npm build/packages "$0/build"`, folder)
 	t.Setenv("MAKEFLAGS", "")
-	output(t, folder, "make", "release", "TAG=v1.0.0", "MODULE="+onGitHub+"/tabraft",
-		"PLATFORMS="+runtime.GOOS+"/"+runtime.GOARCH, "PACK=-fast")
-	output(t, folder, "git", "push", "--quiet", "origin", "v1.0.0")
+	t.Setenv("PLATFORMS", runtime.GOOS+"/"+runtime.GOARCH)
+	t.Setenv("PACK", "-fast")
+	output(t, folder, "sh", "-ec", strings.ReplaceAll(doctest.Find(t, "make release"), "HOST", onGitHub))
 	return filepath.Join(folder, "build/release")
 }
 

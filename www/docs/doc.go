@@ -1,0 +1,5 @@
+// Package docs holds the manual, whose table of contents is README.md. Its tests check the length, the links and the
+// code blocks of all documentation, and generate the reference of commands and limits from the code.
+package docs
+
+//go:generate go test -run TestReferenceIsCurrent -update

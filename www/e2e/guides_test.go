@@ -1,0 +1,137 @@
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"tabraft/raft/util/doctest"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// These tests run the code blocks of the README and the JavaScript guides, each of which names its test: see package doctest.
+
+func TestCommandsOfTheREADME(t *testing.T) {
+	tier.Nightly(t)
+	clone, address := filepath.Join(t.TempDir(), "tabraft"), "127.0.0.1:"+freePort(t)
+	output(t, "../..", "git", "clone", "--quiet", ".", clone)
+	lines := doctest.Lines(t)
+	t.Setenv("MAKEFLAGS", "")
+	t.Setenv("ADDR", address)
+	t.Run("run", func(t *testing.T) {
+		run := exec.Command("sh", "-c", lines[0])
+		run.Dir, run.SysProcAttr = clone, &syscall.SysProcAttr{Setpgid: true} // includes its background builds
+		must.Succeed(t, run.Start())
+		defer run.Wait()
+		defer syscall.Kill(-run.Process.Pid, syscall.SIGKILL)
+		waitFor(t, "the first page", cloneTimeout, func() error { return tryGet("http://" + address + "/") })
+	})
+	t.Setenv("PKG", "./raft/wire") // the gate runs the whole tier
+	t.Setenv("RUN", "")
+	if out := output(t, clone, "sh", "-c", lines[1]); !strings.Contains(out, "raft/wire") {
+		t.Errorf("%s says:\n%s", lines[1], out)
+	}
+}
+
+func TestMachineGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	inNode(t, "--input-type=module", "-e", `import assert from "node:assert/strict"
+		const outer = await createRoom({ members: 1 }), [cluster] = outer.members
+		`+strings.Join(doctest.Blocks(t), "")+`
+		await next.ready
+		assert.deepEqual(next.state, { price: 10, bidder: cluster.state().id, closed: false })
+		await assert.rejects(next.dispatch({ price: 9 }), /Bid more than 10/)
+		await outer.close()`)
+}
+
+// pageWith serves a page whose module is a script, and returns its address. The script can import "tabraft". When it
+// has finished, its cluster is window.tabraft.
+func pageWith(t *testing.T, script func() string) string {
+	t.Helper()
+	mux := http.NewServeMux()
+	mux.Handle("/", http.FileServer(http.Dir("../../build/npm")))
+	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `<!doctype html><meta charset="utf-8">
+			<script type="importmap">{"imports": {"tabraft": "./tabraft.js"}}</script>
+			<script type="module">%s; window.tabraft = cluster</script>`, script())
+	})
+	return below(t, "/app", mux)
+}
+
+func TestJavaScriptOfTheREADME(t *testing.T) {
+	tier.Nightly(t)
+	script := doctest.Blocks(t)[0] + "window.value = value"
+	tb := startBrowser(t, browserOptions{}).open(pageWith(t, func() string { return script }))
+	waitTrue(t, tb, "the value", gatherTimeout, `window.value === "green"`)
+}
+
+func TestJavaScriptGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	script := `const fetch = async () => new Response("", { headers: { ETag: "7" } })
+		const print = (job, fence) => { window.fence = fence }, poll = (signal) => { window.polls = !signal.aborted }
+		` + strings.Join(doctest.Blocks(t), "")
+	tb := startBrowser(t, browserOptions{}).open(pageWith(t, func() string { return script }))
+	waitTrue(t, tb, "the lock and the poller", gatherTimeout, `window.fence > 0 && window.polls === true`)
+	for key, want := range map[string]string{"color": "green", "n": "1", "owner": "Mia", "online/mia": "Mia", "last job": "7"} {
+		if got := tb.get(key).value(); got != want {
+			t.Errorf("%s is %s, want %s", key, got, want)
+		}
+	}
+}
+
+func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
+	tier.Nightly(t)
+	script, signaling := doctest.Blocks(t)[0], startServer(t)
+	page := pageWith(t, func() string { return strings.Replace(script, "https://raft.example.org/", signaling.url, 1) })
+	signaling.stop()
+	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/app/")}
+	signaling.start()
+
+	first := startBrowser(t, browserOptions{}).open(page)
+	c := newCluster[*tab](t)
+	c.waitCluster(1, first)
+	var link string
+	first.eval("tabraft.state().room.link", &link)
+	second := startBrowser(t, browserOptions{}).open(link)
+	c.waitCluster(2, first, second)
+	c.put(second, "color", "green")
+	c.waitAcked(first, second)
+}
+
+func TestConsoleExamples(t *testing.T) {
+	tier.Nightly(t)
+	r := startRoom(t, browserOptions{})
+	tabs := r.openTabs(3)
+	r.waitCluster(3, tabs...)
+	simulator := r.open(r.server.url + "learn/#s=")
+	waitTrue(t, simulator, "the simulator", loadTimeout, "window.stage !== undefined")
+	for _, code := range doctest.Blocks(t) {
+		tb := tabs[0]
+		if regexp.MustCompile(`\bstage\.`).MatchString(code) {
+			tb = simulator
+		}
+		tb.eval("(async () => {"+code+"})()", nil)
+	}
+	waitTrue(t, tabs[1], "slow motion", spreadTimeout, "tabraft.state().teaching.slow === 10")
+	waitTrue(t, simulator, "one crashed server", spreadTimeout, "stage.state().servers.filter((s) => !s.up).length === 1")
+}
+
+func TestFormerAddressesAndSearchOfTheManual(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(plainFiles(t) + "docs/go/#backup")
+	waitTrue(t, tb, "the new page", loadTimeout, `location.href.endsWith("/docs/operate/cluster/#back-up-and-restore") &&
+		document.querySelector("manual-search input") !== null`)
+	tb.press("/guarantees")
+	waitText(t, tb, "#search-results", "Guarantees and failure model", spreadTimeout)
+	tb.press("\r")
+	waitText(t, tb, "main h1", "Guarantees", loadTimeout)
+}
