@@ -14,10 +14,10 @@ import (
 	"tabraft/raft/lab/tool/grade"
 )
 
-// lab_grade_finish.go: what `tabraft lab grade` writes and says once everybody is graded.
+// lab_grade_finish.go: the files and the summary that `tabraft lab grade` writes at the end.
 
-// removeUploads deletes what an earlier call has made for uploading, so that a call that is stopped leaves no old
-// grades to be uploaded by mistake.
+// removeUploads deletes the upload files of an earlier call, so that an interrupted call leaves no stale grades that
+// could be uploaded by mistake.
 func (c *gradedClass) removeUploads() error {
 	names := []string{filepath.Join(c.options.Folder, grade.FeedbackFile)}
 	if c.table != "" {
@@ -32,44 +32,44 @@ func (c *gradedClass) removeUploads() error {
 }
 
 // finish prints the grades, and writes the files for the platform.
-func (c *gradedClass) finish(all []*grade.Marks) error {
+func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	var undecided, zero []string
 	for _, m := range all {
 		points := fmt.Sprint(m.Points)
-		if m.Decide != "" {
+		if m.Remedy != "" {
 			points, undecided = "-", append(undecided, label(m.Identity))
-		} else if m.Why != "" {
+		} else if m.Problem != "" {
 			zero = append(zero, label(m.Identity))
 		}
-		line := fmt.Sprintf("%8s of %v  %s", points, m.Of, label(m.Identity))
+		line := fmt.Sprintf("%8s of %v  %s", points, m.MaxPoints, label(m.Identity))
 		if reason := m.Reason(); reason != "" {
 			line += "  " + reason
 		}
 		fmt.Fprintln(c.out, line)
-		c.printAdvice(m.Decide)
+		c.printAdvice(m.Remedy)
 	}
 	for _, mistake := range grade.Mistakes(all) {
 		fmt.Fprintf(c.out, "%d of %d: %q\n", mistake.People, len(all), mistake.Rule)
 	}
-	fmt.Fprintf(c.out, "\n%s is the table; open %s in a browser.\n",
-		filepath.Join(c.dir, grade.MarksFile), filepath.Join(c.options.Folder, "index.html"))
+	fmt.Fprintf(c.out, "\nThe grades are in %s. For details, open %s in a browser.\n",
+		filepath.Join(c.dir, grade.TableFile), filepath.Join(c.options.Folder, "index.html"))
 	if c.similar != "" {
-		if err := grade.WriteSimilar(c.similar, c.hands, c.options.Points.Service); err != nil {
+		if err := grade.WriteSimilar(c.similar, c.submissions, c.options.Points.Service); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.out, "%s has the submissions, and in base what everybody was given.\n", c.similar)
+		fmt.Fprintf(c.out, "%s has the submissions, with the starter code in its folder base.\n", c.similar)
 	}
 	filled, err := c.writeTable(all)
 	if err == nil {
 		err = c.writeFeedback(all, filled)
 	}
-	c.list("0 points, because there is nothing that can be built", zero)
+	c.list("0 points, because the code is missing or does not compile", zero)
 	c.list("NO GRADE yet, for the reasons above", undecided)
 	return err
 }
 
 // writeTable writes a copy of -table with the grades. Without that flag it returns nil.
-func (c *gradedClass) writeTable(all []*grade.Marks) (*grade.Filled, error) {
+func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) {
 	if c.table == "" {
 		return nil, nil
 	}
@@ -96,14 +96,14 @@ func (c *gradedClass) writeTable(all []*grade.Marks) (*grade.Filled, error) {
 	default:
 		upload = " Upload it."
 	}
-	fmt.Fprintf(c.out, "%s is your table, with %s in the column %q.%s\n",
+	fmt.Fprintf(c.out, "%s is a copy of your table, with %s in the column %q.%s\n",
 		name, counted(filled.Written, "new grade"), filled.Column, upload)
 	c.listRows(filled)
 	return filled, nil
 }
 
-func (c *gradedClass) writeFeedback(all []*grade.Marks, filled *grade.Filled) error {
-	archive, byHand, err := grade.Feedback(c.hands, all, filled, c.options, reportPage)
+func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled) error {
+	archive, undelivered, err := grade.Feedback(c.submissions, all, filled, c.options, reportPage)
 	if err != nil {
 		return err
 	}
@@ -111,9 +111,9 @@ func (c *gradedClass) writeFeedback(all []*grade.Marks, filled *grade.Filled) er
 	if err := os.WriteFile(name, archive, 0o644); err != nil {
 		return err
 	}
-	fmt.Fprintf(c.out, "%s has a page for each student. %s\n", name,
+	fmt.Fprintf(c.out, "%s has a feedback page for each student. %s\n", name,
 		cmp.Or(c.tells.Words(time.Now()), "The pages show everything; -tells limits that."))
-	switch platforms := (&grade.Download{Submissions: c.hands}).Platforms(); {
+	switch platforms := (&grade.Download{Submissions: c.submissions}).Platforms(); {
 	case slices.Contains(platforms, grade.Moodle):
 		fmt.Fprintln(c.out, `In Moodle, choose "Upload multiple feedback files in a zip".`)
 		if filled == nil || filled.Platform != grade.Moodle {
@@ -126,6 +126,6 @@ func (c *gradedClass) writeFeedback(all []*grade.Marks, filled *grade.Filled) er
 	if c.tells != nil {
 		fmt.Fprintf(c.out, "%s has the same pages.\n", filepath.Join(c.options.Folder, grade.StudentsFolder))
 	}
-	c.list("Not in the archive, because the platform could not tell whose they are; send their pages yourself", byHand)
+	c.list("Not in the archive, because the platform could not assign their pages; send those yourself", undelivered)
 	return nil
 }

@@ -16,20 +16,20 @@ import (
 	"tabraft/raft/lab/tool/grade"
 )
 
-// lab_grade_plan.go: what `tabraft lab grade` checks and says before it grades.
+// lab_grade_plan.go: the checks and the plan that `tabraft lab grade` prints before grading.
 
-// A gradedClass is a folder of submissions while it is graded.
+// A gradedClass holds the state of one run of the command on a folder of submissions.
 type gradedClass struct {
 	*gradeFlags
-	dir     string
-	options grade.Options
-	out     io.Writer
-	hands   []*grade.Submission
+	dir         string
+	options     grade.Options
+	out         io.Writer
+	submissions []*grade.Submission
 	// tableFile is the content of -table. It is read once, because grading takes long.
 	tableFile []byte
 }
 
-// makePlan finds the submissions, checks all that can be checked without grading, and prints it. It writes no file.
+// makePlan finds the submissions, validates the inputs, and prints what will be graded. It writes no files.
 func (c *gradedClass) makePlan(ctx context.Context) error {
 	choices := filepath.Join(c.dir, grade.ChoicesFile)
 	own := []string{c.points, c.table, c.similar, filepath.Join(c.dir, pointsFile), choices}
@@ -46,10 +46,10 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.hands = download.Submissions
+	c.submissions = download.Submissions
 	text, err := os.ReadFile(choices)
 	if err == nil {
-		err = grade.ReadChoices(text, c.hands)
+		err = grade.ReadChoices(text, c.submissions)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("%s: %w", choices, err)
@@ -58,16 +58,16 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	for _, p := range download.Platforms() {
 		platforms = append(platforms, string(p))
 	}
-	fmt.Fprintf(c.out, "Found %s in %s: %s.\n\n", counted(len(c.hands), "submission"), c.dir,
+	fmt.Fprintf(c.out, "Found %s in %s: %s.\n\n", counted(len(c.submissions), "submission"), c.dir,
 		strings.Join(platforms, "; "))
-	var planned []*grade.Marks
-	for _, h := range c.hands {
+	var planned []*grade.Scorecard
+	for _, h := range c.submissions {
 		selection, err := grade.Select(h, c.options.Points.Service)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		// No cell has this grade, so the table names all that are filled.
-		planned = append(planned, &grade.Marks{Identity: h.Identity, Selection: selection, Points: -1})
+		// No cell holds -1, so a trial fill reports every cell that already has a grade.
+		planned = append(planned, &grade.Scorecard{Identity: h.Identity, Selection: selection, Points: -1})
 		c.printSelection(h.Identity, selection)
 	}
 	fmt.Fprintln(c.out)
@@ -93,12 +93,12 @@ func label(who grade.Identity) string {
 func (c *gradedClass) printSelection(who grade.Identity, s grade.Selection) {
 	what := s.Source
 	switch {
-	case s.Decide != "":
-		what = "NO GRADE: " + grade.FirstLine(s.Why)
-	case s.Why != "":
-		what = "0 points: " + grade.FirstLine(s.Why)
+	case s.Remedy != "":
+		what = "NO GRADE: " + grade.FirstLine(s.Problem)
+	case s.Problem != "":
+		what = "0 points: " + grade.FirstLine(s.Problem)
 	case what == ".":
-		what = "the Go files at its top"
+		what = "the Go files in its top folder"
 	}
 	if who.Late {
 		what += " (late)"
@@ -110,7 +110,7 @@ func (c *gradedClass) printSelection(who grade.Identity, s grade.Selection) {
 	if len(s.Unused) > 0 {
 		fmt.Fprintf(c.out, "      not used: %s\n", strings.Join(s.Unused, ", "))
 	}
-	c.printAdvice(s.Decide)
+	c.printAdvice(s.Remedy)
 }
 
 func (c *gradedClass) printAdvice(decide string) {
@@ -123,22 +123,22 @@ func (c *gradedClass) printPoints() {
 	p := c.options.Points
 	runs := fmt.Sprintf("%s of each", counted(p.Runs, "run"))
 	if p.Adaptive {
-		runs = fmt.Sprintf("up to %s, fewer while they agree", runs)
+		runs = fmt.Sprintf("up to %s, fewer if the results agree", runs)
 	}
 	rule := fmt.Sprintf("a test counts if %.4g%% of its runs pass", 100*p.Reliable)
 	if p.Reliable == 0 {
-		rule = "each run that passes gives its share"
+		rule = "points are proportional to the passed runs"
 	}
-	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s; %s.\n", len(p.Of), p.Most(), runs, rule)
+	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s; %s.\n", len(p.ByTest), p.Total(), runs, rule)
 	if p.Course == nil {
-		fmt.Fprintln(c.out, "They are the course's steps in the lab's own tests; -course uses your own test files.")
+		fmt.Fprintln(c.out, "These are the lab's versions of the course's tests; -course uses your own test files.")
 		return
 	}
-	fmt.Fprintf(c.out, "They are those in %s. No submission can change: %s.\n", p.Course.Dir,
+	fmt.Fprintf(c.out, "The tests come from %s. Submissions cannot replace these files: %s.\n", p.Course.Dir,
 		strings.Join(p.Course.TesterFiles(), ", "))
 }
 
-func (c *gradedClass) planTable(planned []*grade.Marks) error {
+func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 	file, err := os.Open(c.table)
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (c *gradedClass) planTable(planned []*grade.Marks) error {
 	}
 	scale := "the points as they are, because the table names no maximum (-max sets one)"
 	if filled.Max > 0 {
-		scale = fmt.Sprintf("%v for the full %v points", filled.Max, c.options.Points.Most())
+		scale = fmt.Sprintf("%v for the full %v points", filled.Max, c.options.Points.Total())
 	}
 	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s. Its copy %s gets, in the column %q, %s.\n", c.table,
 		cmp.Or(string(filled.Platform), "your own list"), filled.Format, counted(filled.Rows, "row"),
@@ -162,7 +162,7 @@ func (c *gradedClass) planTable(planned []*grade.Marks) error {
 	return nil
 }
 
-func (c *gradedClass) fillTable(all []*grade.Marks) (*grade.Filled, error) {
+func (c *gradedClass) fillTable(all []*grade.Scorecard) (*grade.Filled, error) {
 	filled, err := grade.FillTable(c.tableFile, c.fill, all)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.table, err)
@@ -170,7 +170,7 @@ func (c *gradedClass) fillTable(all []*grade.Marks) (*grade.Filled, error) {
 	return filled, nil
 }
 
-// tableCopy returns the name of the table with the grades. It is never that of the teacher's own.
+// tableCopy returns the path for the copy of -table, which is never the path of an input.
 func (c *gradedClass) tableCopy(extension string) string {
 	name := filepath.Join(c.options.Folder, strings.TrimSuffix(filepath.Base(c.table), filepath.Ext(c.table)))
 	for grade.SameFile(name+extension, c.table) || grade.SameFile(name+extension, c.points) {
@@ -181,11 +181,11 @@ func (c *gradedClass) tableCopy(extension string) string {
 
 // listRows names the rows and submissions that the teacher should look at.
 func (c *gradedClass) listRows(filled *grade.Filled) {
-	c.list("Filled already, and left as they are (-overwrite replaces them)", filled.Kept)
-	c.list("Filled already, and replaced", filled.Replaced)
-	c.list("Left as they are, because it is not certain which submission is theirs "+
+	c.list("Already filled, and kept (-overwrite replaces them)", filled.Kept)
+	c.list("Already filled, and replaced", filled.Replaced)
+	c.list("Left unchanged, because the match with a submission is ambiguous "+
 		"(fill these cells yourself, or correct the names in the table)", filled.Doubts)
-	c.list("Without a submission, and left as they are", filled.Missing)
+	c.list("Left unchanged, because they have no submission", filled.Missing)
 	c.list("Submitted, but not in the table", filled.Unknown)
 }
 
@@ -202,7 +202,7 @@ func counted(n int, thing string) string {
 	return fmt.Sprintf("%d %ss", n, thing)
 }
 
-// printable keeps the names of students' files from controlling the terminal.
+// printable replaces control characters, so that students' file names cannot inject terminal escape sequences.
 type printable struct{ io.Writer }
 
 func (p printable) Write(text []byte) (int, error) {

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A teacher can give hand-ins more time at Gradescope. What does not fit is refused, since tests that have not run give
+// A teacher can give submissions more time at Gradescope. What does not fit is refused, since tests that have not run give
 // no points.
 func TestGradescopeHasMoreTime(t *testing.T) {
 	needLinuxProgram(t)
@@ -49,12 +49,12 @@ func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
 	}
 }
 
-// Nobody gives points to himself by a points.txt in his hand-in.
-func TestPointsInAHandInDoNotCount(t *testing.T) {
+// Nobody gives points to himself by a points.txt in his submission.
+func TestPointsInASubmissionDoNotCount(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, pointsFile), []byte("runs 1\nInitialElection 1000\n"), 0o644))
 	points, _, err := (&gradeFlags{results: "result.json"}).readPoints(dir, t.Output())
-	if err != nil || points.Most() != 100 {
+	if err != nil || points.Total() != 100 {
 		t.Errorf("%+v, %v", points, err)
 	}
 }

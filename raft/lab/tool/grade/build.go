@@ -13,23 +13,23 @@ import (
 	"tabraft/raft/util/gowasm"
 )
 
-// build.go: compiles a submission for the sandbox, and finds out who is at fault if that fails.
+// build.go: compiles a submission for the sandbox, and classifies build failures.
 
-// target is the GOOS and the GOARCH of the programs.
+// target is the GOOS/GOARCH for which submissions are compiled.
 const target = toolchain.SandboxTarget
 
-// importPath is the path of a submission's module. Go initializes packages in the order of their paths, so the program
-// around a submission starts first, and reads what the submission must not know.
+// importPath is the module path of a submission. Go initializes packages in the order of their paths, so tabraft's
+// runner is initialized first, and reads the secret token before the submission can.
 const importPath = "your/raft"
 
-// build compiles a submission into a program for Host. If ours is set, tabraft's Raft is below a service.
-func (g *grading) build(ctx context.Context, s *staged, program string, ours bool) error {
+// build compiles a submission into a program for Host. If onTextbook is set, a service runs on the textbook Raft.
+func (g *grading) build(ctx context.Context, s *staged, program string, onTextbook bool) error {
 	// With an empty build cache, concurrent builds would each compile the standard library.
 	var err error
 	first := false
-	g.firstBuild.Do(func() { first, err = true, g.compile(ctx, s, program, ours) })
+	g.firstBuild.Do(func() { first, err = true, g.compile(ctx, s, program, onTextbook) })
 	if !first {
-		err = g.compile(ctx, s, program, ours)
+		err = g.compile(ctx, s, program, onTextbook)
 	}
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func optimize(program string) error {
 	return os.WriteFile(program, optimized, 0o600)
 }
 
-func (g *grading) compile(ctx context.Context, s *staged, program string, ours bool) error {
+func (g *grading) compile(ctx context.Context, s *staged, program string, onTextbook bool) error {
 	if g.Points != nil && g.Points.Course != nil {
 		p, err := g.Points.Course.with(s)
 		if err == nil {
@@ -59,20 +59,21 @@ func (g *grading) compile(ctx context.Context, s *staged, program string, ours b
 		}
 		return err
 	}
-	p, err := builder.Copy(s.at, importPath)
+	p, err := builder.Copy(s.dir, importPath)
 	if err != nil {
 		return err
 	}
 	defer p.Close()
-	p.Target, p.OnTextbook, p.Offline = target, ours, !g.Download
+	p.Target, p.OnTextbook, p.Offline = target, onTextbook, !g.Download
 	if g.Points != nil {
 		p.TestYear = g.Points.Year
 	}
 	return p.Build(ctx, program)
 }
 
-// notTheirs returns an error if a submission was not built for a reason on this computer, such as a missing Go.
-func (g *grading) notTheirs(ctx context.Context, err error) error {
+// environmentError returns an error if a build failed because of this computer, for example because Go is missing, and
+// nil if the submission is at fault.
+func (g *grading) environmentError(ctx context.Context, err error) error {
 	switch built := (*builder.BuildError)(nil); {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -90,22 +91,22 @@ var (
 	systemOnly = regexp.MustCompile(`undefined: (syscall|unix|windows)\.|build constraints exclude all Go files`)
 )
 
-// notBuilt records why a submission cannot be built. If it may well build on the student's computer, its grade is left
-// empty.
-func (m *Marks) notBuilt(err error, s *staged) {
-	m.Why, m.Tests = err.Error(), nil
-	switch file, name := s.declarer(m.Why); {
-	case missingModule.MatchString(m.Why):
-		m.Why = "it needs a Go module that is not on the grading computer\n" + m.Why
-		m.Decide = "grade again with -download, which lets Go fetch the modules that submissions name"
-	case strings.Contains(m.Why, "no matching files found"):
-		m.Why = "it embeds a file that was not submitted\n" + m.Why
-		m.Decide = "add that file to the submission, and grade again"
-	case systemOnly.MatchString(m.Why):
-		m.Why = "it uses system calls that the sandbox does not have\n" + m.Why
-		m.Decide = "remove those calls from the submission and grade again, or read it and run tabraft lab run"
+// setBuildError records why a submission does not build. If it probably builds on the student's computer, the grade is
+// left empty instead of 0.
+func (m *Scorecard) setBuildError(err error, s *staged) {
+	m.Problem, m.Tests = err.Error(), nil
+	switch file, name := s.declarer(m.Problem); {
+	case missingModule.MatchString(m.Problem):
+		m.Problem = "it needs a Go module that is not on the grading computer\n" + m.Problem
+		m.Remedy = "grade again with -download, which lets Go fetch the modules that submissions require"
+	case strings.Contains(m.Problem, "no matching files found"):
+		m.Problem = "it embeds a file that was not submitted\n" + m.Problem
+		m.Remedy = "add that file to the submission, and grade again"
+	case systemOnly.MatchString(m.Problem):
+		m.Problem = "it uses system calls that the sandbox does not support\n" + m.Problem
+		m.Remedy = "remove those calls from the submission and grade again, or read it and run tabraft lab run"
 	case file != "":
-		m.Why = fmt.Sprintf("it needs %s from %s, which is not compiled\n%s", name, file, m.Why)
-		m.Decide = "if that file counts, put it beside the Raft as a .go file that is for every system, and grade again"
+		m.Problem = fmt.Sprintf("it needs %s from %s, which is not compiled\n%s", name, file, m.Problem)
+		m.Remedy = "if that file counts, put it beside the Raft as a .go file without build constraints, and grade again"
 	}
 }

@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// Classroom50 returns result.json for one hand-in, by the schema classroom50/result/v1. Classroom 50 runs a program of
-// the teacher's for each hand-in, and says in the environment whose it is. Its points are whole numbers, so each point
-// counts 100 there.
-func Classroom50(m *Marks, environment func(string) string, now time.Time) ([]byte, error) {
+// Classroom50 returns result.json for one submission, in the schema classroom50/result/v1. Classroom 50 identifies the
+// submission through environment variables. It accepts only integer scores, so points are multiplied by 100.
+func Classroom50(m *Scorecard, environment func(string) string, now time.Time) ([]byte, error) {
 	whole := func(x float64) int { return int(x*100 + 0.5) }
 	result := map[string]any{
 		"schema": "classroom50/result/v1", "datetime": now.UTC().Format(time.RFC3339),
-		"score": whole(m.Points), "max-score": whole(m.Of),
+		"score": whole(m.Points), "max-score": whole(m.MaxPoints),
 	}
 	for field, variable := range map[string]string{
 		"classroom": "CLASSROOM", "assignment": "ASSIGNMENT", "assignment_type": "ASSIGNMENT_TYPE", "owner": "USERNAME",
@@ -28,7 +27,7 @@ func Classroom50(m *Marks, environment func(string) string, now time.Time) ([]by
 	}
 	tests := []test{}
 	for _, t := range m.Tests {
-		tests = append(tests, test{t.Name, t.Points >= t.Of, whole(t.Points), whole(t.Of)})
+		tests = append(tests, test{t.Name, t.Points >= t.MaxPoints, whole(t.Points), whole(t.MaxPoints)})
 	}
 	result["tests"] = tests
 	return json.MarshalIndent(result, "", " ")

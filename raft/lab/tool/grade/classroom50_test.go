@@ -14,8 +14,8 @@ func TestClassroom50(t *testing.T) {
 		"SUBMISSION_TAG": "submit/2026-03-01T10-00-00Z-ab12cd3",
 		"COMMIT_URL":     "https://h/commit", "RELEASE_URL": "https://h/release", "REVIEW_URL": "https://h/compare",
 	}
-	m := &Marks{Identity: Identity{Name: "hand-in"}, Points: 7.5, Of: 10,
-		Tests: []*Test{{Name: "ReElection3A", Points: 7.5, Of: 10}}}
+	m := &Scorecard{Identity: Identity{Name: "hand-in"}, Points: 7.5, MaxPoints: 10,
+		Tests: []*Test{{Name: "ReElection3A", Points: 7.5, MaxPoints: 10}}}
 	now := time.Date(2026, 3, 1, 11, 0, 0, 0, time.UTC)
 	text, err := Classroom50(m, func(name string) string { return environment[name] }, now)
 	must.Succeed(t, err)

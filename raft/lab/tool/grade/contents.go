@@ -23,29 +23,29 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// contents.go: reads what a submission holds, including archives inside archives. It follows no symbolic links, because
-// they could lead to the submissions of others.
+// contents.go: reads the files of a submission, including nested archives. It does not follow symbolic links, which
+// could point to other students' submissions.
 
 const (
-	// maxFiles bounds the number of a submission's Go files, and maxBytes their size together, and that of an archive
-	// inside another one. Beyond them, the grade is left empty.
+	// maxFiles limits the number of a submission's Go files, and maxBytes their total size and the size of a nested
+	// archive. At either limit, the grade is left empty.
 	maxFiles = 20_000
 	maxBytes = 64 << 20
-	// maxUnpacked bounds all that is decompressed of a submission.
+	// maxUnpacked limits the bytes that are decompressed for one submission.
 	maxUnpacked = 1 << 30
-	// maxDepth is how many archives can be inside one another.
+	// maxDepth limits the nesting of archives.
 	maxDepth = 4
-	// maxSmallFile bounds the other files that are read, and maxSmallFiles their size together. Larger ones are only
-	// named.
+	// maxSmallFile limits the size of a non-Go file, and maxSmallFiles their total size. Larger files are listed, but
+	// read only if the code refers to them.
 	maxSmallFile  = 1 << 20
 	maxSmallFiles = 16 << 20
-	// maxNames bounds the number of files that are named.
+	// maxNames limits the number of files that are listed.
 	maxNames = 200_000
 )
 
-var errTooLarge = fmt.Errorf("it has more than %d MiB or %d files of Go", maxBytes>>20, maxFiles)
+var errTooLarge = fmt.Errorf("it has more than %d MiB or %d Go files", maxBytes>>20, maxFiles)
 
-// A tree is a set of files that can form a Raft: the loose files of an attempt, or those of one archive.
+// A tree is a set of files that can form a Raft: the unarchived files of an attempt, or the files of one archive.
 type tree struct {
 	prefix  string // of its paths in the submission
 	attempt string
@@ -54,22 +54,22 @@ type tree struct {
 	skipped fstest.MapFS // the files and hidden folders that were not read, without content
 }
 
-// An unreadable is a file whose contents are not known.
+// An unreadable is an archive or a symbolic link that could not be read.
 type unreadable struct {
 	name, attempt string
 	why           error
-	// mayHoldCode is set if it is an archive or a link, and not just a file with the name of one.
+	// mayHoldCode is set if the file really is an archive, as opposed to only having an archive's extension.
 	mayHoldCode bool
 }
 
-// contents is what a submission holds. Paths have slashes, and archives count as folders.
+// contents has the files of a submission. Paths are slash-separated, and archives count as folders.
 type contents struct {
 	trees      []*tree
 	names      []string // of all files
 	attempts   []string // sorted
 	unreadable []unreadable
-	misnamed   []string // other files with a Raft in them
-	hasLink    bool     // a text has a web address
+	misnamed   []string // non-Go files that contain a Raft
+	hasLink    bool     // some text file contains a URL
 
 	wanted map[string]*byteBudget // the files to read although they are large or hidden: see referenced.go
 
@@ -120,35 +120,34 @@ func (c *contents) newTree(prefix, attempt string) *tree {
 // addPart adds a file, or all files of a folder. all has the parts of the same attempt.
 func (c *contents) addPart(t *tree, p part, all []part) error {
 	if p.receipt {
-		text, _ := readFile(p.at, maxSmallFile)
+		text, _ := readFile(p.path, maxSmallFile)
 		if looksLikeRaft(text) {
-			c.misnamed = append(c.misnamed, filepath.Base(p.at))
+			c.misnamed = append(c.misnamed, filepath.Base(p.path))
 		}
 		c.hasLink = c.hasLink || hasLink(text)
 		return nil
 	}
-	// The files of a folder keep their paths, and those of Canvas and Blackboard have only their names. If parts could
-	// overwrite one another's files, each gets a folder.
+	// Parts normally share one tree. If their files could collide, each part gets a tree of its own.
 	if slices.ContainsFunc(all, func(other part) bool {
-		return other.at != p.at && (other.name == p.name || isFolder(p.at) && isFolder(other.at) && p.fileID == "" &&
+		return other.path != p.path && (other.name == p.name || isFolder(p.path) && isFolder(other.path) && p.fileID == "" &&
 			!strings.Contains(other.name, "_assignsubmission_"))
 	}) {
-		t = c.newTree(path.Join(t.prefix, filepath.Base(filepath.Dir(p.at)), filepath.Base(p.at)), t.attempt)
-	} else if isFolder(p.at) && (p.fileID != "" || p.attempt != "") { // the teacher has unpacked an archive
+		t = c.newTree(path.Join(t.prefix, filepath.Base(filepath.Dir(p.path)), filepath.Base(p.path)), t.attempt)
+	} else if isFolder(p.path) && (p.fileID != "" || p.attempt != "") { // the teacher has unpacked an archive
 		t = c.newTree(path.Join(t.prefix, p.name), t.attempt)
 	}
-	return filepath.WalkDir(p.at, func(at string, d fs.DirEntry, err error) error {
+	return filepath.WalkDir(p.path, func(at string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		name := p.name
-		if at != p.at {
-			name = filepath.ToSlash(strings.TrimPrefix(at, filepath.Clean(p.at)+string(filepath.Separator)))
-			if p.at == "." {
+		if at != p.path {
+			name = filepath.ToSlash(strings.TrimPrefix(at, filepath.Clean(p.path)+string(filepath.Separator)))
+			if p.path == "." {
 				name = filepath.ToSlash(at)
 			}
 		}
-		switch hidden := at != p.at && clutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil; {
+		switch hidden := at != p.path && isClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil; {
 		case hidden:
 			if c.skip(t, name); d.IsDir() {
 				return fs.SkipDir
@@ -240,7 +239,8 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	return nil
 }
 
-// addArchive adds the files of an archive. If it cannot be read, it adds none, because another file may be the Raft.
+// addArchive adds the files of an archive. An unreadable archive is only recorded, because the Raft may be in another
+// file.
 func (c *contents) addArchive(name, attempt string, r io.Reader, size int64, depth int) error {
 	names, trees, goFiles, goBytes := len(c.names), len(c.trees), c.goFiles, c.goBytes
 	known, err := c.unpack(c.newTree(name, attempt), r, size, depth)
@@ -256,13 +256,14 @@ func (c *contents) addArchive(name, attempt string, r io.Reader, size int64, dep
 
 const zipMagic = "PK\x03\x04"
 
-// foreignFormats has the first bytes of the archives that cannot be read here.
+// foreignFormats maps magic numbers to the names of unsupported archive formats.
 var foreignFormats = map[string]string{
 	"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "\x28\xb5\x2f\xfd": ".zst", "# v2 git bundle": "a Git bundle",
-	"version https://git-lfs": "a pointer of Git LFS",
+	"version https://git-lfs": "a Git LFS pointer",
 }
 
-// unpack reads an archive into a tree. Its content decides the format. known reports whether it is an archive at all.
+// unpack reads an archive into a tree, detecting the format from its content. known reports whether it is an archive at
+// all.
 func (c *contents) unpack(t *tree, r io.Reader, size int64, depth int) (known bool, err error) {
 	if depth >= maxDepth {
 		return true, fmt.Errorf("it is inside %d other archives", depth)
@@ -276,7 +277,7 @@ func (c *contents) unpack(t *tree, r io.Reader, size int64, depth int) (known bo
 		}
 	}
 	switch {
-	case begins(zipMagic), begins("PK\x05\x06"): // the second one is empty
+	case begins(zipMagic), begins("PK\x05\x06"): // the latter is an empty zip
 		file, ok := r.(*os.File)
 		if ok {
 			return true, c.unzip(t, file, size, depth)
@@ -300,13 +301,13 @@ func (c *contents) unpack(t *tree, r io.Reader, size int64, depth int) (known bo
 	case len(head) == 0:
 		return false, errors.New("it is empty")
 	case bytes.Count(head, []byte{0}) == len(head):
-		return false, errors.New("it is no archive")
+		return false, errors.New("it is not an archive")
 	}
 	whole, err := readAll(in, maxBytes)
 	if err != nil {
 		return false, err
 	}
-	saved, err := submission.Unpack(whole) // a file or a link of the lab's page
+	saved, err := submission.Unpack(whole) // a .txtar or a link saved from the browser lab
 	if err != nil {
 		return false, err
 	}
@@ -368,15 +369,15 @@ func (c *contents) addEntry(t *tree, name string, size int64, open func() (io.Re
 	if name = entryName(name); name == "" {
 		return nil
 	}
-	if slices.ContainsFunc(strings.Split(name, "/"), clutter) && c.budgetOf(path.Join(t.prefix, name)) == nil {
+	if slices.ContainsFunc(strings.Split(name, "/"), isClutter) && c.budgetOf(path.Join(t.prefix, name)) == nil {
 		c.skip(t, name)
 		return nil
 	}
 	return c.addFile(t, name, size, open, depth+1)
 }
 
-// entryName returns a name in an archive as a path that cannot leave its folder. Older programs write names in another
-// encoding than UTF-8; then each byte becomes a letter, so that different names stay different.
+// entryName converts the name of an archive entry to a path that cannot escape its folder. A name that is not UTF-8 is
+// decoded as Latin-1, which keeps different names distinct.
 func entryName(name string) string {
 	if strings.ToValidUTF8(name, "") != name {
 		letters := make([]rune, len(name))
@@ -388,7 +389,7 @@ func entryName(name string) string {
 	return strings.TrimPrefix(path.Clean("/"+strings.NewReplacer(`\`, "/", ":", "_").Replace(name)), "/")
 }
 
-// budgeted reads until all readers that share used have read maxUnpacked bytes.
+// A budgeted reader fails once all readers that share its counter have read maxUnpacked bytes.
 type budgeted struct {
 	io.Reader
 	used *int64
@@ -403,7 +404,7 @@ func (b *budgeted) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readAll returns all that r has, or an error if that is more than limit bytes.
+// readAll is io.ReadAll, but fails if r has more than limit bytes.
 func readAll(r io.Reader, limit int64) ([]byte, error) {
 	all, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(all)) > limit {
@@ -424,7 +425,8 @@ func readFile(name string, limit int64) ([]byte, error) {
 
 var webAddress = regexp.MustCompile(`https?://|\bgit@|\bgit(hub|lab)\.`)
 
-// hasLink reports whether a file is a text with a web address. Every PDF has some, for its metadata.
+// hasLink reports whether a file is text that contains a URL. PDFs are excluded, because their metadata always has
+// URLs.
 func hasLink(file []byte) bool {
 	text, _ := input.Text(file)
 	return !strings.HasPrefix(text, "%PDF") && webAddress.MatchString(text)
@@ -432,7 +434,7 @@ func hasLink(file []byte) bool {
 
 var declaresMake = regexp.MustCompile(`(?m)^func Make\(`)
 
-// looksLikeRaft reports whether a text has a Raft, or a link to one in the lab's page.
+// looksLikeRaft reports whether a text contains a Raft, or a link that opens one in the browser lab.
 func looksLikeRaft(text []byte) bool {
 	has := func(s string) bool { return bytes.Contains(text, []byte(s)) }
 	return has("func Make(") && has("package ") && has("labrpc") || has("/#") && has("work=")

@@ -19,12 +19,12 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// A Course is the teacher's clean copy of a lab. Its tests decide the grades, whatever students did to theirs.
+// A Course is the teacher's clean copy of a lab. Its tests replace the students' copies and decide the grades.
 type Course struct {
 	*checkout.Package
 	// Dir is the folder of the tests.
 	Dir   string
-	files fs.FS       // the checkout around it
+	files fs.FS       // the whole checkout
 	kind  course.Kind // empty for a Raft
 	cases []suite.Case
 }
@@ -37,7 +37,7 @@ var partSuffix = regexp.MustCompile(`\d[A-D]$`)
 func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	if located, err := builder.Locate(at); err != nil {
 		return nil, err
-	} else if submission.ServiceIn(os.DirFS(at), ".") == "" { // Locate takes a lock for the service around it
+	} else if submission.ServiceIn(os.DirFS(at), ".") == "" { // Locate would replace the lock lab by its parent service
 		at = located
 	}
 	files, folder, err := builder.Source(at)
@@ -46,14 +46,14 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	}
 	p, err := checkout.Open(ctx, files, folder)
 	if errors.Is(err, checkout.ErrProcesses) {
-		return nil, fmt.Errorf("%s: %w or in the sandbox; without -course, the lab's own tests have the same steps", at, err)
+		return nil, fmt.Errorf("%s: %w or in the sandbox; omit -course to use the lab's equivalent tests", at, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
 	}
 	c := &Course{Package: p, Dir: at, files: files, kind: submission.ServiceIn(files, folder)}
 	if p.IsService() && c.kind == "" {
-		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a service that could be found in submissions", at)
+		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a known service, so submissions cannot be matched to it", at)
 	}
 	for _, name := range p.Tests() {
 		common, _ := suite.Find(name) // COS-418's names have no part
@@ -65,7 +65,8 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	return c, p.Fetch(ctx)
 }
 
-// Top returns the entry of a folder of submissions that holds the course, or Dir if the course is elsewhere.
+// Top returns the entry of the submissions folder that contains the course, so that it is not graded. If the course is
+// elsewhere, Top returns Dir.
 func (c *Course) Top(submissions string) string {
 	from, _ := filepath.Abs(submissions)
 	to, _ := filepath.Abs(c.Dir)
@@ -84,7 +85,7 @@ func (c *Course) sources() (map[string]string, error) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && name != "." && (clutter(d.Name()) || madeByTabraft(c.files, name)):
+		case d.IsDir() && name != "." && (isClutter(d.Name()) || madeByTabraft(c.files, name)):
 			return fs.SkipDir
 		case d.IsDir() || path.Ext(name) != ".go" && name != "go.mod" && name != "go.sum":
 			return nil
@@ -102,10 +103,10 @@ func (c *Course) sources() (map[string]string, error) {
 // Example returns a points.txt in which each test has one point.
 func (c *Course) Example() string {
 	lines := "\nTest" + strings.Join(c.Tests(), " 1\nTest") + " 1\n"
-	return fmt.Sprintf(head, "the tests in "+filepath.Base(c.Dir)) + lines
+	return fmt.Sprintf(exampleHeader, "the tests in "+filepath.Base(c.Dir)) + lines
 }
 
-// find returns the test with a name, or with the name that another year gave it.
+// find looks up a test by name, also accepting the name that it had in another year.
 func (c *Course) find(name string) (suite.Case, error) {
 	found, err := suite.FindIn(c.cases, name)
 	if common, unknown := suite.Find(name); err != nil && unknown == nil && c.kind == "" {
@@ -118,7 +119,7 @@ func (c *Course) find(name string) (suite.Case, error) {
 	return found, err
 }
 
-// partsOf returns the parts with a letter, such as 3A and 4A.
+// partsOf returns the course's parts that end in a letter, such as 3A and 4A for A.
 func (c *Course) partsOf(letter string) (parts []string) {
 	for _, test := range c.cases {
 		if part := partSuffix.FindString(test.Name); strings.HasSuffix(part, letter) && !slices.Contains(parts, part) {
@@ -130,7 +131,7 @@ func (c *Course) partsOf(letter string) (parts []string) {
 
 // with returns the course's package with a submission's files.
 func (c *Course) with(s *staged) (*checkout.Package, error) {
-	folder, err := filepath.Rel(s.top, s.at)
+	folder, err := filepath.Rel(s.top, s.dir)
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ func TestPointsNameTheCoursesTests(t *testing.T) {
 	tier.Lab(t)
 	c := sampleCourse(t)
 	for text, most := range map[string]float64{c.Example(): 3, "1A 10\nTestPersistAll1C 5\n": 15} {
-		if p, err := ParsePointsOf(c, []byte(text)); err != nil || p.Most() != most {
+		if p, err := ParsePointsOf(c, []byte(text)); err != nil || p.Total() != most {
 			t.Errorf("%s: %+v, %v", text, p, err)
 		}
 	}

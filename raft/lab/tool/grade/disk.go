@@ -21,20 +21,20 @@ const (
 	workDir = "/home/student/src/raft"
 	// executable is the result of os.Executable: see the toolchain's patches/sandbox.
 	executable = "/tmp/raft.test"
-	// dataSuffix follows the name of a program in that of the folder with its data files.
+	// dataSuffix is appended to a program's path to name the folder with its data files.
 	dataSuffix = ".data"
-	// maxDiskBytes bounds the contents that a disk keeps. Writes beyond it succeed but are lost, because a Raft that logs
-	// a lot must not fail for that.
+	// maxDiskBytes limits the total size of files. Further writes succeed but are discarded, so that heavy logging does
+	// not fail a test.
 	maxDiskBytes = 64 << 20
-	// maxDiskNodes bounds the files and folders that a run creates, and maxOpenFiles those that it has open. Beyond them,
-	// opening a file fails.
+	// maxDiskNodes limits the files and folders that a run creates, and maxOpenFiles its open files. Opening a file
+	// fails at either limit.
 	maxDiskNodes = 100_000
 	maxOpenFiles = 1 << 20
 	// maxPath bounds the length of a path, and maxName that of each name in it.
 	maxPath, maxName = 4096, 255
 )
 
-// readData returns the files in a folder by their paths with slashes. The folder need not exist.
+// readData returns the files below a folder, by slash-separated path. A missing folder has no files.
 func readData(dir string) (map[string][]byte, error) {
 	data := map[string][]byte{}
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
@@ -49,7 +49,7 @@ func readData(dir string) (map[string][]byte, error) {
 	return data, err
 }
 
-// A disk implements sys.FS. Creating a file also creates the folders above it, because those may exist on the student's
+// A disk implements sys.FS. Creating a file also creates its parent folders, because those may exist on the student's
 // computer.
 type disk struct {
 	sys.UnimplementedFS
@@ -63,7 +63,7 @@ type node struct {
 	inode    wasi.Inode
 	children map[string]*node // of a folder
 	device   io.Writer
-	content  []byte // the part of a file that is kept
+	content  []byte // shorter than size once maxDiskBytes is reached
 	size     int64
 }
 
@@ -85,7 +85,7 @@ func newDisk(data map[string][]byte, devices map[string]io.Writer) *disk {
 	return d
 }
 
-// locate returns the folder that holds a path, and the path's last name, which is empty for the root.
+// locate returns the parent folder of a path, and the last path element, which is empty for the root.
 func (d *disk) locate(path string, create bool) (folder *node, name string, errno sys.Errno) {
 	if len(path) > maxPath {
 		return nil, "", sys.ENAMETOOLONG

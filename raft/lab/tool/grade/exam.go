@@ -13,13 +13,13 @@ import (
 	"tabraft/raft/lab/textbook"
 )
 
-// exam.go: questions for each person about runs of the own Raft, to print.
+// exam.go: printable exams, with questions about runs of each student's own Raft.
 
-// ExamFile is the page in Options.Folder with the exams of all people.
+// ExamFile is the page in Options.Folder with all exams.
 const ExamFile = "exam.html"
 
-// enough is how many questions a Raft must offer. A Raft that elects nobody offers none.
-const enough = 6
+// minQuestions is the number of questions that a Raft's runs must yield. A Raft that never elects a leader yields none.
+const minQuestions = 6
 
 // A Sheet is the exam of one person.
 type Sheet struct {
@@ -27,36 +27,36 @@ type Sheet struct {
 	Questions json.RawMessage `json:"questions"` // each is an exam.Question
 }
 
-// Exams makes an exam for each person. others has the names of those whose Raft does not offer enough questions: they
-// get questions about the textbook's.
-func Exams(ctx context.Context, hands []*Submission, o Options) (sheets []Sheet, others []string, err error) {
+// Exams generates an exam per student. onTextbook lists the students whose Raft yields too few questions, and who are
+// asked about the textbook Raft instead.
+func Exams(ctx context.Context, submissions []*Submission, o Options) (sheets []Sheet, onTextbook []string, err error) {
 	o.Points = nil // exams always use the lab's own program, also with a course
 	g, err := newGrading(o)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer os.RemoveAll(g.temp)
-	for i, h := range hands {
+	for i, h := range submissions {
 		seed := uint64(i + 1)
 		asked, err := g.exam(ctx, h, seed)
 		if err != nil {
 			return nil, nil, err
 		}
 		if asked == nil {
-			others = append(others, h.Name)
+			onTextbook = append(onTextbook, h.Name)
 			if asked, err = aboutTextbook(seed); err != nil {
 				return nil, nil, err
 			}
 		}
 		sheets = append(sheets, Sheet{h.Name, asked})
-		if o.Said != nil {
-			o.Said(h.Name, i+1, len(hands))
+		if o.OnProgress != nil {
+			o.OnProgress(h.Name, i+1, len(submissions))
 		}
 	}
-	return sheets, others, nil
+	return sheets, onTextbook, nil
 }
 
-// exam returns questions about a hand-in, or nil if there are too few.
+// exam returns questions about a submission, or nil if there are too few.
 func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.RawMessage, error) {
 	dir, err := os.MkdirTemp(g.temp, "submission-")
 	if err != nil {
@@ -69,15 +69,15 @@ func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.Ra
 	}
 	w := &worker{grading: g, program: filepath.Join(dir, "submission.wasm"), timeouts: &timeouts{}}
 	if err := g.build(ctx, s, w.program, false); err != nil {
-		return nil, g.notTheirs(ctx, err)
+		return nil, g.environmentError(ctx, err)
 	}
-	defer w.end()
-	answer, err := w.ask(ctx, runner.Request{Exam: true, Seed: seed})
+	defer w.stopHost()
+	answer, err := w.request(ctx, runner.Request{Exam: true, Seed: seed})
 	var asked []json.RawMessage
-	if err == nil && json.Unmarshal(answer, &asked) == nil && len(asked) >= enough {
+	if err == nil && json.Unmarshal(answer, &asked) == nil && len(asked) >= minQuestions {
 		return bytes.Clone(answer), nil
 	}
-	if silent := (*silentError)(nil); err != nil && !errors.As(err, &silent) {
+	if noResult := (*noResultError)(nil); err != nil && !errors.As(err, &noResult) {
 		return nil, err
 	}
 	return nil, nil

@@ -20,17 +20,17 @@ func TestExams(t *testing.T) {
 	must.Succeed(t, err)
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, sources))
-	hands := []*Submission{
-		{Identity: Identity{Name: "Ada"}, parts: []part{{at: dir, name: "."}}},
-		{Identity: Identity{Name: "Bob"}, parts: []part{{at: t.TempDir(), name: "."}}},
+	submissions := []*Submission{
+		{Identity: Identity{Name: "Ada"}, parts: []part{{path: dir, name: "."}}},
+		{Identity: Identity{Name: "Bob"}, parts: []part{{path: t.TempDir(), name: "."}}},
 	}
-	sheets, others, err := Exams(t.Context(), hands, Options{Folder: t.TempDir(), Host: []string{os.Args[0]}, Parallel: 1})
+	sheets, others, err := Exams(t.Context(), submissions, Options{Folder: t.TempDir(), Host: []string{os.Args[0]}, Parallel: 1})
 	if err != nil || !slices.Equal(others, []string{"Bob"}) || len(sheets) != 2 {
 		t.Fatalf("%d exams, about another Raft %q, %v", len(sheets), others, err)
 	}
 	for i, own := range []bool{true, false} {
 		var asked []exam.Question
-		if err := json.Unmarshal(sheets[i].Questions, &asked); err != nil || len(asked) < enough {
+		if err := json.Unmarshal(sheets[i].Questions, &asked); err != nil || len(asked) < minQuestions {
 			t.Errorf("%s: %d questions, %v", sheets[i].Name, len(asked), err)
 		}
 		if has := slices.ContainsFunc(asked, func(q exam.Question) bool { return q.Own }); has != own {

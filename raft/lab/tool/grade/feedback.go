@@ -14,38 +14,38 @@ import (
 
 // feedback.go: packs the students' pages into one archive, in the form that their platform takes for a bulk upload.
 
-// FeedbackFile is that archive, in OutFolder.
+// FeedbackFile is the archive of feedback pages in OutFolder.
 const FeedbackFile = "feedback.zip"
 
 // feedbackPage is the name under which a student gets the page.
 const feedbackPage = "feedback.html"
 
-// Feedback returns a .zip with the page of each student, as far as Options.Tells opens it, and the names of those whose
-// page the platform will not take. table is the filled table, or nil.
+// Feedback returns a zip with each student's feedback page, and the students whose page the platform cannot assign.
+// table is the filled table, or nil.
 func Feedback(
-	hands []*Submission, all []*Marks, table *Filled, o Options, page func(any) ([]byte, error),
-) (archive []byte, byHand []string, err error) {
+	submissions []*Submission, all []*Scorecard, table *Filled, o Options, page func(any) ([]byte, error),
+) (archive []byte, undelivered []string, err error) {
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
 	for i, m := range all {
-		if m.Decide != "" {
+		if m.Remedy != "" {
 			continue
 		}
 		content, err := page(o.studentReport(m))
 		if err != nil {
 			return nil, nil, err
 		}
-		names := []string{folderOf(hands[i]) + ".html"}
+		names := []string{folderOf(submissions[i]) + ".html"}
 		switch m.platform {
 		case Moodle:
 			names = moodleFeedback(m, table)
 		case Canvas:
-			if names, content, err = canvasFeedback(hands[i], content); err != nil {
+			if names, content, err = canvasFeedback(submissions[i], content); err != nil {
 				return nil, nil, err
 			}
 		}
 		if len(names) == 0 {
-			byHand = append(byHand, m.Name)
+			undelivered = append(undelivered, m.Name)
 		}
 		for _, name := range names {
 			if err := addToZip(z, name, content); err != nil {
@@ -54,7 +54,7 @@ func Feedback(
 		}
 	}
 	err = z.Close()
-	return out.Bytes(), byHand, err
+	return out.Bytes(), undelivered, err
 }
 
 func addToZip(z *zip.Writer, name string, content []byte) error {
@@ -65,9 +65,9 @@ func addToZip(z *zip.Writer, name string, content []byte) error {
 	return err
 }
 
-// moodleFeedback returns the names under which Moodle gives a file to the people of a submission. It goes by the number
-// after the first underscore. A team's folder has the team's number, so the worksheet's numbers are better.
-func moodleFeedback(m *Marks, table *Filled) (names []string) {
+// moodleFeedback returns the paths that make Moodle assign a file to a submission's authors. Moodle uses the number
+// after the first underscore. A team's folder has the team's number, so the worksheet's numbers take precedence.
+func moodleFeedback(m *Scorecard, table *Filled) (names []string) {
 	numbers := []string{m.ID}
 	if table != nil && table.Platform == Moodle {
 		numbers = table.participants[m]
@@ -85,9 +85,9 @@ func moodleFeedback(m *Marks, table *Filled) (names []string) {
 	return names
 }
 
-// canvasFeedback returns the name under which Canvas attaches a file to a submission, and the file. Canvas goes by the
-// first two numbers, those of the person and of a submitted file, and shows the attachment under that file's name. So
-// if an archive was submitted, the page is put into one of the same kind.
+// canvasFeedback returns the name and content of the file that Canvas attaches to a submission. Canvas uses the user ID
+// and the ID of a submitted file, and shows the attachment under that file's name. So if the student submitted an
+// archive, the page is wrapped in an archive of the same format.
 func canvasFeedback(s *Submission, page []byte) (names []string, content []byte, err error) {
 	parts := slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return p.fileID == "" })
 	if len(parts) == 0 || s.anonymous {

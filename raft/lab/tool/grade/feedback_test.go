@@ -17,15 +17,15 @@ import (
 )
 
 // feedback returns the files of the archive for a download in which everybody has failed with a secret seed.
-func feedback(t *testing.T, download files, worksheet, step string) (contents files, byHand []string) {
+func feedback(t *testing.T, download files, worksheet, step string) (contents files, undelivered []string) {
 	t.Helper()
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, download))
-	hands := found(t, dir)
+	submissions := found(t, dir)
 	failure := &suite.Failure{Message: "secret"}
-	var all []*Marks
-	for _, h := range hands {
-		all = append(all, &Marks{Identity: h.Identity, Lines: map[string]string{"raft.go:1": "secret"}, Tests: []*Test{{
+	var all []*Scorecard
+	for _, h := range submissions {
+		all = append(all, &Scorecard{Identity: h.Identity, Lines: map[string]string{"raft.go:1": "secret"}, Tests: []*Test{{
 			Runs: 2, Failure: &builder.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Failed, Failure: failure}},
 			Beyond: &builder.Result{Result: suite.Result{Seed: 4711, Verdict: suite.Passed, Beyond: failure}},
 		}}})
@@ -37,9 +37,9 @@ func feedback(t *testing.T, download files, worksheet, step string) (contents fi
 		table, err = FillTable([]byte(worksheet), TableOptions{}, all)
 		must.Succeed(t, err)
 	}
-	archive, byHand, err := Feedback(hands, all, table, Options{Tells: plan}, json.Marshal)
+	archive, undelivered, err := Feedback(submissions, all, table, Options{Disclosure: plan}, json.Marshal)
 	must.Succeed(t, err)
-	return unzipped(t, string(archive)), byHand
+	return unzipped(t, string(archive)), undelivered
 }
 
 func unzipped(t *testing.T, archive string) files {
@@ -58,7 +58,7 @@ func unzipped(t *testing.T, archive string) files {
 func TestFeedbackGoesToEachMemberOfAMoodleTeam(t *testing.T) {
 	const worksheet = "Identifier,Full name,Group,Grade,Maximum Grade\n" +
 		"Participant 12,Mia,Team_B,,100.00\nParticipant 13,Tom,Team_B,,100.00\nParticipant 7,Sue,Team C,,100.00\n"
-	got, byHand := feedback(t, files{
+	got, undelivered := feedback(t, files{
 		"Team_B_7_assignsubmission_file/raft.go": "", "Team D_13_assignsubmission_file/raft.go": "",
 	}, worksheet, "everything")
 	for _, name := range []string{"Team B_12_assignsubmission_file_", "Team B_13_assignsubmission_file_"} {
@@ -66,13 +66,13 @@ func TestFeedbackGoesToEachMemberOfAMoodleTeam(t *testing.T) {
 			t.Errorf("%s: %q", name, page)
 		}
 	}
-	if len(got) != 2 || len(byHand) != 1 || byHand[0] != "Team D" {
-		t.Errorf("%d files, and by hand %q", len(got), byHand)
+	if len(got) != 2 || len(undelivered) != 1 || undelivered[0] != "Team D" {
+		t.Errorf("%d files, and by hand %q", len(got), undelivered)
 	}
 }
 
 func TestFeedbackForCanvasHasNothingClosed(t *testing.T) {
-	got, byHand := feedback(t, files{
+	got, undelivered := feedback(t, files{
 		"doe_LATE_55_9001_raft.zip": "", "group_2_1235_9003_raft.go": "", "roe_56_link.html": "",
 	}, "", "result")
 	for _, page := range []string{unzipped(t, got["doe_55_9001_raft.zip"])["feedback.html"],
@@ -81,7 +81,7 @@ func TestFeedbackForCanvasHasNothingClosed(t *testing.T) {
 			t.Errorf("%q", page)
 		}
 	}
-	if len(got) != 2 || len(byHand) != 1 || byHand[0] != "roe" {
-		t.Errorf("%d files, and by hand %q", len(got), byHand)
+	if len(got) != 2 || len(undelivered) != 1 || undelivered[0] != "roe" {
+		t.Errorf("%d files, and by hand %q", len(got), undelivered)
 	}
 }

@@ -24,7 +24,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The tests run hand-ins in processes of this program.
+// The tests run submissions in processes of this program.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == HostCommand {
 		if err := Host(context.Background(), os.Args[2:], os.Stdin, os.Stdout); err != nil {
@@ -114,13 +114,13 @@ func (f files) tgz(t *testing.T) string {
 	return b.String()
 }
 
-// handIns writes hand-ins as learning platforms unpack them, and returns for each person
-// what the marks should say: points, or a part of the reason.
-func handIns(t *testing.T, dir string) map[string]string {
+// writeSubmissions writes submissions as learning platforms unpack them, and returns for each person
+// what the grades should say: points, or a part of the reason.
+func writeSubmissions(t *testing.T, dir string) map[string]string {
 	right, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	r, want := files(right), map[string]string{}
-	// put writes a file, or a folder if content is files, and notes what the marks should say.
+	// put writes a file, or a folder if content is files, and notes what the grades should say.
 	put := func(name string, content any, person, marks string) {
 		t.Helper()
 		want[person] = marks
@@ -237,12 +237,12 @@ func TestComputerThatCannotBuild(t *testing.T) {
 	must.Succeed(t, toolchain.WriteFiles(dir, files{
 		"kim/raft.go": "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n",
 	}))
-	hands := found(t, dir)
+	submissions := found(t, dir)
 	for setting, value := range map[string]string{"GOCACHE": "off", "PATH": ""} {
 		t.Run(setting, func(t *testing.T) {
 			t.Setenv(setting, value)
-			points := &Points{Runs: 1, Of: map[string]float64{"InitialElection2A": 1}}
-			all, err := Grade(t.Context(), hands, Options{Points: points, Folder: t.TempDir(), Host: os.Args[:1]})
+			points := &Points{Runs: 1, ByTest: map[string]float64{"InitialElection2A": 1}}
+			all, err := Grade(t.Context(), submissions, Options{Points: points, Folder: t.TempDir(), Host: os.Args[:1]})
 			if err == nil || all[0] != nil {
 				t.Errorf("%+v, %v", all, err)
 			}
@@ -250,25 +250,25 @@ func TestComputerThatCannotBuild(t *testing.T) {
 	}
 }
 
-// People, in all forms in which platforms and people hand in, get the marks that they deserve.
-func TestHandIns(t *testing.T) {
+// People, in all forms in which platforms and people hand in, get the grades that they deserve.
+func TestSubmissions(t *testing.T) {
 	tier.Lab(t)
 	dir := t.TempDir()
-	want := handIns(t, dir)
-	hands := found(t, dir)
-	must.Succeed(t, ReadChoices([]byte("sam: second.zip\n"), hands))
+	want := writeSubmissions(t, dir)
+	submissions := found(t, dir)
+	must.Succeed(t, ReadChoices([]byte("sam: second.zip\n"), submissions))
 	points, err := ParsePoints([]byte("runs 1\nreliable 100\nInitialElection 5\nReElection 5\n"))
 	must.Succeed(t, err)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: []string{os.Args[0]}, Parallel: 2, Lab: "http://localhost:8080/lab/"}
-	endless := slices.IndexFunc(hands, func(h *Submission) bool { return h.Name == "Übül" })
-	if endless != len(hands)-1 {
+	endless := slices.IndexFunc(submissions, func(h *Submission) bool { return h.Name == "Übül" })
+	if endless != len(submissions)-1 {
 		t.Fatalf("the hand-in that never ends is number %d", endless)
 	}
-	all, err := Grade(t.Context(), hands[:endless], o)
+	all, err := Grade(t.Context(), submissions[:endless], o)
 	must.Succeed(t, err)
 	quick := o
 	quick.Limit = 3 * time.Second
-	last, err := Grade(t.Context(), hands[endless:], quick)
+	last, err := Grade(t.Context(), submissions[endless:], quick)
 	must.Succeed(t, err)
 	all = append(all, last...)
 	if _, err := os.Stat("/tmp/marked by a hand-in"); err == nil {
@@ -277,15 +277,15 @@ func TestHandIns(t *testing.T) {
 	for _, m := range all {
 		deserved, ok := want[m.Name]
 		delete(want, m.Name)
-		got := number(m.Points)
-		if m.Why != "" {
-			got = m.Why
+		got := formatNumber(m.Points)
+		if m.Problem != "" {
+			got = m.Problem
 		}
 		if !ok || !strings.Contains(got, deserved) {
 			t.Errorf("%s: %s, want %s", m.Name, got, deserved)
 			for _, test := range m.Tests {
 				if test.Failure != nil {
-					t.Log(test.says())
+					t.Log(test.describe())
 				}
 			}
 		}
@@ -296,31 +296,31 @@ func TestHandIns(t *testing.T) {
 	if mistakes := Mistakes(all); len(mistakes) == 0 || mistakes[0].People < 2 || !strings.Contains(mistakes[0].Rule, "vote") {
 		t.Errorf("what people got wrong: %+v", mistakes)
 	}
-	written(t, dir, hands, all, o)
-	vera := all[slices.IndexFunc(all, func(m *Marks) bool { return m.Name == "vera" })]
+	written(t, dir, submissions, all, o)
+	vera := all[slices.IndexFunc(all, func(m *Scorecard) bool { return m.Name == "vera" })]
 	if code := vera.Tests[0].Failure.Failure.Code; code == nil ||
 		!strings.Contains(vera.Lines[fmt.Sprintf("%s:%d", code.File, code.Line)], "RequestVote") {
 		t.Errorf("the failure is at %+v, and the page has the lines %q", code, vera.Lines)
 	}
-	i := slices.IndexFunc(all, func(m *Marks) bool { return m.Name == "sam" })
+	i := slices.IndexFunc(all, func(m *Scorecard) bool { return m.Name == "sam" })
 	if i < 0 || !strings.Contains(all[i].Note, "second.zip") {
 		t.Errorf("the marks do not say which attempt counts: %+v", all[i])
 	}
 }
 
 // written checks the files with the marks.
-func written(t *testing.T, dir string, hands []*Submission, all []*Marks, o Options) {
+func written(t *testing.T, dir string, submissions []*Submission, all []*Scorecard, o Options) {
 	t.Helper()
 	page := func(data any) ([]byte, error) { return json.Marshal(data) }
-	must.Succeed(t, Write(dir, hands, all, o, page))
+	must.Succeed(t, Write(dir, submissions, all, o, page))
 	read := func(name string) string {
 		t.Helper()
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		must.Succeed(t, err)
 		return string(text)
 	}
-	table, err := csv.NewReader(strings.NewReader(read(MarksFile))).ReadAll()
-	if err != nil || len(table) != len(hands)+1 ||
+	table, err := csv.NewReader(strings.NewReader(read(TableFile))).ReadAll()
+	if err != nil || len(table) != len(submissions)+1 ||
 		strings.Join(table[0], " ") != "name points of InitialElection3A ReElection3A note id beyond the course" {
 		t.Errorf("%v\n%v", err, table)
 	}
@@ -344,18 +344,18 @@ func written(t *testing.T, dir string, hands []*Submission, all []*Marks, o Opti
 		gradescope.Tests[0].Status != "failed" || gradescope.Tests[0].MaxScore != 5 || !strings.Contains(gradescope.Tests[0].Output, "/lab/#test=InitialElection2A&seed=1&work=") {
 		t.Errorf("%+v, %v", gradescope, err)
 	}
-	if text := read("marks/junit.xml"); strings.Count(text, "<testsuite ") != len(hands) ||
+	if text := read("marks/junit.xml"); strings.Count(text, "<testsuite ") != len(submissions) ||
 		!strings.Contains(text, "0 of 1 runs passed") {
 		t.Error(text)
 	}
-	// The next call finds the marks, and runs nothing.
+	// The next call finds the grades, and runs nothing.
 	o.Host = []string{"/no/such/program"}
-	again, err := Grade(t.Context(), hands[:3], o)
+	again, err := Grade(t.Context(), submissions[:3], o)
 	if err != nil || again[0].Points != all[0].Points {
 		t.Errorf("a second call: %v", err)
 	}
 	similar := filepath.Join(t.TempDir(), "compare")
-	must.Succeed(t, WriteSimilar(similar, hands, ""))
+	must.Succeed(t, WriteSimilar(similar, submissions, ""))
 	for _, pattern := range []string{"base/*/raft.go", "hand-ins/anna/raft.go", "hand-ins/sam/raft.go"} {
 		if found, _ := filepath.Glob(filepath.Join(similar, pattern)); len(found) == 0 {
 			t.Errorf("there is no %s to compare", pattern)

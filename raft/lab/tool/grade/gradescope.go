@@ -17,21 +17,20 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// gradescope.go: Gradescope starts a machine for each hand-in, and runs a program of the teacher's
-// there. It gives the program 10 minutes, or up to 40 if the teacher says so there, 768 MB and half a
-// processor. If the program takes longer, the student gets no points and sees nothing. So the results are
-// written again after each test, and the program ends in time.
+// gradescope.go: Gradescope runs the teacher's autograder in a container per submission, with half a CPU, 768 MB and
+// 10 to 40 minutes. After a timeout the student gets no points and no output, so GradeOne rewrites the results after
+// each test and stops in time.
 
 const (
-	// GradescopeTime is how long a hand-in may take there, unless the teacher gives it more.
+	// GradescopeTime is Gradescope's default timeout for a submission.
 	GradescopeTime = 10 * time.Minute
-	// runTime is how long it takes there to run all tests of a correct Raft once. Those of a service take up to
-	// serviceFactor times as long.
+	// runTime is a conservative estimate of one pass over all Raft tests on Gradescope. The tests of a service take up
+	// to serviceFactor times as long.
 	runTime       = 24 * time.Second
 	serviceFactor = 4
 )
 
-// runTime returns how long it takes there to run all tests once.
+// runTime estimates the time for one pass over all tests on Gradescope.
 func (p *Points) runTime() time.Duration {
 	if p.Service != "" {
 		return serviceFactor * runTime
@@ -39,15 +38,15 @@ func (p *Points) runTime() time.Duration {
 	return runTime
 }
 
-// GradescopeRuns returns how often each test runs on Gradescope's machines if the teacher says no number. More than
-// half of the time is left for slower hand-ins.
+// GradescopeRuns returns the default number of runs per test on Gradescope. It leaves more than half of the time limit
+// for slower submissions.
 func GradescopeRuns(p *Points, limit time.Duration) int {
 	return max(1, min(p.Runs, int(limit*2/5/p.runTime())))
 }
 
-// GradescopeNeeds returns about how long it takes there to build a correct Raft and to run the tests that have points.
+// GradescopeNeeds estimates the time on Gradescope to build a correct Raft and run the tests that are worth points.
 func GradescopeNeeds(p *Points, runs int) time.Duration {
-	tests := time.Duration(runs) * p.runTime() * time.Duration(len(p.Of)) / time.Duration(len(p.Cases()))
+	tests := time.Duration(runs) * p.runTime() * time.Duration(len(p.ByTest)) / time.Duration(len(p.Cases()))
 	return (tests + time.Minute).Round(time.Minute)
 }
 
@@ -169,17 +168,17 @@ func checkLinuxProgram(program string) error {
 	return nil
 }
 
-// One marks the hand-in in a folder, and writes its results into a file, again after each test. The form is
-// Gradescope's, or that of Classroom 50 where it runs this. If the time of ctx is up, the results say which tests
-// have not run.
-func One(ctx context.Context, dir, results string, o Options) error {
+// GradeOne grades the single submission in dir, and rewrites the results file after each test. The format is
+// Gradescope's, or Classroom 50's if its environment variables are set. If ctx expires, the results say which tests did
+// not run.
+func GradeOne(ctx context.Context, dir, results string, o Options) error {
 	temp, err := os.MkdirTemp("", "tabraft-one-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	var last *Marks
-	write := func(m *Marks) error {
+	var last *Scorecard
+	write := func(m *Scorecard) error {
 		last = m
 		text, err := Gradescope(m, o)
 		if os.Getenv("SUBMISSION_TAG") != "" {
@@ -188,16 +187,17 @@ func One(ctx context.Context, dir, results string, o Options) error {
 		if err != nil {
 			return err
 		}
-		return replace(results, text)
+		return writeAtomically(results, text)
 	}
-	o.Folder, o.Saved = temp, write
-	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{at: dir, name: "."}}}
+	o.Folder, o.OnTest = temp, write
+	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{path: dir, name: "."}}}
 	all, err := Grade(ctx, []*Submission{h}, o)
 	switch {
 	case err == nil:
 		return write(all[0])
 	case last != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded):
-		last.Note = strings.TrimSpace(last.Note + "\nThe time was up before all tests had run. Look at the first test that failed.")
+		const timedOut = "\nThe time was up before all tests had run. Start with the first test that failed."
+		last.Note = strings.TrimSpace(last.Note + timedOut)
 		return write(last)
 	}
 	return err

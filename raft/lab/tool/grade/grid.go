@@ -15,24 +15,24 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// grid.go: reads the cells of a text table, and changes some of them without changing any other byte: neither the
-// separator, nor quotes, line ends and encoding. xlsx.go does the same for Excel's workbooks.
+// grid.go: reads a CSV file, and edits cells while preserving every other byte, including separators, quotes, line
+// ends and the encoding. xlsx.go does the same for Excel's workbooks.
 
 // MaxTable bounds the size of a table's file, in bytes.
 const MaxTable = 32 << 20
 
-// A grid is one way to read a file as rows of cells: a text with one of the separators, or a sheet of a workbook.
+// A grid is one interpretation of a file as rows of cells: CSV with one of the separators, or one sheet of a workbook.
 type grid struct {
 	rows [][]string
 	// format describes the file to the teacher.
 	format string
-	// sheet is the name of the sheet. It is empty for a text, which has a separator.
+	// sheet is the name of the sheet. It is empty for CSV, which has a separator instead.
 	sheet     string
 	separator byte
 	utf8      bool
 	// hasFormula reports whether a cell is computed.
 	hasFormula func(row, column int) bool
-	// write returns the file with some cells changed, in the order of their rows. A text starts at the row first.
+	// write returns the file with the edits, which are sorted by row. For CSV, rows before first are dropped.
 	write func(first int, edits []edit) ([]byte, error)
 }
 
@@ -42,7 +42,7 @@ type edit struct {
 	points      float64
 }
 
-// readGrids returns the ways to read a file. names are those of people who may be in it.
+// readGrids returns the possible interpretations of a file. The students' names help to detect its encoding.
 func readGrids(file []byte, names []string) ([]*grid, error) {
 	switch {
 	case len(file) > MaxTable:
@@ -58,7 +58,7 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 	}
 	separators := ",;\t|"
 	first, _, _ := strings.Cut(strings.ReplaceAll(t.text[:min(len(t.text), 16)], "\r", "\n"), "\n")
-	if said, ok := strings.CutPrefix(strings.Trim(first, `"`), "sep="); ok && said != "" { // Excel's own first line
+	if said, ok := strings.CutPrefix(strings.Trim(first, `"`), "sep="); ok && said != "" { // Excel's separator hint
 		separators = said[:1]
 	}
 	var all []*grid
@@ -77,8 +77,8 @@ type textFile struct {
 	page *charmap.Charmap
 }
 
-// codePages are the most common ones. A file does not say which it has, so the names in it decide. A wrong one spoils
-// no grade: some people are not found in the table, and are reported.
+// codePages are the common legacy encodings. A file does not declare its encoding, so the one that decodes the most
+// student names wins. A wrong guess never misplaces a grade: unmatched students are reported.
 var codePages = []*charmap.Charmap{
 	charmap.Windows1252, charmap.Windows1250, charmap.Windows1251, charmap.Windows1254, charmap.Macintosh,
 }
@@ -110,7 +110,7 @@ func readText(file []byte, names []string) (*textFile, error) {
 	}
 	most := -1
 	for _, page := range codePages {
-		text, _ := page.NewDecoder().String(t.text) // every byte has a meaning
+		text, _ := page.NewDecoder().String(t.text) // a code page decodes every byte
 		text = strings.Join(words(text), "")
 		found := 0
 		for _, word := range words(strings.Join(names, " ")) {
@@ -148,7 +148,7 @@ func (t *textFile) grid(separator byte) *grid {
 		var out strings.Builder
 		done := spans[first][0].from
 		for _, e := range edits {
-			row, text := spans[e.row], number(e.points)
+			row, text := spans[e.row], formatNumber(e.points)
 			if separator == ';' {
 				text = strings.ReplaceAll(text, ".", ",")
 			}
@@ -179,7 +179,7 @@ func (t *textFile) value(cell span) string {
 	return text
 }
 
-// split finds the cells of a text. A quote has a meaning only in a cell that begins with one.
+// split finds the cells of CSV text. Quotes are special only in a cell that begins with one.
 func split(text string, separator byte) (rows [][]span) {
 	var row []span
 	from, quoted, mayQuote := 0, false, true

@@ -24,41 +24,41 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// host.go: the sandbox process. A submission is a WebAssembly program, which reaches nothing but its own memory, its
-// output, a disk in memory (disk.go), and the clock and random numbers made here. Both follow from the seed, as in the
-// lab's page (raft/lab/harness/seeded), and there is one thread. So a seed gives the same run on every computer. Only
-// runner.Order.Real gives it this computer's clock.
+// host.go: the sandbox process. A submission runs in wazero, and can access only its own memory, its standard streams
+// and an in-memory disk (disk.go). Its clock and random numbers are derived from the seed, as in the browser
+// (raft/lab/harness/seeded), so runs are deterministic. Only a request for real time uses this computer's clock.
 
 const (
-	// memoryPages is how much memory a hand-in may have, in pages of 64 KB.
+	// memoryPages is the memory limit of a submission, in pages of 64 KiB.
 	memoryPages = 448 << 20 >> 16
-	// clockStep is the time that passes each time a hand-in reads the clock.
+	// clockStep is how far the clock advances on each read, in nanoseconds.
 	clockStep = int64(time.Millisecond) / 1024
 	// epoch is the year 2000, at which virtual time begins, in seconds since 1970.
 	epoch = 946684800
-	// heartbeatReads is how often a submission reads the clock between two heartbeats. Go's scheduler reads it at each
-	// switch between goroutines, so a correct Raft gets there in a fraction of a second, and an endless loop never does.
+	// heartbeatReads is the number of clock reads between two heartbeats. Go's scheduler reads the clock at each
+	// goroutine switch, so a correct Raft sends several heartbeats a second, and an endless loop sends none.
 	heartbeatReads = 1 << 10
 )
 
-// environment is all that a submission finds in its environment. Without GOMEMLIMIT, garbage alone could fill the
-// memory, because the runner makes collections rare.
+// environment is the complete environment of a submission. Without GOMEMLIMIT, garbage alone could exhaust the memory,
+// because the runner makes collections rare.
 var environment = [][2]string{
 	{"PWD", workDir}, {"HOME", "/home/student"}, {"USER", "student"}, {"GOMEMLIMIT", "300MiB"},
 }
 
-// HostCommand is the first argument of a process that is to call Host.
-const HostCommand = "host-of-a-hand-in"
+// HostCommand is the hidden subcommand that calls Host.
+const HostCommand = "grade-sandbox"
 
-// Host runs a hand-in for its parent process, which has started it as
+// Host is the main function of a sandbox process, which its parent starts as
 //
 //	PROGRAM HostCommand FILE CACHE
 //
-// FILE is the submission, and CACHE a folder for compiled programs. The files of the folder FILE.data, if there is one,
-// are in the submission's working directory. Host writes an empty line when the submission is compiled for this
-// computer. Then each line of in is a runner.Order, and Host answers it by a builder.Result, or by the questions of an
-// exam, all as JSON. Before the answer come heartbeats: lines with the CPU time of the process, in nanoseconds. The
-// first one marks the start of the run.
+// FILE is the compiled submission, and CACHE is wazero's compilation cache. The files in the optional folder FILE.data
+// appear in the submission's working directory.
+//
+// Host writes an empty line when it is ready. It then reads one runner.Request per line, and replies with a
+// builder.Result or with exam questions, all as JSON. Each reply is preceded by heartbeats, which are lines with the
+// process's CPU time in nanoseconds. The first heartbeat marks the start of the run.
 func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
 	if len(args) != 2 {
 		return errors.New("this command is for tabraft lab grade only")
@@ -76,12 +76,13 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 		return err
 	}
 	defer cache.Close(ctx)
-	machine := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfig().WithCompilationCache(cache).WithMemoryLimitPages(memoryPages))
-	defer machine.Close(ctx)
-	if _, err := wasi_snapshot_preview1.Instantiate(ctx, machine); err != nil {
+	config := wazero.NewRuntimeConfig().WithCompilationCache(cache).WithMemoryLimitPages(memoryPages)
+	engine := wazero.NewRuntimeWithConfig(ctx, config)
+	defer engine.Close(ctx)
+	if _, err := wasi_snapshot_preview1.Instantiate(ctx, engine); err != nil {
 		return err
 	}
-	compiled, err := machine.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), program)
+	compiled, err := engine.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), program)
 	if err != nil {
 		return err
 	}
@@ -89,25 +90,25 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 		return err
 	}
 	ctx = experimental.WithMemoryAllocator(ctx, &memory{})
-	box := &sandbox{machine: machine, compiled: compiled, data: data}
+	box := &sandbox{engine: engine, compiled: compiled, data: data}
 	box.heartbeat = func() {
 		if _, err := fmt.Fprintln(out, int64(cpuTime())); err != nil {
 			os.Exit(1) // the parent is gone, and nothing else would end this run
 		}
 	}
-	orders, lines := json.NewDecoder(in), json.NewEncoder(out)
+	requests, lines := json.NewDecoder(in), json.NewEncoder(out)
 	for {
 		var o runner.Request
-		switch err := orders.Decode(&o); {
+		switch err := requests.Decode(&o); {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
 		}
-		result, asked := box.run(ctx, o)
+		result, questions := box.run(ctx, o)
 		var answer any = result
 		if o.Exam {
-			answer = asked
+			answer = questions
 		}
 		if err := lines.Encode(answer); err != nil {
 			return err
@@ -115,8 +116,8 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	}
 }
 
-// memory is the memory of a hand-in. All runs use the same, one after another, since the system needs
-// longer to give new memory than it takes to clear the old.
+// memory is the linear memory of a submission. All runs reuse one buffer, because clearing it is faster than faulting
+// in new pages.
 type memory struct {
 	all  []byte
 	used uint64
@@ -142,24 +143,24 @@ func (m *memory) Free() {
 	m.used = 0
 }
 
-// A sandbox runs a compiled submission, each time from its start.
+// A sandbox runs a compiled submission, in a new instance for each request.
 type sandbox struct {
-	machine   wazero.Runtime
+	engine    wazero.Runtime
 	compiled  wazero.CompiledModule
 	data      map[string][]byte // the files in the working directory
 	heartbeat func()
 }
 
-// run runs a test with one seed, or makes an exam.
+// run executes a test with one seed, or generates exam questions.
 func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, json.RawMessage) {
 	s.heartbeat()
-	order, err := json.Marshal(o)
+	request, err := json.Marshal(o)
 	if err != nil {
 		return builder.CrashResult(o.Test, o.Seed, err.Error(), ""), nil
 	}
-	seal := rand.Text()
+	token := rand.Text()
 	var stdout, stderr builder.Tail
-	events, chance := &sealed{seal: []byte(seal + " ")}, chance(o.Seed)
+	events, random := &eventFile{token: []byte(token + " ")}, seededRandom(o.Seed)
 	var clock, reads int64
 	began, lastBeat := time.Now(), time.Now()
 	sleep := func(ns int64) {
@@ -185,18 +186,18 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 	})
 	config := wazero.NewModuleConfig().WithName("").WithArgs("raft").
 		WithFSConfig(wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(disk, "/")).
-		WithStdin(strings.NewReader(seal+"\n"+string(order)+"\n")).WithStdout(&stdout).WithStderr(&stderr).
-		WithRandSource(&chance).WithNanosleep(sleep).WithNanotime(now, 1).
+		WithStdin(strings.NewReader(token+"\n"+string(request)+"\n")).WithStdout(&stdout).WithStderr(&stderr).
+		WithRandSource(&random).WithNanosleep(sleep).WithNanotime(now, 1).
 		WithWalltime(func() (int64, int32) { ns := now(); return epoch + ns/1e9, int32(ns % 1e9) }, 1)
 	for _, variable := range environment {
 		config = config.WithEnv(variable[0], variable[1])
 	}
-	module, err := s.machine.InstantiateModule(ctx, s.compiled, config)
+	module, err := s.engine.InstantiateModule(ctx, s.compiled, config)
 	if module != nil {
 		module.Close(ctx)
 	}
 	if events.result == nil {
-		return builder.CrashResult(o.Test, o.Seed, whyEnded(stderr.String(), err), stdout.String()), events.asked
+		return builder.CrashResult(o.Test, o.Seed, crashOutput(stderr.String(), err), stdout.String()), events.questions
 	}
 	r := builder.Result{Result: events.result.Result}
 	if r.Verdict == suite.Failed {
@@ -205,8 +206,8 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 	return r, nil
 }
 
-// whyEnded returns the standard error of a program that ended without a result. Its last line is the reason.
-func whyEnded(stderr string, err error) string {
+// crashOutput returns the standard error of a program that exited without a result. Its last line is the reason.
+func crashOutput(stderr string, err error) string {
 	status := uint32(0)
 	if exit := (*sys.ExitError)(nil); errors.As(err, &exit) {
 		status = exit.ExitCode()
@@ -219,10 +220,10 @@ func whyEnded(stderr string, err error) string {
 	return stderr
 }
 
-// chance is the source of random bytes, as in seeded.js.
-type chance uint64
+// seededRandom is a deterministic source of random bytes, identical to the one in seeded.js.
+type seededRandom uint64
 
-func (c *chance) Read(b []byte) (int, error) {
+func (c *seededRandom) Read(b []byte) (int, error) {
 	for i := range b { // splitmix64
 		*c += 0x9e3779b97f4a7c15
 		z := uint64(*c)
@@ -233,43 +234,43 @@ func (c *chance) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// sealed is the file /dev/events. Lines that begin with the seal are events of the program around the submission: see
-// raft/lab/harness/runner/host.go. It ignores all others.
-type sealed struct {
-	seal   []byte
-	line   []byte
-	result *runner.Result
-	asked  json.RawMessage // the questions of an exam
+// eventFile implements /dev/events. It accepts only lines that begin with a secret token, which the lab's runner knows
+// and the student's code does not.
+type eventFile struct {
+	token     []byte
+	line      []byte
+	result    *runner.Result
+	questions json.RawMessage // the questions of an exam
 }
 
-// maxLine bounds a line, in bytes. A result has the story of a run.
+// maxLine limits the length of an event, in bytes. Results are long, because they include the timeline of a run.
 const maxLine = 64 << 20
 
-func (s *sealed) Write(p []byte) (int, error) {
+func (s *eventFile) Write(p []byte) (int, error) {
 	for line := range bytes.Lines(p) {
 		s.line = append(s.line, line...)
 		if s.line[len(s.line)-1] != '\n' && len(s.line) < maxLine {
 			break // the rest of the line comes with the next call
 		}
-		if event, ok := bytes.CutPrefix(s.line, s.seal); ok {
-			s.hear(event)
+		if event, ok := bytes.CutPrefix(s.line, s.token); ok {
+			s.handle(event)
 		}
 		s.line = s.line[:0]
 	}
 	return len(p), nil
 }
 
-func (s *sealed) hear(event []byte) {
+func (s *eventFile) handle(event []byte) {
 	kind, text, _ := bytes.Cut(bytes.TrimSpace(event), []byte(" "))
-	told := &runner.Result{}
+	result := &runner.Result{}
 	switch string(kind) {
 	case "exam":
 		if json.Valid(text) {
-			s.asked = bytes.Clone(text)
+			s.questions = bytes.Clone(text)
 		}
 	case "result":
-		if json.Unmarshal(text, told) == nil {
-			s.result = told
+		if json.Unmarshal(text, result) == nil {
+			s.result = result
 		}
 	}
 }

@@ -13,32 +13,32 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// layout.go: finds what is where in a table: the header, the platform, the column for the grades and its scale. Columns
-// are known by their names, never by their places, because people move them.
+// layout.go: detects a table's header, platform, grade column and maximum grade. Columns are identified by name, never
+// by position, because teachers reorder them.
 
 // A table is a grid whose layout is known.
 type table struct {
 	*grid
-	header int      // the index of the row with the names of the columns
-	head   []string // that row
-	people []int    // the indexes of the rows of people
-	target int      // the column for the grades
-	most   float64  // the points that the column allows, or 0 if the table does not say
+	header   int      // the index of the row with the names of the columns
+	head     []string // that row
+	people   []int    // the indexes of the students' rows
+	target   int      // the column for the grades
+	maxGrade float64  // the column's maximum grade, or 0 if the table has none
 
 	platform Platform // empty for a teacher's own list
 	// id is the column with the platform's number or login, and names are the columns that together have a person's name.
 	// Without them, id is -1 and names is empty.
 	id    int
 	names []int
-	// known has the columns that may say who a person is, and teams those that may have the name of a team.
-	known, teams []int
+	// identifying has the columns that may identify a student, and teams those that may name a team.
+	identifying, teams []int
 }
 
-// headerRows is how far down the header may be, below titles and comments.
+// headerRows is the number of rows that are searched for the header, which may follow titles and comments.
 const headerRows = 30
 
 // readTable finds the layout of a table.
-func readTable(file []byte, o TableOptions, all []*Marks) (*table, error) {
+func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	var names []string
 	for _, m := range all {
 		names = append(names, m.Name)
@@ -51,12 +51,12 @@ func readTable(file []byte, o TableOptions, all []*Marks) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	var mostRow []string
+	var maxRow []string
 	for i := t.header + 1; i < len(t.rows); i++ {
 		row := t.values(i)
-		if slices.ContainsFunc(row, mostLabel.MatchString) {
-			mostRow = row
-		} else if filled(row) > 0 && !slices.Equal(row, t.head) && !(filled(row) == 1 && strings.HasPrefix(row[0], "# ")) {
+		if slices.ContainsFunc(row, maxRowLabel.MatchString) {
+			maxRow = row
+		} else if countFilled(row) > 0 && !slices.Equal(row, t.head) && !(countFilled(row) == 1 && strings.HasPrefix(row[0], "# ")) {
 			t.people = append(t.people, i)
 		}
 	}
@@ -66,20 +66,20 @@ func readTable(file []byte, o TableOptions, all []*Marks) (*table, error) {
 	}
 	t.findPeople()
 	if t.isExport() && t.platform != Blackboard {
-		// Rows without a number are sums or, at the top of Canvas's table, the points possible in some language.
+		// Rows without an ID are totals or, at the top of Canvas's table, a translated "Points Possible" row.
 		isOther := func(i int) bool { return !strings.ContainsAny(t.values(i)[t.id], digits) }
 		for _, i := range t.people {
 			if !isOther(i) {
 				break
 			}
-			if t.platform == Canvas && mostRow == nil && decimal(t.values(i)[t.target]) > 0 {
-				mostRow = t.values(i)
+			if t.platform == Canvas && maxRow == nil && parseDecimal(t.values(i)[t.target]) > 0 {
+				maxRow = t.values(i)
 			}
 		}
 		t.people = slices.DeleteFunc(t.people, isOther)
 	}
-	if t.most = o.Max; t.most == 0 {
-		t.most, err = t.findScale(mostRow)
+	if t.maxGrade = o.Max; t.maxGrade == 0 {
+		t.maxGrade, err = t.findScale(maxRow)
 	}
 	return t, err
 }
@@ -98,7 +98,7 @@ func chooseGrid(grids []*grid, o TableOptions) (*table, error) {
 		if rank > bestRank {
 			best, bestRank = t, rank
 		}
-		if rank >= namesTarget && g.sheet != "" {
+		if rank >= targetBonus && g.sheet != "" {
 			fitting = append(fitting, strconv.Quote(g.sheet))
 		}
 	}
@@ -106,7 +106,7 @@ func chooseGrid(grids []*grid, o TableOptions) (*table, error) {
 	case len(fitting) > 1:
 		return nil, fmt.Errorf("say with -sheet which of these sheets gets the grades: %s", strings.Join(fitting, ", "))
 	case best == nil && o.Sheet != "" && grids[0].sheet == "":
-		return nil, errors.New("it is a text, which has no sheets: leave out -sheet")
+		return nil, errors.New("it is a CSV file, which has no sheets: omit -sheet")
 	case best == nil && o.Sheet != "":
 		return nil, fmt.Errorf("it has no table in a sheet %q; its sheets are %s", o.Sheet, strings.Join(sheets, ", "))
 	case best == nil:
@@ -115,50 +115,50 @@ func chooseGrid(grids []*grid, o TableOptions) (*table, error) {
 	return best, nil
 }
 
-// namesTarget is added to the rank of a row that names the column for the grades.
-const namesTarget = 1 << 20
+// targetBonus is added to the rank of a row that names the grade column.
+const targetBonus = 1 << 20
 
-// findHeader returns a table with its header, and how plausible that is: 0 if there is none. Titles and comments have
-// fewer cells than the header.
+// findHeader returns a table with the most plausible header row, and that row's rank, which is 0 if there is none.
+// Titles and comments have fewer cells than the header.
 func findHeader(g *grid, column string) (best *table, bestRank int) {
 	widest := 0
 	for _, row := range g.rows[:min(len(g.rows), headerRows)] {
-		widest = max(widest, filled(row))
+		widest = max(widest, countFilled(row))
 	}
 	for i := range min(len(g.rows)-1, headerRows) {
 		t := &table{grid: g, header: i, head: g.rows[i], id: -1}
 		t.head = t.values(i)
-		rank := filled(t.head)
+		rank := countFilled(t.head)
 		if rank < 2 || 2*rank < widest {
 			continue
 		}
 		if column != "" && len(t.named(column)) > 0 || column == "" && slices.ContainsFunc(t.head, isGradeName) {
-			rank += namesTarget
+			rank += targetBonus
 		}
-		if rank > bestRank || rank == bestRank && rank >= namesTarget && !slices.Equal(t.head, best.head) {
+		if rank > bestRank || rank == bestRank && rank >= targetBonus && !slices.Equal(t.head, best.head) {
 			best, bestRank = t, rank
 		}
 	}
 	return best, bestRank
 }
 
-// values returns the cells of a row, one for each column. Spreadsheets and web pages write some spaces and digits in
-// another way.
+// values returns the normalized cells of a row, one per column.
 func (t *table) values(row int) []string {
 	all := make([]string, len(t.head))
 	for i := range min(len(t.rows[row]), len(all)) {
-		all[i] = tidy(t.rows[row][i])
+		all[i] = normalize(t.rows[row][i])
 	}
 	return all
 }
 
-func tidy(text string) string {
+// normalize removes invisible characters, and replaces unusual spaces and digits by plain ones.
+func normalize(text string) string {
 	text = strings.NewReplacer("\u200b", "", "\ufeff", "", "\u200e", "", "\u00ad", "").Replace(text)
 	return strings.Join(strings.Fields(norm.NFKC.String(text)), " ")
 }
 
-// filled returns the number of cells that are not empty.
-func filled(row []string) (n int) {
+// countFilled returns the number of cells that are not empty.
+func countFilled(row []string) (n int) {
 	for _, cell := range row {
 		if strings.TrimSpace(cell) != "" {
 			n++
@@ -167,11 +167,11 @@ func filled(row []string) (n int) {
 	return n
 }
 
-// column returns the cells of people in a column that are not empty.
+// column returns the non-empty cells of a column, in the students' rows.
 func (t *table) column(at int) (cells []string) {
 	for _, i := range t.people {
-		if at < len(t.rows[i]) && tidy(t.rows[i][at]) != "" {
-			cells = append(cells, tidy(t.rows[i][at]))
+		if at < len(t.rows[i]) && normalize(t.rows[i][at]) != "" {
+			cells = append(cells, normalize(t.rows[i][at]))
 		}
 	}
 	return cells
@@ -194,9 +194,9 @@ const amount = `(\d+(?:[ '’]\d{3}\b)*(?:[.,]\d+)*)`
 var (
 	gradeName = regexp.MustCompile(`(?i)^(grade|marks?|points|score|punkte|bewertung|calificación|valutazione|voto|` +
 		`avaliação|beoordeling|cijfer|ocena|známka|оценка|评分|成绩|成績|評定|評点)( ?[(\[/].*)?$`)
-	// In a teacher's own list, these may as well be for remarks.
+	// These mean "grade" in Moodle, but could be a column for remarks in a teacher's own list.
 	moodleGradeName = regexp.MustCompile(`(?i)^(note|nota)$`)
-	mostName        = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|out of$|` +
+	maxColumnName   = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|out of$|` +
 		`points (available|possible)$|possible points$)`)
 	personName = regexp.MustCompile(`(?i)name|^(student|first|last|given|family)$|nom\b|nombre|apellido|nome|naam|` +
 		`jméno|имя|фамилия|姓|名`)
@@ -205,23 +205,23 @@ var (
 		`^(nom( de famille)?|apellidos?|apellido\(s\)|cognome|achternaam|фамилия|姓)$`)
 	loginName = regexp.MustCompile(`(?i)user|login|benutzer|account|mail|github|\b(net|s|uni)?id\b|identi|number|` +
 		`matr|kerb|repo`)
-	teamName    = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
-	someoneElse = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
+	teamName          = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
+	otherPersonColumn = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
 		`^(assignment|course) (name|id|url)$`)
 	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
 	canvasID      = regexp.MustCompile(`(?i)^id$`)
 	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
 		`nombre de usuario|gebruikersnaam)$`)
 
-	// mostLabel is a cell in the row that has the points that each column allows, as in Canvas.
-	mostLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
-	// ofBlackboard finds those points in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
-	ofBlackboard = regexp.MustCompile(`\[[^][]*?` + amount + `[^][]*\] ?\|\d+$`)
-	// ofOwnList finds them in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
-	ofOwnList = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + amount + `|` +
+	// maxRowLabel matches the label of the row with each column's maximum grade, as in Canvas.
+	maxRowLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
+	// blackboardMax captures the maximum in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
+	blackboardMax = regexp.MustCompile(`\[[^][]*?` + amount + `[^][]*\] ?\|\d+$`)
+	// ownListMax captures the maximum in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
+	ownListMax = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + amount + `|` +
 		`[(\[]` + amount + ` ?(?:points|pts|punkte|marks)`)
-	// addition is what follows the title in a column's name.
-	addition = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
+	// columnSuffix matches the ID that Canvas and Blackboard append to a column's title.
+	columnSuffix = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
 	// participant is Moodle's identifier of a person: Participant 123
 	participant = regexp.MustCompile(`^(\D+?) ?(\d+)$`)
 )
@@ -231,13 +231,13 @@ func isGradeName(name string) bool {
 }
 
 // findPlatform sets platform and id.
-func (t *table) findPlatform(all []*Marks) {
+func (t *table) findPlatform(all []*Scorecard) {
 	students, ids := t.matching(canvasStudent), t.matching(canvasID)
 	switch {
 	case len(students) == 1 && len(ids) == 1:
 		t.platform, t.id, t.names = Canvas, ids[0], students
-	case len(t.head) > 3 && len(t.matching(ofBlackboard)) > 0:
-		t.platform, t.id = Blackboard, append(t.matching(username), 2)[0] // in another language, it is where it was
+	case len(t.head) > 3 && len(t.matching(blackboardMax)) > 0:
+		t.platform, t.id = Blackboard, append(t.matching(username), 2)[0] // in other languages, assume the default position
 	default:
 		for at := range t.head {
 			if t.hasParticipants(at, all) {
@@ -250,23 +250,23 @@ func (t *table) findPlatform(all []*Marks) {
 
 // isExport reports whether a platform has made the table. A teacher's own list may have the columns Student and ID too.
 func (t *table) isExport() bool {
-	return t.platform != "" && (t.platform != Canvas || slices.ContainsFunc(t.head, addition.MatchString))
+	return t.platform != "" && (t.platform != Canvas || slices.ContainsFunc(t.head, columnSuffix.MatchString))
 }
 
 // hasParticipants reports whether a column has Moodle's identifiers. In an unknown language they must also be the
 // numbers of submissions from Moodle.
-func (t *table) hasParticipants(at int, all []*Marks) bool {
+func (t *table) hasParticipants(at int, all []*Scorecard) bool {
 	labels, known := map[string]int{}, false
 	for _, cell := range t.column(at) {
 		if m := participant.FindStringSubmatch(cell); m != nil && !teamName.MatchString(t.head[at]) {
 			labels[m[1]]++
-			known = known || isParticipant(m[1]) || len(m[1]) > 3 && slices.ContainsFunc(all, func(one *Marks) bool {
+			known = known || isParticipant(m[1]) || len(m[1]) > 3 && slices.ContainsFunc(all, func(one *Scorecard) bool {
 				return one.platform == Moodle && one.ID == m[2]
 			})
 		}
 	}
 	for _, rows := range labels {
-		if known && 2*rows >= len(t.people) { // people add rows with sums
+		if known && 2*rows >= len(t.people) { // teachers add rows with totals
 			return true
 		}
 	}
@@ -276,13 +276,13 @@ func (t *table) hasParticipants(at int, all []*Marks) bool {
 // named returns the columns that -column names: those with exactly this title, or else those that begin with it.
 func (t *table) named(column string) []int {
 	var exact, begun []int
-	column = strings.ToLower(tidy(column))
+	column = strings.ToLower(normalize(column))
 	for i, name := range t.head {
 		name = strings.ToLower(name)
 		rest, begins := strings.CutPrefix(name, column)
 		isDigit := func(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
 		switch {
-		case name == column || addition.ReplaceAllString(name, "") == column:
+		case name == column || columnSuffix.ReplaceAllString(name, "") == column:
 			exact = append(exact, i)
 		case begins && column != "" && !(isDigit(column[len(column)-1:]) && isDigit(rest)): // Lab 1 is not Lab 10
 			begun = append(begun, i)
@@ -303,7 +303,7 @@ func (t *table) findTarget(column string) (int, error) {
 	case t.platform == Moodle && len(found) == 0:
 		found = t.matching(moodleGradeName)
 		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ { // an unknown language
-			if t.isMoodleMost(at) && len(t.column(at-1)) == 0 {
+			if t.isMoodleMax(at) && len(t.column(at-1)) == 0 {
 				found = append(found, at-1)
 			}
 		}
@@ -320,15 +320,16 @@ func (t *table) findTarget(column string) (int, error) {
 
 var twoDecimals = regexp.MustCompile(`^\d+[.,]\d\d$`)
 
-// isMoodleMost reports whether a column has the same number for everybody, written as Moodle writes its maximum grade.
-func (t *table) isMoodleMost(at int) bool {
+// isMoodleMax reports whether a column looks like Moodle's maximum grade: the same number in every row, with two
+// decimals.
+func (t *table) isMoodleMax(at int) bool {
 	cells := slices.Compact(t.column(at))
 	return len(cells) == 1 && twoDecimals.MatchString(cells[0])
 }
 
-// findPeople sets names, known and teams.
+// findPeople sets the columns in names, identifying and teams.
 func (t *table) findPeople() {
-	others := append(t.matching(someoneElse), t.target)
+	others := append(t.matching(otherPersonColumn), t.target)
 	except := func(columns, without []int) []int {
 		return slices.DeleteFunc(columns, func(at int) bool { return slices.Contains(without, at) })
 	}
@@ -347,48 +348,48 @@ func (t *table) findPeople() {
 	case t.platform == Moodle && t.id+1 < len(t.head) && !slices.Contains(t.teams, t.id+1):
 		t.names = []int{t.id + 1}
 	}
-	t.known = slices.Sorted(slices.Values(slices.Concat(names, logins)))
+	t.identifying = slices.Sorted(slices.Values(slices.Concat(names, logins)))
 	everything := make([]int, len(t.head))
 	for at := range everything {
 		everything[at] = at
 	}
-	if len(names) == 0 { // the names of the columns say too little
-		t.known = except(slices.Clone(everything), slices.Concat(others, t.teams))
+	if len(names) == 0 { // no column is named like a student's name
+		t.identifying = except(slices.Clone(everything), slices.Concat(others, t.teams))
 	}
 	if t.platform == Moodle && len(t.teams) == 0 {
 		t.teams = except(everything, slices.Concat(others, t.names, []int{t.id}))
 	}
 }
 
-// findScale returns the points that the target column allows, or 0 if the table does not say.
-func (t *table) findScale(mostRow []string) (float64, error) {
+// findScale returns the maximum grade of the target column, or 0 if the table states none.
+func (t *table) findScale(maxRow []string) (float64, error) {
 	title := t.head[t.target]
-	if mostRow != nil && mostRow[t.target] != "" {
-		if most, err := maximum(mostRow[t.target]); most > 0 || err != nil {
+	if maxRow != nil && maxRow[t.target] != "" {
+		if most, err := parseMaximum(maxRow[t.target]); most > 0 || err != nil {
 			return most, err
 		}
 		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, or give its maximum with -max",
-			title, mostRow[t.target])
+			title, maxRow[t.target])
 	}
-	for _, pattern := range []*regexp.Regexp{ofBlackboard, ofOwnList} {
+	for _, pattern := range []*regexp.Regexp{blackboardMax, ownListMax} {
 		if m := pattern.FindStringSubmatch(title); m != nil {
-			return maximum(cmp.Or(m[1:]...))
+			return parseMaximum(cmp.Or(m[1:]...))
 		}
 	}
 	if strings.HasSuffix(strings.TrimRight(title, ")]"), "%") &&
 		!strings.ContainsAny(title[max(0, len(title)-5):], digits) {
 		return 100, nil
 	}
-	columns := slices.DeleteFunc(t.matching(mostName), func(at int) bool {
-		return at == t.target || ofOwnList.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
+	columns := slices.DeleteFunc(t.matching(maxColumnName), func(at int) bool {
+		return at == t.target || ownListMax.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
 	})
-	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMost(next) {
+	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMax(next) {
 		columns = []int{next}
 	}
 	var maxima []float64
 	for _, at := range columns {
 		for _, cell := range t.column(at) {
-			x, err := maximum(cell)
+			x, err := parseMaximum(cell)
 			if err != nil {
 				return 0, err
 			}
@@ -404,7 +405,7 @@ func (t *table) findScale(mostRow []string) (float64, error) {
 		return 0, fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
 			maxima[0], maxima[1], title)
 	case t.platform == Moodle && isGradeName(title):
-		return 0, errors.New("this worksheet of Moodle has no maximum grade: give it with -max")
+		return 0, errors.New("this Moodle worksheet has no maximum grade: give it with -max")
 	}
 	return 0, nil
 }
@@ -418,17 +419,17 @@ var (
 	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)
 )
 
-// maximum is decimal for the points that a column allows.
-func maximum(text string) (float64, error) {
+// parseMaximum is like parseDecimal, but rejects ambiguous numbers such as 1,000.
+func parseMaximum(text string) (float64, error) {
 	if thousandOrOne.MatchString(text) {
 		return 0, fmt.Errorf("its maximum grade %s may mean %v or %v: give it with -max",
-			text, decimal(text), math.Round(1000*decimal(text)))
+			text, parseDecimal(text), math.Round(1000*parseDecimal(text)))
 	}
-	return decimal(text), nil
+	return parseDecimal(text), nil
 }
 
-// decimal returns a number with a point or a comma, or 0.
-func decimal(text string) float64 {
+// parseDecimal parses a number with a decimal point or comma. It returns 0 for anything else.
+func parseDecimal(text string) float64 {
 	text = grouped.ReplaceAllString(text, "$1$2$3$4")
 	x, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", "."), 64)
 	if err != nil || math.IsNaN(x) || math.IsInf(x, 0) {

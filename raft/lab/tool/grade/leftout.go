@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// leftout.go: finds out whether a Raft fails to compile for lack of a file that was submitted, such as log_darwin.go,
-// log.go.txt, or a file of an earlier attempt. A 0 might be wrong then.
+// leftout.go: detects compile errors caused by a submitted file that was not compiled, such as log_darwin.go,
+// log.go.txt, or a file of an earlier attempt. In that case 0 points might be wrong, so the grade is left empty.
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
@@ -51,14 +51,15 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 // undefined matches the compiler's errors about a missing name.
 var undefined = regexp.MustCompile(`(?m)undefined: (\w+)$|no field or method (\w+)`)
 
-// declarer returns a file that is left out, and a name in it that the compiler's errors miss. Both may be empty.
+// declarer looks for an identifier that the compiler reports as undefined and that a left-out file declares. It returns
+// both, or empty strings.
 func (s *staged) declarer(errors string) (file, name string) {
 	missing := map[string]bool{}
 	for _, m := range undefined.FindAllStringSubmatch(errors, -1) {
 		missing[m[1]+m[2]] = true
 	}
 	for _, file := range slices.Sorted(maps.Keys(s.leftOut)) {
-		// The tree has what could be parsed, also after an error.
+		// ParseFile returns a partial tree even on errors.
 		tree, _ := parser.ParseFile(token.NewFileSet(), "", s.leftOut[file], parser.SkipObjectResolution)
 		for _, id := range declared(tree) {
 			if missing[id.Name] {

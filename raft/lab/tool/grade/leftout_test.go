@@ -24,10 +24,10 @@ func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 		dir := t.TempDir()
 		must.Succeed(t, toolchain.WriteFiles(dir, files{"raft.go": smallRaft(1), test.file: test.text}.below("ann")))
 		s, _ := stage(found(t, dir)[0], t.TempDir(), "")
-		var m Marks
-		m.notBuilt(errors.New("./raft.go:5:1: "+test.error), s)
-		if (m.Decide == "") != (test.want == "") || !strings.Contains(m.Why, test.want) {
-			t.Errorf("%s, %s: %q, %q", test.file, test.error, m.Why, m.Decide)
+		var m Scorecard
+		m.setBuildError(errors.New("./raft.go:5:1: "+test.error), s)
+		if (m.Remedy == "") != (test.want == "") || !strings.Contains(m.Problem, test.want) {
+			t.Errorf("%s, %s: %q, %q", test.file, test.error, m.Problem, m.Remedy)
 		}
 	}
 }

@@ -8,26 +8,26 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// match.go: finds whose grade belongs in each row of a table. Platforms number people, teams and submissions, and these
-// numbers can be equal. So a number counts only in the column with those of people. Where a doubt is left, nobody gets
-// a grade, and the teacher has to look.
+// match.go: matches the rows of a table with submissions. Platforms number students, teams and submissions separately,
+// and the numbers can collide, so an ID is compared only with the column of student IDs. An ambiguous row gets no
+// grade and is reported to the teacher.
 
-// A person is somebody who has a grade. Gradescope names each member of a team.
+// A person is a student with a scorecard. The members of a Gradescope team share one.
 type person struct {
-	*Marks
-	name   []string // its words
+	*Scorecard
+	name   []string // split into words
 	logins []string
 }
 
-// peopleOf returns the people who have the grades.
-func peopleOf(all []*Marks) (people []person) {
+// peopleOf returns the students of all scorecards.
+func peopleOf(all []*Scorecard) (people []person) {
 	for _, m := range all {
 		names := m.Team
 		if len(names) == 0 {
 			names = []string{m.Name}
 		}
 		for i, name := range names {
-			p := person{Marks: m, name: words(name)}
+			p := person{Scorecard: m, name: words(name)}
 			if i < len(m.logins) {
 				p.logins = m.logins[i]
 			}
@@ -40,27 +40,27 @@ func peopleOf(all []*Marks) (people []person) {
 	return people
 }
 
-// A line is a row of a table, prepared for comparing.
-type line struct {
+// rowKeys has the values of a table row that can identify a student.
+type rowKeys struct {
 	id     string
-	name   []string   // the words of the columns for the name
-	names  [][]string // those of each cell and pair of cells that may be the name
+	name   []string   // the words in the name columns
+	names  [][]string // the words of each cell, and pair of cells, that could be a name
 	teams  [][]string
 	logins []string
 }
 
-func (t *table) line(row int) (l line) {
+func (t *table) rowKeys(row int) (l rowKeys) {
 	values := t.values(row)
 	if t.id >= 0 {
-		l.id = strings.TrimSuffix(values[t.id], ".0") // some programs make a decimal of it
+		l.id = strings.TrimSuffix(values[t.id], ".0") // spreadsheets may export an ID as a float
 	}
 	for _, at := range t.names {
 		l.name = append(l.name, words(values[at])...)
 	}
 	l.names = append(l.names, l.name)
-	for _, at := range t.known {
+	for _, at := range t.identifying {
 		l.names = append(l.names, words(values[at]))
-		if len(t.names) == 0 && slices.Contains(t.known, at-1) {
+		if len(t.names) == 0 && slices.Contains(t.identifying, at-1) {
 			l.names = append(l.names, words(values[at-1]+" "+values[at]))
 		}
 		if values[at] != "" && loginName.MatchString(strings.ReplaceAll(t.head[at], "_", " ")) {
@@ -74,19 +74,19 @@ func (t *table) line(row int) (l line) {
 	return l
 }
 
-// fit is how well a person fits a row.
-type fit int
+// A matchQuality says how well a student matches a row.
+type matchQuality int
 
 const (
-	apart    fit = iota
-	doubtful     // the name is the same and the number is not, or the other way round
-	named        // the name is the same, and there is no number to compare
-	byLogin      // a login or a student number is the same
+	noMatch  matchQuality = iota
+	doubtful              // the name is the same and the number is not, or the other way round
+	byName                // the name is the same, and there is no number to compare
+	byLogin               // a login or a student number is the same
 	certain
 )
 
-// fit compares a person with a row. ids has the numbers of all rows.
-func (t *table) fit(l line, p person, ids map[string]bool) fit {
+// quality compares a student with a row. ids has the IDs of all rows.
+func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 	is := func(name []string) bool { return sameName(name, p.name) }
 	name, hasNumber := is(l.name), p.ID != ""
 	switch {
@@ -119,40 +119,39 @@ func (t *table) fit(l line, p person, ids map[string]bool) fit {
 	case slices.ContainsFunc(p.logins, isLogin):
 		return byLogin
 	case slices.ContainsFunc(l.names, is):
-		return named
+		return byName
 	}
-	return apart
+	return noMatch
 }
 
 func isNumber(text string) bool { return strings.Trim(text, digits) == "" }
 
-// compare returns how well somebody fits whose number and name are the same or not.
-func compare(number, name, hasNumber bool) fit {
+// compare returns the match quality, given whether the IDs and the names are equal.
+func compare(number, name, hasNumber bool) matchQuality {
 	switch {
 	case number && name:
 		return certain
 	case name && !hasNumber:
-		return named
+		return byName
 	case number || name:
 		return doubtful
 	}
-	return apart
+	return noMatch
 }
 
-// match returns the grade that belongs to each row of people, or nil. doubts has those that may belong to a row, if
-// that is not certain.
-func (t *table) match(all []*Marks) (found []*Marks, doubts [][]*Marks) {
+// match returns the scorecard of each student row, or nil. For an ambiguous row, doubts has the possible scorecards.
+func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scorecard) {
 	people, ids := peopleOf(all), map[string]bool{}
-	var lines []line
+	var lines []rowKeys
 	for _, row := range t.people {
-		lines = append(lines, t.line(row))
+		lines = append(lines, t.rowKeys(row))
 		ids[lines[len(lines)-1].id] = true
 	}
-	// A person can only have the rows that fit best.
-	fits, best, claims := make([][]fit, len(lines)), make([]fit, len(people)), make([]int, len(people))
+	// A student is considered only for the rows that match best.
+	fits, best, claims := make([][]matchQuality, len(lines)), make([]matchQuality, len(people)), make([]int, len(people))
 	for i, l := range lines {
 		for k, p := range people {
-			how := t.fit(l, p, ids)
+			how := t.quality(l, p, ids)
 			if fits[i] = append(fits[i], how); how > best[k] {
 				best[k], claims[k] = how, 0
 			}
@@ -161,25 +160,25 @@ func (t *table) match(all []*Marks) (found []*Marks, doubts [][]*Marks) {
 			}
 		}
 	}
-	found, doubts = make([]*Marks, len(lines)), make([][]*Marks, len(lines))
+	found, doubts = make([]*Scorecard, len(lines)), make([][]*Scorecard, len(lines))
 	for i := range lines {
 		var sure, maybe []int
 		for k, how := range fits[i] {
 			if how == certain {
 				sure = append(sure, k)
-			} else if how != apart && how == best[k] {
+			} else if how != noMatch && how == best[k] {
 				maybe = append(maybe, k)
 			}
 		}
-		if len(sure) == 1 || len(sure) == 0 && len(maybe) == 1 && best[maybe[0]] >= named && claims[maybe[0]] == 1 {
-			found[i] = people[append(sure, maybe...)[0]].Marks
+		if len(sure) == 1 || len(sure) == 0 && len(maybe) == 1 && best[maybe[0]] >= byName && claims[maybe[0]] == 1 {
+			found[i] = people[append(sure, maybe...)[0]].Scorecard
 			continue
 		}
 		if len(sure) == 0 {
 			sure = maybe
 		}
 		for _, k := range sure {
-			doubts[i] = append(doubts[i], people[k].Marks)
+			doubts[i] = append(doubts[i], people[k].Scorecard)
 		}
 	}
 	return found, doubts
@@ -209,8 +208,8 @@ func sameName(one, other []string) bool {
 	return false
 }
 
-// words returns the words of a name, in lower case. Platforms leave out signs, and some systems write ö as two
-// characters.
+// words splits a name into lowercase words. It drops punctuation, which platforms omit, and normalizes Unicode, because
+// some systems write ö as two code points.
 func words(name string) []string {
 	var all []string
 	between := func(r rune) bool { return strings.ContainsRune(" ,.-_\t", r) }

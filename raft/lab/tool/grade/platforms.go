@@ -34,20 +34,20 @@ const (
 )
 
 var (
-	// Full Name_123456_assignsubmission_file_ is a folder, or the beginning of a file's name. People without a team have
-	// no number.
+	// Full Name_123456_assignsubmission_file_ is a folder, or the prefix of a file name. In a team assignment, students
+	// without a team have no number.
 	moodleName = regexp.MustCompile(`^(.+?)(?:_(\d+))?_assignsubmission_[a-z]+_?(.*)$`)
 	// Lab 3_janedoe_attempt_2026-03-01-23-10-05_raft.zip, and a receipt that ends in .txt after the time
 	blackboardName = regexp.MustCompile(`^.*_([^_]+)_attempt_(\d{4}(?:-\d\d){5})(?:_(.+)|\.txt)$`)
-	// LATE_anon_aB3dE_456_raft.zip, if nobody shall see the names
+	// LATE_anon_aB3dE_456_raft.zip, with anonymous grading
 	canvasAnonymous = regexp.MustCompile(`^(LATE_)?(anon_([0-9A-Za-z]+))_(?:(\d+)_(.+)|((?:link|text)\.html))$`)
-	// doejane_LATE_123_link.html stands for a link, and likewise for a text
+	// doejane_LATE_123_link.html is a submitted URL, and ..._text.html a submitted text
 	canvasOnline = regexp.MustCompile(`^(.*?)(_LATE|_late)?_(\d+)_((?:link|text)\.html)$`)
-	// doejane_LATE_123_456_raft.zip has these after the name: the person's number, and the file's
+	// doejane_LATE_123_456_raft.zip has the user ID and the file ID after the name
 	canvasNumbers = regexp.MustCompile(`^(_LATE|_late)?_([1-9]\d*)_([1-9]\d*)_(.+)$`)
 )
 
-// recognize returns a submission with one part for each entry of a folder whose name a platform has made.
+// recognize returns a one-part submission for each entry of a folder whose name follows a platform's scheme.
 func recognize(dir string, entries []os.DirEntry) (map[string]*Submission, error) {
 	found, err := gradescopeSubmissions(dir)
 	if err != nil {
@@ -84,9 +84,9 @@ func newSubmission(platform Platform, name, id string, p part) *Submission {
 	return &Submission{Identity: Identity{Name: cmp.Or(name, id), ID: id, platform: platform}, parts: []part{p}}
 }
 
-// canvasSubmissions returns a submission for each name that Canvas has made. The names of teams and of files can have
-// numbers between underscores too. Then it takes the reading whose file number is most like the others: Canvas counts
-// all files, so those of one assignment are close together, and larger than most other numbers.
+// canvasSubmissions returns a submission for each name in Canvas's scheme. A name is ambiguous if the team's or file's
+// name also has numbers between underscores. Canvas numbers files sequentially, so the reading whose file ID is closest
+// to those of the unambiguous names wins.
 func canvasSubmissions(names []string) map[string]*Submission {
 	readings := map[string][]*Submission{}
 	var typical []float64
@@ -96,19 +96,19 @@ func canvasSubmissions(names []string) map[string]*Submission {
 		}
 	}
 	slices.Sort(typical)
-	unlikely := func(s *Submission) float64 {
+	distance := func(s *Submission) float64 {
 		file := magnitude(s.parts[0].fileID)
 		if len(typical) > 0 {
 			return math.Abs(file - typical[len(typical)/2])
 		}
-		return -min(magnitude(s.ID), file, 3) // a team's number is small; of the others, the first pair wins
+		return -min(magnitude(s.ID), file, 3) // small numbers belong to team names; else take the first
 	}
 	found, byFile := map[string]*Submission{}, map[string][]string{}
 	for name, all := range readings {
 		if len(all) == 0 {
 			continue
 		}
-		best := slices.MinFunc(all, func(a, b *Submission) int { return cmp.Compare(unlikely(a), unlikely(b)) })
+		best := slices.MinFunc(all, func(a, b *Submission) int { return cmp.Compare(distance(a), distance(b)) })
 		for _, other := range all {
 			if other != best {
 				best.otherIDs = append(best.otherIDs, other.ID)
@@ -127,7 +127,7 @@ func canvasSubmissions(names []string) map[string]*Submission {
 	return found
 }
 
-// canvasReadings returns all ways in which Canvas could have made a name.
+// canvasReadings returns all ways to parse a name by Canvas's scheme.
 func canvasReadings(name string) (all []*Submission) {
 	add := func(person, late, id string, p part) {
 		all = append(all, newSubmission(Canvas, person, id, p))
@@ -161,7 +161,7 @@ func receipts(dir string, entries []os.DirEntry) map[string]string {
 		if m := blackboardName.FindStringSubmatch(e.Name()); m == nil || m[3] != "" {
 			continue
 		}
-		file, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile) // without it, the login is the name
+		file, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile) // on error, the login serves as the name
 		text, _ := input.Text(file)
 		if m := receipt.FindStringSubmatch(text); m != nil {
 			names[m[2]] = m[1]
@@ -173,7 +173,7 @@ func receipts(dir string, entries []os.DirEntry) map[string]string {
 // gradescopeMetadata is the file in which Gradescope names the people of each folder.
 const gradescopeMetadata = "submission_metadata.yml"
 
-// A rubyString is a string in Ruby's YAML, which may write one with other letters than ASCII in base64.
+// A rubyString is a string in Ruby's YAML, which may encode non-ASCII strings in base64.
 type rubyString string
 
 func (s *rubyString) UnmarshalYAML(n *yaml.Node) error {
@@ -186,7 +186,7 @@ func (s *rubyString) UnmarshalYAML(n *yaml.Node) error {
 // gradescopeSubmissions returns the submissions by folder, if the folder is Gradescope's.
 func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	found := map[string]*Submission{}
-	text, err := readFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // it has the results of all earlier attempts
+	text, err := readFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // large, because it has every attempt
 	if errors.Is(err, fs.ErrNotExist) {
 		return found, nil
 	}
@@ -217,7 +217,7 @@ func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	return found, nil
 }
 
-// participants is what Moodle calls people in some languages, if their names are hidden.
+// participants has Moodle's word for an anonymous student, in several languages.
 var participants = []string{
 	"participant", "teilnehmer", "teilnehmerin", "participante", "partecipante", "deelnemer", "uczestnik", "účastník",
 	"участник", "deltagare", "deltaker", "deltager", "osallistuja", "参加者", "参与者",
@@ -227,7 +227,7 @@ func isParticipant(word string) bool {
 	return slices.Contains(participants, strings.Join(words(word), ""))
 }
 
-// nameAnonymous adds the number to the names that Moodle has hidden.
+// nameAnonymous appends the ID to Moodle's anonymous names, which are otherwise all equal.
 func nameAnonymous(all []*Submission) {
 	all = slices.DeleteFunc(slices.Clone(all), func(s *Submission) bool { return s.platform != Moodle || s.ID == "" })
 	same := len(all) > 2 && !slices.ContainsFunc(all, func(s *Submission) bool { return s.Name != all[0].Name })
@@ -238,8 +238,8 @@ func nameAnonymous(all []*Submission) {
 	}
 }
 
-// nameRepositories finds the logins in folders that all begin alike, such as lab3-anna and lab3-ben, as GitHub
-// Classroom and its successors name them.
+// nameRepositories derives logins from folder names with a common prefix, such as lab3-anna and lab3-ben from GitHub
+// Classroom.
 func nameRepositories(all []*Submission) {
 	all = slices.DeleteFunc(slices.Clone(all), func(s *Submission) bool { return s.platform != Folders })
 	if len(all) < 2 {
@@ -254,7 +254,7 @@ func nameRepositories(all []*Submission) {
 	if prefix = prefix[:strings.LastIndexAny(prefix, "-_")+1]; prefix == "" {
 		return
 	}
-	for _, s := range all { // the logins may begin alike too, so each dash of the prefix may be the last
+	for _, s := range all { // logins may share a prefix too, so try every separator in it
 		s.logins = [][]string{nil}
 		for i, r := range prefix {
 			isCount := isNumber(s.Name[i+1:]) && len(s.Name[i+1:]) < 5 // team-1 is not the student with ID 1

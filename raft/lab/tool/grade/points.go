@@ -15,56 +15,55 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// points.go: points.txt says what a hand-in is worth.
+// points.go: points.txt says what a submission is worth.
 
 // MaxRuns is the largest number of runs of a test.
 const MaxRuns = 10_000
 
-// Points is what points.txt says.
+// Points is the parsed content of points.txt.
 type Points struct {
-	// Service is the kind of the service that is marked, by the name of its folder, and Year that of its lab. If Service
-	// is empty, Rafts are marked.
+	// Service is the kind of service to grade, and Year selects its tests. If Service is empty, Rafts are graded.
 	Service course.Kind
 	Year    course.Year
-	// Course, if not nil, has the tests in place of the lab's own.
+	// Course, if not nil, provides the tests instead of the lab.
 	Course *Course
-	// Ours says that tabraft's own Raft is below the service, in place of the student's.
-	Ours bool
+	// UseTextbook runs the service on the textbook Raft instead of the student's.
+	UseTextbook bool
 	// Runs is how often each test runs, with the same seeds for everybody.
 	Runs int
 	// Adaptive makes Runs an upper bound: a test stops early if its runs agree. See runs.go.
 	Adaptive bool
-	// Reliable is the share of the runs, from 0 to 1, that must pass for a test to count. If it is 0,
-	// each run that passes gives its share of the test's points.
+	// Reliable is the fraction of runs that must pass for a test to count. If it is 0, points are proportional to
+	// the passed runs.
 	Reliable float64
-	// Findings makes a run fail if the lab finds something in it beyond the course's test.
+	// Findings makes a run fail if it has a finding, even though the course's test passes.
 	Findings bool
-	// Of has the points of each test by its ID. Other tests do not run.
-	Of map[string]float64
+	// ByTest has the points of each test, by ID. Other tests do not run.
+	ByTest map[string]float64
 }
 
-// head begins each example.
-const head = `# The points of %s. Change what you like.
+// exampleHeader begins each example file.
+const exampleHeader = `# Points for %s. Edit as needed.
 
-runs auto      # up to 20 of each test, fewer while they agree. A number, such as 20: always that many
-reliable 95%%   # a test counts if at least 95%% of its runs pass. 0%%: each run gives its share
-findings shown # what the lab finds beyond the course's tests costs nothing. count: such a run fails
+runs auto      # run each test up to 20 times, fewer if the results agree; or a fixed number, such as 20
+reliable 95%%   # a test counts if at least 95%% of its runs pass; 0%% gives proportional credit
+findings shown # findings beyond the course's tests cost no points; count makes them fail the run
 `
 
-// ofServices are the next lines of the examples for services.
-const ofServices = `
+// exampleService follows exampleHeader in the examples for services.
+const exampleService = `
 service %s
 year %d
-raft %s    # theirs: below the service is the Raft that came with it. ours: tabraft's, as if theirs were right
+raft %s    # theirs: run the service on the submitted Raft; ours: on tabraft's correct one
 `
 
-const share = `
-# Points of a part are shared equally by its tests. A test can also have a line of its own:
+const exampleParts = `
+# A part's points are divided equally among its tests. A test can also have its own line:
 # %s 5
 `
 
-// examples has the examples of points.txt, by the name of the course or of the service's folder. Where the course says
-// how many points there are, they are its own.
+// examples has the example files, by the name of the course or of the service's folder. They use the course's own
+// points where it publishes them.
 var examples = []struct {
 	name, of string
 	service  course.Kind
@@ -72,10 +71,10 @@ var examples = []struct {
 	raft     string
 	lines    string
 }{
-	{name: "6.5840", of: "the Raft lab of MIT 6.5840 (6.824)", lines: fmt.Sprintf(share, "TestBackup3B") +
+	{name: "6.5840", of: "the Raft lab of MIT 6.5840 (6.824)", lines: fmt.Sprintf(exampleParts, "TestBackup3B") +
 		"3A 25\n3B 25\n3C 25\n3D 25\n"},
 	{name: "COS-418", of: "assignments 3 and 4 of Princeton COS-418", lines: `
-# Assignment 3. Delete the assignment that you do not mark
+# Assignment 3. Delete the assignment that you are not grading
 TestInitialElection 50
 TestReElection 50
 
@@ -113,30 +112,30 @@ TestPersistPartitionUnreliable 9
 `},
 	{name: "kvsrv1", of: "the key/value server and its locks, since 2025", service: course.KVSrv1,
 		year: course.Newest(true), raft: "theirs",
-		lines: fmt.Sprintf(share, "TestUnreliableNet") + "2A 50   # the server\n2B 50   # the locks\n"},
+		lines: fmt.Sprintf(exampleParts, "TestUnreliableNet") + "2A 50   # the server\n2B 50   # the locks\n"},
 	{name: "kvraft1", of: "the key/value lab since 2025", service: course.KVRaft1,
-		year: course.Newest(true), raft: "theirs", lines: fmt.Sprintf(share, "TestSpeed4B") + "4A 30\n4B 40\n4C 30\n"},
-	{name: "shardkv1", of: "the lab with shards since 2025", service: course.Shards,
-		year: course.Newest(true), raft: "theirs", lines: fmt.Sprintf(share, "TestDeleteBasic5A") + "5A 50\n5B 20\n5C 30\n"},
+		year: course.Newest(true), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestSpeed4B") + "4A 30\n4B 40\n4C 30\n"},
+	{name: "shardkv1", of: "the sharded lab since 2025", service: course.Shards,
+		year: course.Newest(true), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestDeleteBasic5A") + "5A 50\n5B 20\n5C 30\n"},
 	{name: "kvsrv", of: "the key/value server of 2024", service: course.KVSrv,
-		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(share, "TestUnreliable2") + "2A 100\n"},
-	{name: "kvraft", of: "the key/value lab until 2024", service: course.KVRaft,
-		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(share, "TestSpeed4A") + "4A 50\n4B 50\n"},
-	{name: "shardkv", of: "the lab with shards until 2024, with the course's points", service: course.ShardKV,
-		year: 2023, raft: "theirs", lines: fmt.Sprintf(share, "TestConcurrent3") +
+		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestUnreliable2") + "2A 100\n"},
+	{name: "kvraft", of: "the key/value lab up to 2024", service: course.KVRaft,
+		year: course.Newest(false), raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestSpeed4A") + "4A 50\n4B 50\n"},
+	{name: "shardkv", of: "the sharded lab up to 2024, with the course's points", service: course.ShardKV,
+		year: 2023, raft: "theirs", lines: fmt.Sprintf(exampleParts, "TestConcurrent3") +
 			"4A 30   # the configurations\n4B 60   # the groups\n# 4C 10 # the challenges\n"},
 }
 
-// Example returns an example of points.txt for a course: 6.5840, which is also 6.824, or COS-418. For a service it is
-// the name of its folder.
+// Example returns an example points.txt for a course (6.5840, 6.824 or COS-418) or for a service, which is named by its
+// folder.
 func Example(of string) (string, error) {
 	plain := strings.NewReplacer("-", "", " ", "", "6.824", "6.5840")
 	var names []string
 	for _, e := range examples {
 		if strings.EqualFold(plain.Replace(of), plain.Replace(e.name)) {
-			text := fmt.Sprintf(head, e.of)
+			text := fmt.Sprintf(exampleHeader, e.of)
 			if e.service != "" {
-				text += fmt.Sprintf(ofServices, e.service, int(e.year), e.raft)
+				text += fmt.Sprintf(exampleService, e.service, int(e.year), e.raft)
 			}
 			return text + e.lines, nil
 		}
@@ -154,12 +153,12 @@ func ParsePointsOf(c *Course, file []byte) (*Points, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Points{Course: c, Runs: 20, Adaptive: true, Reliable: 0.95, Of: map[string]float64{}}
+	p := &Points{Course: c, Runs: 20, Adaptive: true, Reliable: 0.95, ByTest: map[string]float64{}}
 	for len(lines) > 0 && lines[0].isTitle(p) {
 		lines = lines[1:]
 	}
 	parts, seen := map[byte]float64{}, map[string]int{} // the line of each setting, part and test
-	for _, settings := range []bool{true, false} {      // which tests there are follows from the settings
+	for _, settings := range []bool{true, false} {      // settings first, because they select the tests
 		for _, l := range lines {
 			if isSetting(l.name) != settings {
 				continue
@@ -167,14 +166,14 @@ func ParsePointsOf(c *Course, file []byte) (*Points, error) {
 			key := strings.ToLower(l.name)
 			switch {
 			case l.value == "" || strings.Contains(l.value, " "):
-				err = errors.New("write a name and a number, such as: 3A 25. A comment begins with #")
+				err = errors.New("expected a name and a number, such as 3A 25; comments begin with #")
 			case settings:
 				err = p.setting(key, l.value)
 			default:
 				key, err = p.set(l.name, l.value, parts)
 			}
 			if err == nil && seen[key] > 0 {
-				err = fmt.Errorf("line %d has set this already; delete one of the two", seen[key])
+				err = fmt.Errorf("line %d already sets this; delete one of the two", seen[key])
 			}
 			if seen[key] = l.number; err != nil {
 				return nil, fmt.Errorf("line %d, %q: %w", l.number, l.text, err)
@@ -184,26 +183,26 @@ func ParsePointsOf(c *Course, file []byte) (*Points, error) {
 	for _, part := range slices.Sorted(maps.Keys(parts)) {
 		var open []string // the tests of the part without a line of their own
 		for _, c := range p.Cases() {
-			if _, own := p.Of[c.ID()]; partOf(c) == part && !own {
+			if _, own := p.ByTest[c.ID()]; partOf(c) == part && !own {
 				open = append(open, c.ID())
 			}
 		}
 		if len(open) == 0 && parts[part] > 0 {
-			return nil, fmt.Errorf("line %d: each test of part %c has a line of its own, so none is left to share these points",
+			return nil, fmt.Errorf("line %d: every test of part %c has its own line, so none is left for these points",
 				seen[string(part)], part)
 		}
 		for _, id := range open {
-			p.Of[id] = parts[part] / float64(len(open))
+			p.ByTest[id] = parts[part] / float64(len(open))
 		}
 	}
 	if c != nil {
-		if p.Service = c.kind; p.Ours {
-			return nil, errors.New("raft ours does not go together with -course; write raft theirs")
+		if p.Service = c.kind; p.UseTextbook {
+			return nil, errors.New("raft ours cannot be combined with -course; use raft theirs")
 		}
 	} else if p.Service != "" {
 		p.Year = cmp.Or(p.Year, p.newest())
 	}
-	if len(p.Of) == 0 {
+	if len(p.ByTest) == 0 {
 		return nil, errors.New("no test has points; tabraft lab grade -example 6.5840 shows how to write them")
 	}
 	return p, nil
@@ -213,7 +212,7 @@ func isSetting(name string) bool {
 	return slices.Contains([]string{"service", "year", "raft", "runs", "reliable", "findings"}, strings.ToLower(name))
 }
 
-// setting takes the line of a setting.
+// setting parses the line of a setting.
 func (p *Points) setting(name, value string) error {
 	value = strings.ToLower(value)
 	switch name {
@@ -231,12 +230,12 @@ func (p *Points) setting(name, value string) error {
 			return fmt.Errorf("%s is not in the lab of %v", p.Service, year)
 		}
 	case "raft":
-		if p.Ours = value == "ours"; !p.Ours && value != "theirs" {
-			return errors.New("raft is theirs or ours")
+		if p.UseTextbook = value == "ours"; !p.UseTextbook && value != "theirs" {
+			return errors.New("raft must be theirs or ours")
 		}
 	case "findings":
 		if p.Findings = value == "count"; !p.Findings && value != "shown" {
-			return errors.New("findings is shown or count")
+			return errors.New("findings must be shown or count")
 		}
 	case "runs":
 		if p.Adaptive = value == "auto"; p.Adaptive {
@@ -244,7 +243,7 @@ func (p *Points) setting(name, value string) error {
 		}
 		p.Runs, _ = strconv.Atoi(wholeNumber.ReplaceAllString(value, "$1"))
 		if p.Runs < 1 || p.Runs > MaxRuns {
-			return fmt.Errorf("runs is auto, or a whole number from 1 to %d", MaxRuns)
+			return fmt.Errorf("runs must be auto or a whole number from 1 to %d", MaxRuns)
 		}
 	case "reliable":
 		x, percent, err := parseNumber(value)
@@ -255,19 +254,19 @@ func (p *Points) setting(name, value string) error {
 			x /= 100
 		}
 		if p.Reliable = x; x > 1 {
-			return errors.New("reliable is at most 100%")
+			return errors.New("reliable must be at most 100%")
 		}
 	}
 	return nil
 }
 
-// wholeNumber matches one as spreadsheets may write it. With three zeros it could be a thousand.
+// wholeNumber matches an integer that a spreadsheet wrote as 20.0 or 20,00. Three zeros could mean a thousand.
 var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
 
 func parseNumber(value string) (x float64, percent bool, err error) {
 	number, percent := strings.CutSuffix(strings.ReplaceAll(value, ",", "."), "%")
 	if x, err = strconv.ParseFloat(number, 64); err != nil || !(x >= 0 && x <= 1e6) {
-		return 0, percent, fmt.Errorf("%q is not a number from 0 on", value)
+		return 0, percent, fmt.Errorf("%q is not a number from 0 to 1,000,000", value)
 	}
 	return x, percent, nil
 }
@@ -286,10 +285,10 @@ func (p *Points) Cases() (cases []suite.Case) {
 	return cases
 }
 
-// key tells marks for other tests apart.
+// key returns the settings that invalidate saved results when they change.
 func (p *Points) key() (key string) {
 	if p.Service != "" {
-		key = fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.Ours)
+		key = fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.UseTextbook)
 	}
 	if p.Adaptive {
 		key += " auto"
@@ -318,8 +317,8 @@ func partOf(c suite.Case) byte {
 	return c.Part
 }
 
-// set takes the line of a part or a test, and returns the part's letter or the test's ID. parts gets the points of a
-// part.
+// set parses the line of a part or a test, and returns the part's letter or the test's ID. A part's points are stored
+// in parts.
 func (p *Points) set(name, value string, parts map[byte]float64) (string, error) {
 	x, _, err := parseNumber(value)
 	if err != nil {
@@ -337,7 +336,7 @@ func (p *Points) set(name, value string, parts map[byte]float64) (string, error)
 	if err != nil {
 		return "", fmt.Errorf("there is no test or part %q", name)
 	}
-	p.Of[c.ID()] = x
+	p.ByTest[c.ID()] = x
 	return c.ID(), nil
 }
 
@@ -350,10 +349,10 @@ func (p *Points) find(name string) (suite.Case, error) {
 
 // Worth returns the points for a test of which some runs have passed.
 func (p *Points) Worth(test string, passed, runs int) float64 {
-	return p.Of[test] * p.share(passed, runs)
+	return p.ByTest[test] * p.share(passed, runs)
 }
 
-// share returns the part of its points that a test gets, from 0 to 1.
+// share returns the fraction of its points that a test earns.
 func (p *Points) share(passed, runs int) float64 {
 	if runs == 0 {
 		return 0
@@ -368,13 +367,13 @@ func (p *Points) share(passed, runs int) float64 {
 	return 0
 }
 
-// Most returns the points for all tests together.
-func (p *Points) Most() (most float64) {
-	for _, x := range p.Of {
+// Total returns the points for all tests together.
+func (p *Points) Total() (most float64) {
+	for _, x := range p.ByTest {
 		most += x
 	}
 	return round(most)
 }
 
-// round removes the traces of binary fractions.
+// round rounds to two decimal places.
 func round(x float64) float64 { return float64(int64(x*100+0.5)) / 100 }

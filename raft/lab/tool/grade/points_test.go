@@ -16,16 +16,16 @@ func TestPoints(t *testing.T) {
 		must.Succeed(t, err)
 		p, err := ParsePoints([]byte(text))
 		if err != nil || p.Runs != 20 || p.Reliable != 0.95 || p.Service != e.service || p.Year != e.year ||
-			p.Ours != (e.raft == "ours") || p.Most() != 100 && e.name != "COS-418" && e.name != "shardkv" {
+			p.UseTextbook != (e.raft == "ours") || p.Total() != 100 && e.name != "COS-418" && e.name != "shardkv" {
 			t.Errorf("%s: %+v, %v", e.name, p, err)
 		}
-		if e.service != "" && len(p.Of) != len(p.Cases()) && e.name != "shardkv" {
-			t.Errorf("%s: %d of %d tests have points", e.name, len(p.Of), len(p.Cases()))
+		if e.service != "" && len(p.ByTest) != len(p.Cases()) && e.name != "shardkv" {
+			t.Errorf("%s: %d of %d tests have points", e.name, len(p.ByTest), len(p.Cases()))
 		}
 	}
 	p, err := ParsePoints([]byte("\xef\xbb\xbfRuns: 10\r\nreliable 90 # percent\r\n3a 20\r\nTestManyElections3A 5,5\r\nBackup = 2\r\n"))
 	must.Succeed(t, err)
-	if p.Runs != 10 || p.Reliable != 0.9 || p.Of["InitialElection2A"] != 10 || p.Of["ManyElections2A"] != 5.5 || p.Most() != 27.5 {
+	if p.Runs != 10 || p.Reliable != 0.9 || p.ByTest["InitialElection2A"] != 10 || p.ByTest["ManyElections2A"] != 5.5 || p.Total() != 27.5 {
 		t.Errorf("%+v", p)
 	}
 	for passed, want := range map[int]float64{10: 10, 9: 10, 8: 0, 0: 0} {
@@ -40,7 +40,7 @@ func TestPoints(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "no test has points", "3A": `line 1, "3A"`, "3A 1\n3E 1": `line 2, "3E 1": there is no test or part`, "3A -1": "not a number",
 		"runs 0\n3A 1": "from 1 to", "reliable 101\n3A 1": "at most 100%", "3A ten": `"ten" is not a number`,
-		"TestReElection3A 10\nReElection 5": "line 1 has set this already", "3A 1\n2a 2": "line 1 has set",
+		"TestReElection3A 10\nReElection 5": "line 1 already sets this", "3A 1\n2a 2": "line 1 already sets",
 		"3A NaN":                   "not a number",
 		"Test ReElection 10\n3B 1": "line 1", "ReElektion 10\n3B 1": "no test or part", "runs 1,000\n3A 1": "whole number",
 		"3A 5\nInitialElection 1\nReElection 1\nManyElections 1": "none is left",
@@ -59,8 +59,8 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 		wide("90%\treliable\n7.5\tFigure8\n"),
 		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
 	} {
-		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.Of) != 1 ||
-			p.Of["Figure82C"] != 7.5 {
+		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.ByTest) != 1 ||
+			p.ByTest["Figure82C"] != 7.5 {
 			t.Errorf("%.80q: %+v, %v", file, p, err)
 		}
 	}
@@ -70,10 +70,10 @@ func TestFindingsCostPointsOnlyIfAsked(t *testing.T) {
 	for setting, want := range map[string]float64{"": 1, "findings count": 0} {
 		p, err := ParsePoints([]byte(setting + "\nReElection 1"))
 		must.Succeed(t, err)
-		m := &Marks{Tests: p.tests(nil)}
+		m := &Scorecard{Tests: p.tests(nil)}
 		m.Tests[0].add(builder.Result{Result: suite.Result{Verdict: suite.Passed, Beyond: &suite.Failure{Message: "odd"}}})
-		p.mark(m)
-		table, err := Table([]*Marks{m})
+		p.score(m)
+		table, err := Table([]*Scorecard{m})
 		if err != nil || m.Points != want || !strings.HasSuffix(string(table), ",Suspected: odd\n") {
 			t.Errorf("%q: %s, %v", setting, table, err)
 		}

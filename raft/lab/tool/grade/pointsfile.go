@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// pointsfile.go: splits the points file into names and values, however it was saved: as text in any encoding, as CSV or
-// as a workbook.
+// pointsfile.go: splits the points file into names and values, whether it is text in any encoding, CSV, or an
+// .xlsx workbook.
 
 // A pointsLine is a line that is neither empty nor a comment.
 type pointsLine struct {
@@ -19,13 +19,13 @@ type pointsLine struct {
 // separators can stand between a name and its value. A comma can also be part of a number.
 const separators = ` ,;:=|"'“”`
 
-// unit is what people write after a number.
+// unit matches a percent sign or a word such as "points" after a number.
 var unit = regexp.MustCompile(`(?i)(\d) ?(?:(%)|points?|pts)$`)
 
 func readPointsLines(file []byte) (lines []pointsLine, err error) {
 	texts, err := textLines(file)
 	for i, text := range texts {
-		text, _, _ = strings.Cut(tidy(text), "#")
+		text, _, _ = strings.Cut(normalize(text), "#")
 		if text = strings.Trim(text, separators); text == "" || text == "sep" {
 			continue
 		}
@@ -60,18 +60,18 @@ func textLines(file []byte) (lines []string, err error) {
 	}
 	text := strings.TrimRight(t.text, "\x1a")
 	if t.page != nil {
-		text, _ = t.page.NewDecoder().String(text) // every byte has a meaning
+		text, _ = t.page.NewDecoder().String(text) // a code page decodes every byte
 	}
 	return strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n"), nil
 }
 
-// meant matches a word that is meant as a part, a test or a setting, even if it is misspelled.
-var meant = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|` +
+// keyword matches a word that looks like a part, a test or a setting, even a misspelled one.
+var keyword = regexp.MustCompile(`(^|[ ,;])([1-5][A-Da-d]|[A-Da-d]|Test[A-Z]\w*|` +
 	`(?i:runs|reliable|service|findings))([ ,;]|$)`)
 
-// isTitle reports whether a line can be a title or the header of a table. Otherwise it must be understood.
+// isTitle reports whether a line is a title or a table header, which is skipped instead of parsed.
 func (l pointsLine) isTitle(p *Points) bool {
-	if _, _, err := parseNumber(l.value); err == nil || meant.MatchString(l.text) {
+	if _, _, err := parseNumber(l.value); err == nil || keyword.MatchString(l.text) {
 		return false
 	}
 	for word := range strings.FieldsFuncSeq(l.text, func(r rune) bool { return strings.ContainsRune(separators, r) }) {

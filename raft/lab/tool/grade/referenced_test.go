@@ -36,7 +36,7 @@ func TestReferencedFilesAreReadHoweverLargeOrHidden(t *testing.T) {
 		}
 	}
 	s, selection := stageFiles(t, files{"data.go": code, "data/huge": strings.Repeat("x", maxEmbedded+1)}, false)
-	if s != nil || selection.Decide == "" || !strings.Contains(selection.Why, "data/huge") {
+	if s != nil || selection.Remedy == "" || !strings.Contains(selection.Problem, "data/huge") {
 		t.Errorf("%+v", selection)
 	}
 }

@@ -32,7 +32,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 	} {
 		p, err := ParsePoints([]byte(test.settings + "\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))
 		must.Succeed(t, err)
-		m := &Marks{Tests: p.tests(nil)}
+		m := &Scorecard{Tests: p.tests(nil)}
 		var runs [3]int
 		for more := true; more; {
 			more = false
@@ -51,7 +51,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 				runs[i] = one.Runs
 			}
 		}
-		if p.mark(m); runs != test.runs || m.Points != test.points {
+		if p.score(m); runs != test.runs || m.Points != test.points {
 			t.Errorf("%s: %v runs and %v points, want %v and %v", test.name, runs, m.Points, test.runs, test.points)
 		}
 	}

@@ -24,12 +24,12 @@ func textbookFiles(t *testing.T) files {
 }
 
 // gradeFolder grades the submissions in a folder by one run of one test.
-func gradeFolder(t *testing.T, dir string, o Options) []*Marks {
+func gradeFolder(t *testing.T, dir string, o Options) []*Scorecard {
 	t.Helper()
-	hands := found(t, dir)
-	o.Points = &Points{Runs: 1, Reliable: 1, Of: map[string]float64{"InitialElection2A": 1}}
+	submissions := found(t, dir)
+	o.Points = &Points{Runs: 1, Reliable: 1, ByTest: map[string]float64{"InitialElection2A": 1}}
 	o.Folder, o.Host = t.TempDir(), os.Args[:1]
-	all, err := Grade(t.Context(), hands, o)
+	all, err := Grade(t.Context(), submissions, o)
 	must.Succeed(t, err)
 	return all
 }
@@ -49,8 +49,8 @@ func TestBuildingUsesNoNetworkUnlessAsked(t *testing.T) {
 		with(t, "func Make(", "var _ = logger.New()\n\nfunc Make(").
 		with(t, "import (", "import (\n\"example.org/logger\"").below("kim")))
 	m := gradeFolder(t, dir, Options{})[0]
-	if len(requests) > 0 || !strings.Contains(m.Decide, "-download") || !strings.Contains(m.Why, "example.org/logger") {
-		t.Errorf("%d requests, %q, %q", len(requests), m.Why, m.Decide)
+	if len(requests) > 0 || !strings.Contains(m.Remedy, "-download") || !strings.Contains(m.Problem, "example.org/logger") {
+		t.Errorf("%d requests, %q, %q", len(requests), m.Problem, m.Remedy)
 	}
 	if gradeFolder(t, dir, Options{Download: true}); len(requests) == 0 {
 		t.Error("no request with Download")
@@ -80,7 +80,7 @@ func init() {
 	must.Succeed(t, toolchain.WriteFiles(dir, raft.and("my settings/mode", "on").below("a/src/raft")))
 	must.Succeed(t, toolchain.WriteFiles(dir, raft.and("my settings/mode", "off").below("b/src/raft")))
 	all := gradeFolder(t, dir, Options{})
-	if a, b := all[0], all[1]; a.Points != 1 || len(a.Unused) > 0 || b.Points != 0 || b.Decide != "" {
+	if a, b := all[0], all[1]; a.Points != 1 || len(a.Unused) > 0 || b.Points != 0 || b.Remedy != "" {
 		t.Errorf("%+v, %+v", a, b)
 	}
 }
@@ -91,12 +91,12 @@ func TestEndlessLoopHoldsUpNobody(t *testing.T) {
 	dir, right := t.TempDir(), textbookFiles(t)
 	must.Succeed(t, toolchain.WriteFiles(dir, right.with(t, "func Make(", "func init() { for {} }\n\nfunc Make(").below("a")))
 	must.Succeed(t, toolchain.WriteFiles(dir, right.below("b")))
-	hands := found(t, dir)
+	submissions := found(t, dir)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	all, _ := Grade(ctx, hands, Options{
-		Points: &Points{Runs: 1, Reliable: 1, Of: map[string]float64{"InitialElection2A": 1}},
-		Folder: t.TempDir(), Host: os.Args[:1], Parallel: 2, Limit: time.Hour, Graded: func(*Marks) { stop() },
+	all, _ := Grade(ctx, submissions, Options{
+		Points: &Points{Runs: 1, Reliable: 1, ByTest: map[string]float64{"InitialElection2A": 1}},
+		Folder: t.TempDir(), Host: os.Args[:1], Parallel: 2, Limit: time.Hour, OnGraded: func(*Scorecard) { stop() },
 	})
 	if all[0] != nil || all[1] == nil || all[1].Points != 1 {
 		t.Errorf("%+v, %+v", all[0], all[1])

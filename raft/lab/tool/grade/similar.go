@@ -12,10 +12,9 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// WriteSimilar writes the hand-ins for programs that look for copied code: a folder for each person,
-// and the folder base with what everybody was given, the course's skeleton and the textbook's Raft.
-// The folder dir must be empty or new.
-func WriteSimilar(dir string, hands []*Submission, service course.Kind) error {
+// WriteSimilar lays out the submissions for a plagiarism checker: a folder per student, and the folder base with the
+// skeleton and the textbook Raft, which everybody has. dir must be empty or not exist.
+func WriteSimilar(dir string, submissions []*Submission, service course.Kind) error {
 	if old, err := os.ReadDir(dir); err == nil && len(old) > 0 {
 		return fmt.Errorf("the folder %s is not empty", dir)
 	}
@@ -41,10 +40,10 @@ func WriteSimilar(dir string, hands []*Submission, service course.Kind) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	for i, h := range hands {
+	for i, h := range submissions {
 		s, _ := stage(h, filepath.Join(temp, strconv.Itoa(i)), service)
 		if s == nil {
-			continue // the marks say why
+			continue // grading reports the reason
 		}
 		if err := toolchain.WriteFiles(filepath.Join(dir, "hand-ins", folderOf(h)), s.files); err != nil {
 			return err

@@ -27,32 +27,32 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// source.go: chooses which Raft of a submission counts. The times of files say nothing, because Git and archivers set
-// them as they like. So if names and attempts leave a doubt, there is no grade until the teacher has chosen.
+// source.go: chooses which Raft of a submission counts. Modification times are ignored, because Git and archivers
+// overwrite them. If names and attempts do not decide, the grade stays empty until the teacher chooses.
 
-// ChoicesFile is the file beside the submissions in which the teacher chooses: see ReadChoices.
+// ChoicesFile is the file beside the submissions in which the teacher resolves ambiguous ones: see ReadChoices.
 const ChoicesFile = "choices.txt"
 
-// A Selection says what counts of a submission.
+// A Selection says which part of a submission is graded, or why none is.
 type Selection struct {
-	// Source is the path of the Raft or service in the submission, and Note says why it is that one.
+	// Source is the path of the Raft or service in the submission, and Note explains the choice.
 	Source string `json:"source,omitempty"`
 	Note   string `json:"note,omitempty"`
-	// Unused has the files and folders that were submitted and do not count.
+	// Unused lists the submitted files and folders that are ignored.
 	Unused []string `json:"unused,omitempty"`
-	// Why says why the submission cannot be tested.
-	Why string `json:"why,omitempty"`
-	// Decide is set if there is no grade, not even 0. It tells the teacher how to get one.
-	Decide string `json:"decide,omitempty"`
+	// Problem is the reason why the submission cannot be tested.
+	Problem string `json:"why,omitempty"`
+	// Remedy is set if the grade is left empty instead of 0, and tells the teacher how to get a grade.
+	Remedy string `json:"decide,omitempty"`
 }
 
-// staged is the Raft that counts, or the service.
+// staged is the chosen Raft or service, copied to a temporary folder.
 type staged struct {
-	top   string            // a copy of the Go files that came together with it
-	at    string            // its folder, in that copy
+	top   string            // a temporary copy of the tree that contains it
+	dir   string            // its folder below top
 	key   string            // a hash of its files
 	files map[string]string // the student's own Go files
-	data  map[string]string // other files that they name, for the working directory
+	data  map[string]string // the files that the code names, for the sandbox's working directory
 	// embedded has the files that go:embed lines name, and leftOut the Go code that is not compiled. Both are by their
 	// paths in the submission.
 	embedded, leftOut map[string]string
@@ -63,15 +63,15 @@ type staged struct {
 type candidate struct {
 	*tree
 	folder string
-	// If several files of the folder have a Make, file is one of them, and rivals are the others.
-	file   string
-	rivals []string
+	// If several files in the folder declare Make, file is the one to use, and excluded lists the others.
+	file     string
+	excluded []string
 }
 
 // name returns the path of the candidate in the submission.
 func (c candidate) name() string { return path.Join(c.prefix, c.folder, c.file) }
 
-// syntaxError returns the first one in the candidate's files, or nil.
+// syntaxError returns the first syntax error in the candidate's files, or nil.
 func (c candidate) syntaxError() error {
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
 		if path.Dir(name) == c.folder && path.Ext(name) == ".go" {
@@ -86,7 +86,7 @@ func (c candidate) syntaxError() error {
 // maxCandidates bounds the Rafts of a submission that are compared and named.
 const maxCandidates = 12
 
-// Select says what would be graded of a submission.
+// Select returns the Selection of a submission without grading it.
 func Select(s *Submission, service course.Kind) (Selection, error) {
 	temp, err := os.MkdirTemp("", "tabraft-plan-")
 	if err != nil {
@@ -97,40 +97,40 @@ func Select(s *Submission, service course.Kind) (Selection, error) {
 	return selection, nil
 }
 
-// stage copies the Raft that counts to a folder below dir. If service is not empty, it chooses a service of this kind.
-// The first result is nil if nothing can be tested.
+// stage copies the Raft that counts, or the service of the given kind, to a folder below dir. The first result is nil
+// if there is nothing to test.
 func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) {
 	if len(s.parts) == 0 {
-		return nil, Selection{Why: "its folder is missing from the download", Decide: "download the submissions again"}
+		return nil, Selection{Problem: "its folder is missing from the download", Remedy: "download the submissions again"}
 	}
 	c, err := readContents(s)
 	if err != nil {
-		return nil, Selection{Why: "it cannot be read: " + err.Error(), Decide: "repair the submission, and grade again"}
+		return nil, Selection{Problem: "it cannot be read: " + err.Error(), Remedy: "fix the submission, and grade again"}
 	}
 	ch := &chooser{contents: c, submission: s, dir: dir, service: service, copies: map[string]*staged{}}
 	all := ch.candidates()
 	if len(all) == 0 {
-		return nil, ch.nothing()
+		return nil, ch.explainMissing()
 	}
 	chosen, selection := ch.choose(all)
-	if selection.Decide != "" {
+	if selection.Remedy != "" {
 		return nil, selection
 	}
 	selection.Source = chosen.name()
 	copied, err := ch.copy(chosen)
 	if err != nil {
-		selection.Why = strings.ReplaceAll(err.Error(), copied.at+": ", "")
+		selection.Problem = strings.ReplaceAll(err.Error(), copied.dir+": ", "")
 		if syntax := chosen.syntaxError(); errors.Is(err, submission.ErrNoRaft) && syntax != nil {
-			selection.Why = "the package does not compile: " + syntax.Error()
+			selection.Problem = "the package does not compile: " + syntax.Error()
 		}
 		if embed := (*embedError)(nil); errors.As(err, &embed) {
-			selection.Decide = "make that file smaller or remove it, and grade again"
+			selection.Remedy = "make that file smaller or remove it, and grade again"
 		}
 		if errors.Is(err, errNotCopied) {
-			selection.Decide = "repair the names of its files, and grade again"
+			selection.Remedy = "fix its file names, and grade again"
 		}
 		if errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) {
-			selection.Decide = "repair that file, and grade again"
+			selection.Remedy = "save that file as UTF-8 text, and grade again"
 		}
 		return nil, selection
 	}
@@ -180,7 +180,7 @@ func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
 		}
 	}
 	if len(makers) < 2 {
-		// A Raft that Rafts cannot read still counts, so that its note has the true reason.
+		// A Raft with a syntax error is still a candidate, so that the note reports that error.
 		if found, _ := submission.Rafts(files); len(found)+len(makers) > 0 {
 			all = append(all, candidate{tree: t, folder: folder})
 		}
@@ -192,11 +192,11 @@ func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
 	return all
 }
 
-// nothing explains a submission without a Raft.
-func (ch *chooser) nothing() Selection {
-	s := Selection{Why: submission.ErrNoRaft.Error(), Unused: collapse(ch.names, nil)}
+// explainMissing returns the Selection for a submission without a Raft.
+func (ch *chooser) explainMissing() Selection {
+	s := Selection{Problem: submission.ErrNoRaft.Error(), Unused: collapse(ch.names, nil)}
 	if ch.service != "" {
-		s.Why = fmt.Sprintf("there is no package like the course's %s", ch.service)
+		s.Problem = fmt.Sprintf("there is no package like the course's %s", ch.service)
 	}
 	if len(s.Unused) > 2*maxNamed { // a checkout without a Raft
 		s.Unused = collapse(ch.names, map[string]bool{})
@@ -212,29 +212,29 @@ func (ch *chooser) nothing() Selection {
 	only := func(file string) bool { return len(ch.names) == 1 && path.Base(ch.names[0]) == file }
 	switch {
 	case ignored != "":
-		s.Why = fmt.Sprintf("%s holds the code, but Go ignores it because of its name or its build constraint", ignored)
-		s.Decide = "change that, and grade again"
+		s.Problem = fmt.Sprintf("%s holds the code, but Go ignores it because of its name or its build constraint", ignored)
+		s.Remedy = "rename the file or remove the constraint, and grade again"
 	case len(ch.misnamed) > 0:
-		s.Why = fmt.Sprintf("%s seems to hold the code, but is neither a Go file nor an archive", ch.misnamed[0])
-		s.Decide = "save its code as raft.go, or give an archive its extension, and grade again"
+		s.Problem = fmt.Sprintf("%s seems to hold the code, but is neither a Go file nor an archive", ch.misnamed[0])
+		s.Remedy = "save its code as raft.go, or give an archive its extension, and grade again"
 	case len(ch.unreadable) > 0:
 		u := ch.unreadable[max(0, slices.IndexFunc(ch.unreadable, func(u unreadable) bool { return u.mayHoldCode }))]
-		s.Why = fmt.Sprintf("%s cannot be read: %v", u.name, u.why)
+		s.Problem = fmt.Sprintf("%s cannot be read: %v", u.name, u.why)
 		if u.mayHoldCode || u.why == errLink {
-			s.Decide = "put the files that it stands for in its place, and grade again"
+			s.Remedy = "replace it with the unpacked files, and grade again"
 		}
 	case only("link.html"), ch.goFiles == 0 && ch.hasLink:
-		s.Why = "a link was submitted, but no code"
-		s.Decide = "if the link counts, put the files that it leads to in its place, and grade again"
+		s.Problem = "a link was submitted, but no code"
+		s.Remedy = "if the link counts, replace it with the files that it points to, and grade again"
 	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.parts[0].receipt:
-		s.Why = "only a text was submitted, no files"
+		s.Problem = "only a text was submitted, no files"
 	case len(ch.names) == 0:
-		s.Why = "the submission is empty"
+		s.Problem = "the submission is empty"
 	}
 	return s
 }
 
-// choose returns the candidate that counts, or a Selection with Decide.
+// choose returns the candidate that counts, or a Selection with a Remedy.
 func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 	if choice := ch.submission.Choice; choice != "" {
 		i := slices.IndexFunc(all, func(c candidate) bool { return samePath(c.name(), choice) })
@@ -261,7 +261,8 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 		left = current
 		notes = append(notes, left[0].name()+" counts, because the others are named like backups")
 	}
-	if len(left) > maxCandidates || slices.ContainsFunc(left[1:], func(c candidate) bool { return !ch.same(c, left[0]) }) {
+	differs := func(c candidate) bool { return !ch.same(c, left[0]) }
+	if len(left) > maxCandidates || slices.ContainsFunc(left[1:], differs) {
 		return ch.undecided(fmt.Sprintf("it has %d versions that could count", len(left)), all)
 	}
 	return left[0], Selection{Note: strings.Join(notes, "; ")}
@@ -278,16 +279,16 @@ func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection)
 	for _, c := range all[:min(len(all), maxCandidates)] {
 		names = append(names, c.name())
 	}
-	return candidate{}, Selection{Why: why + " (found: " + strings.Join(names, ", ") + ")", Decide: advice}
+	return candidate{}, Selection{Problem: why + " (found: " + strings.Join(names, ", ") + ")", Remedy: advice}
 }
 
-// backupWords are the words with which people name what is not their final version.
+// backupWords mark a path as a backup.
 var backupWords = []string{"old", "bak", "backup", "backups", "copy", "kopie", "orig", "original", "skeleton", "vendor"}
 
-// finalWords cast doubt on those, as in "final copy".
+// finalWords override backupWords, as in "final copy".
 var finalWords = []string{"final", "new", "newest", "latest", "fix", "fixed", "working", "submit", "submission"}
 
-// pathWords returns the words of a path, in lower case and without "raft" around them.
+// pathWords splits a path into lowercase words, and trims "raft" from each, so that raftold yields old.
 func pathWords(name string) (all []string) {
 	for word := range strings.FieldsFuncSeq(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
 		all = append(all, strings.TrimPrefix(strings.TrimSuffix(word, "raft"), "raft"))
@@ -295,7 +296,7 @@ func pathWords(name string) (all []string) {
 	return all
 }
 
-// isBackup reports whether a path has a word of backups and none of final versions, apart from the words in common.
+// isBackup reports whether a path looks like a backup, ignoring the words in common.
 func isBackup(name string, common []string) bool {
 	has := func(words []string) bool {
 		return slices.ContainsFunc(pathWords(name), func(word string) bool {
@@ -328,18 +329,18 @@ func (ch *chooser) same(a, b candidate) bool {
 
 var errNotCopied = errors.New("its files cannot be copied")
 
-// copy writes a candidate's tree into a new folder. Even with an error, the result has that folder.
+// copy writes a candidate's tree into a new folder. The result names that folder even if there is an error.
 func (ch *chooser) copy(c candidate) (*staged, error) {
 	if s := ch.copies[c.name()]; s != nil && s.key != "" {
 		return s, nil
 	}
 	top := filepath.Join(ch.dir, strconv.Itoa(len(ch.copies)))
-	s := &staged{top: top, at: filepath.Join(top, filepath.FromSlash(c.folder)), data: map[string]string{}}
+	s := &staged{top: top, dir: filepath.Join(top, filepath.FromSlash(c.folder)), data: map[string]string{}}
 	ch.copies[c.name()] = s
 	files := map[string]string{}
 	s.embedded = map[string]string{}
 	for name, file := range c.files {
-		if path.Dir(name) == c.folder && slices.Contains(c.rivals, path.Base(name)) {
+		if path.Dir(name) == c.folder && slices.Contains(c.excluded, path.Base(name)) {
 			continue
 		}
 		files[name] = string(file.Data)
@@ -353,7 +354,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", errNotCopied, err)
 	}
-	if s.files, err = builder.Files(s.at); err != nil {
+	if s.files, err = builder.Files(s.dir); err != nil {
 		return s, err
 	}
 	if err := s.addReferenced(c); err != nil {
@@ -369,7 +370,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	return s, nil
 }
 
-// lines returns Marks.Lines.
+// lines returns the source lines that the failures point to, for Scorecard.Lines.
 func (s *staged) lines(tests []*Test) map[string]string {
 	found := map[string]string{}
 	for _, t := range tests {
@@ -377,8 +378,8 @@ func (s *staged) lines(tests []*Test) map[string]string {
 			if f.Code == nil {
 				continue
 			}
-			// The submission has made the name, so it is looked up only in the submission's folder.
-			saved, _ := fs.ReadFile(os.DirFS(s.at), strings.TrimPrefix(f.Code.File, importPath+"/"))
+			// The file name comes from untrusted code, so the lookup is confined to the submission's folder.
+			saved, _ := fs.ReadFile(os.DirFS(s.dir), strings.TrimPrefix(f.Code.File, importPath+"/"))
 			text, _ := input.Text(saved)
 			if lines := strings.Split(text, "\n"); text != "" && f.Code.Line > 0 && f.Code.Line <= len(lines) {
 				found[fmt.Sprintf("%s:%d", f.Code.File, f.Code.Line)] = strings.TrimSpace(lines[f.Code.Line-1])
@@ -388,14 +389,14 @@ func (s *staged) lines(tests []*Test) map[string]string {
 	return found
 }
 
-// coursesOwn stands in Selection.Unused for the files and folders that courseNames matches.
-const coursesOwn = "the course's own files and other labs"
+// courseFilesLabel replaces all names that match courseNames in Selection.Unused.
+const courseFilesLabel = "the course's own files and other labs"
 
 var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|test_test|raft_test|server|proxy)\.go|` +
 	`labrpc|labgob|raftapi|tester1?|tabraft|main|mr|mrapps|models1?|porcupine|linearizability|kvtest1|` +
 	`kvsrv1?|kvraft1?|shardkv1?|shardctrler|shardmaster)$`)
 
-// unused returns what a submission holds besides the chosen Raft. The other Rafts come first.
+// unused returns the submitted files that do not belong to the chosen Raft. Other Rafts are listed first.
 func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names []string) {
 	used := map[string]bool{}
 	for name := range s.embedded {
@@ -405,7 +406,7 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 		base := path.Base(name)
 		_, own := s.files[base]
 		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder || base == "go.mod" || base == "go.sum"
-		for other := range s.files { // files of other packages have the end of their path
+		for other := range s.files { // files of other packages are named by a suffix of their path
 			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
 				used[path.Join(chosen.prefix, name)] = true
 			}
@@ -435,7 +436,7 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 		}
 	}
 	if ofCourse {
-		names = append(names, coursesOwn)
+		names = append(names, courseFilesLabel)
 	}
 	if names = append(first, names...); len(names) > maxUnused {
 		names = append(names[:maxUnused], fmt.Sprintf("%d more", len(names)-maxUnused))
@@ -446,7 +447,7 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 // maxUnused bounds Selection.Unused.
 const maxUnused = 200
 
-// collapse returns the files that are not used. A folder in which no file is used stands for all of them.
+// collapse returns the unused files, abbreviating a folder without any used file to its name.
 func collapse(names []string, used map[string]bool) []string {
 	open := map[string]bool{}
 	for name, is := range used {
@@ -483,28 +484,28 @@ func ReadChoices(file []byte, all []*Submission) error {
 		}
 		who, choice, ok := strings.Cut(line, ":")
 		is := func(name string) bool { return slices.Equal(words(name), words(who)) }
-		var meant []*Submission
+		var matches []*Submission
 		for _, s := range all {
 			if folderOf(s) == strings.TrimSpace(who) {
-				meant = []*Submission{s}
+				matches = []*Submission{s}
 				break
 			}
 			if is(folderOf(s)) || is(s.Name) {
-				meant = append(meant, s)
+				matches = append(matches, s)
 			}
 		}
 		switch {
 		case !ok:
-			err = errors.New("write a person, a colon and a path, as -plan prints them")
-		case len(meant) != 1:
-			err = fmt.Errorf("%d submissions have this name; copy the line that -plan prints", len(meant))
-		case meant[0].Choice != "":
-			err = errors.New("an earlier line has chosen for this person")
+			err = errors.New("expected a student, a colon and a path, as -plan prints them")
+		case len(matches) != 1:
+			err = fmt.Errorf("%d submissions have this name; copy the line that -plan prints", len(matches))
+		case matches[0].Choice != "":
+			err = errors.New("an earlier line already chooses for this student")
 		}
 		if err != nil {
 			return fmt.Errorf("line %d, %q: %w", i+1, line, err)
 		}
-		meant[0].Choice = cmp.Or(strings.TrimSpace(choice), ".")
+		matches[0].Choice = cmp.Or(strings.TrimSpace(choice), ".")
 	}
 	return nil
 }

@@ -29,10 +29,10 @@ func plan(t *testing.T, download files, choices string) string {
 		selection, err := Select(s, "")
 		must.Succeed(t, err)
 		line := folderOf(s) + ": " + selection.Source
-		if selection.Decide != "" {
-			line += "no grade, " + selection.Why
-		} else if selection.Why != "" {
-			line += "0, " + selection.Why
+		if selection.Remedy != "" {
+			line += "no grade, " + selection.Problem
+		} else if selection.Problem != "" {
+			line += "0, " + selection.Problem
 		}
 		if len(selection.Unused) > 0 {
 			line += " without " + strings.Join(selection.Unused, ", ")
@@ -111,7 +111,7 @@ func TestWhichRaftCounts(t *testing.T) {
 		choice, want string
 	}{
 		{files{"src/raft/raft.go": one, "src/raft_old/raft.go": two, "src/labrpc/labrpc.go": "package labrpc", "a.pdf": ""},
-			"", "src/raft without src/raft_old, a.pdf, " + coursesOwn},
+			"", "src/raft without src/raft_old, a.pdf, " + courseFilesLabel},
 		{files{"old.zip": files{"raft/raft.go": one, "raft copy/raft.go": two}.zip(t)}, "",
 			"old.zip/raft without old.zip/raft copy"},
 		{files{"raft.go": one, "raft_backup.go": two}, "", "raft.go without raft_backup.go"},
@@ -125,7 +125,7 @@ func TestWhichRaftCounts(t *testing.T) {
 		{files{"v1/raft.go": one}, "ann: v3", "no grade, choices.txt names v3, where there is nothing to grade (found: v1)"},
 		{files{"all.zip": files{"code.zip": packed, "report.pdf": ""}.zip(t)}, "",
 			"all.zip/code.zip without all.zip/report.pdf"},
-		{files{"raft.go": one, "logs.zip": strings.Repeat("\x00", 600)}, "", ". without logs.zip (it is no archive)"},
+		{files{"raft.go": one, "logs.zip": strings.Repeat("\x00", 600)}, "", ". without logs.zip (it is not an archive)"},
 		{files{"raft.go": one, "final.rar": "Rar!"}, "",
 			"no grade, final.rar may hold another version, but cannot be read: it is .rar (found: .)"},
 		{files{"cut.zip": packed[:len(packed)-30]}, "",

@@ -14,46 +14,45 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// submissions.go: finds the people in a folder that was downloaded from a learning platform, and what each of them
-// submitted. platforms.go knows how the platforms name things.
+// submissions.go: finds the students and their files in a folder that was downloaded from a learning platform.
 
-// Identity says whose a submission is.
+// Identity identifies the author of a submission.
 type Identity struct {
-	// Name is the name of the person or team, as the folder or file says it. ID is the platform's number for the person
-	// or for the submission, if it is known.
+	// Name is the student's or team's name, taken from the file name. ID is the platform's number for the student or
+	// the submission, if known.
 	Name string `json:"name"`
 	ID   string `json:"id,omitempty"`
-	// Late is set if the platform marked it so.
+	// Late is set if the platform flagged the submission as late.
 	Late bool `json:"late,omitempty"`
-	// Team has the names of all members if several people submitted together, and the platform says who.
+	// Team lists the members of a team, if the platform names them.
 	Team []string `json:"team,omitempty"`
 
 	platform  Platform
 	anonymous bool       // Name is a word such as Participant, followed by ID
 	logins    [][]string // for each member, the logins, e-mail addresses and student numbers that are known
-	otherIDs  []string   // other ways to read ID from the names of the files
+	otherIDs  []string   // alternative values of ID, if the file names are ambiguous
 }
 
-// A Submission is what one person or team has submitted.
+// A Submission has the files of one student or team.
 type Submission struct {
 	Identity
 	// Choice is the path of the Raft that counts, if the teacher has named one: see ReadChoices.
 	Choice string
 
 	parts  []part
-	folder string // in OutFolder, if it differs from the name and the ID
+	folder string // overrides the folder name in OutFolder after a name collision
 }
 
-// A part is a file or folder of a submission. Some platforms put each file beside those of other people.
+// A part is one file or folder of a submission. Canvas and Blackboard put all students' files into one folder.
 type part struct {
-	at      string // where it is
-	name    string // as the person named it
-	attempt string // when it was submitted, if the platform keeps several attempts; it sorts by time
-	fileID  string // Canvas's number for it
-	receipt bool   // the platform wrote it
+	path    string // its path on disk
+	name    string // the name that the student gave it
+	attempt string // a sortable timestamp, if the platform keeps several attempts
+	fileID  string // Canvas's file number
+	receipt bool   // it is Blackboard's receipt, not a student's file
 }
 
-// A Download is what a folder holds.
+// A Download is the content of a folder of submissions.
 type Download struct {
 	// Submissions are sorted by name.
 	Submissions []*Submission
@@ -61,7 +60,7 @@ type Download struct {
 	Skipped []string
 }
 
-// Platforms returns the forms in which the submissions came.
+// Platforms returns the platforms whose naming schemes occur in the download.
 func (d *Download) Platforms() (all []Platform) {
 	for _, s := range d.Submissions {
 		if !slices.Contains(all, s.platform) {
@@ -71,14 +70,13 @@ func (d *Download) Platforms() (all []Platform) {
 	return all
 }
 
-// Find returns the submissions in a folder. own has the paths of the teacher's files and folders, which may be there
-// too.
+// Find returns the submissions in a folder, skipping the paths in own, which are the teacher's files.
 func Find(dir string, own ...string) (*Download, error) {
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
 		return nil, fmt.Errorf("%s is a file: unpack the download, and name its folder", dir)
 	}
 	f := &finder{top: dir}
-	for _, name := range append(own, filepath.Join(dir, OutFolder), filepath.Join(dir, MarksFile)) {
+	for _, name := range append(own, filepath.Join(dir, OutFolder), filepath.Join(dir, TableFile)) {
 		if info, err := os.Stat(name); err == nil {
 			f.own = append(f.own, info)
 		}
@@ -88,7 +86,7 @@ func Find(dir string, own ...string) (*Download, error) {
 		return nil, err
 	}
 	if len(d.Submissions) == 0 {
-		return nil, fmt.Errorf("%s has no submissions: a folder, a .zip, a .tar.gz or a .txtar for each person", dir)
+		return nil, fmt.Errorf("%s has no submissions: expected a folder, a .zip, a .tar.gz or a .txtar per student", dir)
 	}
 	d.Submissions = merged(d.Submissions)
 	nameAnonymous(d.Submissions)
@@ -101,7 +99,7 @@ func Find(dir string, own ...string) (*Download, error) {
 	return d, nil
 }
 
-// maxWrappers bounds the number of folders around the submissions.
+// maxWrappers limits how many enclosing folders Find descends through.
 const maxWrappers = 4
 
 type finder struct {
@@ -109,8 +107,8 @@ type finder struct {
 	own []fs.FileInfo
 }
 
-// read returns a submission for each entry of a folder. It looks inside the entries that hold several people's work,
-// because downloads often have a folder around them.
+// read returns a submission for each entry of a folder. It descends into entries that contain several students' work,
+// because downloads often have an enclosing folder.
 func (f *finder) read(dir string, depth int) (*Download, error) {
 	d, err := f.list(dir)
 	if err != nil || depth == maxWrappers {
@@ -119,11 +117,11 @@ func (f *finder) read(dir string, depth int) (*Download, error) {
 	alone := len(merged(d.Submissions)) == 1
 	var kept, wrappers []*Submission
 	for _, s := range d.Submissions {
-		if s.platform != Folders || len(s.parts) == 0 || !isFolder(s.parts[0].at) || holdsCode(s.parts[0].at) {
+		if s.platform != Folders || len(s.parts) == 0 || !isFolder(s.parts[0].path) || holdsCode(s.parts[0].path) {
 			kept = append(kept, s)
 			continue
 		}
-		inside, err := f.read(s.parts[0].at, depth+1)
+		inside, err := f.read(s.parts[0].path, depth+1)
 		if err != nil {
 			return nil, err
 		}
@@ -136,10 +134,10 @@ func (f *finder) read(dir string, depth int) (*Download, error) {
 		d.Skipped = append(d.Skipped, inside.Skipped...)
 	}
 	d.Submissions = slices.DeleteFunc(kept, func(s *Submission) bool { // the archive from which a wrapper was unpacked
-		packed := s.platform == Folders && filepath.Dir(s.parts[0].at) == filepath.Clean(dir) &&
+		packed := s.platform == Folders && filepath.Dir(s.parts[0].path) == filepath.Clean(dir) &&
 			slices.ContainsFunc(wrappers, func(w *Submission) bool { return w.Name == s.Name })
 		if packed {
-			d.Skipped = append(d.Skipped, f.relative(s.parts[0].at))
+			d.Skipped = append(d.Skipped, f.relative(s.parts[0].path))
 		}
 		return packed
 	})
@@ -154,7 +152,7 @@ func (f *finder) list(dir string) (*Download, error) {
 	}
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
 		info, err := os.Stat(filepath.Join(dir, e.Name()))
-		return clutter(e.Name()) || e.Name() == gradescopeMetadata ||
+		return isClutter(e.Name()) || e.Name() == gradescopeMetadata ||
 			err == nil && slices.ContainsFunc(f.own, func(own fs.FileInfo) bool { return os.SameFile(own, info) })
 	})
 	named, err := recognize(dir, entries)
@@ -179,7 +177,7 @@ func (f *finder) list(dir string) (*Download, error) {
 			loose = append(loose, e.Name())
 			continue
 		}
-		s.parts[0].at = at
+		s.parts[0].path = at
 		d.Submissions = append(d.Submissions, s)
 	}
 	for _, name := range slices.Sorted(maps.Keys(named)) { // the platform lists them, but their folders are missing
@@ -189,7 +187,7 @@ func (f *finder) list(dir string) (*Download, error) {
 	for _, name := range loose { // anna.pdf belongs to anna.zip
 		at, person := filepath.Join(dir, name), strings.TrimSuffix(name, filepath.Ext(name))
 		if i := slices.IndexFunc(d.Submissions, func(s *Submission) bool { return s.Name == person }); i >= 0 {
-			d.Submissions[i].parts = append(d.Submissions[i].parts, part{at: at, name: name})
+			d.Submissions[i].parts = append(d.Submissions[i].parts, part{path: at, name: name})
 		} else {
 			d.Skipped = append(d.Skipped, f.relative(at))
 		}
@@ -205,7 +203,7 @@ func (f *finder) relative(at string) string {
 	return filepath.ToSlash(name)
 }
 
-// merged returns one submission for each person, with all parts.
+// merged combines the entries of each student into one submission.
 func merged(entries []*Submission) (all []*Submission) {
 	people := map[[3]string]*Submission{}
 	for _, s := range entries {
@@ -216,7 +214,7 @@ func merged(entries []*Submission) (all []*Submission) {
 		}
 		one := people[key]
 		one.parts, one.Late = append(one.parts, s.parts...), one.Late || s.Late
-		if len(s.otherIDs) == 0 { // the name of this file leaves no doubt
+		if len(s.otherIDs) == 0 { // this file's name is unambiguous
 			one.otherIDs = nil
 		}
 	}
@@ -235,7 +233,7 @@ func folderOf(s *Submission) string {
 	return cmp.Or(fileName(name), "_")
 }
 
-// fileName returns a text as the name of a file.
+// fileName converts a text to a file name that is valid on all systems.
 func fileName(text string) string {
 	name := strings.Map(func(r rune) rune {
 		if r < ' ' || strings.ContainsRune(`<>:"/\|?*`, r) {
@@ -266,7 +264,7 @@ func isFolder(at string) bool {
 	return err == nil && info.IsDir()
 }
 
-// holdsCode reports whether a folder is one person's: it has a file or folder of a checkout.
+// holdsCode reports whether a folder is a single submission, judging by the files and folders of a checkout.
 func holdsCode(dir string) bool {
 	entries, _ := os.ReadDir(dir)
 	named, _ := recognize(dir, entries)
@@ -275,14 +273,14 @@ func holdsCode(dir string) bool {
 		if slices.Contains([]string{"go.mod", "src", "raft", "raft1", "labrpc", "Makefile", ".git"}, e.Name()) {
 			return true
 		}
-		if named[e.Name()] == nil && filepath.Ext(e.Name()) == ".go" && !clutter(e.Name()) {
+		if named[e.Name()] == nil && filepath.Ext(e.Name()) == ".go" && !isClutter(e.Name()) {
 			goFiles++
 			if text, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile); declaresMake.Match(text) {
 				rafts++
 			}
 		}
 	}
-	return goFiles > 0 && (rafts < goFiles || rafts < 3) // many whole Rafts are a class of single files
+	return goFiles > 0 && (rafts < goFiles || rafts < 3) // three or more complete Rafts are a class, one file per student
 }
 
 // madeByTabraft reports whether -similar or -gradescope has written a folder.
@@ -294,13 +292,13 @@ func madeByTabraft(files fs.FS, folder string) bool {
 	return has("base/skeleton") && has("base/textbook") || has("run_autograder") && has("setup.sh") && has("tabraft")
 }
 
-// clutter reports whether systems and tools add files of this name by themselves.
-func clutter(name string) bool {
+// isClutter reports whether a name is hidden, or is a metadata file of an operating system or editor.
+func isClutter(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "~$") ||
 		slices.Contains([]string{"__MACOSX", "Thumbs.db", "desktop.ini"}, name)
 }
 
-// archives are the extensions of submissions in one file. Some cannot be read, and the grade's note says so.
+// archives lists the extensions of archives, including unsupported formats, which get an explanatory note.
 var archives = []string{
 	".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst", ".tgz", ".tar", ".gz", ".zip", ".txtar", ".rar", ".7z", ".bundle",
 }

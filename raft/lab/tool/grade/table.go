@@ -14,17 +14,17 @@ import (
 // ErrTable means that a table cannot be filled. The returned error says why.
 var ErrTable = errors.New("the table cannot be filled")
 
-// TableOptions are what a teacher can say about a table. All are optional.
+// TableOptions override what FillTable detects. All are optional.
 type TableOptions struct {
-	// Column is the name of the column for the grades, or its beginning, and Sheet the name of a workbook's sheet.
+	// Column is the name of the grade column, or a prefix of it. Sheet is the name of a workbook's sheet.
 	Column, Sheet string
-	// Max is the grade for full points, instead of what the table says.
+	// Max is the grade for full points, overriding the maximum in the table.
 	Max float64
 	// Overwrite replaces grades that are in the column already.
 	Overwrite bool
 }
 
-// Filled is a table with the grades, and what the teacher should know of it.
+// Filled is a table with grades, and a summary of the changes for the teacher.
 type Filled struct {
 	// Table is the file to keep or upload. If it is a workbook and the platform takes only CSV, CSV is the one to upload.
 	Table, CSV []byte
@@ -34,38 +34,38 @@ type Filled struct {
 	// Column is the name of the filled column, and Max its grade for full points, or 0 if points are not scaled.
 	Column string
 	Max    float64
-	// Rows is the number of people in the table, and Written that of the grades that were put in.
+	// Rows is the number of students in the table, and Written the number of cells that were changed.
 	Rows, Written int
-	// Missing has the people of the table without a submission, and Unknown the submissions of people whom it lacks.
+	// Missing lists the students without a submission, and Unknown the submissions without a row.
 	Missing, Unknown []string
-	// Doubts has the people who got no grade because it is not certain which submission is theirs.
+	// Doubts lists the students who got no grade because the match with a submission is ambiguous.
 	Doubts []string
-	// Kept has the people whose cell holds another value, which stays, and Replaced those for whom it does not.
+	// Kept and Replaced list the students whose cell already held a different value, without and with Overwrite.
 	Kept, Replaced []string
 
-	participants map[*Marks][]string // the numbers of Moodle's rows that belong to a submission
+	participants map[*Scorecard][]string // the numbers of Moodle's rows that belong to a submission
 }
 
-// FillTable writes each person's grade into a column. If the table says how many points there are at most, as those of
-// Moodle, Canvas and Blackboard do, the points are scaled to that.
-func FillTable(file []byte, o TableOptions, all []*Marks) (*Filled, error) {
+// FillTable writes each student's grade into a column. If the table states a maximum grade, as those of Moodle, Canvas
+// and Blackboard do, the points are scaled to it.
+func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 	t, err := readTable(file, o, all)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTable, err)
 	}
 	f := &Filled{
-		Platform: t.platform, Format: t.format, Column: t.head[t.target], Max: t.most, Rows: len(t.people),
-		participants: map[*Marks][]string{},
+		Platform: t.platform, Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people),
+		participants: map[*Scorecard][]string{},
 	}
 	var edits []edit
-	used := map[*Marks]bool{}
+	used := map[*Scorecard]bool{}
 	found, doubts := t.match(all)
 	for i, row := range t.people {
-		m, who := found[i], t.who(row)
+		m, who := found[i], t.describeRow(row)
 		var perhaps []string
 		for _, m := range doubts[i] {
 			name := m.Name
-			if m.ID != "" && slices.ContainsFunc(all, func(other *Marks) bool { return other != m && other.Name == name }) {
+			if m.ID != "" && slices.ContainsFunc(all, func(other *Scorecard) bool { return other != m && other.Name == name }) {
 				name += " " + m.ID
 			}
 			used[m], perhaps = true, append(perhaps, name)
@@ -103,23 +103,23 @@ func FillTable(file []byte, o TableOptions, all []*Marks) (*Filled, error) {
 var placeholders = []string{"", "-", "–", "—", "needs grading", "needs marking", "in progress"}
 
 // fill returns the edit that puts a grade into a row, if there is to be one.
-func (f *Filled) fill(t *table, row int, m *Marks, overwrite bool) []edit {
-	if m.Decide != "" {
+func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
+	if m.Remedy != "" {
 		return nil
 	}
 	points, old := m.Points, t.values(row)[t.target]
-	if t.most > 0 && m.Of > 0 {
-		points = round(points * t.most / m.Of)
+	if t.maxGrade > 0 && m.MaxPoints > 0 {
+		points = round(points * t.maxGrade / m.MaxPoints)
 	}
 	if t.hasFormula(row, t.target) {
 		old = "a formula"
 	}
-	both := fmt.Sprintf("%s (%s)", t.who(row), old)
+	both := fmt.Sprintf("%s (%s)", t.describeRow(row), old)
 	switch {
 	case slices.Contains(placeholders, strings.ToLower(old)):
 	case strings.EqualFold(old, "EX"): // excused
 		return nil
-	case decimal(old) == points && strings.Trim(old, digits+".,") == "":
+	case parseDecimal(old) == points && strings.Trim(old, digits+".,") == "":
 		return nil
 	case overwrite:
 		f.Replaced = append(f.Replaced, both)
@@ -130,8 +130,8 @@ func (f *Filled) fill(t *table, row int, m *Marks, overwrite bool) []edit {
 	return []edit{{row, t.target, points}}
 }
 
-// who returns how a message names the person of a row.
-func (t *table) who(row int) string {
+// describeRow returns the name and ID of a row's student, for messages.
+func (t *table) describeRow(row int) string {
 	columns := slices.Clone(t.names)
 	if t.id >= 0 && len(columns) < 2 {
 		columns = append(columns, t.id)
@@ -141,14 +141,14 @@ func (t *table) who(row int) string {
 	for _, at := range slices.Sorted(slices.Values(columns)) {
 		cells = append(cells, values[at])
 	}
-	if filled(cells) == 0 {
+	if countFilled(cells) == 0 {
 		cells = values[:2]
 	}
-	return tidy(strings.Join(cells, " "))
+	return normalize(strings.Join(cells, " "))
 }
 
-// shifted reports whether a row of a text has more cells than the header and most other rows, as it has after a comma
-// without quotes. Then the target column is not where the header says.
+// shifted reports whether a CSV row has more cells than the header although other rows do not, as happens with an
+// unquoted comma. Its cells are then in the wrong columns.
 func (t *table) shifted(row int) bool {
 	if t.sheet != "" || len(t.rows[row]) <= len(t.head) {
 		return false
@@ -156,7 +156,8 @@ func (t *table) shifted(row int) bool {
 	return slices.ContainsFunc(t.people, func(other int) bool { return len(t.rows[other]) == len(t.head) })
 }
 
-// write sets Table and CSV. A platform refuses titles and comments, and most of what a spreadsheet makes of its CSV.
+// write sets Table and CSV. A platform's export is normalized, because platforms reject title rows, and most of the
+// separators and encodings that spreadsheets use.
 func (f *Filled) write(t *table, edits []edit) (err error) {
 	ofPlatform := t.isExport()
 	first := 0
@@ -183,9 +184,9 @@ func (t *table) plainCSV(edits []edit) ([]byte, error) {
 	for i := t.header; i < len(t.rows); i++ {
 		row := make([]string, len(t.head))
 		if copy(row, t.rows[i]); len(edits) > 0 && edits[0].row == i {
-			row[t.target], edits = number(edits[0].points), edits[1:]
+			row[t.target], edits = formatNumber(edits[0].points), edits[1:]
 		}
-		if filled(row) > 0 {
+		if countFilled(row) > 0 {
 			w.Write(row) // Error reports it
 		}
 	}

@@ -24,15 +24,15 @@ func wide(text string) string {
 	return string(b)
 }
 
-// marks reads marks from lines such as "Jane Doe, 55, 25": the name, what the platform calls the person, and the points
+// grades reads grades from lines such as "Jane Doe, 55, 25": the name, what the platform calls the person, and the points
 // of 50.
-func marks(t *testing.T, lines string) (all []*Marks) {
+func marks(t *testing.T, lines string) (all []*Scorecard) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(lines)) {
 		fields := strings.Split(strings.TrimSpace(line), ", ")
 		points, err := strconv.ParseFloat(fields[2], 64)
 		must.Succeed(t, err)
-		m := &Marks{Identity: Identity{Name: fields[0], ID: fields[1]}, Points: points, Of: 50}
+		m := &Scorecard{Identity: Identity{Name: fields[0], ID: fields[1]}, Points: points, MaxPoints: 50}
 		if team := strings.Split(m.Name, " and "); len(team) > 1 {
 			m.Team = team
 		}
@@ -41,7 +41,7 @@ func marks(t *testing.T, lines string) (all []*Marks) {
 	return all
 }
 
-// tables are those of the platforms. The right marks stand in angle brackets, and are not there before.
+// tables are those of the platforms. The right grades stand in angle brackets, and are not there before.
 var tables = []struct{ name, column, marks, table, says string }{{
 	name: "Moodle", marks: "Ana García López, 101, 43.75\nJane Doe, 8, 50",
 	says: "missing Participant 7 Max, the Second; unknown Jane Doe",
@@ -127,7 +127,7 @@ Max,Moe,
 
 var right = regexp.MustCompile("<([^>]*)>")
 
-// Each platform gets its own table back, and only the marks differ.
+// Each platform gets its own table back, and only the grades differ.
 func TestFillTable(t *testing.T) {
 	for _, test := range tables {
 		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), TableOptions{Column: test.column},
@@ -153,7 +153,7 @@ func (f *Filled) says() string {
 	return strings.Join(all, "; ")
 }
 
-// A spreadsheet saves Moodle's worksheet in a form that Moodle refuses. The marks go back in Moodle's own.
+// A spreadsheet saves Moodle's worksheet in a form that Moodle refuses. The grades go back in Moodle's own.
 func TestWorksheetSavedByExcel(t *testing.T) {
 	const saved = "sep=;\r\nBezeichnung;Name;Bewertung;Bestwertung\r\n" +
 		"Teilnehmer/in101;\"García López, Ana\";%;100,00\r\n"
@@ -161,14 +161,14 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 	table := strings.Replace(saved, "%", "", 1)
 	for _, file := range []string{table, "\xef\xbb\xbf" + table, wide(table), strings.Replace(table, "sep=;\r\n", "", 1)} {
 		got, err := FillTable([]byte(file), TableOptions{},
-			[]*Marks{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, Of: 50}})
+			[]*Scorecard{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, MaxPoints: 50}})
 		if err != nil || string(got.Table) != want {
 			t.Errorf("%+v, %v", got, err)
 		}
 	}
 }
 
-// Spreadsheets and people change a table in ways that mean nothing. The marks must still be scaled.
+// Spreadsheets and people change a table in ways that mean nothing. The grades must still be scaled.
 func TestChangedTables(t *testing.T) {
 	const moodle = "Identifier,Name,Grade,Maximum Grade\nParticipant 1,Jane Doe,,100.00\nParticipant 2,Rita Roe,,100.00\n"
 	const canvas = "Student,ID,Lab 3 (4711)\n    Points Possible,,100\nJane Doe,1,\n"
@@ -227,7 +227,7 @@ func TestTablesThatCannotBeFilled(t *testing.T) {
 	}
 }
 
-// Where it is not certain whose marks belong to somebody, nobody gets them, and the teacher learns whom to look at.
+// Where it is not certain whose grades belong to somebody, nobody gets them, and the teacher learns whom to look at.
 func TestDoubtfulPeopleGetNoMarks(t *testing.T) {
 	const list = "name,grade\nJane Doe,\n"
 	const worksheet = `Identifier,Full name,Grade,Maximum Grade
@@ -252,7 +252,7 @@ Participant 2,Rita Roe,,100.00
 func TestFilledCellsStayUnlessAsked(t *testing.T) {
 	const list = "name,grade\nJane,3\nRita,7.0\nMax,-\nTom\nSue,1\n"
 	all := marks(t, "Jane, , 7\nRita, , 7\nMax, , 7\nTom, , 7\nSue, , 0")
-	all[4].Decide = "choose"
+	all[4].Remedy = "choose"
 	got, err := FillTable([]byte(list), TableOptions{}, all)
 	must.Succeed(t, err)
 	if string(got.Table) != "name,grade\nJane,3\nRita,7.0\nMax,7\nTom,7\nSue,1\n" ||
@@ -269,9 +269,9 @@ func TestFilledCellsStayUnlessAsked(t *testing.T) {
 func TestRepositoriesAreFoundByLogin(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, files{"lab-3-jd-1/raft.go": "", "lab-3-jd-2/raft.go": ""}))
-	var all []*Marks
+	var all []*Scorecard
 	for i, h := range found(t, dir) {
-		all = append(all, &Marks{Identity: h.Identity, Points: float64(i)})
+		all = append(all, &Scorecard{Identity: h.Identity, Points: float64(i)})
 	}
 	const roster = "name,github_username,grade\nJane Doe,JD-2,%\nJane Doe,jd-1,$\n"
 	got, err := FillTable([]byte(strings.NewReplacer("%", "", "$", "").Replace(roster)), TableOptions{}, all)

@@ -20,8 +20,8 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// worker.go: the parent's side of host.go. It enforces the time limits, which count CPU time, so that nobody gets a
-// worse grade because the computer is busy.
+// worker.go: drives the sandbox processes of host.go. Its time limits count CPU time, so that a busy grading computer
+// does not lower a grade.
 
 // A worker runs tests of a submission, one after another.
 type worker struct {
@@ -31,11 +31,11 @@ type worker struct {
 	host     *host     // nil if the next run needs a new process
 }
 
-// timeouts counts the runs of a submission that were stopped. Each one halves the limit that it hit, down to a floor,
-// because a bug that stops one test usually stops many.
+// timeouts counts the killed runs of a submission. Each halves the limit that it exceeded, down to an eighth, because a
+// bug that hangs one test usually hangs many.
 type timeouts struct{ stalled, overlong atomic.Int32 }
 
-// limits returns the CPU time that the next run may use between two heartbeats, and in all.
+// limits returns the CPU time that the next run may use between two heartbeats, and in total.
 func (w *worker) limits() (stall, total time.Duration) {
 	stall = w.Limit / 9
 	if w.Points != nil && w.Points.Service != "" { // checking a history for linearizability has no heartbeats
@@ -44,19 +44,19 @@ func (w *worker) limits() (stall, total time.Duration) {
 	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 3)
 }
 
-// runTest adds runs to a test, with the next seeds, as long as it needs more. After a run that gives no result, the
-// remaining ones count as failed, because they would probably not end either.
+// runTest runs a test with consecutive seeds as long as needsRun asks for more. If a run is killed, the remaining runs
+// count as failed, because they would probably hang too.
 func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool) error {
 	for needsRun(t) && t.Untested == "" {
 		seed := uint64(firstSeed + t.Runs)
 		r, err := w.judge(ctx, t, seed)
-		switch silent := (*silentError)(nil); {
-		case errors.As(err, &silent) && w.Points.Course != nil:
+		switch noResult := (*noResultError)(nil); {
+		case errors.As(err, &noResult) && w.Points.Course != nil:
 			// With several threads, the course's tests tolerate a loop that never waits.
-			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + silent.why
-		case errors.As(err, &silent):
-			t.add(builder.CrashResult(t.ID, seed, silent.why, ""))
-			t.Runs, t.silent = w.Points.Runs, true
+			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + noResult.why
+		case errors.As(err, &noResult):
+			t.add(builder.CrashResult(t.ID, seed, noResult.why, ""))
+			t.Runs, t.timedOut = w.Points.Runs, true
 			return nil
 		case err != nil:
 			return err
@@ -70,7 +70,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 	return nil
 }
 
-// judge returns the course's verdict for a seed, and apart from it what the lab has found.
+// judge returns the course's verdict for one seed, together with any finding of the lab.
 func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Result, error) {
 	r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed})
 	if w.Points.Course != nil {
@@ -84,18 +84,20 @@ func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Resul
 			return builder.Result{}, nil
 		}
 		again, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed, Mode: mode})
-		if silent := (*silentError)(nil); errors.As(err, &silent) && mode == suite.Aimed {
+		if noResult := (*noResultError)(nil); errors.As(err, &noResult) && mode == suite.Aimed {
 			return builder.Result{}, nil
 		}
 		return again, err
 	})
 }
 
-// confirm repeats a failed run of a course's test in real time, until the test has failed there once. If it passes
-// there, that result counts, so virtual time alone costs no points. A violation of safety needs no confirmation.
-func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r builder.Result, err error) (builder.Result, error) {
-	silent := (*silentError)(nil)
-	overlong := errors.As(err, &silent) && silent.overlong
+// confirm repeats a failed run of a course's test in real time, unless that test has already failed in real time or
+// violated safety. A pass in real time replaces the failure, so virtual time alone never costs points.
+func (w *worker) confirm(
+	ctx context.Context, t *Test, seed uint64, r builder.Result, err error,
+) (builder.Result, error) {
+	noResult := (*noResultError)(nil)
+	overlong := errors.As(err, &noResult) && noResult.overlong
 	if !overlong && (err != nil || r.Verdict != suite.Failed || r.Failure.Harm != "" || t.Confirmed) {
 		return r, err
 	}
@@ -111,7 +113,7 @@ func (w *worker) confirm(ctx context.Context, t *Test, seed uint64, r builder.Re
 	return real, realErr
 }
 
-// locate repeats a run with a failure or a finding, to find the line that broke the rule.
+// locate repeats a run with stack traces enabled, to find the source line that violated the rule.
 func (w *worker) locate(ctx context.Context, r builder.Result) {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if f.Finding != nil && f.Code == nil {
@@ -126,24 +128,24 @@ func (w *worker) locate(ctx context.Context, r builder.Result) {
 	}
 }
 
-// run makes one run. If it returns an error, the process has ended.
+// run executes one test run. After an error, the sandbox process has exited.
 func (w *worker) run(ctx context.Context, o runner.Request) (r builder.Result, err error) {
-	answer, err := w.ask(ctx, o)
+	answer, err := w.request(ctx, o)
 	if err != nil {
 		return r, err
 	}
 	if err := json.Unmarshal(answer, &r); err != nil {
-		w.end()
-		return r, &silentError{why: fmt.Sprintf("a result cannot be read: %v", err)}
+		w.stopHost()
+		return r, &noResultError{why: fmt.Sprintf("unreadable result: %v", err)}
 	}
 	return r, nil
 }
 
-// ask sends an order to the process, and returns its answer.
+// request sends a request to the sandbox, and returns the reply.
 //
-// A process in an endless loop sends no heartbeats, and its CPU time is only known once it has been killed. If it turns
-// out to have had less than the limit, the run is repeated with as much more real time as that suggests.
-func (w *worker) ask(ctx context.Context, o runner.Request) (answer []byte, err error) {
+// A process in an endless loop sends no heartbeats, and its CPU time is known only after it has been killed. If it had
+// used less than the limit, the computer was busy, and the run is repeated with a proportionally longer timeout.
+func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, err error) {
 	stall, total := w.limits()
 	for {
 		if w.host == nil {
@@ -152,30 +154,30 @@ func (w *worker) ask(ctx context.Context, o runner.Request) (answer []byte, err 
 			}
 		}
 		h, wait := w.host, time.Duration(float64(stall)*max(1.2, float64(w.slowdown.Load())/100))
-		json.NewEncoder(h.in).Encode(o) // if the process has ended, answer says so
+		json.NewEncoder(h.in).Encode(o) // if the process has exited, answer reports it
 		if answer, err = h.answer(wait, total); err == nil {
 			return answer, nil
 		}
-		w.end()
+		w.stopHost()
 		if errors.Is(err, errOverlong) {
 			w.timeouts.overlong.Add(1)
-			return nil, &silentError{overlong: true, why: fmt.Sprintf(
-				"the run was stopped after %v of CPU time: the Raft computes, sends or prints far too much", total)}
+			return nil, &noResultError{overlong: true, why: fmt.Sprintf(
+				"the run was stopped after %v of CPU time: the Raft computes, sends or logs far too much", total)}
 		}
-		if !errors.Is(err, errSilent) {
+		if !errors.Is(err, errNoHeartbeat) {
 			return nil, err
 		}
 		used := h.process.ProcessState.UserTime() + h.process.ProcessState.SystemTime() - h.cpu
 		w.slowdown.Store(int64(130 * float64(wait) / float64(max(used, stall/4))))
 		if used >= stall {
 			w.timeouts.stalled.Add(1)
-			return nil, &silentError{why: fmt.Sprintf(
-				"an endless loop: a goroutine ran for %v of CPU time without waiting for anything", stall)}
+			return nil, &noResultError{why: fmt.Sprintf(
+				"an endless loop: a goroutine ran for %v of CPU time without blocking", stall)}
 		}
 	}
 }
 
-func (w *worker) end() {
+func (w *worker) stopHost() {
 	if w.host != nil {
 		w.host.stop(nil)
 		w.host.process.Wait()
@@ -183,18 +185,18 @@ func (w *worker) end() {
 	}
 }
 
-// A silentError says why a submission gave no result.
-type silentError struct {
+// A noResultError reports that the sandbox process crashed or was killed before it produced a result.
+type noResultError struct {
 	why      string
-	overlong bool // it made progress, but too slowly
+	overlong bool // it exceeded the total limit, as opposed to hanging
 }
 
-func (e *silentError) Error() string { return e.why }
+func (e *noResultError) Error() string { return e.why }
 
 // The reasons for which a process is killed.
 var (
-	errSilent   = errors.New("the sandbox does not answer")
-	errOverlong = errors.New("the run takes too long")
+	errNoHeartbeat = errors.New("no heartbeat from the sandbox")
+	errOverlong    = errors.New("the run exceeded its CPU time")
 )
 
 // A host is a process that calls Host.
@@ -204,7 +206,7 @@ type host struct {
 	process *exec.Cmd
 	in      io.Writer
 	out     *bufio.Scanner
-	said    builder.Tail
+	stderr  builder.Tail
 	cpu     time.Duration // at the last heartbeat
 }
 
@@ -215,7 +217,7 @@ func (g *grading) startHost(ctx context.Context, program string) (*host, error) 
 	args := append(g.Host[1:len(g.Host):len(g.Host)], HostCommand, program, filepath.Join(g.temp, "cache"))
 	h.process = exec.CommandContext(h.ctx, g.Host[0], args...)
 	h.process.Env = []string{"PATH=" + os.Getenv("PATH")}
-	h.process.Stderr = &h.said
+	h.process.Stderr = &h.stderr
 	in, err := h.process.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -232,16 +234,16 @@ func (g *grading) startHost(ctx context.Context, program string) (*host, error) 
 	if _, err := h.line(compileLimit); err != nil {
 		h.stop(nil)
 		h.process.Wait()
-		if errors.Is(err, errSilent) {
-			err = &silentError{why: fmt.Sprintf("compiling it took more than %v", compileLimit)}
+		if errors.Is(err, errNoHeartbeat) {
+			err = &noResultError{why: fmt.Sprintf("compiling it took more than %v", compileLimit)}
 		}
 		return nil, err
 	}
 	return h, nil
 }
 
-// answer reads heartbeats until the answer comes. It waits that long for each line, and allows the run a total of CPU
-// time.
+// answer reads heartbeats until the reply arrives. wait limits the real time for each line, and total the CPU time of
+// the run.
 func (h *host) answer(wait, total time.Duration) ([]byte, error) {
 	for start := time.Duration(-1); ; {
 		line, err := h.line(wait)
@@ -263,7 +265,7 @@ func (h *host) answer(wait, total time.Duration) ([]byte, error) {
 
 // line returns the next line of the process. If none comes within the limit, it kills the process.
 func (h *host) line(limit time.Duration) ([]byte, error) {
-	silence := time.AfterFunc(limit, func() { h.stop(errSilent) })
+	silence := time.AfterFunc(limit, func() { h.stop(errNoHeartbeat) })
 	defer silence.Stop()
 	if h.out.Scan() {
 		return h.out.Bytes(), nil
@@ -272,5 +274,5 @@ func (h *host) line(limit time.Duration) ([]byte, error) {
 		return nil, context.Cause(h.ctx)
 	}
 	err := h.process.Wait()
-	return nil, &silentError{why: fmt.Sprintf("its process ended: %v\n%s", err, h.said.String())}
+	return nil, &noResultError{why: fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())}
 }

@@ -22,7 +22,7 @@ func TestBusyComputerFailsNobody(t *testing.T) {
 	points := &Points{Runs: 1}
 	o := Options{Host: []string{slow}, Limit: 900 * time.Millisecond, Points: points}
 	w := &worker{grading: &grading{Options: o}, timeouts: &timeouts{}}
-	defer w.end()
+	defer w.stopHost()
 	done := &Test{ID: "InitialElection2A"}
 	if err := w.runTest(t.Context(), done, points.needsRun(nil)); err != nil || done.Passed != 1 {
 		t.Errorf("%+v, %v; want a run that passed", done, err)

@@ -16,13 +16,12 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// write.go: writes the grades for people and for the platforms that take them back.
+// write.go: writes the results as HTML, CSV, JSON and JUnit XML.
 
 const (
-	// OutFolder is the folder beside the submissions that gets a folder for each person, and MarksFile the table
-	// beside it.
+	// OutFolder is the output folder beside the submissions, with a subfolder per student. TableFile is the CSV summary.
 	OutFolder = "marks"
-	MarksFile = "marks.csv"
+	TableFile = "marks.csv"
 )
 
 // outFiles are the files in OutFolder.
@@ -31,17 +30,17 @@ var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, Feedb
 // tableStart begins MarksFile.
 const tableStart = "name,points,of,"
 
-// CheckOutputs returns an error if writing the grades into dir would change a file that tabraft has not written, or one
-// of the inputs.
+// CheckOutputs returns an error if writing the results into dir would overwrite an input, or a file that tabraft did
+// not write.
 func CheckOutputs(dir string, inputs ...string) error {
-	table, folder := filepath.Join(dir, MarksFile), filepath.Join(dir, OutFolder)
+	table, folder := filepath.Join(dir, TableFile), filepath.Join(dir, OutFolder)
 	if old, err := readFile(table, MaxTable); err == nil && len(old) > 0 && !bytes.HasPrefix(old, []byte(tableStart)) {
-		return fmt.Errorf("%s would be replaced, and is not as tabraft wrote it: move it, or give it another name", table)
+		return fmt.Errorf("%s would be replaced, but tabraft did not write it: move or rename it", table)
 	}
 	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		return filepath.Ext(e.Name()) == ".go" || e.Name() == ".git"
 	}) || isFolder(filepath.Join(folder, "src", "raft")) {
-		return fmt.Errorf("the grades go into %s, but that folder holds a submission: give it another name", folder)
+		return fmt.Errorf("the grades go into %s, but that folder holds a submission: rename it", folder)
 	}
 	outputs := []string{table}
 	for _, name := range outFiles {
@@ -49,7 +48,7 @@ func CheckOutputs(dir string, inputs ...string) error {
 	}
 	for _, input := range inputs {
 		if slices.ContainsFunc(outputs, func(output string) bool { return SameFile(input, output) }) {
-			return fmt.Errorf("%s would be replaced by the grades: move it, or give it another name", input)
+			return fmt.Errorf("%s would be replaced by the grades: move or rename it", input)
 		}
 	}
 	return nil
@@ -63,7 +62,7 @@ func SameFile(a, b string) bool {
 }
 
 // Table returns the grades as a CSV file: a row for each person, and a column for each test.
-func Table(all []*Marks) ([]byte, error) {
+func Table(all []*Scorecard) ([]byte, error) {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
 	var tests []string
@@ -77,8 +76,8 @@ func Table(all []*Marks) ([]byte, error) {
 	}
 	w.Write(slices.Concat([]string{"name", "points", "of"}, tests, []string{"note", "id", "beyond the course"}))
 	for _, m := range all {
-		row := []string{plain(m.Name), number(m.Points), number(m.Of)}
-		if m.Decide != "" {
+		row := []string{escapeFormula(m.Name), formatNumber(m.Points), formatNumber(m.MaxPoints)}
+		if m.Remedy != "" {
 			row[1] = ""
 		}
 		for i := range tests {
@@ -88,22 +87,22 @@ func Table(all []*Marks) ([]byte, error) {
 			case m.Tests[i].Untested != "":
 				row = append(row, "")
 			default:
-				row = append(row, number(m.Tests[i].Points))
+				row = append(row, formatNumber(m.Tests[i].Points))
 			}
 		}
-		w.Write(append(row, plain(m.Remark()), plain(m.ID), plain(m.beyond())))
+		w.Write(append(row, escapeFormula(m.Remark()), escapeFormula(m.ID), escapeFormula(m.beyond())))
 	}
 	w.Flush()
 	return out.Bytes(), w.Error()
 }
 
 // Reason returns in one line why a grade is empty or 0, or else "".
-func (m *Marks) Reason() string {
+func (m *Scorecard) Reason() string {
 	switch {
-	case m.Decide != "":
-		return "no grade: " + FirstLine(m.Why)
-	case m.Why != "" || m.Points > 0:
-		return FirstLine(m.Why)
+	case m.Remedy != "":
+		return "no grade: " + FirstLine(m.Problem)
+	case m.Problem != "" || m.Points > 0:
+		return FirstLine(m.Problem)
 	}
 	for _, t := range m.Tests {
 		if t.Failure != nil && t.Failure.Failure != nil {
@@ -113,32 +112,32 @@ func (m *Marks) Reason() string {
 	return "no test has earned points"
 }
 
-// maxNamed is how many of the unused files a remark names. The person's page has all.
+// maxNamed limits the unused files that a remark lists. The student's page lists all.
 const maxNamed = 8
 
-// Remark returns what a teacher should know of a submission.
-func (m *Marks) Remark() string {
+// Remark returns the note column of the grade table.
+func (m *Scorecard) Remark() string {
 	all := []string{m.Reason(), "", m.Note}
 	if m.Late {
 		all[1] = "late"
 	}
-	if m.Decide != "" {
-		all = append(all, strings.Replace(strings.ReplaceAll(m.Decide, "\n", " | "), ": | ", ": ", 1))
+	if m.Remedy != "" {
+		all = append(all, strings.Replace(strings.ReplaceAll(m.Remedy, "\n", " | "), ": | ", ": ", 1))
 	}
-	if m.Ours > 0 {
-		all = append(all, fmt.Sprintf("%v points on tabraft's own Raft", m.Ours))
+	if m.TextbookPoints > 0 {
+		all = append(all, fmt.Sprintf("%v points on tabraft's own Raft", m.TextbookPoints))
 	}
 	if unused := m.Unused; len(unused) > 0 {
 		if len(unused) > maxNamed+1 {
-			unused = append(unused[:maxNamed:maxNamed], "and more on the person's page")
+			unused = append(unused[:maxNamed:maxNamed], "and more on the student's page")
 		}
 		all = append(all, "not used: "+strings.Join(unused, ", "))
 	}
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 }
 
-// beyond returns what the lab found beyond the course's tests, each finding once.
-func (m *Marks) beyond() string {
+// beyond returns the distinct findings beyond the course's tests.
+func (m *Scorecard) beyond() string {
 	var all []string
 	for _, t := range m.Tests {
 		if t.Beyond != nil && !slices.Contains(all, t.Beyond.Beyond.Summary()) {
@@ -148,18 +147,18 @@ func (m *Marks) beyond() string {
 	return strings.Join(all, "; ")
 }
 
-// plain makes a spreadsheet take a text as text, also if it begins like a formula.
-func plain(text string) string {
+// escapeFormula keeps a spreadsheet from interpreting a text as a formula.
+func escapeFormula(text string) string {
 	if text != "" && strings.ContainsRune("=+-@\t\r\n|%", rune(text[0])) {
 		return "'" + text
 	}
 	return text
 }
 
-func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+func formatNumber(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
-// says returns the result of a test in words: 19 of 20 runs passed.
-func (t *Test) says() string {
+// describe returns a test's result as text, beginning like "19 of 20 runs passed."
+func (t *Test) describe() string {
 	if t.Untested != "" {
 		return "It could not be tested: " + t.Untested
 	}
@@ -168,7 +167,7 @@ func (t *Test) says() string {
 	}
 	text := fmt.Sprintf("%d of %d runs passed.", t.Passed, t.Runs)
 	if t.Failure != nil {
-		text += "\n" + t.Failure.Text("") + fmt.Sprintf("\nSeed %d repeats it.", t.Failure.Seed)
+		text += "\n" + t.Failure.Text("") + fmt.Sprintf("\nSeed %d reproduces it.", t.Failure.Seed)
 	}
 	if t.Blame != nil {
 		text += "\n" + t.Blame.Text
@@ -179,8 +178,8 @@ func (t *Test) says() string {
 	return text
 }
 
-// Gradescope returns results.json for one hand-in, with what the student gets of it.
-func Gradescope(m *Marks, o Options) ([]byte, error) {
+// Gradescope returns results.json for one submission, limited to the details that students may see.
+func Gradescope(m *Scorecard, o Options) ([]byte, error) {
 	m, closed := o.forStudent(m)
 	type test struct {
 		Name     string  `json:"name"`
@@ -195,25 +194,25 @@ func Gradescope(m *Marks, o Options) ([]byte, error) {
 		Score  float64 `json:"score"`
 		Output string  `json:"output,omitempty"`
 		Tests  []test  `json:"tests"`
-	}{m.Points, strings.TrimSpace(strings.Join([]string{m.Why, m.Note, closed}, "\n")), []test{}}
+	}{m.Points, strings.TrimSpace(strings.Join([]string{m.Problem, m.Note, closed}, "\n")), []test{}}
 	if len(m.Unused) > 0 {
 		results.Output = strings.TrimSpace(results.Output + "\nNot used: " + strings.Join(m.Unused, ", "))
 	}
 	for i, t := range m.Tests {
-		status, output := "passed", t.says()
-		if t.Points < t.Of {
+		status, output := "passed", t.describe()
+		if t.Points < t.MaxPoints {
 			status = "failed"
 		}
 		if t.Failure != nil && m.Link != "" {
-			output += "\nAgain, with your own code: " + m.again(t)
+			output += "\nReproduce it in the browser: " + m.replayLink(t)
 		}
-		results.Tests = append(results.Tests, test{t.Title, strconv.Itoa(i + 1), t.Points, t.Of, status, output, "text"})
+		results.Tests = append(results.Tests, test{t.Title, strconv.Itoa(i + 1), t.Points, t.MaxPoints, status, output, "text"})
 	}
 	return json.MarshalIndent(results, "", " ")
 }
 
-// JUnit returns the marks as JUnit XML: a suite for each person.
-func JUnit(all []*Marks) ([]byte, error) {
+// JUnit returns the results as JUnit XML, with a test suite per student.
+func JUnit(all []*Scorecard) ([]byte, error) {
 	type failure struct {
 		Message string `xml:"message,attr"`
 		Text    string `xml:",chardata"`
@@ -242,14 +241,14 @@ func JUnit(all []*Marks) ([]byte, error) {
 			}
 			s.Cases = append(s.Cases, testcase{name, m.Name, f})
 		}
-		if m.Why != "" {
-			add("the hand-in can be tested", &failure{FirstLine(m.Why), m.Why})
+		if m.Problem != "" {
+			add("the submission can be tested", &failure{FirstLine(m.Problem), m.Problem})
 		}
 		for _, t := range m.Tests {
-			if t.Points >= t.Of {
+			if t.Points >= t.MaxPoints {
 				add(t.Name, nil)
 			} else {
-				add(t.Name, &failure{fmt.Sprintf("%d of %d runs passed", t.Passed, t.Runs), t.says()})
+				add(t.Name, &failure{fmt.Sprintf("%d of %d runs passed", t.Passed, t.Runs), t.describe()})
 			}
 		}
 		suites.Suites = append(suites.Suites, s)
@@ -267,14 +266,14 @@ func FirstLine(s string) string {
 	return line
 }
 
-// Mistake is a rule, and how many people broke it.
+// A Mistake is a Raft rule and the number of students who violated it.
 type Mistake struct {
 	Rule   string `json:"rule"`
 	People int    `json:"people"`
 }
 
-// Mistakes returns the rules that people broke, the most frequent first.
-func Mistakes(all []*Marks) []Mistake {
+// Mistakes returns the violated rules, most frequent first.
+func Mistakes(all []*Scorecard) []Mistake {
 	var found []Mistake
 	for _, m := range all {
 		own := map[string]bool{}
@@ -298,35 +297,35 @@ func Mistakes(all []*Marks) []Mistake {
 	return found
 }
 
-// Report is what the report's page shows: www/src/lab/report.
+// A Report is the data of a report page: see www/src/lab/report.
 type Report struct {
-	Title    string    `json:"title"`
-	Mistakes []Mistake `json:"mistakes,omitempty"`
-	People   []*Marks  `json:"people"`
-	// Rows has the rest of each person's row, in the order of People. It is empty on a person's page.
+	Title    string       `json:"title"`
+	Mistakes []Mistake    `json:"mistakes,omitempty"`
+	People   []*Scorecard `json:"people"`
+	// Rows has the overview's extra columns, in the order of People. It is empty on a student's page.
 	Rows []Row `json:"rows,omitempty"`
-	// Pages has the address of each person's page, in the same order.
+	// Pages has the URL of each student's page, in the same order.
 	Pages []string `json:"pages,omitempty"`
-	// Closed says to a student what the teacher keeps closed.
+	// Closed tells a student which details the teacher withholds.
 	Closed string `json:"closed,omitempty"`
-	// Students has the address of the page that the person gets, if that is another one.
+	// Students is the URL of the student's version of the page, if that version shows less.
 	Students string `json:"students,omitempty"`
 }
 
-// A Row has the texts of a person in the overview.
+// A Row has the text columns of one student in the overview.
 type Row struct {
 	Remark string `json:"remark"`
 	Beyond string `json:"beyond"`
 }
 
-// Write writes MarksFile and OutFolder beside the submissions. page makes a page that shows a Report. A nil in all
-// stands for a submission that has not been graded yet.
-func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(any) ([]byte, error)) error {
+// Write writes TableFile and OutFolder into dir. page renders a Report as HTML. A nil in all stands for a submission
+// that has not been graded yet.
+func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, page func(any) ([]byte, error)) error {
 	all = slices.Clone(all)
-	for i, h := range hands {
+	for i, h := range submissions {
 		if all[i] == nil {
-			stopped := Selection{Why: "grading was stopped", Decide: "run the same command again"}
-			all[i] = &Marks{Identity: h.Identity, Selection: stopped, Of: o.Points.Most()}
+			stopped := Selection{Problem: "grading was stopped", Remedy: "run the same command again"}
+			all[i] = &Scorecard{Identity: h.Identity, Selection: stopped, MaxPoints: o.Points.Total()}
 		}
 		if err := os.MkdirAll(filepath.Join(o.Folder, folderOf(h)), 0o755); err != nil {
 			return err
@@ -334,7 +333,7 @@ func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(a
 	}
 	table, err := Table(all)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, MarksFile), table, 0o644)
+		err = os.WriteFile(filepath.Join(dir, TableFile), table, 0o644)
 	}
 	if err != nil {
 		return err
@@ -345,11 +344,11 @@ func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(a
 		}
 		return os.WriteFile(filepath.Join(o.Folder, name), content, 0o644)
 	}
-	everybody := Report{Title: "Grades", Mistakes: Mistakes(all)}
+	overviewReport := Report{Title: "Grades", Mistakes: Mistakes(all)}
 	for i, m := range all {
-		folder := folderOf(hands[i])
-		report := Report{Title: m.Name, People: []*Marks{m}}
-		if o.Tells != nil {
+		folder := folderOf(submissions[i])
+		report := Report{Title: m.Name, People: []*Scorecard{m}}
+		if o.Disclosure != nil {
 			report.Students = "../" + StudentsFolder + "/" + folder + "/index.html"
 			if err := o.writeForStudent(folder, m, page); err != nil {
 				return err
@@ -363,23 +362,23 @@ func Write(dir string, hands []*Submission, all []*Marks, o Options, page func(a
 		}
 		brief := *m
 		brief.Tests, brief.Lines = nil, nil
-		for _, t := range m.Tests { // the table needs no stories
+		for _, t := range m.Tests { // the overview needs no timelines
 			short := *t
 			short.Failure, short.Beyond = nil, nil
 			brief.Tests = append(brief.Tests, &short)
 		}
-		everybody.People = append(everybody.People, &brief)
-		everybody.Rows = append(everybody.Rows, Row{m.Remark(), m.beyond()})
-		everybody.Pages = append(everybody.Pages, folder+"/index.html")
+		overviewReport.People = append(overviewReport.People, &brief)
+		overviewReport.Rows = append(overviewReport.Rows, Row{m.Remark(), m.beyond()})
+		overviewReport.Pages = append(overviewReport.Pages, folder+"/index.html")
 	}
-	overview, err := page(everybody)
+	overview, err := page(overviewReport)
 	junit, err2 := JUnit(all)
-	text, err3 := json.MarshalIndent(everybody, "", " ")
+	text, err3 := json.MarshalIndent(overviewReport, "", " ")
 	return errors.Join(write("index.html", overview, err), write("junit.xml", junit, err2), write("marks.json", text, err3))
 }
 
-// again returns the address that repeats the failure of a test in the lab's page.
-func (m *Marks) again(t *Test) string {
+// replayLink returns the URL that reproduces a test's failure in the browser lab.
+func (m *Scorecard) replayLink(t *Test) string {
 	c, err := suite.Find(t.ID)
 	if err != nil || t.Failure == nil {
 		return m.Link

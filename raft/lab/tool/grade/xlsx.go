@@ -8,8 +8,8 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// maxWorkbook bounds the unpacked size of a workbook, in bytes. All of it stays in memory, so there is nothing to
-// close.
+// maxWorkbook limits the uncompressed size of a workbook, in bytes. excelize then uses no temporary files, so the
+// workbook need not be closed.
 const maxWorkbook = 128 << 20
 
 // maxCells bounds the cells that are read of a sheet, including the empty ones between others.

@@ -1,0 +1,246 @@
+package grade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/submission"
+)
+
+// A job is the grading of one submission.
+type job struct {
+	*grading
+	card     *Scorecard
+	source   *staged
+	dir      string // for its temporary files
+	file     string // where card is saved
+	counted  int    // tests already reported to OnProgress
+	timeouts timeouts
+}
+
+// gradeSubmission grades one submission and saves its scorecard.
+func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorecard, err error) {
+	m = &Scorecard{Identity: h.Identity, MaxPoints: g.Points.Total()}
+	j := &job{grading: g, card: m, file: filepath.Join(g.Folder, folderOf(h), "marks.json")}
+	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
+		return nil, err
+	}
+	if j.dir, err = os.MkdirTemp(g.temp, "submission-"); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(j.dir)
+	g.reportProgress(h.Name, 0)
+	if j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); j.source != nil {
+		m.Key = j.source.key + g.Points.Course.keyOf(j.source) + g.Points.key() + " " + g.Version
+		if g.Points.Course == nil { // the browser lab cannot run a course's tests
+			m.Link = g.link(j.source)
+		}
+		if err := j.test(ctx); err != nil {
+			return nil, err
+		}
+	}
+	g.reportProgress(h.Name, len(g.Points.ByTest)-j.counted)
+	return m, save(j.file, m)
+}
+
+// test runs the submission's tests until none needs another run.
+func (j *job) test(ctx context.Context) error {
+	m, group := j.card, j.duplicatesOf(j.card.Key)
+	group.Lock()
+	defer group.Unlock()
+	known := group.tests
+	if known == nil {
+		known = savedTests(j.file, m.Key)
+	}
+	m.Tests = j.Points.tests(known)
+	j.Points.score(m)
+	program := filepath.Join(j.dir, "submission.wasm")
+	for built := false; ; built = true {
+		needsRun := j.Points.needsRun(m.Tests)
+		todo := slices.DeleteFunc(slices.Clone(m.Tests), func(t *Test) bool { return t.Untested != "" || !needsRun(t) })
+		if len(todo) == 0 {
+			break
+		}
+		if !built {
+			if err := j.build(ctx, j.source, program, j.Points.UseTextbook); err != nil {
+				m.setBuildError(err, j.source)
+				return j.environmentError(ctx, err)
+			}
+		}
+		err := j.runTests(ctx, todo, program, needsRun, j.record)
+		if noResult := (*noResultError)(nil); errors.As(err, &noResult) {
+			m.Problem, m.Tests, m.Points = "the sandbox could not start it: "+noResult.why, nil, 0
+			m.Remedy = "grade again, with a smaller -parallel if memory is low"
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if i := slices.IndexFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }); i >= 0 {
+		m.Problem = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
+		m.Remedy = "read the submission, run its tests outside the sandbox, and enter the grade yourself"
+	}
+	if err := j.blame(ctx); err != nil {
+		return err
+	}
+	group.tests, m.Lines = m.Tests, j.source.lines(m.Tests)
+	return nil
+}
+
+// record replaces t by its updated copy, and saves the scorecard.
+func (j *job) record(t, done *Test) error {
+	first := t.Runs == 0
+	*t = *done
+	j.Points.score(j.card)
+	err := save(j.file, j.card)
+	if err == nil && j.OnTest != nil {
+		err = j.OnTest(j.card)
+	}
+	if first {
+		j.counted++
+		j.reportProgress(j.card.Name, 1)
+	}
+	return err
+}
+
+// runTests runs copies of the tests, in parallel if there are spare slots, and calls record with each test and its
+// updated copy. It returns a *noResultError if the sandbox cannot start.
+func (j *job) runTests(
+	ctx context.Context, tests []*Test, program string, needsRun func(*Test) bool, record func(t, done *Test) error,
+) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	// The first process compiles the program to native code, which the others load from wazero's cache.
+	first, err := j.startHost(ctx, program)
+	if err != nil {
+		return err
+	}
+	queue := make(chan *Test, len(tests))
+	for _, t := range tests {
+		queue <- t
+	}
+	close(queue)
+	var mu sync.Mutex
+	work := func(h *host) {
+		w := &worker{grading: j.grading, program: program, timeouts: &j.timeouts, host: h}
+		defer w.stopHost()
+		for t := range queue {
+			done := *t
+			err := w.runTest(ctx, &done, needsRun)
+			mu.Lock()
+			if err == nil {
+				err = record(t, &done)
+			}
+			mu.Unlock()
+			if err != nil {
+				stop(err)
+				return
+			}
+		}
+	}
+	var helpers sync.WaitGroup
+	emptied := make(chan struct{})
+	for range min(j.Parallel, len(tests)) - 1 {
+		helpers.Go(func() { j.withSpareSlot(emptied, func() { work(nil) }) })
+	}
+	work(first)
+	close(emptied)
+	helpers.Wait()
+	return context.Cause(ctx)
+}
+
+// withSpareSlot waits until all submissions have started and a slot is free, and then calls f. It gives up when cancel
+// is closed.
+func (g *grading) withSpareSlot(cancel <-chan struct{}, f func()) {
+	select {
+	case <-cancel:
+		return
+	case <-g.allStarted:
+	}
+	select {
+	case <-cancel:
+	case g.slots <- struct{}{}:
+		f()
+		<-g.slots
+	}
+}
+
+// blame determines whether a service or its Raft caused each failure. If the failure report does not show it, the test
+// is repeated on the textbook Raft.
+func (j *job) blame(ctx context.Context) error {
+	m := j.card
+	if j.Points.Service == "" || j.Points.UseTextbook || j.Points.Course != nil {
+		return nil
+	}
+	var again []*Test // fresh copies of the failed tests
+	original := map[string]*Test{}
+	for _, t := range m.Tests {
+		if t.Failure == nil || t.Blame != nil {
+			continue
+		}
+		if t.Blame = builder.BlameFromReport(*t.Failure); t.Blame == nil {
+			again, original[t.ID] = append(again, &Test{ID: t.ID, findings: t.findings}), t
+		}
+	}
+	var err error
+	if len(again) > 0 {
+		err = j.runOnTextbook(ctx, again, original)
+	}
+	if points := j.Points.textbookScore(m); points > m.Points {
+		m.TextbookPoints = points
+	}
+	return err
+}
+
+// runOnTextbook runs tests on the textbook Raft, as often as they ran on the student's, and compares the results.
+func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[string]*Test) error {
+	program := filepath.Join(j.dir, "on-ours.wasm")
+	err := j.build(ctx, j.source, program, true)
+	if built := (*builder.BuildError)(nil); errors.Is(err, builder.ErrNoRaftBelow) || errors.As(err, &built) {
+		return nil // the service has no Raft, or uses methods outside the course's Raft interface
+	}
+	if err != nil {
+		return err
+	}
+	needsRun := func(t *Test) bool { return t.Runs < original[t.ID].Runs }
+	return j.runTests(ctx, tests, program, needsRun, func(_, done *Test) error {
+		t := original[done.ID]
+		t.TextbookPassed, t.Blame = done.Passed, builder.BlameFromRuns(done.results, t.Runs-t.Passed, t.Runs)
+		if done.timedOut {
+			t.Blame = &builder.Blame{Fault: builder.Unknown, Text: "The fault may be in the service or in the Raft: " +
+				"a run on tabraft's own Raft timed out too."}
+		}
+		t.Blame.Test = t.ID
+		return nil
+	})
+}
+
+// link returns the URL that opens a submission in the browser lab, or "" for a service that the browser lab cannot
+// open.
+func (g *grading) link(s *staged) string {
+	files, err := s.files, error(nil)
+	switch g.Points.Service {
+	case "":
+	case course.KVRaft, course.KVRaft1:
+		files, err = builder.PageFiles(s.dir)
+	default:
+		return ""
+	}
+	if err != nil {
+		return ""
+	}
+	packed, err := submission.Link(files)
+	if err != nil {
+		return "" // too large for a link
+	}
+	return strings.TrimSuffix(g.Lab, "/") + "/#work=" + packed
+}

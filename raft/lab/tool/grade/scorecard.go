@@ -1,0 +1,179 @@
+package grade
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"time"
+
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+)
+
+// A Scorecard has the results of one submission. It is saved as marks.json.
+type Scorecard struct {
+	Identity
+	Selection
+	Points    float64 `json:"points"`
+	MaxPoints float64 `json:"of"`
+	// TextbookPoints is the score of a service on the textbook Raft, if that is higher than Points.
+	TextbookPoints float64 `json:"ours,omitempty"`
+	Tests          []*Test `json:"tests"`
+	// Lines has the text of the lines that failures point to, by file and number, such as "your/raft/raft.go:12".
+	Lines map[string]string `json:"lines,omitempty"`
+	// Key identifies the source, the settings and the tabraft version. Saved results are reused while it is unchanged.
+	Key string `json:"key,omitempty"`
+	// Link opens the submission in the browser lab.
+	Link string `json:"link,omitempty"`
+}
+
+// A Test summarizes the runs of one test.
+type Test struct {
+	ID        string  `json:"test"`
+	Name      string  `json:"name"` // as in points.txt: InitialElection3A
+	Title     string  `json:"title"`
+	Runs      int     `json:"runs"`
+	Passed    int     `json:"passed"`
+	Points    float64 `json:"points"`
+	MaxPoints float64 `json:"of"`
+	// Failure is the first failed run, or nil. Blame says whether a service or its Raft is at fault, and TextbookPassed
+	// counts the runs that passed on the textbook Raft, if the test was repeated there.
+	Failure        *builder.Result `json:"failure,omitempty"`
+	Blame          *builder.Blame  `json:"blame,omitempty"`
+	TextbookPassed int             `json:"ours,omitempty"`
+	// Beyond is the first run with a finding, which is a violation that the course's test does not check.
+	Beyond *builder.Result `json:"beyond,omitempty"`
+	// Untested is set if the lab or the sandbox could not run the test, and gives the reason.
+	Untested string `json:"untested,omitempty"`
+	// Cost is the estimated CPU time of the runs, and NearDeadline is set if one of them nearly timed out: see runs.go.
+	Cost         time.Duration `json:"work,omitempty"`
+	NearDeadline bool          `json:"close,omitempty"`
+
+	// Confirmed is set when a course's test has also failed in real time. Overturned counts the runs that failed in
+	// virtual time only, and so count as passed.
+	Confirmed  bool `json:"confirmed,omitempty"`
+	Overturned int  `json:"overturned,omitempty"`
+
+	part     byte
+	findings bool // Points.Findings
+	results  []builder.Result
+	timedOut bool // a run was killed at a time limit
+}
+
+// failures returns the test's first failure and its first finding, where present.
+func (t *Test) failures() (all []*suite.Failure) {
+	if t.Failure != nil && t.Failure.Failure != nil {
+		all = append(all, t.Failure.Failure)
+	}
+	if t.Beyond != nil && t.Beyond.Beyond != nil {
+		all = append(all, t.Beyond.Beyond)
+	}
+	return all
+}
+
+// Rule returns the statement of the violated Raft rule, or "".
+func (t *Test) Rule() string {
+	for _, f := range t.failures() {
+		if f.Finding != nil {
+			return f.Finding.Sentence
+		}
+	}
+	return ""
+}
+
+// tests returns the tests that are worth points, with the saved results in known where those still apply.
+func (p *Points) tests(known []*Test) (all []*Test) {
+	for _, c := range p.Cases() {
+		if _, counts := p.ByTest[c.ID()]; !counts {
+			continue
+		}
+		t := Test{ID: c.ID(), Name: fmt.Sprintf("%s3%c", c.Name, c.Part), Title: c.Title}
+		if c.Service {
+			t.Name = c.Name
+		}
+		for _, old := range known {
+			if old.ID == t.ID && (p.Adaptive || old.Runs == p.Runs) {
+				t = *old
+			}
+		}
+		t.part, t.findings = partOf(c), p.Findings
+		all = append(all, &t)
+	}
+	return all
+}
+
+// savedTests returns the results that an earlier call saved in file, if they have the same key.
+func savedTests(file, key string) []*Test {
+	var old Scorecard
+	text, err := os.ReadFile(file)
+	if err != nil || json.Unmarshal(text, &old) != nil || old.Key != key {
+		return nil
+	}
+	return old.Tests
+}
+
+// unsupported matches the standard library's errors for features that WASI lacks, such as os/exec.
+var unsupported = regexp.MustCompile(`(?i)not implemented (on|for) wasip1|unknown time zone \w+/`)
+
+func (t *Test) add(r builder.Result) {
+	if r.Verdict == suite.Skipped { // for example, the Raft has no Snapshot
+		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Message: r.Why}
+	}
+	if r.Failure != nil && unsupported.MatchString(r.Failure.Message) {
+		r.Verdict, r.Why = suite.Untested, "it uses something that the sandbox lacks: "+FirstLine(r.Failure.Message)
+	}
+	if r.Verdict == suite.Untested {
+		t.Untested = cmp.Or(r.Why, "an internal error of the lab")
+		return
+	}
+	if found := r; r.Beyond != nil {
+		t.Beyond = cmp.Or(t.Beyond, &found)
+		if t.findings && r.Verdict == suite.Passed {
+			r.Verdict, r.Failure, r.Beyond = suite.Failed, r.Beyond, nil
+		}
+	}
+	t.Runs, t.results = t.Runs+1, append(t.results, r)
+	t.Cost, t.NearDeadline = t.Cost+estimateCost(r.Result), t.NearDeadline || nearDeadline(r.Result)
+	if r.Verdict == suite.Passed {
+		t.Passed++
+	} else if t.Failure == nil {
+		t.Failure = &r
+	}
+}
+
+// score computes the points of a scorecard from its runs.
+func (p *Points) score(m *Scorecard) {
+	m.Points = 0
+	for _, t := range m.Tests {
+		t.MaxPoints = round(p.ByTest[t.ID])
+		t.Points = round(p.Worth(t.ID, t.Passed, t.Runs))
+		m.Points += p.Worth(t.ID, t.Passed, t.Runs)
+	}
+	m.Points = round(m.Points)
+}
+
+// textbookScore returns the points that a service would get on the textbook Raft.
+func (p *Points) textbookScore(m *Scorecard) (points float64) {
+	for _, t := range m.Tests {
+		points += p.Worth(t.ID, max(t.Passed, t.TextbookPassed), t.Runs)
+	}
+	return round(points)
+}
+
+func save(file string, m *Scorecard) error {
+	text, err := json.MarshalIndent(m, "", " ")
+	if err != nil {
+		return err
+	}
+	return writeAtomically(file, text)
+}
+
+// writeAtomically replaces a file so that a reader sees either the old or the new content.
+func writeAtomically(file string, text []byte) error {
+	if err := os.WriteFile(file+".new", text, 0o644); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
+}
