@@ -183,7 +183,7 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 	return nil
 }
 
-// writeExams writes a page with an exam for each person.
+// writeExams writes a page with an exam for each student.
 func (f *gradeFlags) writeExams(ctx context.Context, submissions []*grade.Submission, o grade.Options,
 	stdout io.Writer) error {
 	sheets, onTextbook, err := grade.Exams(ctx, submissions, o)

@@ -82,7 +82,7 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	return nil
 }
 
-// label returns the name of a person with the platform's number.
+// label returns the name of a student with the platform's number.
 func label(who grade.Identity) string {
 	if who.ID == "" || strings.HasSuffix(who.Name, who.ID) {
 		return who.Name

@@ -21,7 +21,7 @@ const ExamFile = "exam.html"
 // minQuestions is the number of questions that a Raft's runs must yield. A Raft that never elects a leader yields none.
 const minQuestions = 6
 
-// A Sheet is the exam of one person.
+// A Sheet is the exam of one student.
 type Sheet struct {
 	Name      string          `json:"name"`
 	Questions json.RawMessage `json:"questions"` // each is an exam.Question

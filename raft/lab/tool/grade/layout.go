@@ -26,7 +26,7 @@ type table struct {
 	maxGrade float64  // the column's maximum grade, or 0 if the table has none
 
 	platform Platform // empty for a teacher's own list
-	// id is the column with the platform's number or login, and names are the columns that together have a person's name.
+	// id is the column with the platform's number or login, and names are the columns that together have a student's name.
 	// Without them, id is -1 and names is empty.
 	id    int
 	names []int
@@ -222,7 +222,7 @@ var (
 		`[(\[]` + amount + ` ?(?:points|pts|punkte|marks)`)
 	// columnSuffix matches the ID that Canvas and Blackboard append to a column's title.
 	columnSuffix = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
-	// participant is Moodle's identifier of a person: Participant 123
+	// participant is Moodle's identifier of a student: Participant 123
 	participant = regexp.MustCompile(`^(\D+?) ?(\d+)$`)
 )
 

@@ -24,7 +24,7 @@ import (
 // A Platform is the origin of a submission or a table.
 type Platform string
 
-// The platforms. Folders stands for all others: each folder or archive has the name of a person.
+// The platforms. Folders stands for all others: each folder or archive has the name of a student.
 const (
 	Moodle     Platform = "Moodle"
 	Canvas     Platform = "Canvas"
@@ -154,7 +154,7 @@ func magnitude(number string) float64 {
 // receipt is the first line of the text that Blackboard writes beside each attempt: "Name: Jane Doe (jdoe)".
 var receipt = regexp.MustCompile(`^[^:]+:\s*(.+) \((.+)\)\s*(?:\n|$)`)
 
-// receipts returns the names of Blackboard's people by their logins.
+// receipts returns the names of Blackboard's students by their logins.
 func receipts(dir string, entries []os.DirEntry) map[string]string {
 	names := map[string]string{}
 	for _, e := range entries {
@@ -170,7 +170,7 @@ func receipts(dir string, entries []os.DirEntry) map[string]string {
 	return names
 }
 
-// gradescopeMetadata is the file in which Gradescope names the people of each folder.
+// gradescopeMetadata is the file in which Gradescope names the students of each folder.
 const gradescopeMetadata = "submission_metadata.yml"
 
 // A rubyString is a string in Ruby's YAML, which may encode non-ASCII strings in base64.

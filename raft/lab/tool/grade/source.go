@@ -470,7 +470,7 @@ func collapse(names []string, used map[string]bool) []string {
 	return slices.Sorted(maps.Keys(top))
 }
 
-// ReadChoices reads ChoicesFile, and sets the Choice of submissions. Each line has a person, a colon, and a path:
+// ReadChoices reads ChoicesFile, and sets the Choice of submissions. Each line has a student, a colon, and a path:
 //
 //	Jane Doe 1201: lab3.zip/src/raft
 func ReadChoices(file []byte, all []*Submission) error {

@@ -221,7 +221,7 @@ func merged(entries []*Submission) (all []*Submission) {
 	return all
 }
 
-// folderOf returns the name of a person's folder in OutFolder. It is safe on every system.
+// folderOf returns the name of a student's folder in OutFolder. It is safe on every system.
 func folderOf(s *Submission) string {
 	if s.folder != "" {
 		return s.folder
@@ -244,7 +244,7 @@ func fileName(text string) string {
 	return strings.Trim(strings.ToValidUTF8(name[:min(len(name), 100)], ""), " .")
 }
 
-// separateFolders gives each person a folder of their own, also on systems that ignore case.
+// separateFolders gives each student a folder of their own, also on systems that ignore case.
 func separateFolders(all []*Submission) {
 	taken := map[string]bool{StudentsFolder: true, "con": true, "prn": true, "aux": true, "nul": true}
 	for _, name := range outFiles {

@@ -27,7 +27,7 @@ const (
 // outFiles are the files in OutFolder.
 var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile}
 
-// tableStart begins MarksFile.
+// tableStart is the first bytes of TableFile, by which tabraft recognizes its own.
 const tableStart = "name,points,of,"
 
 // CheckOutputs returns an error if writing the results into dir would overwrite an input, or a file that tabraft did
@@ -61,7 +61,7 @@ func SameFile(a, b string) bool {
 	return err == nil && otherErr == nil && os.SameFile(one, other)
 }
 
-// Table returns the grades as a CSV file: a row for each person, and a column for each test.
+// Table returns the grades as a CSV file: a row for each student, and a column for each test.
 func Table(all []*Scorecard) ([]byte, error) {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
