@@ -13,14 +13,14 @@ import (
 
 // Each row has one function, and each name belongs to one row.
 func TestRows(t *testing.T) {
-	for name, c := range looking {
-		if _, twice := changing[name]; twice || c.waits {
+	for name, c := range queries {
+		if _, twice := controls[name]; twice || c.blocks {
 			t.Errorf("%s: in looking it does not wait, and it is not in changing", name)
 		}
 	}
-	for _, rows := range []map[string]call{looking, changing} {
+	for _, rows := range []map[string]call{queries, controls} {
 		for name, c := range rows {
-			if _, twice := commands[name]; twice || (c.do == nil) == (c.own == nil) {
+			if _, twice := commands[name]; twice || (c.do == nil) == (c.local == nil) {
 				t.Errorf("%s: it is a command, too, or has not one function", name)
 			}
 		}

@@ -1,22 +1,22 @@
 //go:build !js
 
-// Command wasm is the server of a tab. It builds for GOOS=js only, and runs in a Worker of the page
-// (www/src/client/server.worker.ts). The page is its client, and offers its calls to scripts as
-// window.tabraft (www/src/client/api.ts).
+// Command tab is tab.wasm, the server of a tab. It runs only with GOOS=js, in a Worker of the page
+// (www/src/client/server.worker.ts). The page is its client, and offers its calls to scripts as window.tabraft
+// (www/src/client/api.ts).
+//
+// Read main_js.go, then calls.go and events.go (the API), execute.go (messages from the page), and page.go, watch.go
+// and map.go (messages to the page).
 //
 // # One thread
 //
-// Go has one thread in a browser. So
+// Go has a single thread in a browser, so:
 //
-//   - a callback from JavaScript must not wait for another event of the browser, which cannot come
-//     before the callback returns. It turns a panic into an error, since a panic would end the
-//     program.
-//   - the node, each mesh and the signaling client have one goroutine each, which takes all its work
-//     from a queue.
-//   - only separate goroutines wait for the browser's storage.
+//   - A callback from JavaScript must not wait for another browser event, which cannot be delivered until the
+//     callback returns. It must also turn panics into errors.
+//   - The node, the mesh and the signaling client each have one goroutine that takes its work from a queue.
+//   - Waiting for the browser's storage happens in separate goroutines.
 //
-// A message between page and Worker costs more than most of its contents. So calls, answers and
-// events are sent in batches (page.go, execute.go).
+// A message between page and Worker has a high fixed cost, so calls, answers and events are batched.
 package main
 
 func main() {

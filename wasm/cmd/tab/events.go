@@ -1,18 +1,18 @@
 package main
 
-// events.go: the events of on(). `go generate ./wasm/cmd/tab` writes these comments into www/src/client/api.ts and into
-// the manual.
+// This file documents the events of on(). `go generate ./wasm/cmd/tab` copies these comments into
+// www/src/client/api.ts and the manual.
 
-// frequent are the kinds of events that can come thousands of times a second. The page gets them only
-// while it listens to them.
+// frequent marks the events that can occur thousands of times per second. They are sent only while the page has a
+// listener for them.
 var frequent = map[string]bool{
 	// state: State
 	//
-	// There is a newer state().
+	// state() has been updated.
 
 	// role: RoleEvent
 	//
-	// This server's role, its term or the leader that it knows has changed.
+	// This server's role, term or known leader has changed.
 
 	// term: RoleEvent
 	//
@@ -20,11 +20,11 @@ var frequent = map[string]bool{
 
 	// leader: RoleEvent
 	//
-	// This server knows another leader, or none.
+	// The known leader has changed, or was lost.
 
 	// commit: { index: number }
 	//
-	// commitIndex rose to `index`.
+	// commitIndex advanced to `index`.
 	"commit": true,
 	// apply: { from: number; index: number; term: number }
 	//
@@ -32,27 +32,26 @@ var frequent = map[string]bool{
 	"apply": true,
 	// message: MessageEvent
 	//
-	// A message was sent to another server, or came from it.
+	// A Raft message was sent or received.
 	"message": true,
 	// peer: PeerEvent
 	//
-	// The connection to another server has changed, or something in the room.
+	// A connection to another server, or something else in the room, has changed.
 
 	// snapshot: SnapshotEvent
 	//
-	// A snapshot was taken. Or, if `restored` is true, a snapshot from storage or from the leader
-	// replaced the map and the log.
+	// A snapshot was taken or, if `restored` is true, was restored from storage or installed by the leader.
 
 	// storage: ErrorEvent
 	//
-	// The storage failed, and this server with it.
+	// The storage failed, which stopped this server.
 
 	// end: { message: string; details: string }
 	//
-	// The server has ended for good, after leave() or because its program failed. It answers no more
-	// calls. `details` has the program's last output.
+	// The server has stopped permanently, after leave() or because its program failed. `details` has the program's
+	// last output.
 
 	// error: ErrorEvent
 	//
-	// Something was refused or failed.
+	// A message was refused, or an operation failed.
 }

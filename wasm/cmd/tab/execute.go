@@ -12,14 +12,14 @@ import (
 	"tabraft/wasm/tab"
 )
 
-// execute.go: reads calls of the page, executes them, and answers.
+// This file decodes the page's calls, executes them, and answers.
 
-// callTexts is how many texts each call has in a batch: its number, its name, and three more. These are
-// the arguments of a command. For any other call, the first one is an object with all arguments.
+// callTexts is the number of strings per call in a batch: its ID, its name, and three arguments. For calls other than
+// commands, the first argument is a JSON object with all arguments.
 const callTexts = 5
 
-// hear takes a batch of calls: see #queue in www/src/client/client.ts.
-func (p *page) hear(batch string) {
+// handleBatch executes a batch of calls: see #queue in www/src/client/client.ts.
+func (p *page) handleBatch(batch string) {
 	texts, err := readTexts(batch)
 	for ; err == nil && len(texts) > 0; texts = texts[callTexts:] {
 		var id uint64
@@ -28,12 +28,12 @@ func (p *page) hear(batch string) {
 		}
 	}
 	if err != nil {
-		panic(err) // our own page wrote it
+		panic(err) // the batch comes from our own code
 	}
 }
 
-// readTexts reads a list of texts as JSON.stringify writes it. A text without an escape is a part
-// of the list, which saves most of the time that encoding/json would need.
+// readTexts parses an array of strings as JSON.stringify writes it. Strings without escapes are sliced from the
+// input, which is much faster than encoding/json.
 func readTexts(list string) (texts []string, err error) {
 	for rest := list[1:]; rest != "" && rest != "]"; rest = strings.TrimPrefix(rest, ",") {
 		end := 1 + strings.IndexAny(rest[1:], `"\\`)
@@ -62,25 +62,25 @@ func (p *page) execute(id uint64, name string, texts []string) {
 		p.command(id, command)
 		return
 	}
-	c, looks := looking[name]
-	if !looks {
-		c = changing[name]
+	c, isQuery := queries[name]
+	if !isQuery {
+		c = controls[name]
 	}
 	settle := func() {
-		result, err := p.carryOut(c, texts[0])
-		if !looks {
-			p.draw()
+		result, err := p.invoke(c, texts[0])
+		if !isQuery {
+			p.requestUpdate()
 		}
 		p.settle(id, result, err)
 	}
-	if c.waits {
+	if c.blocks {
 		go settle()
 	} else {
 		settle()
 	}
 }
 
-// readUpdate reads an Update: see Batch in www/src/client/store.ts.
+// readUpdate parses an Update: see www/src/client/store.ts.
 func readUpdate(text string) (kv.Command, error) {
 	var a struct {
 		Checks, Writes map[string]*string
@@ -92,7 +92,7 @@ func readUpdate(text string) (kv.Command, error) {
 	return kv.Command{Op: kv.Update, Batch: kv.NewBatch(a.Checks, a.Writes, a.WhileOpen)}, nil
 }
 
-// command has the server execute a command.
+// command passes a command to the server.
 func (p *page) command(id uint64, c kv.Command) {
 	if p.server == nil {
 		p.settle(id, nil, p.noServer())
@@ -101,15 +101,15 @@ func (p *page) command(id uint64, c kv.Command) {
 	p.server.Do(c, func(r tab.Result, err *node.Failure) { p.answer(answer{ID: id, Result: r, Failure: err}) })
 }
 
-// carryOut executes a call that is not a command.
-func (p *page) carryOut(c call, text string) (any, error) {
+// invoke executes a call that is not a command.
+func (p *page) invoke(c call, text string) (any, error) {
 	var a arguments
 	if err := read([]byte(text), &a); err != nil {
 		return nil, err
 	}
 	switch {
-	case c.own != nil:
-		c.own(p, a)
+	case c.local != nil:
+		c.local(p, a)
 		return nil, nil
 	case p.server == nil:
 		return nil, p.noServer()
@@ -134,7 +134,7 @@ func (p *page) settle(id uint64, result any, err error) {
 	}
 }
 
-// read reads JSON that a person may have written. An unknown name is an error.
+// read parses JSON that a user may have written, so unknown fields are errors.
 func read(text []byte, to any) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()

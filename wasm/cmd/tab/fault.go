@@ -10,20 +10,20 @@ import (
 	"tabraft/wasm/tab"
 )
 
-// LinkFault is a change of the fault on the link to one server. Absent fields stay as they are.
+// LinkFault changes the injected fault on the link to one server. Omitted fields are unchanged.
 type LinkFault struct {
 	Block bool `json:"block,omitempty"`
-	// Share of messages that are lost, from 0 to 1.
+	// Fraction of messages that are dropped, from 0 to 1.
 	Drop    float64 `json:"drop,omitempty"`
 	DelayMs float64 `json:"delayMs,omitempty"`
-	// The direction of the fault: "out" is what this server sends. The default is "both".
+	// Direction of the fault; "out" affects what this server sends. The default is "both".
 	Way string `json:"way,omitempty"` // "both" | "out" | "in"
 }
 
 // ways are the directions of a fault.
 var ways = []string{node.BothWays: "both", node.WayOut: "out", node.WayIn: "in"}
 
-// changeLink changes the fault on the link to a server. Without a change it removes the fault.
+// changeLink changes the fault on the link to a server, or removes it if change is nil.
 func changeLink(s *tab.Server, id raft.ID, change json.RawMessage) error {
 	faults := s.Faults()
 	if change == nil {
@@ -39,6 +39,7 @@ func changeLink(s *tab.Server, id raft.ID, change json.RawMessage) error {
 	if way < 0 {
 		return invalid(`way is "both", "out" or "in"`)
 	}
-	faults.Set(id, node.Fault{Block: to.Block, Drop: to.Drop, Delay: time.Duration(to.DelayMs * float64(time.Millisecond)), Way: node.Way(way)})
+	faults.Set(id, node.Fault{Block: to.Block, Drop: to.Drop,
+		Delay: time.Duration(to.DelayMs * float64(time.Millisecond)), Way: node.Way(way)})
 	return nil
 }

@@ -14,7 +14,7 @@ func main() {
 	host := js.Global().Get("tabraftHost")
 	from := tab.Page{Settings: view.DefaultSettings}
 	if err := json.Unmarshal([]byte(host.Get("page").String()), &from); err != nil {
-		panic(err) // our own page wrote it
+		panic(err) // the value comes from our own code
 	}
 	p := newPage(func(text string) { host.Call("tell", text) })
 	from.Request = func(kind string, data any) { p.event(kind, data) }
@@ -26,6 +26,6 @@ func main() {
 		server, room, err := from.Open(p.observe)
 		p.open(server, tab.FailedState(room, err))
 	}
-	host.Call("up", browser.Func(func(batch js.Value) { p.hear(batch.String()) }))
+	host.Call("up", browser.Func(func(batch js.Value) { p.handleBatch(batch.String()) }))
 	p.run()
 }

@@ -8,17 +8,16 @@ import (
 	"tabraft/wasm/tab"
 )
 
-// map.go: what the page gets of the replicated map: all entries, or the first ones.
+// This file sends the key-value store to the page: all entries, or the first ones.
 
-// partBytes is how much of the map a message to the page has. It takes seconds to write a large map as
-// JSON, and the server could not answer its leader meanwhile. So it works for partPause between two
-// parts.
+// Entries are sent in parts of partBytes, with a pause between them. Encoding a large store at once would take
+// seconds, during which the server could not answer its leader.
 const (
 	partBytes = 128 << 10
 	partPause = 2 * time.Millisecond
 )
 
-// takePart returns the first entries of a list, as many as one message may have, and the others.
+// takePart splits off as many entries as fit into one message.
 func takePart(entries []kv.Entry) (part, rest []kv.Entry) {
 	n, bytes := 0, 0
 	for ; n < len(entries) && bytes < partBytes; n++ {
@@ -27,7 +26,7 @@ func takePart(entries []kv.Entry) (part, rest []kv.Entry) {
 	return entries[:n], entries[n:]
 }
 
-// answerEntries answers a call with the whole map.
+// answerEntries answers a call with all entries, in several parts if necessary.
 func (p *page) answerEntries(id uint64, rest []kv.Entry) {
 	for more := true; more; {
 		var part []kv.Entry
@@ -44,33 +43,33 @@ func (p *page) answerEntries(id uint64, rest []kv.Entry) {
 	}
 }
 
-// top is the beginning of the map, as the page's table shows it.
-type top struct {
+// preview is the start of the key-value store, for the page's table.
+type preview struct {
 	Count   int         `json:"count"`
 	Entries [][2]string `json:"entries"`
 }
 
 const (
-	topKeys = 200
-	// topText is how many bytes of a value the table gets.
-	topText = 400
+	previewKeys = 200
+	// previewBytes limits each value in the preview.
+	previewBytes = 400
 )
 
-func firstEntries(s *tab.Server) top {
-	entries, count := s.Map().First(topKeys)
-	t := top{count, make([][2]string, len(entries))}
+func firstEntries(s *tab.Server) preview {
+	entries, count := s.Map().First(previewKeys)
+	t := preview{count, make([][2]string, len(entries))}
 	for i, e := range entries {
-		t.Entries[i] = [2]string{e.Key, cutText(e.Value)}
+		t.Entries[i] = [2]string{e.Key, truncate(e.Value)}
 	}
 	return t
 }
 
-// cutText shortens a text to topText bytes, at the end of a character.
-func cutText(s string) string {
-	if len(s) <= topText {
+// truncate shortens s to previewBytes, at a character boundary.
+func truncate(s string) string {
+	if len(s) <= previewBytes {
 		return s
 	}
-	n := topText
+	n := previewBytes
 	for !utf8.RuneStart(s[n]) {
 		n--
 	}

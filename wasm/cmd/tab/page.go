@@ -14,35 +14,35 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// page is the page of this server, which is its client. www/src/client/client.ts is the page's end. Both
-// ends send batches, as JSON, since a message costs more than most of its contents.
+// page is the server's end of the connection to its page; www/src/client/client.ts is the other end. Both send JSON
+// batches, because each message has a high fixed cost.
 type page struct {
-	tell  func(text string)
+	post  func(text string)
 	flush chan struct{}
-	// server is nil if tab.Open returned no server. Then failed has the reason.
+	// server is nil if tab.Open returned none, in which case failed has the reason.
 	server *tab.Server
 	failed view.State
-	// isExtra is set if the server runs beside the page's own one. Then the page wants no pictures.
-	isExtra bool
-	watches watches
-	parted  bool        // the last message had an incomplete round of watches; only run uses this
-	resting atomic.Bool // changesGap has not passed
+	// isExtra is set for an extra server, whose page wants no state updates.
+	isExtra   bool
+	watches   watches
+	midRound  bool        // the last message had an incomplete round of watches; used only by run
+	throttled atomic.Bool // set for changesGap after sending changes
 
-	mu      sync.Mutex
-	out     batch
-	late    []event         // sent after messagesGap
-	roles   []event         // sent with the next picture, which shows the same
-	wanted  map[string]bool // frequent events that the page listens to
-	term    uint64
-	leader  raft.ID
-	hidden  bool
-	changed bool        // since the last picture of the state
-	hurry   bool        // the next message has a picture
-	elects  bool        // the leader was lost since the last picture
-	news    time.Time   // when the last picture of a change was made
-	due     time.Time   // when the next picture is made if nothing changes
-	logged  logMark     // of the newest entries that the page has; only run uses this
-	timer   *time.Timer // for the next picture
+	mu        sync.Mutex
+	out       batch
+	messages  []event         // message events, sent after messagesGap
+	roles     []event         // role events, sent with the state update that reflects them
+	wanted    map[string]bool // frequent events that the page listens to
+	term      uint64
+	leader    raft.ID
+	hidden    bool
+	changed   bool        // the state has changed since the last update
+	urgent    bool        // the next message must include a state update
+	electing  bool        // the leader was lost since the last update
+	updatedAt time.Time   // when a change last caused an update
+	due       time.Time   // when the next update is due if nothing changes
+	logged    logMark     // identifies the log tail that the page has; used only by run
+	timer     *time.Timer // for the next update
 }
 
 // batch is one message to the page.
@@ -59,8 +59,7 @@ type event struct {
 	Data any    `json:"data"`
 }
 
-// answer is the answer to a call: a command has a Result, any other call may return something. A Failure
-// replaces both.
+// answer is the answer to a call: a Result for a command, Returned for other calls, or a Failure.
 type answer struct {
 	ID uint64 `json:"id"`
 	tab.Result
@@ -69,44 +68,44 @@ type answer struct {
 	*node.Failure
 }
 
-// logMark changes whenever the log does, or what is known of it.
+// logMark changes whenever the displayed log tail may have changed.
 type logMark struct {
 	cluster            string
 	term, last, commit uint64
-	names              string // of the members, which are in its texts
+	names              string // the members' names, which appear in the entries' texts
 }
 
-// newest is how many log entries come with a picture. So the page need not ask for them first.
-const newest = 8
+// logTail is the number of log entries sent with a state update, which saves the page a round trip.
+const logTail = 8
 
-// The page gets a picture of the state after a change, but not before pictureGap has passed since
-// the last change, or hiddenGap if the page is hidden. After pictureAfter a visible page gets another one, with
-// what the other servers have told about the same change. Then it gets one every pictureIdle, since timers and
-// ages change. Messages wait for others up to messagesGap.
+// State updates are throttled to one per updateGap, or per hiddenGap in a hidden page. A visible page gets another
+// one followUpAfter a change, which includes the other servers' digests, and then one every updateIdle, because
+// timers and ages keep changing. Message events are batched for messagesGap.
 //
-// The first picture of an election comes pictureGap after the leader was lost, also to a hidden page, whose title
-// shows the role. Mostly the election is over by then. The processor is needed for it, and for the commands
-// that wait for the new leader.
+// When the leader is lost, the next update waits for updateGap, to leave the CPU to the election and the pending
+// commands. By then the election is usually over. A hidden page gets this update just as soon, since its title shows
+// the role.
 const (
-	pictureGap   = 80 * time.Millisecond
-	hiddenGap    = time.Second
-	pictureIdle  = time.Second
-	pictureAfter = 300 * time.Millisecond
-	messagesGap  = 50 * time.Millisecond
+	updateGap     = 80 * time.Millisecond
+	hiddenGap     = time.Second
+	updateIdle    = time.Second
+	followUpAfter = 300 * time.Millisecond
+	messagesGap   = 50 * time.Millisecond
 )
 
-// changesGap is the least time between two messages that have only changes of watched keys. It is less than a frame.
+// changesGap is the minimum time between two messages that contain only changes of watched keys. It is shorter than
+// an animation frame.
 const changesGap = 12 * time.Millisecond
 
-func newPage(tell func(string)) *page {
-	return &page{tell: tell, flush: make(chan struct{}, 1), wanted: map[string]bool{}, changed: true, hurry: true,
+func newPage(post func(string)) *page {
+	return &page{post: post, flush: make(chan struct{}, 1), wanted: map[string]bool{}, changed: true, urgent: true,
 		watches: watches{byID: map[uint64]*watch{}}}
 }
 
 // open sets the server or, if there is none, the state that explains why.
 func (p *page) open(server *tab.Server, failed view.State) {
 	p.server, p.failed = server, failed
-	p.poke()
+	p.wake()
 }
 
 func (p *page) state() view.State {
@@ -116,46 +115,45 @@ func (p *page) state() view.State {
 	return p.server.State()
 }
 
-func (p *page) poke() {
+func (p *page) wake() {
 	select {
 	case p.flush <- struct{}{}:
 	default:
 	}
 }
 
-// run sends messages to the page. It runs when all other goroutines wait, so one message has
-// everything that a round of the server changed. A picture takes more time than all else, so
-// answers to commands are sent before it. Events, and answers to calls that changed the state, are
-// sent with it.
+// run sends messages to the page. It is scheduled when all other goroutines are blocked, so each message contains the
+// results of a whole iteration of the server. A state update is expensive, so answers to commands are sent ahead of
+// it. Events, and answers to calls that changed the state, are sent with it.
 func (p *page) run() {
-	p.timer = time.AfterFunc(pictureIdle, p.poke)
+	p.timer = time.AfterFunc(updateIdle, p.wake)
 	for range p.flush {
 		p.mu.Lock()
-		out, hurry := p.out, p.hurry
-		picture := p.picture() // resets hurry
+		out, urgent := p.out, p.urgent
+		update := p.updateDue() // resets urgent
 		p.out = batch{}
 		var roles []event
-		if picture {
+		if update {
 			roles, p.roles = p.roles, nil
 		}
 		p.mu.Unlock()
-		out.Map = p.changes(picture || out.Answers != nil || out.Events != nil)
-		if picture && !hurry && out.Events == nil {
-			p.say(out)
+		out.Map = p.changes(update || out.Answers != nil || out.Events != nil)
+		if update && !urgent && out.Events == nil {
+			p.send(out)
 			out = batch{}
 		}
-		if picture {
+		if update {
 			state := p.state()
 			out.State, out.Log, out.Events = &state, p.log(state), append(out.Events, roles...)
 		}
-		p.say(out)
+		p.send(out)
 	}
 }
 
-// changes returns what the next message says of the watched keys, or nil. Unless there is a message
-// anyway, changes wait for others until changesGap has passed since the last ones.
+// changes returns the changes of watched keys for the next message, or nil. They are throttled by changesGap, unless
+// a message is being sent anyway.
 func (p *page) changes(anyway bool) *changes {
-	if !anyway && !p.parted && p.resting.Load() {
+	if !anyway && !p.midRound && p.throttled.Load() {
 		return nil
 	}
 	var values *kv.Map
@@ -163,14 +161,14 @@ func (p *page) changes(anyway bool) *changes {
 		values = p.server.Map()
 	}
 	part := p.watches.next(values)
-	if part != nil && (part.More || p.parted) { // after a long round, there may be another one
-		time.AfterFunc(partPause, p.poke)
+	if part != nil && (part.More || p.midRound) { // changes may have accumulated during a long round
+		time.AfterFunc(partPause, p.wake)
 	}
-	p.parted = part != nil && part.More
-	if part != nil && p.resting.CompareAndSwap(false, true) {
+	p.midRound = part != nil && part.More
+	if part != nil && p.throttled.CompareAndSwap(false, true) {
 		time.AfterFunc(changesGap, func() {
-			p.resting.Store(false)
-			p.poke()
+			p.throttled.Store(false)
+			p.wake()
 		})
 	}
 	return part
@@ -187,10 +185,10 @@ func (p *page) log(s view.State) []view.LogEntry {
 		return nil
 	}
 	p.logged = mark
-	return p.server.Log(max(s.LastIndex, newest)-newest+1, s.LastIndex)
+	return p.server.Log(max(s.LastIndex, logTail)-logTail+1, s.LastIndex)
 }
 
-func (p *page) say(out batch) {
+func (p *page) send(out batch) {
 	if out.State == nil && out.Map == nil && out.Events == nil && out.Answers == nil {
 		return // the previous message had everything
 	}
@@ -198,31 +196,31 @@ func (p *page) say(out batch) {
 	if err != nil {
 		panic(err) // our own types
 	}
-	p.tell(string(text))
+	p.post(string(text))
 }
 
-// draw has a picture in the next message.
-func (p *page) draw() {
+// requestUpdate includes a state update in the next message.
+func (p *page) requestUpdate() {
 	p.mu.Lock()
-	p.hurry = true
+	p.urgent = true
 	p.mu.Unlock()
 }
 
-// picture reports whether it is time for a picture, and sets the timer for the next one.
-func (p *page) picture() bool {
+// updateDue reports whether to send a state update now, and sets the timer for the next one.
+func (p *page) updateDue() bool {
 	if p.isExtra {
 		return false
 	}
-	now, gap := time.Now(), pictureGap
-	if p.hidden && !p.elects {
+	now, gap := time.Now(), updateGap
+	if p.hidden && !p.electing {
 		gap = hiddenGap
 	}
-	wait := gap - now.Sub(p.news)
+	wait := gap - now.Sub(p.updatedAt)
 	switch {
-	case p.hurry, p.changed && wait <= 0:
-		p.news, p.due = now, now.Add(pictureAfter)
+	case p.urgent, p.changed && wait <= 0:
+		p.updatedAt, p.due = now, now.Add(followUpAfter)
 	case !now.Before(p.due):
-		p.due = now.Add(pictureIdle)
+		p.due = now.Add(updateIdle)
 	case p.changed:
 		p.timer.Reset(wait)
 		return false
@@ -232,16 +230,16 @@ func (p *page) picture() bool {
 	if p.hidden {
 		p.due = now.Add(time.Hour)
 	}
-	p.changed, p.hurry, p.elects = false, false, false
+	p.changed, p.urgent, p.electing = false, false, false
 	p.timer.Reset(p.due.Sub(now))
 	return true
 }
 
-// observe takes the server's events.
+// observe handles the server's events.
 func (p *page) observe(e view.Event) {
 	switch data := e.Data.(type) {
 	case view.MessageEvent:
-		p.later(event{e.Kind, data})
+		p.batchMessage(event{e.Kind, data})
 		return
 	case view.AppliedEvent:
 		p.watches.written(data.Index, data.Keys, data.Map)
@@ -257,13 +255,13 @@ func (p *page) observe(e view.Event) {
 	p.changed = true
 	p.mu.Unlock()
 	if frequent[e.Kind] && !p.wants(e.Kind) {
-		p.poke()
+		p.wake()
 		return
 	}
 	p.event(e.Kind, e.Data)
 }
 
-// role takes an event of kind role, and makes those of the kinds term and leader.
+// role handles a role event, and derives the term and leader events from it.
 func (p *page) role(e view.Event, data view.RoleEvent) {
 	p.mu.Lock()
 	if data.Term != p.term {
@@ -274,17 +272,17 @@ func (p *page) role(e view.Event, data view.RoleEvent) {
 	}
 	p.roles = append(p.roles, event{e.Kind, data})
 	switch {
-	case data.Role == view.RoleStopped, data.Leader != raft.None && !p.elects:
-		p.hurry = true
-	case !p.elects:
-		p.elects, p.news = p.leader != raft.None, time.Now()
+	case data.Role == view.RoleStopped, data.Leader != raft.None && !p.electing:
+		p.urgent = true
+	case !p.electing:
+		p.electing, p.updatedAt = p.leader != raft.None, time.Now()
 	}
 	p.term, p.leader, p.changed = data.Term, data.Leader, true
 	p.mu.Unlock()
-	p.poke()
+	p.wake()
 }
 
-// listen notes whether the page wants events of a kind that is frequent.
+// listen records whether the page wants a frequent kind of event.
 func (p *page) listen(kind string, on bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -297,7 +295,7 @@ func (p *page) wants(kind string) bool {
 	return p.wanted[kind]
 }
 
-// hide notes whether the page is hidden.
+// hide records whether the page is hidden.
 func (p *page) hide(hidden bool) {
 	p.mu.Lock()
 	p.hidden = hidden
@@ -311,24 +309,23 @@ func (p *page) event(kind string, data any) {
 	p.mu.Lock()
 	p.out.Events = append(p.out.Events, event{kind, data})
 	p.mu.Unlock()
-	p.poke()
+	p.wake()
 }
 
-// later does the same as event for messages between servers. They wait for others, since even an
-// idle cluster has many.
-func (p *page) later(message event) {
+// batchMessage queues a message event. These are batched, since even an idle cluster has many.
+func (p *page) batchMessage(message event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.late = append(p.late, message)
-	if len(p.late) > 1 {
+	p.messages = append(p.messages, message)
+	if len(p.messages) > 1 {
 		return
 	}
 	time.AfterFunc(messagesGap, func() {
 		p.mu.Lock()
-		p.out.Events = append(p.out.Events, p.late...)
-		p.late = nil
+		p.out.Events = append(p.out.Events, p.messages...)
+		p.messages = nil
 		p.mu.Unlock()
-		p.poke()
+		p.wake()
 	})
 }
 
@@ -336,5 +333,5 @@ func (p *page) answer(a answer) {
 	p.mu.Lock()
 	p.out.Answers = append(p.out.Answers, a)
 	p.mu.Unlock()
-	p.poke()
+	p.wake()
 }

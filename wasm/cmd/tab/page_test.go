@@ -58,7 +58,7 @@ func newTestPage(t *testing.T, messages chan<- batch) *page {
 func callPage(t *testing.T, p *page, messages <-chan batch, name, arguments string) (state *view.State, a answer) {
 	t.Helper()
 	batch, _ := json.Marshal([]string{"1", name, arguments, "", ""})
-	p.hear(string(batch))
+	p.handleBatch(string(batch))
 	for {
 		select {
 		case m := <-messages:
@@ -105,13 +105,13 @@ func TestElectionIsToldOnce(t *testing.T) {
 			if m := <-messages; m.State == nil || len(m.Events) != 3 {
 				t.Errorf("of its first leader, a page hears %+v", m)
 			}
-			time.Sleep(pictureGap)
+			time.Sleep(updateGap)
 			hear(2, raft.None)
 			hear(2, 2)
 			if len(messages) > 0 {
 				t.Errorf("during an election, a page hears %+v", <-messages)
 			}
-			time.Sleep(pictureGap)
+			time.Sleep(updateGap)
 			if m := <-messages; m.State == nil || len(m.Events) != 5 {
 				t.Errorf("after an election, a page hears %+v", m)
 			}
@@ -139,7 +139,7 @@ func TestParts(t *testing.T) {
 	if n != len(all) || parts < 8 || parts > 12 {
 		t.Errorf("%d entries in %d parts", n, parts)
 	}
-	if is, want := cutText(strings.Repeat("ä", 300)), strings.Repeat("ä", 200)+"…"; is != want {
+	if is, want := truncate(strings.Repeat("ä", 300)), strings.Repeat("ä", 200)+"…"; is != want {
 		t.Errorf("%d bytes", len(is))
 	}
 }

@@ -7,41 +7,40 @@ import (
 	"tabraft/raft/kv"
 )
 
-// watch.go: the keys that the page watches. The page's end is www/src/client/watch.ts.
+// This file tracks the keys that the page watches; www/src/client/watch.ts is the page's end.
 //
-// The page gets changes in rounds. A round leads from the map after one command to the map after a later
-// one, so it never has a part of a command. A large round takes several messages, and the page shows it
-// when the last one has come.
+// Changes are sent in rounds. A round covers whole commands, so the page never sees part of a transaction. A large
+// round spans several messages, and the page applies it when the last one arrives.
 
 // watches are the prefixes that the page watches.
 type watches struct {
 	mu      sync.Mutex
 	byID    map[uint64]*watch // the page chooses the ids
-	applied uint64            // index of the last entry in the map
-	round   []change          // the part of the current round that the page does not have yet
+	applied uint64            // index of the last applied entry
+	round   []change          // the unsent part of the current round
 }
 
 type watch struct {
 	prefix string
 	// changed has the keys that were written since the last round. It is nil if the page needs all keys.
 	changed map[string]*string
-	// shown is the index up to which the page has seen the keys. A server that restarts applies its log
-	// again, and the page must not see older values meanwhile.
+	// shown is the index up to which the page has seen the keys. A restarted server replays its log, and the page
+	// must not see older values in the meantime.
 	shown uint64
 }
 
-// changes is the part of a round that one message has.
+// changes is the part of a round in one message.
 type changes struct {
 	Of   []change `json:"of"`
 	More bool     `json:"more,omitempty"` // the next message continues the round
 }
 
-// change is what has happened to the keys of one watch.
+// change lists the changed keys of one watch.
 type change struct {
 	ID     uint64             `json:"id"`
-	All    bool               `json:"all,omitempty"` // there are no other keys than those in this round
+	All    bool               `json:"all,omitempty"` // the round contains all of the watch's keys
 	Values map[string]*string `json:"values"`        // nil if the key was deleted
-	rest   []keyValue         // of Values, for later messages
+	rest   []keyValue         // values not sent yet
 }
 
 type keyValue struct {
@@ -61,14 +60,15 @@ func (ws *watches) remove(id uint64) {
 	delete(ws.byID, id)
 }
 
-// written notes the values of keys after the entries up to index. It is called between two commands.
+// written records the values of the keys written by the entries up to index. It is called between commands.
 func (ws *watches) written(index uint64, keys []string, values *kv.Map) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.applied = index
 	for _, w := range ws.byID {
 		for _, key := range keys {
-			if w.changed == nil || !strings.HasPrefix(key, w.prefix) || w.prefix == "" && strings.HasPrefix(key, kv.Hidden) {
+			if w.changed == nil || !strings.HasPrefix(key, w.prefix) || w.prefix == "" &&
+				strings.HasPrefix(key, kv.Hidden) {
 				continue
 			}
 			w.changed[key] = nil
@@ -79,7 +79,7 @@ func (ws *watches) written(index uint64, keys []string, values *kv.Map) {
 	}
 }
 
-// restored notes that a snapshot up to index has replaced the map.
+// restored records that a snapshot up to index has replaced the key-value store.
 func (ws *watches) restored(index uint64) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -89,7 +89,7 @@ func (ws *watches) restored(index uint64) {
 	}
 }
 
-// needMap reports whether the page waits for all keys of a prefix.
+// needMap reports whether a watch is waiting for all of its keys.
 func (ws *watches) needMap() bool {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -101,8 +101,8 @@ func (ws *watches) needMap() bool {
 	return false
 }
 
-// next returns the changes for the next message, or nil. values is the room's map. Without it, watches that
-// need all keys have to wait.
+// next returns the changes for the next message, or nil. If values is nil, watches that need all their keys keep
+// waiting.
 func (ws *watches) next(values *kv.Map) *changes {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -131,7 +131,7 @@ func (ws *watches) next(values *kv.Map) *changes {
 	return part
 }
 
-// begin begins a round.
+// begin starts a round.
 func (ws *watches) begin(values *kv.Map) {
 	for id, w := range ws.byID {
 		c := change{ID: id, All: w.changed == nil}

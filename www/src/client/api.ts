@@ -1,19 +1,19 @@
-// The calls of window.tabraft. They are public and stable: the page, the tests and people's scripts
-// use the same ones. The page draws what state() returns, and never computes Raft.
+// The API of window.tabraft and join(). It is public and stable: the page, the tests and users' scripts all use it.
+// The page only renders what state() returns, and contains no Raft logic.
 //
-// `go generate ./wasm/cmd/tab` writes the interfaces that Go has, too, from wasm/cmd/tab/calls.go, wasm/cmd/tab/events.go and
-// wasm/tab/view. Change them and their comments there.
+// `go generate ./wasm/cmd/tab` generates the interfaces that also exist in Go, from wasm/cmd/tab and wasm/tab/view.
+// Change those and their comments there.
 
-/** Role of a server. A `joining` server has no cluster yet, and a `stopped` server does not run. */
-export type Role =
-  | "joining" | "learner" | "standby" | "follower" | "precandidate" | "candidate" | "leader" | "stopped";
+/** Role of a server. A `joining` server has no cluster yet, and a `stopped` server is not running. */
+export type Role = "joining" | "learner" | "standby" | "follower" | "precandidate" | "candidate" | "leader" | "stopped";
 
 /** State of this tab's connection to another server. `self` is this tab. */
 export type Link = "self" | "open" | "connecting" | "probing" | "waiting" | "down";
 
-/** What carries messages between this tab and another server. "webrtc" works over the network and
- * inside one computer. "broadcast" is BroadcastChannel, which connects the tabs of one browser and
- * needs no network. "" means that there is no connection. */
+/**
+ * The transport between this tab and another server. "webrtc" works across the network and within one computer.
+ * "broadcast" is BroadcastChannel, which connects the tabs of one browser without a network. "" means no connection.
+ */
 export type Transport = "webrtc" | "broadcast" | "";
 
 /** Standing is the role of a server, and the state of its log. Servers send it to one another. */
@@ -212,69 +212,82 @@ export interface LogEntry {
   text: string;
 }
 
-/** Answer to a command. index and term are those of the command's log entry. For get they are those
- * of the last entry that was applied before the read. */
+/** Result of a command. index and term identify its log entry or, for get, the last entry applied before the read. */
 export interface Result {
-  /** The new value for put and cas, the present value for get, the removed value for delete. null
-   * means that the key had no value. */
+  /**
+   * The new value for put and cas, the current value for get, the previous value for delete. null means that the key
+   * did not exist.
+   */
   value: string | null;
   index: number;
   term: number;
 }
 
-/** The Error with which the promise of a failed call rejects. */
+/**
+ * The Error with which a failed call rejects. After "uncertain" the command may still have been executed, so retry it
+ * only if it is idempotent.
+ */
 export interface Failure {
   code: string;
   message: string;
 }
 
-/** What a function returns that changes something: the new value, or undefined to leave it as it is. */
+/** The return type of an update function: the new value, or undefined to leave it unchanged. */
 export type Change<T> = T | undefined | Promise<T | undefined>;
 
-/** Answer to updateAll(): the values of all keys afterwards, and the log entry that they rest on. */
+/** Result of updateAll(): the resulting values of all keys, and the log entry as of which they hold. */
 export interface Updated {
   values: Record<string, string | null>;
   index: number;
   term: number;
 }
 
-/** A lock that this page has got. */
+/** A lock that this page holds. */
 export interface Held {
-  /** The fencing number: each holder has a higher one than all before. Something outside the cluster that the
-   * lock protects should refuse a number lower than one that it has seen. */
+  /**
+   * The fencing token, which increases with each holder. An external resource that the lock protects should reject
+   * tokens lower than the highest that it has seen.
+   */
   fence: number;
-  /** Is aborted when the lock is lost, or may be. A page that was suspended learns this when it goes on. */
+  /** Aborted when the lock is lost, or may be. A suspended page finds out when it resumes. */
   signal: AbortSignal;
-  /** Does what update() of the cluster does, but writes only while this page has the lock. Otherwise it
-   * fails with the code "lost", and changes nothing. */
+  /**
+   * Like the cluster's update(), but fenced: it writes only while this page holds the lock, and otherwise fails with
+   * the code "lost".
+   */
   update(key: string, fn: (value: string | null) => Change<string | null>): Promise<Result>;
-  /** Does the same for several keys. */
-  updateAll(keys: string[], fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>): Promise<Updated>;
+  /** Like the cluster's updateAll(), but fenced. */
+  updateAll(
+    keys: string[],
+    fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>,
+  ): Promise<Updated>;
 }
 
-/** The rules of a state machine. States and actions are JSON. */
+/** The definition of a state machine. States and actions must be JSON values. */
 export interface Definition<S, A> {
-  /** The state before the first action. The room stores that of the first page. */
+  /** The state before the first action. The room stores the initial state of the first page that runs the machine. */
   initial: S;
-  /** Returns the state after an action, or throws to reject the action. It runs in every page, so its result must
-   * depend on its arguments only. The state is frozen. */
+  /**
+   * Returns the next state, or throws to reject the action. It runs in every page, so it must be pure and
+   * deterministic. The state is frozen.
+   */
   reduce: (state: S, action: A, context: ActionContext) => S;
-  /** Raise it when the rules change. Pages with a lower version then stop with "outdated". The default is 1. */
+  /** Increase it whenever `reduce` changes. Pages with a lower version then stop with "outdated". The default is 1. */
   version?: number;
-  /** Converts the state of an older version. Without it the state stays as it is. */
+  /** Converts the state of an older version. By default the state is kept unchanged. */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- older states have types that are gone
   migrate?: (state: any, fromVersion: number) => S;
 }
 
-/** What every page knows of an action. */
+/** Metadata of an action, identical in every page. */
 export interface ActionContext {
-  /** The state().id of the page that has dispatched it. */
+  /** The state().id of the page that dispatched it. */
   by: string;
-  /** Its number among the accepted actions, from 1. */
+  /** Its sequence number among the accepted actions, from 1. */
   seq: number;
-  /** Works like Math.random, but returns the same numbers in every page. */
+  /** Like Math.random, but deterministic: it returns the same numbers in every page. */
   random: () => number;
-  /** The version of the page that has dispatched it. */
+  /** The version of the page that dispatched it. */
   version: number;
 }
 
@@ -282,27 +295,31 @@ export interface ActionContext {
 export interface Machine<S, A> {
   /** The latest state that this page knows: `initial` until `ready`. */
   readonly state: S;
-  /** Resolves when this page has the room's state. */
+  /** Resolves when this page has loaded the room's state. */
   readonly ready: Promise<void>;
   /** Why this replica has stopped, if it has. Its code is "outdated", "diverged", "stopped" or "failed". */
   readonly error: Error | undefined;
-  /** Applies an action once, in all pages. Resolves to the state after it, when a majority has stored the action.
-   * Rejects with the error of `reduce` if that throws. */
+  /**
+   * Applies an action in all pages, at most once. Resolves to the resulting state once the action is committed.
+   * Rejects with the error that `reduce` throws, or with "overloaded" if too many actions are pending (backpressure).
+   */
   dispatch(action: A): Promise<S>;
-  /** Calls `fn` with the room's state, and after each change; actions that arrive together cause one call. `onError`
-   * is called if the replica stops. The function that it returns ends this. */
+  /**
+   * Calls `fn` with the room's state, and again after each change; actions that arrive together cause one call.
+   * `onError` is called if the replica stops. Returns a function that unsubscribes.
+   */
   subscribe(fn: (state: S) => void, onError?: (error: Error) => void): () => void;
-  /** Ends this replica, after the actions that were dispatched. The room keeps the state. */
+  /** Stops this replica once its pending actions have settled. The room keeps the state. */
   close(): void;
 }
 
-/** LinkFault is a change of the fault on the link to one server. Absent fields stay as they are. */
+/** LinkFault changes the injected fault on the link to one server. Omitted fields are unchanged. */
 export interface LinkFault {
   block?: boolean;
-  /** Share of messages that are lost, from 0 to 1. */
+  /** Fraction of messages that are dropped, from 0 to 1. */
   drop?: number;
   delayMs?: number;
-  /** The direction of the fault: "out" is what this server sends. The default is "both". */
+  /** Direction of the fault; "out" affects what this server sends. The default is "both". */
   way?: "both" | "out" | "in";
 }
 
@@ -364,183 +381,185 @@ export interface SnapshotEvent {
 
 /** The events of on(), by their kind. */
 export interface Events {
-  /** There is a newer state(). */
+  /** state() has been updated. */
   state: State;
-  /** This server's role, its term or the leader that it knows has changed. */
+  /** This server's role, term or known leader has changed. */
   role: RoleEvent;
   /** This server's term has changed. */
   term: RoleEvent;
-  /** This server knows another leader, or none. */
+  /** The known leader has changed, or was lost. */
   leader: RoleEvent;
-  /** commitIndex rose to `index`. */
+  /** commitIndex advanced to `index`. */
   commit: { index: number };
   /** The entries `from`..`index` were applied. `term` is that of the last one. */
   apply: { from: number; index: number; term: number };
-  /** A message was sent to another server, or came from it. */
+  /** A Raft message was sent or received. */
   message: MessageEvent;
-  /** The connection to another server has changed, or something in the room. */
+  /** A connection to another server, or something else in the room, has changed. */
   peer: PeerEvent;
-  /** A snapshot was taken. Or, if `restored` is true, a snapshot from storage or from the leader
-   * replaced the map and the log. */
+  /** A snapshot was taken or, if `restored` is true, was restored from storage or installed by the leader. */
   snapshot: SnapshotEvent;
-  /** The storage failed, and this server with it. */
+  /** The storage failed, which stopped this server. */
   storage: ErrorEvent;
-  /** The server has ended for good, after leave() or because its program failed. It answers no more
-   * calls. `details` has the program's last output. */
+  /** The server has stopped permanently, after leave() or because its program failed. `details` has the program's
+   * last output. */
   end: { message: string; details: string };
-  /** Something was refused or failed. */
+  /** A message was refused, or an operation failed. */
   error: ErrorEvent;
 }
 
 export interface Tabraft {
-  /** Returns the latest state that the server has sent: its role, its log, and what it knows of the
-   * others. `reason` says in plain words what is wrong, and `problem` as a short code.
+  /** Returns this server's latest state: its role, its log, and its view of the other members. If something is
+   * wrong, `reason` describes it and `problem` has its code.
    *
-   * The server sends its state at most 80 ms after a change, or 1 s in a hidden tab. When the promise
-   * of a call other than put, get, cas or delete resolves, the state has what the call changed. */
+   * The state is at most 80 ms old, or 1 s in a hidden tab. When the promise of a call other than put, get, cas or
+   * delete resolves, the state reflects that call. */
   state(): State;
-  /** Returns the state as it is now. */
+  /** Fetches the current state. */
   fresh(): Promise<State>;
-  /** Returns the log entries from..to, both included, at most 10,000. Entries before
-   * state().firstIndex are missing. */
+  /** Returns the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
+   * compacted. */
   log(from: number, to: number): Promise<LogEntry[]>;
-  /** Returns the whole map as this server has applied it, with every command that was answered here.
-   * What another tab wrote can come some milliseconds later: get() waits for it. */
+  /** Returns this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
+   * get() it may be stale. */
   entries(): Promise<Record<string, string>>;
-  /** Calls `fn` with all keys that begin with `prefix` and their values: as soon as this server has the
-   * room's map, and after each change of them. It never shows a part of an updateAll(). The function
-   * that it returns ends this. */
+  /** Calls `fn` with all entries whose keys start with `prefix`: once this server has caught up, and after each
+   * change. An updateAll() appears atomically. Returns a function that unsubscribes. */
   watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void;
-  /** Does the same, but after the first call `fn` gets only the keys that have changed, with `null` for a
-   * deleted one. The cost of a change does not depend on the number of keys. */
+  /** After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
+   * independent of the number of keys. */
   watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void;
-  /** Calls `fn` at each event of the kind. The function that it returns ends this. */
+  /** Calls `fn` for each event of this kind. Returns a function that unsubscribes. */
   on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void;
-  /** Sets a key. */
-  put(key: string, value: string): Promise<Result>;
-  /** Reads a key without a log entry. The read sees every command that was answered before, in any
-   * tab. It may miss a command that is not answered yet. */
-  get(key: string): Promise<Result>;
-  /** Sets a key if its value is `old`. `null` means that the key does not exist. */
-  cas(key: string, old: string | null, value: string): Promise<Result>;
-  /** With `whileOpen` the key ends with this page, as with putWhileOpen(). So
-   * `cas("seat/1", null, me, { whileOpen: true })` takes a seat if it is free, until this page is closed. */
-  cas(key: string, old: string | null, value: string, options: { whileOpen: boolean }): Promise<Result>;
-  /** Removes a key, and returns the value removed. */
-  delete(key: string): Promise<Result>;
-  /** Calls `fn` with a key's value, and sets the key to what `fn` returns, or removes it for `null`. If
-   * somebody else has changed the key meanwhile, it calls `fn` again with the new value.
+  /** Sets a key.
    *
-   * If `fn` returns undefined, the key stays as it is. */
+   * Resolves once a quorum has stored the write. Internal retries are deduplicated, so it is applied at most once. */
+  put(key: string, value: string): Promise<Result>;
+  /** Reads a key. The read is linearizable: it sees every write that was acknowledged before, in any tab. It adds no
+   * log entry. */
+  get(key: string): Promise<Result>;
+  /** Compare-and-swap: sets a key if its value is `old`. `null` means that the key must not exist. */
+  cas(key: string, old: string | null, value: string): Promise<Result>;
+  /** With `whileOpen` the key is ephemeral, as with putWhileOpen(). So `cas("seat/1", null, me, { whileOpen: true
+   * })` takes a free seat until this page is closed. */
+  cas(key: string, old: string | null, value: string, options: { whileOpen: boolean }): Promise<Result>;
+  /** Deletes a key, and returns its previous value. */
+  delete(key: string): Promise<Result>;
+  /** Atomic read-modify-write: sets a key to what `fn` returns for its value, or deletes it for `null`. On a
+   * conflict it calls `fn` again, so `fn` should have no side effects.
+   *
+   * If `fn` returns undefined, the key is left unchanged. */
   update(key: string, fn: (value: string | null) => Change<string | null>): Promise<Result>;
-  /** Does the same for several keys. What `fn` returns is written all at once or, if one of `keys` has
-   * changed, not at all. */
+  /** An optimistic transaction: like update(), for several keys. The result of `fn` is written atomically, and only
+   * if none of `keys` has changed. */
   updateAll(keys: string[], fn: (values: Record<string, string | null>) => Change<Record<string, string | null>>): Promise<Updated>;
-  /** Sets a key that is removed when this page is closed, or has been unreachable for some seconds. If
-   * the page was only suspended, it sets the key again, unless somebody else has. Without a majority it
-   * goes on asking, as lead() does, until the page sets or deletes the key in another way. */
+  /** Sets an ephemeral key, which is deleted when this page closes or is unreachable for some seconds. A page that
+   * was only suspended restores it, unless another page has set it.
+   *
+   * Without a quorum it keeps retrying, until the page sets or deletes the key in another way. */
   putWhileOpen(key: string, value: string): Promise<Result>;
-  /** Waits until this page has the lock `name`, calls `fn`, and gives the lock back when `fn` is done. Of
-   * all pages, one at a time has it, in the order in which they asked. */
+  /** Acquires the distributed lock `name`, calls `fn`, and releases the lock when `fn` settles. Pages acquire it in
+   * FIFO order, each with a higher fencing token. */
   lock<T>(name: string, fn: (held: Held) => T | Promise<T>): Promise<T>;
-  /** Waits in the queue for at most `waitMs` milliseconds, or not at all with 0. If another page has the lock
-   * then, it fails with `taken`. */
+  /** Waits at most `waitMs` milliseconds for the lock, and then fails with `taken`. 0 does not wait. */
   lock<T>(name: string, fn: (held: Held) => T | Promise<T>, options: { waitMs: number }): Promise<T>;
-  /** Calls `fn` in one of all pages that call it. If that page is closed or blocked for 10 s, or its `fn`
-   * fails, the next one's `fn` is called. A page whose `fn` is done keeps its turn. The function that it
-   * returns ends this. */
+  /** Leader election: calls `fn` in one of the pages that call it. Fails over to the next if that page closes, is
+   * blocked for 10 s, or its `fn` throws. Returns a function that resigns.
+   *
+   * A page remains leader after its `fn` has returned. */
   lead(name: string, fn: (held: Held) => unknown): () => void;
-  /** Runs a state machine of your own in every page that calls it: each applies the same actions in the
-   * same order. */
+  /** Runs your own replicated state machine: every page that calls it applies the same actions in the same order. */
   machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A>;
-  /** Crashes this server. It loses its memory and keeps its storage, and the page stays open. */
+  /** Crashes this server. It loses its memory but keeps its storage, and the page stays open. */
   crash(): Promise<void>;
-  /** Starts this server again from its storage. If the storage does not answer, the promise
-   * rejects, and the server tries again by itself until crash(). */
+  /** Restarts this server from its storage. If the storage does not answer, the promise rejects, and the server
+   * keeps retrying until crash(). */
   restart(): Promise<void>;
-  /** Blocks the link to one server, loses a share of its messages, or delays them. `way` is "both", "out"
-   * or "in". Absent fields stay as they are. */
+  /** Injects a fault into the link to one server: blocks it, drops a fraction of its messages, or delays them. `way`
+   * is "both", "out" or "in". Omitted fields are unchanged. */
   link(id: string, fault: LinkFault): Promise<void>;
-  /** Cuts every link of this server, like a broken network, or mends them. */
+  /** Blocks all links of this server, or heals them. */
   isolate(cut: boolean): Promise<void>;
-  /** Cuts the room into parts, each a list of ids, as teach({groups}) does. The members that are in
-   * no part form one more part. partition([]) mends the room. */
+  /** Partitions the room into groups of IDs, like teach({groups}). Members in no group form one more group.
+   * partition([]) heals the partition. */
   partition(groups: string[][]): Promise<void>;
-  /** Slows the whole room down, or switches refinements of Raft off, for lessons. Absent fields stay as
-   * they are. Any tab may call it. */
+  /** Puts the whole room into slow motion, or disables Raft extensions, for lessons. Omitted fields are unchanged.
+   * Any tab may call it. */
   teach(change: Partial<Teaching>): Promise<void>;
-  /** Makes the election timeouts of these servers pass now; without ids, that of this server. A
-   * leader has no election timeout. */
+  /** Makes the election timeouts of these servers expire now; by default this server's. It has no effect on a
+   * leader. */
   campaign(...ids: string[]): Promise<void>;
-  /** Makes a voter the leader. The promise resolves when that server leads. Any tab may call it. */
+  /** Transfers leadership to a voter, and resolves when that server leads. Any tab may call it. */
   transfer(id: string): Promise<void>;
   /** Removes a server from the cluster. */
   remove(id: string): Promise<void>;
-  /** Takes a snapshot. The promise resolves when the snapshot is stored. `index` is that of the last
-   * entry in it. */
+  /** Takes a snapshot, and resolves when it is durable. `index` is its last included index. */
   snapshot(): Promise<{ index: number }>;
-  /** Gives the room a new link with a new key. The old link does not work any more. Servers that
-   * are away need the new link to come back. */
+  /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
   newLink(): Promise<void>;
-  /** Founds the room's cluster anew, for all its servers. With `from`, the id of a server in
-   * state().kept, the new cluster gets the log of that server. Without it, the cluster gets the longest
-   * log among the connected servers. This is possible if a majority is gone for good, or if the room has
-   * two clusters.
+  /** Forces a new cluster, when the quorum is permanently lost or the room has two clusters. It inherits the log of
+   * the archived server `from` in state().kept, or else the most up-to-date log among the connected servers.
    *
-   * The tabs of the old servers join as new servers, and the old storage is kept for a week. The
-   * promise resolves when this has begun. */
+   * The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise
+   * resolves when this has started. */
   found(from?: string): Promise<void>;
-  /** Changes the settings, and returns the new ones. Absent fields stay as they are. On tabraft's own
-   * page this is for all tabs of the browser, with join() for this page until it is reloaded. */
+  /** Changes the given settings, and returns all of them. On tabraft's own page they apply to all tabs of the
+   * browser; with join(), to this page until it reloads. */
   settings(change?: Partial<Settings>): Promise<Settings>;
-  /** Ends this page's server for good. A leader asks another server to lead, if `handOver` is set. If
-   * join() was called several times, the last leave() ends it. */
+  /** Stops this page's server permanently. With `handOver`, a leader first transfers its leadership. After several
+   * calls of join(), only the last leave() stops it. */
   leave(): Promise<void>;
 }
 
 /** The options of join(). */
 export interface Options {
-  /** Name and key of the room. Everybody who has both can join. An invitation ends in them:
-   * #room=NAME&key=KEY. Without them the page enters the room that it made and used last in this
-   * browser, or makes a room. */
+  /**
+   * Name and key of the room, as at the end of an invite link: #room=NAME&key=KEY. Anyone who has both can join. By
+   * default the page joins the most recently used room that this browser created, or creates one.
+   */
   room?: string;
   key?: string;
-  /** Address of a page of the signaling server, such as "http://localhost:8080/", or of an MQTT broker,
-   * such as "mqtt+wss://USER:PASSWORD@HOST/mqtt". The default is the server of the module's site. "" means no
-   * signaling server: then only the tabs of one browser are connected. */
+  /**
+   * URL of a page on the signaling server, such as "http://localhost:8080/", or of an MQTT broker, such as
+   * "mqtt+wss://USER:PASSWORD@HOST/mqtt". The default is the site that served this module. "" disables signaling, so
+   * that only the tabs of one browser connect.
+   */
   signal?: string;
   /** The name under which this browser stores the servers and rooms. The default is "tabraft". */
   storage?: string;
-  /** Address of the file tab.wasm, the program of the page's server. Only needed if a bundler does
-   * not copy the file. */
+  /** URL of tab.wasm, the server's program. Needed only if the bundler does not copy that file. */
   program?: string | URL;
 }
 
-/** Makes this page a server of the room's cluster, and its client. Rejects if that is not
- * possible. A page has one server for a room: further calls return the same object. */
+/**
+ * Makes this page a server of the room's cluster and returns its client, or rejects. It is idempotent: a page has one
+ * server per room, and further calls return the same object.
+ */
 export declare function join(options?: Options): Promise<Tabraft>;
 
-/** What a page tells its server at the start: see wasm/tab/open_js.go. */
+/** The configuration that a page passes to its server: see wasm/tab/open_js.go. */
 export interface Page {
   /** Address of the signaling WebSocket. */
   signal: string;
-  /** The page's address without its fragment, for invitations. */
+  /** The page's URL without its fragment, for invite links. */
   base: string;
-  /** The fragment, which names the room. "" stands for the room used last, "#new" for a new one. */
+  /** The fragment, which names the room. "" means the room used last, and "#new" a new one. */
   fragment: string;
   hidden: boolean;
   /** See Options.storage. */
   storage: string;
   settings: Partial<Settings>;
-  /** The page runs servers of closed tabs only when it has just been opened and finds nobody. */
+  /** Restricts extra servers to a freshly opened page that finds nobody. */
   extrasAtStart: boolean;
-  /** Of a server of a closed tab: its id, and that of the page's own server. */
+  /** For an extra server: its ID, and that of the page's own server. */
   extra?: string;
   host?: string;
-  /** Values that earlier servers asked this tab to remember. */
+  /** The tab's sessionStorage values, as set by earlier servers. */
   memory: Record<string, string>;
 }
 
 declare global {
-  interface Window { tabraft?: Tabraft }
+  interface Window {
+    tabraft?: Tabraft;
+  }
 }
