@@ -120,7 +120,7 @@ function begin(): void {
       state = server?.state();
     if (!state || state.room.name !== member.kept?.room) return;
     noteWork(inOneRaft);
-    if (state.name !== member.called) server!.tell("name", { name: member.called });
+    if (state.name !== member.called) server!.notify("name", { name: member.called });
   };
 
   const signaling = new Signaling(

@@ -10,7 +10,7 @@ function setUp() {
   client.open((batch) => {
     batches.push(JSON.parse(batch));
   });
-  return { client, batches, hear: (told: object) => client.hear(JSON.stringify(told)) };
+  return { client, batches, hear: (told: object) => client.receive(JSON.stringify(told)) };
 }
 
 test("the calls of one task go in one batch, and each gets its answer", async () => {

@@ -1,16 +1,16 @@
-// Client is the page's end of its server, which runs in a Worker. It sends calls, and receives
-// answers, events and pictures of the state. The server's end is wasm/cmd/tab/page.go.
+// Client is the page's end of the connection to its server, which runs in a Worker. It sends calls, and receives
+// answers, events and state updates. The server's end is wasm/cmd/tab/page.go.
 //
-// A message costs more than most of its contents. So all calls of one task of the page go in one
-// message, and so does everything that one round of the server changes.
+// Each message has a high fixed cost, so all calls of one task are batched, as are all results of one server
+// iteration.
 
 import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
-import { Questions } from "./requests";
+import { Requests } from "./requests";
 import { machine, type Host } from "./machine/machine";
-import { failure, guarded, lead, lock, persist, text, update, updateAll, type Server, type Update } from "./store";
+import { failure, guarded, lead, lock, retry, text, update, updateAll, type Server, type Update } from "./store";
 import { sorted, Watches, type Changes } from "./watch";
 
-/** One message of the server. */
+/** One message from the server. */
 interface Batch {
   events?: { kind: string; data: unknown }[];
   state?: State;
@@ -24,38 +24,39 @@ interface Batch {
  * `result`. */
 type Answer = { id: number; result?: unknown; more?: boolean } & Partial<Result & Failure>;
 
-/** The beginning of the map: how many keys there are, and the first ones with their values. Long values
- * are shortened. */
-export interface Top {
+/** A preview of the key-value store: the number of keys, and the first entries. Long values are truncated. */
+export interface Preview {
   count: number;
   entries: [key: string, value: string][];
 }
 
-/** The server sends these events only while the page listens, since they come thousands of times a
- * second. `go generate ./wasm/cmd/tab` writes the list. */
+/**
+ * The server sends these events only while the page listens, since there can be thousands per second. `go generate
+ * ./wasm/cmd/tab` writes the list.
+ */
 const frequent = ["apply", "commit", "message"];
 
-/** How long a server may take to say goodbye, in milliseconds. Then its Worker is ended. */
-const longestLeave = 2000;
+/** How long leave() waits for the server before terminating its Worker, in milliseconds. */
+const leaveTimeout = 2000;
 
-/** A key that ends with this page. isSet is false until the cluster has it. */
-interface Kept {
+/** An ephemeral key of this page. isSet is false until the write is committed. */
+interface EphemeralKey {
   value: string;
   isSet: boolean;
 }
 
-/** Events between server and page, besides the public Events. */
-interface Inner extends Events {
+/** The public Events, plus those used only between server and page. */
+interface InternalEvents extends Events {
   remember: { key: string; value: string };
-  /** This server cannot go on, but a new one can. */
+  /** This server cannot continue, so the page should start a new one. */
   again: null;
-  /** The page should run these servers beside its own: see extras.ts. */
+  /** The page should run these extra servers: see extras.ts. */
   extras: string[];
-  /** The page should end the servers that it runs beside its own. */
+  /** The page should stop its extra servers. */
   "no extras": null;
   /** This page has stored its first value. */
   stored: null;
-  /** A new server has taken the place of the one before. */
+  /** A new server has replaced the previous one. */
   replaced: null;
 }
 
@@ -63,19 +64,21 @@ export class Client implements Tabraft {
   #stop: () => void;
   #post: (calls: string) => void = () => {};
   #state: State | undefined;
-  #newest: LogEntry[] = [];
-  #questions = new Questions<Answer>();
+  #logTail: LogEntry[] = [];
+  #requests = new Requests<Answer>();
   #stored = false;
-  /** The next batch, with five texts for each call: its number, its name, and then the key, value
-   * and expected value of a command. Another call has its arguments as a JSON object instead.
-   * Commands come by the thousand, and Go reads a list of texts four times as fast as objects. */
+  /**
+   * The next batch, with five strings per call: its ID, its name, and a command's key, value and expected value.
+   * Other calls pass a JSON object in place of the key. Go parses strings four times as fast as objects, which
+   * matters with thousands of commands.
+   */
   #queue: string[] = [];
   #listeners = new Map<string, Set<(data: never) => void>>();
-  /** Parts of answers that are not complete. */
+  /** The parts received so far of multi-part answers. */
   #parts = new Map<number, object>();
-  #watches = new Watches((name, args) => this.#quietly(name, args));
-  /** The keys that end with this page. A server that takes the place of another one sets them again. */
-  #whileOpen = new Map<string, Kept>();
+  #watches = new Watches((name, args) => this.#callAndForget(name, args));
+  /** This page's ephemeral keys, which are restored when a new server replaces the current one. */
+  #ephemeral = new Map<string, EphemeralKey>();
   #server: Server = {
     get: (key) => this.get(key),
     call: (name, args) => this.#call(name, args),
@@ -90,22 +93,23 @@ export class Client implements Tabraft {
     },
     write: (writes) => this.#update(writes),
     watch: (prefix, listener) => this.#watches.add(prefix, listener),
-    follow: (replaced, ended) => {
-      const end = () => ended(failure("stopped", this.#over!));
+    onServerChange: (replaced, ended) => {
+      const end = () => ended(failure("stopped", this.#stopReason!));
       const all = [this.on("replaced", replaced), this.on("end", end)];
-      if (this.#over !== undefined) queueMicrotask(end);
+      if (this.#stopReason !== undefined) queueMicrotask(end);
       return () => {
         for (const off of all) off();
       };
     },
   };
-  /** The reason why there are no more answers. */
-  #over: string | undefined;
+  /** Why the server has stopped permanently, if it has. */
+  #stopReason: string | undefined;
 
-  /** stop ends the server's Worker, and its connections. */
+  /** stop terminates the server's Worker and closes its connections. */
   constructor(stop: () => void) {
     this.#stop = stop;
-    // Private fields need the real `this`, also if a call is destructured or made through a Proxy, as in Vue.
+    // Bind the methods, because private fields need the real `this` even if a method is destructured or called
+    // through a Proxy, as in Vue.
     const methods = this as unknown as Record<string, () => unknown>;
     for (const name of Object.getOwnPropertyNames(Client.prototype)) {
       if (name !== "constructor") methods[name] = methods[name]!.bind(this);
@@ -114,23 +118,23 @@ export class Client implements Tabraft {
 
   /** Connects to a new server. post sends it a batch of calls. */
   open(post: (calls: string) => void): void {
-    this.#drop("a new server has taken the place of the one that was asked");
+    this.#rejectPending("a new server has taken the place of the one that was asked");
     this.#post = post;
-    for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#quietly("listen", { kind, on: true });
+    for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#callAndForget("listen", { kind, on: true });
     this.#watches.reopen();
     this.#emit("replaced", null);
-    for (const [key, kept] of this.#whileOpen) if (kept.isSet) void this.#setAgain(key, kept);
+    for (const [key, kept] of this.#ephemeral) if (kept.isSet) void this.#restoreKey(key, kept);
   }
 
-  /** Has a new server set a key of the one before, unless somebody else has set it. */
-  async #setAgain(key: string, kept: Kept): Promise<void> {
+  /** Restores an ephemeral key through a new server, unless another page has set it. */
+  async #restoreKey(key: string, kept: EphemeralKey): Promise<void> {
     const post = this.#post,
       { value } = kept;
-    const isWanted = () => this.#whileOpen.get(key) === kept && this.#post === post;
+    const isWanted = () => this.#ephemeral.get(key) === kept && this.#post === post;
     for (const old of [null, value]) {
-      // the key of the server before may not have ended yet
+      // The previous server's key may not have expired yet.
       try {
-        await persist(
+        await retry(
           () => this.#update({ checks: { [key]: old }, writes: { [key]: value }, whileOpen: true }),
           isWanted,
         );
@@ -139,18 +143,18 @@ export class Client implements Tabraft {
         if (!isWanted()) return;
       }
     }
-    this.#whileOpen.delete(key);
+    this.#ephemeral.delete(key);
   }
 
-  /** Takes a message of the server. The state comes first, since answers and events refer to it. */
-  hear(text: string): void {
+  /** Handles a message from the server. The state comes first, since answers and events refer to it. */
+  receive(text: string): void {
     const batch = JSON.parse(text) as Batch;
-    if (batch.log) this.#newest = batch.log;
+    if (batch.log) this.#logTail = batch.log;
     if (batch.state) {
       this.#state = batch.state;
       this.#emit("state", batch.state);
     }
-    if (batch.map) this.#watches.hear(batch.map);
+    if (batch.map) this.#watches.receive(batch.map);
     for (const { kind, data } of batch.events ?? []) this.#emit(kind, data);
     for (const answer of batch.answers ?? []) {
       if (answer.more || this.#parts.has(answer.id)) {
@@ -161,25 +165,21 @@ export class Client implements Tabraft {
         }
         this.#parts.delete(answer.id);
       }
-      this.#questions.answer(
-        answer.id,
-        answer.code === undefined ? answer : failure(answer.code, answer.message ?? ""),
-      );
+      this.#requests.answer(answer.id, answer.code === undefined ? answer : failure(answer.code, answer.message ?? ""));
     }
   }
 
-  /** The server has ended. All calls are rejected as stopped, both those that wait for an answer
-   * and later ones. Those that waited may have taken effect. */
+  /** Marks the server as stopped, and rejects all pending and future calls. Pending ones may have taken effect. */
   end(message: string, details: string): void {
-    this.#over = message;
-    this.#drop(message);
+    this.#stopReason = message;
+    this.#rejectPending(message);
     this.#emit("end", { message, details });
   }
 
-  /** Rejects all calls that wait for an answer. */
-  #drop(message: string): void {
+  /** Rejects all pending calls. */
+  #rejectPending(message: string): void {
     this.#queue = [];
-    this.#questions.drop(failure("stopped", message));
+    this.#requests.drop(failure("stopped", message));
     this.#parts.clear();
   }
 
@@ -194,17 +194,17 @@ export class Client implements Tabraft {
   log(from = 1, to = Number.MAX_SAFE_INTEGER) {
     return this.#call("log", { from, to }) as ReturnType<Tabraft["log"]>;
   }
-  /** Returns the entries from..to, both included, as the latest state has them. The newest ones came with it. */
+  /** Returns the log entries from..to inclusive, using those sent with the latest state if possible. */
   async entriesOf(from: number, to: number): Promise<LogEntry[]> {
-    const [first] = this.#newest,
-      isHere = first !== undefined && first.index <= from && this.#newest.at(-1)!.index === to;
-    return isHere ? this.#newest.slice(from - first.index) : this.log(from, to);
+    const [first] = this.#logTail,
+      isHere = first !== undefined && first.index <= from && this.#logTail.at(-1)!.index === to;
+    return isHere ? this.#logTail.slice(from - first.index) : this.log(from, to);
   }
   entries() {
     return this.#call("entries") as ReturnType<Tabraft["entries"]>;
   }
   first() {
-    return this.#call("first") as Promise<Top>;
+    return this.#call("first") as Promise<Preview>;
   }
 
   put(key: unknown, value: unknown) {
@@ -215,11 +215,11 @@ export class Client implements Tabraft {
   }
   async cas(key: unknown, old: unknown, value: unknown, { whileOpen = false } = {}): Promise<Result> {
     if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
-    const seat = text(key),
-      kept: Kept = { value: text(value), isSet: true };
-    const checks = { [seat]: old == null ? null : text(old) };
-    const result = await this.#server.write({ checks, writes: { [seat]: kept.value }, whileOpen });
-    this.#whileOpen.set(seat, kept);
+    const name = text(key),
+      kept: EphemeralKey = { value: text(value), isSet: true };
+    const checks = { [name]: old == null ? null : text(old) };
+    const result = await this.#server.write({ checks, writes: { [name]: kept.value }, whileOpen });
+    this.#ephemeral.set(name, kept);
     return { ...result, value: kept.value };
   }
   delete(key: unknown) {
@@ -240,15 +240,15 @@ export class Client implements Tabraft {
   async putWhileOpen(given: unknown, is: unknown): Promise<Result> {
     const key = text(given),
       value = text(is),
-      kept: Kept = { value, isSet: false };
-    this.#whileOpen.set(key, kept);
-    const isWanted = () => this.#whileOpen.get(key) === kept && this.#over === undefined;
+      kept: EphemeralKey = { value, isSet: false };
+    this.#ephemeral.set(key, kept);
+    const isWanted = () => this.#ephemeral.get(key) === kept && this.#stopReason === undefined;
     try {
-      const result = await persist(() => this.#server.write({ writes: { [key]: value }, whileOpen: true }), isWanted);
+      const result = await retry(() => this.#server.write({ writes: { [key]: value }, whileOpen: true }), isWanted);
       kept.isSet = true;
       return { ...result, value };
     } catch (error) {
-      if (isWanted()) this.#whileOpen.delete(key); // no key can be like this
+      if (isWanted()) this.#ephemeral.delete(key); // a permanent failure, such as an invalid key
       throw error;
     }
   }
@@ -293,14 +293,15 @@ export class Client implements Tabraft {
     return this.#call("settings", { change }) as ReturnType<Tabraft["settings"]>;
   }
 
-  on<K extends keyof Inner>(kind: K, fn: (event: Inner[K]) => void): () => void {
+  on<K extends keyof InternalEvents>(kind: K, fn: (event: InternalEvents[K]) => void): () => void {
     const all = this.#listeners.get(kind) ?? new Set();
     this.#listeners.set(kind, all);
-    const heard = (data: Inner[K]) => fn(data); // fn may listen twice
-    all.add(heard);
-    if (all.size === 1 && frequent.includes(kind)) this.#quietly("listen", { kind, on: true });
+    const listener = (data: InternalEvents[K]) => fn(data); // a wrapper, so that fn can be registered twice
+    all.add(listener);
+    if (all.size === 1 && frequent.includes(kind)) this.#callAndForget("listen", { kind, on: true });
     return () => {
-      if (all.delete(heard) && all.size === 0 && frequent.includes(kind)) this.#quietly("listen", { kind, on: false });
+      if (all.delete(listener) && all.size === 0 && frequent.includes(kind))
+        this.#callAndForget("listen", { kind, on: false });
     };
   }
 
@@ -313,7 +314,7 @@ export class Client implements Tabraft {
     return machine(this.#host, name, definition);
   }
 
-  /** Reports whether the watches show all that the server has sent. */
+  /** Reports whether the watches reflect everything that the server has sent. */
   isSettled(): boolean {
     return this.#watches.isSettled;
   }
@@ -321,21 +322,21 @@ export class Client implements Tabraft {
   async leave(): Promise<void> {
     let timer = 0;
     const late = new Promise((done) => {
-      timer = setTimeout(done, longestLeave);
+      timer = setTimeout(done, leaveTimeout);
     });
     await Promise.race([this.#call("leave"), late]).finally(() => clearTimeout(timer));
     this.#stop();
     this.end("this page has left the cluster", "");
   }
 
-  /** Tells the server about its page: "hidden", "retry" or "leave". */
-  tell(what: string, args?: object): void {
-    this.#quietly(what, args);
+  /** Immediately notifies the server of a page event: "hidden", "retry" or "leave". */
+  notify(what: string, args?: object): void {
+    this.#callAndForget(what, args);
     this.#flush();
   }
 
-  /** Calls without waiting for the answer. */
-  #quietly(name: string, args?: object): void {
+  /** Makes a call and ignores its answer. */
+  #callAndForget(name: string, args?: object): void {
     this.#call(name, args).catch(() => {});
   }
 
@@ -345,14 +346,14 @@ export class Client implements Tabraft {
 
   /** Sends a command. The answer has the value that it found. */
   async #command(name: string, key: unknown, value = "", old: unknown = ""): Promise<Result> {
-    if (name !== "get") this.#whileOpen.delete(text(key));
+    if (name !== "get") this.#ephemeral.delete(text(key));
     const { value: found = null, index = 0, term = 0 } = await this.#send(name, text(key), value, text(old));
     return { value: found, index, term };
   }
 
-  /** Sends writes of several keys. */
+  /** Sends a multi-key transaction. */
   async #update(all: Update): Promise<{ index: number; term: number }> {
-    if (!all.whileOpen) for (const key of Object.keys(all.writes)) this.#whileOpen.delete(key);
+    if (!all.whileOpen) for (const key of Object.keys(all.writes)) this.#ephemeral.delete(key);
     const { index = 0, term = 0 } = await this.#send("update", JSON.stringify(all), "", "");
     return { index, term };
   }
@@ -376,8 +377,8 @@ export class Client implements Tabraft {
   }
 
   #send(name: string, ...texts: [string, string, string]): Promise<Answer> {
-    return this.#questions.ask((id) => {
-      if (this.#over !== undefined) throw failure("stopped", this.#over);
+    return this.#requests.ask((id) => {
+      if (this.#stopReason !== undefined) throw failure("stopped", this.#stopReason);
       if (this.#queue.length === 0) queueMicrotask(() => this.#flush());
       this.#queue.push(String(id), name, ...texts);
     });

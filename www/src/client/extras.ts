@@ -1,29 +1,29 @@
-// Runs servers of closed tabs beside the page's own server, each in a Worker. The page's own server
-// decides which ones: see wasm/tab/extras.go.
+// Runs the servers of closed tabs as extra servers, each in a Worker. The page's own server decides which ones: see
+// wasm/tab/extras.go.
 
 import type { Page, State } from "./api";
 import { Server, type Parts } from "./server";
 
-/** How many extras a page runs at most. With its own server, that is all that can vote. */
-const most = 4;
-const mostOnPhones = 2;
+/** The maximum number of extras. Together with the page's own server, that covers all five voters. */
+const maxExtras = 4;
+const maxExtrasOnPhones = 2;
 
-/** Reports whether the device may have little memory. Not all browsers tell how many GB it has. */
-function isSmall(): boolean {
+/** Reports whether the device may have little memory. Not all browsers expose deviceMemory. */
+function hasLittleMemory(): boolean {
   const { deviceMemory } = navigator as Navigator & { deviceMemory?: number };
   return deviceMemory === undefined ? matchMedia("(pointer: coarse)").matches : deviceMemory <= 4;
 }
 
 export class Extras {
   #running = new Map<string, Server<string>>();
-  #told = "";
+  #lastSent = "";
 
   constructor(private parts: Parts) {}
 
-  /** Runs servers, except those that run already. page is that of the page's own server. */
+  /** Starts those of the given servers that are not running yet. page is the configuration of the page's own server. */
   run(ids: string[], page: Page): void {
     for (const id of ids) {
-      if (this.#running.has(id) || this.#running.size >= (isSmall() ? mostOnPhones : most)) continue;
+      if (this.#running.has(id) || this.#running.size >= (hasLittleMemory() ? maxExtrasOnPhones : maxExtras)) continue;
       const end = () => {
         this.#running.get(id)?.stop();
         this.#running.delete(id);
@@ -46,27 +46,27 @@ export class Extras {
     }
   }
 
-  /** Calls all extras, as Client.tell calls the page's own server. */
-  tell(name: string, args: object = {}): void {
+  /** Notifies all extras, as Client.notify does for the page's own server. */
+  notify(name: string, args: object = {}): void {
     const call = JSON.stringify(["0", name, JSON.stringify(args), "", ""]);
-    for (const server of this.#running.values()) server.tell(call);
+    for (const server of this.#running.values()) server.post(call);
   }
 
-  /** Prepares the extras for a page that stands still until it closes. */
-  standStill(): void {
-    for (const server of this.#running.values()) server.standStill();
+  /** Prepares the extras for the page's main thread blocking until it closes. */
+  prepareToClose(): void {
+    for (const server of this.#running.values()) server.prepareToClose();
   }
 
-  /** Tells the extras what has changed for the page's own server. */
-  follow({ id, settings }: State): void {
+  /** Passes changes of the own server's ID and settings on to the extras. */
+  update({ id, settings }: State): void {
     const now = JSON.stringify([id, settings]);
-    if (now === this.#told) return;
-    this.#told = now;
-    this.tell("host", { id });
-    this.tell("settings", { change: settings });
+    if (now === this.#lastSent) return;
+    this.#lastSent = now;
+    this.notify("host", { id });
+    this.notify("settings", { change: settings });
   }
 
-  /** Ends the extras at once. After tell("leave") they end by themselves. */
+  /** Terminates the extras immediately. After notify("leave") they stop by themselves. */
   stop(): void {
     for (const server of this.#running.values()) server.stop();
     this.#running.clear();

@@ -18,12 +18,10 @@ declare global {
   }
 }
 
-/** Runs a program until it ends. Its timers and Workers may still call it after that, without
- * effect. */
+/** Runs a program until it exits. Later calls from its timers and Workers are ignored. */
 export async function runGo(go: GoRuntime, instance: WebAssembly.Instance): Promise<void> {
   await go.run(instance);
-  // Otherwise each such call would be an error on the console. A timer repeats its call while it is
-  // listed.
+  // Otherwise each such call would log an error, and a timer would repeat its call as long as it is listed.
   go._scheduledTimeouts.clear();
   go._resume = () => {};
 }

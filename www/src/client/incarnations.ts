@@ -1,39 +1,41 @@
-// Tells the tabs of a browser that another tab has ended, in any way. Each run of a server has a lock,
-// which the browser takes from a tab that has ended. wasm/internal/mesh uses this. Pages from http have no locks.
+// Lets the tabs of a browser detect that another tab has ended for any reason. Each incarnation of a server holds a
+// Web Lock, which the browser releases when its tab ends. wasm/internal/mesh uses this. Insecure contexts have no
+// locks.
 
-const lockOf = (run: string) => `tabraft/run/${run}`;
+const lockOf = (incarnation: string) => `tabraft/run/${incarnation}`;
 
-/** Marks a run as living in this tab, until the returned function is called or the tab ends. */
-export function live(run: string): () => void {
+/** Marks an incarnation as alive until the returned function is called or the tab ends. */
+export function live(incarnation: string): () => void {
   let over = (): void => {};
   const lives = new Promise<void>((resolve) => {
     over = resolve;
   });
-  navigator.locks?.request(lockOf(run), () => lives).catch(() => {});
+  navigator.locks?.request(lockOf(incarnation), () => lives).catch(() => {});
   return over;
 }
 
-/** A tab makes itself known while the browser still thinks about its lock. So a free lock is looked at
- * again after a pause, each time twice as long, in milliseconds. Tabs with an older program have none. */
-const firstPause = 100;
-const lastPause = 10_000;
+/**
+ * A tab may announce itself before its lock is granted, so a free lock is rechecked with exponential backoff, in
+ * milliseconds. Tabs of older versions never take the lock.
+ */
+const firstBackoff = 100;
+const maxBackoff = 10_000;
 
-/** Calls over when a run has ended that was marked as living, unless the returned function is called
- * before. */
-export function onOver(run: string, over: () => void): () => void {
+/** Calls `over` when an incarnation marked by live() ends. Returns a function that cancels the wait. */
+export function onOver(incarnation: string, over: () => void): () => void {
   const stop = new AbortController();
-  const look = (pause: number): void => {
+  const check = (pause: number): void => {
     if (stop.signal.aborted) return;
     navigator.locks
-      ?.request(lockOf(run), { mode: "shared", ifAvailable: true }, (free) => {
+      ?.request(lockOf(incarnation), { mode: "shared", ifAvailable: true }, (free) => {
         if (free) {
-          if (pause < lastPause) setTimeout(look, pause, 2 * pause);
+          if (pause < maxBackoff) setTimeout(check, pause, 2 * pause);
           return;
         }
-        navigator.locks.request(lockOf(run), { mode: "shared", signal: stop.signal }, over).catch(() => {});
+        navigator.locks.request(lockOf(incarnation), { mode: "shared", signal: stop.signal }, over).catch(() => {});
       })
       .catch(() => {});
   };
-  look(firstPause);
+  check(firstBackoff);
   return () => stop.abort();
 }

@@ -1,18 +1,16 @@
-// Lets several parts of a page join one cluster. They share the page's server: two servers of one
-// page would count as two voters, and fall together.
+// Lets several components of a page join one cluster. They share one server, because two servers in a page would
+// count as two voters but always fail together.
 
 import type { Tabraft } from "./api";
 
-/** What join() was asked for. fragment names the room as an invitation does, or is "" for the room
- * used last. */
-interface Asked {
+/** The arguments of join(). fragment names the room as in an invite link, or is "" for the room used last. */
+interface JoinArguments {
   fragment: string;
   storage: string;
 }
 
-/** A server of this page. users is how many calls of join() have not been followed by one of
- * leave(). */
-interface Shared extends Asked {
+/** A server of this page. users counts the calls of join() that have no matching leave() yet. */
+interface Shared extends JoinArguments {
   cluster: Promise<Tabraft>;
   room: () => string;
   users: number;
@@ -20,21 +18,19 @@ interface Shared extends Asked {
 
 const all = new Set<Shared>();
 
-/** Resolves when the servers that were left last have ended. They keep their stored data until
- * then. */
+/** Resolves when the most recently left server has stopped, and so has released its storage. */
 let ended: Promise<unknown> = Promise.resolve();
 
-/** Returns the page's cluster for what was asked. If the page has none, begin starts a server for
- * it. */
-export async function share(asked: Asked, begin: () => Promise<Tabraft>): Promise<Tabraft> {
-  const { fragment, storage } = asked;
+/** Returns the page's cluster for these arguments, calling begin to start a server if there is none. */
+export async function share(args: JoinArguments, begin: () => Promise<Tabraft>): Promise<Tabraft> {
+  const { fragment, storage } = args;
   let shared = [...all].find((s) => s.storage === storage && (s.fragment === fragment || s.room() === fragment));
   if (!shared) {
     shared = {
-      ...asked,
+      ...args,
       users: 0,
       room: () => fragment,
-      cluster: ended.then(begin).then((cluster) => counted(shared!, cluster)),
+      cluster: ended.then(begin).then((cluster) => refCounted(shared!, cluster)),
     };
     all.add(shared);
     shared.cluster.catch(() => all.delete(shared!));
@@ -43,14 +39,14 @@ export async function share(asked: Asked, begin: () => Promise<Tabraft>): Promis
   return shared.cluster;
 }
 
-/** Lets leave() end the server only when all its users have left. */
-function counted(shared: Shared, cluster: Tabraft): Tabraft {
+/** Makes leave() reference-counted. */
+function refCounted(shared: Shared, cluster: Tabraft): Tabraft {
   const leave = cluster.leave.bind(cluster);
   shared.room = () => cluster.state().room.link.split("#")[1] ?? "";
   cluster.on("end", () => all.delete(shared));
   cluster.leave = async () => {
     shared.users--;
-    // React takes parts out of a page and puts them in again within one task.
+    // React may unmount and remount a component within one task.
     await new Promise((resolve) => setTimeout(resolve));
     if (shared.users > 0 || !all.delete(shared)) return;
     const left = leave();

@@ -1,38 +1,39 @@
-// Keeps the end of a Go program's output, to explain why the program ended. Go prints through
-// window.fs.writeSync, which wasm_exec.js defines.
+// Keeps the tail of a Go program's output, to explain why it exited. Go prints through window.fs.writeSync, which
+// wasm_exec.js defines.
 
 /** The longest line, in characters. The rest of a line is dropped. */
-const longest = 1000;
+const maxLineLength = 1000;
 
-/** Keeps the last lines that a program printed. If it panics, the first lines of the panic say what
- * happened, and the rest says where. So the first lines of the panic are kept, and the last lines
- * before it. */
+/**
+ * Keeps the last lines that a program printed. After a panic it keeps the panic's first lines, which say what
+ * happened, and the last lines before it.
+ */
 export class LastLines {
   /** Number of lines that were dropped. */
   dropped = 0;
   private readonly decoder = new TextDecoder();
   private before: string[] = [];
-  private dying: string[] = [];
+  private panic: string[] = [];
   private partial = "";
 
-  /** kept is the number of lines to keep before a panic, and also that from the panic on. */
+  /** kept is the number of lines to keep before a panic, and again from the panic on. */
   constructor(private readonly kept: number) {}
 
   /** Adds output of the program. */
   add(data: Uint8Array): void {
     const lines = (this.partial + this.decoder.decode(data, { stream: true })).split("\n");
-    this.partial = lines.pop()!.slice(0, longest);
-    for (const line of lines) this.line(line.slice(0, longest));
+    this.partial = lines.pop()!.slice(0, maxLineLength);
+    for (const line of lines) this.line(line.slice(0, maxLineLength));
   }
 
   private line(line: string): void {
     if (/^(panic|fatal error):/.test(line)) {
-      for (const earlier of this.dying) this.keep(earlier);
-      this.dying = [line];
-    } else if (this.dying.length === 0) {
+      for (const earlier of this.panic) this.keep(earlier);
+      this.panic = [line];
+    } else if (this.panic.length === 0) {
       this.keep(line);
-    } else if (this.dying.length < this.kept) {
-      this.dying.push(line);
+    } else if (this.panic.length < this.kept) {
+      this.panic.push(line);
     } else {
       this.dropped++;
     }
@@ -48,12 +49,12 @@ export class LastLines {
 
   /** Returns all lines that are kept. */
   lines(): string[] {
-    return [...this.before, ...this.last(this.dying)];
+    return [...this.before, ...this.last(this.panic)];
   }
 
   /** Returns the panic or, without one, the last lines. */
   lastWords(): string[] {
-    return this.last(this.dying.length > 0 ? this.dying : this.before);
+    return this.last(this.panic.length > 0 ? this.panic : this.before);
   }
 
   private last(lines: readonly string[]): string[] {

@@ -1,40 +1,40 @@
-// The server's WebRTC connections. The server runs in a Worker, but only pages can make
-// connections. So the page makes them when the server asks (connection.ts), and hands their data
-// channels to the Worker. Messages between servers do not pass through the page, except in older
-// browsers: see relay.
+// The page's side of the server's WebRTC connections. The server runs in a Worker, but only pages can create
+// connections. So the page creates them on request (peer-connection.ts), and transfers their data channels to the
+// Worker. Messages between servers bypass the page, except in older browsers: see relay.
 
-import type { ConnectionNews, ConnectionOrder, Method } from "./peer-connection";
+import type { ConnectionEvent, ConnectionRequest, Method } from "./peer-connection";
 
-/** Reports whether this browser can make connections. Some browsers have no WebRTC. Extensions that
- * switch it off remove the class, or replace it by one that does nothing. */
+/** Reports whether WebRTC is usable. Extensions that disable it remove the class, or replace it with a stub. */
 export function hasWebRTC(): boolean {
   try {
     const connection = new RTCPeerConnection();
     connection.close();
-    return connection instanceof EventTarget; // also if an extension has put a function around it
+    return connection instanceof EventTarget; // also true if an extension has merely wrapped the constructor
   } catch {
     return false;
   }
 }
 
-/** If a connection gathers for this many milliseconds without a candidate, its window counts as
- * spent. Names take about 100 ms. */
+/**
+ * A connection that gathers for this many milliseconds without a candidate marks its window as broken. mDNS names
+ * normally take about 100 ms.
+ */
 const stuckAfter = 3000;
 
-/** The window that makes connections. Chromium hides a page's addresses behind names, and each
- * window asks a service of the browser for them. If a window first does so without a network, it
- * never gets names, even when the network is back. Its connections then gather for ever and find no
- * candidate (seen in Chromium 156). After such a connection, the window of an empty frame makes the
- * next ones. The page's own Maker has no frame. */
-interface Maker {
+/**
+ * The window whose RTCPeerConnection is used. Chromium hides a page's addresses behind mDNS names. A window that
+ * first requests them while offline never gets any, even when the network returns, and its connections gather forever
+ * (seen in Chromium 156). After that, connections are created in an empty iframe. The page's own window has no frame.
+ */
+interface Realm {
   frame?: HTMLIFrameElement;
   users: number;
-  spent: boolean;
+  broken: boolean;
 }
 
 interface Connection {
   real: RTCPeerConnection;
-  maker: Maker;
+  realm: Realm;
   began: number;
   candidates: number;
   relayed: boolean;
@@ -42,45 +42,47 @@ interface Connection {
 
 export class Connections {
   #all = new Map<number, Connection>();
-  #maker: Maker = { users: 0, spent: false };
+  #realm: Realm = { users: 0, broken: false };
 
-  /** tell sends a report to the Worker. */
-  constructor(private tell: (news: ConnectionNews, hand: Transferable[]) => void) {}
+  /** report sends an event to the Worker. */
+  constructor(private report: (event: ConnectionEvent, transfer: Transferable[]) => void) {}
 
-  obey(order: ConnectionOrder): void {
-    const number = order.connection;
-    if ("make" in order) {
-      this.#make(number, order.make);
+  handleRequest(request: ConnectionRequest): void {
+    const number = request.connection;
+    if ("make" in request) {
+      this.#make(number, request.make);
       return;
     }
     const connection = this.#all.get(number);
     if (!connection) return;
-    if ("close" in order) {
+    if ("close" in request) {
       this.#all.delete(number);
       close(connection);
-    } else if ("method" in order) {
-      void this.#call(number, connection.real, order);
+    } else if ("method" in request) {
+      void this.#call(number, connection.real, request);
     } else {
-      const channel = connection.real.createDataChannel(order.label, order.options);
-      const hand = (handed: RTCDataChannel | MessagePort) =>
-        this.tell({ connection: number, channel: order.channel, handed }, [handed as Transferable]);
+      const channel = connection.real.createDataChannel(request.label, request.options);
+      const transfer = (target: RTCDataChannel | MessagePort) =>
+        this.report({ connection: number, channel: request.channel, transferred: target }, [target as Transferable]);
       try {
-        hand(channel);
+        transfer(channel);
       } catch {
         connection.relayed = true;
-        hand(relay(channel));
+        transfer(relay(channel));
       }
     }
   }
 
-  /** Closes the connections whose messages pass through the page, since the page is about to stand
-   * still. The Worker learns this before any later message, and reaches the other tabs of this
-   * browser without WebRTC. All other servers notice the end at once. */
+  /**
+   * Closes the connections whose messages pass through the page, because its main thread is about to block. The
+   * Worker learns of this before any later message, and falls back to BroadcastChannel for the tabs of this browser.
+   * All other servers see the connection close immediately.
+   */
   closeRelayed(): void {
     for (const [connection, { real, relayed }] of this.#all) {
       if (!relayed) continue;
       real.close();
-      this.tell({ connection, state: "failed" }, []);
+      this.report({ connection, state: "failed" }, []);
     }
   }
 
@@ -91,41 +93,41 @@ export class Connections {
   }
 
   #make(number: number, configuration: RTCConfiguration): void {
-    if (this.#maker.spent) this.#maker = otherWindow();
-    const maker = this.#maker;
-    const { RTCPeerConnection } = (maker.frame?.contentWindow ?? window) as typeof window;
+    if (this.#realm.broken) this.#realm = otherWindow();
+    const realm = this.#realm;
+    const { RTCPeerConnection } = (realm.frame?.contentWindow ?? window) as typeof window;
     let real: RTCPeerConnection;
     try {
       real = new RTCPeerConnection(configuration);
     } catch (error) {
       console.warn("tabraft: no connection:", error);
-      this.tell({ connection: number, state: "failed" }, []);
+      this.report({ connection: number, state: "failed" }, []);
       return;
     }
-    const connection = { real, maker, began: performance.now(), candidates: 0, relayed: false };
-    maker.users++;
+    const connection = { real, realm: realm, began: performance.now(), candidates: 0, relayed: false };
+    realm.users++;
     this.#all.set(number, connection);
     connection.real.onicecandidate = ({ candidate }) => {
       if (candidate) connection.candidates++;
-      this.tell({ connection: number, candidate: candidate && candidate.candidate }, []);
+      this.report({ connection: number, candidate: candidate && candidate.candidate }, []);
     };
     connection.real.onconnectionstatechange = () =>
-      this.tell({ connection: number, state: connection.real.connectionState }, []);
+      this.report({ connection: number, state: connection.real.connectionState }, []);
   }
 
   async #call(
     connection: number,
     real: RTCPeerConnection,
-    { call, method, args }: Extract<ConnectionOrder, { method: Method }>,
+    { call, method, args }: Extract<ConnectionRequest, { method: Method }>,
   ): Promise<void> {
     try {
       const value = await (real[method] as (...args: unknown[]) => Promise<RTCSessionDescriptionInit | void>).apply(
         real,
         args,
       );
-      this.tell({ connection, call, value: value && { type: value.type, sdp: value.sdp } }, []);
+      this.report({ connection, call, value: value && { type: value.type, sdp: value.sdp } }, []);
     } catch (error) {
-      this.tell({ connection, call, error: String(error) }, []);
+      this.report({ connection, call, error: String(error) }, []);
     }
   }
 }
@@ -144,18 +146,18 @@ function relay(channel: RTCDataChannel): MessagePort {
   return port2;
 }
 
-function close({ real, maker, began, candidates }: Connection): void {
+function close({ real, realm: realm, began, candidates }: Connection): void {
   const stuck = real.iceGatheringState === "gathering" && candidates === 0 && performance.now() - began >= stuckAfter;
   real.onicecandidate = real.onconnectionstatechange = null;
   real.close();
-  maker.users--;
-  if (stuck && navigator.onLine) maker.spent = true; // without a network this is expected
-  if (maker.users === 0 && maker.spent) maker.frame?.remove();
+  realm.users--;
+  if (stuck && navigator.onLine) realm.broken = true; // without a network this is expected
+  if (realm.users === 0 && realm.broken) realm.frame?.remove();
 }
 
-function otherWindow(): Maker {
+function otherWindow(): Realm {
   const frame = document.createElement("iframe");
   frame.hidden = true;
   document.documentElement.append(frame);
-  return { frame, users: 0, spent: false };
+  return { frame, users: 0, broken: false };
 }

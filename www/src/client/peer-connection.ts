@@ -1,15 +1,13 @@
-// The server's RTCPeerConnection. The server runs in a Worker, which has no such class. This one
-// has the page make the connection, and forwards all calls to it (connections.ts). The data
-// channels are real ones. The page hands them over before any offer or answer, so that no message
-// can arrive too early.
+// An RTCPeerConnection for the server's Worker, which has no such class. It is a proxy for a real connection in the
+// page (peer-connection-host.ts). The data channels are real: the page transfers them before any offer or answer, so
+// no message can arrive too early.
 //
-// The class has only what tabraft uses: channels that both sides make (negotiated), candidates, and
-// the state of the connection.
+// It implements only what tabraft uses: negotiated channels, ICE candidates, and the connection state.
 
-import { Questions } from "./requests";
+import { Requests } from "./requests";
 
-/** What the Worker asks the page to do with a connection. */
-export type ConnectionOrder = { connection: number } & (
+/** A request from the Worker to the page. */
+export type ConnectionRequest = { connection: number } & (
   | { make: RTCConfiguration }
   | { channel: number; label: string; options: RTCDataChannelInit }
   | { call: number; method: Method; args: unknown[] }
@@ -19,9 +17,9 @@ export type ConnectionOrder = { connection: number } & (
 export type Method =
   "createOffer" | "createAnswer" | "setLocalDescription" | "setRemoteDescription" | "addIceCandidate";
 
-/** What the page reports about a connection. */
-export type ConnectionNews = { connection: number } & (
-  | { channel: number; handed: RTCDataChannel | MessagePort }
+/** An event or response from the page to the Worker. */
+export type ConnectionEvent = { connection: number } & (
+  | { channel: number; transferred: RTCDataChannel | MessagePort }
   | { call: number; value: unknown }
   | { call: number; error: string }
   | { candidate: string | null }
@@ -30,17 +28,17 @@ export type ConnectionNews = { connection: number } & (
 
 const connections = new Map<number, Connection>();
 let last = 0;
-let order: (order: ConnectionOrder) => void;
+let request: (request: ConnectionRequest) => void;
 
 /** Defines RTCPeerConnection for the program. */
-export function provideConnections(send: (order: ConnectionOrder) => void): void {
-  order = send;
+export function provideConnections(send: (request: ConnectionRequest) => void): void {
+  request = send;
   Object.assign(globalThis, { RTCPeerConnection: Connection });
 }
 
-/** Handles a report of the page. Reports about a closed connection are dropped. */
-export function hearOfConnection(news: ConnectionNews): void {
-  connections.get(news.connection)?.hear(news);
+/** Handles an event from the page. Events of a closed connection are dropped. */
+export function handleConnectionEvent(event: ConnectionEvent): void {
+  connections.get(event.connection)?.handleEvent(event);
 }
 
 class Connection {
@@ -49,15 +47,15 @@ class Connection {
   onconnectionstatechange: ((event: object) => void) | null = null;
   #number = ++last;
   #channels: Channel[] = [];
-  #calls = new Questions<unknown>();
+  #calls = new Requests<unknown>();
 
   constructor(make: RTCConfiguration) {
     connections.set(this.#number, this);
-    order({ connection: this.#number, make });
+    request({ connection: this.#number, make });
   }
 
   createDataChannel(label: string, options: RTCDataChannelInit): Channel {
-    order({ connection: this.#number, channel: this.#channels.length, label, options });
+    request({ connection: this.#number, channel: this.#channels.length, label, options });
     const channel = new Channel();
     this.#channels.push(channel);
     return channel;
@@ -81,22 +79,22 @@ class Connection {
 
   close(): void {
     connections.delete(this.#number);
-    order({ connection: this.#number, close: true });
+    request({ connection: this.#number, close: true });
   }
 
   #call(method: Method, args: unknown[]): Promise<unknown> {
-    return this.#calls.ask((call) => order({ connection: this.#number, call, method, args }));
+    return this.#calls.ask((call) => request({ connection: this.#number, call, method, args }));
   }
 
-  hear(news: ConnectionNews): void {
-    if ("handed" in news) this.#channels[news.channel]!.become(news.handed);
-    else if ("candidate" in news)
-      this.onicecandidate?.({ candidate: news.candidate === null ? null : { candidate: news.candidate } });
-    else if ("state" in news) {
-      this.connectionState = news.state;
+  handleEvent(event: ConnectionEvent): void {
+    if ("transferred" in event) this.#channels[event.channel]!.attach(event.transferred);
+    else if ("candidate" in event)
+      this.onicecandidate?.({ candidate: event.candidate === null ? null : { candidate: event.candidate } });
+    else if ("state" in event) {
+      this.connectionState = event.state;
       this.onconnectionstatechange?.({});
-    } else if ("call" in news) {
-      this.#calls.answer(news.call, "error" in news ? new Error(news.error) : news.value);
+    } else if ("call" in event) {
+      this.#calls.answer(event.call, "error" in event ? new Error(event.error) : event.value);
     }
   }
 }
@@ -105,7 +103,7 @@ type RealChannel = Pick<RTCDataChannel, "bufferedAmount" | "onopen" | "onclose" 
   send(data: Uint8Array<ArrayBuffer>): void;
 };
 
-/** A channel that the page could not hand over. The page relays its messages (connections.ts). */
+/** Stands in for a channel that the page could not transfer, and whose messages it relays instead. */
 function relayed(port: MessagePort): RealChannel {
   const channel: RealChannel = {
     bufferedAmount: 0,
@@ -123,7 +121,7 @@ function relayed(port: MessagePort): RealChannel {
   return channel;
 }
 
-/** The properties that the program sets on a channel, perhaps before the channel is here. */
+/** The properties that the program sets on a channel, possibly before it has been transferred. */
 const settable = [
   "binaryType",
   "bufferedAmountLowThreshold",
@@ -133,7 +131,7 @@ const settable = [
   "onbufferedamountlow",
 ] as const;
 
-/** A data channel that the page has not handed over yet. */
+/** A placeholder that forwards to the data channel once the page has transferred it. */
 class Channel {
   #real: RealChannel | undefined;
   #early = new Map<string, unknown>();
@@ -149,8 +147,8 @@ class Channel {
     }
   }
 
-  become(handed: RTCDataChannel | MessagePort): void {
-    const real = (this.#real = handed instanceof MessagePort ? relayed(handed) : handed);
+  attach(transferred: RTCDataChannel | MessagePort): void {
+    const real = (this.#real = transferred instanceof MessagePort ? relayed(transferred) : transferred);
     Object.assign(real, Object.fromEntries(this.#early));
   }
 

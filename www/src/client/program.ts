@@ -1,10 +1,11 @@
 // Loads the files of a server: its compiled program, and the script of its Worker.
 
-/** A program that loads in fewer milliseconds shows no progress. */
+/** Progress is reported only for downloads that take longer than this, in milliseconds. */
 export const patience = 250;
 
-/** Compiles the program at an address while it loads. After this many milliseconds, arrived gets the number
- * of bytes so far. */
+/**
+ * Downloads and compiles a program. From `after` milliseconds on, `arrived` is called with the bytes received so far.
+ */
 export async function loadProgram(
   address: string,
   arrived?: (bytes: number) => void,
@@ -12,23 +13,24 @@ export async function loadProgram(
 ): Promise<WebAssembly.Module> {
   const response = await fetchFile(address);
   if (response.headers.get("Content-Type")?.startsWith("text/html")) {
-    // Hosts of single-page applications answer so for files that they do not have.
+    // Hosts of single-page applications serve their page in place of a missing file.
     throw new Error(`${response.url}: the server answered with a page instead of the program. Is the file there?`);
   }
   if (!arrived) return WebAssembly.compileStreaming(asProgram(response));
   const copy = response.clone();
-  const timer = setTimeout(() => void countBytes(copy, arrived), after); // counting takes a tenth of the time
+  const timer = setTimeout(() => void countBytes(copy, arrived), after); // counting slows loading by a tenth
   try {
     return await WebAssembly.compileStreaming(asProgram(response));
   } finally {
     clearTimeout(timer);
-    copy.body?.cancel().catch(() => {}); // it is being read
+    copy.body?.cancel().catch(() => {}); // rejects if countBytes is reading it
   }
 }
 
-/** Returns a response that the browser can compile while it loads. Some servers send a program with
- * another content type, such as nginx until 2021. For all others this is the response itself. Only
- * then can the browser reuse the machine code of an earlier visit. */
+/**
+ * Returns a response that compileStreaming accepts. Some servers, such as nginx before 2021, send the wrong content
+ * type. Otherwise this returns the original response, which lets the browser use its code cache.
+ */
 export function asProgram(response: Response): Response {
   const type = "application/wasm";
   return response.headers.get("Content-Type") === type
@@ -36,14 +38,13 @@ export function asProgram(response: Response): Response {
     : new Response(response.body, { headers: { "Content-Type": type } });
 }
 
-/** Joins the scripts at these addresses, and returns an address of the result: see scriptOf. */
+/** Concatenates the scripts at these URLs, and returns a blob URL of the result. */
 export async function loadScript(...addresses: string[]): Promise<string> {
   const texts = await Promise.all(addresses.map(async (address) => (await fetchFile(address)).text()));
   return scriptOf(texts.join("\n"));
 }
 
-/** Returns an address of a script in memory. So the page can start another Worker after the network
- * has gone. */
+/** Returns a blob URL for a script, so that the page can also start Workers while offline. */
 export function scriptOf(text: string): string {
   return URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
 }
@@ -53,7 +54,7 @@ interface Policy {
 }
 declare const trustedTypes: { createPolicy(name: string, rules: Policy): Policy };
 
-/** Our Trusted Types policy. No other code gets it, and all addresses come from scriptOf. */
+/** Our Trusted Types policy. It is private to this file, and sees only URLs from scriptOf. */
 let policy: Policy | undefined;
 
 /** Starts a Worker, also in a page that requires Trusted Types. */

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { Questions } from "./requests";
+import { Requests } from "./requests";
 
 test("each question gets its own answer, in any order", async () => {
-  const questions = new Questions<string>();
+  const questions = new Requests<string>();
   const sent: number[] = [];
   const ask = () => questions.ask((number) => sent.push(number));
   const [first, second, third] = [ask(), ask(), ask()];
@@ -20,7 +20,7 @@ test("each question gets its own answer, in any order", async () => {
 });
 
 test("a question that cannot be sent rejects, and waits for no answer", async () => {
-  const questions = new Questions<string>();
+  const questions = new Requests<string>();
   await assert.rejects(
     questions.ask(() => {
       throw new Error("cannot be cloned");

@@ -1,16 +1,15 @@
-// Questions to another thread. Messages have no answers of their own, so each question gets a number,
-// and its answer has the same one.
+// Request and response over postMessage: each request gets a number, which its response repeats.
 
 interface Waiting<Answer> {
   resolve(answer: Answer): void;
   reject(why: Error): void;
 }
 
-export class Questions<Answer> {
+export class Requests<Answer> {
   #waiting = new Map<number, Waiting<Answer>>();
   #last = 0;
 
-  /** Asks a question, and resolves to its answer. send gets the number of the question, from 1. */
+  /** Sends a request and resolves to its response. send is called with the request's number, from 1. */
   ask(send: (number: number) => void): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const number = ++this.#last;
@@ -19,16 +18,15 @@ export class Questions<Answer> {
     });
   }
 
-  /** Passes on an answer or, if the question failed, the reason. Without a question that waits for it,
-   * nothing happens. */
+  /** Resolves a pending request, or rejects it if the answer is an Error. Unknown numbers are ignored. */
   answer(number: number, answer: Answer | Error): void {
-    const question = this.#waiting.get(number);
+    const request = this.#waiting.get(number);
     this.#waiting.delete(number);
-    if (answer instanceof Error) question?.reject(answer);
-    else question?.resolve(answer);
+    if (answer instanceof Error) request?.reject(answer);
+    else request?.resolve(answer);
   }
 
-  /** Rejects all questions that wait for an answer. */
+  /** Rejects all pending requests. */
   drop(why: Error): void {
     for (const { reject } of this.#waiting.values()) reject(why);
     this.#waiting.clear();

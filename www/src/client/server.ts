@@ -1,18 +1,20 @@
-// The page's end of a program that runs in a Worker. server.worker.ts is the Worker's end. The page
-// makes the program's connections, and passes on its messages.
+// The page's handle on a program that runs in a Worker; server.worker.ts is the other end. The page creates the
+// program's WebRTC connections, and forwards its messages.
 
 import { Connections, hasWebRTC } from "./peer-connection-host";
 import { newWorker } from "./program";
-import type { Begin, Said } from "./server.worker";
+import type { StartMessage, WorkerEvent } from "./server.worker";
 
-/** The parts of a server: the address of its Worker's script (loadScript), and the compiled
- * program. The Worker starts while the program loads. */
+/**
+ * What a server is started from: the URL of its Worker's script (loadScript), and the compiled program. The Worker
+ * starts while the program is still loading.
+ */
 export interface Parts {
   script: string;
   program: Promise<WebAssembly.Module> | WebAssembly.Module;
 }
 
-/** Why a Worker does not load although its script is in memory. */
+/** The likely reason if a Worker fails to start from a blob URL. */
 const blocked =
   "The browser did not start its Worker. " +
   "If the page has a Content-Security-Policy, this must allow worker-src blob:";
@@ -20,36 +22,38 @@ const blocked =
 /** Message is the type of the program's messages. */
 export class Server<Message extends string | unknown[]> {
   #worker: Worker;
-  #connections = new Connections((news, hand) => this.#worker.postMessage(news, hand));
+  #connections = new Connections((event, transfer) => this.#worker.postMessage(event, transfer));
 
-  /** page is what the program learns about its page. hear gets its messages, end the reason why it
-   * ended. If the program does not load, the owner of the parts learns it. */
-  constructor(parts: Parts, page: object, hear: (message: Message) => void, end: (details: string) => void) {
+  /**
+   * page is the program's configuration. onMessage gets its messages, and end the reason why it exited. A failure to
+   * load the program is left to the caller, who owns its promise.
+   */
+  constructor(parts: Parts, page: object, onMessage: (message: Message) => void, end: (details: string) => void) {
     this.#worker = newWorker(parts.script);
     const ended = (details: string) => {
       this.stop();
       end(details);
     };
     this.#worker.onerror = (event) => ended(event.message || blocked);
-    this.#worker.onmessage = ({ data }: MessageEvent<string | unknown[] | Said>) => {
-      if (typeof data === "string" || Array.isArray(data)) hear(data as Message);
-      else if ("order" in data) this.#connections.obey(data.order);
+    this.#worker.onmessage = ({ data }: MessageEvent<string | unknown[] | WorkerEvent>) => {
+      if (typeof data === "string" || Array.isArray(data)) onMessage(data as Message);
+      else if ("request" in data) this.#connections.handleRequest(data.request);
       else ended(data.ended);
     };
     const connects = hasWebRTC();
     const begin = (program: WebAssembly.Module) =>
-      this.#worker.postMessage({ program, page, connects } satisfies Begin);
+      this.#worker.postMessage({ program, page, connects } satisfies StartMessage);
     if (parts.program instanceof Promise) parts.program.then(begin, () => this.stop());
     else begin(parts.program);
   }
 
-  /** Sends the program a message. The objects in hand move to its Worker. */
-  tell(message: string | unknown[], hand: Transferable[] = []): void {
-    this.#worker.postMessage(message, hand);
+  /** Sends a message to the program, transferring the given objects to its Worker. */
+  post(message: string | unknown[], transfer: Transferable[] = []): void {
+    this.#worker.postMessage(message, transfer);
   }
 
-  /** Prepares the program for a page that stands still until it closes. */
-  standStill(): void {
+  /** Prepares the program for the page's main thread blocking until it closes. */
+  prepareToClose(): void {
     this.#connections.closeRelayed();
   }
 

@@ -1,39 +1,41 @@
-// What follows from reading keys, and from writing several at once if others have not changed: updates,
-// and locks. The server keeps the queue of each lock: see raft/kv/lock.go.
+// Optimistic updates and locks, built on reads and conditional writes. The server keeps each lock's queue: see
+// raft/kv/lock.go.
 
 import type { Change, Failure, Held, Result, Updated } from "./api";
 
 type Values = Record<string, string | null>;
 
-/** Writes of several keys. They take effect if each key in checks has this value; null means that there is
- * no such key. A write of null removes the key. */
+/**
+ * A transaction. The writes take effect if every key in checks has the given value. In both, null stands for a key
+ * that does not exist.
+ */
 export interface Update {
   checks?: Values;
   writes: Values;
   whileOpen?: boolean;
 }
 
-/** The calls that this needs of a server. */
+/** The server calls that this file needs. */
 export interface Server {
   get(key: string): Promise<Result>;
   write(update: Update): Promise<{ index: number; term: number }>;
   call(name: string, args?: object): Promise<unknown>;
 }
 
-/** The lock under which an update is made, with its key in the lock's queue. */
-interface Mine {
+/** The lock that fences an update: its key in the lock's queue, and the signal of its loss. */
+interface Fence {
   key: string;
   signal: AbortSignal;
 }
 
-/** After some attempts of others were faster, an update pauses for up to this many milliseconds. */
-const longestPause = 200;
+/** The maximum backoff after conflicting updates, in milliseconds. */
+const maxBackoff = 200;
 
-/** How long a call that goes on asking waits after a failure, in milliseconds. */
-const askPause = 1000;
+/** The delay before a failed call is retried, in milliseconds. */
+const retryDelay = 1000;
 
-/** After these failures people have to do something before the call can work. */
-const forPeople = ["outdated", "refused"];
+/** Failures that persist until the user acts. */
+const needsUser = ["outdated", "refused"];
 
 export function failure(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
@@ -45,12 +47,12 @@ export function text(v: unknown): string {
     throw failure("invalid", "keys and values are text");
   }
   const s = String(v);
-  // Half a surrogate pair is not a character and has no bytes.
+  // A lone surrogate has no UTF-8 encoding.
   if (/\p{Surrogate}/u.test(s)) throw failure("invalid", "keys and values are text: this has half a character in it");
   return s;
 }
 
-/** Calls foreign code. Its errors must not disturb ours. */
+/** Calls application code, and logs its exceptions instead of propagating them. */
 export function guarded(call: () => void): void {
   try {
     call();
@@ -64,18 +66,20 @@ export const sleep = (ms: number): Promise<void> =>
     setTimeout(done, ms);
   });
 
-/** Asks until that works, as lead() does. If it cannot work, or is not wanted any more, this rejects with the
- * last failure. */
-export async function persist<T>(ask: () => Promise<T>, isWanted: () => boolean): Promise<T> {
+/**
+ * Retries a call until it succeeds. Rejects with the last failure if that is permanent, or the call is no longer
+ * wanted.
+ */
+export async function retry<T>(call: () => Promise<T>, isWanted: () => boolean): Promise<T> {
   for (let reported = ""; ;) {
     try {
-      return await ask();
+      return await call();
     } catch (error) {
       const { code = "invalid", message } = error as Partial<Failure>;
       if (code !== "invalid" && code !== "mismatch" && isWanted()) {
-        if (forPeople.includes(code) && message !== reported) console.error(error);
+        if (needsUser.includes(code) && message !== reported) console.error(error);
         reported = message ?? "";
-        await sleep(askPause);
+        await sleep(retryDelay);
         if (isWanted()) continue;
       }
       throw error;
@@ -83,13 +87,15 @@ export async function persist<T>(ask: () => Promise<T>, isWanted: () => boolean)
   }
 }
 
-/** Reads keys, and writes what fn returns for them. If somebody else was faster, it begins again. It
- * writes only while the page has the lock held. */
+/**
+ * Reads keys and writes what fn returns for them, retrying on conflicts. With `held`, it writes only while the page
+ * holds that lock.
+ */
 export async function updateAll(
   server: Server,
   keys: string[],
   fn: (values: Values) => Change<Values>,
-  held?: Mine,
+  held?: Fence,
 ): Promise<Updated> {
   for (let attempt = 0; ; attempt++) {
     if (held?.signal.aborted) throw failure("lost", "this page has lost the lock; nothing was changed");
@@ -107,7 +113,7 @@ export async function updateAll(
       return { values, ...(await server.write({ checks: held ? { ...before, [held.key]: "" } : before, writes })) };
     } catch (error) {
       if ((error as { code?: string }).code !== "mismatch") throw error;
-      await sleep(Math.random() * Math.min(longestPause, 2 ** attempt));
+      await sleep(Math.random() * Math.min(maxBackoff, 2 ** attempt));
     }
   }
 }
@@ -116,7 +122,7 @@ export async function update(
   server: Server,
   key: string,
   fn: (value: string | null) => Change<string | null>,
-  held?: Mine,
+  held?: Fence,
 ): Promise<Result> {
   const { values, index, term } = await updateAll(
     server,
@@ -130,25 +136,26 @@ export async function update(
   return { value: values[key]!, index, term };
 }
 
-/** How long to wait for a lock: for some milliseconds, or until end is aborted. A leased lock ends if the page
- * is blocked for long: see wasm/tab/lock.go. */
-interface Patience {
+/**
+ * The wait for a lock ends after waitMs, or when `end` is aborted. A leased lock is released if the page is blocked
+ * for long: see wasm/tab/lock.go.
+ */
+interface LockOptions {
   waitMs?: number | undefined;
   end?: AbortSignal;
   leased?: boolean;
 }
 
-/** Gets a lock and calls fn with it. The lock is given back when what fn returns has settled. If it does not get
- * the lock in time, it rejects. */
+/** Acquires a lock, calls fn, and releases the lock when its result has settled. Rejects on a timeout. */
 export async function lock<T>(
   server: Server,
   name: string,
   fn: (held: Held) => T | Promise<T>,
-  { waitMs, end, leased }: Patience = {},
+  { waitMs, end, leased }: LockOptions = {},
 ): Promise<T> {
   const key = (await server.call("lock", { name, on: leased })) as string;
   if (leased) renew(server, key).catch(() => {});
-  const unlock = () => server.call("unlock", { name: key }).catch(() => {}); // without a server it has ended
+  const unlock = () => server.call("unlock", { name: key }).catch(() => {}); // a stopped server holds no locks
   end?.addEventListener("abort", unlock);
   if (end?.aborted) await unlock();
   try {
@@ -174,8 +181,10 @@ async function renew(server: Server, key: string): Promise<void> {
   while (await server.call("renew", { name: key }));
 }
 
-/** Calls fn each time this page gets a lock, which it keeps. If fn fails, the next page's turn comes. The
- * function that it returns ends this. */
+/**
+ * Calls fn each time this page acquires a lock, and keeps the lock afterwards. If fn throws, the next page gets it.
+ * Returns a function that resigns.
+ */
 export function lead(server: Server, name: string, fn: (held: Held) => unknown): () => void {
   const end = new AbortController();
   const ended = new Promise<void>((done) => {
@@ -199,14 +208,14 @@ export function lead(server: Server, name: string, fn: (held: Held) => unknown):
         await lock(server, name, keep, { end: end.signal, leased: true });
       } catch (error) {
         const code = (error as { code?: string }).code;
-        if (code === "invalid" && !begun) throw error; // no lock can have this name
+        if (code === "invalid" && !begun) throw error; // the lock's name is invalid
         const { message } = error as Error;
-        // An error of fn: another page may do better. Or people have to reload an old page first.
-        if (code === undefined || code === "invalid" || (forPeople.includes(code) && message !== reported)) {
+        // Log errors of fn, and failures that need the user, such as an old page that must be reloaded.
+        if (code === undefined || code === "invalid" || (needsUser.includes(code) && message !== reported)) {
           console.error(error);
         }
         reported = message;
-        await Promise.race([sleep(askPause), ended]);
+        await Promise.race([sleep(retryDelay), ended]);
       }
     }
   })();

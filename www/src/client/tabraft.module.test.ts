@@ -62,7 +62,7 @@ test("join() rejects if the program does not come, and ends the Worker", async (
 });
 
 test("join() rejects if the program is on its way for ever", async (t) => {
-  const refused = assert.rejects(begin(t, new Promise(() => {})), /has not come within 5 minutes/);
+  const refused = assert.rejects(begin(t, new Promise(() => {})), /has not loaded within 5 minutes/);
   await settled();
   t.mock.timers.tick(300_000);
   await settled();

@@ -1,5 +1,5 @@
-// The module for other people's pages: import { join } from "./tabraft.js", beside a site's files, or
-// from the npm package tabraft. It does nothing until join() is called.
+// The library's entry point: import { join } from the npm package tabraft, or from a site's tabraft.js. It does
+// nothing until join() is called.
 
 import type { Options, State, Tabraft } from "./api";
 import { share } from "./join";
@@ -7,18 +7,21 @@ import { loadProgram, scriptOf } from "./program";
 import { failure } from "./store";
 import { start } from "./tabraft";
 
-// www/cmd/pack fills these in: the address of the program relative to this module, the script of its
-// Worker, and the address of signaling relative to this module, if there is one.
+// www/cmd/pack fills these in: the program's URL relative to this module, the Worker's script, and the signaling
+// server's relative URL, if there is one.
 declare const PROGRAM: string, WORKER: string, SIGNAL: string;
 
-/** Returns the address of the program. Bundlers look for this expression: they copy the file, and
- * write its new address here. The development server of Vite 7 moves only this module. */
-function programHere(): string {
+/**
+ * Returns the program's URL. Bundlers recognize this expression, copy the file and rewrite the URL. Vite 7's
+ * development server moves only this module, hence the replacement.
+ */
+function programURL(): string {
   try {
     return new URL(PROGRAM, import.meta.url).href.replace("/.vite/deps/", "/tabraft/build/npm/");
   } catch {
     throw new Error(
-      "tabraft does not know where its file tab.wasm is, since this bundle is no module. Tell join(): join({ program: ADDRESS })",
+      "tabraft does not know where its file tab.wasm is, since this bundle is not an ES module. " +
+        "Tell join(): join({ program: ADDRESS })",
     );
   }
 }
@@ -29,7 +32,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
   const { storage = "tabraft", program } = options;
   const fragment = room === undefined ? "" : `room=${room}&key=${key}`;
   return share({ fragment, storage }, async () => {
-    const loading = loadProgram(program?.toString() ?? programHere());
+    const loading = loadProgram(program?.toString() ?? programURL());
     loading.catch(() => {}); // start may throw first
     const cluster = start(
       { program: loading, script: scriptOf(WORKER) },
@@ -43,7 +46,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
       },
     );
     const runs = running(cluster, loading);
-    await Promise.race([loading, runs]); // the error of loading tells why there is no program
+    await Promise.race([loading, runs]); // a load error is more informative than the server's
     return runs;
   });
 }
@@ -53,14 +56,16 @@ const needsPage =
   "It does not work in Node, in a Worker or during server-side rendering. " +
   'For tests in Node, import { createRoom } from "tabraft/testing". For a server without a page, run `tabraft peer`.';
 
-/** How long the program may take to come, and then the server to start, in milliseconds. */
-const longestLoad = 300_000;
-const longestStart = 30_000;
+/** Timeouts for loading the program, and then for starting the server, in milliseconds. */
+const loadTimeout = 300_000;
+const startTimeout = 30_000;
 
-/** Resolves when the server runs, and rejects if it will not run. Its Worker can fail before the program has come. */
+/**
+ * Resolves when the server is running, and rejects if it cannot start. Its Worker may fail before the program loads.
+ */
 function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> {
   return new Promise((resolve, reject) => {
-    let timer = setTimeout(() => refuse(lost, "failed"), longestLoad);
+    let timer = setTimeout(() => refuse(lost, "failed"), loadTimeout);
     const over = () => {
       clearTimeout(timer);
       for (const end of ends) end(); // the server may stop and start again later
@@ -68,7 +73,7 @@ function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> 
     const refuse = (reason: string, code: string) => {
       over();
       const refused = () => reject(failure(code, reason));
-      cluster.leave().then(refused, refused); // the page has no other way to end it
+      cluster.leave().then(refused, refused); // the caller gets no handle with which to stop it
     };
     const ends = [
       cluster.on("end", ({ message, details }) => {
@@ -79,7 +84,7 @@ function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> 
         if (state.role !== "stopped") {
           over();
           resolve(cluster);
-        } else if (!isComing(state)) {
+        } else if (!willStart(state)) {
           refuse(state.reason, state.problem);
         }
       }),
@@ -87,7 +92,7 @@ function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> 
     loading.then(
       () => {
         clearTimeout(timer);
-        timer = setTimeout(refuse, longestStart, late, "storage");
+        timer = setTimeout(refuse, startTimeout, late, "storage");
       },
       () => {
         over();
@@ -97,13 +102,13 @@ function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> 
   });
 }
 
-const lost = `tab.wasm has not come within ${longestLoad / 60_000} minutes. Check the network, then call join() again.`;
+const lost = `tab.wasm has not loaded within ${loadTimeout / 60_000} minutes. Check the network, then call join() again.`;
 const late =
-  `The browser's storage has not answered for ${longestStart / 1000} s. ` +
+  `The browser's storage has not answered for ${startTimeout / 1000} s. ` +
   "Probably a debugger has stopped another tab of this site. " +
-  "Close that tab or let it go on, then call join() again.";
+  "Close that tab or resume it, then call join() again.";
 
-/** Reports whether a server that does not run yet will run soon, perhaps as another server. */
-function isComing({ problem, storage: { cause } }: State): boolean {
+/** Reports whether a stopped server will start soon, possibly as a new server. */
+function willStart({ problem, storage: { cause } }: State): boolean {
   return problem !== "link" && (problem !== "storage" || cause === "busy" || cause === "taken");
 }

@@ -215,8 +215,8 @@ for (const [how, transferable, want] of [
             : message,
       );
     };
-    own!.onmessage({ data: { order: { connection: 1, make: {} } } });
-    own!.onmessage({ data: { order: { connection: 1, channel: 0, label: "raft", options: {} } } });
+    own!.onmessage({ data: { request: { connection: 1, make: {} } } });
+    own!.onmessage({ data: { request: { connection: 1, channel: 0, label: "raft", options: {} } } });
     assert.deepEqual(done.splice(0), ["handed over"]);
     Connection.closed = () => done.push("closed");
     page.dispatchEvent(new Event("pagehide"));

@@ -3,13 +3,13 @@
 import type { Tabraft } from "./api";
 
 export interface RoomOptions {
-  /** How many members the room begins with. The default is 3. */
+  /** The initial number of members. The default is 3. */
   members?: number;
 }
 
 /** A room in memory. Its members run the real Raft core, in real time. */
 export interface Room {
-  /** Each is what join() gives a page. */
+  /** Each member has the API that join() returns. */
   readonly members: readonly Tabraft[];
   /** Adds a member, as when another page opens the room's link. */
   join(): Promise<Tabraft>;
@@ -19,15 +19,15 @@ export interface Room {
   stop(member: Tabraft): Promise<void>;
   /** Restarts a stopped member from its storage. */
   start(member: Tabraft): Promise<void>;
-  /** Cuts a member off from all others. */
+  /** Isolates a member from all others. */
   cutOff(member: Tabraft): Promise<void>;
-  /** Reconnects the members that were cut off. */
+  /** Reconnects the isolated members. */
   heal(): Promise<void>;
-  /** Resolves when the watches and machines of all connected members show everything that was answered before. */
+  /** Resolves when the watches and machines of all connected members reflect every acknowledged write. */
   settled(): Promise<void>;
-  /** Ends all members. Until then they keep Node running. */
+  /** Stops all members. Until then they keep Node running. */
   close(): Promise<void>;
 }
 
-/** Starts a room, and resolves when its members are one cluster. */
+/** Starts a room, and resolves when its members have formed a cluster. */
 export declare function createRoom(options?: RoomOptions): Promise<Room>;

@@ -1,5 +1,5 @@
-// tabraft/testing: a room in memory, for unit tests in Node. Each member is the program of a tab (tab.wasm) with the
-// client of a page. Only the storage and the network are simulated. All members run in the thread of the test.
+// tabraft/testing: an in-memory room for unit tests in Node. Each member runs the real tab.wasm and client; only
+// storage and network are simulated. All members share the test's thread.
 
 import { readFile } from "node:fs/promises";
 import { clearTimeout, setImmediate, setTimeout } from "node:timers"; // fake timers replace only the global ones
@@ -12,8 +12,8 @@ import type { Room, RoomOptions } from "./testing-api";
 /** www/cmd/pack fills this in: the text of wasm_exec.js. */
 declare const RUNTIME: string;
 
-/** After this many milliseconds a wait is taken for a hang. */
-const patience = 30_000;
+/** A wait longer than this many milliseconds counts as a hang. */
+const hangTimeout = 30_000;
 const maxVoters = 5;
 const maxMembers = 64;
 
@@ -42,7 +42,7 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
     return client;
   }
 
-  /** Waits until the connected members are in the cluster, and as many vote as will. */
+  /** Waits until the connected members have joined, and the set of voters is complete. */
   const admitted = () =>
     until("the members to join", async () => {
       const states = await Promise.all(connected().map((member) => member.fresh()));
@@ -86,7 +86,7 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
     async start(member) {
       await known(member).restart();
       away.delete(member);
-      if (isolated.has(member)) await member.isolate(true); // faults end with a crash
+      if (isolated.has(member)) await member.isolate(true); // a crash clears injected faults
     },
     async cutOff(member) {
       isolated.add(known(member));
@@ -97,8 +97,8 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
       isolated.clear();
     },
     async settled() {
-      // A read is answered when its member has applied all that was committed before. The watches may still be
-      // busy with an earlier change then, so it takes two reads.
+      // A linearizable read returns once its member has applied all earlier commits. The watches may then still be
+      // delivering an earlier round, so it takes two reads.
       const read = (member: Client) =>
         member.get("settled").then(
           () => member.isSettled(),
@@ -129,15 +129,15 @@ async function until(what: string, done: () => Promise<boolean>): Promise<void> 
       setTimeout(next, 5);
     })
   ) {
-    if (now() - began > patience) {
-      throw failure("no-leader", `waited ${patience / 1000} s for ${what}: are most members connected?`);
+    if (now() - began > hangTimeout) {
+      throw failure("no-leader", `waited ${hangTimeout / 1000} s for ${what}: are most members connected?`);
     }
   }
 }
 
 const now = performance.now.bind(performance);
 
-/** Starts a server, with global variables of its own. */
+/** Starts a server with its own global object. */
 async function startMember(module: WebAssembly.Module, network: Network, fragment: string) {
   let isOver = false,
     hear: (calls: string) => void = () => {};
@@ -176,7 +176,7 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
     tabraftRuns: { live: () => () => {}, onOver: () => () => {} },
     tabraftHost: {
       page: JSON.stringify(page),
-      tell: (batch: string) => later(() => client.hear(batch)),
+      tell: (batch: string) => later(() => client.receive(batch)),
       up: (take: typeof hear) => {
         hear = take;
       },

@@ -3,14 +3,16 @@
 
 import { guarded } from "./store";
 
-/** A part of a round. all means that a watch has no other keys than those in this round. */
+/** A part of a round. `all` means that the round contains all of the watch's keys. */
 export interface Changes {
   of: { id: number; all?: boolean; values: Record<string, string | null> }[];
   more?: boolean;
 }
 
-/** Gets all keys with a prefix, and those that have changed. At its first call, all count as changed. A deleted
- * key has the value null. The maps are valid during the call only. */
+/**
+ * Receives all keys with a prefix, and the changed ones, with null for a deleted key. In the first call all keys
+ * count as changed. The maps are valid only during the call.
+ */
 export type Listener = (values: ReadonlyMap<string, string>, changed: ReadonlyMap<string, string | null>) => void;
 
 /** The keys with one prefix. All listeners of this prefix share them. */
@@ -18,7 +20,7 @@ interface Feed {
   id: number;
   prefix: string;
   values: Map<string, string>;
-  /** The present server has sent all keys. */
+  /** The current server has sent all keys. */
   loaded: boolean;
   listeners: Set<{ listener: Listener; called: boolean }>;
 }
@@ -27,13 +29,13 @@ export class Watches {
   #byPrefix = new Map<string, Feed>();
   #byID = new Map<number, Feed>();
   #lastID = 0;
-  /** The round that is arriving. */
+  /** The round being received. */
   #round = new Map<Feed, { all: boolean; changed: Map<string, string | null> }>();
 
-  /** tell makes a call of the server. */
-  constructor(private tell: (name: string, args: object) => void) {}
+  /** send makes a call to the server. */
+  constructor(private send: (name: string, args: object) => void) {}
 
-  /** Calls a listener as soon as the keys are known, but never before this returns, and after each change. */
+  /** Calls a listener once the keys are known, always asynchronously, and after each change. */
   add(prefix: string, listener: Listener): () => void {
     const feed = this.#byPrefix.get(prefix) ?? this.#open(prefix),
       entry = { listener, called: false };
@@ -43,7 +45,7 @@ export class Watches {
       if (!feed.listeners.delete(entry) || feed.listeners.size > 0) return;
       this.#byPrefix.delete(prefix);
       this.#byID.delete(feed.id);
-      this.tell("unwatch", { watch: feed.id });
+      this.send("unwatch", { watch: feed.id });
     };
   }
 
@@ -51,25 +53,25 @@ export class Watches {
     const feed: Feed = { id: ++this.#lastID, prefix, values: new Map(), loaded: false, listeners: new Set() };
     this.#byPrefix.set(prefix, feed);
     this.#byID.set(feed.id, feed);
-    this.tell("watch", { watch: feed.id, prefix });
+    this.send("watch", { watch: feed.id, prefix });
     return feed;
   }
 
-  /** All keys are here, and no round is arriving. */
+  /** True if all keys are loaded and no round is incomplete. */
   get isSettled(): boolean {
     return this.#round.size === 0 && [...this.#byID.values()].every(({ loaded }) => loaded);
   }
 
-  /** Asks a new server for all keys. Listeners hear only of those that differ. */
+  /** Requests all keys from a new server. Listeners are notified only of differences. */
   reopen(): void {
     this.#round.clear();
     for (const feed of this.#byID.values()) {
       feed.loaded = false;
-      this.tell("watch", { watch: feed.id, prefix: feed.prefix });
+      this.send("watch", { watch: feed.id, prefix: feed.prefix });
     }
   }
 
-  hear({ of, more }: Changes): void {
+  receive({ of, more }: Changes): void {
     for (const { id, all = false, values } of of) {
       const feed = this.#byID.get(id);
       if (!feed) continue;

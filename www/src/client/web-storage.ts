@@ -1,18 +1,18 @@
-// What pages remember: for this browser, in its local storage, or for one tab, in its session storage.
+// Wrappers for localStorage (per browser) and sessionStorage (per tab) that tolerate blocked storage.
 
-// Values that cannot be stored last as long as the page.
-const here = new Map<string, string>();
+// Values that could not be stored are kept here for the lifetime of the page.
+const fallback = new Map<string, string>();
 
-/** Returns what this browser remembers under a name. */
+/** Returns a value from localStorage. */
 export function remembered(name: string): string | null {
   try {
-    return here.get(name) ?? localStorage.getItem(name);
+    return fallback.get(name) ?? localStorage.getItem(name);
   } catch {
     return null;
   }
 }
 
-/** Returns what this browser remembers as JSON, or the other object if there is none or it is damaged. */
+/** Returns a JSON object from localStorage, or `otherwise` if it is missing or malformed. */
 export function rememberedAs<T extends object>(name: string, otherwise: T): T {
   try {
     const found = JSON.parse(remembered(name) ?? "null") as unknown;
@@ -22,19 +22,19 @@ export function rememberedAs<T extends object>(name: string, otherwise: T): T {
   }
 }
 
-/** Remembers a value in this browser. */
+/** Stores a value in localStorage. */
 export function remember(name: string, value: string): void {
   try {
     localStorage.setItem(name, value);
-    here.delete(name);
+    fallback.delete(name);
   } catch {
-    here.set(name, value);
+    fallback.set(name, value);
   }
 }
 
 const prefix = "tabraft/";
 
-/** Returns what this tab remembers over a reload. A duplicated tab begins with a copy of it. */
+/** Returns our values in sessionStorage, which survive a reload. A duplicated tab starts with a copy. */
 export function rememberedInTab(): Record<string, string> {
   try {
     return Object.fromEntries(
@@ -45,12 +45,12 @@ export function rememberedInTab(): Record<string, string> {
   }
 }
 
-/** Remembers a value in this tab. The name begins with tabraft/. An empty value deletes it. */
+/** Stores a value in sessionStorage, or deletes it if it is empty. The name must start with tabraft/. */
 export function rememberInTab(name: string, value: string): void {
   try {
     if (value) sessionStorage.setItem(name, value);
     else sessionStorage.removeItem(name);
   } catch {
-    // The tab will be another server after a reload.
+    // After a reload, the tab may then run a different server.
   }
 }

@@ -6,7 +6,7 @@
 // branch.
 
 import { momentOf, placeAt, type Moment, type Story, type StoryEvent, type StoryServer } from "../pictures/story";
-import { Questions } from "../client/requests";
+import { Requests } from "../client/requests";
 import { linkFields } from "../ui/link";
 import { loadScript } from "../client/program";
 import { pack, unpack } from "./link";
@@ -188,7 +188,7 @@ export class Stage {
   /** The number in the displayed name of server 1: see open. */
   #first = 1;
   #worker: Worker;
-  #calls = new Questions<Reply>();
+  #calls = new Requests<Reply>();
   #text = "";
   #lesson: Lesson | undefined;
   #at = 0;

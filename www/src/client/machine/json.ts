@@ -5,15 +5,17 @@ import { failure } from "../store";
 
 type Fields = Record<string, unknown>;
 
-/** Deeper values are taken for circular ones. */
+/** Values nested deeper than this are assumed to be circular. */
 const maxDepth = 256;
 
-/** The objects that frozen has returned. */
+/** The objects that frozen() has returned. */
 const known = new WeakSet<object>();
 
-/** Returns a deeply frozen copy of a JSON value, or throws an error that names what is wrong with it. Parts that
- * are such copies already are shared, so only the changed parts of a new state are copied. before is the
- * previous state, which speeds this up. Properties that are undefined are left out, as in JSON. */
+/**
+ * Returns a deeply frozen copy of a JSON value, or throws an error that names the invalid part. Parts that are
+ * already such copies are shared, so only the changes in a new state are copied; `before`, the previous state, speeds
+ * this up. Undefined properties are omitted, as in JSON.
+ */
 export function frozen<T>(name: string, value: T, before?: unknown): T {
   const path: (string | number)[] = [];
   const refuse = (what: string) => {
@@ -64,7 +66,7 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
   return copy(value, before) as T;
 }
 
-/** Returns how many items two arrays begin with in common. */
+/** Returns the length of the common prefix of two arrays. */
 function sharedLength(a: unknown[], b: unknown[]): number {
   const most = Math.min(a.length, b.length);
   let n = 0;
@@ -72,7 +74,7 @@ function sharedLength(a: unknown[], b: unknown[]): number {
   return n;
 }
 
-/** Reports whether an object is a literal, also one of another frame. */
+/** Reports whether an object is a plain object, possibly from another frame. */
 function isPlain(value: object): boolean {
   const prototype = Object.getPrototypeOf(value) as object | null;
   return prototype === null || Object.getPrototypeOf(prototype) === null;

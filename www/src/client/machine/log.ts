@@ -1,18 +1,17 @@
-// How a state machine is stored in the key-value store. All its keys are hidden, and begin with
-// "\0machine/NAME\0":
+// The layout of a state machine in the key-value store. All its keys are hidden, and start with "\0machine/NAME\0":
 //
 //   log/                  the number of the last entry: see raft/kv/append.go
-//   log/0000000000000007  an entry: "VERSION BY TOKEN", a line break, and actions as JSON with commas between them
+//   log/0000000000000007  an entry: "VERSION BY TOKEN", a line break, and comma-separated JSON actions
 //   snapshot              a Snapshot, as JSON
-//   part/SLOT/0, ...      the state of a snapshot as JSON, cut into values
+//   part/SLOT/0, ...      a snapshot's state as JSON, split into values
 //   writer                present while a page writes a snapshot that takes several commands
 //
-// Snapshots alternate between two slots, so the last one stays whole until the next one is. Servers only store
-// all this. They never run a reducer, and so a `tabraft peer` keeps a machine without knowing its rules.
+// Snapshots alternate between two slots, so the previous one stays intact until the next is complete. Servers only
+// store these keys and never run a reducer, so `tabraft peer` replicates a machine without knowing its definition.
 
 import type { Update } from "../store";
 
-/** An entry of the log: the actions that one page has dispatched together. The page knows it by its token. */
+/** A log entry: a batch of actions from one page, which recognizes it by its token. */
 export interface Entry {
   version: number;
   by: string;
@@ -20,14 +19,14 @@ export interface Entry {
   actions: unknown[];
 }
 
-/** The state after the entry at, and after seq accepted actions. */
+/** The state after entry number `at`, and after `seq` accepted actions. */
 export interface Position<S = unknown> {
   at: number;
   seq: number;
   state: S;
 }
 
-/** What describes a stored state. seed is that of the machine's random numbers. */
+/** The metadata of a stored state. seed initializes the machine's random numbers. */
 export interface Snapshot {
   at: number;
   seq: number;
@@ -37,15 +36,15 @@ export interface Snapshot {
   parts: number;
 }
 
-/** The longest entry without its first line, and the longest part of a snapshot, in bytes. */
+/** The maximum size of an entry's actions, and of a snapshot's part, in bytes. */
 export const maxActions = 65_000;
-/** How many bytes of keys and values one command has at most. */
+/** The maximum size of the keys and values of one command, in bytes. */
 const maxCommand = 190_000;
 
 const encoder = new TextEncoder();
 export const byteLength = (text: string): number => encoder.encode(text).length;
 
-/** Returns a random text of 16 characters. */
+/** Returns a random string of 16 characters. */
 export const newToken = (): string =>
   Array.from(crypto.getRandomValues(new Uint32Array(2)), (n) => n.toString(16).padStart(8, "0")).join("");
 
@@ -65,7 +64,7 @@ export class Log {
     this.key = `${this.prefix}log/`;
   }
 
-  /** Returns the nth entry and its size, unless it is yet to come or was compacted. */
+  /** Returns the nth entry and its size, or undefined if it does not exist yet or was compacted. */
   entry(n: number): (Entry & { size: number }) | undefined {
     const text = this.values.get(this.key + String(n).padStart(16, "0"));
     if (text === undefined) return undefined;
@@ -81,7 +80,7 @@ export class Log {
     return text === null ? undefined : (JSON.parse(text) as Snapshot);
   }
 
-  /** Changes with each command of a page that writes a snapshot of several commands. */
+  /** Changes with each command while a page is writing a multi-command snapshot. */
   get writer(): string | null {
     return this.#get("writer");
   }
@@ -91,9 +90,11 @@ export class Log {
     return Array.from({ length: parts }, (_, i) => this.#get(`part/${slot}/${i}`)).join("");
   }
 
-  /** Returns the commands that store a snapshot. Each fails with "mismatch" if another page has come first. They
-   * delete the entries before the previous snapshot. Later ones stay, so that a page that lags behind can still
-   * find out what has become of its own actions. */
+  /**
+   * Returns the commands that store a snapshot. Each fails with "mismatch" if another page got there first. They
+   * compact the log only up to the previous snapshot, so that a lagging page can still learn the outcomes of its own
+   * actions.
+   */
   commands({ at, seq, state }: Position, version: number, seed: number): Update[] {
     const previous = this.snapshot,
       slot = previous?.slot === 0 ? 1 : 0,
@@ -122,7 +123,7 @@ export class Log {
   }
 }
 
-/** Cuts a text into values, between characters. */
+/** Splits a string into values, at character boundaries. */
 function split(text: string): string[] {
   const parts: string[] = [],
     buffer = new Uint8Array(60_000);

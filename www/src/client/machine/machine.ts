@@ -1,4 +1,4 @@
-// cluster.machine(): a state machine of the application's own, on the Raft log.
+// cluster.machine(): an application-defined state machine on top of the Raft log.
 //
 //   dispatch -> outbox.ts -> Append -> Raft -> the watch of log.ts -> replica.ts -> rules.ts -> subscribers
 
@@ -17,8 +17,8 @@ export interface Host {
   append(log: string, entry: string): Promise<number>;
   write(update: Update): Promise<unknown>;
   watch(prefix: string, listener: Listener): () => void;
-  /** Calls replaced when another server has taken this one's place, and ended when none will. */
-  follow(replaced: () => void, ended: (why: Error) => void): () => void;
+  /** Calls `replaced` when a new server has replaced this one, and `ended` when it has stopped permanently. */
+  onServerChange(replaced: () => void, ended: (why: Error) => void): () => void;
 }
 
 interface Subscriber<S> {
@@ -27,7 +27,7 @@ interface Subscriber<S> {
   called: boolean;
 }
 
-/** The result has no methods that need `this`, so it works behind a Proxy and when it is destructured. */
+/** Creates a replica. Its methods do not use `this`, so they work through a Proxy and when destructured. */
 export function machine<S, A>(host: Host, name: string, definition: Definition<S, A>): Machine<S, A> {
   const rules = checked(name, definition),
     subscribers = new Set<Subscriber<S>>(),
@@ -40,7 +40,7 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
   const ready = new Promise<void>((resolve, reject) => {
     [loaded, notLoaded] = [resolve, reject];
   });
-  ready.catch(() => {}); // nobody has to wait for it
+  ready.catch(() => {}); // awaiting it is optional
 
   const append = (token: string, actions: string[]) =>
     host.append(log.key, encodeEntry({ version: rules.version, by: host.id(), token }, actions));
@@ -63,7 +63,7 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
   }
 
   function fail(why: Error, isExpected = false): void {
-    outbox.drop(why);
+    outbox.rejectAll(why);
     if (error) return;
     error = why;
     notLoaded(why);
@@ -72,13 +72,13 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
     for (const failed of handlers) guarded(() => failed(why));
   }
 
-  /** A new server may have another history, so its replica begins with the snapshot. */
+  /** Starts a replica from the snapshot. Each new server needs this, since its history may differ. */
   function open(): () => void {
     const owner = { write: host.write, announce: () => append("", []), publish, fail };
     const replica = new Replica(name, rules, log, outbox, owner);
     const unwatch = host.watch(log.prefix, (values) => {
       log.values = values;
-      replica.follow();
+      replica.catchUp();
     });
     return () => {
       replica.close();
@@ -87,11 +87,11 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
   }
 
   let end = open();
-  const unfollow = host.follow(
+  const unfollow = host.onServerChange(
     () => {
       end();
-      outbox.pass(0);
-      if (outbox.isStored) outbox.doubt();
+      outbox.advanceTo(0);
+      if (outbox.isStored) outbox.rejectUncertain();
       if (!error) end = open();
     },
     (why) => {

@@ -1,6 +1,6 @@
-// The actions that a page has dispatched, until it knows their outcomes. One entry is in flight at a time, and the
-// actions that come meanwhile make the next one. So the log has a page's actions in the order of its calls, also
-// if messages are lost, and many actions cost little more than one.
+// A page's dispatched actions, until their outcomes are known. One entry is in flight at a time, and the actions
+// dispatched in the meantime form the next one. This keeps a page's actions in order even if messages are lost, and
+// batches them.
 
 import type { Failure } from "../api";
 import { failure } from "../store";
@@ -15,14 +15,14 @@ interface Pending<S> {
   reject(why: Error): void;
 }
 
-/** An entry in flight. at is its number, once the log has it. */
+/** An entry in flight. `at` is its number, once it is committed. */
 interface Sent<S> {
   token: string;
   actions: Pending<S>[];
   at?: number;
 }
 
-/** How many bytes of actions may wait. */
+/** The maximum size of the queued actions, in bytes. */
 const maxWaiting = 16 << 20;
 
 export class Outbox<S> {
@@ -32,8 +32,8 @@ export class Outbox<S> {
   #isFlushing = false;
   #token = newToken();
   #count = 0;
-  /** The page is past this entry. */
-  #passed = 0;
+  /** The number of the last entry that the replica has applied or skipped. */
+  #position = 0;
 
   /** append adds an entry to the log, and resolves to its number. idle is called when no action is left. */
   constructor(
@@ -78,25 +78,25 @@ export class Outbox<S> {
     });
   }
 
-  /** Notes that the page is past an entry. If a snapshot has replaced its own one, the outcomes are unknown. */
-  pass(at: number): void {
-    this.#passed = at;
-    if ((this.#sent?.at ?? Infinity) <= at) this.doubt();
+  /** Records the replica's position. If it has skipped the entry in flight via a snapshot, the outcomes are unknown. */
+  advanceTo(at: number): void {
+    this.#position = at;
+    if ((this.#sent?.at ?? Infinity) <= at) this.rejectUncertain();
   }
 
-  /** Gives up waiting for the entry in flight. */
-  doubt(): void {
+  /** Rejects the actions in flight as uncertain. */
+  rejectUncertain(): void {
     const why = failure("uncertain", "this page could not follow the log; the action may have been applied or not");
     for (const { reject } of this.#take()) reject(why);
   }
 
-  /** Reports whether the log has the entry in flight. */
+  /** Reports whether the entry in flight is committed. */
   get isStored(): boolean {
     return this.#sent?.at !== undefined;
   }
 
   /** Rejects all actions. */
-  drop(why: Error): void {
+  rejectAll(why: Error): void {
     this.#bytes = 0;
     for (const { reject } of [...this.#take(), ...this.#waiting.splice(0)]) reject(why);
   }
@@ -111,7 +111,7 @@ export class Outbox<S> {
   async #flush(): Promise<void> {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
-    // Callers that have just been answered often dispatch again. Their actions should share this entry.
+    // Yield a few times, because callers that were just answered often dispatch again and should share this entry.
     for (let turn = 0; turn < 8; turn++) await undefined;
     this.#isFlushing = false;
     if (this.isIdle) this.idle();
@@ -133,11 +133,11 @@ export class Outbox<S> {
         sent.token,
         sent.actions.map(({ text }) => text),
       );
-      this.pass(this.#passed);
+      this.advanceTo(this.#position);
     } catch (error) {
       if (this.#sent !== sent) return;
       // Otherwise each further entry would wait for its own timeout.
-      if (["no-leader", "outdated"].includes((error as Failure).code)) this.drop(error as Error);
+      if (["no-leader", "outdated"].includes((error as Failure).code)) this.rejectAll(error as Error);
       else for (const { reject } of this.#take()) reject(error as Error);
     }
   }

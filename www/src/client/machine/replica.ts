@@ -1,11 +1,11 @@
 // A page's replica of a state machine: it loads the latest snapshot, and applies the entries after it.
 //
-// Pages also write the snapshots, since servers do not know the rules. Every other page compares a new snapshot
-// with its own state at that entry, which is how a reducer that is not deterministic is detected.
+// Pages also write the snapshots, since servers cannot run the reducer. Every other page compares a new snapshot with
+// its own state at that entry, which detects a nondeterministic reducer.
 //
-// The first entry of a newer version ends the older one. Pages of the older version write a last snapshot there,
-// and stop. A page of the newer version migrates this state, and stores it as a snapshot of its own version, which
-// all newer pages load. Older entries that come later are skipped.
+// The first entry of a newer version retires the older one. Pages of the older version write a final snapshot at that
+// point, and stop. A page of the newer version migrates this state and stores it as a snapshot, which all newer pages
+// load. Later entries of the older version are skipped.
 
 import type { Definition, Failure } from "../api";
 import { failure, type Update } from "../store";
@@ -28,15 +28,19 @@ const recentStates = 32,
   strideStates = 16,
   stride = 64;
 
-/** A snapshot is due this many milliseconds after an entry, or later if the state is large: then at this many
- * characters a millisecond. */
+/**
+ * A snapshot is due snapshotDelay milliseconds after an entry. A large state waits longer, so that on average at most
+ * snapshotRate characters are written per millisecond.
+ */
 const snapshotDelay = 500,
   snapshotRate = 100;
-/** It is due at once when the entries since the last one are longer than this, and than the state. Each counts
- * entryOverhead more than its characters. */
+/**
+ * A snapshot is due immediately when the entries since the last one exceed both maxTail and the state's size. Each
+ * entry counts entryOverhead in addition to its characters.
+ */
 const maxTail = 512 << 10,
   entryOverhead = 128;
-/** How long a page waits for a snapshot that another one should write, in milliseconds. */
+/** How long a page waits for another page to write a snapshot, in milliseconds. */
 const takeOverAfter = 3000;
 const retryAfter = 1000;
 
@@ -44,20 +48,20 @@ export class Replica<S, A> {
   #now: Position<S> | undefined;
   #seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
   #history = new Map<number, Position<S>>();
-  /** The entry of the last snapshot that was loaded or compared, its length, and that of the entries since. */
+  /** The position and size of the last snapshot loaded or compared, and the size of the entries since. */
   #checked = -1;
   #stateSize = 0;
   #tailSize = 0;
   #appliedAt = 0;
-  /** The last entry that this page should take a snapshot of, sooner than other pages. */
-  #responsible = 0;
+  /** This page's latest own entry. Until a snapshot covers it, this page takes one sooner than the others. */
+  #lastOwnEntry = 0;
   /** An entry of a newer version follows #now. */
   #isRetired = false;
   #isClosed = false;
 
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** What the timer waits for. It begins again if this changes. */
-  #awaited = "";
+  /** Identifies the write that the timer is for. The timer restarts if this changes. */
+  #scheduled = "";
   #isWriting = false;
   #reported = "";
 
@@ -74,12 +78,12 @@ export class Replica<S, A> {
     clearTimeout(this.#timer);
   }
 
-  /** Is called when the log has changed. */
-  follow(): void {
+  /** Catches up after the log has changed. */
+  catchUp(): void {
     if (this.#isClosed) return;
     try {
       const snapshot = this.log.snapshot;
-      if (!snapshot) this.#plan("create", 0, () => this.#store({ at: 0, seq: 0, state: this.rules.initial }));
+      if (!snapshot) this.#schedule("create", 0, () => this.#store({ at: 0, seq: 0, state: this.rules.initial }));
       else if (snapshot.version < this.rules.version) this.#upgrade(snapshot);
       else this.#advance(snapshot);
     } catch (error) {
@@ -98,7 +102,7 @@ export class Replica<S, A> {
     if (snapshot.at > this.#checked || snapshot.version > this.rules.version) {
       this.#applyUpTo(snapshot.at);
       if (snapshot.version > this.rules.version) {
-        if (this.#now && this.#now.at < snapshot.at) this.outbox.doubt();
+        if (this.#now && this.#now.at < snapshot.at) this.outbox.rejectUncertain();
         if (this.#now) this.owner.publish(this.#now.state);
         throw this.#outdated(snapshot.version);
       }
@@ -106,10 +110,10 @@ export class Replica<S, A> {
     }
     this.#applyUpTo(Infinity);
     const now = this.#now!;
-    this.outbox.pass(now.at);
+    this.outbox.advanceTo(now.at);
     this.owner.publish(now.state);
     if (this.#isRetired) this.owner.fail(this.#outdated(this.log.entry(now.at + 1)!.version));
-    if (now.at > snapshot.at) this.#planSnapshot(snapshot);
+    if (now.at > snapshot.at) this.#scheduleSnapshot(snapshot);
     else this.#cancel();
   }
 
@@ -122,7 +126,7 @@ export class Replica<S, A> {
       this.#moveTo(applyEntry(this.rules, this.#seed, this.#now, entry, outcomes));
       this.#tailSize += entry.size + entryOverhead;
       if (!outcomes) continue;
-      this.#responsible = this.#now.at;
+      this.#lastOwnEntry = this.#now.at;
       this.outbox.settle(outcomes);
     }
   }
@@ -154,13 +158,13 @@ export class Replica<S, A> {
     }
   }
 
-  #planSnapshot({ at }: Snapshot): void {
-    const isMine = this.#responsible > at,
+  #scheduleSnapshot({ at }: Snapshot): void {
+    const isMine = this.#lastOwnEntry > at,
       limit = Math.max(maxTail, this.#stateSize) * (isMine ? 1 : 2);
     const delay = Math.max(snapshotDelay, this.#stateSize / snapshotRate) * (Math.random() / 2 + (isMine ? 1 : 3));
     const isUrgent = this.#isRetired || this.#tailSize > limit;
-    this.#plan(`snapshot ${at} ${isMine} ${isUrgent}`, isUrgent ? 0 : delay, () => {
-      // In a busy room the others would have forgotten the latest state by the time that the snapshot comes.
+    this.#schedule(`snapshot ${at} ${isMine} ${isUrgent}`, isUrgent ? 0 : delay, () => {
+      // In a busy room, pick a state that the other pages will still remember when the snapshot arrives.
       const now = this.#now!,
         remembered = this.#history.get(now.at - (now.at % stride));
       const isBusy = !this.#isRetired && performance.now() - this.#appliedAt < snapshotDelay / 5;
@@ -168,15 +172,15 @@ export class Replica<S, A> {
     });
   }
 
-  /** Takes the machine over from an older version. */
+  /** Migrates the machine from an older version. */
   #upgrade(snapshot: Snapshot): void {
-    let end = snapshot.at; // of the older version
+    let end = snapshot.at; // the last entry of the older version
     while ((this.log.entry(end + 1)?.version as number) <= snapshot.version) end++;
     if (!this.log.entry(end + 1)) {
-      this.#plan("announce", 0, () => this.owner.announce());
+      this.#schedule("announce", 0, () => this.owner.announce());
       return;
     }
-    this.#plan(`upgrade ${snapshot.at}`, end === snapshot.at ? 0 : takeOverAfter, () => {
+    this.#schedule(`upgrade ${snapshot.at}`, end === snapshot.at ? 0 : takeOverAfter, () => {
       const { at, seq, seed, version } = snapshot,
         old = JSON.parse(this.log.text(snapshot)) as unknown;
       let now = { at, seq, state: this.#migrate(old, version) };
@@ -204,23 +208,25 @@ export class Replica<S, A> {
     }
   }
 
-  /** Runs a write after a delay, unless another one is planned first. A page that writes a large snapshot gets
-   * time to finish. */
-  #plan(what: string, delay: number, write: () => Promise<unknown>): void {
+  /**
+   * Schedules a write, replacing any other that is scheduled. If another page is in the middle of a large snapshot,
+   * it gets time to finish.
+   */
+  #schedule(what: string, delay: number, write: () => Promise<unknown>): void {
     const { writer } = this.log,
       awaited = `${what} ${writer}`;
-    if (this.#isWriting || this.#awaited === awaited) return;
+    if (this.#isWriting || this.#scheduled === awaited) return;
     this.#cancel();
-    this.#awaited = awaited;
+    this.#scheduled = awaited;
     if (writer !== null) delay = Math.max(delay, takeOverAfter);
     if (delay === 0)
-      void this.#run(write); // timers are slow in hidden tabs
+      void this.#run(write); // timers are throttled in hidden tabs
     else this.#timer = setTimeout(() => void this.#run(write), delay);
   }
 
   #cancel(): void {
     clearTimeout(this.#timer);
-    this.#awaited = "";
+    this.#scheduled = "";
   }
 
   async #run(write: () => Promise<unknown>): Promise<void> {
@@ -228,7 +234,7 @@ export class Replica<S, A> {
     try {
       written = write();
     } catch (error) {
-      // of migrate
+      // thrown by migrate
       this.#abort(error);
       return;
     }
@@ -241,7 +247,7 @@ export class Replica<S, A> {
         console.error(this.#failure(code, `cannot store its state: ${(this.#reported = message)}`));
       }
       if (code !== "mismatch" && !this.#isClosed) {
-        if (!this.#now && this.outbox.isStored) this.outbox.doubt();
+        if (!this.#now && this.outbox.isStored) this.outbox.rejectUncertain();
         await new Promise((done) => {
           setTimeout(done, retryAfter);
         });
@@ -249,7 +255,7 @@ export class Replica<S, A> {
       }
     }
     this.#isWriting = false;
-    this.follow(); // the same write is planned again only after a failure: the log may not show its effect yet
+    this.catchUp(); // this reschedules the same write only after a failure, since the log may not show a success yet
   }
 
   async #store(position: Position<S>): Promise<void> {

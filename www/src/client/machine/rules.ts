@@ -5,7 +5,7 @@ import { failure } from "../store";
 import { frozen } from "./json";
 import type { Entry, Position } from "./log";
 
-/** What has become of an action: the state after it, or the reason why it was refused. */
+/** The outcome of an action: the resulting state, or the reason why it was rejected. */
 export type Outcome<S> = { state: S } | { error: Error };
 
 /** Checks the arguments of machine(), and returns the definition with its defaults. */
@@ -23,7 +23,7 @@ export function checked<S, A>(name: unknown, definition: Definition<S, A>): Requ
   return { initial: frozen("initial", initial), reduce, version, migrate };
 }
 
-/** Applies the actions of the entry that follows a position. outcomes gets one item for each. */
+/** Applies the actions of the entry that follows a position, appending each one's outcome to `outcomes`. */
 export function applyEntry<S, A>(
   { reduce }: Definition<S, A>,
   seed: number,
@@ -48,16 +48,16 @@ export function applyEntry<S, A>(
 export function resultOf<S>(call: "reduce" | "migrate", result: S, before?: S): S {
   if (result === undefined) throw failure("invalid", `${call} returned undefined: it must return the next state`);
   if (result instanceof Promise) {
-    result.catch(() => {}); // or else every page gets an unhandled rejection, which ends Node
+    result.catch(() => {}); // otherwise every page would get an unhandled rejection, which terminates Node
     throw failure("invalid", `${call} returned a Promise: it must not be async`);
   }
   return frozen("state", result, before);
 }
 
-/** How the engines say that an object is frozen. */
+/** Matches the messages of JavaScript engines about modifying a frozen object. */
 const mutation = /read.?only|not extensible|non-configurable|(Cannot|Unable to) delete|non-writable/i;
 
-/** Returns what a reducer has thrown as an Error with a code. */
+/** Converts whatever a reducer has thrown to an Error with a code. */
 function rejection(thrown: unknown): Error {
   if (thrown instanceof TypeError && mutation.test(thrown.message)) {
     const advice = "reduce must not change the state: return a new one, such as { ...state, n: state.n + 1 }";
@@ -68,7 +68,7 @@ function rejection(thrown: unknown): Error {
   return Object.assign(failure(code, message ?? String(thrown)), { cause: thrown });
 }
 
-/** Returns the random numbers of one action: a Weyl sequence, hashed. Stored logs depend on them. */
+/** Returns an action's random generator: a hashed Weyl sequence. It must not change, since stored logs depend on it. */
 function randomOf(seed: number, seq: number): () => number {
   let counter = mix(seed ^ mix(seq));
   return () => mix((counter = (counter + 0x9e3779b9) | 0)) / 2 ** 32;

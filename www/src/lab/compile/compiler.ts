@@ -1,6 +1,6 @@
 // The messages between the page and compiler.worker.ts, and explanations of the compiler's errors.
 
-import { Questions } from "../../client/requests";
+import { Requests } from "../../client/requests";
 import { loadScript } from "../../client/program";
 import { isUsed } from "./constraint";
 import { joinImports, packagesByName } from "../editor/imports";
@@ -171,7 +171,7 @@ const restAfter = 10_000;
 /** The page's end of the compiler's Worker. The Worker needs 0.3 GB, so it ends while the student rests. The page
  * keeps the compiled modules, and with them all that the browser has optimised. */
 export class Compiler {
-  #questions = new Questions<Result>();
+  #questions = new Requests<Result>();
   #packages: ReadonlyMap<string, string>;
   #script: Promise<string>;
   #worker: Promise<Worker> | undefined;

@@ -38,7 +38,7 @@ const coming = awaited
 
 /** The room's program. */
 let program: Server<FromProgram> | undefined;
-const tell = (asked: ToProgram, hand?: Transferable[]): void => program?.tell(asked, hand);
+const tell = (asked: ToProgram, hand?: Transferable[]): void => program?.post(asked, hand);
 const server: RoomServer = new RoomServer(scripts, tell, () => ({ me: model.state!.me, seats: model.seats.length }));
 const model: RoomModel = new RoomModel({
   server,

@@ -1,7 +1,7 @@
 // The server in a room's tab. The student's program runs in its sandbox. The room's program
 // (wasm/cmd/labroom) carries its calls and stores the state that it saves.
 
-import { Questions } from "../../client/requests";
+import { Requests } from "../../client/requests";
 import { Program, type Seats, type Printed } from "../run/program";
 import type { ToProgram } from "./api";
 import { Sandbox } from "../run/sandbox";
@@ -16,7 +16,7 @@ export class RoomServer {
   #number = 0;
   /** Ends the server; undefined if no server runs. */
   #running: AbortController | undefined;
-  #asked = new Questions<string>();
+  #asked = new Requests<string>();
   /** The reason why no server runs, in one line and in full. */
   why = { line: "", text: "" };
   printed: Printed = { text: "", dropped: 0 };

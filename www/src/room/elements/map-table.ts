@@ -2,7 +2,7 @@
 // keys in alphabetical order.
 
 import type { State } from "../../client/api";
-import type { Top } from "../../client/client";
+import type { Preview } from "../../client/client";
 import { h, renew, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { count } from "../../ui/labels";
@@ -55,7 +55,7 @@ export class MapTable extends HTMLElement {
     this.#show(await live.api!.first().catch(() => ({ count: 0, entries: [] })), first);
   }
 
-  #show({ count: all, entries }: Top, quietly: boolean): void {
+  #show({ count: all, entries }: Preview, quietly: boolean): void {
     const visible = new Set(entries.map(([key]) => key));
     for (const [key, row] of this.#rows) {
       if (visible.has(key)) continue;
