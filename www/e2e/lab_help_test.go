@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp/kb"
 
 	"tabraft/raft/util/must"
@@ -44,7 +45,7 @@ func TestLabPageHelps(t *testing.T) {
 	tb.labPress(".problems", "Add the import")
 	// The page checks the files, and builds them once when its compiler has come. Either can be the last.
 	waitTrue(t, tb, "files without a mistake", labBuildTimeout,
-		`/No mistakes|Compiled in/.test(document.querySelector(".build").textContent)`)
+		`/No compile errors|Compiled in/.test(document.querySelector(".build").textContent)`)
 
 	system, err := os.ReadFile(everySystemCall)
 	must.Succeed(t, err)
@@ -60,16 +61,15 @@ func TestLabPageHelps(t *testing.T) {
 		t.Errorf("%q: it %s: %s\n%s", r.Again, r.State, r.Line, r.Output)
 	}
 	tb.labPress("#test-InitialElection2A", "What happened?")
-	waitText(t, tb, "#test-InitialElection2A .picture", "This is the beginning", labRunTimeout)
-	tb.eval(`document.querySelector("#test-InitialElection2A .scroller").focus()`, nil)
-	waitFor(t, "a message in the diagram", spreadTimeout, func() error {
-		tb.press(kb.ArrowDown)
-		return tb.tryEval(`if (!document.querySelector("#test-InitialElection2A .picture .actions").checkVisibility()) throw new Error("not yet")`, nil)
-	})
-	tb.labPress("#test-InitialElection2A .picture", "Or never?")
-	waitText(t, tb, "#test-InitialElection2A .beside", "The runs differ from", labRunTimeout)
-	tb.eval(`document.querySelector("#test-InitialElection2A .more").open = true`, nil)
+	waitText(t, tb, "#test-InitialElection2A .trace", "requests votes for term 1", labRunTimeout)
+	tb.press(kb.ArrowDown)
+	tb.labPress("#test-InitialElection2A .message", "Or never?")
+	waitText(t, tb, "#test-InitialElection2A h3", "Still passes if", labRunTimeout)
+	tb.press(kb.Escape)
+	tb.eval(`document.querySelector("#test-InitialElection2A .variables").open = true`, nil)
 	waitText(t, tb, "#test-InitialElection2A .variables", "votedFor", labRunTimeout)
+	tb.press(kb.Escape)
+	insertLines(t, tb)
 
 	var looped struct{ Place, Verdict, Line string }
 	err = tb.evalWithin(labBuildTimeout, `(async () => {
@@ -84,6 +84,25 @@ func TestLabPageHelps(t *testing.T) {
 	_, line, _ := strings.Cut(looped.Place, ":")
 	waitText(t, tb, "#test-InitialElection2A > .actions", "Go to ticker, line "+line, labRunTimeout)
 	goOnWithDatabase(t, tb)
+}
+
+// insertLines replaces a selection by several lines as an input method does, and checks that nothing else changes.
+func insertLines(t *testing.T, tb *tab) {
+	t.Helper()
+	const lines = "// one\n\t// two\n\n// three"
+	tb.eval(`lab.write("lines.go", "package raft\n\n// a\n// b\n\n// c\n// d\n")`, nil)
+	tb.labPress(".files", "lines.go")
+	tb.press(kb.ArrowDown + kb.ArrowDown)
+	for range 2 {
+		mustCall(tb, input.DispatchKeyEvent, input.DispatchKeyEventParams{
+			Type: kb.KeyDown, Modifiers: 8 /* Shift */, Key: "ArrowDown", Code: "ArrowDown", WindowsVirtualKeyCode: 40,
+		})
+	}
+	mustCall(tb, input.InsertText, input.InsertTextParams{Text: lines})
+	waitTrue(t, tb, "the inserted lines", spreadTimeout, fmt.Sprintf(`(() => {
+		const { text } = lab.files().find(({ name }) => name === "lines.go");
+		return text === %q || JSON.stringify(text);
+	})()`, "package raft\n\n"+lines+"\n// c\n// d\n"))
 }
 
 // goOnWithDatabase completes the Raft in the page, adds part E, and fills its gaps.

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"tabraft/raft/util/tier"
 )
 
@@ -35,7 +37,8 @@ func TestLabPage(t *testing.T) {
 	})
 	t.Run("many seeds", func(t *testing.T) {
 		tb.labEnter("Runs of each test for Many seeds", 6)
-		tb.labPress("#test-BasicAgree2B", "Many seeds")
+		tb.click("[aria-label^=BasicAgree]")
+		tb.labPress("section.controls", "Repeat BasicAgree")
 		waitFor(t, "six runs", labRunTimeout, func() error {
 			r, err := tb.labRow("BasicAgree2B")
 			if err == nil && r.Rate != "6 of 6 passed" {
@@ -47,7 +50,7 @@ func TestLabPage(t *testing.T) {
 
 	t.Run("thousands of runs, stopped", func(t *testing.T) {
 		tb.labEnter("Runs of each test for Many seeds", 200)
-		tb.labPress("section.controls", "Many seeds")
+		tb.labPress("section.controls", "Repeat all parts")
 		if slowest := pageDelay(tb, time.Second); slowest > mostDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
@@ -62,12 +65,15 @@ func TestLabPage(t *testing.T) {
 		tb.eval(`void lab.run("Persist12C", 1)`, nil)
 		const panel = "#test-Persist12C"
 		tb.waitLabTest("Persist12C")
-		waitText(t, tb, panel+" > .actions", "Would the course fail it?", labRunTimeout)
-		waitTrue(t, tb, "the button", labRunTimeout, `[...document.querySelectorAll("`+panel+` > .actions button")]
-			.some((b) => b.textContent.includes("course") && !b.hidden && (b.click(), true))`)
-		waitText(t, tb, panel+" .course", "The course's own steps pass; the lab found this beyond them. No harm",
-			labRunTimeout)
+		waitText(t, tb, panel+" .state", "passed, with a finding", labRunTimeout)
+		waitText(t, tb, panel+" .course", "Passes", labRunTimeout)
+		waitText(t, tb, panel+" .course", "Lab check", labRunTimeout)
 		wantReadable(t, tb, "lab, two results")
+	})
+	t.Run("the debugger", func(t *testing.T) {
+		s.patch("election.go", " || rf.currentTerm != args.Term || !reply.VoteGranted", " || !reply.VoteGranted")
+		at = tb.waitBuilt(at)
+		debugFailure(t, b.open(url+"lab/#test=Figure8Unreliable2C&seed=3"))
 	})
 
 	for _, c := range []struct{ name, file, old, replacement, test, words string }{
@@ -129,6 +135,39 @@ func TestLabPage(t *testing.T) {
 			t.Errorf("console, %s: %s", m.Type, m.Text)
 		}
 	}
+}
+
+// debugFailure uses the debugger with the keyboard, in a tab that a link to a failing run has opened.
+func debugFailure(t *testing.T, tb *tab) {
+	defer tb.close()
+	const (
+		panel = "#test-Figure8Unreliable2C"
+		fault = panel + " .text[data-tag=fault]"
+		// The headline and the fault are in view, and nothing covers them.
+		inView = `["` + panel + ` h3", "` + fault + `"].every((selector) => {
+			const element = document.querySelector(selector), { left, top, bottom } = element.getBoundingClientRect();
+			return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + 2, y)));
+		})`
+	)
+	tb.view(1366, 768, "light")
+	waitText(t, tb, fault, "becomes leader", labBuildTimeout)
+	waitTrue(t, tb, "the fault to be in view", spreadTimeout, inView)
+	waitText(t, tb, panel+" .message", "The decisive message", spreadTimeout)
+	tb.click(panel + " .toolbar input") // all steps
+	tb.eval(`document.querySelector("`+panel+` .trace").scrollTop = 0`, nil)
+	waitTrue(t, tb, "the fault to be out of view", spreadTimeout, "!"+inView)
+	tb.press("f")
+	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
+	tb.click(panel + " .toolbar input")
+	tb.press("w")
+	waitTrue(t, tb, "the answer to What if", labRunTimeout,
+		`/^(Still fails|Now passes) if /.test(document.querySelector("`+panel+` h3").textContent)`)
+	waitText(t, tb, panel+" .trace .head", "With the message delayed", spreadTimeout)
+	wantReadable(t, tb, "lab, what if") // also finds texts that overlap or lack contrast
+	tb.press(kb.Escape)
+	wantReadable(t, tb, "lab, debugger")
+	tb.press(kb.Escape)
+	waitText(t, tb, ".summary", "of 1 test passed", spreadTimeout)
 }
 
 // wholeSuite runs all tests once.

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -53,13 +54,11 @@ func TestFirstGapInThePage(t *testing.T) {
 	var said string
 	tb.eval(`said.join(" | ")`, &said)
 	// If the compiler arrives while somebody types, it refuses half a line first.
-	results := strings.Count(said, "Compiling… | Compiled in ") +
-		strings.Count(said, "Compiling… | Go does not accept ")
+	results := len(regexp.MustCompile(`Compiling… \| (Compiled in|\d+ compile error)`).FindAllString(said, -1))
 	if !contains(said, "Compiling… | Compiled in ") || strings.Count(said, "Compiling…") != results {
 		t.Errorf("until the tests began, the page said: %s", said)
 	}
-	// The tests of later gaps wait until the student comes to them.
-	waitText(t, tb, ".summary", "1 of 1 tests passed. 2 more come with later gaps.", labRunTimeout)
+	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the one verdict, although the test passes
 	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 6 cases fails.", labRunTimeout)
 	waitText(t, tb, ".rows [data-right=false]", "your reply was lost. S0 asks again.", labRunTimeout)
 	tb.waitGaps("1 When to vote, 2 A new term")
@@ -70,6 +69,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	})()`, nil)
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, 2 A new term")
+	// The tests of later gaps wait until the student comes to them.
+	waitText(t, tb, ".summary", "1 of 1 test passed. 2 more come with later gaps.", labRunTimeout)
 	waitFor(t, "the way to the next gap", labRunTimeout, func() error {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
 	})
@@ -80,7 +81,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	// The result names the broken rule, shows the student's own variables, and links to the gap that is
 	// still open.
 	waitText(t, tb, "#test-ReElection2A:not([hidden]) .rest", "The rule: A server that has not voted", labRunTimeout)
-	tb.eval(`document.querySelector("#test-ReElection2A .more").open = true`, nil)
+	tb.eval(`document.querySelector("#test-ReElection2A .variables").open = true`, nil)
 	waitText(t, tb, "#test-ReElection2A .variables", "votedFor", labRunTimeout)
 	waitText(t, tb, "#test-ReElection2A > .actions", "Go to gap 2: A new term", labRunTimeout)
 	wantReadable(t, tb, "lab, failed")
@@ -240,12 +241,14 @@ func findBug(t *testing.T, tb *tab) {
 	t.Helper()
 	waitText(t, tb, ".panel", "Run 1 of 10", loadTimeout)
 	tb.eval(`(async () => {
-		const [{ story, finding, code }] = await (await fetch(document.querySelector("meta[name=bugs]").content)).json();
+		const [{ finding, code }] = await (await fetch(document.querySelector("meta[name=bugs]").content)).json();
 		const press = (selector, text) => [...document.querySelectorAll(selector + " button")].find((button) => button.textContent === text).click();
-		const { proof, server } = story.events.at(-1), { at } = story.events[proof.at(-1)];
-		document.querySelector("story-diagram").dispatchEvent(new CustomEvent("seek", { detail: { at, place: 0, server } }));
-		document.querySelector(".acts [aria-current]").click();
-		press(".acts", finding.sentence);
+		for (const step of document.querySelectorAll(".trace [role=option]:not(.fold)")) {
+			if (!document.querySelector(".selected")) break; // found
+			step.click();
+			press(".selected", "This step is wrong");
+		}
+		press(".choices", finding.sentence);
 		press(".code", code.lines[code.from]);
 	})()`, nil)
 	waitText(t, tb, ".panel", "What the author thought", loadTimeout)

@@ -130,7 +130,7 @@ func TestPagesAreReadable(t *testing.T) {
 		{"learn/", ".goals"},
 		{"learn/#lesson=8", ".goals"},
 		{"learn/#lesson=12", ".goals"},
-		{"lab/bugs/", ".acts, .panel h2"},
+		{"lab/bugs/", ".trace, .panel h2"},
 		{"lab/exam/", ".choices button"},
 		{"docs/", "main h1"},
 		{"docs/learn/lessons/", "main iframe"},

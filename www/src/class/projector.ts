@@ -2,8 +2,8 @@
 // names: the teacher's page sends only sums.
 
 import { addressParts, button, h, say, set } from "../ui/dom";
-import { evidenceIn } from "../lab/results/evidence";
-import { StoryDiagram } from "../pictures/diagram";
+import { analyze } from "../lab/results/evidence";
+import { Trace } from "../pictures/trace";
 import type { Story } from "../pictures/story";
 import { qrCode } from "../ui/qr";
 import { applyTheme } from "../ui/theme";
@@ -11,7 +11,6 @@ import { mistakeWords, type Asked, type Picture, type Sum } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
 applyTheme();
-customElements.define("story-diagram", StoryDiagram);
 
 const channel = new BroadcastChannel(projectorChannel);
 const ask = (message: ToTeacher) => channel.postMessage(message);
@@ -120,15 +119,13 @@ function bars({ about, text, choices, right, why }: Asked): HTMLElement[] {
 
 /** Shows what happened in a run, at the mistake. */
 function openRun(title: string, story: Story): void {
-  const diagram = document.createElement("story-diagram");
-  run.replaceChildren(h("h1", {}, title), diagram, button("Close", closeRun));
+  const trace = new Trace();
+  run.replaceChildren(h("h1", {}, title), trace.element, button("Close", closeRun));
   run.hidden = false;
   content.hidden = true;
   try {
-    const { story: shown, proof, at } = evidenceIn(story);
-    diagram.setStory(shown);
-    diagram.prove(proof);
-    diagram.centre(at);
+    const track = analyze({ story, verdict: "failed" });
+    trace.show([track], track.fault);
   } catch {
     closeRun(); // the story came from a student's browser, and can be anything
   }

@@ -10,7 +10,7 @@ import { at, leaveFrames } from "../ui/site";
 import { storeForOffline } from "../ui/offline";
 import { applyTheme } from "../ui/theme";
 import { count } from "../ui/labels";
-import { readVariant } from "./run/what-if";
+import { readVariant } from "./run/variant";
 import type { Builds } from "./compile/builds";
 import { Compiler, type Lab, type Large } from "./compile/compiler";
 import { type Workspace, showsFolder } from "./workspace/workspace";
@@ -81,7 +81,7 @@ function large(name: string): Large {
 }
 
 /** Opens the Raft and runs the test that the address names. */
-async function followLink({ files, runs, builds }: Model, workspace: Workspace): Promise<void> {
+async function followLink({ files, runs, builds, debug }: Model, workspace: Workspace): Promise<void> {
   const asked = linkFields(location.hash),
     run = asked.get("test") ?? "",
     seed = Number.parseInt(asked.get("seed") ?? "", 10);
@@ -104,9 +104,11 @@ async function followLink({ files, runs, builds }: Model, workspace: Workspace):
   await workspace.goTo(Number(asked.get("gap")), asked.get("part") ?? undefined);
   const test = runs.find(run);
   if (!test || !Number.isSafeInteger(seed) || seed < 1) return;
-  await runs.run(test, seed);
+  await debug.reproduce(test, seed);
   const variant = readVariant(asked.get("what") ?? "");
-  if (variant) await runs.beside(test).show(variant);
+  if (!variant) return;
+  await debug.inspect(test);
+  await runs.investigation(test).open(variant);
 }
 
 /** Goes to questions about the student's own Raft. If it does not pass enough short runs, they are

@@ -194,7 +194,7 @@ test("files that Go does not accept do not run, and the cursor stays", async () 
   assert.deepEqual(await model.runs.runPart(), []);
   assert.deepEqual(
     [runs.length, model.builds.refused, places, model.files.open],
-    [0, "Go does not accept leader.go:2.", [], open],
+    [0, "compile error at leader.go:2.", [], open],
   );
   model.files.write("leader.go", "package raft\n");
   assert.equal(model.builds.refused, "");
@@ -207,10 +207,7 @@ test("types are checked when the student rests", async () => {
   assert.deepEqual(model.builds.problems, []);
   mock.timers.tick(300);
   await settle();
-  assert.deepEqual(
-    [model.builds.problems.length, model.builds.status, compiled.length],
-    [1, "Go does not accept one thing.", 0],
-  );
+  assert.deepEqual([model.builds.problems.length, model.builds.status, compiled.length], [1, "1 compile error", 0]);
 });
 
 test("a missing import is added to its file", () => {
@@ -553,18 +550,55 @@ test("the program keeps back what the teacher has closed, and the page forgets t
   assert.equal(outcome?.line, "it fails");
 });
 
-test("a run that has passed gets its story when another one stands beside it, as after a link", async () => {
-  const told = (second: number) => {
-    const note = (at: number) => ({ at, kind: "note", server: null, text: "", by: "test" });
-    return { servers: [], events: [note(0), note(second)], end: 9 };
-  };
-  const { model } = begin(({ story, changes }) => ({
-    verdict: "passed",
-    ...(story && { story: told(changes ? 2 : 1) }),
-  }));
-  const test = model.runs.find("First")!,
-    beside = model.runs.beside(test);
-  await model.runs.run(test, 3);
-  await beside.show({ test: test.test.id, seed: 3, changes: [{ call: 1, lost: true }] });
-  assert.deepEqual([test.shown?.story?.events[1]?.at, beside.first?.at], [1, 2]);
+test("the debugger opens at a failure, unless an unfilled gap explains it or the student has typed on", async () => {
+  const { model } = begin(({ seed }) => failed(seed === "1" ? "vote-refused" : "double-vote"));
+  const first = model.runs.find("First")!;
+  await model.runs.run(first, 1);
+  assert.equal(model.debug.active, false);
+  await model.runs.run(first, 2);
+  assert.equal(model.debug.active, true);
+  model.debug.close();
+  first.changed.on(() => first.state === "running" && model.files.write("word.go", "package raft\n"));
+  await model.runs.run(first, 2);
+  assert.equal(model.debug.active, false);
+  await model.debug.reproduce(first, 1); // as a link does
+  assert.equal(model.debug.active, true);
+});
+
+test("the search for a shorter failure changes neither the displayed run nor the counts", async () => {
+  const { model } = begin(({ seed, shorten }) =>
+    shorten ? {} : seed === "5" ? failed("another-rule", 100) : failed("double-vote", seed === "7" ? 2000 : 9000),
+  );
+  const first = model.runs.find("First")!;
+  const investigation = model.runs.investigation(first);
+  await model.runs.run(first, 3);
+  const before = JSON.stringify([model.runs.results, model.runs.done]);
+  await investigation.findShorter();
+  assert.deepEqual([investigation.shorter?.variant.seed, investigation.current?.variant.seed], [7, 3]);
+  assert.equal(JSON.stringify([model.runs.results, model.runs.done]), before);
+  await model.runs.run(first, 4);
+  assert.equal(investigation.shorter, undefined);
+});
+
+test("a what-if run repeats the displayed run with one message delayed", async () => {
+  const { model, runs } = begin(({ changes }) => (changes ? { verdict: "passed" } : failed("double-vote")));
+  const first = model.runs.find("First")!;
+  const investigation = model.runs.investigation(first);
+  await model.runs.run(first, 3);
+  await investigation.ask(9, false);
+  assert.deepEqual([runs.at(-1)?.seed, runs.at(-1)?.changes], ["3", [{ call: 4, reply: true, late: 4e8 }]]);
+  assert.deepEqual([investigation.whatIf?.outcome?.verdict, first.state, first.runs], ["passed", "failed", 1]);
+});
+
+test("a finding in a run that passes the course's test is not called a failure", async () => {
+  const { model } = begin(({ seed }) => {
+    const run = failed("double-vote", Number(seed) * 1000);
+    return seed === "2" ? run : { verdict: "passed", beyond: run.failure };
+  });
+  const first = model.runs.find("First")!;
+  await model.runs.run(first, 1);
+  assert.equal(first.words, "passed, with a finding");
+  Object.assign(model.runs, { times: 3, seed: 1 });
+  await model.runs.many([first]);
+  assert.deepEqual([first.words, first.shown?.seed], ["failed", 2]);
 });

@@ -5,6 +5,7 @@ import { Builds, type CompilerCalls, type First } from "./compile/builds";
 import type { Lab } from "./compile/compiler";
 import { Files } from "./editor/files";
 import { Gaps } from "./gaps/gaps";
+import { DebugMode } from "./results/debug-mode";
 import { Runs } from "./run/runs";
 import type { Sandbox } from "./run/sandbox";
 
@@ -26,6 +27,7 @@ export class Model {
   readonly builds: Builds;
   readonly runs: Runs;
   readonly gaps: Gaps;
+  readonly debug: DebugMode;
 
   constructor(
     lab: Pick<Lab, "tests" | "services" | "starts" | "gaps" | "help">,
@@ -35,6 +37,7 @@ export class Model {
     this.builds = new Builds(this.files, sandbox, compiler, first);
     this.runs = new Runs(lab, this.files, this.builds, width);
     this.gaps = new Gaps(this.files, this.runs, lab);
+    this.debug = new DebugMode(this.runs, this.gaps, this.files);
     this.builds.built.on((program) => void this.gaps.check(program));
   }
 

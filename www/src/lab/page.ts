@@ -1,9 +1,8 @@
 // Draws the page of the lab: the way through the gaps, the code, the tests, and the result of one.
 
-import { button, h, onKey, set } from "../ui/dom";
+import { button, h, onKey, popover, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { SafariNote } from "../room/elements/safari-note";
-import { StoryDiagram } from "../pictures/diagram";
 import { at } from "../ui/site";
 import { LabBench } from "./results/test-runner";
 import { CodeEditor } from "./editor/code-editor";
@@ -15,7 +14,6 @@ import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
 import { nextService } from "./gaps/next-service";
 import { recordProgress } from "./gaps/progress";
-import type { Outcome } from "./run/program";
 import type { Reader } from "./workspace/reader";
 import { TestPanel } from "./results/test-panel";
 
@@ -26,7 +24,9 @@ customElements.define("safari-note", SafariNote);
 customElements.define("lab-test", TestPanel);
 customElements.define("lab-bench", LabBench);
 customElements.define("code-editor", CodeEditor);
-customElements.define("story-diagram", StoryDiagram);
+
+/** On a screen this wide, the debugger opens with the editor beside it. */
+const wideScreen = "(min-width: 1800px)";
 
 export function drawPage(
   model: Model,
@@ -67,18 +67,11 @@ export function drawPage(
           "nav",
           { class: "actions" },
           workspace.menu,
-          button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
-          h("a", { href: at("lab/bugs/") }, "Find the bug"),
-          h("a", { href: "#exam", title: "Ten questions about a run of your own Raft" }, "Questions"),
-          h(
-            "a",
-            {
-              href: at("lab/room/#new&n=6&shards"),
-              target: "_blank",
-              rel: "noopener",
-              title: "A database of two groups, in real tabs",
-            },
-            "Shards",
+          popover(
+            "More",
+            button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
+            h("a", { href: at("lab/bugs/") }, "Find the bug"),
+            h("a", { href: "#exam", title: "Ten questions about runs of your own Raft" }, "Questions"),
           ),
         ),
       ),
@@ -87,7 +80,7 @@ export function drawPage(
     h("safari-note" as "div", { for: "lab" }),
     main,
   );
-  shareWidth(main, model);
+  followDebugMode(main, editor, model);
   recordProgress(model);
   bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
   bench.addEventListener("runintabs", runInTabs);
@@ -111,17 +104,14 @@ export function drawPage(
   return { workspace, editor, figure };
 }
 
-/** Gives most of the width to a new failure, and to the code when somebody goes there. */
-function shareWidth(main: HTMLElement, { runs, files }: Model): void {
-  let seen: Outcome | undefined;
-  const show = () => {
-    seen = runs.selected?.shown;
-    set(main, "data-failed", seen?.verdict === "failed");
+/** Switches between the editor with the tests and the debugger. */
+function followDebugMode(main: HTMLElement, editor: CodeEditor, { debug, runs }: Model): void {
+  debug.showsCode = matchMedia(wideScreen).matches;
+  const draw = () => {
+    const closed = main.hasAttribute("data-debug") && !debug.active;
+    set(main, "data-debug", debug.active);
+    set(main, "data-code", debug.showsCode);
+    if (closed) editor.focus();
   };
-  runs.changed.on(() => {
-    if (runs.selected?.shown !== seen) show();
-  });
-  runs.asked.on(show);
-  main.addEventListener("seek", show);
-  files.shown.on(() => set(main, "data-failed", false));
+  for (const emitter of [debug.changed, runs.changed]) emitter.on(draw);
 }

@@ -66,6 +66,8 @@ export interface MessageSent {
    * one before an AppendEntries' entries, or the last one in a snapshot. Index 0 means none. */
   index?: number;
   indexTerm?: number;
+  /** The leaderCommit of an AppendEntries request. */
+  commit?: number;
   /** A description of the message, for people who click it. */
   text: string;
   /** When it will arrive, if that is known. */
@@ -85,9 +87,21 @@ export type StoryEvent = { at: number } & (
   | { kind: "answered"; operation: number; text: string }
   /** What a person did, or what a server or a test says. */
   | { kind: "note"; server: number | null; text: string; by: "person" | "raft" | "test" }
-  /** A rule was broken. proof has the places of the events that show it. */
-  | { kind: "broken"; server: number | null; rule: string; text: string; proof?: number[] }
+  | ({ kind: "broken" } & Violation)
 );
+
+/** A broken rule. */
+export interface Violation {
+  server: number | null;
+  rule: string;
+  text: string;
+  /** The places of the events that prove the violation. */
+  proof?: number[];
+  /** The offending server and the servers that appear in the proof. */
+  involved?: number[];
+  /** The number of the message whose delivery led to the violation. */
+  decisive?: number;
+}
 
 /** From a time on, these groups serve a shard. There is none while it travels. */
 export interface ShardChange {
@@ -102,6 +116,18 @@ export interface Story {
   events: StoryEvent[];
   end: number;
   shards?: ShardChange[];
+  /** The real values of the commands that the story calls a, b, c. */
+  commands?: Record<string, string>;
+}
+
+/** Returns the index of a term's color. The six colors repeat. */
+export function tintOf(term: number): number {
+  return term % 6;
+}
+
+/** Formats a time of a story: "1.581 s". */
+export function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
 }
 
 /** Returns the events that prove the broken rule at the end of a story, and the time of the last one.
@@ -196,7 +222,9 @@ function happen(moment: Moment, event: StoryEvent): void {
     }
     case "log": {
       const now = moment.servers[event.server];
-      now?.log.splice(Math.max(0, event.from - now.firstIndex), Infinity, ...event.entries);
+      if (!now) return;
+      const compacted = Math.max(0, now.firstIndex - event.from); // entries that the snapshot covers
+      now.log.splice(event.from + compacted - now.firstIndex, Infinity, ...event.entries.slice(compacted));
       return;
     }
     case "sent":

@@ -156,22 +156,6 @@ function plainly({ reply, entries, type }: MessageSent): string {
   return reply ? "answer" : entries?.length ? "message" : type.includes("Vote") ? "request" : type;
 }
 
-/** Returns which message of a story it is, and the server that it goes to: "S1's request for a vote in term 2" and
- * "S0". */
-export function whichMessage({ servers }: Story, message: MessageSent): [string, string] {
-  const { type, term, reply, entries } = message,
-    name = (index: number) => servers[index]?.name ?? "?";
-  const request =
-    type === "RequestVote"
-      ? `request for a vote in term ${term}`
-      : type !== "AppendEntries"
-        ? type
-        : entries?.length
-          ? `message with entries in term ${term}`
-          : `heartbeat in term ${term}`;
-  return [`${name(message.from)}'s ${reply ? `answer to the ${request}` : request}`, name(message.to)];
-}
-
 /** Returns a message's name: "RequestVote", "the reply to RequestVote". */
 export function kindOf(message: MessageSent): string {
   return message.reply ? `the reply to ${message.type}` : message.type;

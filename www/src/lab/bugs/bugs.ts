@@ -1,29 +1,31 @@
-// /lab/bugs/ shows runs of Rafts that have one bug each. People find out which server made the
-// mistake and when, which rule it broke, and which line is wrong. The runs are recorded when the
-// site is made: see raft/lab/tool/mutants/puzzle.go.
+// /lab/bugs/ shows runs of Rafts that have one bug each. The reader finds the faulty step, the rule that it breaks,
+// and the line of code that caused it. raft/lab/tool/mutants/puzzle.go records the runs when the site is built.
 
 import { button, h, say, set } from "../../ui/dom";
 import { PageHeader } from "../../room/elements/page-header";
-import { StoryDiagram, type Seek } from "../../pictures/diagram";
-import { StoryLogs } from "../../pictures/logs";
-import { momentOf, type Story, type StoryEvent } from "../../pictures/story";
+import { stateTable } from "../../pictures/state-table";
+import { messageFields } from "../../pictures/step-text";
+import { laneName, stepAt, stepsOf, type Step } from "../../pictures/steps";
+import { seconds, type Story, type Violation } from "../../pictures/story";
+import { legend, Trace } from "../../pictures/trace";
+import type { Track } from "../../pictures/trace-rows";
 import { remember, rememberedAs } from "../../client/web-storage";
 import { applyTheme } from "../../ui/theme";
+import { splitSentence } from "../results/verdict";
 import type { Finding } from "../run/program";
-import { type Act, actor, actsOf, around } from "./acts";
 
-/** broken.Puzzle of raft/lab. The last event of the story is the answer. */
+/** The JSON of mutants.Puzzle. The last event of the story is the violation. */
 interface Puzzle {
   test: string;
   story: Story;
   finding: Finding;
   belief: string;
-  code: Wrong;
+  code: BuggyFunction;
 }
 
-/** A function. Its lines from `from` up to, but not including, `to` are wrong. If there are none,
- * lines are missing there. */
-interface Wrong {
+/** The lines of a function. Those from `from` up to, but not including, `to` are wrong, and `right` replaces them. If
+ * the range is empty, lines are missing there. */
+interface BuggyFunction {
   file: string;
   lines: string[];
   from: number;
@@ -31,288 +33,210 @@ interface Wrong {
   right: string[];
 }
 
-const key = "tabraft.bugs";
-/** The number of acts that are offered before and after the clicked one. */
-const aside = 2;
-/** After this many wrong answers, people can ask for the right one. */
-const enough = 2;
-const choices = 4;
+const storageKey = "tabraft.bugs";
+/** The number of unfolded steps among which the faulty one is hidden. */
+const suspectSteps = 12;
+/** After this many wrong answers, the page offers the solution. */
+const missesBeforeHelp = 2;
+const ruleChoices = 4;
+const logColumns = 6;
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
-customElements.define("story-diagram", StoryDiagram);
-customElements.define("story-logs", StoryLogs);
 
-const diagram = document.createElement("story-diagram");
-const logs = document.createElement("story-logs");
-const panel = h("section", { class: "panel", "aria-label": "Questions" });
-diagram.pale = false;
-logs.most = 6;
-
-async function begin(): Promise<void> {
-  const puzzles = (await (
-    await fetch(document.querySelector<HTMLMetaElement>("meta[name=bugs]")!.content)
-  ).json()) as Puzzle[];
-  const found = new Set<number>(rememberedAs<number[]>(key, []));
-  const steps = puzzles.map((_, i) =>
+async function main(): Promise<void> {
+  const address = document.querySelector<HTMLMetaElement>("meta[name=bugs]")!.content;
+  const puzzles = (await (await fetch(address)).json()) as Puzzle[];
+  const solved = new Set<number>(rememberedAs<number[]>(storageKey, []));
+  const links = puzzles.map((_, i) =>
     h("li", {}, h("a", { href: `#${i + 1}`, "aria-label": `Run ${i + 1}` }, String(i + 1))),
   );
-  document.querySelector(".steps ol")!.append(...steps);
-  document.body.append(h("main", {}, h("section", { class: "run", "aria-label": "The run" }, diagram, logs), panel));
-  let over = new AbortController(); // of the previous search
+  document.querySelector(".steps ol")!.append(...links);
+  const page = document.body.appendChild(h("main"));
   const show = () => {
-    over.abort();
-    over = new AbortController();
     const number = Math.min(Math.max(1, Number.parseInt(location.hash.slice(1), 10) || 1), puzzles.length);
-    const mark = () =>
-      steps.forEach((step, i) => {
-        set(step, "data-done", found.has(i + 1));
-        set(step.firstElementChild!, "aria-current", i + 1 === number ? "step" : false);
+    const markLinks = () =>
+      links.forEach((link, i) => {
+        set(link, "data-done", solved.has(i + 1));
+        set(link.firstElementChild!, "aria-current", i + 1 === number ? "step" : false);
       });
-    mark();
-    new Search(puzzles, number - 1, over, () => {
-      found.add(number);
-      remember(key, JSON.stringify([...found]));
-      mark();
+    markLinks();
+    new PuzzleView(page, puzzles, number - 1, () => {
+      solved.add(number);
+      remember(storageKey, JSON.stringify([...solved]));
+      markLinks();
     });
   };
   addEventListener("hashchange", show);
   show();
 }
 
-/** The search for one bug: three questions, one after another. */
-class Search {
+/** Asks the three questions of one puzzle, one after another. */
+class PuzzleView {
   #puzzle: Puzzle;
-  #broken: StoryEvent & { kind: "broken" };
-  #events: StoryEvent[];
-  #acts: Act[];
-  /** The act that broke the rule, and the acts that prove it. */
-  #deed: Act;
-  #proof: Act[];
-  #isCaught = false;
-  /** True if the page has shown no answer yet. */
-  #alone = true;
-  #list = h("ol", { class: "acts" });
-  /** For the present question: the reply to the last answer, the index of the button for the right
-   * answer, and the number of wrong answers. */
-  #said = h("p");
+  #track: Track;
+  /** The steps that prove the violation. The last one is the fault. */
+  #proof: Step[];
+  #selected: Step | undefined;
+  /** False once the reader has asked for a solution. */
+  #unaided = true;
+  #trace = new Trace((step) => this.#select(step));
+  #state = h("div");
+  #panel = h("section", { class: "panel", "aria-label": "Questions" });
+  #stepText = h("p");
+  #stepFields = h("code");
+  #accuse = button("This step is wrong", () => this.#checkStep(this.#selected!), { class: "primary" });
+  #stepCard = h(
+    "div",
+    { class: "selected" },
+    this.#stepText,
+    this.#stepFields,
+    this.#state,
+    h("div", {}, this.#accuse),
+  );
+  /** The feedback, the place for the "Show me" button, and the number of wrong answers of the current question. */
+  #feedback = h("p");
   #help = h("div");
   #misses = 0;
 
   constructor(
+    page: HTMLElement,
     readonly puzzles: readonly Puzzle[],
     readonly index: number,
-    over: AbortController,
-    readonly done: () => void,
+    readonly onSolved: () => void,
   ) {
-    this.#puzzle = puzzles[index]!;
-    const { story, test } = this.#puzzle;
-    this.#broken = story.events.at(-1) as StoryEvent & { kind: "broken" };
-    this.#events = story.events.slice(0, -1);
-    const open = { ...story, events: this.#events };
-    this.#acts = actsOf(open);
-    this.#proof = (this.#broken.proof ?? []).map((event) => this.#actOf(event));
-    this.#deed = this.#proof.at(-1)!;
-    diagram.setStory({ servers: [], events: [], end: 0 });
-    diagram.setStory(open);
-    diagram.prove([]);
-    diagram.show(this.#events[0]!.at, true);
-    diagram.addEventListener("seek", (event) => this.#look(open, (event as CustomEvent<Seek>).detail), {
-      signal: over.signal,
-    });
-    logs.draw(story.servers, momentOf(open, 0));
-    panel.replaceChildren(
-      h("h2", {}, `Run ${index + 1} of ${puzzles.length}`),
-      h("p", { class: "test" }, `The test: ${test}.`),
+    const { story, test } = (this.#puzzle = puzzles[index]!);
+    const steps = stepsOf(story);
+    this.#proof = (story.events.at(-1) as Violation).proof!.map((place) => stepAt(steps, place)!);
+    const notable = steps.filter((step) => !step.routine || this.#proof.includes(step));
+    const first = Math.max(0, notable.indexOf(this.#fault) - 4 - ((3 * index) % (suspectSteps - 4))); // varies by run
+    const suspects = notable.slice(first, first + suspectSteps);
+    this.#track = { story, steps, visible: new Set([...this.#proof, ...suspects]), tags: new Map() };
+    const run = h("section", { class: "run", "aria-label": "The run" }, this.#trace.element, legend());
+    page.replaceChildren(run, this.#panel);
+    this.#panel.append(
+      h("h2", {}, `Run ${index + 1} of ${puzzles.length}: ${test}`),
       h(
         "p",
         {},
-        "All servers run the same Raft, with one mistake in it. Sooner or later one of them does what Raft forbids.",
+        "Every server runs the same Raft, which has one bug. One of the unfolded steps breaks a rule of Raft.",
       ),
     );
-    this.#ask(
-      "Who does it first, and when?",
-      this.#list,
-      h("p", {}, "Click in the server's column of the diagram, then choose what is wrong."),
-    );
+    this.#ask("Which step breaks a rule first?", h("p", {}, "Select a step to see the servers' state after it."));
+    this.#feedback.before(this.#stepCard);
+    this.#trace.show([this.#track], suspects[0]);
   }
 
-  /** Adds a question. */
+  get #fault(): Step {
+    return this.#proof.at(-1)!;
+  }
+
   #ask(question: string, ...content: Node[]): void {
-    const section = h(
-      "section",
-      {},
-      h("h3", {}, question),
-      ...content,
-      (this.#said = h("p", { role: "status", class: "said" })),
-      (this.#help = h("div", { class: "actions" })),
-    );
-    panel.append(section);
-    if (panel.querySelectorAll("section").length > 1) section.scrollIntoView({ block: "nearest" });
+    this.#feedback = h("p", { role: "status", class: "said" });
+    this.#help = h("div", { class: "actions" });
     this.#misses = 0;
+    const heading = h("h3", { tabindex: -1 }, question);
+    const isFirst = !this.#panel.querySelector("section");
+    this.#panel.append(h("section", {}, heading, ...content, this.#feedback, this.#help));
+    if (!isFirst) heading.focus(); // the button that had the focus is gone
   }
 
-  /** Explains why an answer is wrong. After a few wrong answers, people can ask for the right
-   * one. */
-  #miss(words: string, answer: () => void): void {
-    say(this.#said, words);
-    set(this.#said, "data-state", "failed");
-    if (++this.#misses === enough)
-      this.#help.append(
-        button("Show me", () => {
-          this.#alone = false;
-          answer();
-        }),
-      );
+  /** Gives feedback on a wrong answer. solve answers the question, if the reader asks for that. */
+  #wrong(feedback: string, solve: () => void): void {
+    say(this.#feedback, feedback);
+    set(this.#feedback, "data-state", "failed");
+    if (++this.#misses !== missesBeforeHelp) return;
+    const giveUp = () => {
+      this.#unaided = false;
+      solve();
+    };
+    this.#help.append(button("Show me", giveUp));
   }
 
-  #hit(words: string): void {
-    say(this.#said, words);
-    set(this.#said, "data-state", "good");
+  #correct(feedback: string): void {
+    say(this.#feedback, feedback);
+    set(this.#feedback, "data-state", "good");
     this.#help.remove();
   }
 
-  #name(server: number): string {
-    return this.#puzzle.story.servers[server]!.name;
+  #select(step: Step): void {
+    const { story } = this.#puzzle;
+    const message = step.received ?? step.sent[0];
+    this.#selected = step;
+    say(this.#stepText, `${seconds(step.at)}: ${step.lane === null ? "" : laneName(story, step.lane)} ${step.text}`);
+    say(this.#stepFields, message ? messageFields(message) : "");
+    this.#state.replaceChildren(stateTable(story, step.end, { columns: logColumns, server: step.lane }));
   }
 
-  /** Returns the act to which an event belongs. */
-  #actOf(place: number): Act {
-    const event = this.#events[place]!;
-    const takes = new Map(
-      this.#events.flatMap((sent) => (sent.kind === "sent" ? [[sent.message, sent.to] as const] : [])),
-    );
-    const server = actor(event, takes);
-    return (
-      this.#acts.find((act) => act.at === event.at && act.server === server) ?? {
-        at: event.at,
-        server: server ?? -1,
-        text: "",
-      }
-    );
+  #checkStep(step: Step): void {
+    const fault = this.#fault;
+    const offender = laneName(this.#puzzle.story, fault.lane!);
+    const wrong = (feedback: string) => this.#wrong(feedback, () => this.#showFault());
+    if (step === fault) this.#showFault();
+    else if (this.#proof.includes(step))
+      wrong("This step matters, but it is allowed. Which later step contradicts it?");
+    else if (step.lane === fault.lane)
+      wrong(`${offender} is the right server, but look ${step.start < fault.start ? "later" : "earlier"} in the run.`);
+    else wrong(`That is not the first violation.${this.#misses > 0 ? ` Look at ${offender}.` : ""}`);
   }
 
-  /** Shows the events at the place that was clicked. */
-  #look(story: Story, { at, place, server }: Seek): void {
-    logs.draw(story.servers, momentOf(story, place));
-    if (this.#isCaught) return;
-    const near = around(this.#acts, at, server, aside);
-    this.#list.replaceChildren(
-      ...near.acts.map((act) => {
-        const choice = button("", () => this.#judge(act), {
-          class: "quiet",
-          "aria-current": act === near.nearest && "true",
-        });
-        choice.append(h("small", {}, `${(act.at / 1000).toFixed(3)} s`), act.text);
-        return h("li", {}, choice);
-      }),
-    );
-  }
-
-  #judge(act: Act): void {
-    const guilty = this.#name(this.#deed.server);
-    if (act === this.#deed) this.#caught();
-    else if (this.#proof.includes(act))
-      this.#miss(`That belongs to it, and is still allowed. What happens later that does not go with it?`, () =>
-        this.#caught(),
-      );
-    else if (act.server === this.#deed.server)
-      this.#miss(
-        `${guilty} may do that here. But it is the right server: look ${act.at < this.#deed.at ? "further down" : "further up"}.`,
-        () => this.#caught(),
-      );
-    else
-      this.#miss(`${this.#name(act.server)} may do that here.${this.#misses > 0 ? ` Look at ${guilty}.` : ""}`, () =>
-        this.#caught(),
-      );
-  }
-
-  #caught(): void {
-    const { finding } = this.#puzzle;
-    this.#isCaught = true;
-    this.#list.replaceChildren();
-    // The diagram calls server 1 S1.
-    this.#hit(`Here it is: ${finding.text.replace(/\bserver (\d)/g, "S$1")}.`);
-    diagram.prove(this.#broken.proof ?? []);
-    diagram.show(this.#deed.at, true);
+  #showFault(): void {
+    for (const step of this.#proof) this.#track.tags.set(step, { kind: "evidence", text: "Evidence" });
+    this.#track.tags.set(this.#fault, { kind: "fault", text: "Fault" });
+    this.#trace.show([this.#track], this.#fault);
+    this.#stepCard.previousElementSibling!.remove();
+    this.#stepCard.remove();
+    this.#trace.element.parentElement!.append(this.#state);
+    this.#correct(splitSentence(this.#puzzle.finding.text).join(" "));
     this.#askRule();
   }
 
   #askRule(): void {
-    const { finding } = this.#puzzle;
-    // The other answers are rules of other runs. They are always the same ones.
-    const others = [
-      ...new Set(
-        this.puzzles.map((_, i) => this.puzzles[(this.index + 3 * i) % this.puzzles.length]!.finding.sentence),
-      ),
-    ]
-      .filter((sentence) => sentence !== finding.sentence)
-      .slice(0, choices - 1);
-    others.splice(this.index % choices, 0, finding.sentence);
-    const right = () => {
-      list.replaceChildren(h("li", {}, finding.sentence));
-      this.#hit(`Yes. In the paper: ${finding.where}.`);
+    const { sentence, where } = this.#puzzle.finding;
+    // The wrong choices are the rules of other puzzles, in a fixed order.
+    const others = this.puzzles.map((_, i) => this.puzzles[(this.index + 3 * i) % this.puzzles.length]!);
+    const rules = [...new Set(others.map(({ finding }) => finding.sentence))].filter((rule) => rule !== sentence);
+    rules.length = Math.min(rules.length, ruleChoices - 1);
+    rules.splice(this.index % ruleChoices, 0, sentence);
+    const solve = () => {
+      list.remove();
+      this.#correct(`${sentence} (${where})`);
       this.#askLine();
     };
-    const list = h(
-      "ol",
-      { class: "acts" },
-      ...others.map((sentence) =>
-        h(
-          "li",
-          {},
-          button(
-            sentence,
-            () => {
-              if (sentence === finding.sentence) right();
-              else this.#miss("That rule was kept here.", right);
-            },
-            { class: "quiet" },
-          ),
-        ),
-      ),
-    );
-    this.#ask("Which rule does that break?", list);
+    const choose = (rule: string) => (rule === sentence ? solve() : this.#wrong("This step obeys that rule.", solve));
+    const choices = rules.map((rule) => button(rule, () => choose(rule)));
+    const list = h("div", { class: "choices" }, ...choices);
+    this.#ask("Which rule does it break?", list);
   }
 
   #askLine(): void {
-    const {
-      belief,
-      finding,
-      code: { file, lines, from, to, right },
-    } = this.#puzzle;
+    const { belief, finding, code } = this.#puzzle;
+    const { file, lines, from, to, right } = code;
     const missing = from === to;
-    const isWrong = (i: number) => (missing ? i === from - 1 || i === from : i >= from && i < to);
-    const rows = lines.map((text, i) => {
-      const row = button(
-        text || " ",
-        () =>
-          isWrong(i) ? end() : this.#miss(`Not that one. ${finding.hints[this.#misses % finding.hints.length]}`, end),
-        { class: "quiet" },
-      );
-      return h("li", {}, row);
-    });
-    const end = () => {
+    const isAnswer = (i: number) => (missing ? i === from - 1 || i === from : i >= from && i < to);
+    const hint = () => `Not that line. ${finding.hints[this.#misses % finding.hints.length]}`;
+    const buttons = lines.map((text, i) =>
+      button(text || " ", () => (isAnswer(i) ? solve() : this.#wrong(hint(), solve)), { class: "quiet" }),
+    );
+    const rows = buttons.map((line) => h("li", {}, line));
+    const solve = () => {
       rows.forEach((row, i) => set(row, "data-wrong", i >= from && i < to));
-      const correct = right.map((text) => h("li", { "data-right": true }, h("ins", {}, text)));
-      if (missing) rows[from]!.before(...correct);
-      else rows[to - 1]!.after(...correct);
-      for (const row of rows) (row.firstElementChild as HTMLButtonElement).disabled = true;
-      this.#hit(`${missing ? "Here something is missing." : "This is it."} What the author thought: “${belief}”`);
-      if (this.#alone) this.done();
-      panel.lastElementChild!.append(
+      const fix = right.map((text) => h("li", { "data-right": true }, h("ins", {}, text)));
+      if (missing) rows[from]!.before(...fix);
+      else rows[to - 1]!.after(...fix);
+      for (const line of buttons) line.disabled = true;
+      this.#correct(`${missing ? "Code is missing here." : "This is the bug."} What the author thought: “${belief}”`);
+      if (this.#unaided) this.onSolved();
+      const next =
         this.index + 1 < this.puzzles.length
           ? h("a", { href: `#${this.index + 2}`, class: "next" }, "Next run")
-          : h("a", { href: "../", class: "next" }, "Now write your own Raft"),
-      );
-      panel.lastElementChild!.scrollIntoView({ block: "end" });
+          : h("a", { href: "../", class: "next" }, "Now write your own Raft");
+      this.#panel.lastElementChild!.append(next);
+      next.focus();
     };
-    this.#ask(
-      "Which line did it, or where is one missing?",
-      h("p", { class: "file" }, file),
-      h("ol", { class: "code" }, ...rows),
-    );
+    const listing = h("ol", { class: "code" }, ...rows);
+    this.#ask("Which line is wrong, or where is one missing?", h("p", { class: "file" }, file), listing);
   }
 }
 
-void begin();
+void main();

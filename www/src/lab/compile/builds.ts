@@ -1,6 +1,7 @@
 // Builds the student's files, and checks their types while they are written.
 
 import { Emitter } from "../../ui/emitter";
+import { count } from "../../ui/labels";
 import type { Result } from "./compiler";
 import type { Files } from "../editor/files";
 import { placeOfImport } from "../editor/imports";
@@ -128,7 +129,7 @@ export class Builds {
     const [first] = await this.build();
     let why = "";
     if (!this.#built) why = "Go's compiler is not there.";
-    else if (first) why = `Go does not accept ${first.file ? `${first.file}:${first.line}` : "the files"}.`;
+    else if (first) why = `compile error${first.file ? ` at ${first.file}:${first.line}` : ""}.`;
     this.#refused = { text: this.files.active.text, why };
     return this.#built?.program;
   }
@@ -243,16 +244,12 @@ export class Builds {
    * build. */
   #found(problems: readonly Problem[]): void {
     this.#show(problems);
-    if (problems.length === 0 && !this.#compiling) this.#say("No mistakes that Go can see. Ctrl-Enter runs the tests.");
+    if (problems.length === 0 && !this.#compiling) this.#say("No compile errors.");
   }
 
   #show(problems: readonly Problem[]): void {
     this.problems = problems;
-    if (problems.length > 0)
-      this.#say(
-        problems.length === 1 ? "Go does not accept one thing." : `Go does not accept ${problems.length} things.`,
-        true,
-      );
+    if (problems.length > 0) this.#say(count(problems.length, "compile error"), true);
     else this.changed.emit();
   }
 

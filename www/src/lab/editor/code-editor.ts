@@ -65,6 +65,7 @@ export class CodeEditor extends HTMLElement {
     this.append(this.#tabs, box);
     const root = box.attachShadow({ mode: "open" });
     this.#view = new cm.EditorView({ parent: root, root });
+    root.addEventListener("beforeinput", (event) => this.#insertLines(event as InputEvent), { capture: true });
     files.replaced.on(() => {
       this.#states = new Map(files.given.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
       this.#open = "";
@@ -74,6 +75,10 @@ export class CodeEditor extends HTMLElement {
     new ResizeObserver(() => this.#uncover(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]"))).observe(
       this.#tabs,
     );
+  }
+
+  override focus(): void {
+    if (!onPhone.matches) this.#view.focus(); // a phone would scroll away from the result
   }
 
   /** True if the files cannot be edited here. */
@@ -179,6 +184,21 @@ export class CodeEditor extends HTMLElement {
     if (open) open.state = this.#view.state;
   }
 
+  /** Inserts several lines that an input method, such as dictation, delivers at once. Left to the browser, that
+   * splits the editor's line elements in a way that CodeMirror misreads, and line breaks elsewhere disappear. */
+  #insertLines(event: InputEvent): void {
+    const inCode = (event.target as Element).closest(".cm-content");
+    if (!inCode || event.inputType !== "insertText" || !event.data?.includes("\n") || !event.cancelable) return;
+    event.preventDefault();
+    const { from, to } = this.#view.state.selection.main;
+    const insert = event.data.replace(/\r\n?/g, "\n");
+    this.#view.dispatch({
+      changes: { from, to, insert },
+      selection: { anchor: from + insert.length },
+      scrollIntoView: true,
+    });
+  }
+
   #typed(text: string): void {
     this.#states.get(this.#open)!.text = text;
     this.#files.write(this.#open, text);
@@ -224,7 +244,6 @@ export class CodeEditor extends HTMLElement {
       cm.highlightActiveLineGutter(),
       cm.highlightSpecialChars(),
       cm.drawSelection(),
-      cm.EditorView.lineWrapping,
       cm.EditorView.scrollMargins.of(() => ({ bottom: this.#covered })),
       cm.history(),
       cm.indentOnInput(),

@@ -130,13 +130,18 @@ export class Files {
     this.changed.emit();
   }
 
+  /** Returns the name of the file that a stack trace means, which may have more or fewer folders. */
+  resolve(file: string): string | undefined {
+    const names = this.active.list.map(({ name }) => name);
+    return (
+      names.find((known) => file === known || file.endsWith(`/${known}`)) ??
+      names.find((known) => known.endsWith(`/${file}`))
+    );
+  }
+
   /** Shows a position, and puts the cursor there. */
   show(position: Position): void {
-    const names = this.active.list.map(({ name }) => name);
-    // A stack has names without their folders.
-    const name =
-      names.find((known) => position.file === known || position.file.endsWith(`/${known}`)) ??
-      names.find((known) => known.endsWith(`/${position.file}`));
+    const name = this.resolve(position.file);
     if (!name) return;
     this.choose(name);
     this.shown.emit({ ...position, file: name });

@@ -1,12 +1,11 @@
-// /lab/exam/ asks questions about a run: at the left what has happened so far, at the right the
-// question. They are about the student's own Raft if the lab's page has made them (lab.ts), and else
-// about the textbook's.
+// /lab/exam/ asks questions about paused runs of Raft. They are runs of the student's own Raft if the lab page has
+// generated the questions (lab.ts), and otherwise runs of the reference Raft.
 
 import { button, h, say, set } from "../../ui/dom";
 import { PageHeader } from "../../room/elements/page-header";
-import { StoryDiagram } from "../../pictures/diagram";
-import { StoryLogs } from "../../pictures/logs";
-import { momentOf } from "../../pictures/story";
+import { stateTable } from "../../pictures/state-table";
+import { legend, Trace } from "../../pictures/trace";
+import { plainTrack } from "../../pictures/trace-rows";
 import { noteWork } from "../../ui/progress";
 import { at } from "../../ui/site";
 import { applyTheme } from "../../ui/theme";
@@ -18,6 +17,7 @@ import {
   newPaper,
   poolMost,
   readQuestions,
+  runNumbers,
   timeLeft,
   type Paper,
 } from "./paper";
@@ -25,12 +25,14 @@ import { printable, type Sheet } from "./print";
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
-customElements.define("story-diagram", StoryDiagram);
-customElements.define("story-logs", StoryLogs);
+
+const introduction =
+  "Each question pauses a real run of Raft. The trace lists what has happened so far, and the table shows the " +
+  "servers now. Use the rules of Figure 2 to choose an answer. You see the solutions when you hand in.";
 
 class Exam {
-  #diagram = document.createElement("story-diagram");
-  #logs = document.createElement("story-logs");
+  #trace = new Trace();
+  #state = h("div");
   #steps = h("ol", { class: "steps", "aria-label": "Questions" });
   #clock = h("p", { class: "clock", role: "timer" });
   #panel = h("section", { class: "panel", "aria-label": "Question" });
@@ -40,30 +42,54 @@ class Exam {
 
   constructor(public paper: Paper) {
     this.#place = Math.max(0, paper.given.indexOf(null));
-    this.#logs.most = 8;
     document.body.append(
       h(
         "main",
         {},
-        h("section", { class: "run", "aria-label": "The run so far" }, this.#diagram, this.#logs),
+        h(
+          "section",
+          { class: "run", "aria-label": "The run so far" },
+          this.#trace.element,
+          legend(),
+          h("h3", {}, "The servers now"),
+          this.#state,
+        ),
         h("div", { class: "side" }, this.#steps, this.#clock, this.#panel),
       ),
       this.#print,
     );
-    noteWork(""); // the teacher's board says how far the test is, and not who is stuck in a lesson
+    noteWork(""); // during an exam, the teacher's board must not report the student as stuck in a lesson
     setInterval(() => this.#tick(), 1000);
     this.#tick();
+    this.#drawRun();
   }
 
-  /** The milliseconds that a test of the class still has. Otherwise there is no limit. */
+  /** Shows the run of the current question, in full: the answer may depend on any of its steps or log entries. */
+  #drawRun(): void {
+    const { story } = this.paper.questions[this.#place]!;
+    const track = plainTrack(story);
+    this.#state.replaceChildren(stateTable(story, story.events.length, { columns: Infinity }));
+    this.#trace.show([track], track.steps.at(-1));
+  }
+
+  /** Says which run the current question is about. */
+  get #origin(): string {
+    const { questions, own } = this.paper;
+    const runs = runNumbers(questions);
+    const run = `run ${runs[this.#place]} of ${own ? "your Raft" : "the reference Raft"}`;
+    const isOther = this.#place > 0 && runs[this.#place] !== runs[this.#place - 1];
+    return isOther ? `A different run from the previous question: ${run}.` : `This is ${run}.`;
+  }
+
+  /** The remaining time of a class test, in milliseconds. Practice has no limit. */
   get #left(): number {
     const { test } = this.paper,
       now = classTest();
     return test === "" ? Infinity : String(now?.at) === test ? timeLeft(now) : 0;
   }
 
-  /** The right answers are there when nobody else answers any more. */
-  get #isOpen(): boolean {
+  /** True once the solutions may be shown: after handing in and, in a class test, after the time is up. */
+  get #showsSolutions(): boolean {
     return this.paper.done && (this.paper.test === "" || this.#left === 0);
   }
 
@@ -73,7 +99,7 @@ class Exam {
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
     say(this.#clock, this.paper.test === "" ? "" : left > 0 ? `${clock} left` : "The time is up.");
     if (left === 0 && !this.paper.done) this.#handIn();
-    const state = `${this.paper.done} ${this.#isOpen}`;
+    const state = `${this.paper.done} ${this.#showsSolutions}`;
     if (state !== this.#drawn) this.#draw();
     this.#drawn = state;
   }
@@ -94,16 +120,17 @@ class Exam {
           "aria-current": i === this.#place && "step",
         });
         set(step, "data-given", given[i] !== null);
-        if (this.#isOpen) set(step, "data-right", String(given[i] === one.right));
+        if (this.#showsSolutions) {
+          set(step, "data-right", String(given[i] === one.right));
+          set(step, "aria-label", `Question ${i + 1}: ${given[i] === one.right ? "correct" : "wrong"}`);
+        }
         return h("li", {}, step);
       }),
     );
-    this.#diagram.setStory({ servers: [], events: [], end: 0 });
-    this.#diagram.setStory(question.story);
-    this.#diagram.show(question.story.end, true);
-    this.#logs.draw(question.story.servers, momentOf(question.story, question.story.events.length));
     this.#panel.replaceChildren(
-      ...(this.#isOpen ? [h("p", { class: "sum", role: "status" }, this.#sum)] : []),
+      ...(this.#showsSolutions ? [h("p", { class: "sum", role: "status" }, this.#sum)] : []),
+      ...(this.#place === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
+      h("p", { class: "soft" }, this.#origin),
       h("h2", { tabindex: -1 }, question.text),
       h(
         "div",
@@ -112,24 +139,26 @@ class Exam {
           const isGiven = given[this.#place] === i;
           const one = button(choice, () => this.#choose(i), { "aria-pressed": String(isGiven) });
           one.disabled = done;
-          if (this.#isOpen) set(one, "data-right", i === question.right ? "true" : isGiven ? "false" : "");
+          if (this.#showsSolutions && (i === question.right || isGiven)) {
+            set(one, "data-right", String(i === question.right));
+            one.prepend(i === question.right ? "✓ " : "✗ ");
+          }
           return one;
         }),
       ),
-      ...(this.#isOpen ? [h("p", { class: "why" }, question.why)] : []),
+      ...(this.#showsSolutions ? [h("p", { class: "why" }, question.why)] : []),
       h("div", { class: "actions" }, ...this.#actions()),
     );
   }
 
   get #sum(): string {
-    const { questions, given, own } = this.paper,
+    const { questions, given } = this.paper,
       right = questions.filter((one, i) => one.right === given[i]).length;
-    const whose = own ? "This was a run of your own Raft." : "This was a run of the textbook's Raft.";
-    return `${right} of ${questions.length} are right. ${whose}`;
+    return `${right} of ${questions.length} correct.`;
   }
 
   #actions(): HTMLElement[] {
-    const { done, given, test } = this.paper,
+    const { done, given } = this.paper,
       last = this.#place === given.length - 1;
     const next = button("Next", () => this.#go(this.#place + 1), {
       class: given[this.#place] === null && !done ? "" : "primary",
@@ -140,18 +169,13 @@ class Exam {
       return [
         ...(last ? [] : [next]),
         ...(last || open === 0 ? [handIn] : []),
-        ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} without an answer`)] : []),
+        ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
       ];
     }
-    if (!this.#isOpen) return [h("p", {}, "Handed in. The answers are here when the time is up.")];
+    if (!this.#showsSolutions) return [h("p", {}, "Handed in. The solutions appear when the time is up.")];
     return [
       ...(last ? [] : [next]),
-      ...(test === "" || this.#left === 0
-        ? [
-            h("a", { class: "quiet", href: at("lab/#exam") }, "Another one, about your own Raft"),
-            button("Another one", () => void this.#another()),
-          ]
-        : []),
+      button("New questions", () => void this.#another(), { class: last ? "primary" : "" }),
       button("Print", () => this.#printAll()),
     ];
   }
@@ -159,6 +183,7 @@ class Exam {
   #go(place: number): void {
     this.#place = place;
     this.#draw();
+    this.#drawRun();
     this.#panel.querySelector("h2")!.focus();
   }
 
@@ -166,9 +191,11 @@ class Exam {
     this.paper.given[this.#place] = choice;
     keepPaper(this.paper);
     this.#draw();
+    this.#panel.querySelector<HTMLElement>("[aria-pressed=true]")!.focus();
   }
 
   async #another(): Promise<void> {
+    if (this.paper.own) return location.assign(at("lab/#exam"));
     this.paper = await anyPaper();
     this.#go(0);
   }
@@ -179,7 +206,7 @@ class Exam {
   }
 }
 
-/** Returns an exam about runs of the textbook's Raft. */
+/** Returns an exam about runs of the reference Raft. */
 async function anyPaper(): Promise<Paper> {
   const { content } = document.querySelector<HTMLMetaElement>("meta[name=exam]")!;
   const pool = readQuestions(await (await fetch(content)).json(), poolMost);
@@ -191,7 +218,7 @@ async function anyPaper(): Promise<Paper> {
 async function begin(): Promise<void> {
   const data = document.getElementById("data")?.textContent;
   if (data) {
-    // `tabraft lab grade` has written an exam for each person into the page
+    // `tabraft lab grade` has embedded an exam for each student, for printing.
     const { sheets } = JSON.parse(data) as { sheets: Sheet[] };
     const read = sheets.map(({ name, questions }) => ({ name, questions: readQuestions(questions) }));
     document.body.append(printable(read));

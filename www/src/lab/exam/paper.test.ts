@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { choose, readQuestions, readResult, readTest, resultOf, type Question } from "./paper";
+import { choose, readQuestions, readResult, readTest, resultOf, runNumbers, type Question } from "./paper";
 
 const story = { servers: [], events: [], end: 0 };
 const question = (kind: string, text: string): Question => ({
@@ -10,6 +10,14 @@ const question = (kind: string, text: string): Question => ({
   choices: ["a", "b"],
   right: 1,
   why: "",
+});
+
+test("questions about the same run get the same number", () => {
+  const about = (...times: number[]): Question => ({
+    ...question("votes", ""),
+    story: { ...story, events: times.map((at) => ({ at, kind: "received", message: 1 })) },
+  });
+  assert.deepEqual(runNumbers([about(1, 2, 3), about(7, 8, 9), about(1, 2, 3, 4), about(1, 2, 5, 6)]), [1, 2, 1, 3]);
 });
 
 test("an exam has one question of each kind", () => {

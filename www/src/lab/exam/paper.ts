@@ -81,6 +81,19 @@ export function choose(pool: readonly Question[], chance: () => number): Questio
   });
 }
 
+/** Numbers the runs that the questions are about, from 1. Two questions share a run if one story begins with the
+ * other, apart from its last event (the message in question, which a longer story may omit). */
+export function runNumbers(questions: readonly Question[]): number[] {
+  const texts = questions.map(({ story }) => JSON.stringify(story.events.slice(0, -1)).slice(0, -1));
+  const runs: string[] = []; // the longest story of each run so far
+  return texts.map((text) => {
+    const known = runs.findIndex((run) => run.startsWith(text) || text.startsWith(run));
+    if (known < 0) return runs.push(text);
+    if (text.length > runs[known]!.length) runs[known] = text;
+    return known + 1;
+  });
+}
+
 /** Returns the test that the class has now, or had last. */
 export function classTest(): ClassTest | undefined {
   return readTest(membership().exam ?? "");

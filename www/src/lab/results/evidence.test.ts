@@ -1,82 +1,105 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { laneName } from "../../pictures/steps";
 import type { Story, StoryEvent } from "../../pictures/story";
-import { evidenceIn, headline } from "./evidence";
+import { lanesOf, rowsOf, unfold, type Track } from "../../pictures/trace-rows";
+import type { Outcome } from "../run/program";
+import { analyze, changedMessage, compare } from "./evidence";
+import { splitSentence, twoResults, whatIfVerdict } from "./verdict";
 
-const vote = (at: number, message: number, from: number, yes: boolean): StoryEvent => ({
-  at,
-  kind: "sent",
-  message,
-  from,
-  to: 1,
-  type: "RequestVote",
-  reply: true,
-  yes,
-  term: 1,
-  text: "",
-});
-
-test("a leader without a majority is shown with its votes, at the time when it began to lead", () => {
-  const events: StoryEvent[] = [
-    { at: 5, kind: "server", server: 1, role: "candidate", term: 1 },
-    vote(6, 1, 0, true),
-    vote(6, 2, 2, false),
-    vote(6, 3, 3, true),
-    { at: 7, kind: "received", message: 1 },
-    { at: 7, kind: "received", message: 2 },
-    { at: 7, kind: "server", server: 1, role: "leader" },
-    { at: 8, kind: "received", message: 3 },
-    {
-      at: 200,
-      kind: "broken",
-      server: 1,
-      rule: "elected-without-majority",
-      text: "server 1 leads in term 1 with 2 of 4 votes, its own included",
-      proof: [6],
-    },
+/** Returns the events of an RPC that arrives after `delay` milliseconds and succeeds. */
+function rpc(at: number, call: number, from: number, to: number, type: string, delay = 1): StoryEvent[] {
+  const common = { kind: "sent", type, term: 1, text: "" } as const;
+  return [
+    { ...common, at, message: 2 * call, from, to },
+    { at: at + delay, kind: "received", message: 2 * call },
+    { ...common, at: at + delay, message: 2 * call + 1, from: to, to: from, reply: true, yes: true },
+    { at: at + delay + 1, kind: "received", message: 2 * call + 1 },
   ];
-  const story: Story = { servers: ["S0", "S1", "S2", "S3"].map((name) => ({ id: name, name })), events, end: 200 };
-  const { story: told, proof, at, votes } = evidenceIn(story);
-  assert.deepEqual([proof, at, votes], [[1, 6, 7], 7, { yes: 2, of: 4 }]);
-  assert.deepEqual(
-    [told.events[7], told.events.length],
-    [{ ...events[8], at: 7, rule: "S1 leads in term 1 with 2 of 4 votes." }, events.length],
-  );
-});
+}
 
-test("a mistake takes the place of a note that says the same", () => {
-  const events: StoryEvent[] = [
-    { at: 3, kind: "note", server: null, text: "client 0 has asked server 4 alone; server 2 leads", by: "test" },
-    {
-      at: 9,
-      kind: "broken",
-      server: null,
-      rule: "one-server",
-      text: "client 0 has asked server 4 alone; server 2 leads",
-      proof: [0],
-    },
-  ];
-  const { story, proof } = evidenceIn({ servers: [], events, end: 9 });
-  assert.deepEqual([story.events.map(({ kind }) => kind), proof], [["broken"], [0]]);
+const story = (events: StoryEvent[]): Story => ({
+  servers: ["S0", "S1", "S2", "S3", "S4"].map((name) => ({ id: name, name })),
+  events,
+  end: events.at(-1)!.at,
 });
+const outcome = (verdict: string, events: StoryEvent[]) => ({ verdict, line: "", story: story(events) }) as Outcome;
 
-test("a story without a proof stays as it is", () => {
-  const story: Story = { servers: [], events: [{ at: 3, kind: "note", server: null, text: "", by: "test" }], end: 3 };
-  assert.deepEqual(evidenceIn(story), { story, proof: [], at: 3 });
-});
+const beginning: StoryEvent[] = [
+  ...rpc(10, 1, 0, 2, "RequestVote"),
+  ...rpc(20, 2, 0, 1, "AppendEntries"),
+  ...rpc(30, 3, 3, 4, "RequestVote"),
+  { at: 40, kind: "server", server: 2, up: false },
+  { at: 50, kind: "server", server: 2, up: true },
+];
+const doubleVote = outcome("failed", [
+  ...beginning,
+  ...rpc(60, 4, 1, 2, "RequestVote").slice(0, 3),
+  { at: 61, kind: "broken", server: 2, rule: "double-vote", text: "", proof: [2, 16], decisive: 8 },
+]);
 
-test("a mistake is told in one short sentence, and then why it is one", () => {
-  assert.deepEqual(
-    headline("server 0 votes for server 2 in term 3, although it voted for server 1 in that term at 2.110 s"),
-    ["S0 votes for S2 in term 3.", "It voted for S1 in that term at 2.110 s."],
-  );
-  assert.deepEqual(headline("server 0 has been in ticker (raft.go:47) for 5 s. Put time.Sleep into the loop"), [
-    "S0 has been in ticker (raft.go:47) for 5 s.",
-    "Put time.Sleep into the loop.",
+function lines(tracks: Track[]): string[] {
+  return rowsOf(tracks).map(({ folded, slots }) => {
+    const cells = slots[0]!.map((step, i) => {
+      const { tags, story } = tracks[i]!;
+      const parts = step && [tags.get(step)?.text, step.lane !== null && laneName(story, step.lane), step.text];
+      return parts?.filter((part) => part).join(" ") ?? "";
+    });
+    return folded ? `(${slots.length})` : cells.join(" | ");
+  });
+}
+
+test("a failure shows its evidence, and folds heartbeats and uninvolved servers", () => {
+  const track = analyze(doubleVote);
+  assert.deepEqual(lines([track]), [
+    "S0 requests votes for term 1",
+    "Evidence S2 votes for S0 in term 1",
+    "(7)",
+    "S2 crashes",
+    "S2 restarts",
+    "S1 requests votes for term 1",
+    "Fault S2 votes for S1 in term 1",
   ]);
-  assert.deepEqual(headline("server 1 leads in term 1 with 2 of 7 votes, its own included"), [
-    "S1 leads in term 1 with 2 of 7 votes.",
-    "",
+  assert.deepEqual([lanesOf(rowsOf([track])), track.decisive?.message], [[0, 1, 2], 8]);
+  unfold([track], rowsOf([track])[2]!, false);
+  assert.deepEqual([lanesOf(rowsOf([track])), lines([track])[3]], [[0, 1, 2, 3, 4], "(3)"]);
+});
+
+test("a failure without evidence shows the last steps and the end of the run", () => {
+  assert.deepEqual(lines([analyze(outcome("failed", beginning))]).slice(-2), [
+    "S2 restarts",
+    "Fault The run ends here.",
   ]);
+});
+
+test("a what-if run shares the time axis with the original, and its answer comes first", () => {
+  const later = outcome("passed", [...beginning, ...rpc(60, 4, 1, 2, "RequestVote", 401)]);
+  const change = { call: 4, late: 4e8 };
+  const tracks = compare(doubleVote, later, change);
+  assert.deepEqual(lines(tracks).slice(-5), [
+    "S1 requests votes for term 1 | S1 requests votes for term 1",
+    "Fault S2 votes for S1 in term 1 | ",
+    " | Late S2 votes for S1 in term 1",
+    " | S1 receives S2's vote for term 1",
+    " | Passes The run ends.",
+  ]);
+  const answer = (whatIf: Outcome) => whatIfVerdict(doubleVote, whatIf, change, changedMessage(tracks[0], change))[0];
+  assert.equal(answer(later), "Now passes if S1's vote request to S2 in term 1 arrives 0.4 s later.");
+  assert.match(answer(doubleVote), /^Still fails if /);
+});
+
+test("a finding splits into a headline and a reason", () => {
+  assert.deepEqual(splitSentence("server 0 votes for server 2 in term 3; it voted for server 1 at 2.110 s"), [
+    "S0 votes for S2 in term 3.",
+    "It voted for S1 at 2.110 s.",
+  ]);
+  assert.deepEqual(splitSentence("panic: index out of range"), ["Panic: index out of range.", ""]);
+});
+
+test("a finding is called broken only if harm was observed", () => {
+  const found = { line: "x", course: "passed", finding: { text: "x", certain: true } } as Outcome;
+  const states = (run: Outcome) => twoResults(run).map(({ state }) => state);
+  assert.deepEqual(states(found), ["passed", "suspected"]);
+  assert.deepEqual(states({ ...found, harm: "two leaders" }), ["passed", "broken"]);
 });

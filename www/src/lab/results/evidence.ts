@@ -1,73 +1,127 @@
-// What the picture of a failed run has to show: the events that led to the mistake, and what happened,
-// in plain words.
+// Chooses the steps that the debugger shows of a run, and those that it folds away.
 
-import { causeIn, type Story } from "../../pictures/story";
+import { isClient, stepAt, stepsOf, type Lane, type Message, type Step } from "../../pictures/steps";
+import type { Story } from "../../pictures/story";
+import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
+import type { Change, Outcome } from "../run/program";
 
-export interface Evidence {
-  /** The story with the mistake at its own place, in plain words. The tests check the servers only now
-   * and then, so they notice some mistakes later. */
-  story: Story;
-  /** The places of the events that led to the mistake, and the time of the last one. */
-  proof: readonly number[];
-  at: number;
-  /** For a leader without a majority: the number of its votes, and of all servers. */
-  votes?: { yes: number; of: number };
+/** A failure shows the offender's steps before the fault until it has this many rows. */
+const targetRows = 9;
+/** It also shows this many of the latest landmarks. */
+const landmarks = 3;
+/** Without evidence, it shows this many of the last steps. */
+const lastSteps = 12;
+/** A comparison shows this many new steps of the changed message's sender and receiver. */
+const consequences = 3;
+
+export interface Analysis extends Track {
+  /** The step at which a failed run goes wrong. */
+  fault?: Step;
+  /** The message whose delivery led to the fault. */
+  decisive?: Message;
 }
 
-/** certain is false if a correct Raft can do the same. */
-export function evidenceIn(story: Story, certain = true): Evidence {
-  const cause = causeIn(story),
-    place = Math.max(-1, ...cause.proof),
-    last = story.events[place],
-    broken = story.events.at(-1);
-  if (!last || broken?.kind !== "broken") return { story, ...cause };
-  const mistake = { ...broken, at: last.at, rule: `${certain ? "" : "Perhaps: "}${headline(broken.text)[0]}` };
-  const again = last.kind === "note" && headline(last.text)[0] === headline(broken.text)[0]; // a note of the test that says the same
-  const its = again ? place : place + 1;
-  const evidence = {
-    story: { ...story, events: [...story.events.slice(0, its), mistake, ...story.events.slice(place + 1, -1)] },
-    proof: [...new Set([...cause.proof, its])],
-    at: cause.at,
-  };
-  if (last.kind !== "server" || last.role !== "leader") return evidence;
-  const given = votesFor(story, last.server, last.at);
-  return {
-    ...evidence,
-    proof: [...given, ...evidence.proof],
-    votes: { yes: given.length + 1, of: story.servers.length },
-  };
+/** Returns the track of a run that has a story. For a failure, it shows only the fault and the steps that led to it. */
+export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "verdict" | "finding">): Analysis {
+  if (verdict !== "failed") return plainTrack(story!);
+  const steps = stepsOf(story!);
+  const last = story!.events.at(-1);
+  const broken = last?.kind === "broken" ? last : undefined;
+  const proof = [...(broken?.proof ?? [])].sort((a, b) => a - b).flatMap((place) => stepAt(steps, place) ?? []);
+  const fault = proof.at(-1) ?? addEnding(story!, steps, "The run ends here.");
+  const before = steps.slice(0, steps.indexOf(fault));
+  const evidence = [...proof, ...votesCounted(before, fault)];
+  const decisive = deliveryOf(steps, broken?.decisive)?.received ?? fault.received;
+  const causes = [...evidence, ...(decisive ? [decisive.receivedIn!] : [])].flatMap(causalChain);
+  const lanes = causes.flatMap(({ lane }) => lane ?? []);
+  if (new Set(lanes).size < 2) lanes.push(...(broken?.involved ?? []));
+  const isInvolved = involvedIn(new Set(proof.length > 0 ? lanes : []));
+  const notable = before.filter((step) => !step.routine && isInvolved(step));
+  const ofOffender = notable.filter(({ lane }) => lane === fault.lane);
+  const spare = targetRows - new Set(causes).size;
+  const context = [
+    ...(proof.length === 0 ? notable.slice(-lastSteps) : spare > 0 ? ofOffender.slice(-Math.min(spare, 3)) : []),
+    ...notable.filter(({ landmark }) => landmark).slice(-Math.max(1, Math.min(spare, landmarks))),
+  ];
+  const tags = new Map<Step, Tag>(evidence.map((step) => [step, { kind: "evidence", text: "Evidence" }]));
+  tags.set(fault, { kind: "fault", text: finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault" });
+  const visible = new Set([...causes, ...context, fault]);
+  return { story: story!, steps, visible, tags, fault, ...(decisive && { decisive }) };
 }
 
-/** Returns the places where the servers sent the votes that a candidate got in its last term before
- * a time. */
-function votesFor({ events }: Story, candidate: number, until: number): number[] {
-  const sent = new Map<number, { place: number; term: number; from: number }>(),
-    got = new Map<number, { place: number; term: number }>();
-  for (const [place, event] of events.entries()) {
-    if (event.at > until) break;
-    if (event.kind === "sent" && event.to === candidate && event.type === "RequestVote" && event.reply && event.yes)
-      sent.set(event.message, { place, term: event.term, from: event.from });
-    const vote = event.kind === "received" ? sent.get(event.message) : undefined;
-    if (vote) got.set(vote.from, vote);
+/** Returns a test for the steps among a set of lanes. Without lanes, every step qualifies. With only clients, the
+ * servers' landmarks qualify too, because a change of leader usually explains a wrong reply. */
+function involvedIn(lanes: ReadonlySet<Lane>): (step: Step) => boolean {
+  const onlyClients = [...lanes].every(isClient);
+  return ({ lane, received, landmark }) =>
+    lanes.size === 0 ||
+    (onlyClients && landmark) ||
+    (lane !== null && lanes.has(lane) && (!received || lanes.has(received.from)));
+}
+
+/** Returns a step with the steps that triggered it: the sending of its message and of that message's request, or its
+ * client's call. */
+function causalChain(step: Step): Step[] {
+  const sender = step.received?.sentIn;
+  const requester = step.received?.reply ? sender?.received?.sentIn : undefined;
+  return [requester, sender, step.call, step].filter((one) => one !== undefined);
+}
+
+/** If the fault is that a server became leader, returns the steps in which it received votes as a candidate. */
+function votesCounted(before: readonly Step[], { lane, landmark, states }: Step): Step[] {
+  if (lane === null || !landmark || states[lane]?.role !== "leader") return [];
+  const { term } = states[lane];
+  return before.filter(
+    (step) =>
+      step.lane === lane &&
+      step.states[lane]!.term === term &&
+      step.received?.type === "RequestVote" &&
+      step.received.yes,
+  );
+}
+
+function deliveryOf(steps: readonly Step[], message: number | undefined): Step | undefined {
+  return steps.find(({ received }) => received !== undefined && received.message === message);
+}
+
+/** Appends a step that marks the end of the run, and returns it. */
+function addEnding({ end, events }: Story, steps: Step[], text: string): Step {
+  const place = { start: events.length, end: events.length };
+  const states = steps.at(-1)?.states ?? [];
+  steps.push({ at: end, lane: null, ...place, sent: [], states, text, routine: false, landmark: false });
+  return steps.at(-1)!;
+}
+
+/** Returns the message that a change affects, if the track has it. */
+export function changedMessage({ steps }: Track, { call, reply }: Change): Message | undefined {
+  return steps.flatMap(({ sent }) => sent).find(({ message }) => message === 2 * call + (reply ? 1 : 0));
+}
+
+/** Returns the tracks of a run and of its "what if" run, which both have a story. They show the changed message, its
+ * first consequences, and how each run ends. */
+export function compare(original: Outcome, whatIf: Outcome, change: Change): [Analysis, Analysis] {
+  const [left, right] = [analyze(original), analyze(whatIf)];
+  left.title = "Original run";
+  right.title = change.lost ? "With the message lost" : "With the message delayed";
+  for (const track of [left, right]) {
+    const message = changedMessage(track, change);
+    const ending = track.fault ?? addEnding(track.story, track.steps as Step[], "The run ends.");
+    if (!track.fault) track.tags.set(ending, { kind: "passed", text: "Passes" });
+    track.visible = new Set([...causalChain(ending), ...track.tags.keys()]);
+    if (!message) continue;
+    const arrival = message.receivedIn;
+    track.visible.add(message.sentIn).add(arrival ?? message.sentIn);
+    const text = track === left ? "On time" : change.lost ? "Lost" : arrival ? "Late" : "Delayed";
+    const marked = arrival ?? message.sentIn;
+    if (marked !== track.fault) track.tags.set(marked, { kind: "changed", text });
   }
-  const term = Math.max(0, ...[...got.values()].map((vote) => vote.term));
-  return [...got.values()].filter((vote) => vote.term === term).map(({ place }) => place);
-}
-
-/** Returns a text about servers with the names that the pictures use. */
-export function named(text: string): string {
-  return text.replace(/\b[Ss]erver (\d+)\b/g, "S$1");
-}
-
-/** Divides a sentence about a mistake into what a server did and why that is wrong. */
-export function headline(text: string): [string, string] {
-  const words = named(text).replace(/, its own included\.?$/, ""),
-    end = /[;,] (?=(?:although|whose|a majority|before|it never|and says|and nothing)\b)|\. (?=[A-Z])/.exec(words);
-  const [head, rest] = end ? [words.slice(0, end.index), words.slice(end.index + 2)] : [words, ""];
-  const reason = rest
-    .replace(/^although /, "")
-    .replace(/^whose /, "its ")
-    .replace(/^and says/, "it says");
-  const sentence = (part: string) => (part === "" ? "" : part[0]!.toUpperCase() + part.slice(1).replace(/\.?$/, "."));
-  return [sentence(head), sentence(reason)];
+  const onTime = changedMessage(left, change);
+  const from = onTime?.receivedIn?.at ?? 0;
+  const known = left.steps.filter(({ at }) => at >= from);
+  const news = right.steps.filter(
+    ({ at, routine, lane }) => at >= from && !routine && (lane === onTime?.from || lane === onTime?.to),
+  );
+  const differing = news.slice(0, 200).filter((step) => !known.some((other) => sameStep(step, other)));
+  for (const step of differing.slice(0, consequences)) right.visible.add(step);
+  return [left, right];
 }

@@ -50,10 +50,8 @@ export class Figure {
     this.element.hidden = !isOpen("rule");
     const lines = this.states(),
       seen = this.runs.trials;
-    const counts = (Object.keys(signs) as RuleState[]).map(
-      (state) => `${signs[state]} ${lines.filter((line) => line.state === state).length} ${state}`,
-    );
-    say(this.#title, `Figure 2: ${counts.join(", ")}`);
+    const kept = lines.filter(({ state }) => state === "kept").length;
+    say(this.#title, `Figure 2 checklist${kept > 0 ? `: ${kept} of ${lines.length} rules confirmed` : ""}`);
     lines.forEach(({ text, state }, i) => {
       const line = this.#lines[i]!,
         left = untried(this.#statements[i]!, seen);

@@ -24,27 +24,23 @@ export class SeedField {
   }
 
   draw(): void {
-    const { ended, failing, passed, shown } = this.runs;
+    const { ended, passed, shown } = this.runs;
     this.element.hidden = ended.length < 2;
-    say(
-      this.#count,
-      ended.length < 2
-        ? ""
-        : failing.length > 0
-          ? `${failing.length} of ${ended.length} fail`
-          : `${passed} of ${ended.length} passed`,
-    );
+    const findings = ended.filter(({ course }) => course).length;
+    const rate = `${passed + findings} of ${ended.length} passed${findings > 0 ? `, ${findings} with a finding` : ""}`;
+    say(this.#count, ended.length < 2 ? "" : rate);
     if (ended.length < 2) return;
     while (this.#squares.childElementCount > ended.length) this.#squares.lastElementChild!.remove();
-    while (this.#squares.childElementCount < ended.length) this.#squares.append(h("button", { type: "button" }));
-    ended.forEach(({ seed, passed }, i) => {
+    while (this.#squares.childElementCount < ended.length)
+      this.#squares.append(h("button", { type: "button", class: "square" }));
+    ended.forEach(({ seed, passed, course }, i) => {
       const square = this.#squares.children[i] as HTMLButtonElement;
-      if (square.dataset["seed"] === String(seed) && square.dataset["passed"] === String(passed)) return;
-      say(square, passed ? "✓" : "✗");
+      say(square, passed ? "✓" : course ? "!" : "✗");
       set(square, "data-seed", seed);
-      set(square, "data-passed", String(passed));
-      const verdict = passed ? "passed" : "failed";
-      square.title = seed > 0 ? `Seed ${seed} ${verdict}: run it again` : verdict;
+      set(square, "data-state", passed ? "passed" : "failed");
+      set(square, "data-finding", course !== undefined);
+      const verdict = passed ? "passed" : course ? "passed, with a finding" : "failed";
+      set(square, "title", seed > 0 ? `Seed ${seed} ${verdict}: run it again` : verdict);
       set(square, "aria-label", square.title);
     });
     const pressed = String(shown?.seed || "none");
@@ -54,4 +50,4 @@ export class SeedField {
   }
 }
 
-const byClick = "Each square is a run with its own seed: a click runs it again.";
+const byClick = "Each square is one seed. Select it to see that run.";

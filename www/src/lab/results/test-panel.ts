@@ -1,307 +1,269 @@
-// <lab-test> shows the result of one test: what went wrong in one sentence, the picture of it, and the
-// way to the code.
+// <lab-test> shows the result of one test. Beside the editor it is a summary. In debug mode (debug-mode.ts) it takes
+// the whole window and adds the trace and the inspector (debugger.ts).
 
-import { button, h, say, set } from "../../ui/dom";
+import { button, drawOnce, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
-import { type Beside, writeVariant } from "../run/what-if";
-import { BesidePanel } from "./what-if-panel";
-import { evidenceIn, headline } from "./evidence";
 import type { Gap } from "../gaps/gaps";
 import type { Model } from "../model";
+import type { Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
-import { RunPicture } from "./run-picture";
+import type { TestRuns } from "../run/test-runs";
+import { writeVariant } from "../run/variant";
+import { Debugger, keyButton } from "./debugger";
+import { changedMessage } from "./evidence";
+import { functionName, RunDetails } from "./run-details";
 import { SeedField } from "./seed-field";
-import type { TestRuns, TestState } from "../run/test-runs";
+import { failureVerdict, twoResults, whatIfVerdict, type Verdict } from "./verdict";
 
-const signs: Partial<Record<TestState, string>> = { passed: "✓ ", failed: "✗ " };
+const resultWords = { passed: "✓ Passes", failed: "✗ Fails", broken: "✗ Broken", suspected: "? Suspected" };
 
 export class TestPanel extends HTMLElement {
   #model!: Model;
-  #runs!: TestRuns;
+  #test!: TestRuns;
+  #investigation!: Investigation;
+  #details!: RunDetails;
+  #seeds!: SeedField;
+  /** Created when the test is first debugged. */
+  #debugger: Debugger | undefined;
+  /** The gap that the failure points to. */
+  #gap: Gap | undefined;
+
+  #back = keyButton("← All tests", "Esc", () => this.#model.debug.close());
   #state = h("span", { class: "state" });
   #time = h("span", { class: "time" });
-  /** It gets the focus when somebody asks for this result. */
-  #headline = h("h3", { tabindex: -1 });
-  #rest = h("p", { class: "rest" });
-  #votes = h("span", { class: "votes", role: "img" });
-  #code = button("", () => this.#go(), { class: "primary" });
-  #hint = button("Hint", () => this.#runs.hint());
-  #what = button("What happened?", () => void this.#model.runs.search(this.#runs));
-  #blame = button("Service or Raft?", () => void this.#model.runs.blame(this.#runs), {
-    title: "Runs the test on a Raft that is known to be right",
-  });
-  #course = h("p", { class: "rest course", role: "status" });
-  #judge = button("Would the course fail it?", () => void this.#askCourse(), {
-    title: "Runs the course's own steps to their end, without the lab's rules",
-  });
-  #actions = h("div", { class: "actions" }, this.#code, this.#hint, this.#what, this.#blame, this.#judge);
-  #hints = h("ol", { class: "hints", "aria-live": "polite" });
-  #picture = new RunPicture((message, never) => void this.#beside.ask(message, never, this.#runs.shown!));
-  #beside!: Beside;
-  #note = h("p", { class: "moment", role: "status" });
-  #seeds!: SeedField;
+  #nextFailure = button("", () => this.#showNextFailure(), { class: "quiet" });
+  #again = button("", () => this.#runAgain(), { title: "The same seed gives the same run" });
+  #link = button("Copy link", () => this.#copyLink(), { title: "A link that opens your code at this run" });
+  #toggleCode = keyButton("Code", "C", () => this.#showCode());
+  #headline = h("h3", { tabindex: -1, "aria-live": "polite" });
+  #reason = h("p");
   #rule = h("p", { class: "rule" });
-  #line = h("pre", { class: "line", tabindex: 0 });
-  #again = button("", () => this.#run(this.#runs.shown!.seed), { title: "The same seed gives the same run" });
-  #shorter = button("Find a shorter failing run", () => void this.#shorten());
-  #link = button("Copy link", () => this.#copy(), { title: "The link holds your files, this test and its seed" });
-  #report = block("report", "Report and trace");
-  #output = block("output", "Printed by the Raft");
-  #details = h(
-    "details",
-    { class: "more" },
-    h("summary", {}, "Details"),
-    this.#rule,
-    this.#line,
-    h("div", { class: "actions" }, this.#again, this.#shorter, this.#link),
-    this.#picture.variables,
-    this.#report.element,
-    this.#output.element,
-  );
-  #gap: Gap | undefined;
-  #judging = false;
-  /** The run that #beside belongs to. */
-  #besides: Outcome | undefined;
+  #rest = h("div", { class: "rest" }, this.#reason, this.#rule);
+  #results = h("dl", { class: "course" });
+  #debug = button("", () => void this.#model.debug.inspect(this.#test));
+  #goToCode = button("", () => this.#go());
+  #hint = button("Hint", () => this.#test.hint());
+  #blame = button("Service or Raft?", () => void this.#model.runs.blame(this.#test), {
+    title: "Runs the test on the reference Raft",
+  });
+  #note = h("span", { class: "note", role: "status" });
+  #actions = h("div", { class: "actions" }, this.#goToCode, this.#debug, this.#hint, this.#blame, this.#note);
+  #hints = h("ol", { class: "hints", "aria-label": "Hints", "aria-live": "polite" });
+  #inspector = h("aside", { class: "inspector", "aria-label": "Inspector" }, this.#hints);
 
-  begin(model: Model, runs: TestRuns): void {
-    [this.#model, this.#runs] = [model, runs];
-    this.#beside = model.runs.beside(runs);
-    const other = new BesidePanel(this.#beside, () => this.#copy(`&what=${writeVariant(this.#beside.variant!)}`));
-    const { test } = runs,
-      name = `${test.name} ${test.part}`;
-    this.id = `test-${test.id}`;
+  begin(model: Model, test: TestRuns): void {
+    [this.#model, this.#test] = [model, test];
+    this.#investigation = model.runs.investigation(test);
+    this.#details = new RunDetails(model.files);
+    this.#seeds = new SeedField(test, (seed) => void model.runs.repeat(test, seed));
+    const { id, name, part, title } = test.test;
+    this.id = `test-${id}`;
     this.setAttribute("role", "region");
-    this.setAttribute("aria-label", name);
-    this.#seeds = new SeedField(runs, (seed) => void model.runs.repeat(runs, seed));
+    this.setAttribute("aria-label", `${name} ${part}`);
+    const run = button("Run", () => void model.runs.run(test), { class: "run", "aria-label": `Run ${name} ${part}` });
+    this.#inspector.append(this.#details.element);
     this.append(
       h(
         "header",
         {},
-        h("h2", { title: test.title }, test.name),
+        this.#back,
+        h("h2", { title }, name),
         this.#state,
         this.#time,
-        h(
-          "div",
-          { class: "actions" },
-          button("Run", () => this.#run(), { "aria-label": `Run ${name}` }),
-          button("Many seeds", () => void model.runs.many([runs]), {
-            "aria-label": `Run ${name} with many seeds`,
-            title:
-              "Runs the test again and again, each time with other random delays and losses, and so finds rare bugs",
-          }),
-        ),
+        this.#nextFailure,
+        h("div", { class: "actions" }, run, this.#again, this.#link, this.#toggleCode),
       ),
       this.#seeds.element,
-      h("div", { class: "verdict" }, this.#headline, this.#votes),
-      this.#rest,
-      this.#course,
+      h("div", { class: "verdict" }, this.#headline, this.#rest, this.#results),
       this.#actions,
-      this.#hints,
-      h("div", { class: "runs" }, this.#picture.element, other.element),
-      this.#note,
-      this.#details,
+      this.#inspector,
     );
-    runs.changed.on(() => this.draw());
+    for (const emitter of [test.changed, this.#investigation.changed]) emitter.on(() => this.draw());
     this.draw();
   }
 
   override focus(): void {
-    this.#headline.focus();
+    if (this.#debugging && this.#test.shown?.story) this.#debugger!.focus();
+    else this.#headline.focus();
+  }
+
+  /** Handles a key of debug mode, and reports whether it is one. */
+  shortcut(key: string): boolean {
+    if (key === "Escape" && this.#investigation.whatIf) this.#investigation.closeWhatIf();
+    else if (key === "Escape") this.#model.debug.close();
+    else if (key === "c") this.#showCode();
+    else if (key === "w") this.#debugger?.askWhatIf(false);
+    else if (key === "f") this.#debugger?.goToFault();
+    else return false;
+    return true;
+  }
+
+  get #debugging(): boolean {
+    return this.#model.debug.active && this.#model.runs.selected === this.#test;
   }
 
   draw(): void {
-    const { state, shown, begun, earlier } = this.#runs;
+    const { state, shown, earlier, onlyFindings } = this.#test;
+    const debugging = this.#debugging;
     set(this, "data-state", state);
+    set(this, "data-finding", onlyFindings);
     set(this, "data-earlier", shown !== undefined && earlier);
-    say(this.#state, (signs[state] ?? "") + this.#runs.words);
-    say(
-      this.#time,
-      state === "running"
-        ? `${((performance.now() - begun) / 1000).toFixed(0)} s`
-        : shown
-          ? `${shown.took.toFixed(1)} s`
-          : "",
-    );
-    if (!this.hidden) this.#seeds.draw(); // there can be a thousand squares
-    if (shown !== this.#besides || earlier) this.#beside.clear();
-    this.#besides = shown;
-    this.#details.hidden = !shown;
-    this.#actions.hidden = !shown || shown.verdict === "skipped";
-    this.#gap = state === "failed" ? this.#model.gaps.blamed(this.#runs) : undefined;
-    // Answers that contradict one another are certain, also if their reason is not.
-    const last = shown?.story?.events.at(-1),
-      contradiction = shown?.kind && last?.kind === "broken" && last.text !== shown.finding?.text;
-    if (!this.hidden)
-      this.#picture.draw(shown?.story, shown?.verdict === "failed", contradiction ? true : shown?.finding?.certain);
-    this.#drawHeadline(shown);
-    this.#drawWay(shown);
-    this.#drawCourse(shown?.verdict === "failed" && !this.#gap ? shown : undefined);
-    if (shown) this.#drawDetails(shown);
-    else say(this.#note, "");
-  }
-
-  /** Says in one sentence what happened. */
-  #drawHeadline(shown: Outcome | undefined): void {
-    const { test, service } = this.#runs,
-      failed = shown?.verdict === "failed",
-      { wrong } = this.#model.gaps;
-    // A gap in a service says more than a guess.
-    const finding = shown?.kind && !shown.finding?.certain && this.#gap ? undefined : shown?.finding;
-    const [head, rest] = !shown
-      ? [`The test: ${test.title}.`, ""]
-      : !failed && wrong
-        ? [`This test passes, but gap ${wrong.number} is not right yet.`, "See the cases above."]
-        : shown.verdict === "passed" && this.#runs.outdated
-          ? ["This test passed before your last change.", ""]
-          : !failed
-            ? [
-                shown.verdict === "passed"
-                  ? `Your ${service ? "service" : "Raft"} passes${this.#runs.runs > 1 ? ` with seed ${shown.seed}` : ""}.`
-                  : "Skipped.",
-                shown.line,
-              ]
-            : finding && !finding.certain
-              ? [headline(shown.line)[0], `Perhaps this is why: ${headline(finding.text)[0]}`]
-              : headline(finding?.text ?? shown.line);
-    say(this.#headline, head);
-    const votes = failed && shown.story ? evidenceIn(shown.story).votes : undefined;
-    this.#votes.hidden = !votes;
-    if (votes) {
-      set(this.#votes, "aria-label", `${votes.yes} of ${votes.of} votes`);
-      this.#votes.replaceChildren(...Array.from({ length: votes.of }, (_, i) => h("i", { "data-yes": i < votes.yes })));
+    set(this, "data-digest", shown?.digest ?? false);
+    set(this, "data-comparing", debugging && this.#investigation.whatIf?.outcome?.story !== undefined);
+    this.#gap = state === "failed" ? this.#model.gaps.blamed(this.#test) : undefined;
+    const outcome = debugging ? this.#investigation.current?.outcome : shown;
+    this.#drawHeader(debugging);
+    this.#drawActions(debugging);
+    this.#inspector.hidden = !outcome;
+    if (outcome) this.#details.draw(outcome, earlier || outcome.verdict !== "failed" ? undefined : shown!.code);
+    if (debugging && !this.#debugger) {
+      this.#debugger = new Debugger(this.#investigation);
+      this.#inspector.before(this.#debugger.timeline);
+      this.#hints.after(this.#debugger.inspector);
     }
-    const rule = finding?.sentence ?? (failed && this.#gap ? this.#model.gaps.ruleOf(this.#gap) : "");
-    say(
-      this.#rest,
-      [
-        service && finding?.certain && !finding.service ? "It is your Raft, not the service on it." : shown?.blame,
-        rest,
-        rule && `The rule: ${rule}`,
-      ]
-        .filter((text) => text)
-        .join(" "),
-    );
+    // The text comes first, because its height decides how far the trace must scroll.
+    this.#drawVerdict(outcome, debugging);
+    if (debugging) this.#debugger!.draw();
+    if (!this.hidden) this.#seeds.draw(); // there can be a thousand squares
+    this.#investigate(debugging);
   }
 
-  /** Keeps the course's verdict apart from what the lab has found beyond it. */
-  #drawCourse(failed: Outcome | undefined): void {
-    const { searching, earlier } = this.#runs,
-      course = failed?.course;
-    const found = failed?.harm ? `Broken: ${failed.harm}` : "No harm was observed, so this is a suspicion.";
-    say(
-      this.#course,
-      course === "failed"
-        ? "The course's own steps fail."
-        : course === "passed"
-          ? `The course's own steps pass; the lab found this beyond them. ${found}`
-          : "",
-    );
-    this.#course.hidden = !course;
-    this.#judge.hidden = !failed?.finding || course !== undefined || failed.seed === 0 || searching || earlier;
-  }
-
-  /** Shows the way to the code, and the hints so far. */
-  #drawWay(shown: Outcome | undefined): void {
-    const { hints, searching } = this.#runs,
-      finding = shown?.finding,
-      passed = shown?.verdict === "passed";
-    this.#code.hidden = passed || searching || (!this.#gap && !shown?.code);
-    if (this.#gap) say(this.#code, `Go to gap ${this.#gap.number}: ${this.#gap.title}`);
-    else if (shown?.code) say(this.#code, `Go to ${shown.code.func.replace(/^.*\./, "")}, line ${shown.code.line}`);
-    const all = finding?.hints ?? [];
-    this.#hint.hidden = hints >= all.length || this.#gap !== undefined; // the gap has hints of its own
-    while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
-    this.#hints.append(...all.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));
-    this.#what.hidden = !passed || !isOpen("diagram") || shown.story !== undefined || searching || this.#runs.earlier;
-    // While a gap is open, it is the service.
-    this.#blame.hidden =
-      !shown?.kind ||
-      !isOpen("everything") ||
-      finding?.certain ||
-      shown.blame !== undefined ||
-      searching ||
-      this.#runs.earlier ||
-      (this.#gap !== undefined && this.#model.gaps.isOpen(this.#gap));
-    if (this.#judging) say(this.#note, "The course's own steps run to their end…");
-    else if (searching && shown?.kind)
-      say(this.#note, "The test runs on a Raft that is known to be right, and then again on yours…");
-    else if (searching)
-      say(
-        this.#note,
-        passed
-          ? "The test runs once more, with the same seed, to record what happens…"
-          : "Looking for the line that broke the rule…",
-      );
-    else if (finding && !shown?.story) say(this.#note, "Run the test again to see what happened.");
-    else say(this.#note, "");
-    // The search repeats the run. So it begins when somebody looks, and no test waits.
+  /** Starts the runs that find out more about a failure, if the student is looking at it and no test is waiting. */
+  #investigate(debugging: boolean): void {
     const { runs } = this.#model;
-    if (finding && !this.#gap && runs.selected === this.#runs && runs.idle) void runs.search(this.#runs);
+    const test = this.#test;
+    const free = runs.selected === test && runs.idle && !runs.compiling && !test.earlier;
+    if (free && test.shown?.finding && !this.#gap) void runs.search(test);
+    if (!free || !debugging) this.#investigation.stopSearch();
+    else if (!test.searching && isOpen("everything")) void this.#investigation.findShorter();
   }
 
-  #drawDetails(shown: Outcome): void {
-    const { finding, code, verdict } = shown,
-      failed = verdict === "failed";
-    set(this, "data-digest", shown.digest);
-    const where = finding ? `The rule: ${finding.where}. Seen at ${(finding.at / 1e9).toFixed(3)} s.` : "";
-    const unknown =
-      finding && shown.located && !code && !this.#gap && !this.#runs.searching
-        ? " Which line did it cannot be seen from outside."
-        : "";
-    say(this.#rule, [where + unknown, this.#runs.shorter].filter((text) => text).join(" "));
-    say(this.#line, shown.line);
-    this.#shorter.hidden = !failed || !isOpen("everything");
-    this.#again.hidden = shown.seed === 0; // the teacher keeps it
-    say(this.#again, `Run again with seed ${shown.seed}`);
-    this.#link.hidden = this.#runs.earlier || shown.seed === 0; // other files would give another run
-    set(this.#link, "aria-label", `Copy a link to ${this.#runs.test.name} with seed ${shown.seed}`);
-    this.#report.show(failed ? shown.report : "");
-    this.#output.show(
-      shown.output.text === ""
-        ? ""
-        : (shown.output.dropped > 0 ? `(${shown.output.dropped} lines before these are left out)\n` : "") +
-            shown.output.text,
+  #drawHeader(debugging: boolean): void {
+    const { state, shown, begun, earlier, words, sign } = this.#test;
+    say(this.#state, state === "passed" || state === "failed" ? `${sign} ${words}` : words);
+    const running = `${((performance.now() - begun) / 1000).toFixed(0)} s`;
+    say(this.#time, state === "running" ? running : shown ? `${shown.took.toFixed(1)} s` : "");
+    const failures = this.#model.runs.all.filter(({ failed }) => failed);
+    say(this.#nextFailure, `${failures.indexOf(this.#test) + 1} of ${failures.length} · Next →`);
+    this.#nextFailure.hidden = !debugging || failures.length < 2 || !this.#test.failed;
+    this.#back.hidden = this.#toggleCode.hidden = !debugging;
+    set(this.#toggleCode, "aria-pressed", String(this.#model.debug.showsCode));
+    const seed = shown?.seed ?? 0; // 0 if the teacher withholds it
+    say(this.#again, `Run again with seed ${seed}`);
+    this.#again.hidden = seed === 0;
+    this.#link.hidden = seed === 0 || earlier; // the changed files would give another run
+  }
+
+  #drawVerdict(outcome: Outcome | undefined, debugging: boolean): void {
+    const { whatIf } = this.#investigation;
+    const change = whatIf?.variant.changes.at(-1);
+    const answer = debugging && change && outcome?.story ? whatIf?.outcome : undefined;
+    const analysis = this.#debugger?.analysis;
+    const [headline, reason, rule] = answer
+      ? whatIfVerdict(outcome!, answer, change!, analysis && changedMessage(analysis, change!))
+      : this.#verdict(outcome, debugging);
+    say(this.#headline, headline);
+    set(this.#headline, "data-answer", answer?.verdict ?? false);
+    say(this.#reason, reason);
+    say(this.#rule, rule ? `The rule: ${rule}` : "");
+    this.#rule.title = outcome?.finding?.where ?? "";
+    // The two results describe the test's own run, also while a shorter one is shown.
+    const { shown } = this.#test;
+    const results = shown?.verdict === "failed" && !answer ? twoResults(shown) : [];
+    drawOnce(this.#results, results, () =>
+      results.map(({ source, state, detail }) =>
+        h(
+          "div",
+          {},
+          h("dt", {}, source),
+          h("dd", {}, h("b", { "data-result": state }, resultWords[state]), " ", detail),
+        ),
+      ),
     );
   }
 
-  /** Asks for a link that repeats the shown run elsewhere. */
-  #copy(more = ""): void {
-    const detail = `test=${this.#runs.test.id}&seed=${this.#runs.shown!.seed}${more}&`;
-    this.dispatchEvent(new CustomEvent("copylink", { bubbles: true, detail }));
+  #verdict(outcome: Outcome | undefined, debugging: boolean): Verdict {
+    const { test, service, runs, outdated } = this.#test;
+    if (!outcome)
+      return debugging ? ["Reproducing the run…", this.#model.builds.status] : [`Tests: ${test.title}.`, ""];
+    if (outcome.verdict === "skipped") return ["Skipped.", outcome.line];
+    if (outcome.verdict === "passed") {
+      const seed = runs > 1 ? ` with seed ${outcome.seed}` : "";
+      return outdated
+        ? ["This test passed before your last change.", ""]
+        : [`Your ${service ? "service" : "Raft"} passes${seed}.`, outcome.line];
+    }
+    // For a service, the gap at fault says more than an uncertain finding.
+    const { finding: found, ...withoutFinding } = outcome;
+    const finding = outcome.kind && !found?.certain && this.#gap ? undefined : found;
+    const [headline, reason] = failureVerdict(finding ? outcome : withoutFinding);
+    const rule = finding ? finding.sentence : this.#gap && this.#model.gaps.ruleOf(this.#gap);
+    const isRaft = service && finding?.certain && !finding.service;
+    const blame = isRaft ? "The bug is in your Raft, not in the service." : outcome.blame;
+    return [headline, [blame, reason].filter((text) => text).join(" "), rule];
   }
 
-  async #askCourse(): Promise<void> {
-    this.#judging = true;
-    await this.#model.runs.judge(this.#runs);
-    this.#judging = false;
-    this.draw();
-    this.#headline.focus(); // the button is gone
+  #drawActions(debugging: boolean): void {
+    const { shown, hints, searching, earlier } = this.#test;
+    const gap = this.#gap;
+    const passed = shown?.verdict === "passed";
+    this.#actions.hidden = !shown || shown.verdict === "skipped";
+    this.#goToCode.hidden = passed || (!gap && !shown?.code);
+    this.#goToCode.className = debugging ? "primary" : "";
+    if (gap) say(this.#goToCode, `Go to gap ${gap.number}: ${gap.title}`);
+    else if (shown?.code) say(this.#goToCode, `Go to ${functionName(shown.code.func)}, line ${shown.code.line}`);
+    say(this.#debug, passed ? "What happened?" : "Debug this run");
+    // A failure with a report but no story, such as a crash of the program, would not have one the next time either.
+    const recordable = shown?.story !== undefined || passed || (shown?.report === "" && shown.seed !== 0);
+    this.#debug.hidden = debugging || !isOpen("diagram") || !recordable;
+    const allHints = shown?.finding?.hints ?? [];
+    this.#hint.hidden = hints >= allHints.length || gap !== undefined; // a gap has its own hints
+    while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
+    this.#hints.append(...allHints.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));
+    const undecided = shown?.kind && !shown.finding?.certain && shown.blame === undefined;
+    const unfilled = gap !== undefined && this.#model.gaps.isOpen(gap);
+    this.#blame.hidden = !undecided || unfilled || searching || earlier || !isOpen("everything");
+    const activity = passed
+      ? "Recording the run…"
+      : shown?.kind
+        ? "Testing on the reference Raft…"
+        : "Locating the line…";
+    say(this.#note, searching ? activity : "");
   }
 
-  async #shorten(): Promise<void> {
-    if (!(await this.#beside.shorten())) await this.#model.runs.shorten(this.#runs);
+  #runAgain(): void {
+    const { seed } = this.#test.shown!;
+    if (this.#debugging) void this.#model.debug.reproduce(this.#test, seed);
+    else void this.#model.runs.run(this.#test, seed);
   }
 
-  #run(seed?: number): void {
-    void this.#model.runs.run(this.#runs, seed);
+  #showNextFailure(): void {
+    const failures = this.#model.runs.all.filter(({ failed }) => failed);
+    void this.#model.debug.inspect(failures[(failures.indexOf(this.#test) + 1) % failures.length]!);
+  }
+
+  /** Shows the editor at the line at fault, or hides it. */
+  #showCode(): void {
+    const { debug, files } = this.#model;
+    const place = this.#gap ?? this.#test.shown?.code;
+    debug.showCode(!debug.showsCode);
+    if (debug.showsCode && place && !this.#test.earlier) files.show(place);
   }
 
   #go(): void {
-    const { gaps, files } = this.#model;
-    if (this.#gap) gaps.go(this.#gap.number);
-    else files.show(this.#runs.shown!.code!);
+    const { gaps, files, debug } = this.#model;
+    if (!this.#gap) return files.show(this.#test.shown!.code!);
+    const { number } = this.#gap;
+    debug.close(); // the gap's cases take the debugger's place
+    gaps.go(number);
   }
-}
 
-/** Returns a text that people can open. */
-function block(name: string, title: string) {
-  const pre = h("pre", { tabindex: 0, role: "region", "aria-label": title });
-  const element = h("details", { class: name }, h("summary", {}, title), pre);
-  return {
-    element,
-    show(text: string): void {
-      element.hidden = text === "";
-      say(pre, text);
-    },
-  };
+  /** Asks the page to copy a link that reproduces the run on display. */
+  #copyLink(): void {
+    const { whatIf, showsShorter, shorter } = this.#investigation;
+    const variant = this.#debugging ? (showsShorter ? shorter : whatIf)?.variant : undefined;
+    const what = variant ? `what=${writeVariant(variant)}&` : "";
+    const detail = `test=${this.#test.test.id}&seed=${this.#test.shown!.seed}&${what}`;
+    this.dispatchEvent(new CustomEvent("copylink", { bubbles: true, detail }));
+  }
 }

@@ -1,10 +1,11 @@
 // <lab-bench> runs the tests, and shows the result of one of them. Until a test has run, it shows on the
 // stage what should happen.
 
-import { button, h, say, set } from "../../ui/dom";
+import { button, h, onKey, say, set } from "../../ui/dom";
+import { count } from "../../ui/labels";
 import { noted } from "../../ui/progress";
 import { isOpen, openWords } from "../../ui/disclosure";
-import { allPassed } from "./all-passed";
+import { allPassed, hasWrittenRaft } from "./all-passed";
 import { expected } from "../gaps/expected";
 import { gapRows } from "../gaps/gap-cases";
 import type { Step } from "../gaps/gaps";
@@ -23,6 +24,10 @@ const drawEvery = 500;
 /** The largest number of tests that can run at once. */
 export const cores = Math.max(1, Math.min(navigator.hardwareConcurrency || 1, 16));
 
+function isTyping(): boolean {
+  return document.activeElement?.closest("code-editor .code, input:not([type=checkbox]), select") != null;
+}
+
 export class LabBench extends HTMLElement {
   #model!: Model;
   #run = button("", () => void this.#model.runs.runPart(), {
@@ -40,16 +45,21 @@ export class LabBench extends HTMLElement {
   #closed = h("p", { class: "closed" });
   /** The choices for many seeds. */
   #seeds!: HTMLElement;
+  #repeatPart = button("", () => void this.#model.runs.many());
+  #repeatTest = button("", () => void this.#model.runs.many([this.#model.runs.selected!]));
   #bar = h("progress", { max: 1, value: 0, "aria-label": "Runs done" });
 
   begin(model: Model): void {
     this.#model = model;
-    const { runs, files } = model;
+    const { runs, files, debug } = model;
     const panels = new Map<TestRuns, TestPanel>();
     const tests = h(
       "div",
       { class: "tests" },
-      allPassed(model, () => this.dispatchEvent(new CustomEvent("runintabs"))),
+      allPassed(model, {
+        runInTabs: () => this.dispatchEvent(new CustomEvent("runintabs")),
+        share: () => this.dispatchEvent(new CustomEvent("copylink", { detail: "" })),
+      }),
       gapRows(model),
       expected(model),
     );
@@ -70,6 +80,7 @@ export class LabBench extends HTMLElement {
       say(this.#all, `All ${runs.all.length}`);
     };
     let shown: readonly TestRuns[] = [];
+    let debugged: object | undefined;
     this.#seeds = this.#chooseSeeds();
     this.append(
       h(
@@ -85,15 +96,23 @@ export class LabBench extends HTMLElement {
           this.#next,
           this.#seeds,
         ),
-        testSquares(model, () => this.#addService()),
+        testSquares(model),
       ),
       tests,
     );
     const draw = () => {
       if (runs.all !== shown) fit();
       shown = runs.all;
-      for (const [test, panel] of panels) panel.hidden = test !== runs.selected;
-      if (runs.selected) panels.get(runs.selected)!.draw();
+      const current = runs.selected && panels.get(runs.selected);
+      // While a gap is wrong, its cases are the verdict, and a passed test would contradict them.
+      const contradicts = model.gaps.wrong && runs.selected?.state === "passed" && !debug.active;
+      const previous = [...panels.values()].find(({ hidden }) => !hidden);
+      for (const panel of panels.values()) panel.hidden = panel !== current || Boolean(contradicts);
+      if (previous !== current) previous?.draw(); // it ends its background runs
+      current?.draw();
+      const run = debug.active ? (runs.selected?.shown?.story ?? runs.selected) : undefined;
+      if (run && run !== debugged && !(debug.showsCode && isTyping())) current?.focus();
+      debugged = run;
       set(this, "data-result", runs.selected?.state ?? false);
       this.#draw();
     };
@@ -103,6 +122,11 @@ export class LabBench extends HTMLElement {
     runs.changed.on(draw);
     for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have opened something
     model.gaps.changed.on(draw);
+    onKey(document, (event) => {
+      if (!debug.active || isTyping() || event.ctrlKey || event.metaKey || event.altKey) return;
+      const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
+      if (panels.get(runs.selected!)?.shortcut(key)) event.preventDefault();
+    });
     runs.asked.on(() => panels.get(runs.selected!)!.focus());
     files.rested.on(() => runs.changed.emit()); // the results belong to earlier files now
     draw();
@@ -114,7 +138,7 @@ export class LabBench extends HTMLElement {
 
   #chooseSeeds(): HTMLElement {
     const { runs } = this.#model;
-    const count = h("input", {
+    const times = h("input", {
       type: "number",
       min: 1,
       max: manyMost,
@@ -132,8 +156,8 @@ export class LabBench extends HTMLElement {
     const title = h("summary", {}, "Many seeds");
     const bounded = (input: HTMLInputElement, most: number) =>
       Math.max(1, Math.min(Math.floor(input.valueAsNumber) || 1, most));
-    count.addEventListener("input", () => {
-      runs.times = bounded(count, manyMost);
+    times.addEventListener("input", () => {
+      runs.times = bounded(times, manyMost);
     });
     width.addEventListener("input", () => {
       runs.width = bounded(width, cores);
@@ -150,21 +174,21 @@ export class LabBench extends HTMLElement {
       h(
         "p",
         {},
-        "A seed is a number that decides all chance in a run: delays, losses, timeouts. The same seed gives the same run, and many seeds find the rare bugs.",
+        "A seed determines every delay, loss and timeout of a run. Repeating tests with many seeds finds rare bugs.",
       ),
       h(
         "div",
         { class: "actions" },
-        button("Many seeds", () => void runs.many()),
-        h("label", {}, count, " runs of each test"),
+        h("label", {}, times, " runs of each test"),
         h("label", {}, "from seed ", seed),
-        h("label", {}, "with ", width, ` of ${cores} Workers`),
+        h("label", {}, "with ", width, ` of ${count(cores, "worker")}`),
       ),
+      h("div", { class: "actions" }, this.#repeatPart, this.#repeatTest),
       h(
         "p",
         {},
-        `A run is stopped after ${silenceLimit / 1000} s without a sign of life, and after ${runLimit / 1000} s in any case. `,
-        "Tests run in virtual time. A native run of the same seed can differ. Here all goroutines share one thread, which hides data races: go test -race finds those.",
+        `A run is stopped if it hangs for ${silenceLimit / 1000} s or takes more than ${runLimit / 1000} s. `,
+        "Tests run in virtual time on one thread, which hides data races; go test -race finds those.",
       ),
     );
   }
@@ -174,12 +198,18 @@ export class LabBench extends HTMLElement {
       { part, chosen, idle, planned, done, compiling } = runs,
       refused = !compiling && this.#model.builds.refused;
     say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
+    say(this.#repeatPart, part === "" ? "Repeat all parts" : `Repeat part ${part}`);
+    say(this.#repeatTest, `Repeat ${runs.selected?.test.name}`);
+    this.#repeatTest.hidden = !runs.selected;
     this.#all.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
     this.#keys.hidden = !idle;
     this.#stop.hidden = idle;
     let text = this.#results();
+    const { wrong } = this.#model.gaps;
+    set(this, "data-wrong-gap", wrong !== undefined);
+    if (wrong && idle) text = this.#model.gaps.verdict;
     if (refused) text = `Not run: ${refused}`;
-    if (compiling) text = "The tests begin when your Raft is compiled.";
+    if (compiling) text = "Compiling your code…";
     say(this.#summary, text);
     say(this.#closed, openWords());
     this.#closed.hidden = this.#closed.textContent === "";
@@ -189,7 +219,12 @@ export class LabBench extends HTMLElement {
     this.#bar.max = Math.max(1, planned);
     this.#bar.value = idle ? this.#bar.max : done;
     this.#bar.hidden = idle;
-    this.#drawNext(idle && !compiling && runs.due(chosen).every((test) => test.passedEveryTime && !test.earlier));
+    const passed = runs.due(chosen).every((test) => test.passedEveryTime && !test.earlier);
+    this.#drawNext(idle && !compiling && !wrong && passed);
+    // Only one button is primary: the one in "You have written Raft.", or else Next, or else Run.
+    const finished = hasWrittenRaft(this.#model);
+    this.#next.classList.toggle("primary", !finished);
+    this.#run.classList.toggle("primary", !finished && this.#next.hidden);
   }
 
   /** Offers what comes after the chosen part: the next gap, the next part, all parts, a service, or many
@@ -236,11 +271,13 @@ export class LabBench extends HTMLElement {
       { chosen, idle, left, looped } = all,
       later = chosen.length - all.due(chosen).length;
     const ran = chosen.filter(({ runs }) => runs > 0),
-      failed = ran.filter((test) => test.failed);
+      failed = ran.filter((test) => test.failed && !test.onlyFindings),
+      findings = ran.filter((test) => test.onlyFindings).length;
     const runs = ran.reduce((n, test) => n + test.runs, 0),
-      passed = ran.reduce((n, test) => n + test.passed, 0);
+      passed = ran.reduce((n, test) => n + test.ended.filter((run) => run.passed || run.course).length, 0);
     if (runs === 0) return "";
-    let text = `${ran.length - failed.length} of ${ran.length} tests passed`;
+    let text = `${ran.length - failed.length} of ${count(ran.length, "test")} passed`;
+    if (findings > 0) text += `, ${findings} with a finding`;
     if (runs > ran.length) text += `, ${passed} of ${runs} runs (${((100 * passed) / runs).toFixed(1)}%)`;
     if (!idle) return `${text}; ${left} to go`;
     if (looped) return `${text}. Stopped: 2 runs in a row ended in a loop that never waits.`;

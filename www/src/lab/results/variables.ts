@@ -12,7 +12,7 @@ export function variablesTable(caption: string, all: readonly Variables[]): HTML
   return h(
     "table",
     { hidden: names.length === 0, translate: "no" },
-    h("caption", {}, caption),
+    caption && h("caption", {}, caption),
     h("thead", {}, h("tr", {}, h("th", {}), ...all.map(({ server }) => h("th", { scope: "col" }, server)))),
     h(
       "tbody",

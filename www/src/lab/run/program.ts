@@ -253,12 +253,9 @@ export class Program {
     return read(await this.#start({ exam: true, seed: String(seed) }, signal), "exam");
   }
 
-  /** Looks for short runs that break a rule, those with the fewest changes first. tried gets the number of runs so
-   * far. */
-  async shorten(rule: string, signal: AbortSignal, tried: (runs: number) => void): Promise<Variant[]> {
-    const end = await this.#start({ shorten: rule }, signal, undefined, (what, json) => {
-      if (what === "tried") tried(Number(json));
-    });
+  /** Searches for short scenarios that break a rule. Those with the fewest changed messages come first. */
+  async shorten(rule: string, signal: AbortSignal): Promise<Variant[]> {
+    const end = await this.#start({ shorten: rule }, signal);
     const short = read<(Omit<Variant, "seed"> & { seed: string })[]>(end, "short") ?? [];
     return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
   }
@@ -266,12 +263,6 @@ export class Program {
   /** Runs a test that has passed once more, and returns what happened. */
   async retell({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
     return read<Told>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
-  }
-
-  /** Runs the course's steps of a failed run to their end, and returns what they say. */
-  async judge({ test, seed }: Outcome, signal: AbortSignal): Promise<"passed" | "failed"> {
-    const end = await this.#start({ test, seed: String(seed), mode: "course" }, signal);
-    return read<Told>(end, "result")?.verdict === "passed" ? "passed" : "failed";
   }
 
   /** Finds the line that broke the rule in a failed run. The search changes the run. So the test
@@ -314,7 +305,7 @@ export class Program {
     };
   }
 
-  #start(order: Order, signal: AbortSignal, room?: Around, heard?: (what: string, json: string) => void): Promise<End> {
+  #start(order: Order, signal: AbortSignal, room?: Around): Promise<End> {
     return new Promise((resolve, reject) => {
       const end: End = { told: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
       let checked = performance.now(),
@@ -362,7 +353,6 @@ export class Program {
             case "told":
               alive = performance.now();
               end.told.set(String(news.what), String(news.json));
-              heard?.(String(news.what), String(news.json));
               break;
             case "output":
               [end.output, end.errors] = [printed(news.output), printed(news.errors)];

@@ -2,7 +2,7 @@
 
 import { Emitter } from "../../ui/emitter";
 import { remember, remembered } from "../../client/web-storage";
-import { Beside } from "./what-if";
+import { Investigation } from "./investigation";
 import type { Builds } from "../compile/builds";
 import type { Lab } from "../compile/compiler";
 import type { Files } from "../editor/files";
@@ -22,8 +22,6 @@ const seedRange = 2_000_000;
 /** After this many runs in a row that end in a loop which never waits, the other runs are stopped.
  * Each such run takes long, and the next one would probably end in the same way. */
 const loopsMost = 2;
-/** The number of runs that look for a shorter failure. */
-const moreRuns = 20;
 /** The number of seeds with which a test of a service runs on another Raft, and how many of them must fail on
  * the student's before that says something. */
 const blameRuns = 4,
@@ -48,6 +46,8 @@ export class Runs {
   readonly begun = new Emitter();
   /** A run has ended. */
   readonly ended = new Emitter();
+  /** Each test of a batch has run once, and this is the first one that failed. */
+  readonly failed = new Emitter<TestRuns>();
   /** The test whose result is shown, or undefined. */
   selected: TestRuns | undefined;
   /** Chooses the tests of a run among several. In a Raft with gaps, some cannot pass yet. */
@@ -67,7 +67,7 @@ export class Runs {
    * of all runs that wait for it. */
   #waiting = false;
   #compiling = 0;
-  #besides = new Map<TestRuns, Beside>();
+  #investigations = new Map<TestRuns, Investigation>();
 
   /** width is the number of tests that run at once. */
   constructor(
@@ -135,11 +135,10 @@ export class Runs {
     return this.part === "" ? undefined : (this.parts[this.parts.indexOf(this.part) + 1] ?? "");
   }
 
-  /** Returns what shows another run beside that of a test. */
-  beside(runs: TestRuns): Beside {
-    const beside = this.#besides.get(runs) ?? new Beside(runs, this.#builds, () => this.search(runs));
-    this.#besides.set(runs, beside);
-    return beside;
+  /** Returns the debugger's extra runs for a test. */
+  investigation(test: TestRuns): Investigation {
+    if (!this.#investigations.has(test)) this.#investigations.set(test, new Investigation(test, this.#builds));
+    return this.#investigations.get(test)!;
   }
 
   /** Returns the test with a name, such as "InitialElection" or, as in `go test`,
@@ -262,19 +261,6 @@ export class Runs {
     for (const runs of this.all) runs.forget();
   }
 
-  /** Looks for a run that fails sooner. */
-  async shorten(runs: TestRuns): Promise<void> {
-    const before = runs.length,
-      outcomes = await this.#run([runs], moreRuns, randomSeed(), runs.earlier);
-    if (outcomes.length === 0) return;
-    const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
-    runs.shorter =
-      runs.length < before
-        ? `Shorter: it fails after ${seconds(runs.length)} instead of ${seconds(before)}.`
-        : `None of ${outcomes.length} more runs fails sooner.`;
-    runs.changed.emit();
-  }
-
   /** Finds out more about the shown run: the line that broke a rule, or what happened in a run that
    * has passed. Runs keep no story, unless they fail. */
   async search(runs: TestRuns): Promise<void> {
@@ -290,15 +276,6 @@ export class Runs {
       }
       const code = await program?.locate(shown, signal);
       return code ? { code } : {};
-    });
-  }
-
-  /** Finds out whether the course's own test passes, when a finding of the lab has ended the shown run early. */
-  async judge(runs: TestRuns): Promise<void> {
-    const shown = runs.shown!;
-    await runs.ask(shown, async () => {
-      const course = await (await this.#builds.program())?.judge(shown, this.#queue.signal);
-      return course ? { course } : {};
     });
   }
 
@@ -355,9 +332,11 @@ export class Runs {
     const all: Promise<Outcome | undefined>[] = [];
     for (let i = 0; i < times; i++) for (const runs of tests) all.push(this.#enqueue(program, runs, first + i, count));
     const outcomes = (await Promise.all(all)).filter((outcome) => outcome !== undefined);
-    const failed = tests.find((runs) => runs.failed);
+    const failed = tests.find((runs) => runs.failed && !runs.onlyFindings) ?? tests.find((runs) => runs.failed);
     if (failed) this.select(failed);
     else if (!this.selected || !tests.includes(this.selected)) this.select(tests[0]);
+    const complete = times === 1 && outcomes.length === tests.length;
+    if (complete && failed?.shown?.verdict === "failed") this.failed.emit(failed);
     return outcomes;
   }
 

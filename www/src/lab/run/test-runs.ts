@@ -21,6 +21,8 @@ export interface Kept {
 export interface Run {
   seed: number;
   passed: boolean;
+  /** Set if the run passed the course's test, although the lab's checks found a problem. */
+  course?: "passed";
 }
 
 export type TestState = "idle" | "waiting" | "running" | "passed" | "failed" | "skipped";
@@ -34,6 +36,15 @@ const words: Record<TestState, string> = {
   skipped: "skipped",
 };
 
+const signs: Record<TestState, string> = {
+  idle: "",
+  waiting: "·",
+  running: "…",
+  passed: "✓",
+  failed: "✗",
+  skipped: "–",
+};
+
 export class TestRuns {
   /** The runs that have ended, in order. */
   ended: Run[] = [];
@@ -43,8 +54,6 @@ export class TestRuns {
   shown: Outcome | undefined;
   /** The number of hints to its broken rule that the student has asked for. */
   hints = 0;
-  /** The result of the search for a shorter failure. */
-  shorter = "";
   /** True while the shown run is repeated to find the line that broke the rule, or to record what
    * happens. */
   searching = false;
@@ -90,6 +99,10 @@ export class TestRuns {
   get failed(): boolean {
     return this.runs > this.passed && this.shown?.verdict !== "skipped";
   }
+  /** True if every run passed the course's test, but the lab's checks found a problem in some. */
+  get onlyFindings(): boolean {
+    return this.state === "failed" && this.ended.every(({ passed, course }) => passed || course === "passed");
+  }
   /** The rule that the shown run has broken, or the way in which it failed, or undefined. */
   get broken(): string | undefined {
     return this.shown?.kind ?? this.shown?.finding?.rule;
@@ -104,7 +117,12 @@ export class TestRuns {
   }
   /** The state in words. */
   get words(): string {
-    return words[this.state] + (this.outdated ? " before your last change" : "");
+    const state = this.onlyFindings ? "passed, with a finding" : words[this.state];
+    return state + (this.outdated ? " before your last change" : "");
+  }
+  /** The state as one character. */
+  get sign(): string {
+    return this.onlyFindings ? "!" : signs[this.state];
   }
   /** The time in the test at which the shown run failed, in milliseconds. */
   get length(): number {
@@ -139,7 +157,7 @@ export class TestRuns {
   /** Deletes the results. */
   clear(): void {
     this.trials = new Set();
-    Object.assign(this, { shown: undefined, ended: [], shorter: "" });
+    Object.assign(this, { shown: undefined, ended: [] });
     this.changed.emit();
   }
 
@@ -167,11 +185,12 @@ export class TestRuns {
     this.#text = this.#textOf(program);
     if (outcome) {
       if (count) {
-        this.ended.push({ seed: outcome.seed, passed: outcome.verdict !== "failed" });
+        const { seed, verdict, course } = outcome;
+        const finding = verdict === "failed" && course === "passed";
+        this.ended.push({ seed, passed: verdict !== "failed", ...(finding && { course }) });
         this.trials = new Set([...this.trials, ...(outcome.trials ?? [])]);
       }
-      // The shortest failure is the easiest to read.
-      if (!this.shown || length(outcome) < this.length) this.#show(outcome);
+      if (!this.shown || isMoreTelling(outcome, this.shown)) this.#show(outcome);
     }
     this.changed.emit();
   }
@@ -214,11 +233,16 @@ export class TestRuns {
     if (outcome.finding?.rule !== this.#hinted) this.hints = 0;
     this.#hinted = outcome.finding?.rule;
     this.shown = outcome;
-    this.shorter = "";
   }
 
   /** The rule of the hints. */
   #hinted: string | undefined;
+}
+
+/** Prefers a failure of the course's test to a mere finding, and then the shorter failure, which is easier to read. */
+function isMoreTelling(a: Outcome, b: Outcome): boolean {
+  const failsCourse = ({ verdict, course }: Outcome) => verdict === "failed" && course !== "passed";
+  return failsCourse(a) === failsCourse(b) ? length(a) < length(b) : failsCourse(a);
 }
 
 /** Returns the time in the test at which a run failed, in milliseconds. */

@@ -1,0 +1,82 @@
+// Decides when the debugger takes the whole window, and whether the editor stays beside it.
+
+import { Emitter } from "../../ui/emitter";
+import type { Files } from "../editor/files";
+import type { Gaps } from "../gaps/gaps";
+import type { Runs } from "../run/runs";
+import type { TestRuns } from "../run/test-runs";
+
+export class DebugMode {
+  /** True if the editor is shown beside the debugger. */
+  showsCode = false;
+  readonly changed = new Emitter();
+  #requested = false;
+  /** True while a run is being reproduced for the debugger. */
+  #reproducing = false;
+
+  constructor(
+    readonly runs: Runs,
+    gaps: Gaps,
+    files: Files,
+  ) {
+    runs.begun.on(() => this.close());
+    runs.failed.on((test) => {
+      // The cases of an unfinished gap explain a failure better, and a student who has typed on is not interrupted.
+      const gap = gaps.blamed(test);
+      if (!test.earlier && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
+    });
+    runs.changed.on(() => {
+      if (!this.active) this.#requested = false;
+    });
+    files.shown.on(() => {
+      if (this.active) this.showCode(true);
+    });
+  }
+
+  get active(): boolean {
+    return this.#reproducing || (this.#requested && this.runs.selected?.shown?.story !== undefined);
+  }
+
+  open(): void {
+    this.#requested = true;
+    this.#emit();
+  }
+
+  close(): void {
+    this.#requested = this.#reproducing = false;
+    this.#emit();
+  }
+
+  showCode(show: boolean): void {
+    this.showsCode = show;
+    this.#emit();
+  }
+
+  /** Opens the debugger on a test's displayed run. Passed runs and stored results have no story, so they run again. */
+  async inspect(test: TestRuns): Promise<void> {
+    const { shown } = test;
+    this.runs.select(test);
+    if (!shown || shown.story) this.open();
+    else if (shown.verdict === "passed" && !test.earlier) await this.#while(() => this.runs.search(test));
+    else await this.#while(() => this.runs.repeat(test, shown.seed));
+  }
+
+  /** Runs a test with a seed. The debugger is open meanwhile, and stays open if the test fails. */
+  async reproduce(test: TestRuns, seed: number): Promise<void> {
+    this.runs.select(test);
+    await this.#while(() => this.runs.run(test, seed));
+  }
+
+  async #while(run: () => Promise<unknown>): Promise<void> {
+    this.#reproducing = true;
+    this.open();
+    await run();
+    this.#reproducing = false;
+    this.#emit();
+  }
+
+  #emit(): void {
+    this.changed.emit();
+    this.runs.changed.emit();
+  }
+}

@@ -1,0 +1,180 @@
+// The debugger's view of one run: the trace with its toolbar, and the inspector's sections about the selected step.
+// test-panel.ts puts them on the page.
+
+import { button, h, say, set } from "../../ui/dom";
+import { isOpen } from "../../ui/disclosure";
+import { ShardBand } from "../../pictures/shard-band";
+import { stateTable } from "../../pictures/state-table";
+import { describeMessage, messageFields } from "../../pictures/step-text";
+import type { Message, Step } from "../../pictures/steps";
+import { seconds } from "../../pictures/story";
+import { legend, Trace } from "../../pictures/trace";
+import type { Investigation } from "../run/investigation";
+import type { Outcome } from "../run/program";
+import { analyze, compare, type Analysis } from "./evidence";
+
+/** The number of log indexes that fit into the inspector. */
+const logColumns = 6;
+/** "All steps" unfolds at most this many steps, counted from the end. */
+const allStepsLimit = 1000;
+
+export class Debugger {
+  #trace = new Trace((step) => this.#inspect(step));
+  #toFault = keyButton("Go to fault", "F", () => this.goToFault());
+  #allSteps = h("input", { type: "checkbox" });
+  #allStepsLabel = h("label", {}, this.#allSteps, " All steps");
+  #original = button("", () => this.#switchRun(false));
+  #shorter = button("", () => this.#switchRun(true));
+  #runs = h("div", { class: "runs", role: "group", "aria-label": "Run to show" }, this.#original, this.#shorter);
+  #search = h("span", { class: "search", role: "status" });
+  #closeWhatIf = keyButton("Back to the original run", "Esc", () => this.investigation.closeWhatIf());
+  readonly timeline = h(
+    "section",
+    { class: "timeline", "aria-label": "Trace" },
+    h(
+      "div",
+      { class: "toolbar" },
+      button("↑", () => this.#trace.move(-1), { "aria-label": "Previous step", title: "Previous step" }),
+      button("↓", () => this.#trace.move(1), { "aria-label": "Next step", title: "Next step" }),
+      this.#toFault,
+      this.#closeWhatIf,
+      this.#allStepsLabel,
+      this.#search,
+      this.#runs,
+    ),
+    this.#trace.element,
+    legend(),
+  );
+
+  #messageTitle = h("h4");
+  #messageText = h("p");
+  #messageFields = h("code");
+  #later = keyButton("What if it had come later?", "W", () => this.askWhatIf(false));
+  #lost = button("Or never?", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
+  #whatIfNote = h("p", { class: "note", role: "status" });
+  #messageSection = h(
+    "section",
+    { class: "message" },
+    this.#messageTitle,
+    this.#messageText,
+    this.#messageFields,
+    h("div", { class: "actions" }, this.#later, this.#lost),
+    this.#whatIfNote,
+  );
+  #stateTitle = h("h4", { title: "As far as messages and the tester's calls reveal it" });
+  #state = h("div");
+  #shards = new ShardBand();
+  readonly inspector = h(
+    "div",
+    { class: "step" },
+    this.#messageSection,
+    h("section", {}, this.#stateTitle, this.#shards.element, this.#state),
+  );
+
+  #drawn: (Outcome | undefined)[] = [];
+  /** The current run, and the tracks on display: that run, or it and its "what if" run. */
+  #analysis: Analysis | undefined;
+  #tracks: Analysis[] = [];
+  /** The message that "What if" is about. */
+  #message: Message | undefined;
+
+  constructor(readonly investigation: Investigation) {
+    this.#allSteps.addEventListener("change", () => this.#showRun());
+  }
+
+  /** The current run's track. It exists after draw. */
+  get analysis(): Analysis | undefined {
+    return this.#analysis;
+  }
+
+  focus(): void {
+    this.#trace.focus();
+  }
+
+  draw(): void {
+    const { current, whatIf, shorter, showsShorter, searching, test } = this.investigation;
+    const outcome = current?.outcome.story ? current.outcome : undefined;
+    const other = whatIf?.outcome?.story ? whatIf.outcome : undefined;
+    this.timeline.hidden = this.inspector.hidden = !outcome;
+    this.#closeWhatIf.hidden = !other;
+    this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
+    this.#runs.hidden = !shorter || other !== undefined;
+    say(this.#search, searching ? "Looking for a shorter run…" : "");
+    if (shorter) {
+      say(this.#original, `This run: ${duration(test.shown!)}`);
+      say(this.#shorter, `Shortest failing run: ${duration(shorter.outcome)}`);
+      set(this.#original, "aria-pressed", String(!showsShorter));
+      set(this.#shorter, "aria-pressed", String(showsShorter));
+    }
+    this.#later.disabled = this.#lost.disabled = test.earlier;
+    const running = whatIf && !whatIf.outcome ? "Running the test again with that change…" : "";
+    say(this.#whatIfNote, test.earlier ? "The code has changed. Run the test again first." : running);
+    if (!outcome || (outcome === this.#drawn[0] && other === this.#drawn[1])) return;
+    this.#drawn = [outcome, other];
+    const hadFocus = this.inspector.contains(document.activeElement) || document.activeElement === this.#closeWhatIf;
+    this.#showRun();
+    if (hadFocus) this.focus();
+  }
+
+  #showRun(): void {
+    const [outcome, other] = this.#drawn;
+    const analysis = (this.#analysis = analyze(outcome!));
+    if (this.#allSteps.checked)
+      for (const step of analysis.steps.filter(({ routine }) => !routine).slice(-allStepsLimit))
+        analysis.visible.add(step);
+    const change = this.investigation.whatIf?.variant.changes.at(-1);
+    this.#tracks = other && change ? compare(outcome!, other, change) : [analysis];
+    this.#toFault.hidden = !this.#tracks.some(({ fault }) => fault);
+    this.#trace.show(this.#tracks);
+    const ending = [...(this.#tracks[1]?.tags ?? [])].find(([, { kind }]) => kind === "fault" || kind === "passed");
+    if (ending) this.#trace.select(ending[0]); // scrolls far enough to show how the "what if" run ends
+    this.goToFault();
+  }
+
+  goToFault(): void {
+    const step = this.#tracks.find(({ fault }) => fault)?.fault ?? [...(this.#tracks[0]?.visible ?? [])][0];
+    if (step) this.#trace.select(step);
+  }
+
+  askWhatIf(lost: boolean): void {
+    if (!this.#message || this.#later.disabled || this.#tracks.length > 1) return;
+    void this.investigation.ask(this.#message.message, lost);
+  }
+
+  #switchRun(shorter: boolean): void {
+    this.investigation.showShorter(shorter);
+    this.focus();
+  }
+
+  #inspect(step: Step): void {
+    if (this.#tracks.length > 1) return;
+    const { story, fault, decisive } = this.#analysis!;
+    const delivered = step.sent.find(({ receivedIn }) => receivedIn);
+    const message = (step === fault ? decisive : undefined) ?? step.received ?? delivered;
+    this.#message = isOpen("seed") ? message : undefined;
+    this.#messageSection.hidden = !this.#message;
+    if (message) {
+      say(this.#messageTitle, message === decisive ? "The decisive message" : "Message");
+      say(this.#messageText, describeMessage(story, message));
+      say(this.#messageFields, messageFields(message));
+    }
+    const request = message?.reply ? message.sentIn.received : message;
+    const applied = story.events.slice(step.start, step.end).find((event) => "lastApplied" in event);
+    const named = request?.type === "AppendEntries" ? request.index : undefined;
+    const index = applied?.kind === "server" ? applied.lastApplied : named;
+    say(this.#stateTitle, `Servers at ${seconds(step.at)}`);
+    this.#shards.draw(story.shards, step.at);
+    this.#state.replaceChildren(stateTable(story, step.end, { columns: logColumns, index, server: step.lane }));
+  }
+}
+
+/** Returns a button that shows its keyboard shortcut. test-panel.ts handles the keys. */
+export function keyButton(label: string, key: string, action: () => void): HTMLButtonElement {
+  const element = button(label, action, { "aria-keyshortcuts": key === "Esc" ? "Escape" : key });
+  element.append(h("kbd", { "aria-hidden": "true" }, key));
+  return element;
+}
+
+function duration({ story }: Outcome): string {
+  return `${(story!.end / 1000).toFixed(1)} s`;
+}

@@ -1,0 +1,147 @@
+// The extra runs that the debugger makes for one test: the search for a shorter failure, and the "what if" run in
+// which one message is late or lost. They never count as results of the test.
+
+import { Emitter } from "../../ui/emitter";
+import type { Builds } from "../compile/builds";
+import type { Outcome, Program, Variant } from "./program";
+import type { TestRuns } from "./test-runs";
+
+/** How long a "what if" run delays a message, in nanoseconds. It exceeds a typical election timeout. */
+const delay = 400e6;
+/** A failure within this many milliseconds is short enough already. */
+const shortEnough = 1500;
+/** A run counts as shorter if it takes less than this fraction of the original's time. */
+const shorterFraction = 0.8;
+/** The number of other seeds that the search tries if no short scenario reproduces the failure. */
+const extraSeeds = 12;
+
+/** A run and the means to repeat it. */
+export interface Replay {
+  variant: Variant;
+  outcome: Outcome;
+}
+
+export class Investigation {
+  /** A shorter run that fails in the same way as the test's own. */
+  shorter: Replay | undefined;
+  /** True if the student has switched to the shorter run. */
+  showsShorter = false;
+  /** The "what if" run. It has no outcome while it is running. */
+  whatIf: { variant: Variant; outcome?: Outcome } | undefined;
+  readonly changed = new Emitter();
+  #subject: Outcome | undefined;
+  #searched = false;
+  #search: AbortController | undefined;
+  #replay = new AbortController();
+
+  constructor(
+    readonly test: TestRuns,
+    readonly builds: Pick<Builds, "program">,
+  ) {
+    test.changed.on(() => {
+      if (test.shown === this.#subject) return;
+      this.#subject = test.shown;
+      this.stopSearch();
+      [this.shorter, this.showsShorter, this.#searched] = [undefined, false, false];
+      this.closeWhatIf();
+    });
+  }
+
+  /** The run that the debugger shows. */
+  get current(): Replay | undefined {
+    const { shown } = this.test;
+    if (this.showsShorter) return this.shorter;
+    return shown && { variant: { test: shown.test, seed: shown.seed, changes: [] }, outcome: shown };
+  }
+
+  get searching(): boolean {
+    return this.#search !== undefined;
+  }
+
+  showShorter(show: boolean): void {
+    this.showsShorter = show;
+    this.closeWhatIf();
+  }
+
+  /** Searches once for a shorter failure. A search that was stopped begins again with the next call. */
+  async findShorter(): Promise<void> {
+    const { shown, earlier } = this.test;
+    if (this.#searched || this.#search || earlier || shown?.verdict !== "failed") return;
+    if (!shown.story || shown.story.end < shortEnough) return;
+    const { signal } = (this.#search = new AbortController());
+    this.changed.emit();
+    const program = await this.builds.program();
+    const found = program && (await this.#shortest(program, shown, signal).catch(() => undefined));
+    if (signal.aborted) return;
+    [this.shorter, this.#searched, this.#search] = [found, true, undefined];
+    this.changed.emit();
+  }
+
+  /** Frees the processor for a compilation or for other tests. */
+  stopSearch(): void {
+    if (!this.#search) return;
+    this.#search.abort();
+    this.#search = undefined;
+    this.changed.emit();
+  }
+
+  async #shortest(program: Program, failure: Outcome, signal: AbortSignal): Promise<Replay | undefined> {
+    const cause = ({ finding, kind }: Outcome) => `${finding?.rule} ${kind}`;
+    let best: Replay | undefined;
+    const attempt = async (variant: Variant) => {
+      const outcome = await program.run(variant.test, variant.seed, signal, variant.changes);
+      const limit = best?.outcome.story?.end ?? failure.story!.end * shorterFraction;
+      const isSame = outcome.verdict === "failed" && cause(outcome) === cause(failure);
+      if (isSame && outcome.story && outcome.story.end < limit) best = { variant, outcome };
+    };
+    if (failure.finding && !this.test.service)
+      for (const variant of await program.shorten(failure.finding.rule, signal)) await attempt(variant);
+    if (best) return best;
+    for (let i = 1; i <= extraSeeds; i++) await attempt({ test: failure.test, seed: failure.seed + i, changes: [] });
+    return best;
+  }
+
+  /** Repeats the current run with one message delayed or lost. */
+  async ask(message: number, lost: boolean): Promise<void> {
+    const { variant } = this.current!;
+    const [call, reply] = [Math.floor(message / 2), message % 2 === 1];
+    const same = variant.changes.find((change) => change.call === call && Boolean(change.reply) === reply);
+    const change = { call, reply, ...(lost ? { lost } : { late: delay + (same?.late ?? 0) }) };
+    await this.#runWhatIf({ ...variant, changes: [...variant.changes.filter((other) => other !== same), change] });
+  }
+
+  /** Shows the variant that a link names: as a "what if" if it changes the test's own run, or else as the shorter
+   * run. */
+  async open(variant: Variant): Promise<void> {
+    const { shown } = this.test;
+    if (variant.test === shown?.test && variant.seed === shown.seed) return this.#runWhatIf(variant);
+    this.stopSearch();
+    this.#searched = true;
+    const outcome = await this.#run(variant);
+    if (!outcome?.story) return;
+    this.shorter = { variant, outcome };
+    this.showShorter(true);
+  }
+
+  closeWhatIf(): void {
+    this.#replay.abort();
+    this.whatIf = undefined;
+    this.changed.emit();
+  }
+
+  async #runWhatIf(variant: Variant): Promise<void> {
+    const pending = (this.whatIf = { variant });
+    this.changed.emit();
+    const outcome = await this.#run(variant);
+    if (this.whatIf !== pending) return;
+    this.whatIf = outcome && { variant, outcome };
+    this.changed.emit();
+  }
+
+  /** Resolves to undefined if the run is stopped or the files do not compile. */
+  async #run({ test, seed, changes }: Variant): Promise<Outcome | undefined> {
+    this.#replay.abort();
+    const { signal } = (this.#replay = new AbortController());
+    return (await this.builds.program())?.run(test, seed, signal, changes).catch(() => undefined);
+  }
+}

@@ -1,0 +1,60 @@
+// A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper.
+
+import { h } from "../ui/dom";
+import { momentOf, tintOf, type ServerNow, type Story } from "./story";
+
+interface Options {
+  /** The number of log indexes to show. */
+  columns: number;
+  /** An index that must be among them. Without it, the table shows the end of the longest log. */
+  index?: number | undefined;
+  /** The server whose row is highlighted. */
+  server?: number | null;
+}
+
+/** Returns the table for the moment after the first `place` events of a story. */
+export function stateTable(story: Story, place: number, { columns, index, server }: Options): HTMLElement {
+  const { servers } = momentOf(story, place);
+  const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
+  const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));
+  const shown = Math.min(columns, last);
+  const indexes = Array.from({ length: shown }, (_, i) => last - shown + 1 + i);
+  const heading = (text: string, kind: string | false = false) => h("th", { scope: "col", class: kind }, text);
+  const rows = servers.map((now, i) =>
+    h(
+      "tr",
+      { "aria-current": i === server && "true" },
+      h("th", { scope: "row" }, story.servers[i]!.name),
+      h("td", { "data-role": now.role }, now.up ? now.role : "crashed", now.cut ? h("small", {}, "disconnected") : ""),
+      h("td", {}, String(now.term)),
+      h("td", {}, now.votedFor === null ? "–" : (story.servers[now.votedFor]?.name ?? "?")),
+      ...indexes.map((index) => h("td", { class: "log" }, entryCell(story, now, index))),
+    ),
+  );
+  const headings = [heading("role"), heading("term"), heading("vote"), ...indexes.map((i) => heading(`${i}`, "log"))];
+  return h(
+    "div",
+    { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the servers" },
+    h("table", { translate: "no" }, h("thead", {}, h("tr", {}, h("td"), ...headings)), h("tbody", {}, ...rows)),
+    h(
+      "p",
+      {},
+      longest > 0 ? "Numbered columns: the log, with command and term. Filled: applied." : "All logs are empty.",
+    ),
+  );
+}
+
+function entryCell({ commands }: Story, server: ServerNow, index: number): HTMLElement | string {
+  if (index < server.firstIndex) return h("span", { class: "entry", title: "In the snapshot" }, "snap");
+  const entry = server.log[index - server.firstIndex];
+  if (!entry) return "";
+  const applied = index <= server.lastApplied;
+  const title = `${commands?.[entry.text] ?? entry.text}, term ${entry.term}${applied ? ", applied" : ""}`;
+  return h(
+    "span",
+    { class: "entry", title, "data-tint": tintOf(entry.term), "data-applied": applied },
+    h("b", {}, entry.text || "?"),
+    h("small", {}, `T${entry.term}`),
+    applied ? h("span", { class: "offscreen" }, " applied") : "",
+  );
+}

@@ -1,0 +1,139 @@
+// Describes a step of a trace in one sentence, in the terms of the Raft paper.
+
+import type { LaneState, Message, Step } from "./steps";
+import type { Entry, MessageSent, ServerNow, Story, StoryEvent } from "./story";
+
+/** Returns the sentence about a step, without its subject. before and after are the states of the acting server. */
+export function describeStep(
+  story: Story,
+  step: Step,
+  events: readonly StoryEvent[],
+  before: LaneState | undefined,
+  after: ServerNow | undefined,
+): string {
+  const [first] = events;
+  if (first?.kind === "asked") return `calls ${first.text}`;
+  if (first?.kind === "answered") {
+    const call = story.events[step.call?.start ?? -1];
+    return call?.kind === "asked" ? `gets ${first.text} from ${call.text}` : "";
+  }
+  const clauses =
+    before && after
+      ? [
+          step.received ? receiving(story, step, step.received, before) : "",
+          ...stateChanges(step, before, after),
+          ...events.map((event) => logChange(event, step, after)),
+          sending(story, step),
+        ].filter((clause) => clause !== "")
+      : [];
+  // The test's notes repeat the other events in shorthand. They matter only where there is no other event.
+  const notes = events.flatMap((event) =>
+    event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
+  );
+  const all = [...clauses, ...notes];
+  return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
+}
+
+function receiving(story: Story, { sent }: Step, message: Message, before: LaneState): string {
+  const from = serverName(story, message.from);
+  const term = message.term < before.term ? ` (stale term ${message.term})` : "";
+  if (message.type === "RequestVote" && message.reply)
+    return `receives ${from}'s ${message.yes ? "vote" : "refusal"}${term || ` for term ${message.term}`}`;
+  if (message.reply) {
+    const request = message.sentIn.received;
+    if (!message.yes && message.type === "AppendEntries") return `learns that ${from} rejected its request${term}`;
+    if (request?.index === undefined || message.type !== "AppendEntries") return `receives ${from}'s reply${term}`;
+    return `learns that ${from}'s log matches up to index ${request.index + (request.entries?.length ?? 0)}${term}`;
+  }
+  const reply = sent.find((other) => other.reply);
+  if (message.type === "RequestVote") {
+    const verb = !reply ? "receives a vote request from" : reply.yes ? "votes for" : "refuses to vote for";
+    return `${verb} ${from}${term || ` in term ${message.term}`}`;
+  }
+  const verb = !reply || message.type !== "AppendEntries" ? "receives" : reply.yes ? "accepts" : "rejects";
+  return `${verb} ${payload(message)} from ${from}${term}`;
+}
+
+function stateChanges({ received, sent }: Step, before: LaneState, after: LaneState): string[] {
+  if (before.up !== after.up) return [after.up ? "restarts" : "crashes"];
+  const link = before.cut === after.cut ? "" : after.cut ? "is disconnected" : "is reconnected";
+  const newTerm = after.term !== before.term;
+  if (after.role === "leader" && (before.role !== "leader" || newTerm))
+    return [link, `becomes leader of term ${after.term}`];
+  if (sent.some(({ type, reply }) => type === "RequestVote" && !reply)) return [link]; // sending describes it
+  if (before.role === "leader" && after.role !== "leader")
+    return [link, newTerm ? `steps down in term ${after.term}` : "steps down"];
+  const termIsNamed = received?.type === "RequestVote" && received.term === after.term;
+  return [link, newTerm && !termIsNamed ? `moves to term ${after.term}` : ""];
+}
+
+function logChange(event: StoryEvent, { received }: Step, after: ServerNow): string {
+  if (event.kind === "log" && (!received || received.reply))
+    return `appends ${commands(event.entries) || "an entry"} at index ${event.from}`;
+  if (event.kind !== "server") return "";
+  if (event.firstIndex !== undefined) return `takes a snapshot up to index ${event.firstIndex - 1}`;
+  if (event.lastApplied !== after.lastApplied) return ""; // of several in a row, the last one is described
+  const command = commands(after.log.slice(after.lastApplied - after.firstIndex).slice(0, 1));
+  return `applies index ${after.lastApplied}${command && after.lastApplied >= after.firstIndex ? ` (${command})` : ""}`;
+}
+
+function sending(story: Story, step: Step): string {
+  const requests = step.sent.filter(({ reply }) => !reply);
+  const [first] = requests;
+  if (!first) return "";
+  const lost = requests.every((message) => message.lost) ? " (never delivered)" : "";
+  if (first.type === "RequestVote") {
+    const log = first.index ? `, log up to index ${first.index} of term ${first.indexTerm}` : "";
+    return `requests votes for term ${first.term}${first.index === 0 ? ", with an empty log" : log}${lost}`;
+  }
+  const payloads = new Set(requests.map(payload));
+  const receivers = [...new Set(requests.map(({ to }) => to))].sort((a, b) => a - b);
+  const everyone = receivers.length > 1 && receivers.length === story.servers.length - 1;
+  const to = everyone ? "all" : receivers.map((server) => serverName(story, server)).join(", ");
+  return `sends ${payloads.size > 1 ? "entries" : payload(first)} to ${to}${lost}`;
+}
+
+/** Names what a leader's request carries: "entries 3–5". */
+function payload({ type, entries = [], index }: MessageSent): string {
+  if (type === "InstallSnapshot") return index ? `a snapshot up to index ${index}` : "a snapshot";
+  if (type !== "AppendEntries") return type;
+  if (entries.length === 0) return "a heartbeat";
+  if (index === undefined) return entries.length === 1 ? "an entry" : `${entries.length} entries`;
+  return entries.length === 1 ? `entry ${index + 1}` : `entries ${index + 1}–${index + entries.length}`;
+}
+
+function commands(entries: readonly Entry[]): string {
+  return entries.map(({ text }) => text).join(", ");
+}
+
+function serverName({ servers }: Story, server: number): string {
+  return servers[server]?.name ?? "?";
+}
+
+/** Names a message as the subject of a sentence: "S1's vote for S0 in term 2". */
+export function describeMessage(story: Story, message: MessageSent): string {
+  const [from, to] = [serverName(story, message.from), serverName(story, message.to)];
+  if (message.type === "RequestVote") {
+    const kind = !message.reply ? "vote request to" : message.yes ? "vote for" : "refusal to";
+    return `${from}'s ${kind} ${to} in term ${message.term}`;
+  }
+  if (message.reply) return `${from}'s reply to ${to}'s ${message.type}`;
+  return `${from}'s ${message.type} to ${to} (${payload(message)})`;
+}
+
+/** Lists the fields of a message by their names in Figure 2. */
+export function messageFields({ type, term, reply, yes, index, indexTerm, entries, commit }: MessageSent): string {
+  const [indexName, termName, result] =
+    type === "RequestVote"
+      ? ["lastLogIndex", "lastLogTerm", "voteGranted"]
+      : type === "AppendEntries"
+        ? ["prevLogIndex", "prevLogTerm", "success"]
+        : ["lastIncludedIndex", "lastIncludedTerm", ""];
+  const count = type === "AppendEntries" ? (entries?.length ?? 0) : undefined;
+  const fields = reply
+    ? { term, ...(result && { [result]: yes === true }) }
+    : { term, [indexName]: index, [termName]: indexTerm, entries: count, leaderCommit: commit };
+  return Object.entries(fields)
+    .flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
+    .join(" ");
+}

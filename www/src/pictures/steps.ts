@@ -1,0 +1,148 @@
+// Groups the events of a story into steps, the rows of a trace. A step is everything that one server or client does
+// at one instant: it receives at most one message, changes its state, and sends messages.
+
+import { momentOf, type MessageSent, type ServerNow, type Story, type StoryEvent } from "./story";
+import { describeStep } from "./step-text";
+import { isHeartbeat } from "./words";
+
+/** Identifies a column of a trace: a server's index, or clientLane(n) for a client. */
+export type Lane = number;
+
+const firstClientLane = 1000;
+export const clientLane = (client: number): Lane => firstClientLane + client;
+export const isClient = (lane: Lane): boolean => lane >= firstClientLane;
+
+export function laneName({ servers }: Story, lane: Lane): string {
+  return isClient(lane) ? `C${lane - firstClientLane}` : (servers[lane]?.name ?? "?");
+}
+
+/** The part of a server's state that its lifeline shows. */
+export type LaneState = Pick<ServerNow, "term" | "role" | "up" | "cut">;
+
+export interface Message extends MessageSent {
+  at: number;
+  sentIn: Step;
+  /** Undefined if the message is lost, or still in flight when the story ends. */
+  receivedIn?: Step;
+  lost?: boolean;
+}
+
+export interface Step {
+  at: number;
+  /** The server or client that acts; null for a remark of the test. */
+  lane: Lane | null;
+  /** The step consists of the story's events from start up to, but not including, end. */
+  start: number;
+  end: number;
+  received?: Message;
+  sent: Message[];
+  /** For a client's result: the step in which the client made the call. */
+  call?: Step;
+  /** The state of all servers after the step. */
+  states: readonly LaneState[];
+  /** A sentence without its subject: "grants its vote to S1 for term 3". */
+  text: string;
+  /** True for heartbeats and undelivered retries that change nothing. */
+  routine: boolean;
+  /** True if a server becomes leader, crashes, restarts, disconnects or reconnects. */
+  landmark: boolean;
+}
+
+/** Returns the steps of a story, in order. */
+export function stepsOf(story: Story): Step[] {
+  const steps = group(story);
+  let moment = momentOf(story, steps[0]?.start ?? 0);
+  let states = moment.servers.map(laneState);
+  for (const step of steps) {
+    const events = story.events.slice(step.start, step.end).filter(({ kind }) => kind !== "lost");
+    const before = step.lane === null ? undefined : states[step.lane];
+    moment = momentOf(story, step.end, moment);
+    const after = step.lane === null ? undefined : moment.servers[step.lane];
+    if (events.some(({ kind }) => kind === "server")) states = moment.servers.map(laneState);
+    step.states = states;
+    step.text = describeStep(story, step, events, before, after);
+    step.routine = isRoutine(step, events);
+    step.landmark =
+      !!before &&
+      !!after &&
+      (before.up !== after.up || before.cut !== after.cut || (after.role === "leader" && before.role !== "leader"));
+  }
+  return steps.filter(({ text }) => text !== "");
+}
+
+function laneState({ term, role, up, cut }: ServerNow): LaneState {
+  return { term, role, up, cut };
+}
+
+function isRoutine({ received, sent }: Step, events: readonly StoryEvent[]): boolean {
+  return (
+    events.every(({ kind }) => kind === "sent" || kind === "received") &&
+    (received ? isHeartbeat(received) && sent.every(isHeartbeat) : sent.every((m) => isHeartbeat(m) || !m.receivedIn))
+  );
+}
+
+/** Splits the events into steps, and links each message to the steps that send and receive it. */
+function group(story: Story): Step[] {
+  const steps: Step[] = [];
+  const messages = new Map<number, Message>();
+  const calls = new Map<number, Step>();
+  const laneOf = (event: StoryEvent): Lane | null => {
+    if (event.kind === "sent") return event.from;
+    if (event.kind === "received" || event.kind === "lost") return messages.get(event.message)?.to ?? null;
+    if (event.kind === "asked") return clientLane(event.client);
+    if (event.kind === "answered") return calls.get(event.operation)?.lane ?? null;
+    return event.server;
+  };
+  for (let place = initialEvents(story); place < story.events.length; place++) {
+    const event = story.events[place]!;
+    if (event.kind === "lost" && messages.has(event.message)) messages.get(event.message)!.lost = true;
+    if (event.kind === "lost" || event.kind === "broken" || (event.kind === "server" && event.variables)) continue;
+    const lane = laneOf(event);
+    let step = steps.at(-1);
+    if (step?.at !== event.at || step.lane !== lane || lane === null || startsStep(event, step)) {
+      step = {
+        at: event.at,
+        lane,
+        start: place,
+        end: place,
+        sent: [],
+        states: [],
+        text: "",
+        routine: false,
+        landmark: false,
+      };
+      steps.push(step);
+    }
+    step.end = place + 1;
+    if (event.kind === "sent") {
+      const message = { ...event, sentIn: step };
+      messages.set(event.message, message);
+      step.sent.push(message);
+    } else if (event.kind === "received" && messages.has(event.message)) {
+      step.received = messages.get(event.message)!;
+      step.received.receivedIn = step;
+    } else if (event.kind === "asked") calls.set(event.operation, step);
+    else if (event.kind === "answered" && calls.has(event.operation)) step.call = calls.get(event.operation)!;
+  }
+  return steps;
+}
+
+/** Reports whether an event is a step of its own, although the same server has just acted at the same instant. */
+function startsStep(event: StoryEvent, last: Step): boolean {
+  if (event.kind === "server") return event.up !== undefined || event.cut !== undefined;
+  if (event.kind === "log") return !last.received || last.received.reply === true; // a call of Start
+  return event.kind === "received" || event.kind === "asked" || event.kind === "answered";
+}
+
+/** Returns the number of events that only give the servers' initial state. The story of a long run omits its
+ * beginning, and opens with several servers' states at one instant. */
+function initialEvents({ events }: Story): number {
+  const end = events.findIndex(({ at, kind }) => at !== events[0]!.at || (kind !== "server" && kind !== "log"));
+  const servers = new Set(events.slice(0, Math.max(0, end)).map((event) => "server" in event && event.server));
+  return servers.size > 1 ? end : 0;
+}
+
+/** Returns the step that contains the event at a place, or else the last step before it. */
+export function stepAt(steps: readonly Step[], place: number): Step | undefined {
+  return steps.filter(({ start }) => start <= place).at(-1);
+}

@@ -1,0 +1,93 @@
+// Decides which rows a trace has. A trace shows one run, or two runs side by side on one time axis. Steps that are
+// not of interest collapse into folds.
+
+import { stepsOf, type Lane, type Step } from "./steps";
+import type { Story } from "./story";
+
+/** A label on a step. */
+export interface Tag {
+  kind: "fault" | "evidence" | "changed" | "passed";
+  text: string;
+}
+
+/** One run in a trace. */
+export interface Track {
+  /** The column heading, if there are two tracks. */
+  title?: string;
+  story: Story;
+  steps: readonly Step[];
+  /** The steps that are not folded. Opening a fold adds to it. */
+  visible: Set<Step>;
+  tags: Map<Step, Tag>;
+}
+
+/** The steps of all tracks at one point of the time axis, indexed by track. */
+export type Slot = readonly (Step | undefined)[];
+
+/** A row is a single slot, or a fold of consecutive slots. */
+export interface Row {
+  folded: boolean;
+  slots: Slot[];
+}
+
+/** Opening a fold reveals at most this many slots. */
+const revealLimit = 25;
+
+/** A track without a point of interest begins with at most this many steps unfolded. */
+const plainLimit = 200;
+
+/** Returns a track in which only routine steps are folded. */
+export function plainTrack(story: Story): Track {
+  const steps = stepsOf(story);
+  const visible = new Set(steps.filter(({ routine }) => !routine).slice(0, plainLimit));
+  return { story, steps, visible, tags: new Map() };
+}
+
+/** Merges the steps of one or two tracks by time. Identical steps share a slot. */
+function merge(tracks: readonly Track[]): Slot[] {
+  const [left = [], right] = tracks.map(({ steps }) => steps);
+  if (!right) return left.map((step) => [step]);
+  const slots: Slot[] = [];
+  for (let i = 0, k = 0; i < left.length || k < right.length;) {
+    const [a, b] = [left[i], right[k]];
+    if (a && b && sameStep(a, b)) slots.push([left[i++], right[k++]]);
+    else if (a && (!b || a.at <= b.at)) slots.push([left[i++], undefined]);
+    else slots.push([undefined, right[k++]]);
+  }
+  return slots;
+}
+
+export function sameStep(a: Step, b: Step): boolean {
+  return a.at === b.at && a.lane === b.lane && a.text === b.text;
+}
+
+export function rowsOf(tracks: readonly Track[]): Row[] {
+  const rows: Row[] = [];
+  for (const slot of merge(tracks)) {
+    const folded = !slot.some((step, i) => step && tracks[i]!.visible.has(step));
+    if (folded && rows.at(-1)?.folded) rows.at(-1)!.slots.push(slot);
+    else rows.push({ folded, slots: [slot] });
+  }
+  return rows;
+}
+
+/** Reveals the last steps of a fold, or its first ones if it ends the trace. Heartbeats stay folded until a fold has
+ * nothing else. Returns the revealed slots. */
+export function unfold(tracks: readonly Track[], { slots }: Row, isLast: boolean): Slot[] {
+  const notable = slots.filter((slot) => !isRoutine(slot));
+  const candidates = notable.length > 0 ? notable : slots;
+  const revealed = isLast ? candidates.slice(0, revealLimit) : candidates.slice(-revealLimit);
+  for (const slot of revealed) slot.forEach((step, i) => step && tracks[i]!.visible.add(step));
+  return revealed;
+}
+
+export function isRoutine(slot: Slot): boolean {
+  return slot.every((step) => !step || step.routine);
+}
+
+/** Returns the lanes that the visible steps need: those of the actors and of the senders of their messages. */
+export function lanesOf(rows: readonly Row[]): Lane[] {
+  const steps = rows.filter(({ folded }) => !folded).flatMap(({ slots }) => slots[0]!);
+  const lanes = steps.flatMap((step) => [step?.lane ?? null, step?.received?.from ?? null]);
+  return [...new Set(lanes.filter((lane) => lane !== null))].sort((a, b) => a - b);
+}

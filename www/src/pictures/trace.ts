@@ -1,0 +1,179 @@
+// A trace shows a run as a list of steps. Each row has the time, a slice of a sequence diagram, and a sentence. Two
+// runs can share the rows, and so the time axis. The rows form a listbox: the arrow keys select a step, and Enter
+// opens a fold.
+//
+// steps.ts groups a story's events into steps, trace-rows.ts folds them, and trace-graph.ts draws the diagram.
+
+import { h, onKey, set, svg } from "../ui/dom";
+import { count } from "../ui/labels";
+import { laneName, type Lane, type Step } from "./steps";
+import { seconds } from "./story";
+import { drawTrack } from "./trace-graph";
+import { isRoutine, lanesOf, rowsOf, unfold, type Row, type Track } from "./trace-rows";
+
+/** Returns a line that explains the diagram. */
+export function legend(): HTMLElement {
+  const text = "The number is the server's term. Thick line: leader. Dashed line: disconnected. No line: crashed.";
+  return h("p", { class: "trace-legend" }, text);
+}
+
+/** The selected row keeps this many pixels from the edge of the trace. */
+const scrollMargin = 24;
+
+let traces = 0;
+
+export class Trace {
+  #id = `trace-${++traces}`;
+  #head = h("div", { class: "head", "aria-hidden": "true" });
+  #list = h("div", { role: "listbox", tabindex: 0, "aria-label": "Steps of the run" });
+  #graph = svg("svg", { "aria-hidden": "true" });
+  #body = h("div", { class: "body" }, this.#list, this.#graph);
+  readonly element = h("div", { class: "trace" }, this.#head, this.#body);
+  #tracks: readonly Track[] = [];
+  #rows: Row[] = [];
+  #lanes: Lane[] = [];
+  #cursor = -1;
+
+  /** onSelect is called with each step that becomes selected, and with its track. */
+  constructor(readonly onSelect: (step: Step, track: Track) => void = () => {}) {
+    onKey(this.#list, (event) => this.#key(event));
+    new ResizeObserver(() => this.#drawGraph()).observe(this.#list);
+    new ResizeObserver(() => this.#scrollTo(this.#list.children[this.#cursor])).observe(this.element);
+  }
+
+  /** Shows the tracks, and selects a step if one is given. */
+  show(tracks: readonly Track[], step?: Step): void {
+    this.#tracks = tracks;
+    this.#render();
+    this.element.scrollTop = 0;
+    if (step) this.select(step);
+  }
+
+  /** Selects a step, unfolds it if necessary, and scrolls to it. */
+  select(step: Step): void {
+    const track = this.#tracks.find(({ steps }) => steps.includes(step))!;
+    if (!track.visible.has(step)) {
+      track.visible.add(step);
+      this.#render();
+    }
+    this.#moveTo(this.#rows.findIndex(({ slots }) => slots[0]!.includes(step)));
+  }
+
+  /** Moves the selection by a number of rows. */
+  move(by: number): void {
+    this.#moveTo(Math.max(0, Math.min(this.#rows.length - 1, this.#cursor + by)));
+  }
+
+  focus(): void {
+    this.#list.focus({ preventScroll: true });
+  }
+
+  #render(): void {
+    this.#rows = rowsOf(this.#tracks);
+    this.#lanes = lanesOf(this.#rows);
+    this.#cursor = -1;
+    set(this.#list, "aria-activedescendant", false);
+    this.element.style.setProperty("--lanes", String(Math.max(1, this.#lanes.length)));
+    set(this.element, "data-tracks", this.#tracks.length);
+    this.#head.replaceChildren(
+      h("span", { class: "at" }, "time"),
+      ...this.#tracks.flatMap(({ story, title = "" }) => [
+        h("span", { class: "lanes" }, ...this.#lanes.map((lane) => h("b", {}, laneName(story, lane)))),
+        h("span", { class: "title" }, title),
+      ]),
+    );
+    this.#list.replaceChildren(...this.#rows.map((row, i) => this.#renderRow(row, i)));
+    this.#drawGraph();
+  }
+
+  #renderRow({ folded, slots }: Row, index: number): HTMLElement {
+    const element = h("div", { role: "option", id: `${this.#id}-${index}`, "aria-selected": "false" });
+    element.addEventListener("click", () => (folded ? this.#unfold(index) : this.#moveTo(index)));
+    if (folded) {
+      const what = slots.every(isRoutine) ? "routine step" : "more step";
+      element.className = "fold";
+      element.title = slots.every(isRoutine) ? "Heartbeats and lost retries" : "";
+      element.append(h("span", { class: "text" }, count(slots.length, what)));
+      return element;
+    }
+    const slot = slots[0]!;
+    element.append(h("span", { class: "at" }, seconds(slot.find((step) => step)!.at)));
+    slot.forEach((step, i) => {
+      const { story, tags, title } = this.#tracks[i]!;
+      const tag = step && tags.get(step);
+      const text = h("span", { class: "text", "data-tag": tag?.kind ?? false });
+      if (step && title) text.append(h("span", { class: "offscreen" }, `${title}: `));
+      if (tag) text.append(h("mark", {}, tag.text), " ");
+      if (step && step.lane !== null) text.append(h("b", {}, laneName(story, step.lane)), " ");
+      text.append(step?.text ?? "");
+      element.append(h("span", { "data-tag": tag?.kind ?? false }), text);
+    });
+    return element;
+  }
+
+  /** Draws the diagram over the rows. It measures them, because a sentence may wrap. */
+  #drawGraph(): void {
+    const box = this.#list.getBoundingClientRect();
+    if (box.width === 0) return;
+    const ys = [...this.#list.children].map((row) => {
+      const { top, bottom } = row.getBoundingClientRect();
+      return (top + bottom) / 2 - box.top;
+    });
+    const radius = 0.78 * parseFloat(getComputedStyle(this.#graph).fontSize);
+    const shapes = [...this.#head.querySelectorAll(".lanes")].flatMap((names, i) => {
+      const xs = [...names.children].map((name) => {
+        const { left, right } = name.getBoundingClientRect();
+        return (left + right) / 2 - box.left;
+      });
+      return drawTrack(this.#tracks[i]!, i, this.#rows, { lanes: this.#lanes, xs, ys, radius });
+    });
+    this.#graph.replaceChildren(...shapes);
+  }
+
+  #moveTo(index: number): void {
+    const [row, element] = [this.#rows[index], this.#list.children[index]];
+    if (!row || !element) return;
+    this.#list.children[this.#cursor]?.setAttribute("aria-selected", "false");
+    this.#cursor = index;
+    set(element, "aria-selected", "true");
+    set(this.#list, "aria-activedescendant", element.id);
+    this.#scrollTo(element);
+    const track = row.slots[0]!.findIndex((step) => step);
+    if (!row.folded) this.onSelect(row.slots[0]![track]!, this.#tracks[track]!);
+  }
+
+  /** Scrolls the trace, but never the page, until a row and its neighbors are in view. */
+  #scrollTo(row: Element | undefined): void {
+    if (!row) return;
+    const view = this.element.getBoundingClientRect();
+    const { top, bottom, height } = row.getBoundingClientRect();
+    const margin = Math.min(height, scrollMargin);
+    const above = view.top + this.#head.offsetHeight + margin - top;
+    const below = bottom + margin - view.bottom;
+    this.element.scrollTop += above > 0 ? -above : Math.max(0, below);
+  }
+
+  #unfold(index: number): void {
+    const isLast = index === this.#rows.length - 1;
+    const revealed = unfold(this.#tracks, this.#rows[index]!, isLast);
+    this.#render();
+    this.select(revealed.at(isLast ? 0 : -1)!.find((step) => step)!);
+  }
+
+  #key(event: KeyboardEvent): void {
+    if (event.altKey || event.ctrlKey || event.metaKey) return;
+    const distances: Record<string, number> = {
+      ArrowDown: 1,
+      ArrowUp: -1,
+      PageDown: 10,
+      PageUp: -10,
+      End: Infinity,
+      Home: -Infinity,
+    };
+    const by = distances[event.key];
+    if (by) this.move(by);
+    else if (!["Enter", " ", "ArrowRight"].includes(event.key)) return;
+    else if (this.#rows[this.#cursor]?.folded) this.#unfold(this.#cursor);
+    event.preventDefault();
+  }
+}
