@@ -13,13 +13,14 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/grade"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
 // TestMain lets lab grade start this program as its sandbox, as it starts tabraft.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "lab" {
+	if len(os.Args) > 1 && os.Args[1] == grade.HostCommand {
 		os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 	}
 	os.Exit(m.Run())
