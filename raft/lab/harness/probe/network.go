@@ -50,7 +50,7 @@ func MakeNetwork() {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	run.deadline = run.guest.Elapsed() + run.Limit
-	run.cluster.byName = nil
+	run.cluster.byName, run.cluster.service = nil, nil
 }
 
 // Connect is called when the tester connects an end to a server.
@@ -88,10 +88,11 @@ func Enable(end any, enabled bool) {
 
 // A Call is an RPC in flight. The course's request carries it to the server.
 type Call struct {
-	link    link // zero unless one Raft server calls another
-	end     any
-	event   labrpc.Event
-	handled atomic.Bool
+	link     link       // set if one Raft server calls another
+	byClient clientCall // set otherwise
+	end      any
+	event    labrpc.Event
+	handled  atomic.Bool
 }
 
 // Send is called at the beginning of ClientEnd.Call.
@@ -99,15 +100,13 @@ func Send(end any, method string, args any) *Call {
 	run.mu.Lock()
 	run.net.calls++
 	c := &Call{link: run.cluster.links[end], end: end, event: labrpc.Event{Call: run.net.calls, Method: method}}
-	if to := run.cluster.byName[run.net.leadsTo[end]]; to != nil && c.link.from == nil {
-		if run.cluster.asked == nil || to != run.cluster.all[0] { // the first of several groups has the configurations
-			run.cluster.asked = to
-		}
-	}
-	run.mu.Unlock()
 	if from := c.link.from; from != nil {
 		c.event.End = labrpc.Link{From: from.id, To: c.link.to, Life: from.number}
+		c.event.From, c.event.To = from.id, c.link.to
+	} else if c.byClient = run.cluster.newClientCall(run.net.leadsTo[end]); c.byClient.isForData() {
+		run.cluster.asked = c.byClient.to
 	}
+	run.mu.Unlock()
 	c.step(labrpc.Event{Step: labrpc.Sent, Args: args})
 	travel()
 	return c
@@ -115,7 +114,7 @@ func Send(end any, method string, args any) *Call {
 
 // Handle calls a server's method in place of the course's labrpc. in has the receiver, the arguments and the reply.
 func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value {
-	if c == nil || c.link.from == nil || len(in) != 3 {
+	if c == nil || len(in) != 3 {
 		return method.Call(in)
 	}
 	run.mu.Lock()
@@ -125,7 +124,11 @@ func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value 
 	if gone {
 		return method.Call(in)
 	}
-	c.link.from.group.servers[c.link.to].mark()
+	if c.link.from != nil {
+		c.link.from.group.servers[c.link.to].mark()
+	} else if g := c.byClient.to; g != nil {
+		g.servers[c.byClient.server].mark()
+	}
 	c.step(labrpc.Event{Step: labrpc.Delivered, Args: in[1].Interface()})
 	out := method.Call(in)
 	c.handled.Store(true)
@@ -152,17 +155,25 @@ func (c *Call) Return(ok *bool) {
 }
 
 func (c *Call) step(e labrpc.Event) {
-	if c.link.from != nil {
-		e.Call, e.Method, e.End = c.event.Call, c.event.Method, c.event.End
-		c.link.from.group.watch.RPC(e)
+	e.Call, e.Method, e.End, e.From, e.To = c.event.Call, c.event.Method, c.event.End, c.event.From, c.event.To
+	if c.link.from == nil {
+		c.byClient.step(e)
+		return
+	}
+	g := c.link.from.group
+	if g.watch.RPC(e); g.recordsLog() && running(c.link.from) != nil {
+		g.service.calls.ByServer(now(), e)
 	}
 }
+
+// now returns the time since the run began.
+func now() time.Duration { return time.Since(run.began) }
 
 func travel() {
 	if run.Real {
 		return
 	}
-	now := time.Since(run.began)
+	now := now()
 	run.mu.Lock()
 	run.net.arrival = max(run.net.arrival+messageCost, now+latency+rand.N(jitter))
 	arrival := run.net.arrival
@@ -170,10 +181,10 @@ func travel() {
 	time.Sleep(arrival - now)
 }
 
-// Operation is called before the Get, Put or Append of a service's client, and after a Start in the churn tests. It
-// pauses there, outside the timeouts of the code under test.
-func Operation() {
-	now := time.Since(run.began)
+// pace is called before the Get, Put or Append of a service's client, and after a Start in the churn tests. It pauses
+// there because that is outside the timeouts of the code under test.
+func pace() {
+	now := now()
 	run.mu.Lock()
 	n := &run.net
 	n.operations++

@@ -39,6 +39,8 @@ func (r *Run) Written(f *os.File, b []byte) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
+	case byTester && strings.HasPrefix(text, "        "): // package testing indents the further lines of a message
+		o.tester = keep(o.tester, text)
 	case byTester:
 		o.tester, o.last, o.lastTester = keep(o.tester, text), text, text
 	case byStudent:

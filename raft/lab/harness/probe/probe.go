@@ -40,6 +40,8 @@ type Settings struct {
 	Watched, Saves bool
 	// Service is set if the tests are those of a service, not of the Raft itself.
 	Service bool
+	// Shards is set if the service has shards that a controller moves, as since 2025.
+	Shards bool
 }
 
 const (

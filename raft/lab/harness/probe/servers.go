@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,11 +18,12 @@ import (
 // cluster is what the hooks have seen of the Raft servers. Run.mu guards it, and the fields of groups and lives that
 // change.
 type cluster struct {
-	all    []*group
-	byName map[any]*group // by the course's name of any of its servers
-	links  map[any]link   // by the name of the end
-	owners map[any]*life  // by Raft, Persister or applyCh
-	lives  int
+	all     []*group
+	byName  map[any]*group // by the course's name of any of its servers
+	links   map[any]link   // by the name of the end
+	owners  map[any]*life  // by Raft, Persister or applyCh
+	lives   int
+	service *service // nil in the tests of a Raft
 
 	commits int
 	applied application    // the last one
@@ -33,6 +35,18 @@ type cluster struct {
 type group struct {
 	watch   *rules.Observer
 	servers []server
+	name    string // empty for the only group of a test
+	id      int    // the group's number in a test of shards, or 0
+
+	service *service // nil if the group's clients are not recorded
+	first   int      // the number of server 0 in the service
+}
+
+// recordsLog reports whether the service also needs the group's log and snapshots. The rules for shards do not.
+func (g *group) recordsLog() bool { return g.service != nil && g.name == "" }
+
+func (g *group) serverNamed(name any) int {
+	return slices.IndexFunc(g.servers, func(s server) bool { return s.name == name })
 }
 
 type server struct {
@@ -93,7 +107,7 @@ func Make(args ...any) (made func(raft any)) {
 	if !run.Real {
 		time.Sleep(rand.N(latency)) // servers that start at the same instant would stay in step
 	}
-	ends, me, fresh := readArguments(args)
+	ends, me, fresh, snapshot := readArguments(args)
 	run.mu.Lock()
 	c := &run.cluster
 	c.lives++
@@ -111,7 +125,7 @@ func Make(args ...any) (made func(raft any)) {
 	for to, end := range ends {
 		c.links[end] = link{l, to}
 	}
-	c.own(l, args...)
+	c.own(l, append(args, l)...)
 	restored := s.snapshot
 	run.mu.Unlock()
 
@@ -121,6 +135,9 @@ func Make(args ...any) (made func(raft any)) {
 	l.group.watch.ServerStarted(me, l.number, restored)
 	if connected {
 		l.group.watch.SetConnected(me, true)
+	}
+	if g := l.group; g.recordsLog() {
+		g.service.calls.Starts(now(), me, snapshot)
 	}
 	s.mark()
 	return func(raft any) {
@@ -139,8 +156,9 @@ func (c *cluster) own(l *life, values ...any) {
 	}
 }
 
-// readArguments returns the names of the peers' ends, the first int, and whether a Persister is empty.
-func readArguments(args []any) (ends []any, me int, fresh bool) {
+// readArguments returns the names of the peers' ends, the first int, whether the Persister is empty, and its
+// snapshot.
+func readArguments(args []any) (ends []any, me int, fresh bool, snapshot []byte) {
 	me = -1
 	for _, arg := range args {
 		if id, ok := arg.(int); ok && me < 0 {
@@ -150,18 +168,21 @@ func readArguments(args []any) (ends []any, me int, fresh bool) {
 		if persister, ok := arg.(interface{ RaftStateSize() int }); ok && !v.IsZero() {
 			fresh = persister.RaftStateSize() == 0
 		}
+		if persister, ok := arg.(interface{ ReadSnapshot() []byte }); ok && !v.IsZero() {
+			snapshot = persister.ReadSnapshot()
+		}
 		if v.Kind() != reflect.Slice || ends != nil {
 			continue
 		}
 		for i := range v.Len() {
 			end, ok := v.Index(i).Interface().(interface{ TabraftName() any })
 			if !ok || v.Index(i).IsZero() {
-				return nil, -1, false
+				return nil, -1, false, nil
 			}
 			ends = append(ends, end.TabraftName())
 		}
 	}
-	return ends, me, fresh
+	return ends, me, fresh, snapshot
 }
 
 // restarts matches the names of tests in which servers must have saved their state.
@@ -180,8 +201,8 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 	if c.byName == nil {
 		c.byName = map[any]*group{}
 	}
-	g = &group{}
-	name := groupName(run.net.leadsTo[ends[0]])
+	name, id := groupName(run.net.leadsTo[ends[0]])
+	g = &group{name: name, id: id}
 	for id, end := range ends {
 		label := fmt.Sprint(id)
 		if name != "" {
@@ -194,23 +215,24 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 		Servers: len(ends), Name: name, StartTime: run.began, Virtual: !run.Real, RecordStacks: run.Lines, OnViolation: g.broken,
 		Persistence: run.Saves && (run.Service || restarts.MatchString(run.Test)),
 	})
-	c.all = append(c.all, g)
+	c.all, g.service = append(c.all, g), c.addGroup(g)
 	return g
 }
 
 // serverName matches the courses' name for a server of a group: server-100-0.
 var serverName = regexp.MustCompile(`^server-(\d+)-\d+$`)
 
-// groupName returns the name of a group by that of its first server, or "" for the only group of a test.
-func groupName(first any) string {
+// groupName returns the name and the number of a group by the name of its first server. The only group of a test has
+// neither.
+func groupName(first any) (name string, id int) {
 	name, isText := first.(string)
-	switch parts := serverName.FindStringSubmatch(name); {
-	case !isText, parts != nil && parts[1] == "0":
-		return ""
-	case parts != nil:
-		return "group " + parts[1]
+	if parts := serverName.FindStringSubmatch(name); parts != nil && parts[1] != "0" {
+		id, _ = strconv.Atoi(parts[1])
+		return "group " + parts[1], id
+	} else if parts != nil || !isText {
+		return "", 0
 	}
-	return "the group of " + name
+	return "the group of " + name, 0
 }
 
 // DeleteServer is called when the tester crashes a server.
@@ -218,7 +240,7 @@ func DeleteServer(name any) {
 	run.mu.Lock()
 	var l *life
 	if g := run.cluster.byName[name]; g != nil {
-		l = g.servers[slices.IndexFunc(g.servers, func(s server) bool { return s.name == name })].life
+		l = g.servers[g.serverNamed(name)].life
 	}
 	crashes := l != nil && !l.over
 	if crashes {
@@ -236,7 +258,9 @@ func Saved(persister any, state, snapshot []byte) {
 		run.mu.Lock()
 		l.group.servers[l.id].saved = len(state) > 0
 		run.mu.Unlock()
-		l.group.watch.Saved(l.id, l.number, state, snapshot)
+		if l.group.watch.Saved(l.id, l.number, state, snapshot); l.group.recordsLog() {
+			l.group.service.calls.Saves(now(), l.id, snapshot)
+		}
 	}
 }
 
@@ -252,7 +276,7 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 		method, _ := reflect.TypeOf(raft).MethodByName("Start")
 		w.StartReturned(l.id, l.number, method.Func.Pointer(), command, *index, *term, *ok, began, w.Now()-began)
 		if *ok && strings.Contains(run.Test, "Churn") {
-			Operation()
+			pace()
 		}
 	}
 }
@@ -332,20 +356,22 @@ func (g *group) broken(found rules.Finding) {
 	}
 }
 
-// take adds an explanation to a failure. What stacks have shown comes first.
+// take adds an explanation to a failure. A finding from the stacks takes precedence.
 func take(f *suite.Failure, e rules.Explanation) {
 	if f.Finding == nil && e.Finding != nil {
-		finding := *e.Finding // the watch goes on
+		finding := *e.Finding // the observer continues
 		f.Finding, f.Code = &finding, cmp.Or(f.Code, e.Code)
 	}
 	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
 }
 
-// explain adds the rule, the line and the diagram to a failure of the course's test. With several groups they are those
-// of the group that broke a rule or, without one, of the group that clients have asked last.
+// explain adds the rule, the line and the diagram to a failure of the course's test. A rule that a Raft has certainly
+// broken comes first, then a rule of services. With several groups, the diagram shows the group at fault or, if that is
+// not known, the group that was called last.
 func (r *Run) explain(f *suite.Failure) {
+	defer f.FindHarm()
 	r.mu.Lock()
-	last, g := r.cluster.applied, r.cluster.asked
+	last, g, service := r.cluster.applied, r.cluster.asked, r.cluster.service
 	if g == nil && len(r.cluster.all) > 0 {
 		g = r.cluster.all[0]
 	}
@@ -353,24 +379,27 @@ func (r *Run) explain(f *suite.Failure) {
 	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
 		last.by.group.watch.BadApply(last.by.id, f.Kind, last.index, last.before)
 	}
+	var ofService *rules.Finding
+	if service != nil {
+		finding, atFault := service.explain(f)
+		ofService, g = finding, cmp.Or(atFault, g)
+	}
 	r.mu.Lock()
 	found := r.cluster.found
 	if found != nil {
-		take(f, rules.Explanation{Finding: found.Finding, Also: found.Also, Code: found.Code, Trace: found.Trace,
-			Timeline: found.Story})
-		f.Harm = found.Harm
+		f.ExplainBy(found)
 	}
 	r.mu.Unlock()
-	if found == nil && g != nil {
-		kind := f.Kind
-		if r.Service && kind != rules.LogTooLarge { // a Raft's slow timers do not explain a service's wrong answers
-			kind = rules.Stalled
-		}
-		e := g.watch.Explain(kind)
-		if r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {
-			e.Finding, e.Also, e.Code = nil, nil, nil
-		}
-		take(f, e)
+	if found != nil || g == nil {
+		return
 	}
-	f.FindHarm()
+	kind := f.Kind
+	if r.Service && kind != rules.LogTooLarge { // a Raft's slow timers do not explain a service's wrong answers
+		kind = rules.Stalled
+	}
+	e := g.watch.Explain(kind)
+	if ofService != nil || r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {
+		e.Finding, e.Also, e.Code = ofService, nil, nil
+	}
+	take(f, e)
 }

@@ -94,8 +94,9 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	return b, nil
 }
 
-// Explain is like Blame, for a failure of a checkout's own test. If the lab's version of that test fails too, the text
-// begins with the rule of services that it names. Explain returns nil if that version passes or does not exist.
+// Explain is Blame for a failure of a checkout's own test, which cannot run on another Raft. It uses the lab's version
+// of the test instead, and returns nil if that version passes or does not exist. If the failure has no rule yet, as
+// with an rsm, the text begins with the report of the lab's version.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
 	if b := BlameFromReport(failed); b != nil {
 		return b, nil
@@ -107,10 +108,10 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	}
 	own := *report.Shortest()
 	b, err := p.Blame(ctx, program, own, o)
-	if b == nil {
-		b = &Blame{Test: failed.Test, Fault: Service}
+	if failed.Failure.Finding == nil && own.Failure.Finding != nil {
+		b = cmp.Or(b, &Blame{Test: failed.Test, Fault: Service})
+		b.Text = "the lab's own version of this test also fails:\n" + own.Text("") + b.Text
 	}
-	b.Text = "the lab's own version of this test fails too:\n" + own.Text("") + b.Text
 	return b, err
 }
 

@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"tabraft/raft/lab"
+	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/probe"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // Build compiles the package's tests into a program at out, which package probe describes. target is a GOOS and a
@@ -106,6 +108,7 @@ const (
 func (p *Package) settings(fits map[string]bool) probe.Settings {
 	s := probe.Settings{
 		Limit: defaultLimit, Service: p.IsService(), Saves: fits["Persister"],
+		Shards:  submission.ServiceIn(p.checkout, p.Folder) == course.Shards,
 		Watched: !slices.ContainsFunc(watched, func(hook string) bool { return !fits[hook] }),
 	}
 	for f := range p.files {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
@@ -98,6 +99,13 @@ func TestClientsOfAServiceArePaced(t *testing.T) {
 	if want(t, r, suite.Passed); r.Agreed < 100 || r.Agreed > 300 || r.Beyond != nil {
 		t.Errorf("%d operations in 3 s: %+v", r.Agreed, r.Beyond)
 	}
+}
+
+func TestFailureOfAServiceGetsItsRule(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t, "op.Number > kv.last[op.Client]", "op.Number > 2",
+		`ck.Append("key", "x")`, `ck.Append("key", fmt.Sprintf("<%d>", len(want)))`)
+	want(t, build(t, files, "kvraft")("BusyClient"), suite.Failed, "appends\n", "Harm:", string(causes.NewLeftOut))
 }
 
 func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {

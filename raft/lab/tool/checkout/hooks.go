@@ -241,7 +241,11 @@ func (e *editor) hookWork(tested bool) {
 	e.hook("Raft", "Snapshot", "int,[]byte", "", "_probe.Snapshot(%[1]s, %[2]s)")
 	for _, operation := range []string{"Get", "Put", "Append"} {
 		if fn := e.function("Clerk", operation); fn != nil {
-			e.begin(fn.Body, "_probe.Operation()")
+			args, results := append([]string{strconv.Quote(operation)}, e.names(fn.Type.Params)...), ""
+			for _, result := range e.names(fn.Type.Results) {
+				results += "&" + result + ","
+			}
+			e.begin(fn.Body, "defer _probe.Operation(%s, %s)(%s)", e.names(fn.Recv)[0], strings.Join(args, ", "), results)
 		}
 	}
 }

@@ -1,0 +1,259 @@
+package probe
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+	"unsafe"
+
+	"tabraft/raft/lab/harness/kvsuite/causes"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/labrpc"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/linearizability"
+)
+
+// A service records the clients of a replicated key/value service, for the rules of package causes. Run.mu guards the
+// maps and slices; the recorders have their own locks.
+type service struct {
+	history *linearizability.Recorder
+	calls   *causes.Recorder
+	moves   *causes.Shards  // the requests to groups since 2025
+	older   causes.Older    // the configurations of shards until 2024
+	clients map[any]*client // by Clerk, and by the labels of the client's goroutines
+	servers []*group        // the group of each server, by the server's number in calls
+	groupOf map[int]*group  // by operation: the group that it was last sent to
+}
+
+type client struct {
+	id    int
+	label func()
+	op    int // the current operation, or -1
+}
+
+// maxSharded is the maximum number of servers, in all groups, whose clients are recorded.
+const maxSharded = 128
+
+// goroutineLabels identifies the labels of the calling goroutine. Goroutines inherit them, so they attribute an RPC to
+// its client even if the Clerk sends it from another goroutine.
+//
+//go:linkname goroutineLabels runtime/pprof.runtime_getProfLabel
+func goroutineLabels() unsafe.Pointer
+
+// addGroup numbers the servers of a new group, and returns the service that records it, or nil. The caller holds Run.mu.
+func (c *cluster) addGroup(g *group) *service {
+	if !run.Service {
+		return nil
+	}
+	if c.service == nil || g.name == "" { // a group without a name is the only one of its test
+		size := maxSharded
+		if g.name == "" {
+			size = len(g.servers)
+		}
+		c.service = &service{history: linearizability.NewRecorder(now), calls: causes.NewRecorder(size),
+			moves: causes.NewShards(), clients: map[any]*client{}, groupOf: map[int]*group{}}
+	}
+	s := c.service
+	if g.first = len(s.servers); g.first+len(g.servers) > maxSharded {
+		return nil
+	}
+	for range g.servers {
+		s.servers = append(s.servers, g)
+	}
+	s.moves.Begins(now(), g.id)
+	return s
+}
+
+// Operation is called at the beginning of a Clerk's Get, Put or Append, with the arguments. The function that it
+// returns is called at the end, with pointers to the results.
+func Operation(clerk any, method string, args ...any) (returned func(results ...any)) {
+	pace()
+	op, ok := readOperation(method, args)
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	s, key := run.cluster.service, addressOf(clerk)
+	if s == nil || !ok || key == nil || s.clients[key] != nil && s.clients[key].op >= 0 { // one method may call another
+		return func(...any) {}
+	}
+	c := s.clients[key]
+	if c == nil {
+		c = &client{id: len(s.clients) / 2}
+		c.label = run.guest.Server(fmt.Sprint("client ", c.id))
+		s.moves.Is(int64(c.id), fmt.Sprint("client ", c.id))
+	}
+	c.label()
+	s.clients[key], s.clients[goroutineLabels()], op.Client = c, c, c.id
+	c.op = s.history.Call(op)
+	s.calls.Works(int64(c.id), c.op)
+	return func(results ...any) {
+		run.guest.AsTester()
+		run.mu.Lock()
+		defer run.mu.Unlock()
+		value, version, err := readResults(results)
+		s.calls.Works(int64(c.id), -1)
+		s.history.Return(c.op, value, version, err)
+		c.op = -1
+	}
+}
+
+// readOperation reads the arguments of a Clerk's method: a key, a value, and since 2025 a version.
+func readOperation(method string, args []any) (op linearizability.Op, ok bool) {
+	op.Kind = linearizability.Kind(strings.ToLower(method))
+	if len(args) > 0 {
+		op.Key, ok = args[0].(string)
+	}
+	if ok && len(args) > 1 {
+		op.Value, ok = args[1].(string)
+	}
+	if len(args) > 2 {
+		version := reflect.ValueOf(args[2])
+		if ok = ok && version.CanUint(); ok {
+			op.Kind, op.Version = linearizability.PutVersion, version.Uint()
+		}
+	}
+	return op, ok
+}
+
+var outcomes = map[string]linearizability.Err{
+	"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey, "ErrVersion": linearizability.WrongVersion,
+}
+
+// readResults reads the results of a Clerk's method. An unknown error leaves open whether a write took effect.
+func readResults(pointers []any) (value string, version uint64, err linearizability.Err) {
+	err = linearizability.OK
+	for _, p := range pointers {
+		switch v := reflect.ValueOf(p).Elem(); {
+		case v.Type() == reflect.TypeFor[string]():
+			value = v.String()
+		case v.Kind() == reflect.String:
+			err = cmp.Or(outcomes[v.String()], linearizability.Maybe)
+		case v.CanUint():
+			version = v.Uint()
+		}
+	}
+	return value, version, err
+}
+
+// A clientCall is an RPC that is not between two Raft servers. to is nil for the configuration store of 2025.
+type clientCall struct {
+	*service
+	client *client // nil unless a Clerk's operation has sent it
+	op     int     // that operation, or -1
+	to     *group
+	server int
+}
+
+// newClientCall attributes an RPC of the calling goroutine. The caller holds Run.mu.
+func (c *cluster) newClientCall(server any) clientCall {
+	call := clientCall{service: c.service, op: -1, to: c.byName[server]}
+	if call.service == nil {
+		return call
+	}
+	call.client = call.clients[goroutineLabels()]
+	if call.to != nil {
+		call.server = call.to.serverNamed(server)
+	}
+	if call.client != nil && call.isForData() {
+		call.op, call.groupOf[call.client.op] = call.client.op, call.to
+	}
+	return call
+}
+
+// isForData reports whether the call goes to a recorded group that stores keys, as opposed to configurations.
+func (c clientCall) isForData() bool {
+	return c.to != nil && c.to.service == c.service && (c.to.name == "" || c.to.id > 0)
+}
+
+func (c clientCall) step(e labrpc.Event) {
+	if c.service == nil {
+		return
+	}
+	id, group := int64(-1), 0
+	if c.client != nil {
+		id = int64(c.client.id)
+	}
+	if c.isForData() {
+		group = c.to.id
+		c.calls.ByClient(now(), id, c.to.first+c.server, e)
+		if e.Step == labrpc.Replied && c.op >= 0 {
+			c.history.AnsweredBy(c.op, c.server+1) // the last reply counts
+		}
+	} else if e.Step == labrpc.Handled {
+		c.readConfiguration(e.Reply)
+	}
+	if run.Shards {
+		c.moves.Step(now(), id, group, c.server, e)
+	}
+}
+
+// readConfiguration records the next configuration, if a reply of the shard controller until 2024 has it.
+func (s *service) readConfiguration(reply any) {
+	config := fieldOf(reflect.ValueOf(reply), "Config")
+	num, shards := fieldOf(config, "Num"), fieldOf(config, "Shards")
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	o := &s.older
+	if !num.CanInt() || shards.Kind() != reflect.Array || shards.Type().Elem().Kind() != reflect.Int ||
+		int(num.Int()) != max(1, len(o.Owners)) {
+		return
+	}
+	if o.Owners == nil {
+		o.Owners, o.Since = [][]int{make([]int, shards.Len())}, []time.Duration{0}
+	}
+	owners := make([]int, shards.Len())
+	for shard := range owners {
+		owners[shard] = int(shards.Index(shard).Int())
+	}
+	o.Owners, o.Since = append(o.Owners, owners), append(o.Since, now())
+}
+
+// fieldOf returns a field of a struct or of a pointer to one, or the zero Value.
+func fieldOf(v reflect.Value, name string) reflect.Value {
+	if v = reflect.Indirect(v); v.Kind() != reflect.Struct {
+		return reflect.Value{}
+	}
+	return v.FieldByName(name)
+}
+
+// explain looks for the rule of services that explains a failure, and returns it with the group at fault. Either may be
+// nil. If the clients' history is not linearizable, it records that as harm.
+func (s *service) explain(f *suite.Failure) (*rules.Finding, *group) {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	var recorded interface {
+		Contradiction([]linearizability.Op, linearizability.Verdict) *rules.Finding
+		Unanswered([]linearizability.Op, time.Duration) *rules.Finding
+	} = s.calls
+	if o := &s.older; run.Shards {
+		recorded = s.moves
+	} else if o.Owners != nil {
+		o.Recorder, o.Group = s.calls, func(server int) int { return s.servers[server].id }
+		o.Shard = func(key string) int { return int((key + "\x00")[0]) % len(o.Owners[0]) } // as in all these years
+		recorded = o
+	}
+	ops, single := s.history.Ops(), recorded == s.calls
+	if f.Kind == rules.Panicked { // the panic has ended an operation without an answer
+		return causes.Panicked(f.Message), nil
+	}
+	if v := linearizability.Check(ops); len(v.Ops) > 0 {
+		f.Harm = v.Text
+		return recorded.Contradiction(ops, v), s.groupOf[v.Last]
+	}
+	switch {
+	case f.Kind == rules.Timeout || strings.Contains(f.Message, "did not complete"):
+		for i, op := range ops {
+			if op.Return == 0 {
+				return recorded.Unanswered(ops, time.Duration(f.At*float64(time.Second))), s.groupOf[i]
+			}
+		}
+	case single && f.Kind == rules.LogTooLarge:
+		return s.calls.Uncut(), nil
+	case single && strings.Contains(f.Message, "too slowly"):
+		return s.calls.Slow(ops), nil
+	case single && strings.Contains(f.Message, "in minority"):
+		return s.calls.Alone(ops), nil
+	}
+	return nil, nil
+}
