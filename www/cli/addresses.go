@@ -13,10 +13,7 @@ import (
 	"tabraft/www/internal/site"
 )
 
-// addresses.go: where browsers find this server.
-
-// addresses returns the site's address for a browser on this machine, and its addresses for other
-// machines.
+// addresses returns the site's URL for a browser on this machine, and its URLs for other machines.
 func (o *serveOptions) addresses(actual net.Addr, local []net.IP) (here string, others []string) {
 	host, _, _ := net.SplitHostPort(o.addr)
 	_, port, _ := net.SplitHostPort(actual.String())
@@ -38,29 +35,31 @@ func (o *serveOptions) addresses(actual net.Addr, local []net.IP) (here string, 
 	return url(host), others
 }
 
-// announce prints where to open the page. The first line is for scripts too, and keeps its form:
+// announce prints where to open the page. Scripts parse the first line, so its form must not change:
 //
 //	tabraft: open http://localhost:8080/ in three tabs
 func announce(w io.Writer, o serveOptions, actual net.Addr, local []net.IP) {
 	here, others := o.addresses(actual, local)
-	fmt.Fprintf(w, "tabraft: open %s%s %s\n", here, o.page, o.todo)
+	fmt.Fprintf(w, "tabraft: open %s%s %s\n", here, o.page, o.hint)
 	if o.page == "" {
-		fmt.Fprintf(w, "tabraft: new to Raft? begin at %slearn/\ntabraft: with a class? open %[1]sclass/\n", here)
+		fmt.Fprintf(w, "tabraft: new to Raft? start at %slearn/\ntabraft: teaching a class? open %[1]sclass/\n", here)
 	}
 	switch {
 	case inContainer(os.DirFS("/")):
-		fmt.Fprintln(w, "tabraft: phones and other computers reach this container by your computer's address and the published port; open the page there, too, to invite them")
+		fmt.Fprintln(w, "tabraft: other devices reach this container at the host's address and the published port; "+
+			"open the page there to invite them")
 	case len(others) > 0:
-		fmt.Fprintln(w, "tabraft: for phones and other computers on this Wi-Fi press Invite on the page; it is also here:")
+		fmt.Fprintln(w, "tabraft: to add phones and other computers on this Wi-Fi, press Invite on the page, which "+
+			"is also at:")
 	}
 	for _, address := range others {
 		fmt.Fprintf(w, "tabraft:   %s%s\n", address, o.page)
 	}
 }
 
-// tellAddresses serves the site's addresses for other machines, as JSON. A page opened as localhost
-// needs them for invite links. Other requests must not learn the addresses of this machine.
-func tellAddresses(others func() []string) http.HandlerFunc {
+// serveAddresses serves the site's URLs for other machines as JSON, which a page opened as localhost needs for invite
+// links. Other requests are refused, so that they do not learn this machine's addresses.
+func serveAddresses(others func() []string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !site.Local(r.Host) {
 			http.NotFound(w, r)
@@ -72,8 +71,8 @@ func tellAddresses(others func() []string) http.HandlerFunc {
 	}
 }
 
-// localAddrs returns the addresses at which other machines can reach this one: IPv4, or IPv6 if
-// there is no IPv4. A container with a network of its own does not know them.
+// localAddrs returns the addresses at which other machines can reach this one: IPv4, or else IPv6. A container with
+// its own network cannot know them.
 func localAddrs() (v4 []net.IP) {
 	if inContainer(os.DirFS("/")) {
 		return nil
@@ -99,9 +98,8 @@ func localAddrs() (v4 []net.IP) {
 	return v4
 }
 
-// inContainer reports whether this process is in a container with a network of its own. Others reach
-// it only through a port of the computer, which may have another number. A container that shares the
-// computer's network sees its devices. root is the file system.
+// inContainer reports whether this process runs in a container with its own network, which others reach only through
+// a published port. A container on the host's network sees physical devices. root is the file system.
 func inContainer(root fs.FS) bool {
 	marks := []string{".dockerenv", "run/.containerenv", "var/run/secrets/kubernetes.io"} // Docker, Podman, Kubernetes
 	if !slices.ContainsFunc(marks, func(name string) bool { _, err := fs.Stat(root, name); return err == nil }) {

@@ -13,8 +13,7 @@ import (
 	"tabraft/signaling"
 )
 
-// natsSubject begins the subjects of all messages between machines. The number is the version of
-// their protocol.
+// natsSubject is the prefix of all subjects. The number is the version of the protocol between machines.
 const natsSubject = "tabraft.1."
 
 // natsBus connects the signaling servers of several machines over NATS.
@@ -25,19 +24,18 @@ type natsBus struct {
 	close    context.CancelFunc
 }
 
-// busOptions returns the options of the connection to NATS. The client uses the first server of the
-// list that answers: the one on its own machine, if people follow the manual. If that server is
-// silent, the client leaves it when the third ping is due, after 1.5 s at most. That is before the
-// other machines consider this one dead (signaling.MachineTimeout). Messages of the time between are
-// lost, since they would come too late.
+// busOptions returns the options of the NATS connection. The client uses the first server in the list that answers,
+// which should be the local one. It fails over from a silent server within 1.5 s, before the other machines consider
+// this one dead (signaling.MachineTimeout). Messages sent in the meantime are dropped, since they would be stale.
 func busOptions(log *slog.Logger) []nats.Option {
 	return []nats.Option{
 		nats.Name("tabraft"), nats.NoEcho(), nats.Timeout(2 * time.Second), nats.DontRandomize(),
-		nats.MaxReconnects(-1), nats.ReconnectWait(100 * time.Millisecond), nats.ReconnectJitter(100*time.Millisecond, 100*time.Millisecond), nats.ReconnectBufSize(-1),
+		nats.MaxReconnects(-1), nats.ReconnectWait(100 * time.Millisecond),
+		nats.ReconnectJitter(100*time.Millisecond, 100*time.Millisecond), nats.ReconnectBufSize(-1),
 		nats.PingInterval(500 * time.Millisecond), nats.MaxPingsOutstanding(2),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			if err != nil {
-				log.Warn("the bus is gone: people of other machines cannot be introduced until it is back", "error", err)
+				log.Warn("the bus is gone: peers on other machines cannot be reached until it is back", "error", err)
 			}
 		}),
 		nats.ReconnectHandler(func(c *nats.Conn) { log.Info("the bus is back", "server", c.ConnectedUrlRedacted()) }),
@@ -52,7 +50,8 @@ func connectBus(urls string, log *slog.Logger) (signaling.Bus, error) {
 	options := busOptions(log)
 	conn, err := nats.Connect(urls, options...)
 	if err != nil {
-		log.Warn("-bus: no NATS server can be reached: people of other machines cannot be introduced until one is there", "error", err)
+		log.Warn("-bus: no NATS server can be reached: until one can, peers on other machines cannot be reached",
+			"error", err)
 		conn, err = nats.Connect(urls, append(options, nats.RetryOnFailedConnect(true))...)
 	}
 	if err != nil {
@@ -64,7 +63,7 @@ func connectBus(urls string, log *slog.Logger) (signaling.Bus, error) {
 }
 
 // Listen implements signaling.Bus.
-func (b *natsBus) Listen(name string, hear func([]byte)) error {
+func (b *natsBus) Listen(name string, receive func([]byte)) error {
 	for _, subject := range []string{"all", "to." + name} {
 		if _, err := b.conn.ChanSubscribe(natsSubject+subject, b.messages); err != nil {
 			return err
@@ -74,7 +73,7 @@ func (b *natsBus) Listen(name string, hear func([]byte)) error {
 		for {
 			select {
 			case m := <-b.messages:
-				hear(m.Data)
+				receive(m.Data)
 			case <-b.ctx.Done():
 				return
 			}
@@ -93,7 +92,7 @@ func (b *natsBus) Send(to string, message []byte) error {
 
 // Close implements signaling.Bus.
 func (b *natsBus) Close() {
-	_ = b.conn.FlushTimeout(time.Second) // the other machines notice a loss
+	_ = b.conn.FlushTimeout(time.Second) // if this fails, the other machines time out
 	b.conn.Close()
 	b.close()
 }

@@ -1,14 +1,17 @@
-// Package cli is tabraft, the one program beside the page.
+// Package cli implements the tabraft command.
 //
-//	tabraft serve     serve the pages, and introduce tabs to one another
-//	tabraft peer      run a Raft server without a tab
-//	tabraft sim       try to break the Raft core with random faults
-//	tabraft lab       make and test your own Raft
-//	tabraft help      what there is; tabraft help serve tells more
-//	tabraft version   which build this is
+//	tabraft serve     serve the pages, with signaling, STUN and TURN
+//	tabraft peer      run a Raft server without a browser
+//	tabraft sim       test the Raft core in a deterministic simulator
+//	tabraft lab       write, test and grade Raft implementations
+//	tabraft help      list the commands; tabraft help serve describes one
+//	tabraft version   print the version
 //
-// The exit status is 0 after success, 1 after a failure, and 2 if the command line was wrong.
-// Results go to standard output, logs and errors to standard error.
+// The exit status is 0 after success, 1 after a failure, and 2 after a usage error. Results go to standard output,
+// logs and errors to standard error.
+//
+// Read command.go and flags.go first. Each subcommand then has its own files: serve.go (with listener.go,
+// addresses.go, proxies.go, metrics.go and bus.go), peer*.go, sim.go and lab*.go.
 package cli
 
 import (
@@ -22,7 +25,7 @@ import (
 // A command runs until it is done or ctx ends, and returns the exit status.
 type command struct {
 	name    string
-	summary string // "" for a command that only this program uses
+	summary string // empty for an internal command
 	run     func(ctx context.Context, args []string, stdout, stderr io.Writer) int
 }
 
@@ -41,8 +44,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return choose(ctx, "tabraft", commands, usage, args, stdout, stderr)
 }
 
-// choose runs the one of some commands that args begin with. of is what all of them belong to.
-func choose(ctx context.Context, of string, commands []command, usage func(io.Writer), args []string, stdout, stderr io.Writer) int {
+// choose runs the subcommand that args start with. parent is the command that they belong to.
+func choose(ctx context.Context, parent string, commands []command, usage func(io.Writer), args []string, stdout,
+	stderr io.Writer) int {
 	if len(args) == 0 {
 		usage(stderr)
 		return exitUsage
@@ -60,11 +64,11 @@ func choose(ctx context.Context, of string, commands []command, usage func(io.Wr
 			return c.run(ctx, args, stdout, stderr)
 		}
 	}
-	fmt.Fprintf(stderr, "%s: there is no command %q; %[1]s help lists them\n", of, name)
+	fmt.Fprintf(stderr, "%s: there is no command %q; %[1]s help lists them\n", parent, name)
 	return exitUsage
 }
 
-// ended says why a command has failed, if it has, and returns its exit status.
+// ended prints a command's error, if any, and returns its exit status.
 func ended(name string, err error, stderr io.Writer) int {
 	if err != nil {
 		fmt.Fprintf(stderr, "tabraft %s: %v\n", name, err)
@@ -80,7 +84,8 @@ func usage(w io.Writer) {
 			fmt.Fprintf(w, "  %-9s %s\n", c.name, c.summary)
 		}
 	}
-	fmt.Fprint(w, "  version   print which build this is\n  help      print this; help COMMAND lists the flags of a command\n")
+	fmt.Fprint(w, "  version   print the version\n  help      print this help; help COMMAND lists the flags of a "+
+		"command\n")
 }
 
 // version returns the module's version, the commit and the version of Go.

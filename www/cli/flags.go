@@ -27,14 +27,15 @@ func newFlags(name, about string) *flag.FlagSet {
 			}
 		})
 		if example != "" {
-			fmt.Fprintf(flags.Output(), "\nEach flag can also be set in the environment, such as %s for -%s.\n", variable(example), example)
+			fmt.Fprintf(flags.Output(), "\nEach flag can also be set in the environment, such as %s for -%s.\n",
+				envName(example), example)
 		}
 	}
 	return flags
 }
 
-// parseFlags parses a command line of flags. If folder is not nil, the line also names a folder, before or after
-// them. If ok is false, the user asked for help or the line was wrong, and the command ends with the given status.
+// parseFlags parses a command line. If folder is not nil, the line must also name one folder, before or after the
+// flags. If ok is false, help or a usage error has been printed, and the command should exit with the given status.
 func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stderr io.Writer) (status int, ok bool) {
 	var others []string
 	err := parse(flags, args)
@@ -51,7 +52,7 @@ func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 	case folder == nil && len(others) > 0:
 		err = fmt.Errorf("unexpected argument %q", others[0])
 	case folder != nil && len(others) != 1:
-		err = fmt.Errorf("it takes one folder, %d were named", len(others))
+		err = fmt.Errorf("it takes one folder, not %d", len(others))
 	default:
 		err = fromEnvironment(flags)
 	}
@@ -65,7 +66,7 @@ func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 	return exitOK, true
 }
 
-// severalVar defines a flag with values that are separated by commas.
+// severalVar defines a flag that takes a comma-separated list.
 func severalVar[T any](flags *flag.FlagSet, to *[]T, name string, read func(string) (T, error), usage string) {
 	flags.Func(name, usage, func(text string) error {
 		for part := range strings.SplitSeq(text, ",") {
@@ -79,8 +80,8 @@ func severalVar[T any](flags *flag.FlagSet, to *[]T, name string, read func(stri
 	})
 }
 
-// variable returns the environment variable for a flag: TABRAFT_TLS_CERT for tls-cert.
-func variable(flag string) string {
+// envName returns the environment variable for a flag: TABRAFT_TLS_CERT for tls-cert.
+func envName(flag string) string {
 	return "TABRAFT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
@@ -91,7 +92,7 @@ func fromEnvironment(flags *flag.FlagSet) error {
 	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
 	var err error
 	flags.VisitAll(func(f *flag.Flag) {
-		name := variable(f.Name)
+		name := envName(f.Name)
 		value := strings.TrimSpace(os.Getenv(name))
 		if value == "" && f.Name == "addr" {
 			name, value = "PORT", strings.TrimSpace(os.Getenv("PORT"))
@@ -99,28 +100,27 @@ func fromEnvironment(flags *flag.FlagSet) error {
 		if value == "" || given[f.Name] || err != nil {
 			return
 		}
-		if bad := (typed{f.Value}).Set(value); bad != nil {
+		if bad := (lenientValue{f.Value}).Set(value); bad != nil {
 			err = fmt.Errorf("%s=%q in the environment: %w", name, value, bad)
 		}
 	})
 	return err
 }
 
-// parse parses the flags at the beginning of a command line, with values as people write them.
+// parse parses the leading flags of a command line, accepting lenient values.
 func parse(flags *flag.FlagSet, args []string) error {
 	values := map[*flag.Flag]flag.Value{}
-	flags.VisitAll(func(f *flag.Flag) { values[f], f.Value = f.Value, typed{f.Value} })
-	err := flags.Parse(plainArgs(flags, args))
-	for f, value := range values { // the list of flags shows their types
+	flags.VisitAll(func(f *flag.Flag) { values[f], f.Value = f.Value, lenientValue{f.Value} })
+	err := flags.Parse(normalizeArgs(flags, args))
+	for f, value := range values { // restore the values, whose types appear in the help
 		f.Value = value
 	}
 	return err
 }
 
-// plainArgs returns a command line in the form that package flag reads. Word processors and web
-// pages write a dash for the hyphen before a flag, and a switch may have a value after a space: -v
-// yes.
-func plainArgs(flags *flag.FlagSet, args []string) []string {
+// normalizeArgs rewrites a command line for package flag. Word processors and web pages turn a flag's hyphen into a
+// dash, and a boolean flag may be followed by its value: -v yes.
+func normalizeArgs(flags *flag.FlagSet, args []string) []string {
 	args = slices.Clone(args)
 	for i := 0; i < len(args); i++ {
 		for _, dash := range []string{"–", "—", "−"} {
@@ -131,14 +131,14 @@ func plainArgs(flags *flag.FlagSet, args []string) []string {
 		name, _, hasValue := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
 		f := flags.Lookup(name)
 		if !strings.HasPrefix(args[i], "-") || f == nil {
-			break // package flag ends or complains here
+			break // package flag stops or reports an error here
 		}
 		if hasValue || i+1 == len(args) {
 			continue
 		}
-		if !(typed{f.Value}).IsBoolFlag() {
+		if !(lenientValue{f.Value}).IsBoolFlag() {
 			i++ // the value
-		} else if _, ok := switches[strings.ToLower(args[i+1])]; ok {
+		} else if _, ok := boolWords[strings.ToLower(args[i+1])]; ok {
 			args[i] += "=" + args[i+1]
 			args = slices.Delete(args, i+1, i+2)
 		}
@@ -146,36 +146,37 @@ func plainArgs(flags *flag.FlagSet, args []string) []string {
 	return args
 }
 
-// switches has the words for on and off.
-var switches = map[string]string{"yes": "true", "on": "true", "true": "true", "no": "false", "off": "false", "false": "false"}
+// boolWords maps the accepted words to boolean values.
+var boolWords = map[string]string{"yes": "true", "on": "true", "true": "true", "no": "false", "off": "false",
+	"false": "false"}
 
-// typed is the value of a flag. It also reads values with spaces or quotes around them, yes and no,
-// and times without a unit.
-type typed struct{ flag.Value }
+// lenientValue is a flag.Value that also accepts surrounding spaces or quotes, yes and no, and durations without a
+// unit.
+type lenientValue struct{ flag.Value }
 
 // IsBoolFlag tells package flag that the flag needs no value.
-func (t typed) IsBoolFlag() bool {
+func (t lenientValue) IsBoolFlag() bool {
 	b, ok := t.Value.(interface{ IsBoolFlag() bool })
 	return ok && b.IsBoolFlag()
 }
 
-// Set reads a value. If it cannot be read, the error says what to write.
-func (t typed) Set(text string) error {
+// Set parses a value. Its errors say what to write instead.
+func (t lenientValue) Set(text string) error {
 	text = unquote(strings.TrimSpace(text))
 	getter, ok := t.Value.(flag.Getter)
 	if !ok {
-		return t.Value.Set(text) // our own types have errors that tell
+		return t.Value.Set(text) // our own types return helpful errors
 	}
 	advice := ""
 	switch getter.Get().(type) {
 	case bool:
 		advice = "write yes or no"
-		text = cmp.Or(switches[strings.ToLower(text)], text)
+		text = cmp.Or(boolWords[strings.ToLower(text)], text)
 	case int, uint64:
 		advice = "write a whole number, such as 100"
 	case time.Duration:
-		advice = "write a time, such as 90s or 5m, or 0"
-		text = duration(text)
+		advice = "write a duration, such as 90s or 5m, or 0"
+		text = normalizeDuration(text)
 	}
 	err := t.Value.Set(text)
 	if err != nil && advice != "" {
@@ -184,7 +185,7 @@ func (t typed) Set(text string) error {
 	return err
 }
 
-// unquote removes quotes around a value. Some shells and files of variables keep them.
+// unquote removes quotes around a value, which some shells and .env files keep.
 func unquote(text string) string {
 	const quotes = "\"'“”„‘’‚«»"
 	if strings.TrimLeft(text, quotes) != text && strings.TrimRight(text, quotes) != text {
@@ -193,11 +194,12 @@ func unquote(text string) string {
 	return text
 }
 
-var units = strings.NewReplacer(" ", "", "hours", "h", "hour", "h", "minutes", "m", "minute", "m", "min", "m", "seconds", "s", "second", "s", "sec", "s")
+var units = strings.NewReplacer(" ", "", "hours", "h", "hour", "h", "minutes", "m", "minute", "m", "min", "m",
+	"seconds", "s", "second", "s", "sec", "s")
 
-// duration returns a time in the form that time.ParseDuration reads. A number alone counts seconds,
-// as in the page's console.
-func duration(text string) string {
+// normalizeDuration rewrites a duration for time.ParseDuration. A bare number means seconds, as in the page's
+// console.
+func normalizeDuration(text string) string {
 	if _, err := strconv.ParseFloat(text, 64); err == nil {
 		return text + "s"
 	}

@@ -28,15 +28,15 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 		{"after", "1 hour 30 minutes", "1h30m0s"},
 		{"after", "0", "0s"},
 		{"after", "off", "0s"},
-		{"after", "soon", "write a time, such as 90s or 5m, or 0"},
+		{"after", "soon", "write a duration, such as 90s or 5m, or 0"},
 	} {
 		for _, args := range [][]string{nil, {"-" + c.name + "=" + c.text}, {"--" + c.name, c.text}, {"–" + c.name, c.text}} {
 			if len(args) == 2 && (c.text == "1" || c.text == "perhaps") {
 				continue // -v has no value here
 			}
-			t.Setenv(variable(c.name), c.text)
+			t.Setenv(envName(c.name), c.text)
 			if args != nil {
-				t.Setenv(variable(c.name), "")
+				t.Setenv(envName(c.name), "")
 			}
 			flags := newFlags("test", "")
 			flags.String("addr", "", "")
@@ -46,7 +46,7 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 			var out, problem strings.Builder
 			parseFlags(flags, args, nil, &out, &problem)
 			if got := flags.Lookup(c.name).Value.String(); got != c.want && !strings.Contains(problem.String(), c.want) {
-				t.Errorf("%s=%q, %q: %s, %s", variable(c.name), c.text, args, got, problem.String())
+				t.Errorf("%s=%q, %q: %s, %s", envName(c.name), c.text, args, got, problem.String())
 			}
 		}
 	}

@@ -33,7 +33,7 @@ lets others see your files, and -tells says how much they see of a failed test.`
 
 // labServe is `tabraft lab serve`.
 func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	o := serveOptions{host: "127.0.0.1", page: "lab/", todo: "to run the tests"}
+	o := serveOptions{host: "127.0.0.1", page: "lab/", hint: "to run the tests"}
 	flags := newFlags("lab serve", labServeAbout)
 	o.define(flags)
 	var plan disclosure.Plan

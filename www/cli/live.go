@@ -2,5 +2,5 @@
 
 package cli
 
-// With the tag live, the program only serves the pages: `make run` has it in half the time.
-var commands = []command{{"serve", "serve the pages, and introduce tabs to one another", serve}}
+// With the build tag live, the program only serves the pages, which halves its compile time for `make run`.
+var commands = []command{{"serve", "serve the pages, with signaling, STUN and TURN", serve}}

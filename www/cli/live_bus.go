@@ -9,8 +9,8 @@ import (
 	"tabraft/signaling"
 )
 
-// connectBus is left out: the library for NATS would take a part of the time from the first `make run` to the
-// first page. www/dev compiles it only if the environment asks for it.
+// connectBus is a stub, because compiling the NATS client would delay the first page of `make run`. www/dev includes
+// the real one only if the environment asks for it.
 func connectBus(string, *slog.Logger) (signaling.Bus, error) {
 	return nil, errors.New("this program has no -bus: use build/tabraft of make build")
 }

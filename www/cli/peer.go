@@ -22,46 +22,50 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-const peerAbout = `Run a Raft server without a tab. It joins the cluster of a room and keeps its log in files.
-The same command starts the same server again. If it cannot come back, because the cluster removed
-it, because others founded the room anew or because it runs already from a copy of its directory, it
-joins as a new server. What it had stored is then moved to a directory beside.`
+const peerAbout = `Run a Raft server without a browser. It joins a room's cluster and keeps its log in files.
+The same command restarts the same server. If it was removed, if others forced a new cluster, or if
+it is already running from a copy of its directory, it archives its data in a sibling directory
+and joins as a new server.`
 
 // maxLinkFile bounds the file of an invite link, in bytes.
 const maxLinkFile = 4096
 
 type peerOptions struct {
-	link     string
-	dir      string
-	signal   string
-	verbose  bool
-	loopback bool
-	calls    *peerCalls // nil without -calls
-	settings view.Settings
-	room     client.Room
-	page     string // that the link opens; empty if the link is only a fragment
-	makes    bool   // the directory gets a new room, unless it has one
-	lossy    bool   // -accept-loss
+	link       string
+	dir        string
+	signal     string
+	verbose    bool
+	loopback   bool
+	calls      *peerCalls // nil without -calls
+	settings   view.Settings
+	room       client.Room
+	page       string // the page that the link opens; empty if the link is only a fragment
+	create     bool   // create a room, unless the directory already has one
+	acceptLoss bool
 }
 
-// peer is `tabraft peer`: a server without a page. It joins the room's cluster over WebRTC, keeps
-// its state in files, and votes like any tab.
+// peer is `tabraft peer`: a native server. It joins the room's cluster over WebRTC, keeps its state in files, and
+// votes like any tab.
 func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var o peerOptions
 	flags := newFlags("peer", peerAbout)
 	flags.StringVar(&o.link, "room", "", "the room's invite `link`, in quotes, or @FILE with the link in it; "+
-		"everybody on this computer can read a\ncommand line, but not your file or environment"+
-		".\nADDRESS/#new makes a room, and prints its link")
+		"other users of this computer can see\na command line, but not your files or environment"+
+		".\nADDRESS/#new creates a room and prints its link")
 	flags.StringVar(&o.dir, "data", "", "`directory` for the log (default tabraft-ROOM); each server needs its own")
-	flags.StringVar(&o.signal, "signal", "", "`address` of the signaling WebSocket, such as ws://localhost:8080/signal (default: that of the link),\nor of an MQTT broker: mqtt+wss://USER:PASSWORD@HOST/mqtt")
+	flags.StringVar(&o.signal, "signal", "", "`address` of the signaling WebSocket, such as "+
+		"ws://localhost:8080/signal (default: that of the link),\nor of an MQTT broker: "+
+		"mqtt+wss://USER:PASSWORD@HOST/mqtt")
 	removeAfter := flags.Duration("remove-after", time.Duration(view.DefaultSettings.RemoveAfterMs)*time.Millisecond,
-		"while this server leads, remove servers that were away for so long, if a majority needs fewer servers then; 0 for never")
-	flags.BoolVar(&o.settings.HandOver, "hand-over", view.DefaultSettings.HandOver, "when this server ends while it leads, let another take over at once")
-	flags.BoolVar(&o.verbose, "v", false, "log more")
-	calls := flags.Bool("calls", false, "use the room's map: read calls such as [\"put\", \"colour\", \"green\"] from the standard input, one a line, and\nanswer each on the standard output; the server ends with the input")
-	flags.BoolVar(&o.loopback, "loopback", false, "use this computer's own addresses only")
-	flags.BoolVar(&o.lossy, "accept-loss", false, "if the log may have lost changes, go on as soon as a majority "+
-		"is connected,\nalthough changes that none of them has are lost")
+		"as leader, remove servers that are unreachable for this long, if that shrinks the quorum; 0 for never")
+	flags.BoolVar(&o.settings.HandOver, "hand-over", view.DefaultSettings.HandOver,
+		"transfer leadership before exiting")
+	flags.BoolVar(&o.verbose, "v", false, "verbose logging")
+	calls := flags.Bool("calls", false, "use the key-value store: read calls such as [\"put\", \"color\", \"green\"] "+
+		"from standard input,\none per line, and answer on standard output; exit at the end of the input")
+	flags.BoolVar(&o.loopback, "loopback", false, "use only loopback addresses")
+	flags.BoolVar(&o.acceptLoss, "accept-loss", false, "if the log may have lost writes, continue as soon as a quorum "+
+		"is connected,\neven though writes that none of its servers has are lost")
 	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
 		return status
 	}
@@ -77,7 +81,7 @@ func peer(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 				fmt.Fprintf(stderr, "tabraft peer: reading calls: %v\n", err)
 			}
 		}(stdout)
-		stdout = stderr // words for people
+		stdout = stderr // standard output is reserved for the answers
 	}
 	if err == nil {
 		status, err = runPeer(ctx, o, stdout, stderr)
@@ -103,12 +107,12 @@ func (o *peerOptions) complete() error {
 	var base string
 	var err error
 	if found := input.FindLink(o.link, "room"); found.Has("new") {
-		o.makes, room.Name, base = true, "new", found.Page
+		o.create, room.Name, base = true, "new", found.Page
 	} else {
 		room, base, err = client.ParseLink(o.link)
 	}
 	switch {
-	case errors.Is(err, client.ErrNoKey): // a shell ends the command at the &
+	case errors.Is(err, client.ErrNoKey): // an unquoted & ends the shell command
 		return fmt.Errorf("-room: %w, and put it in quotes", err)
 	case err != nil:
 		return fmt.Errorf("-room: %w", err)
@@ -160,15 +164,15 @@ func readLink(name string) (string, error) {
 	return text, nil
 }
 
-// runPeer runs the server until ctx ends or the server stops. If the server can only rejoin as a
-// new one, runPeer puts its state aside and starts a new server.
+// runPeer runs the server until ctx is done or the server stops. If the server can only rejoin under a new identity,
+// runPeer archives its directory and starts a new one.
 func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (status int, err error) {
 	level := slog.LevelWarn
 	if o.verbose {
 		level = slog.LevelDebug
 	}
 	logger := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
-	if o.makes {
+	if o.create {
 		if o.room, err = tab.MakeRoom(o.dir, logger); err != nil {
 			return exitFailed, err
 		}
@@ -179,19 +183,20 @@ func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (stat
 		if over == nil {
 			return exitCode(err), err
 		}
-		aside, next := o.dir+".removed-"+over.id, o.dir+".new"
-		if over.founds != nil {
-			if err := over.founds.WriteDir(next, o.dir, logger); err != nil {
-				return exitFailed, fmt.Errorf("founding the room anew: %w", err)
+		archive, next := o.dir+".removed-"+over.id, o.dir+".new"
+		if over.force != nil {
+			if err := over.force.WriteDir(next, o.dir, logger); err != nil {
+				return exitFailed, fmt.Errorf("forcing a new cluster: %w", err)
 			}
 		}
-		fmt.Fprintf(stdout, "tabraft peer: %v; it goes on as a new one, and what it had stored is now in %s\n", over.why, aside)
-		if err := os.Rename(o.dir, aside); err != nil {
-			return exitFailed, fmt.Errorf("putting the removed server's state aside: %w", err)
+		fmt.Fprintf(stdout, "tabraft peer: %v; it continues as a new server, and its old data is now in %s\n",
+			over.why, archive)
+		if err := os.Rename(o.dir, archive); err != nil {
+			return exitFailed, fmt.Errorf("archiving the old server's data: %w", err)
 		}
-		if over.founds != nil {
+		if over.force != nil {
 			if err := os.Rename(next, o.dir); err != nil {
-				return exitFailed, fmt.Errorf("founding the room anew: %w", err)
+				return exitFailed, fmt.Errorf("forcing a new cluster: %w", err)
 			}
 		}
 	}
@@ -204,29 +209,29 @@ func exitCode(err error) int {
 	return exitOK
 }
 
-// replaced is a server that has stopped, and whose place a new one should take.
+// replaced describes a stopped server that a new one should replace.
 type replaced struct {
-	id     string
-	why    error
-	founds *tab.ForceRequest // how the new server founds the cluster anew; nil if it does not
+	id    string
+	why   error
+	force *tab.ForceRequest // set if the new server forces a new cluster
 }
 
 // runServer runs one server until ctx ends or the server stops.
 func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout io.Writer) (*replaced, error) {
-	home, err := tab.OpenDir(o.dir, o.room, logger)
+	store, err := tab.OpenDir(o.dir, o.room, logger)
 	if err != nil {
 		return nil, err
 	}
-	defer home.Close()
+	defer store.Close()
 
 	changed, ended := make(chan struct{}, 1), make(chan error, 1)
 	server, err := tab.NewServer(tab.Config{
-		Room: home.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Store: home,
+		Room: store.Room, Signal: o.signal, Page: o.page, Kind: signaling.KindNative, Store: store,
 		Clock: node.NewSystemClock(), Logger: logger, Loopback: o.loopback,
 		Settings: o.settings, Ended: func(why error) { ended <- why },
 		Observer: func(e view.Event) {
 			if o.calls != nil {
-				o.calls.watches.note(e)
+				o.calls.watches.observe(e)
 			}
 			switch e.Kind {
 			case "role", "peer", "error":
@@ -240,7 +245,7 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	if err != nil {
 		return nil, err
 	}
-	if o.lossy {
+	if o.acceptLoss {
 		server.AcceptLoss()
 	}
 	if o.calls != nil {
@@ -248,19 +253,19 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	}
 	err = watch(ctx, server, changed, stdout)
 	if tab.Rejoins(server.Err()) {
-		why := <-ended // the server has told home all that it had to
-		return &replaced{server.State().ID.String(), why, home.ForceRequested()}, nil
+		why := <-ended // wait until the server has finished with its store
+		return &replaced{server.State().ID.String(), why, store.ForceRequested()}, nil
 	}
 	return nil, err
 }
 
-// watch prints a line whenever the role, the term or the number of servers changes, until ctx ends
-// or the server stops. The error says why the server stopped.
+// watch prints a line whenever the role, the term or the number of servers changes, until ctx is done or the server
+// stops. The error says why it stopped.
 func watch(ctx context.Context, server *tab.Server, changed <-chan struct{}, stdout io.Writer) error {
 	s := server.State()
 	fmt.Fprintf(stdout, "tabraft peer: this is %s (%v), room %s\n", s.Name, s.ID, s.Room.Name)
-	look := time.NewTicker(time.Second) // State().Reason can also change with time alone
-	defer look.Stop()
+	ticker := time.NewTicker(time.Second) // State().Reason can also change with time alone
+	defer ticker.Stop()
 	last := ""
 	for {
 		s = server.State()
@@ -281,7 +286,7 @@ func watch(ctx context.Context, server *tab.Server, changed <-chan struct{}, std
 			fmt.Fprintln(stdout, "tabraft peer: left; the same command brings this server back")
 			return nil
 		case <-changed:
-		case <-look.C:
+		case <-ticker.C:
 		}
 	}
 }

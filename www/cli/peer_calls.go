@@ -18,27 +18,26 @@ import (
 	"tabraft/wasm/tab"
 )
 
-// peer_calls.go: `tabraft peer -calls`. A program in any language uses the room's map with the calls that
-// pages have. Each line of the standard input is a call, and is answered by a line of the standard output,
-// in the same order.
+// This file implements `tabraft peer -calls`, through which a program in any language uses the key-value store with
+// the same calls as pages. Each line of standard input is a call, answered in order by a line of standard output.
 //
-//	["put", "colour", "green"]                {"index":12,"term":3}
-//	["cas", "colour", "red", "blue"]          {"code":"mismatch","message":"the value is …"}
-//	["updateAll", {"a": "1"}, {"a": "2"}]     the first object is what must be there, null for no key
-//	["lock", "printer"]                       {"fence":17}, when this server has the lock
-//	["updateAll", {}, {"a": "3"}, "printer"]  {"code":"lost",…} if this server no longer has it
-//	["lock", "printer", {"waitMs": 0}]        {"code":"taken",…} if another one has it
+//	["put", "color", "green"]                 {"index":12,"term":3}
+//	["cas", "color", "red", "blue"]           {"code":"mismatch","message":"the value is …"}
+//	["updateAll", {"a": "1"}, {"a": "2"}]     the first object has the expected values, null for an absent key
+//	["lock", "printer"]                       {"fence":17}, once this server holds the lock
+//	["updateAll", {}, {"a": "3"}, "printer"]  {"code":"lost",…} if this server no longer holds it
+//	["lock", "printer", {"waitMs": 0}]        {"code":"taken",…} if another server holds it
 //	["entries", "item/"]                      {"values":{"item/1":"milk"}}
-//	["watch", "item/"]                        {}, and lines that answer no call: see peer_watch.go
+//	["watch", "item/"]                        {}, followed by notifications: see peer_watch.go
 //	["state"]                                 what state() returns to a page
 
 // maxCallLine bounds a line: an update can have 192 KiB, and JSON can write a byte as six characters.
 const maxCallLine = 2 << 20
 
-// joinPause is the time between two looks whether the server has the map.
-const joinPause = 50 * time.Millisecond
+// joinPoll is the interval for checking whether the server has caught up.
+const joinPoll = 50 * time.Millisecond
 
-// peerCalls executes calls on the server that runs at present.
+// peerCalls executes calls on the current server.
 type peerCalls struct {
 	server  atomic.Pointer[tab.Server]
 	locks   map[string]*tab.Lock // by name
@@ -52,7 +51,7 @@ func newPeerCalls() *peerCalls {
 	}
 }
 
-// callAnswer is the answer to a call that has not failed.
+// callAnswer is the answer to a successful call.
 type callAnswer struct {
 	Value *string `json:"value,omitempty"` // that a get or a delete has found
 	Index uint64  `json:"index,omitempty"`
@@ -60,7 +59,7 @@ type callAnswer struct {
 	Fence uint64  `json:"fence,omitempty"` // of a lock
 }
 
-// serve answers the calls in a text until it ends, or ctx does.
+// serve answers the calls from in, until it ends or ctx is done.
 func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxCallLine)
@@ -68,9 +67,10 @@ func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) erro
 	answers.to.SetEscapeHTML(false)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	go p.follow(ctx, answers)
+	go p.notifyLoop(ctx, answers)
 	for ctx.Err() == nil && lines.Scan() {
-		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff"))) // PowerShell begins a text with this mark
+		// PowerShell writes a byte order mark
+		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff")))
 		if len(line) == 0 {
 			continue
 		}
@@ -81,7 +81,7 @@ func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) erro
 	return lines.Err()
 }
 
-// answers are the lines that the program reads. Two goroutines write them.
+// answers serializes the output lines, which two goroutines write.
 type answers struct {
 	mu sync.Mutex
 	to *json.Encoder
@@ -101,12 +101,12 @@ func (p *peerCalls) answer(ctx context.Context, line []byte) any {
 	return a
 }
 
-// execute waits until the server has the map, and executes a call.
+// execute waits until the server has caught up, and executes a call.
 func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failure) {
 	var call []json.RawMessage
 	var name string
 	if err := json.Unmarshal(line, &call); err != nil || len(call) == 0 || json.Unmarshal(call[0], &name) != nil {
-		return nil, wrongCall(`write a call as a list, such as ["put", "colour", "green"]`)
+		return nil, invalidCall(`write a call as a list, such as ["put", "color", "green"]`)
 	}
 	server := p.await(ctx, func(s *tab.Server) bool { return name == "state" || s.CaughtUp() })
 	if server == nil {
@@ -118,7 +118,7 @@ func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failur
 	case "unlock":
 		return p.unlock(call[1:])
 	case "entries", "watch":
-		return p.look(server, name, call[1:])
+		return p.query(server, name, call[1:])
 	case "state":
 		return server.State(), nil
 	}
@@ -136,7 +136,7 @@ func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failur
 	return callAnswer{Value: r.Value, Index: r.Index, Term: r.Term}, r.err
 }
 
-// await returns the present server as soon as it is ready, or nil when ctx has ended.
+// await returns the current server once it is ready, or nil when ctx is done.
 func (p *peerCalls) await(ctx context.Context, isReady func(*tab.Server) bool) *tab.Server {
 	for {
 		if s := p.server.Load(); s != nil && isReady(s) {
@@ -145,16 +145,16 @@ func (p *peerCalls) await(ctx context.Context, isReady func(*tab.Server) bool) *
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(joinPause):
+		case <-time.After(joinPoll):
 		}
 	}
 }
 
-func wrongCall(text string) *node.Failure {
+func invalidCall(text string) *node.Failure {
 	return &node.Failure{Code: tab.CodeInvalid, Message: text}
 }
 
-// callForm is a call that the map executes. command gets its arguments: nil stands for null.
+// callForm describes a key-value call. command builds it from the arguments, in which nil stands for null.
 type callForm struct {
 	arguments string
 	count     int
@@ -162,7 +162,10 @@ type callForm struct {
 }
 
 var callForms = map[string]callForm{
-	"put":    {"KEY, VALUE", 2, func(a []*string) kv.Command { return kv.Command{Op: kv.Put, Key: *a[0], Value: *a[1]} }},
+	"put": {"KEY, VALUE", 2, func(a []*string) kv.Command {
+		return kv.Command{Op: kv.Put, Key: *a[0],
+			Value: *a[1]}
+	}},
 	"get":    {"KEY", 1, func(a []*string) kv.Command { return kv.Command{Op: kv.Get, Key: *a[0]} }},
 	"delete": {"KEY", 1, func(a []*string) kv.Command { return kv.Command{Op: kv.Delete, Key: *a[0]} }},
 	"cas": {"KEY, OLD or null, VALUE", 3, func(a []*string) kv.Command {
@@ -184,7 +187,7 @@ func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Comma
 	}
 	form, known := callForms[name]
 	if !known {
-		return kv.Command{}, wrongCall(fmt.Sprintf("there is no call %q; there are put, get, cas, delete, "+
+		return kv.Command{}, invalidCall(fmt.Sprintf("there is no call %q; there are put, get, cas, delete, "+
 			"updateAll, putWhileOpen, lock, unlock, entries, watch and state", name))
 	}
 	var options struct{ WhileOpen bool }
@@ -198,7 +201,8 @@ func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Comma
 		wrong = wrong || json.Unmarshal(arguments[i], &texts[i]) != nil || texts[i] == nil && !mayBeNull
 	}
 	if wrong {
-		return kv.Command{}, wrongCall(fmt.Sprintf("write: [%q, %s], with all values in quotes", name, form.arguments))
+		return kv.Command{}, invalidCall(fmt.Sprintf("write: [%q, %s], with all values in quotes", name,
+			form.arguments))
 	}
 	c := form.command(texts)
 	if options.WhileOpen {
@@ -208,7 +212,7 @@ func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Comma
 	return c, nil
 }
 
-// withoutOptions reads the options of a call, which may follow its count arguments. It returns the others.
+// withoutOptions parses the options that may follow a call's count arguments, and returns the arguments without them.
 func withoutOptions(arguments []json.RawMessage, count int, options any) []json.RawMessage {
 	if len(arguments) == count+1 {
 		decoder := json.NewDecoder(bytes.NewReader(arguments[count]))
@@ -230,7 +234,8 @@ func (p *peerCalls) readUpdate(arguments []json.RawMessage) (kv.Command, *node.F
 		wrong = json.Unmarshal(arguments[i], to[i]) != nil
 	}
 	if wrong {
-		return kv.Command{}, wrongCall(`write: ["updateAll", {KEY: OLD or null}, {KEY: VALUE or null}], and the name of a lock if this server must have it`)
+		return kv.Command{}, invalidCall(`write: ["updateAll", {KEY: OLD or null}, {KEY: VALUE or null}], ` +
+			`and the name of a lock if this server must hold it`)
 	}
 	batch := kv.NewBatch(checks, writes, false)
 	if len(arguments) == len(to) {
@@ -254,10 +259,10 @@ func isClosed(ch <-chan struct{}) bool {
 	}
 }
 
-// lock waits for a lock, as long as the call says.
+// lock acquires a lock, within the call's timeout.
 func (p *peerCalls) lock(ctx context.Context, server *tab.Server, arguments []json.RawMessage) (any, *node.Failure) {
 	var options struct{ WaitMs *float64 }
-	name, wrong := p.giveBack("lock", withoutOptions(arguments, 1, &options))
+	name, wrong := p.release("lock", withoutOptions(arguments, 1, &options))
 	if wrong != nil {
 		return nil, wrong
 	}
@@ -274,14 +279,14 @@ func (p *peerCalls) lock(ctx context.Context, server *tab.Server, arguments []js
 }
 
 func (p *peerCalls) unlock(arguments []json.RawMessage) (any, *node.Failure) {
-	_, wrong := p.giveBack("unlock", arguments)
+	_, wrong := p.release("unlock", arguments)
 	return callAnswer{}, wrong
 }
 
-// giveBack reads the name of a lock, and unlocks it if this server has it.
-func (p *peerCalls) giveBack(call string, arguments []json.RawMessage) (name string, wrong *node.Failure) {
+// release parses the name of a lock, and releases the lock if this server holds it.
+func (p *peerCalls) release(call string, arguments []json.RawMessage) (name string, wrong *node.Failure) {
 	if len(arguments) != 1 || json.Unmarshal(arguments[0], &name) != nil {
-		return "", wrongCall(fmt.Sprintf("write: [%q, NAME]", call))
+		return "", invalidCall(fmt.Sprintf("write: [%q, NAME]", call))
 	}
 	if l := p.locks[name]; l != nil {
 		l.Unlock()

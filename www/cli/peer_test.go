@@ -293,7 +293,7 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	expel(t, founder, id)
 	p = startPeer(t, args...)
 	p.expect(`this is .*\(` + id + `\).*`)
-	p.expect(`this server was removed from the cluster while it was away.*; it goes on as a new one, and what it had stored is now in .*` + id)
+	p.expect(`this server was removed from the cluster while it was away.*; it continues as a new server, and its old data is now in .*` + id)
 	if again := p.expect(`this is .*\((\w+)\).*`)[0]; again == id {
 		t.Errorf("it is still %s", id)
 	}

@@ -15,28 +15,27 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// peer_watch.go: the calls entries and watch of `tabraft peer -calls`. After a watch, and after each change of
-// the keys that begin with its text, the program gets a line with all of them. Such a line may come before the
-// answer to another call, and is known by its field watch:
+// This file implements the calls entries and watch of `tabraft peer -calls`. After a watch, and after each change of
+// its keys, the server writes a notification with all of those keys:
 //
 //	["watch", "item/"]        {}
 //	                          {"watch":"item/","values":{"item/1":"milk"}}
 //	["delete", "item/1"]      {"value":"milk","index":12,"term":3}
 //	                          {"watch":"item/","values":{}}
 
-// maxWatches is how many texts a program can watch.
+// maxWatches limits the prefixes that a program can watch.
 const maxWatches = 64
 
-// watches are the beginnings of keys that the program watches, and whether it has to get their keys again.
-// Changes that come while it reads a line make one line together.
+// watches holds the watched prefixes, and whether each needs a notification. Changes that happen while the program is
+// not reading are coalesced.
 type watches struct {
 	mu    sync.Mutex
 	stale map[string]bool
-	wake  chan struct{} // holds a value while one of them is stale
+	wake  chan struct{} // signaled when a prefix becomes stale
 }
 
-// note takes an event of the server.
-func (w *watches) note(e view.Event) {
+// observe handles an event of the server.
+func (w *watches) observe(e view.Event) {
 	written := func(string) bool { return false }
 	switch data := e.Data.(type) {
 	case view.AppliedEvent:
@@ -55,7 +54,7 @@ func (w *watches) note(e view.Event) {
 	}
 }
 
-// set is called with the lock.
+// set marks a prefix as stale. The caller holds the lock.
 func (w *watches) set(prefix string) {
 	w.stale[prefix] = true
 	select {
@@ -64,7 +63,7 @@ func (w *watches) set(prefix string) {
 	}
 }
 
-// take returns what has changed since its last call.
+// take returns the prefixes that have changed since its last call.
 func (w *watches) take() (changed []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -83,8 +82,8 @@ type keysLine struct {
 	Values map[string]string `json:"values"`
 }
 
-// follow writes a line for each change, until ctx ends.
-func (p *peerCalls) follow(ctx context.Context, to *answers) {
+// notifyLoop writes a line for each change, until ctx is done.
+func (p *peerCalls) notifyLoop(ctx context.Context, to *answers) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -114,11 +113,11 @@ func entries(server *tab.Server, prefix string) map[string]string {
 	return values
 }
 
-// look executes entries or watch.
-func (p *peerCalls) look(server *tab.Server, call string, arguments []json.RawMessage) (any, *node.Failure) {
+// query executes entries or watch.
+func (p *peerCalls) query(server *tab.Server, call string, arguments []json.RawMessage) (any, *node.Failure) {
 	var prefix string
 	if len(arguments) != 1 || json.Unmarshal(arguments[0], &prefix) != nil {
-		return nil, wrongCall(fmt.Sprintf("write: [%q, HOW THE KEYS BEGIN], with \"\" for all keys", call))
+		return nil, invalidCall(fmt.Sprintf("write: [%q, PREFIX], with \"\" for all keys", call))
 	}
 	if call == "entries" {
 		return keysLine{nil, entries(server, prefix)}, nil

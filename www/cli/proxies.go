@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// networks are those of the trusted proxies.
+// networks lists the networks of the trusted proxies.
 type networks []netip.Prefix
 
-// readNetwork reads a network, or an address as a network of one.
+// readNetwork parses a CIDR prefix or a single address.
 func readNetwork(text string) (netip.Prefix, error) {
 	if a, err := netip.ParseAddr(text); err == nil {
 		return netip.PrefixFrom(a, a.BitLen()), nil

@@ -29,21 +29,20 @@ import (
 
 const (
 	defaultPort = ":8080"
-	// Times after which a slow HTTP client is disconnected. The sockets of /signal have other
-	// limits.
+	// Timeouts for slow HTTP clients. The sockets of /signal have their own limits.
 	readHeaderTimeout = 10 * time.Second
 	readTimeout       = time.Minute
 	writeTimeout      = 30 * time.Minute // enough for a class that loads the lab's compiler over a bad Wi-Fi
 	idleTimeout       = 2 * time.Minute
 	maxHeaderBytes    = 16 << 10
-	// gcPercent trades some processor time for memory: 10,000 quiet tabs take 32 MB instead of 56.
+	// gcPercent trades some CPU time for memory: 10,000 idle tabs take 32 MB instead of 56.
 	gcPercent = 40
 	// shutdownTimeout bounds the wait for clients after SIGINT or SIGTERM.
 	shutdownTimeout = 5 * time.Second
 )
 
-const serveAbout = `Serve the pages, and introduce tabs to one another. Commands and votes go from tab to tab,
-and through this server only where networks keep people apart.`
+const serveAbout = `Serve the pages, with signaling, STUN and TURN. Raft messages travel directly between tabs,
+and are relayed by this server only where NATs or firewalls prevent a direct connection.`
 
 type serveOptions struct {
 	addr    string
@@ -60,31 +59,36 @@ type serveOptions struct {
 	verbose bool
 	mount   func(*http.ServeMux) // adds a student's files, for requests that forHosts accepts; may be nil
 	page    string               // path of the page to announce, without the leading /
-	todo    string               // what the announcement says to do there
+	hint    string               // the end of the announcement, such as "in three tabs"
 }
 
 // define defines the flags of all commands that serve pages.
 func (o *serveOptions) define(flags *flag.FlagSet) {
-	flags.StringVar(&o.addr, "addr", o.host+defaultPort, "`host:port` to listen on: all addresses without a host, any free port for port 0")
-	flags.StringVar(&o.cert, "tls-cert", "", "`file` with a certificate, to serve https; a renewed certificate needs no restart")
+	flags.StringVar(&o.addr, "addr", o.host+defaultPort,
+		"`host:port` to listen on; omit the host for all interfaces, or use port 0 for a free port")
+	flags.StringVar(&o.cert, "tls-cert", "", "`file` with a certificate, to serve https; a renewed certificate needs "+
+		"no restart")
 	flags.StringVar(&o.key, "tls-key", "", "`file` with the certificate's private key")
 	severalVar(flags, &o.origins, "origin", readOrigin, "`origin` of pages that are served elsewhere and may "+
 		"use this server, such as https://you.github.io;\nseparate several by commas")
 	flags.BoolVar(&o.turn, "turn", true,
-		"relay between tabs whose networks keep them apart (TURN), on the port of -addr, over UDP and TCP")
+		"relay between tabs that cannot connect directly (TURN), on the port of -addr, over UDP and TCP")
 	severalVar(flags, &o.ice, "ice", signaling.ParseICE, "another STUN or TURN `server` for tabs in "+
 		"different networks: stun:host:port or turn:host:port; separate several\nby commas")
-	flags.StringVar(&o.secret, "turn-secret", "", "`secret` shared with the TURN servers of -ice (coturn: static-auth-secret); better set in the environment")
+	flags.StringVar(&o.secret, "turn-secret", "",
+		"`secret` shared with the TURN servers of -ice (coturn: static-auth-secret); better set in the environment")
 	severalVar(flags, (*[]netip.Prefix)(&o.proxies), "trusted-proxy", readNetwork,
-		"`address` or network of a proxy whose X-Forwarded-For tells who asks, such as 127.0.0.1; separate several by commas")
-	flags.StringVar(&o.bus, "bus", "", "NATS `servers` that connect this server with those on other machines: nats://host:port; separate several by commas")
+		"`address` or network of a proxy whose X-Forwarded-For header is trusted, such as 127.0.0.1; separate "+
+			"several by commas")
+	flags.StringVar(&o.bus, "bus", "", "NATS `servers` that connect this server with those on other machines: "+
+		"nats://host:port; separate several by commas")
 	flags.Var(&o.logs, "log", "`format` of the log on standard error, text or json (default text)")
-	flags.BoolVar(&o.verbose, "v", false, "log more: who joins and leaves")
+	flags.BoolVar(&o.verbose, "v", false, "verbose logging, including joins and leaves")
 }
 
 // serve is `tabraft serve`.
 func serve(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	o := serveOptions{todo: "in three tabs"}
+	o := serveOptions{hint: "in three tabs"}
 	flags := newFlags("serve", serveAbout)
 	o.define(flags)
 	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
@@ -104,66 +108,67 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 		return err
 	}
 	config := signaling.Config{ICE: o.ice, Secret: o.secret, Origins: o.origins, Logger: logger}
-	if err := config.CheckICE(); err != nil { // before -turn makes a secret that other TURN servers do not know
+	if err := config.CheckICE(); err != nil { // before -turn generates a secret that other TURN servers do not know
 		return err
 	}
 	o.addr = strings.TrimSuffix(strings.TrimPrefix(o.addr, "http://"), "/") // as copied from a browser
 	if _, err := strconv.Atoi(o.addr); err == nil {
 		o.addr = net.JoinHostPort(o.host, o.addr)
 	}
-	listener, err := listen(o.addr)
+	tcp, err := listen(o.addr)
 	if err != nil {
 		return err
 	}
 	relays := config.ICE
 	if o.turn {
 		config.Secret = cmp.Or(config.Secret, rand.Text())
-		relays = append(slices.Clone(relays), "turn:"+listener.Addr().String())
+		relays = append(slices.Clone(relays), "turn:"+tcp.Addr().String())
 	}
-	config.STUNPort, config.Relay = listener.Addr().(*net.TCPAddr).Port, o.turn
-	between, err := startRelay(listener.Addr(), config, logger)
+	config.STUNPort, config.Relay = tcp.Addr().(*net.TCPAddr).Port, o.turn
+	turn, err := startRelay(tcp.Addr(), config, logger)
 	if err != nil {
-		return errors.Join(err, listener.Close())
+		return errors.Join(err, tcp.Close())
 	}
-	defer between.Close()
-	config.Reached = between.Reached
-	entrance := newDoor(listener, maxSockets, logger, between)
-	defer entrance.shut()
+	defer turn.Close()
+	config.Reached = turn.Reached
+	sockets := newListener(tcp, maxSockets, logger, turn)
+	defer sockets.closeSockets()
 	for _, address := range signaling.BlockedRelays(relays...) {
-		logger.Warn("Chrome, Edge and Safari do not ask this TURN server, because of its port: use 443, 80, 53 or one from 1024 on", "server", address)
+		logger.Warn("Chrome, Edge and Safari do not use this TURN server, because of its port: use 443, 80, 53 or a "+
+			"port above 1023", "server", address)
 	}
 	if o.bus != "" {
 		if !slices.ContainsFunc(o.ice, signaling.IsRelay) {
-			logger.Info("each machine relays between its own people only; " +
-				"-ice turn:HOST:PORT names one TURN server for the people of all")
+			logger.Info("each machine relays only between its own clients; " +
+				"-ice turn:HOST:PORT names one TURN server for all machines")
 		}
 		if config.Bus, err = connectBus(o.bus, logger); err != nil {
-			return errors.Join(err, listener.Close())
+			return errors.Join(err, tcp.Close())
 		}
 	}
 	signals, err := signaling.New(config)
 	if err != nil {
-		return errors.Join(err, listener.Close())
+		return errors.Join(err, tcp.Close())
 	}
 	server := &http.Server{
-		Handler:           o.handler(listener.Addr(), signals, between, entrance),
+		Handler:           o.handler(tcp.Addr(), signals, turn, sockets),
 		ReadHeaderTimeout: readHeaderTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
-		ConnContext:       withGuest,
+		ConnContext:       withSocket,
 		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
 	}
-	serve := func() error { return server.Serve(entrance) }
+	serve := func() error { return server.Serve(sockets) }
 	if certificate != nil {
 		server.TLSConfig = &tls.Config{GetCertificate: certificate}
-		serve = func() error { return server.ServeTLS(entrance, "", "") }
+		serve = func() error { return server.ServeTLS(sockets, "", "") }
 	}
 	if !www.Site().Built() {
 		logger.Warn("this program was compiled before the page was built: run make, or make run")
 	}
-	announce(stdout, o, listener.Addr(), localAddrs())
+	announce(stdout, o, tcp.Addr(), localAddrs())
 	timeout := shutdownTimeout
 	if o.bus != "" {
 		timeout += signaling.DrainTime + signaling.MoveWait
@@ -171,14 +176,15 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 	return serveUntil(ctx, server, serve, signals, timeout, logger)
 }
 
-// handler returns what answers the requests.
-func (o *serveOptions) handler(address net.Addr, signals *signaling.Server, between *relay.Server, entrance *door) http.Handler {
+// handler returns the HTTP handler.
+func (o *serveOptions) handler(address net.Addr, signals *signaling.Server, turn *relay.Server,
+	sockets *listener) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", metrics{signals, between, entrance})
+	mux.Handle("GET /metrics", metrics{signals, turn, sockets})
 	mux.Handle(signaling.Path, behindProxies(o.proxies, signals))
 	mux.Handle("/healthz", signals)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { www.Site().ServeHTTP(w, r) })
-	mux.HandleFunc("GET /addresses", tellAddresses(func() []string {
+	mux.HandleFunc("GET /addresses", serveAddresses(func() []string {
 		_, others := o.addresses(address, localAddrs()) // read again, since the Wi-Fi may have changed
 		return others
 	}))
@@ -189,7 +195,7 @@ func (o *serveOptions) handler(address net.Addr, signals *signaling.Server, betw
 	return o.forHosts(mux)
 }
 
-// serveUntil calls serve until ctx ends. Then clients have timeout to close.
+// serveUntil calls serve until ctx is done, and then shuts down gracefully within timeout.
 func serveUntil(ctx context.Context, server *http.Server, serve func() error, signals *signaling.Server,
 	timeout time.Duration, logger *slog.Logger,
 ) error {
@@ -204,7 +210,7 @@ func serveUntil(ctx context.Context, server *http.Server, serve func() error, si
 	wait, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	closed := make(chan error, 1)
-	go func() { closed <- server.Shutdown(wait) }() // at the same time, so that disconnected tabs cannot reconnect here
+	go func() { closed <- server.Shutdown(wait) }() // concurrently, so that disconnected tabs cannot reconnect here
 	if err := errors.Join(signals.Shutdown(wait), <-closed); err != nil {
 		logger.Warn("some clients did not close in time and were cut off", "error", err)
 		server.Close()
@@ -213,7 +219,7 @@ func serveUntil(ctx context.Context, server *http.Server, serve func() error, si
 	return nil
 }
 
-// startRelay starts the STUN and TURN server. It serves over UDP at the same port as over TCP, if that is free.
+// startRelay starts the STUN and TURN server, on the same port number for UDP as for TCP if that is free.
 func startRelay(address net.Addr, config signaling.Config, logger *slog.Logger) (*relay.Server, error) {
 	secret := config.Secret
 	if !config.Relay {
@@ -221,16 +227,15 @@ func startRelay(address net.Addr, config signaling.Config, logger *slog.Logger) 
 	}
 	packets, err := net.ListenPacket("udp", address.String())
 	if err != nil {
-		logger.Warn("the port is taken over UDP, so people in different networks are connected over TCP only, by this server",
+		logger.Warn("the UDP port is in use, so peers in different networks can connect only through TURN over TCP",
 			"error", err)
 		return relay.New(secret, nil)
 	}
 	return relay.New(secret, packets.(*net.UDPConn))
 }
 
-// forHosts accepts only requests whose Host is an IP address, localhost, the name in -addr or that
-// of an -origin. Otherwise a foreign page could let its own name lead to this server, and read what
-// only the person at this computer may read (DNS rebinding).
+// forHosts accepts only requests whose Host is an IP address, localhost, or a name in -addr or -origin. This prevents
+// DNS rebinding, by which a foreign page could read the student's files.
 func (o *serveOptions) forHosts(next http.Handler) http.Handler {
 	names := []string{"localhost"}
 	if host, _, err := net.SplitHostPort(o.addr); err == nil {
@@ -244,7 +249,8 @@ func (o *serveOptions) forHosts(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := (&url.URL{Host: r.Host}).Hostname()
 		if net.ParseIP(host) == nil && !slices.Contains(names, host) {
-			http.Error(w, fmt.Sprintf("This server does not know the name %.80q. Open it as localhost, or start it with -origin http://%.80s.", host, r.Host), http.StatusMisdirectedRequest)
+			http.Error(w, fmt.Sprintf("This server does not know the name %.80q. Open it as localhost, or start it "+
+				"with -origin http://%.80s.", host, r.Host), http.StatusMisdirectedRequest)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -272,12 +278,12 @@ func (o *serveOptions) certificate() (func(*tls.ClientHelloInfo) (*tls.Certifica
 
 // listen listens on addr. Its errors say what to do.
 func listen(addr string) (net.Listener, error) {
-	// Silent connections reach our own time limits before a keep-alive would notice them. Only the
-	// relay has no such limits: see guest.giveToRelay.
+	// TCP keep-alives are off, because our own timeouts close silent connections sooner. The relay, which has none,
+	// turns them on: see socket.giveToRelay.
 	config := net.ListenConfig{KeepAlive: -1}
-	listener, err := config.Listen(context.Background(), "tcp", addr)
+	tcp, err := config.Listen(context.Background(), "tcp", addr)
 	if err == nil {
-		return listener, nil
+		return tcp, nil
 	}
 	host, port, splitErr := net.SplitHostPort(addr)
 	switch {
@@ -310,7 +316,7 @@ func otherPort(port string) string {
 	return strconv.Itoa(n + 1)
 }
 
-// readOrigin reads the origin of pages.
+// readOrigin parses the value of -origin.
 func readOrigin(text string) (string, error) {
 	text = strings.TrimSuffix(text, "/")
 	u, err := url.Parse(text)

@@ -59,7 +59,7 @@ func TestCommandLine(t *testing.T) {
 		"serve -port 80":               {2, "", "-port"},
 		"serve -log xml":               {2, "", "use text or json"},
 		"serve -ice http://x":          {2, "", "stun"},
-		"serve -ice turn:u:p@h":        {2, "", "without user and password"},
+		"serve -ice turn:u:p@h":        {2, "", "omit the user and password"},
 		"serve -ice turn:h":            {1, "", "-turn-secret"},
 		"serve -turn -ice turn:h":      {1, "", "-turn-secret"},
 		"serve -trusted-proxy nginx":   {2, "", "write for example 127.0.0.1"},
@@ -172,12 +172,12 @@ func TestAnnounce(t *testing.T) {
 		"raft.test:8080": "http://raft.test:8080/",
 	} {
 		var out strings.Builder
-		announce(&out, serveOptions{addr: asked, todo: "in three tabs"}, actual, lan)
+		announce(&out, serveOptions{addr: asked, hint: "in three tabs"}, actual, lan)
 		first, _, _ := strings.Cut(out.String(), "\n")
 		if !regexp.MustCompile(`^tabraft: open http://\S+/ in three tabs$`).MatchString(first) {
 			t.Errorf("%s: the first line is %q", asked, first)
 		}
-		lessons := regexp.MustCompile(`tabraft: new to Raft\? begin at http://\S+/learn/\ntabraft: with a class\? open http://\S+/class/\n`)
+		lessons := regexp.MustCompile(`tabraft: new to Raft\? start at http://\S+/learn/\ntabraft: teaching a class\? open http://\S+/class/\n`)
 		if !lessons.MatchString(out.String()) {
 			t.Errorf("%s: the lessons are not mentioned in %s", asked, out.String())
 		}
@@ -213,8 +213,8 @@ func TestInContainer(t *testing.T) {
 
 // A page on localhost gets addresses for invite links that work on other computers. Other pages get
 // no addresses.
-func TestTellAddresses(t *testing.T) {
-	handler := tellAddresses(func() []string { return []string{"http://192.168.1.7:8080/"} })
+func TestServeAddresses(t *testing.T) {
+	handler := serveAddresses(func() []string { return []string{"http://192.168.1.7:8080/"} })
 	for host, want := range map[string]string{
 		"localhost:8080": `["http://192.168.1.7:8080/"]`, "127.0.0.1": `["http://192.168.1.7:8080/"]`, "[::1]:8080": `["http://192.168.1.7:8080/"]`,
 		"raft.test": "404 page not found", "192.168.1.7:8080": "404 page not found", "": "404 page not found",
@@ -228,7 +228,7 @@ func TestTellAddresses(t *testing.T) {
 		}
 	}
 	answer := httptest.NewRecorder()
-	tellAddresses(func() []string { return nil })(answer, httptest.NewRequest("GET", "http://localhost/addresses", nil))
+	serveAddresses(func() []string { return nil })(answer, httptest.NewRequest("GET", "http://localhost/addresses", nil))
 	if got := strings.TrimSpace(answer.Body.String()); got != "[]" {
 		t.Errorf("without a network: %s", got)
 	}

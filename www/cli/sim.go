@@ -17,18 +17,17 @@ import (
 	"tabraft/raft/sim"
 )
 
-const simAbout = `Try to break the core: run seeded worlds of servers, disks, clocks and a network in which everything goes wrong,
-and check every rule of Raft after every event. A world that breaks a rule is shrunk to a short trace.`
+const simAbout = `Test the Raft core by deterministic simulation. Each seed runs servers with faulty disks, clocks and
+networks, and checks Raft's invariants after every event. A failing run is shrunk to a short trace.`
 
 const (
 	defaultSimSeeds = 2000
 	defaultSimSteps = 20_000
-	// simShrinks is how many failed worlds are shrunk.
+	// simShrinks is how many failed runs are shrunk.
 	simShrinks = 3
 	// simProgress is the time between two reports of progress.
 	simProgress = 2 * time.Second
-	// simGC lets the heap grow further than usual before it is collected. The worlds are small and
-	// short-lived, so this makes the simulator a tenth faster.
+	// simGC is the GC percentage. Runs are small and short-lived, so collecting less often is a tenth faster.
 	simGC = 800
 )
 
@@ -42,14 +41,14 @@ type simOptions struct {
 func simulate(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var o simOptions
 	flags := newFlags("sim", simAbout)
-	flags.Uint64Var(&o.seed, "seed", 0, "run this `seed` only, and show the settings of its world")
+	flags.Uint64Var(&o.seed, "seed", 0, "run this `seed` only, and show its settings")
 	flags.Uint64Var(&o.first, "first", 1, "the first `seed`")
-	flags.Uint64Var(&o.seeds, "seeds", defaultSimSeeds, "how many seeds")
-	flags.IntVar(&o.steps, "steps", defaultSimSteps, "how many `events` each world has before all is calm")
-	flags.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "how many worlds at a time")
-	flags.StringVar(&o.replay, "replay", "", "replay a trace `file`, and show what happens in it")
-	flags.StringVar(&o.out, "o", ".", "`directory` for the traces of broken worlds, sim-SEED.trace")
-	flags.StringVar(&o.flaw, "flaw", "", "break the core's contract in this `way`, to see it found: "+strings.Join(sim.Flaws(), ", "))
+	flags.Uint64Var(&o.seeds, "seeds", defaultSimSeeds, "number of seeds")
+	flags.IntVar(&o.steps, "steps", defaultSimSteps, "number of `events` in each run before the faults stop")
+	flags.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "number of parallel runs")
+	flags.StringVar(&o.replay, "replay", "", "replay a trace `file`, and print its events")
+	flags.StringVar(&o.out, "o", ".", "`directory` for the traces of failing runs, sim-SEED.trace")
+	flags.StringVar(&o.flaw, "flaw", "", "inject this `bug`, to see it detected: "+strings.Join(sim.Flaws(), ", "))
 	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
 		return status
 	}
@@ -63,8 +62,8 @@ func simulate(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	return exitOK
 }
 
-// errBroken says that a world broke a rule, and that the report was printed.
-var errBroken = errors.New("a rule does not hold")
+// errBroken means that a run violated an invariant, and that the report has been printed.
+var errBroken = errors.New("an invariant is violated")
 
 func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	if o.replay != "" {
@@ -82,7 +81,8 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	sum, err := s.Run(ctx, func(sum *sim.Summary) {
 		if time.Since(shown) > simProgress {
 			shown = time.Now()
-			fmt.Fprintf(stderr, "%d of %d worlds, %s, %d broken\n", sum.Runs, s.Seeds, speed(sum, time.Since(begin)), len(sum.Broken))
+			fmt.Fprintf(stderr, "%d of %d runs, %s, %d failed\n", sum.Runs, s.Seeds, speed(sum, time.Since(begin)),
+				len(sum.Broken))
 		}
 	})
 	if err != nil {
@@ -90,14 +90,15 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	}
 	took := time.Since(begin)
 	fmt.Fprint(stdout, sum.Stats.String())
-	fmt.Fprintf(stdout, "%d worlds, %s\n", sum.Runs, speed(&sum, took))
+	fmt.Fprintf(stdout, "%d runs, %s\n", sum.Runs, speed(&sum, took))
 	if o.seed == 0 {
 		if missing := sum.Stats.Missing(); len(missing) > 0 {
 			fmt.Fprintf(stdout, "never happened: %v\n", missing)
 		}
 	}
 	for i, b := range sum.Broken {
-		fmt.Fprintf(stdout, "\nseed %d breaks a rule: %v\nagain: %s\n", b.Settings.Seed, b.Broken, again(o, b.Settings.Seed))
+		fmt.Fprintf(stdout, "\nseed %d violates an invariant: %v\nrerun: %s\n", b.Settings.Seed, b.Broken,
+			rerunCommand(o, b.Settings.Seed))
 		if i < simShrinks {
 			if err := shrinkSim(o, b, stdout, stderr); err != nil {
 				return err
@@ -112,12 +113,12 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 
 func speed(sum *sim.Summary, took time.Duration) string {
 	s := took.Seconds()
-	return fmt.Sprintf("%.1f worlds/s, %.0f events/s, %.0f deliveries/s", float64(sum.Runs)/s,
+	return fmt.Sprintf("%.1f runs/s, %.0f events/s, %.0f deliveries/s", float64(sum.Runs)/s,
 		float64(sum.Stats[sim.Steps])/s, float64(sum.Stats[sim.Delivered])/s)
 }
 
-// again returns the command that runs one world again.
-func again(o simOptions, seed uint64) string {
+// rerunCommand returns the command that repeats one run.
+func rerunCommand(o simOptions, seed uint64) string {
 	cmd := fmt.Sprintf("go run ./signaling/cmd/tabraft sim -seed %d -steps %d", seed, o.steps)
 	if o.flaw != "" {
 		cmd += " -flaw " + o.flaw
@@ -138,7 +139,8 @@ func shrinkSim(o simOptions, b sim.BrokenRun, stdout, stderr io.Writer) error {
 		}
 	})
 	if broken == nil {
-		return fmt.Errorf("seed %d does not break a rule when its %d events are replayed", b.Settings.Seed, len(events))
+		return fmt.Errorf("seed %d does not violate an invariant when its %d events are replayed", b.Settings.Seed,
+			len(events))
 	}
 	name := filepath.Join(o.out, fmt.Sprintf("sim-%d.trace", b.Settings.Seed))
 	f, err := os.Create(name)
@@ -149,7 +151,8 @@ func shrinkSim(o simOptions, b sim.BrokenRun, stdout, stderr io.Writer) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
-	fmt.Fprintf(stdout, "shrunk from %d to %d events, in %s: %v\nto see it: go run ./signaling/cmd/tabraft sim -replay %s\n", len(events), len(short), name, broken, name)
+	fmt.Fprintf(stdout, "shrunk from %d to %d events, in %s: %v\nto see it: go run ./signaling/cmd/tabraft sim "+
+		"-replay %s\n", len(events), len(short), name, broken, name)
 	return nil
 }
 

@@ -11,7 +11,7 @@ import (
 
 func TestSimRunsWorlds(t *testing.T) {
 	status, out, errs := simCommand(t, "-seeds", "5", "-steps", "500", "-first", "3")
-	if status != exitOK || errs != "" || !strings.Contains(out, "5 worlds") || !strings.Contains(out, "deliveries/s") {
+	if status != exitOK || errs != "" || !strings.Contains(out, "5 runs") || !strings.Contains(out, "deliveries/s") {
 		t.Errorf("status %d, %s%s", status, out, errs)
 	}
 }
@@ -20,7 +20,7 @@ func TestSimRunsWorlds(t *testing.T) {
 func TestSimShrinksBrokenWorlds(t *testing.T) {
 	dir := t.TempDir()
 	status, out, errs := simCommand(t, "-seed", "1", "-steps", "3000", "-flaw", "report-early", "-o", dir)
-	if status != exitFailed || errs != "" || !strings.Contains(out, "again: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -flaw report-early") {
+	if status != exitFailed || errs != "" || !strings.Contains(out, "rerun: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -flaw report-early") {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	status, out, errs = simCommand(t, "-replay", filepath.Join(dir, "sim-1.trace"))

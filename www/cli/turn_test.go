@@ -9,9 +9,9 @@ import (
 
 // A phone that has left the Wi-Fi does not close its TURN sockets, and nobody else does.
 func TestTURNSocketNoticesThatItsClientHasGone(t *testing.T) {
-	d, _ := openDoor(t, 10)
-	d.knock(t, "\x00\x01\x00\x00\x21\x12\xa4\x42transaction.")
-	raw, err := d.places.All()[0].TCPConn.SyscallConn()
+	d, _ := openListener(t, 10)
+	d.exchange(t, "\x00\x01\x00\x00\x21\x12\xa4\x42transaction.")
+	raw, err := d.slots.All()[0].TCPConn.SyscallConn()
 	must.Succeed(t, err)
 	raw.Control(func(fd uintptr) {
 		if on, err := keepAlive(syscall.GetsockoptInt, fd); err != nil || on == 0 {

@@ -1,15 +1,14 @@
-// Package ice replaces pion/ice in programs for browsers. The packages beside it replace others of pion.
+// Package ice is a stub that replaces pion/ice in browser builds, as its sibling packages replace other parts of
+// pion.
 //
-// In a browser, pion/webrtc calls the browser's WebRTC. Then it needs only some types and constants
-// of these packages. But ice and dtls import TLS and most of Go's cryptography, and Go's linker cannot
-// leave all of that out: a tab would load a quarter more. The others prepare random numbers when a tab
-// starts, and are compiled at the first `make run`. So www/dev compiles programs for
-// browsers with build/browser.work, a workspace that names these replacements. They have the names that
-// pion/webrtc uses, and nothing else.
+// In a browser, pion/webrtc delegates to the browser's WebRTC, and needs only a few types and constants from these
+// packages. But the real ice and dtls import TLS and most of Go's cryptography, which the linker cannot fully remove,
+// so tab.wasm would be a quarter larger. The other packages seed random generators at startup, and lengthen the first
+// `make run`. So www/dev builds for browsers in the workspace build/browser.work, which substitutes these stubs. They
+// declare only the names that pion/webrtc uses.
 //
-// The functions have no bodies, so a program that could call one is not linked: "relocation target
-// github.com/pion/ice/v2.TCPType.String not defined". Ask the browser instead, by the connection's
-// JSValue.
+// The functions have no bodies, so a program that could call one fails to link: "relocation target
+// github.com/pion/ice/v2.TCPType.String not defined". Use the connection's JSValue instead.
 package ice
 
 import (

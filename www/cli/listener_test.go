@@ -19,28 +19,28 @@ import (
 	"tabraft/signaling/relay"
 )
 
-// openDoor runs a door with most places until the test ends. Its web server answers "here".
-func openDoor(t *testing.T, most int) (d *door, log *bytes.Buffer) {
+// openListener runs a listener with most places until the test ends. Its web server answers "here".
+func openListener(t *testing.T, most int) (d *listener, log *bytes.Buffer) {
 	t.Helper()
-	return openDoorAt(t, "127.0.0.1:0", most)
+	return openListenerAt(t, "127.0.0.1:0", most)
 }
 
-func openDoorAt(t *testing.T, address string, most int) (d *door, log *bytes.Buffer) {
+func openListenerAt(t *testing.T, address string, most int) (d *listener, log *bytes.Buffer) {
 	t.Helper()
-	listener, err := listen(address)
+	tcp, err := listen(address)
 	must.Succeed(t, err)
-	log = &bytes.Buffer{} // written under the door's lock
+	log = &bytes.Buffer{} // written under the listener's lock
 	stun, err := relay.New("", nil)
 	must.Succeed(t, err)
-	d = newDoor(listener, most, slog.New(slog.NewTextHandler(log, nil)), stun)
+	d = newListener(tcp, most, slog.New(slog.NewTextHandler(log, nil)), stun)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "here") })}
 	go server.Serve(d)
-	t.Cleanup(func() { server.Close(); d.shut(); stun.Close() })
+	t.Cleanup(func() { server.Close(); d.closeSockets(); stun.Close() })
 	return d, log
 }
 
-// dialFrom connects to the door from a loopback address.
-func (d *door) dialFrom(address string) (net.Conn, error) {
+// dialFrom connects to the listener from a loopback address.
+func (d *listener) dialFrom(address string) (net.Conn, error) {
 	from, to := net.ParseIP(address), *d.Addr().(*net.TCPAddr)
 	if to.IP = net.IPv6loopback; from.To4() != nil {
 		to.IP = net.IPv4(127, 0, 0, 1)
@@ -48,8 +48,8 @@ func (d *door) dialFrom(address string) (net.Conn, error) {
 	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: patience}).Dial("tcp", to.String())
 }
 
-// knock opens a socket, and sends a text. When it returns, the door has passed the socket on to who has answered.
-func (d *door) knock(t *testing.T, text string) (answered []byte) {
+// exchange opens a socket, and sends a text. When it returns, the listener has passed the socket on to who has answered.
+func (d *listener) exchange(t *testing.T, text string) (answered []byte) {
 	t.Helper()
 	c, err := net.Dial("tcp", d.Addr().String())
 	must.Succeed(t, err)
@@ -63,8 +63,8 @@ func (d *door) knock(t *testing.T, text string) (answered []byte) {
 }
 
 // people returns the addresses that the open sockets count for.
-func (d *door) people() (all []string) {
-	for _, g := range d.places.All() {
+func (d *listener) people() (all []string) {
+	for _, g := range d.slots.All() {
 		all = append(all, g.ClientIP().Unmap().String())
 	}
 	return all
@@ -91,7 +91,7 @@ func TestIdleSocketsDoNotBlockOthers(t *testing.T) {
 
 func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
 	const most = 50
-	d, log := openDoorAt(t, listen, most)
+	d, log := openListenerAt(t, listen, most)
 	ask := func(address string) {
 		t.Helper()
 		dial := func(context.Context, string, string) (net.Conn, error) { return d.dialFrom(address) }
@@ -126,8 +126,8 @@ func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
 
 // Over the port of the pages, a client can ask for its address. The web server does not see its socket.
 func TestSTUNSharesThePort(t *testing.T) {
-	d, _ := openDoor(t, 10)
-	got := d.knock(t, "\x00\x01\x00\x00\x21\x12\xa4\x42and so on...")
+	d, _ := openListener(t, 10)
+	got := d.exchange(t, "\x00\x01\x00\x00\x21\x12\xa4\x42and so on...")
 	if string(got[:2]) != "\x01\x01" || string(got[8:]) != "and so on..." {
 		t.Errorf("the client read %q", got)
 	}
@@ -161,11 +161,11 @@ func TestTrustedProxies(t *testing.T) {
 
 // Behind a proxy, a WebSocket counts for the client that opened it.
 func TestForwardedSocketCountsForItsClient(t *testing.T) {
-	d, _ := openDoor(t, 10)
-	d.knock(t, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
-	g := d.places.All()[0]
+	d, _ := openListener(t, 10)
+	d.exchange(t, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	g := d.slots.All()[0]
 	trusted := networks{netip.MustParsePrefix("127.0.0.0/8")}
-	r := httptest.NewRequest("GET", "/signal", nil).WithContext(withGuest(context.Background(), g))
+	r := httptest.NewRequest("GET", "/signal", nil).WithContext(withSocket(context.Background(), g))
 	r.RemoteAddr = "127.0.0.1:5"
 	r.Header.Set("X-Forwarded-For", "2001:db8:1:2:3::4")
 	behindProxies(trusted, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
