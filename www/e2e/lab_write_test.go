@@ -75,7 +75,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
 	})
 	tb.pressCtrlEnter()
-	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" || !contains(r.Report, "a new term comes with no vote") {
+	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" || !contains(r.Report, "votedFor is for the current term") {
 		t.Errorf("the test of the next gap %s: %s", r.State, r.Report)
 	}
 	// The result names the broken rule, shows the student's own variables, and links to the gap that is

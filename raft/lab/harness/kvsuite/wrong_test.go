@@ -91,7 +91,7 @@ func TestStaleReadIsExplained(t *testing.T) {
 		t.Fatalf("%d runs: %+v", len(report.Results), f)
 	}
 	t.Log(f.Message)
-	if !regexp.MustCompile(`^Client \d+ (read|found) .* after .*\. Server \d gave this answer, and `).MatchString(f.Message) {
+	if !regexp.MustCompile(`^Client \d+ (read|found) .* after .*\. The reply came from server \d, `).MatchString(f.Message) {
 		t.Errorf("the message is %q", f.Message)
 	}
 	last := f.Story.Events[len(f.Story.Events)-1]

@@ -36,7 +36,7 @@ func TestStoryOfClients(t *testing.T) {
 		7.0, "asked", "get x",
 		8.0, "server", nil,
 		9.0, "answered", "1",
-		9.0, "broken", "Client 2 read x=1 after client 1 had been told x=2. Server 0 gave this answer, and had been cut off since 0.008 s.",
+		9.0, "broken", "Client 2 read x=1 after client 1 had been told x=2. The reply came from server 0, which had been partitioned from the majority since 0.008 s.",
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
@@ -53,15 +53,15 @@ func TestNewLeaderIsNotAccused(t *testing.T) {
 		{"at": 2.0, "kind": "server", "server": 0, "role": "follower", "term": 2},
 		{"at": 3.0, "kind": "server", "server": 1, "role": "leader", "term": 2},
 	}}
-	if text, _ := s.unfit(1, 4); text != "" {
+	if text, _ := s.whyStale(1, 4); text != "" {
 		t.Error(text)
 	}
-	if text, place := s.unfit(0, 4); place != 2 || text == "" {
+	if text, place := s.whyStale(0, 4); place != 2 || text == "" {
 		t.Errorf("%q, event %d", text, place)
 	}
 }
 
-// The event that broke a rule of the service is a note, and proves the breach. Events that the story had keep
+// The event that broke a rule of the service is a note, and proves the violation. Events that the story had keep
 // their proofs.
 func TestBrokenRuleOfServiceIsInStory(t *testing.T) {
 	why := &Finding{Rule: "a-rule", At: 3 * time.Millisecond, Server: 1, Text: "server 1 does it"}

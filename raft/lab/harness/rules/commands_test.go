@@ -19,7 +19,7 @@ func TestCommandsAreNamedInOrder(t *testing.T) {
 }
 
 func TestReportsNameCommandsAndKeepTheirValues(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 		p.start(0, 1, 1)
@@ -38,7 +38,7 @@ func TestReportsNameCommandsAndKeepTheirValues(t *testing.T) {
 }
 
 func TestViolationNamesDecisiveMessageAndServers(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 5)
 		p.rpc(2, 1, "RequestVote", voteArgs{3, 2, 0, 0}, &voteReply{3, true})
 		events := p.Explain(RuleBroken).Timeline.Events

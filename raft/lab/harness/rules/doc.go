@@ -1,64 +1,65 @@
-// Package rules watches a run of a Raft from outside and finds the first rule of the paper that was
-// broken.
+// Package rules observes a Raft from the outside and finds the first rule of the paper that it violates.
 //
-// A [Watch] gets all events that are visible from outside: each RPC with its arguments and reply,
-// the results of Start and GetState, applied entries, saves, and crashes. It does not see the
-// Raft's variables. From the events it keeps a model of each server: the votes that it gave, the
-// entries that it may have, and the commits that it can know.
+// An [Observer] receives every externally visible event: RPCs with their arguments and replies, the results of Start
+// and GetState, applied entries, saves, and crashes. It never reads the Raft's variables. From the events it builds a
+// model of each server: its votes, the entries it may have, and the commits it can know about. A run with several Raft
+// groups has one Observer per group.
 //
-// # Certain, and perhaps
+// # Certain findings and suspected causes
 //
-// A breach is certain if the run shows two facts that contradict the paper, such as two votes of one server in one
-// term that could both make a leader. Then Config.Broken is called. Such a finding is reported even if the course's
-// test passes, but it never decides the course's verdict, and it is only a suspicion until harm is observed
-// (suite.Judge). The watch keeps false findings rare in four ways:
+// A finding is certain if the run shows two facts that contradict the paper, such as two votes of one server in one
+// term. It is reported even if the course's test passes, but it never decides the course's verdict, and it is only
+// called broken once harm is observed (see suite.Judge). Four principles keep false positives rare:
 //
-//   - It asks what others can rely on. A candidate that has lost may give its own vote away, since
-//     nobody else counts it. A yes to entries counts when the leader has gone on behind them.
-//   - The watch guesses the meaning of a message from the names of its fields (fields.go). A guess
-//     counts for certain findings only after the run has confirmed it (reading.go): a yes is a
-//     vote after it has made a leader, and an index is right after a command was sent at the index
-//     that Start had returned. After an RPC that is not in the paper, no guess counts.
-//   - The watch assumes that a server knows everything that can have reached it, by any field
-//     (view.go). It may have every entry that it received and did not refuse (given.go), and it
-//     has at least the entries that it acknowledged (log.go).
+//   - Only promises that other servers rely on count. For example, a candidate that has lost may give its vote away.
+//   - The meaning of a message is guessed from its field names. A finding that depends on such an assumption becomes
+//     certain only after the run has confirmed the assumption.
+//   - A server is assumed to know everything that could have reached it in any field of any message.
 //   - Events at the same instant of virtual time may have happened in either order.
 //
-// Other findings are likely causes, among them all that only makes a Raft slow: an election timer
-// that nothing seems to reset, a log that is backed up entry by entry. They are shown with "perhaps",
-// and only after a test has failed by itself. What a server does after that explains nothing.
-// Breaches that rest on unconfirmed guesses are shown in the same way.
+// All other findings are suspected causes, including everything that only makes a Raft slow. They are shown with
+// "Perhaps", and only after a test has failed on its own.
 //
-// # A rule
+// # Reading order
 //
-// A rule is one entry, in the file of its check: the name, the sentence, the place in the paper, the
-// hints, the failures that it explains, and the events that prove a breach (about, in rule.go).
+// Each file refers only to the files above it, except that the catalogs refer to each other. For an overview of how the
+// parts work together, see observer_rpc.go.
 //
-//	votes.go leads.go terms.go unelected.go
-//	                         elections: votes, leaders and terms
-//	append.go truncate.go refused.go given.go log.go
-//	                         logs: what followers have, and say that they have
-//	commit.go apply.go view.go
-//	                         commits: what is committed, applied, and who can know it
-//	timing.go beats.go       timing: timers and heartbeats
-//	backup.go                backups: how a leader finds what a follower lacks
-//	told.go panics.go        saved state, snapshots, and what the lab sees of its calls
-//	locks.go                 rules that package suite checks, in stacks
+//	commands.go              short names for the test's commands
+//	code.go                  locations and variables in the student's code
+//	fields.go                finding fields by name in the student's structs
+//	message.go               decoding requests and replies
+//	event.go                 events, and the log of the most recent ones
 //
-// # A check
+//	rule.go                  what a rule consists of, and the kinds of test failures
+//	catalog_log.go           the rules about logs, commits and applying
+//	catalog_election.go      the rules about votes, leaders and terms
+//	catalog_timing.go        the rules about timers, backtracking and locks
+//	catalog_coverage.go      the situations that exercise a rule
+//	finding.go               findings, their evidence, and the assumptions they depend on
 //
-// A Watch (watch.go) gets the events of a run and passes them on to the types above. Each has the state of a server
-// that only its rules need, in the file of the rule: a voter, a candidate, a leader, a follower, a committer. What all
-// rules need is in server.go. So these two files explain a check.
+//	log.go                   the model of a log, and RPCs in flight
+//	timer.go                 the model of an election timer
+//	server.go                the model of a server
+//	cluster.go               the state that all checkers share
 //
-// If a run has several groups of servers, each group has a Watch of its own (Config.Group).
+//	check_leaders.go         candidates and their elections
+//	check_votes.go           voters and their terms
+//	check_append.go          followers and their logs
+//	check_backtracking.go    how leaders move nextIndex
+//	check_commit.go          committing and applying
+//	check_timing.go          election timeouts and heartbeats
+//	check_coverage.go        records which situations the Raft handled correctly
 //
-// # What a run has put to the test
+//	diagram.go               a run as text
+//	timeline.go              a run as data for the page
+//	clients.go               client operations in a timeline
 //
-// A test that passes says little about a rule that it had no occasion to break. So the watch also
-// records where a Raft did the right thing and one that breaks the rule would have done something else:
-// trials.go.
+//	observer.go              locking and the clock
+//	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers
+//	observer_server.go       does the same for all other events
+//	explain.go               chooses the finding to show for a failed test
 //
-// Package mutants tests both sides: the watch must find the bugs of its broken Rafts, and must not
-// accuse its unusual but correct Rafts.
+// To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
+// mutants. That package also checks that correct Rafts (internal/variants) cause no findings.
 package rules

@@ -1,225 +1,151 @@
 package rules
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 )
 
-// maxAlso is the maximum number of findings that are shown after the first one.
+// maxAlso is the maximum number of findings that are shown after the main one.
 const maxAlso = 3
 
-// An Explanation has all that the watch can say about a failed test.
+// An Explanation is everything that an Observer can say about a failed test.
 type Explanation struct {
 	Finding  *Finding
 	Also     []Finding
-	Trace    string
+	Trace    string // the text diagram
 	Timeline *Timeline
-	Code     *Code // the code that broke the rule, or nil if it is not known
+	Code     *Code // the code that violated the rule, or nil if it is unknown
 }
 
-// Explain explains why a test failed: by the first certain breach of a rule or, without one, by the
-// most likely cause. It also returns the end of the story.
-func (w *Observer) Explain(kind Kind) Explanation {
-	var e Explanation
-	w.mu.Lock()
-	latest := w.latest
-	w.mu.Unlock()
-	w.lockedAt(latest, func(now time.Duration) {
-		w.openDoubts(slices.Collect(maps.Values(w.calls)))
-		w.silent(now)
-		w.unelected(now)
-		if kind == LogTooLarge {
-			w.uncut(now)
+// Explain explains a failure by the first certain violation or, if there is none, by the most likely cause.
+func (o *Observer) Explain(kind Kind) Explanation {
+	o.checkAtEnd(func() {
+		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
+		o.timing.checkOverdueElections()
+		o.leaderChecker.onFailure()
+		isLargest := func(e *event) bool { return e.kind == saved && e.index >= o.largestSave }
+		if i := o.events.lastBefore(o.events.next, isLargest); kind == LogTooLarge && i >= 0 {
+			o.suspect(LogNotCompacted, none, int(o.events.at(i).server), "persisted %d bytes of Raft state; "+
+				"it still includes the entries that its snapshot covers", o.largestSave)
 		}
-		w.unapplied(now)
-		w.uncommitted(now)
-		for _, s := range w.servers {
-			for to := range s.beats {
-				if now-s.beats[to].since <= time.Second {
-					w.tooOften(now, s, to)
-				}
-			}
-		}
+		o.commitChecker.onFailure()
+		o.timing.checkLastHeartbeats()
 	})
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	e.Finding = w.best(kind)
-	for _, f := range w.findings {
-		if len(e.Also) < maxAlso && (e.Finding == nil || f.Rule != e.Finding.Rule) && (f.Certain || rulebook[f.Rule].explains[kind] > 0 && w.shown(f)) &&
-			!slices.ContainsFunc(e.Also, func(o Finding) bool { return o.Rule == f.Rule }) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	main := o.mainFinding(kind)
+	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown, o.variables)}
+	if main != nil {
+		e.Code = o.codeOf(main)
+	}
+	for _, f := range o.findings {
+		sameRule := func(other Finding) bool { return other.Rule == f.Rule }
+		if len(e.Also) < maxAlso && (main == nil || !sameRule(*main)) && !slices.ContainsFunc(e.Also, sameRule) &&
+			(f.Certain || catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
 			e.Also = append(e.Also, f)
 		}
 	}
-	records, title := w.until(e.Finding)
-	e.Trace = w.draw(records, title)
-	e.Timeline = w.story(e.Finding, maxStory)
-	e.Code = w.codeOf(e.Finding)
 	return e
 }
 
-// Trace returns the last events as text.
-func (w *Observer) Trace() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.draw(w.until(nil))
+// Trace returns the last events as a text diagram.
+func (o *Observer) Trace() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.diagram(nil)
 }
 
-// shown reports whether a finding may be shown with "perhaps". The meaning of votes may be
-// unconfirmed, since no server was elected. But if entries were sent and the other guesses were not
-// confirmed, these guesses are wrong.
-func (w *report) shown(f Finding) bool { return f.Certain || f.rests&^votes&^w.confirmed == 0 }
+// Timeline returns the last events before a finding, or before the end of the run if f is nil.
+func (o *Observer) Timeline(f *Finding) *Timeline {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.timeline(f, maxShown, o.variables)
+}
 
-// best returns the finding to show first: the first certain one, otherwise the most likely cause,
-// otherwise an uncertain breach.
-func (w *report) best(kind Kind) *Finding {
-	for i := range w.findings {
-		if f := &w.findings[i]; f.Certain {
-			for cause := w.causeOf(f); cause != nil; cause = w.causeOf(f) {
-				f = cause
-			}
-			return f
+// FullTimeline returns all events that are still kept.
+func (o *Observer) FullTimeline() *Timeline {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.timeline(nil, maxEvents, o.variables)
+}
+
+// isPlausible reports whether a finding may be shown. The assumption votes may be unconfirmed, because the bug may
+// prevent every election. The other assumptions are confirmed as soon as entries flow, unless they are wrong.
+func (o *Observer) isPlausible(f Finding) bool {
+	return f.Certain || f.assumes&^votes&^o.confirmed == 0
+}
+
+// mainFinding returns the root cause of the first certain finding, or else the suspected cause with the best rank, or
+// else a violation whose assumptions are unconfirmed.
+func (o *Observer) mainFinding(kind Kind) *Finding {
+	first := func(matches func(Finding) bool) *Finding {
+		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return o.isPlausible(f) && matches(f) }); i >= 0 {
+			return &o.findings[i]
 		}
+		return nil
 	}
-	if f := w.likeliest(kind); f != nil {
-		return f
-	}
-	if i := slices.IndexFunc(w.findings, func(f Finding) bool { return f.breach && w.shown(f) }); i >= 0 {
-		return &w.findings[i]
-	}
-	return nil
-}
-
-// causeOf returns an earlier finding that may have caused another one, or nil.
-func (w *report) causeOf(of *Finding) *Finding {
-	for i := range w.findings {
-		if f := &w.findings[i]; f.first <= of.first && slices.Contains(rulebook[f.Rule].causes, of.Rule) && w.shown(*f) {
-			return f
-		}
-	}
-	return nil
-}
-
-// likeliest returns the finding that explains a kind of failure best, or nil.
-func (w *report) likeliest(kind Kind) *Finding {
 	var best *Finding
-	for i := range w.findings {
-		f := &w.findings[i]
-		rank := rulebook[f.Rule].explains[kind]
-		if rank > 0 && w.shown(*f) && (best == nil || rank < rulebook[best.Rule].explains[kind]) {
-			best = f
+	for cause := first(func(f Finding) bool { return f.Certain }); cause != nil; {
+		best = cause
+		cause = first(func(f Finding) bool {
+			return f.firstSeen <= best.firstSeen && slices.Contains(catalog[f.Rule].causes, best.Rule)
+		})
+	}
+	if best != nil {
+		return best
+	}
+	for i, f := range o.findings {
+		rank := catalog[f.Rule].explains[kind]
+		if rank > 0 && o.isPlausible(f) && (best == nil || rank < catalog[best.Rule].explains[kind]) {
+			best = &o.findings[i]
 		}
 	}
-	return best
+	if best != nil {
+		return best
+	}
+	return first(func(f Finding) bool { return f.provable })
 }
 
-const (
-	// traceRows is the maximum number of rows in a trace.
-	traceRows = 60
-	// maxDrawn is the maximum number of records for these rows.
-	maxDrawn = 1000
-	// traceWidth is the maximum width of a trace, in characters.
-	traceWidth = 150
-	// minColumn is the minimum width of a column.
-	minColumn = 18
-)
-
-// until returns the records up to the breach of a rule, or up to the end.
-func (w *report) until(f *Finding) (records []record, title string) {
-	records = w.lastRecords(maxRecords)
-	if f == nil || !f.Certain {
-		return records, "What happened last, in seconds:"
+// codeOf returns the location in the student's code that caused a finding. Depending on the evidence, that is
+//
+//   - for a reply that was sent, the line where the handler persisted its state, or else its first line;
+//   - for a reply that arrived, the call that received it;
+//   - for a save, the call to Save;
+//   - for a request, the go statement that started its goroutine.
+//
+// There is none for an applied entry, because a channel does not reveal its sender.
+func (o *Observer) codeOf(f *Finding) *Code {
+	for _, position := range slices.Backward(f.evidence) {
+		if position < o.events.first() {
+			break
+		}
+		e := o.events.at(position)
+		switch frames := e.code.studentFrames(); {
+		case int(e.server) != f.Server || len(frames) == 0 || e.kind == sent:
+		case e.kind == saved:
+			return &frames[0]
+		case e.kind == handled:
+			return o.saveInHandler(frames[0], position)
+		default:
+			return &frames[len(frames)-1]
+		}
 	}
-	return records[:max(0, len(records)-(w.number-f.number))], fmt.Sprintf("What happened until %.4f s, when the rule was broken:", f.At.Seconds())
+	return f.goStatement
 }
 
-// draw returns the events as text, with one column for each server. It only counts heartbeats, and
-// puts equal requests to several servers into one row, and entries that a server applies one after another.
-func (w *Observer) draw(records []record, title string) string {
-	width := min(max(minColumn, (traceWidth-12)/w.cfg.Servers), 40)
-	var rows []string
-	commands := map[int]string{} // by row
-	beats := 0
-	applies := map[int8]*struct{ row, first, last int }{} // by server, while nobody does anything else
-	flush := func() {
-		if beats > 0 {
-			rows = append(rows, fmt.Sprintf("%10s  (%d steps of heartbeats)", "", beats))
-			beats = 0
-		}
-	}
-	records = records[max(0, len(records)-maxDrawn):]
-	for i := 0; i < len(records); i++ {
-		r := &records[i]
-		switch {
-		case r.kind == saved:
-			continue
-		case r.heartbeat():
-			beats++
-			continue
-		}
-		flush()
-		text := r.text()
-		if r.kind != applied {
-			clear(applies)
-		} else if a := applies[r.server]; a != nil && r.index == a.last+1 {
-			a.last++
-			before, _, _ := strings.Cut(rows[a.row], "applies")
-			rows[a.row] = fmt.Sprintf("%sapplies %d to %d", before, a.first, a.last)
-			delete(commands, a.row)
-			continue
-		} else {
-			applies[r.server] = &struct{ row, first, last int }{len(rows), r.index, r.index}
-		}
-		if r.kind == sent {
-			to := []string{strconv.Itoa(int(r.peer))}
-			for i+1 < len(records) {
-				next := &records[i+1]
-				if next.kind != sent || next.server != r.server || next.at != r.at || next.heartbeat() || next.text() != text {
-					break
-				}
-				to = append(to, strconv.Itoa(int(next.peer)))
-				i++
+// saveInHandler returns the line at which a handler persisted its state before it returned at the given position, or
+// else the handler itself.
+func (o *Observer) saveInHandler(handler Code, position int) *Code {
+	returned := o.events.at(position)
+	i := o.events.lastBefore(position, func(e *event) bool {
+		return e.server == returned.server && (e.kind == saved || e.kind == handled)
+	})
+	if i >= 0 && o.events.at(i).at == returned.at {
+		for _, frame := range o.events.at(i).code.studentFrames() {
+			if frame.Func == handler.Func {
+				return &frame
 			}
-			if len(to) > 1 && len(to) == w.cfg.Servers-1 {
-				to = []string{"all"}
-			}
-			text = "→" + strings.Join(to, ",") + " " + text
 		}
-		if r.kind == started || r.kind == applied {
-			commands[len(rows)] = r.label
-		}
-		rows = append(rows, fmt.Sprintf("%10.4f  %s%s", r.at.Seconds(), strings.Repeat(" ", width*max(0, int(r.server))), shorten(text, width-1)))
 	}
-	flush()
-	if len(rows) == 0 {
-		return ""
-	}
-	if w.cfg.Name != "" {
-		title = strings.Replace(title, "What happened", "What happened in "+w.cfg.Name, 1)
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "  %s\n%12s", title, "")
-	for i := range w.cfg.Servers {
-		fmt.Fprintf(&b, "%-*s", width, fmt.Sprintf("server %d", i))
-	}
-	b.WriteByte('\n')
-	for _, r := range rows[max(0, len(rows)-traceRows):] {
-		b.WriteString(strings.TrimRight(r, " "))
-		b.WriteByte('\n')
-	}
-	maps.DeleteFunc(commands, func(row int, _ string) bool { return row < len(rows)-traceRows })
-	if lines := w.names.legend(slices.Collect(maps.Values(commands))).lines(traceWidth - 12); len(lines) > 0 {
-		fmt.Fprintf(&b, "  Commands: %s\n", strings.Join(lines, "\n            "))
-	}
-	return b.String()
-}
-
-func shorten(s string, width int) string {
-	if r := []rune(s); len(r) > width {
-		return string(r[:width-1]) + "…"
-	}
-	return s
+	return &handler
 }

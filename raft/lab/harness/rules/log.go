@@ -1,52 +1,64 @@
 package rules
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
-// unknownTerm is the term of an entry that must exist but was never seen.
+// An entryID identifies an entry, because index and term determine its command (Figure 3, Log Matching).
+type entryID struct{ index, term int }
+
+// olderThan reports whether a log that ends with a is less up-to-date than one that ends with b (5.4.1).
+func (a entryID) olderThan(b entryID) bool {
+	return a.term < b.term || a.term == b.term && a.index < b.index
+}
+
+func newer(a, b entryID) entryID {
+	if a.olderThan(b) {
+		return b
+	}
+	return a
+}
+
+// unknownTerm is the term of an entry that must exist but was never observed.
 const unknownTerm = -1
 
-// A logModel has the known part of a server's log: the terms of entries that the server has told
-// others about. The real log is at least as up-to-date.
-type logModel struct {
-	base    int // the index of entries[0], 0 or a snapshot's
-	entries []modelEntry
-	changed time.Duration
-	by      int // the highest term of a leader with entries in it; the server itself may be that leader
+// A knownLog is a lower bound on a server's log: the terms of the entries that the server has shown it has.
+type knownLog struct {
+	base       int // the index of entries[0]: 0, or the last index of a snapshot
+	entries    []knownEntry
+	changedAt  time.Duration
+	leaderTerm int // the highest term of a leader that has written to the log
 }
 
-type modelEntry struct {
-	term int
-	own  bool // it came from Start, and the server has not acknowledged it to others
+type knownEntry struct {
+	term  int
+	local bool // it came from Start, and the server has not acknowledged it to anyone
 }
 
-func newLogModel() logModel {
-	return logModel{entries: make([]modelEntry, 1), changed: -1}
-}
+func (l *knownLog) lastIndex() int { return l.base + len(l.entries) - 1 }
 
-func (l *logModel) last() (index, term int) {
-	return l.base + len(l.entries) - 1, l.entries[len(l.entries)-1].term
-}
-
-// promised returns the last entry that the server has acknowledged to others. A leader that steps
-// down may drop later ones, which it took by Start.
-func (l *logModel) promised() (index, term int) {
+// lastPromised returns the last entry that the server has acknowledged. A deposed leader may drop later ones.
+func (l *knownLog) lastPromised() entryID {
 	n := len(l.entries) - 1
-	for n > 0 && l.entries[n].own {
+	for n > 0 && l.entries[n].local {
 		n--
 	}
-	return l.base + n, l.entries[n].term
+	return entryID{l.base + n, l.entries[n].term}
 }
 
-// at returns the term of an entry, or unknownTerm.
-func (l *logModel) at(index int) int {
-	if index < l.base || index >= l.base+len(l.entries) {
+// termAt returns the term of an entry, or unknownTerm.
+func (l *knownLog) termAt(index int) int {
+	if index < l.base || index > l.lastIndex() {
 		return unknownTerm
 	}
 	return l.entries[index-l.base].term
 }
 
-// lastOf returns the last index that may have an entry of a term, or of an earlier one.
-func (l *logModel) lastOf(term int) int {
+func (l *knownLog) has(id entryID) bool { return l.termAt(id.index) == id.term }
+
+// lastIndexUpTo returns the last index whose entry may be from the given term or an earlier one.
+func (l *knownLog) lastIndexUpTo(term int) int {
 	i := len(l.entries) - 1
 	for i > 0 && l.entries[i].term > term {
 		i--
@@ -54,70 +66,140 @@ func (l *logModel) lastOf(term int) int {
 	return l.base + i
 }
 
-func (l *logModel) truncateFrom(index int, at time.Duration) {
-	if index > l.base && index < l.base+len(l.entries) {
-		l.entries = l.entries[:index-l.base]
-		l.changed = at
+func (l *knownLog) truncateFrom(index int, now time.Duration) {
+	if index > l.base && index <= l.lastIndex() {
+		l.entries, l.changedAt = l.entries[:index-l.base], now
 	}
 }
 
-// set records an entry. It deletes later entries that cannot follow this one.
-func (l *logModel) set(index, term int, own bool, at time.Duration) {
-	if index <= l.base {
+// set records an entry, and deletes later entries that cannot follow it.
+func (l *knownLog) set(id entryID, local bool, now time.Duration) {
+	if id.index <= l.base {
 		return
 	}
-	for l.base+len(l.entries) <= index {
-		l.entries = append(l.entries, modelEntry{term: unknownTerm})
-		l.changed = at
+	for l.lastIndex() < id.index {
+		l.entries, l.changedAt = append(l.entries, knownEntry{term: unknownTerm}), now
 	}
-	e := &l.entries[index-l.base]
-	if e.term == term {
-		e.own = e.own && own
+	e := &l.entries[id.index-l.base]
+	if e.term == id.term {
+		e.local = e.local && local
 		return
 	}
-	if e.term != unknownTerm || index+1 < l.base+len(l.entries) && l.entries[index+1-l.base].term < term {
-		l.truncateFrom(index+1, at)
+	if e.term != unknownTerm || id.index < l.lastIndex() && l.termAt(id.index+1) < id.term {
+		l.truncateFrom(id.index+1, now)
 	}
-	l.entries[index-l.base] = modelEntry{term: term, own: own}
-	l.changed = at
+	*e, l.changedAt = knownEntry{id.term, local}, now
 }
 
-// cutBehind deletes entries after index that are not of the leader's term. The leader's log may end
-// at index, and then a follower may delete its later entries.
-func (l *logModel) cutBehind(index, term int, at time.Duration) {
-	for i := max(index, l.base) + 1; i < l.base+len(l.entries); i++ {
-		if l.at(i) != term {
-			l.truncateFrom(i, at)
-			return
+// truncateStale deletes the entries after index that are not from the leader's term. The leader's log may end at index,
+// in which case a follower is allowed to delete them.
+func (l *knownLog) truncateStale(index, leaderTerm int, now time.Duration) {
+	for i := max(index, l.base) + 1; i <= l.lastIndex(); i++ {
+		if l.termAt(i) != leaderTerm {
+			l.truncateFrom(i, now)
 		}
 	}
 }
 
-// snapshot records that a snapshot includes the log up to index, which was applied.
-func (l *logModel) snapshot(index int, at time.Duration) {
-	last, _ := l.last()
-	if index > last {
-		l.base, l.entries, l.changed = index, []modelEntry{{term: unknownTerm}}, at
+// compact records that a snapshot covers the log up to index.
+func (l *knownLog) compact(index int, now time.Duration) {
+	if index > l.lastIndex() {
+		l.base, l.entries, l.changedAt = index, []knownEntry{{term: unknownTerm}}, now
 	} else if index > l.base {
-		l.entries = append([]modelEntry(nil), l.entries[index-l.base:]...)
-		l.base = index
+		l.base, l.entries = index, slices.Clone(l.entries[index-l.base:])
 	}
 }
 
-// forget deletes all known entries, since the server may have deleted some.
-func (l *logModel) forget(at time.Duration) {
-	l.entries, l.changed = l.entries[:1], at
+// forget drops all entries from the model, because the server may have deleted any of them.
+func (l *knownLog) forget(now time.Duration) { l.entries, l.changedAt = l.entries[:1], now }
+
+// dropLocal drops the entries that a crash is allowed to lose.
+func (l *knownLog) dropLocal() { l.entries = l.entries[:l.lastPromised().index-l.base+1] }
+
+// A possibleLog is an upper bound on a server's log: every entry that the server has received without rejecting it, or
+// has appended in Start, in any incarnation.
+type possibleLog struct {
+	entries     map[entryID]bool
+	firstTerm   map[int]int  // by index: the term of the first entry received there
+	overwritten map[int]bool // the indexes that have received entries from several terms
+	ownTerms    map[int]bool // the terms in which the server may have created entries that were not observed
+	newest      entryID      // the end of the most up-to-date log that the server can have had
+	compacted   int          // the last index in its snapshots, whose entries it may never have received one by one
 }
 
-// dropOwn deletes entries that a crash may have destroyed: entries from Start that the server has
-// not acknowledged to others.
-func (l *logModel) dropOwn() {
-	index, _ := l.promised()
-	l.entries = l.entries[:index-l.base+1]
+func (p *possibleLog) add(id entryID) {
+	p.entries[id] = true
+	if first, known := p.firstTerm[id.index]; !known {
+		p.firstTerm[id.index] = id.term
+	} else if first != id.term {
+		p.overwritten[id.index] = true
+	}
+	p.newest = newer(p.newest, id)
 }
 
-// older reports whether a log that ends with (index, term) is less up-to-date than a log that ends
-// with (index2, term2): section 5.4.1.
-func older(index, term, index2, term2 int) bool {
-	return term < term2 || term == term2 && index < index2
+// addRequest adds the entries or the snapshot of a request.
+func (p *possibleLog) addRequest(c *call) {
+	for i := range c.entries {
+		p.add(c.entry(i))
+	}
+	if c.kind == installSnapshot {
+		p.add(c.lastEntry())
+		p.compacted = max(p.compacted, c.index)
+	}
+}
+
+// hasConflict reports whether the server has also received an entry with a different term at the same index.
+func (p *possibleLog) hasConflict(id entryID) bool {
+	first, known := p.firstTerm[id.index]
+	return known && first != id.term || p.overwritten[id.index]
+}
+
+// knowledge is an upper bound on what a server can know about the cluster. A Raft may put such information in any field
+// of any message, so every message is assumed to carry all of its sender's knowledge.
+type knowledge struct {
+	commit int       // the highest index known to be committed
+	newest []entryID // by server: the newest entry that it may have
+}
+
+func (k *knowledge) merge(other knowledge) {
+	k.commit = max(k.commit, other.commit)
+	for id, entry := range other.newest {
+		k.newest[id] = newer(k.newest[id], entry)
+	}
+}
+
+// A call is an RPC in flight.
+type call struct {
+	request
+	from, to                       int
+	fromIncarnation, toIncarnation int
+	sentAt, deliveredAt            time.Duration
+	stack                          stack     // the sender's stack
+	carries                        knowledge // the sender's knowledge; once handled, the receiver's
+	entries                        []int     // the terms of the entries
+	overtaken                      bool      // a request that was sent later arrived earlier
+	hasNewEntries                  bool      // the receiver cannot have had all the entries before
+
+	handled bool
+	reply   reply
+	// unverified is set if the reply was positive although the receiver was not known to have the preceding entry.
+	unverified bool
+	// deferred are violations that only count if the leader acts on the reply.
+	deferred []Finding
+}
+
+// logPosition returns the entry that the request names: the last one of a log or a snapshot, or the previous one.
+func (c *call) logPosition() entryID { return entryID{c.index, c.logTerm} }
+
+func (c *call) entry(i int) entryID { return entryID{c.index + 1 + i, c.entries[i]} }
+
+// lastEntry returns the last entry that the request delivers, or the zero entryID.
+func (c *call) lastEntry() entryID {
+	switch {
+	case c.kind == installSnapshot:
+		return c.logPosition()
+	case len(c.entries) > 0:
+		return c.entry(len(c.entries) - 1)
+	}
+	return entryID{}
 }

@@ -1,14 +1,11 @@
 package rules
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 )
 
-// A Kind is the way in which a test failed.
+// A Kind is the way in which a test failed. The values appear in JSON results and must not change.
 type Kind string
 
 const (
@@ -32,142 +29,117 @@ const (
 	Spin             Kind = "endless loop"
 	Panicked         Kind = "panic"
 	RuleBroken       Kind = "a rule was broken"
-	// Contradiction: the history of a service's clients is not linearizable.
+	// Contradiction means that the history of a service's clients is not linearizable.
 	Contradiction Kind = "answers contradict one another"
-	// Stalled: a service waits for its Raft. Only the Raft's own messages can explain it.
+	// Stalled means that a service is waiting for its Raft, so only the Raft's messages can explain the failure.
 	Stalled Kind = "the Raft below stands still"
 )
 
-// A Rule names a rule of Raft, or of the lab.
+// A Rule is the code of a rule of Raft or of the lab. Codes appear in reports and links, and must not change.
 type Rule string
 
-// An about has all that is known of a rule, except for the check that finds a breach. It stands in
-// the same file as the check.
-type about struct {
-	sentence string // states the rule
-	where    string // the place in the paper
-	// certain is set if a breach is worth a report even if the course's test passes.
+// ruleInfo describes a rule. The code that detects a violation is in a checker.
+type ruleInfo struct {
+	statement string
+	source    string // where the paper or the course states the rule
+	// question and tip are two hints that lead to the bug without giving the solution.
+	question, tip string
+	service       bool // the rule is for a service on top of Raft
+	// certain is set if a violation is reported even when the course's test passes.
 	certain bool
-	// Two hints help to find the bug: a question to think about, then where to look. They do not give
-	// the solution.
-	question, look string
 
-	// explains has the kinds of failures that a breach can explain. Of several breaches, the one
-	// with the lowest rank is shown.
+	// explains lists the kinds of failure that a violation can explain. The lowest rank is shown first.
 	explains ranks
-	// causes has rules whose breach may only be a consequence of this one. Then this one is shown.
+	// causes lists rules whose violation may be a mere consequence of this one.
 	causes []Rule
 
-	// did is for a rule whose breach is found later than the event that broke it. This is the last
-	// event at the server for which did returns true.
-	did func(r *record) bool
-	// elects is set if the rule says which server may lead.
-	elects bool
-	// because finds the earlier events that made this one wrong: see prove.
-	because []reason
-	service bool // see Define
+	// trigger is set if a violation is only detected later. It matches the server's event that violated the rule.
+	trigger func(*event) bool
+	// atTermStart moves the trigger back to the server's first action as leader of that term.
+	atTermStart bool
+	// evidence finds the earlier events that made the trigger wrong, going back in time.
+	evidence []evidenceFunc
 }
 
 type ranks map[Kind]int
 
-// rulebook has an entry for each rule.
-var rulebook = map[Rule]about{}
+var catalog = map[Rule]ruleInfo{}
 
-// rule adds a rule. Its name is part of reports, stories and table.md.
-func rule(name Rule, a about) Rule {
-	rulebook[name] = a
-	return name
+func define(code Rule, info ruleInfo) Rule {
+	catalog[code] = info
+	return code
 }
 
-// Define adds a rule for a service above Raft. Package causes has these rules.
-func Define(name Rule, sentence, where, question, look string) Rule {
-	return rule(name, about{sentence: sentence, where: where, question: question, look: look, service: true})
+// Define adds a rule for a service on top of Raft. Package causes defines and checks these rules.
+func Define(code Rule, statement, source, question, tip string) Rule {
+	return define(code, ruleInfo{statement: statement, source: source, question: question, tip: tip, service: true})
 }
 
-// IsForService reports whether the rule is for a service above Raft.
-func (r Rule) IsForService() bool { return rulebook[r].service }
+// IsForService reports whether the rule is for a service on top of Raft.
+func (r Rule) IsForService() bool { return catalog[r].service }
 
-// Statement returns a sentence that states the rule, and the place in the paper.
-func (r Rule) Statement() (sentence, where string) { return rulebook[r].sentence, rulebook[r].where }
+// Statement returns the rule as a sentence, and where the paper or the course states it.
+func (r Rule) Statement() (sentence, source string) { return catalog[r].statement, catalog[r].source }
 
-// Hints returns two hints to the bug behind a broken rule, step by step.
-func (r Rule) Hints() []string { return []string{rulebook[r].question, rulebook[r].look} }
+// Hints returns two hints for finding the bug behind a violation, the weaker one first.
+func (r Rule) Hints() []string { return []string{catalog[r].question, catalog[r].tip} }
 
-// All returns every rule, in the order of their names.
-func All() []Rule { return slices.Sorted(maps.Keys(rulebook)) }
+// All returns every rule, sorted by code.
+func All() []Rule { return slices.Sorted(maps.Keys(catalog)) }
 
-// A Finding is a breach of a rule by a server.
-type Finding struct {
-	Rule   Rule          `json:"rule"`
-	At     time.Duration `json:"at"`     // nanoseconds since the test began
-	Server int           `json:"server"` // -1 if it is not known
-	Text   string        `json:"text"`
-	// Certain is set if the run confirms how the watch reads the messages, and no Raft that follows the paper does
-	// this. It is still a suspicion until harm is observed.
-	Certain bool `json:"certain"`
-	// Service is set for a rule of a service, not of the Raft below it.
-	Service  bool   `json:"service,omitempty"`
-	Sentence string `json:"sentence"`
-	Where    string `json:"where"`
-	// Proof has more evidence, for some rules of services.
-	Proof string `json:"proof,omitempty"`
-	// Hints help to find the bug, step by step.
-	Hints []string `json:"hints"`
+// An evidenceFunc reports whether the earlier event e is a reason why trigger violates a rule.
+type evidenceFunc func(trigger, e *event) bool
 
-	breach bool  // it is certain after all guesses in rests are confirmed
-	rests  guess // the guesses that it depends on
-	number int   // the number of records when it was found
-	first  int   // the same for the first breach of this rule
-	proof  []int // places of the records that prove it
-	// creator is for codeOfCreator, if a request broke the rule.
-	creator []byte
+// atSameServer returns an evidenceFunc that accepts the matching events of the offending server.
+func atSameServer(matches func(*event) bool) evidenceFunc {
+	return func(trigger, e *event) bool { return e.server == trigger.server && matches(e) }
 }
 
-func makeFinding(rule Rule, at time.Duration, server int, text string) Finding {
-	f := Finding{Rule: rule, At: at, Server: server, Text: text, Service: rule.IsForService()}
-	f.Sentence, f.Where = rule.Statement()
-	f.Hints = rule.Hints()
-	return f
+// sameLink reports whether two events concern the same server and the same peer.
+func sameLink(a, b *event) bool { return a.server == b.server && a.peer == b.peer }
+
+// sentBefore matches an earlier request of the same kind to the same peer.
+func sentBefore(trigger, e *event) bool { return sameLink(trigger, e) && e.is(sent, trigger.args.kind) }
+
+// gotAppendReply matches the follower's reply to an earlier AppendEntries.
+func gotAppendReply(trigger, e *event) bool {
+	return sameLink(trigger, e) && e.is(replied, appendEntries)
 }
 
-// NewFinding returns a likely cause that was found in stacks. server is a label, usually a number.
-func NewFinding(rule Rule, server, text string) *Finding {
-	n := -1
-	if len(server) == 1 && server[0] >= '0' && server[0] <= '9' {
-		n = int(server[0] - '0')
-	}
-	f := makeFinding(rule, 0, n, text)
-	return &f
+// votedBefore matches the server's vote for another candidate, or for itself, in the same term.
+func votedBefore(trigger, e *event) bool {
+	forOther := e.is(handled, requestVote) && e.reply.yes && e.peer != trigger.peer
+	return e.server == trigger.server && e.args.term == trigger.args.term &&
+		(forOther || trigger.kind == handled && e.is(sent, requestVote))
 }
 
-// Line returns the finding in one line.
-func (f Finding) Line() string {
-	return fmt.Sprintf("%.3f s: %s [%s]", f.At.Seconds(), f.Text, f.Rule)
+// knewHigherTerm matches an event that shows that the server already knew a higher term.
+func knewHigherTerm(trigger, e *event) bool {
+	return e.server == trigger.server && e.kind != lost && e.kind != replied && e.highestTerm() > trigger.args.term
 }
 
-// IsHarm reports whether the finding is itself a violation of safety, which needs no reading of messages.
-func (f Finding) IsHarm() bool {
-	return f.Certain && (f.Rule == TwoLeadersInTerm || f.Rule == StateMachineSafety)
+func gotVote(trigger, e *event) bool {
+	return e.server == trigger.server && e.is(replied, requestVote) && e.reply.yes
 }
 
-// Report returns the finding in a few lines, for a report. harmed says whether harm was observed.
-func (f Finding) Report(harmed bool) string {
-	var b strings.Builder
-	title := "Perhaps: "
-	if f.Certain && harmed {
-		title = "Broken:  "
-	} else if f.Certain {
-		title = "Suspected:"
-	}
-	fmt.Fprintf(&b, "  %-9s %s [%s]\n", title, f.Sentence, f.Rule)
-	when := ""
-	if f.At > 0 {
-		when = fmt.Sprintf("at %.3f s ", f.At.Seconds())
-	}
-	fmt.Fprintf(&b, "            %s%s\n", when, strings.ReplaceAll(f.Text, "\n", "\n            "))
-	if f.Proof != "" {
-		fmt.Fprintf(&b, "            %s\n", f.Proof)
-	}
-	fmt.Fprintf(&b, "            Rule: %s\n", f.Where)
-	return b.String()
+// learnedCommit matches an acknowledgment that reaches a leader, or a commit index that reaches a follower.
+func learnedCommit(trigger, e *event) bool {
+	return e.server == trigger.server &&
+		(e.is(replied, appendEntries) && e.reply.yes || e.is(handled, appendEntries) && e.args.commit >= trigger.index)
+}
+
+// acknowledgedMore matches an event in which the server appended entries that it no longer has.
+func acknowledgedMore(trigger, e *event) bool {
+	return e.server == trigger.server && e.appendsEntries() &&
+		max(e.index, e.args.index+e.args.count) > trigger.maxLastIndex()
+}
+
+// acceptedShorter matches an accepted AppendEntries that ended before the log did. Some Rafts truncate after it.
+func acceptedShorter(trigger, e *event) bool {
+	return e.server == trigger.server && e.is(handled, appendEntries) && e.reply.yes &&
+		e.args.index+e.args.count <= trigger.maxLastIndex()
+}
+
+func appliedElsewhere(trigger, e *event) bool {
+	return e.server != trigger.server && e.kind == applied && e.index == trigger.index
 }

@@ -1,97 +1,262 @@
 package rules
 
-import "time"
+import (
+	"math"
+	"slices"
+	"time"
+)
 
-// A common has what all rules need: the servers, and what was found so far.
-type common struct {
-	report
-	servers   []*server
-	senders   map[int]int // by term: the server that sent AppendEntries or InstallSnapshot
-	passed    map[CoveragePoint]bool
-	snapshots bool               // snapshots were taken
-	started   map[any][]entryKey // by command: the results of Start
-	lastStart time.Duration
-	timeouts  timeouts
-}
-
-// A server has what all rules need to know of a server. What only one of them needs stands beside it.
+// A server is the model of one Raft server. It has the facts that several checkers need; each checker keeps the rest.
 type server struct {
 	id          int
-	life        int
+	incarnation int // changes with each restart
 	up          bool
+	startedAt   time.Duration
 	connected   bool
 	connectedAt time.Duration
-	beganAt     time.Duration
-	open        map[*callSeen]bool // requests that it is handling
+	handling    map[*call]bool // requests that have been delivered but not answered
 
-	term    int // the highest term that it has shown to know in this life, since termAt
-	termAt  time.Duration
-	heard   int // the highest term that has reached it, in any life, since heardAt
-	heardAt time.Duration
-
-	applied   int // since appliedAt
-	appliedAt time.Duration
-
-	voter     // votes.go
-	candidate // leads.go
-	leader    // leads.go
-	terms     // terms.go
-	follower  // append.go
-	committer // commit.go
-	disk      // told.go
-	taster    // trials.go
-	view      view
-	given     given
-	timer     timer
-	backup    []backup
-	beats     []beats
+	log      knownLog
+	possible possibleLog
+	knows    knowledge
+	timer    electionTimer
+	storage  storage
+	durable
+	volatile
 }
 
-// newServer returns the server id of n servers.
-func newServer(id, n int) *server {
+// durable has the facts that outlive a restart, because the server may have persisted them.
+type durable struct {
+	heard        termAt        // the highest term that has reached it
+	heardLeader  termAt        // the highest term of a leader that has reached it
+	lastContact  time.Duration // when it last heard from any leader, or was leader itself
+	revealedTerm int           // the highest term that it has sent to others
+	// accepted is when it last accepted a request, which shows that it was in that term. acceptedBefore is the same
+	// for the previous such term.
+	accepted, acceptedBefore termAt
+	lastState                getState
+
+	votes     map[int]vote // by term
+	lastVoted int          // the term of its last vote
+	// voteRequestAt is when each candidate first asked it for a vote.
+	voteRequestAt map[voteRequest]time.Duration
+	campaigned    map[int]bool // the terms in which it asked for votes, and so may have voted for itself
+	tallies       map[int]tally
+
+	lastAppended entryID // the newest entry that it may have appended
+	// verified is the last index up to which a leader has checked its log, with that leader's term.
+	verified    entryID
+	commitLimit int // the last index that it may treat as committed
+
+	appliedAt, knownCommitAt time.Duration // when lastApplied and knownCommit last changed
+}
+
+// volatile has the facts about the current incarnation.
+type volatile struct {
+	term          int // the highest term that it has shown it knows
+	termSince     time.Duration
+	termAtRestart int  // revealedTerm when it restarted
+	forgotTerm    bool // it restarted in a lower term than that
+
+	campaignTerm int // the last term in which it asked for votes
+	electedTerm  int // the last term in which it acted as leader, which includes saying so in GetState or Start
+
+	leaderTerm  int // the highest term in which it sent AppendEntries or InstallSnapshot
+	leaderSince time.Duration
+	match       []int // by follower: the last index acknowledged in leaderTerm
+
+	// acked is the last index that it acknowledged, with the leader's term. It must accept that leader's next entries.
+	acked   entryID
+	ackedAt time.Duration
+	proven  entryID // the newest entry that it has shown it has
+	// The last accepted requests that ended before acked and before the end of the log. A bug may truncate there.
+	beforeAcked, beforeEnd *call
+
+	// knownCommit is the last index that it has in its log and knows to be committed.
+	knownCommit int
+	lastApplied int
+}
+
+// termAt is a term together with the time at which it was observed.
+type termAt struct {
+	term int
+	at   time.Duration
+}
+
+// getState is a result of GetState.
+type getState struct {
+	termAt
+	incarnation int
+	isLeader    bool
+}
+
+type voteRequest struct{ term, candidate int }
+
+// A vote is a vote that a server granted to another server.
+type vote struct {
+	candidate, incarnation int
+	at                     time.Duration
+	replyTerm              int // 0 if the reply had no term
+}
+
+// A tally has the replies from other servers that a candidate received for one term.
+type tally struct {
+	replied, granted map[int]bool
+	duplicate        bool // some vote arrived more than once
+}
+
+// storage is the model of a server's persistent state.
+type storage struct {
+	hash                     uint64
+	changedAt                time.Duration // -1 until something is saved
+	hadSnapshot, hasSnapshot bool          // whether any save, and the last save, included a snapshot
+	snapshotIndex            int           // the last index in the newest snapshot
+	restoredIndex            int           // the last index in the snapshot that the service restored at the last restart
+}
+
+func newServer(id, servers int) *server {
 	return &server{
-		id: id, voter: newVoter(), candidate: newCandidate(), leader: newLeader(n), terms: newTerms(),
-		follower: newFollower(n), committer: committer{match: make([]int, n)}, disk: newDisk(),
-		view: view{newest: make([]entryKey, n)}, given: newGiven(),
-		backup: make([]backup, n), beats: make([]beats, n),
+		id:  id,
+		log: knownLog{entries: make([]knownEntry, 1), changedAt: -1},
+		possible: possibleLog{
+			entries: map[entryID]bool{}, firstTerm: map[int]int{}, overwritten: map[int]bool{}, ownTerms: map[int]bool{},
+		},
+		knows:   knowledge{newest: make([]entryID, servers)},
+		storage: storage{changedAt: -1},
+		durable: durable{
+			accepted: termAt{at: -1}, acceptedBefore: termAt{at: -1}, lastState: getState{termAt: termAt{term: -1}},
+			votes: map[int]vote{}, voteRequestAt: map[voteRequest]time.Duration{}, campaigned: map[int]bool{},
+			tallies: map[int]tally{},
+		},
+		volatile: volatile{match: make([]int, servers)},
 	}
 }
 
-// begin starts a new life of a server. What it may have saved stays.
-func (s *server) begin(life, restored int, now time.Duration) {
-	s.life, s.up, s.beganAt = life, true, now
-	s.open = map[*callSeen]bool{}
-	s.term, s.termAt = 0, now
-	s.applied = max(s.snapshot, restored)
-	s.restored = restored
-	s.candidate.begin()
-	s.leader.begin()
-	s.terms.begin()
-	s.follower.begin()
-	s.committer.begin()
-	s.taster = taster{}
-	s.timer = timer{resetAt: now}
-	clear(s.backup)
-	clear(s.beats)
+func (s *server) restart(incarnation, restoredIndex int, now time.Duration) {
+	s.incarnation, s.up, s.startedAt, s.handling = incarnation, true, now, map[*call]bool{}
+	s.timer, s.storage.restoredIndex = electionTimer{resetAt: now}, restoredIndex
+	s.volatile = volatile{
+		termSince: now, termAtRestart: s.revealedTerm, match: make([]int, len(s.match)),
+		lastApplied: max(s.storage.snapshotIndex, restoredIndex),
+	}
 }
 
-// knows records that a server has reached a term.
-func (s *server) knows(term int, now time.Duration) {
-	if term > s.term {
-		s.term, s.termAt = term, now
+// isRunning reports whether the given incarnation is the current one and has not crashed.
+func (s *server) isRunning(incarnation int) bool { return s.up && s.incarnation == incarnation }
+
+// acceptedIn records that the server was in a term at the given time.
+func (s *server) acceptedIn(term int, at time.Duration) {
+	switch {
+	case term > s.accepted.term:
+		s.acceptedBefore, s.accepted = s.accepted, termAt{term, at}
+	case term == s.accepted.term:
+		s.accepted.at = max(s.accepted.at, at)
 	}
-	s.hears(term, now)
 }
 
-// hears records that a message with a term has reached a server.
-func (s *server) hears(term int, now time.Duration) {
-	if s.timer.why == asLeader && term > s.sendsTerm {
-		s.timer.set(now, asLeader) // the leader steps down
-	} else if s.timer.why == byElection && term > s.asked {
-		s.timer.set(now, byTerm)
+// lastSeenBelow returns the last time at which the server was certainly in a lower term, or -1.
+func (s *server) lastSeenBelow(term int) time.Duration {
+	if s.accepted.term < term {
+		return s.accepted.at
 	}
-	if term > s.heard {
-		s.passes(now)
-		s.heard, s.heardAt = term, now
+	return s.acceptedBefore.at
+}
+
+// hasVoted reports whether the server has voted in a term, for another server or for itself.
+func (s *server) hasVoted(term int) bool {
+	_, voted := s.votes[term]
+	return voted || s.campaigned[term]
+}
+
+// votesIn returns the number of votes that the server has received in a term, including its own.
+func (s *server) votesIn(term int) int { return len(s.tallies[term].granted) + 1 }
+
+// mayBeLeader reports whether the server has been leader and has not heard from a later leader.
+func (s *server) mayBeLeader() bool { return s.leaderTerm > 0 && s.leaderTerm >= s.heardLeader.term }
+
+// mayHave reports whether the server may have, or may once have had, an entry.
+func (s *server) mayHave(id entryID) bool {
+	if id.index <= 0 || s.possible.entries[id] || s.possible.ownTerms[id.term] {
+		return true
 	}
+	for c := range s.handling { // the request may have taken effect before the reply
+		i := id.index - c.index - 1
+		if i >= 0 && i < len(c.entries) && c.entries[i] == id.term || c.kind == installSnapshot && c.lastEntry() == id {
+			return true
+		}
+	}
+	return false
+}
+
+// lacksEntries reports whether a request has an entry that the server cannot have had before.
+func (s *server) lacksEntries(c *call) bool {
+	for i := range c.entries {
+		if id := c.entry(i); id.index > s.possible.compacted && !s.mayHave(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayAccept records that the server may have accepted the entries of a request.
+func (s *server) mayAccept(c *call) {
+	s.possible.addRequest(c)
+	s.lastAppended, s.verified = newer(s.lastAppended, c.lastEntry()), s.verifiedAfter(c)
+	s.commitLimit = max(s.commitLimit, min(s.knows.commit, s.verified.index))
+}
+
+// verifiedAfter returns the value of s.verified after the server has accepted a request.
+func (s *server) verifiedAfter(c *call) entryID {
+	end := entryID{c.index + len(c.entries), c.term}
+	if s.verified.term >= c.term {
+		return newer(s.verified, end)
+	}
+	return end
+}
+
+// savedSinceRequest reports whether the persistent state has changed since c arrived, or since any request that the
+// server is still handling arrived. The entries of c may have been saved on behalf of such a request.
+func (s *server) savedSinceRequest(c *call) bool {
+	earliest := c.deliveredAt
+	for other := range s.handling {
+		earliest = min(earliest, other.deliveredAt)
+	}
+	return s.storage.changedAt >= earliest
+}
+
+// outgoingKnowledge returns the knowledge that a message from the server can carry.
+func (s *server) outgoingKnowledge() knowledge {
+	k := knowledge{s.knows.commit, slices.Clone(s.knows.newest)}
+	k.newest[s.id] = s.lastAppended
+	for c := range s.handling {
+		k.newest[s.id] = newer(k.newest[s.id], c.lastEntry())
+	}
+	return k
+}
+
+// majorityIndex returns the highest index that a majority may have received from this leader in a term. withOwn counts
+// the leader's own log. withLater counts servers with entries from a later term, which may have had all entries before.
+func (s *server) majorityIndex(term int, withOwn, withLater bool) int {
+	has := make([]int, len(s.knows.newest))
+	for id, entry := range s.knows.newest {
+		switch {
+		case id == s.id && withOwn || id != s.id && entry.term > term && withLater:
+			has[id] = math.MaxInt
+		case id != s.id && entry.term == term:
+			has[id] = entry.index
+		}
+	}
+	slices.Sort(has)
+	return has[(len(has)-1)/2]
+}
+
+// majorityMayHave reports whether, as far as this leader can know, a majority may have an entry from an earlier term.
+func (s *server) majorityMayHave(entry entryID) bool {
+	n := 1
+	for id, newest := range s.knows.newest {
+		if id != s.id && newest.term >= entry.term && newest.index >= entry.index {
+			n++
+		}
+	}
+	return 2*n > len(s.knows.newest)
 }

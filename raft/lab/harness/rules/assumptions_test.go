@@ -9,14 +9,14 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// unsure returns a play in which no guess has been confirmed.
-func unsure() *play {
-	p := newPlay()
+// unsure returns a scenario in which no guess has been confirmed.
+func unsure() *scenario {
+	p := newScenario()
 	p.confirmed = none
 	return p
 }
 
-func (p *play) twoVotes() {
+func (p *scenario) twoVotes() {
 	p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 	p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 }
@@ -26,13 +26,13 @@ func TestVotesAreCertainOnceTheyMadeALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := unsure()
 		p.twoVotes()
-		p.judge(t, "")
+		p.expect(t, "")
 		if e := p.Explain(NoLeader); e.Finding == nil || e.Finding.Rule != DoubleVote || e.Finding.Certain {
 			t.Errorf("not confirmed: %+v", e.Finding)
 		}
 		p.elect(0, 2)
 		p.GetStateReturned(0, 1, 2, true)
-		p.judge(t, DoubleVote)
+		p.expect(t, DoubleVote)
 	})
 }
 
@@ -50,7 +50,7 @@ func TestPreVotesAreNotVotes(t *testing.T) {
 		p.save(2)
 		p.rpc(2, 1, "RequestVote", trialArgs{1, 2, 0, 0, false}, &voteReply{1, true})
 		p.GetStateReturned(2, 1, 1, true)
-		p.judge(t, "")
+		p.expect(t, "")
 	})
 }
 
@@ -65,7 +65,7 @@ func TestIndexesAreConfirmedByCommands(t *testing.T) {
 		Term, LeaderId, PrevLogIndex, PrevLogTerm int
 		Entries                                   []entry
 	}
-	for shift, want := range map[int]guess{0: indexes, 1: none} {
+	for shift, want := range map[int]assumptions{0: indexes, 1: none} {
 		synctest.Test(t, func(t *testing.T) {
 			p := unsure()
 			p.elect(0, 1)
@@ -80,10 +80,10 @@ func TestIndexesAreConfirmedByCommands(t *testing.T) {
 
 // An RPC that is not in the paper may mean anything, so no finding is certain after it.
 func TestUnknownRPCsSilenceTheRules(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "Gossip", struct{ Round int }{1}, &struct{}{})
 		p.twoVotes()
-		p.judge(t, "")
+		p.expect(t, "")
 		if len(p.findings) > 0 {
 			t.Errorf("%+v", p.findings)
 		}
@@ -92,7 +92,7 @@ func TestUnknownRPCsSilenceTheRules(t *testing.T) {
 
 // A server need not remember what it knew before a restart.
 func TestCommitsOfAnEarlierLifeNeedNotBeApplied(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
 		p.Applied(0, 1, 1, 101)
@@ -107,7 +107,7 @@ func TestCommitsOfAnEarlierLifeNeedNotBeApplied(t *testing.T) {
 
 // The story ends with the finding, which names the events that prove it.
 func TestStoryProvesTheFinding(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.twoVotes()
 		events := p.Explain(RuleBroken).Timeline.Events
 		broken := events[len(events)-1]
@@ -125,7 +125,7 @@ func TestStoryProvesTheFinding(t *testing.T) {
 
 // The page gets what a request says about its sender's log as numbers.
 func TestStoryHasNumbers(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "RequestVote", voteArgs{4, 0, 7, 3}, &voteReply{4, true})
 		for _, e := range p.Explain(RuleBroken).Timeline.Events {

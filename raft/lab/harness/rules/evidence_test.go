@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// Each story ends with the breach of the rule, and names the events that prove it.
+// Each story ends with the violation of the rule, and names the events that prove it.
 func TestStoryEndsWhereTheRuleWasBroken(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true}) // not part of it
@@ -23,16 +23,16 @@ func TestStoryEndsWhereTheRuleWasBroken(t *testing.T) {
 	})
 }
 
-// If a rule is broken many times and the records of the first breach are overwritten, the story
+// If a rule is broken many times and the records of the first violation are overwritten, the story
 // shows the last one.
 func TestForgottenProofIsReplaced(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
-		for range 2 * maxRecords {
+		for range 2 * maxEvents {
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 		}
 		e := p.Explain(TooManyRPCs)
-		if e.Finding == nil || e.Finding.Rule != TooManyHeartbeats || len(e.Finding.proof) == 0 || e.Finding.proof[0] < p.number-maxRecords {
+		if e.Finding == nil || e.Finding.Rule != TooManyHeartbeats || len(e.Finding.evidence) == 0 || e.Finding.evidence[0] < p.events.next-maxEvents {
 			t.Errorf("%+v", e.Finding)
 		}
 	})

@@ -27,22 +27,22 @@ type appendReply struct {
 	Success bool
 }
 
-// play plays a story to a Watch, one RPC after another, with a millisecond for each step.
-type play struct {
+// A scenario feeds events to an Observer, one RPC after another, with a millisecond for each step.
+type scenario struct {
 	*Observer
-	call   uint64
-	life   int  // of the callers
-	lazy   bool // servers do not save before they reply
-	broken []Rule
+	call        uint64
+	incarnation int  // of the callers
+	lazy        bool // servers do not save before they reply
+	broken      []Rule
 }
 
-// inPlay runs a test in virtual time with a new play.
-func inPlay(t *testing.T, test func(t *testing.T, p *play)) {
-	synctest.Test(t, func(t *testing.T) { test(t, newPlay()) })
+// inScenario runs a test in virtual time with a new scenario.
+func inScenario(t *testing.T, test func(t *testing.T, p *scenario)) {
+	synctest.Test(t, func(t *testing.T) { test(t, newScenario()) })
 }
 
-func newPlay() *play {
-	p := &play{life: 1}
+func newScenario() *scenario {
+	p := &scenario{incarnation: 1}
 	p.Observer = New(Config{Servers: 3, StartTime: time.Now(), Virtual: true, Persistence: true, OnViolation: func(f Finding) { p.broken = append(p.broken, f.Rule) }})
 	for i := range 3 {
 		p.ServerStarted(i, 1, 0)
@@ -52,15 +52,15 @@ func newPlay() *play {
 	return p
 }
 
-func (p *play) save(server int) {
+func (p *scenario) save(server int) {
 	time.Sleep(time.Millisecond)
 	p.Saved(server, 1, []byte(time.Now().String()), nil)
 }
 
 // rpc plays an RPC that arrives and is answered. The receiver saves its state before it replies.
-func (p *play) rpc(from, to int, method string, args, reply any) {
+func (p *scenario) rpc(from, to int, method string, args, reply any) {
 	p.call++
-	e := labrpc.Event{Call: p.call, End: labrpc.Link{From: from, To: to, Life: p.life}, Method: "Raft." + method, From: from, To: to}
+	e := labrpc.Event{Call: p.call, End: labrpc.Link{From: from, To: to, Life: p.incarnation}, Method: "Raft." + method, From: from, To: to}
 	for _, step := range []labrpc.Step{labrpc.Sent, labrpc.Delivered, labrpc.Handled, labrpc.Replied} {
 		time.Sleep(time.Millisecond)
 		if step == labrpc.Handled && !p.lazy {
@@ -78,29 +78,29 @@ func (p *play) rpc(from, to int, method string, args, reply any) {
 }
 
 // start plays a command that a leader takes and saves.
-func (p *play) start(leader, index, term int) {
+func (p *scenario) start(leader, index, term int) {
 	p.save(leader)
 	p.StartReturned(leader, 1, 0, 100+index, index, term, true, p.Now(), 0)
 }
 
-func (p *play) restart(server int) {
+func (p *scenario) restart(server int) {
 	p.ServerCrashed(server)
 	p.ServerStarted(server, 2, 0)
 }
 
-func (p *play) elect(leader, term int) {
+func (p *scenario) elect(leader, term int) {
 	p.save(leader)
 	p.rpc(leader, (leader+1)%3, "RequestVote", voteArgs{term, leader, 0, 0}, &voteReply{term, true})
 }
 
-// judge checks that the first broken rule is the wanted one.
-func (p *play) judge(t *testing.T, want Rule) {
+// expect checks that the first broken rule is the wanted one.
+func (p *scenario) expect(t *testing.T, want Rule) {
 	t.Helper()
 	if want == "" && len(p.broken) > 0 || want != "" && (len(p.broken) == 0 || p.broken[0] != want) {
 		t.Errorf("broken: %v, want %q\n%s", p.broken, want, p.Explain(RuleBroken).Trace)
 	}
-	if d := p.Disabled(); d != "" {
-		t.Error(d)
+	if p.panicked != nil {
+		t.Error(p.panicked)
 	}
 }
 
@@ -108,9 +108,9 @@ func (p *play) judge(t *testing.T, want Rule) {
 func TestStories(t *testing.T) {
 	for name, story := range map[string]struct {
 		want Rule
-		tell func(p *play)
+		run  func(p *scenario)
 	}{
-		"an election and a commit": {"", func(p *play) {
+		"an election and a commit": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.start(0, 1, 1)
@@ -119,74 +119,74 @@ func TestStories(t *testing.T) {
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
 			p.Applied(2, 1, 1, 101)
 		}},
-		"two votes": {DoubleVote, func(p *play) {
+		"two votes": {DoubleVote, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		}},
-		"a candidate that votes for another": {DoubleVote, func(p *play) {
+		"a candidate that votes for another": {DoubleVote, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 			p.GetStateReturned(0, 1, 1, true)
 		}},
-		"a candidate that steps back and votes for another": {"", func(p *play) {
+		"a candidate that steps back and votes for another": {"", func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 			p.GetStateReturned(2, 1, 1, true)
 		}},
-		"a leader that votes for another": {DoubleVote, func(p *play) {
+		"a leader that votes for another": {DoubleVote, func(p *scenario) {
 			p.elect(0, 1)
 			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		}},
-		"a vote for the leader that is there": {"", func(p *play) {
+		"a vote for the leader that is there": {"", func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 1, LeaderId: 2}, &appendReply{1, true})
 			p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		}},
-		"a vote in an old term": {OldTermVote, func(p *play) {
+		"a vote in an old term": {OldTermVote, func(p *scenario) {
 			p.elect(0, 5)
 			p.rpc(2, 1, "RequestVote", voteArgs{3, 2, 0, 0}, &voteReply{3, true})
 		}},
-		"a leader without votes": {ElectedWithoutMajority, func(p *play) {
+		"a leader without votes": {ElectedWithoutMajority, func(p *scenario) {
 			p.rpc(1, 2, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{1, false})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.GetStateReturned(0, 1, 1, true)
 		}},
-		"a first leader on whom all have agreed": {"", func(p *play) {
+		"a first leader on whom all have agreed": {"", func(p *scenario) {
 			p.save(0)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 0, 0}, &voteReply{2, true})
 			p.GetStateReturned(2, 1, 2, true)
 		}},
-		"a leader that goes on after a restart": {"", func(p *play) {
+		"a leader that goes on after a restart": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.GetStateReturned(0, 1, 1, true)
 			p.restart(0)
 			p.GetStateReturned(0, 2, 1, true)
 		}},
-		"an election that goes on after a restart": {"", func(p *play) {
+		"an election that goes on after a restart": {"", func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.restart(0)
 			p.GetStateReturned(0, 2, 1, true)
 		}},
-		"a server that leads after a restart, and did not before": {ElectedWithoutMajority, func(p *play) {
+		"a server that leads after a restart, and did not before": {ElectedWithoutMajority, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, false})
 			p.restart(0)
 			p.GetStateReturned(0, 2, 1, true)
 		}},
-		"a vote in the term 0": {DoubleVote, func(p *play) {
+		"a vote in the term 0": {DoubleVote, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{0, 0, 0, 0}, &voteReply{0, true})
 			p.rpc(2, 1, "RequestVote", voteArgs{0, 2, 0, 0}, &voteReply{0, true})
 		}},
-		"a commit that nobody has": {CommitWithoutMajority, func(p *play) {
+		"a commit that nobody has": {CommitWithoutMajority, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.start(0, 1, 1)
 			p.Applied(0, 1, 1, 101)
 		}},
-		"a commit by counting an old term's entry": {OldTermCommit, func(p *play) {
+		"a commit by counting an old term's entry": {OldTermCommit, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.start(0, 1, 1)
@@ -195,13 +195,13 @@ func TestStories(t *testing.T) {
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 2, Entries: []entry{{1}}}, &appendReply{2, true})
 			p.Applied(0, 1, 1, 101)
 		}},
-		"a vote for a stale log": {StaleLogVote, func(p *play) {
+		"a vote for a stale log": {StaleLogVote, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
 			p.save(2)
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 0, 0}, &voteReply{2, true})
 		}},
-		"a yes to a leader whose log is another": {"", func(p *play) {
+		"a yes to a leader whose log is another": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}}}, &appendReply{1, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 2, LeaderId: 2, Entries: []entry{{2}}}, &appendReply{2, true})
@@ -210,14 +210,14 @@ func TestStories(t *testing.T) {
 			p.save(2)
 			p.rpc(2, 1, "RequestVote", voteArgs{4, 2, 1, 2}, &voteReply{4, true})
 		}},
-		"a heartbeat that truncates": {HeartbeatTruncates, func(p *play) {
+		"a heartbeat that truncates": {HeartbeatTruncates, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}}}, &appendReply{1, true})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1}, &appendReply{1, true})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1}, &appendReply{1, false})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: []entry{{1}}}, &appendReply{1, true})
 		}},
-		"entries that replace others": {"", func(p *play) {
+		"entries that replace others": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}}}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}, {1}}}, &appendReply{1, true})
@@ -227,38 +227,38 @@ func TestStories(t *testing.T) {
 			p.save(1)
 			p.rpc(1, 0, "RequestVote", voteArgs{3, 1, 2, 2}, &voteReply{3, true})
 		}},
-		"a vote that is repeated": {"", func(p *play) {
+		"a vote that is repeated": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		}},
-		"a vote without the term": {TermNotAdopted, func(p *play) {
+		"a vote without the term": {TermNotAdopted, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{5, 0, 0, 0}, &voteReply{4, true})
 			p.rpc(2, 1, "RequestVote", voteArgs{5, 2, 0, 0}, &voteReply{4, true})
 		}},
-		"an election in a term that was voted in": {TermNotAdopted, func(p *play) {
+		"an election in a term that was voted in": {TermNotAdopted, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{5, 0, 0, 0}, &voteReply{4, true})
 			p.save(1)
 			p.rpc(1, 2, "RequestVote", voteArgs{5, 1, 0, 0}, &voteReply{5, true})
 			p.GetStateReturned(1, 1, 5, true)
 		}},
-		"votes of an old term counted in a new one": {VotesOfOtherTerms, func(p *play) {
+		"votes of an old term counted in a new one": {VotesOfOtherTerms, func(p *scenario) {
 			p.elect(0, 1)
 			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(0, 1, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{2, true})
 			p.rpc(0, 2, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{3, false})
 			p.GetStateReturned(0, 1, 3, true)
 		}},
-		"a term that goes back": {TermWentBack, func(p *play) {
+		"a term that goes back": {TermWentBack, func(p *scenario) {
 			p.GetStateReturned(1, 1, 4, false)
 			time.Sleep(time.Millisecond)
 			p.GetStateReturned(1, 1, 3, false)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inPlay(t, func(t *testing.T, p *play) {
-				story.tell(p)
-				p.judge(t, story.want)
+			inScenario(t, func(t *testing.T, p *scenario) {
+				story.run(p)
+				p.expect(t, story.want)
 			})
 		})
 	}
@@ -266,7 +266,7 @@ func TestStories(t *testing.T) {
 
 // A candidate hears the leader of its term, and begins the next election all the same.
 func TestCandidateIgnoresLeader(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		for i := range 3 {
 			p.SetConnected(i, true)
 		}
@@ -274,7 +274,7 @@ func TestCandidateIgnoresLeader(t *testing.T) {
 		p.rpc(0, 2, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.rpc(1, 2, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{1, false})
 		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
-		time.Sleep(tooSoon / 2)
+		time.Sleep(minTimeout / 2)
 		p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 0, 0}, &voteReply{2, true})
 		if f := p.Explain(NoLeader).Finding; f == nil || f.Rule != CandidateStays {
 			t.Errorf("%+v", f)
@@ -284,8 +284,8 @@ func TestCandidateIgnoresLeader(t *testing.T) {
 
 // A server that applies many entries takes one line of the diagram.
 func TestManyAppliedEntriesAreOneRow(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
-		p.giveUp(all) // nobody has committed them
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.abandon(all) // nobody has committed them
 		for i := range 100 {
 			p.Applied(0, 1, i+1, i)
 			p.Applied(1, 1, i+1, i)
@@ -297,13 +297,13 @@ func TestManyAppliedEntriesAreOneRow(t *testing.T) {
 	})
 }
 
-// Two groups of servers are one run. Each has a Watch, which gets the events of both.
+// Two groups of servers are one run. Each has an Observer, which gets the events of both.
 func TestTwoGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var groups [2]*play
+		var groups [2]*scenario
 		for i := range groups {
-			groups[i] = newPlay()
-			groups[i].cfg.Group, groups[i].cfg.Name = i, fmt.Sprintf("group %d", i)
+			groups[i] = newScenario()
+			groups[i].cfg.Group, groups[i].group = i, fmt.Sprintf("group %d", i)
 		}
 		call := uint64(0)
 		vote := func(group, from, to int) {
@@ -322,11 +322,11 @@ func TestTwoGroups(t *testing.T) {
 		}
 		vote(0, 0, 1)
 		vote(1, 2, 1) // the same term, and another server 1
-		groups[0].judge(t, "")
+		groups[0].expect(t, "")
 		vote(1, 0, 1)
-		groups[0].judge(t, "")
-		groups[1].judge(t, DoubleVote)
-		if f := groups[1].Explain(RuleBroken).Finding; !strings.HasPrefix(f.Text, "group 1: server 1 votes for server 0") {
+		groups[0].expect(t, "")
+		groups[1].expect(t, DoubleVote)
+		if f := groups[1].Explain(RuleBroken).Finding; !strings.HasPrefix(f.Text, "group 1: server 1 voted twice in term 1; it voted for server 0") {
 			t.Error(f.Text)
 		}
 	})
@@ -334,7 +334,7 @@ func TestTwoGroups(t *testing.T) {
 
 // Servers make promises that they have not saved.
 func TestUnsavedPromises(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		e := labrpc.Event{Call: 1, End: labrpc.Link{From: 0, To: 1, Life: 1}, Method: "Raft.RequestVote"}
 		p.save(0)
 		for _, step := range []labrpc.Step{labrpc.Sent, labrpc.Delivered, labrpc.Handled} {
@@ -351,7 +351,7 @@ func TestUnsavedPromises(t *testing.T) {
 // Some Rafts keep votedFor when they learn of a new term. Then a vote for the same candidate is saved before it is
 // asked for.
 func TestVoteOfAnEarlierTermIsSaved(t *testing.T) {
-	inPlay(t, func(t *testing.T, p *play) {
+	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.save(1) // it learns of term 2
 		p.lazy = true
@@ -366,18 +366,18 @@ func TestVoteOfAnEarlierTermIsSaved(t *testing.T) {
 	})
 }
 
-// The watch reads fields with the names that students choose.
+// The observer reads fields with the names that students choose.
 func TestFieldNames(t *testing.T) {
 	type own struct {
 		CurrentTerm, Candidate_Id int64
 		LastIndex, LastTerm       uint
 	}
-	a := readArgs("Raft.HandleVoteRequest", &own{3, 1, 7, 2})
-	if want := (args{kind: requestVote, term: 3, index: 7, iterm: 2, hasLog: true, form: a.form}); a != want {
+	a := readRequest("Raft.HandleVoteRequest", &own{3, 1, 7, 2})
+	if want := (request{kind: requestVote, term: 3, index: 7, logTerm: 2, hasLog: true, variant: a.variant}); a != want {
 		t.Errorf("%+v", a)
 	}
 	for _, odd := range []any{nil, 5, "x", (*own)(nil), struct{}{}, &struct{ Term string }{}} {
-		if a := readArgs("Raft.Odd", odd); a.kind != unknownRPC {
+		if a := readRequest("Raft.Odd", odd); a.kind != unknownRPC {
 			t.Errorf("%v: %+v", odd, a)
 		}
 		readReply(odd, 0)
@@ -386,7 +386,7 @@ func TestFieldNames(t *testing.T) {
 		Term, CandidateId, LastLogIndex, LastLogTerm int
 		PreVote                                      bool
 	}
-	if a := readArgs("Raft.RequestVote", pre{PreVote: true}); a.kind != preVote {
+	if a := readRequest("Raft.RequestVote", pre{PreVote: true}); a.kind != preVote {
 		t.Errorf("%+v", a)
 	}
 }

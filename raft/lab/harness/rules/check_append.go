@@ -1,0 +1,300 @@
+package rules
+
+import (
+	"fmt"
+	"time"
+)
+
+// maxRejections is how many unjustified rejections make a finding. A few are normal, because some Rafts reject
+// entries that they already have.
+const maxRejections = 3
+
+// An appendChecker checks how followers handle AppendEntries, and what servers say about their logs.
+type appendChecker struct {
+	*cluster
+	// Both tables are indexed by leader and follower. awaiting has the last answered request with new entries, until
+	// the leader's next request shows how it read the reply. rejected has the first rejection with deferred findings.
+	awaiting, rejected [][]*call
+	newestSentAt       []time.Duration // by follower: when the newest request that has reached it was sent
+
+	heartbeatsSucceed                     bool // some heartbeat was answered positively
+	rejectedAsCandidate, rejectedMatching int
+}
+
+func (k *appendChecker) onRestart(s *server) {
+	clear(k.awaiting[s.id])
+	clear(k.rejected[s.id])
+}
+
+// checkClaim checks that an entry which s names in a request can be in its log.
+func (k *appendChecker) checkClaim(s *server, id entryID, rpc rpcKind) {
+	if s.mayHave(id) {
+		return
+	}
+	report := k.suspect
+	if rpc == requestVote && s.possible.newest.olderThan(id) {
+		report = k.violation
+	}
+	report(LogMisstated, indexes, s.id,
+		"misreported its log in %v of term %d; it claims an entry of term %d at index %d, which it never received",
+		rpc, s.term, id.term, id.index)
+}
+
+// onElection compares the log that a candidate reports with the entries it has acknowledged, and updates the model.
+func (k *appendChecker) onElection(c *call, s *server) {
+	k.checkClaim(s, c.logPosition(), requestVote)
+	promised := s.log.lastPromised()
+	if c.logPosition().olderThan(promised) && k.before(s.log.changedAt, k.now) && s.log.leaderTerm < c.term {
+		rule, cause := truncationRule(s.beforeAcked, s.beforeEnd), ""
+		switch {
+		case s.log.changedAt < s.startedAt && k.cfg.Persistence:
+			rule, cause = LogNotSaved, " in a restart"
+		case rule == "":
+			rule = LogWentBack
+		default:
+			cause = truncationCauses[rule]
+		}
+		k.violation(rule, all, s.id, "lost acknowledged entries%s; "+
+			"its log ends at index %d of term %d, but it had acknowledged index %d of term %d",
+			cause, c.index, c.logTerm, promised.index, promised.term)
+	}
+	s.log.set(c.logPosition(), false, k.now)
+	s.log.truncateFrom(c.index+1, k.now)
+	s.proven = newer(s.proven, c.logPosition())
+}
+
+// truncationRule returns the rule that is violated if a follower truncated its log at the first non-nil request.
+func truncationRule(requests ...*call) Rule {
+	for _, c := range requests {
+		if c != nil && c.count == 0 {
+			return HeartbeatTruncates
+		} else if c != nil {
+			return OldAppendTruncates
+		}
+	}
+	return ""
+}
+
+var truncationCauses = map[Rule]string{
+	HeartbeatTruncates: " after a heartbeat",
+	OldAppendTruncates: " after a delayed AppendEntries",
+}
+
+// onDelivered is called when AppendEntries or InstallSnapshot reaches s.
+func (k *appendChecker) onDelivered(c *call, s *server) {
+	for i := range c.entries {
+		k.checkClaim(k.servers[c.from], c.entry(i), appendEntries)
+	}
+	c.overtaken = c.sentAt < k.newestSentAt[s.id]
+	k.newestSentAt[s.id] = max(k.newestSentAt[s.id], c.sentAt)
+	if s.lastContact = k.now; c.term > s.heardLeader.term {
+		s.heardLeader = termAt{c.term, k.now}
+	}
+}
+
+// onHandled checks the reply of s to AppendEntries, and updates the models of its log and timer.
+func (k *appendChecker) onHandled(c *call, s *server) {
+	k.heartbeatsSucceed = k.heartbeatsSucceed || c.reply.yes && c.count == 0
+	// A server may accept the entries, learn of a higher term, and only then reply negatively.
+	termRoseMeanwhile := c.reply.term > c.term && !k.isStale(c, s)
+	if !c.reply.no || k.confirmed&acks == 0 || termRoseMeanwhile {
+		s.mayAccept(c)
+	} else if c.reply.term <= c.term {
+		s.possible.addRequest(c) // it may have kept some of the entries
+	}
+	switch {
+	case c.reply.yes && c.term >= s.term && c.reply.term <= c.term:
+		s.timer.resetByAppend(c)
+	case c.term < s.heard.term:
+		s.timer.staleAppends, s.timer.ignoredAt = s.timer.staleAppends+1, k.now
+	default:
+		s.timer.maybeResetAt = k.now
+	}
+	if c.hasLog && c.reply.yes {
+		k.checkAcceptance(c, s)
+	} else if c.hasLog && c.reply.no {
+		k.checkRejection(c, s)
+	}
+}
+
+func (k *appendChecker) checkAcceptance(c *call, s *server) {
+	if k.isStale(c, s) {
+		k.suspect(OldAppendAccepted, acks, s.id,
+			"accepted AppendEntries from server %d with the stale term %d; it had been in term %d since %s",
+			c.from, c.term, s.term, seconds(s.termSince))
+		s.log.forget(k.now) // the deposed leader's entries may have replaced its own
+		return
+	}
+	if c.reply.term > c.term {
+		return
+	}
+	s.acceptedIn(c.term, c.deliveredAt)
+	prev := c.logPosition()
+	// A follower need not compare entries that it has already applied.
+	if c.index > max(s.possible.compacted, s.lastApplied) && !s.mayHave(prev) && k.servers[c.from].mayHave(prev) {
+		text := fmt.Sprintf("accepted AppendEntries from server %d that does not match its log; "+
+			"it never had an entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
+		if c.count > 0 {
+			k.deferViolation(c, LogNotChecked, "%s", text)
+		} else {
+			k.suspect(LogNotChecked, indexes|acks, s.id, "%s", text)
+		}
+		return
+	}
+	if c.hasNewEntries && k.cfg.Persistence && !s.savedSinceRequest(c) {
+		k.deferViolation(c, LogNotSaved, "acknowledged the entries up to index %d without persisting them; "+
+			"its saved state has not changed since the request arrived", c.index+c.count)
+	}
+	if c.index > 0 && s.log.has(prev) {
+		s.proven = newer(s.proven, prev)
+	}
+	if commit := min(c.commit, c.index+c.count); commit > s.knownCommit && (c.count > 0 || s.log.has(prev)) {
+		s.knownCommit, s.knownCommitAt = commit, k.now
+	}
+	if c.count == 0 { // some Rafts skip the log check for heartbeats, so this reply promises nothing
+		s.log.truncateStale(c.index, c.term, k.now)
+		if c.index < s.log.lastIndex() {
+			s.beforeEnd = c
+		}
+		if c.index < s.acked.index {
+			s.beforeAcked = c
+		}
+	} else if c.unverified = c.index > s.log.base && !s.log.has(prev); c.unverified {
+		s.log.truncateFrom(c.index, k.now)
+	} else {
+		k.acknowledge(c, s)
+	}
+}
+
+// acknowledge records that s has the entries of a request and all entries before them. A positive reply is enough if
+// s was known to have the entry at prevLogIndex. Otherwise the leader must first continue after the new entries,
+// because some Rafts report a mismatch in another field of the reply.
+func (k *appendChecker) acknowledge(c *call, s *server) {
+	if s.log.termAt(c.index) == unknownTerm {
+		s.log.set(c.logPosition(), false, k.now)
+	}
+	for i := range c.entries {
+		s.log.set(c.entry(i), false, k.now)
+	}
+	last := c.lastEntry()
+	s.log.truncateStale(last.index, c.term, k.now)
+	s.log.leaderTerm, s.proven = max(s.log.leaderTerm, c.term), newer(s.proven, last)
+	if last.index < s.log.lastIndex() {
+		s.beforeEnd = c
+	}
+	if end := (entryID{last.index, c.term}); s.acked.olderThan(end) {
+		s.acked, s.ackedAt, s.beforeAcked = end, k.now, nil
+	} else if end.index < s.acked.index {
+		s.beforeAcked = c
+	}
+}
+
+// checkRejection checks that s does not reject a request that continues right after the entries it has acknowledged in
+// the same term. Correct Rafts may reject overlapping requests, overtaken requests, or all heartbeats.
+func (k *appendChecker) checkRejection(c *call, s *server) {
+	current := c.term >= s.term && c.reply.term <= c.term && !k.hasSnapshots
+	if current && (c.index <= 0 || s.log.has(c.logPosition())) {
+		k.countUnjustified(c, s)
+	}
+	if !s.log.has(c.logPosition()) && c.term >= s.term {
+		s.log.truncateFrom(c.index, k.now) // it may delete the conflicting entries
+	}
+	if !current || c.overtaken || s.acked != (entryID{c.index, c.term}) || !k.before(s.ackedAt, c.deliveredAt) ||
+		c.count == 0 && !k.heartbeatsSucceed {
+		return
+	}
+	rule := truncationRule(s.beforeAcked)
+	if rule == "" {
+		rule = AcknowledgedLost
+	}
+	k.deferViolation(c, rule, "lost acknowledged entries%s; it rejected AppendEntries from server %d with "+
+		"prevLogIndex %d, but had acknowledged that index at %s in the same term %d",
+		truncationCauses[rule], c.from, c.index, seconds(s.ackedAt), c.term)
+}
+
+// countUnjustified is called when s rejects a request of the current leader that matches its log.
+func (k *appendChecker) countUnjustified(c *call, s *server) {
+	if c.term == s.campaignTerm && s.electedTerm < c.term {
+		if k.rejectedAsCandidate++; k.rejectedAsCandidate >= maxRejections {
+			k.suspect(CandidateStays, none, s.id,
+				"rejected AppendEntries from server %d, the leader of term %d; it was a candidate in that term", c.from, c.term)
+		}
+	} else if c.count > 0 {
+		if k.rejectedMatching++; k.rejectedMatching >= maxRejections {
+			k.suspect(AppendRefused, indexes, s.id, "rejected AppendEntries from server %d that matches its log; "+
+				"it has the entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
+		}
+	}
+}
+
+// deferViolation attaches a violation to a reply. It is only reported once the leader acts on the reply, by advancing
+// or backing up, or once the follower repeats its rejection. Some Rafts put the real outcome in another field.
+func (k *appendChecker) deferViolation(c *call, rule Rule, format string, args ...any) {
+	c.deferred = append(c.deferred, k.draft(rule, indexes|acks, c.to, format, args...))
+}
+
+// onReply is called when a reply to AppendEntries reaches the leader. known is the newest entry that the leader knew
+// the follower to have before.
+func (k *appendChecker) onReply(c *call, known entryID) {
+	awaiting, rejected := &k.awaiting[c.from][c.to], &k.rejected[c.from][c.to]
+	if *awaiting = nil; len(c.entries) > 0 && known.olderThan(c.lastEntry()) {
+		*awaiting = c
+	}
+	if old := *rejected; c.reply.yes {
+		*rejected = nil
+	} else if c.reply.no && len(c.deferred) > 0 && (old == nil || old.term != c.term || old.index != c.index) {
+		*rejected = c
+	}
+}
+
+// onSent infers from a leader's next AppendEntries how it read the previous reply.
+func (k *appendChecker) onSent(c *call) {
+	if old := k.rejected[c.from][c.to]; old != nil && old.term == c.term && c.hasLog && c.index < old.index {
+		k.add(old.deferred...)
+	}
+	old := k.awaiting[c.from][c.to]
+	if old == nil || !c.hasLog || old.term != c.term {
+		return
+	}
+	k.awaiting[c.from][c.to] = nil
+	end := old.lastEntry().index
+	if c.index >= end && old.reply.yes {
+		k.add(old.deferred...)
+	}
+	if c.index == end && old.reply.yes {
+		k.confirm(acks)
+		if !k.hasSnapshots { // with snapshots, a leader may always send everything after its snapshot
+			k.cover(AdvancesNextIndex)
+		}
+		if to := k.servers[c.to]; old.unverified && to.term == old.term && to.incarnation == old.toIncarnation {
+			k.acknowledge(old, to)
+		}
+	} else if c.index == end && old.reply.no {
+		k.refute(acks)
+	}
+}
+
+// onPanic looks for a missing bounds check in the requests that s was handling.
+func (k *appendChecker) onPanic(s *server) {
+	for c := range s.handling {
+		if p := &s.possible; c.kind == appendEntries && c.hasLog && !p.entries[c.logPosition()] &&
+			c.index > p.compacted && !p.ownTerms[c.logTerm] {
+			k.suspect(LogNotChecked, indexes, s.id, "panicked in AppendEntries from server %d; "+
+				"it never had an entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
+		}
+	}
+}
+
+// onFailure reports the violations that are still deferred as suspected causes.
+func (k *appendChecker) onFailure(inFlight []*call) {
+	for _, row := range k.awaiting {
+		inFlight = append(inFlight, row...)
+	}
+	for _, c := range inFlight {
+		for i := 0; c != nil && i < len(c.deferred); i++ {
+			f := c.deferred[i]
+			f.provable = false
+			k.add(f)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package rules
+
+import "time"
+
+const (
+	// reactionTime is how long a server may take to act on new information, such as a rejection or a commit.
+	reactionTime = 500 * time.Millisecond
+	// maxSingleSteps is how many consecutive decrements of nextIndex by one make a finding.
+	maxSingleSteps = 12
+	// maxRepeats is how many consecutive rejections at the same index make a finding.
+	maxRepeats = 5
+	// maxResends is how many consecutive requests for acknowledged entries make a finding. A few are normal, because
+	// they may have been sent before the acknowledgment arrived.
+	maxResends = 4
+)
+
+// A backtrackChecker checks how a leader finds the index at which a follower's log matches its own.
+type backtrackChecker struct {
+	*cluster
+	appendChecker *appendChecker
+	searches      [][]backtrack // by leader and follower
+	resends       []int         // by leader
+}
+
+// A backtrack is a series of rejections by one follower.
+type backtrack struct {
+	term, index int // of the last rejected request
+	singleSteps int
+	repeats     int           // the number of rejections at this index
+	since       time.Duration // the first of them
+}
+
+func (k *backtrackChecker) onRestart(s *server) { clear(k.searches[s.id]) }
+
+// onReply is called when a reply to AppendEntries reaches the leader.
+func (k *backtrackChecker) onReply(c *call) {
+	b := &k.searches[c.from][c.to]
+	if c.reply.yes {
+		*b = backtrack{}
+	}
+	if !c.reply.no || c.reply.term > c.term || k.servers[c.to].term > c.term || !c.hasLog {
+		return // not a log mismatch
+	}
+	switch {
+	case b.term != c.term || c.index < b.index-1:
+		b.singleSteps = 0
+	case c.index == b.index-1:
+		b.singleSteps++
+	case c.index > b.index:
+		return // a delayed reply
+	}
+	if b.term != c.term || c.index != b.index {
+		b.repeats, b.since = 0, k.now
+	}
+	b.term, b.index = c.term, c.index
+	if b.repeats++; b.repeats >= maxRepeats && k.now-b.since > reactionTime {
+		if old := k.appendChecker.rejected[c.from][c.to]; old != nil {
+			k.add(old.deferred...)
+		}
+		k.suspect(NoBackup, acks, c.from, "does not back up nextIndex for server %d; "+
+			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times", c.to, c.term, c.index, b.repeats)
+	}
+	if b.singleSteps >= maxSingleSteps {
+		k.suspect(SlowBackup, indexes|acks, c.from, "backs up nextIndex for server %d one entry at a time; "+
+			"as leader of term %d, it took %d steps to reach index %d", c.to, c.term, b.singleSteps, c.index)
+	}
+}
+
+// onSent finds leaders that keep sending entries or a snapshot that the follower has already acknowledged.
+func (k *backtrackChecker) onSent(c *call, s *server) {
+	if c.kind == appendEntries && c.count == 0 || k.refuted&indexes != 0 {
+		return
+	}
+	acked := 0
+	if newest := s.knows.newest[c.to]; newest.term == c.term {
+		acked = newest.index
+	}
+	redundant := c.index < acked || c.kind == installSnapshot && c.index > 0 && c.index == acked
+	if wasRejected := k.searches[s.id][c.to].term == c.term; wasRejected || !redundant {
+		k.resends[s.id] = 0
+		return
+	}
+	if k.resends[s.id]++; k.resends[s.id] < maxResends {
+		return
+	}
+	const reason = "; that server has acknowledged everything up to index %d in term %d"
+	if c.kind == installSnapshot {
+		k.suspect(ResendsMatched, indexes, s.id, "keeps sending server %d its snapshot up to index %d"+reason,
+			c.to, c.index, acked, c.term)
+	} else {
+		k.suspect(ResendsMatched, indexes, s.id, "keeps sending server %d the entries from index %d on"+reason,
+			c.to, c.index+1, acked, c.term)
+	}
+}

@@ -1,0 +1,259 @@
+package rules
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// A commitChecker checks which entries servers commit and apply.
+type commitChecker struct {
+	*cluster
+	states       []commitState
+	startResults map[any][]entryID  // by command
+	firstApplied map[int]firstApply // by index
+}
+
+// A commitState is a commitChecker's state for one server.
+type commitState struct {
+	received int // the highest leaderCommit that it has received
+	// As leader:
+	committable   int // the last index that it may commit by counting replicas
+	committableAt time.Duration
+	announced     int // the highest leaderCommit that it has sent
+	firstUnsaved  int // the first index from Start that it has not persisted, or 0
+	// oldTermCommits are held back for one instant. If the leader also commits an entry of its own term without a
+	// majority, that is the real bug.
+	oldTermCommits []Finding
+}
+
+// A firstApply names the server that applied an index first, and the term of its entry.
+type firstApply struct{ server, term int }
+
+func (k *commitChecker) onRestart(s *server) {
+	k.states[s.id] = commitState{announced: k.states[s.id].announced}
+}
+
+// onNewLeader is called when s sends its first request as leader of a term.
+func (k *commitChecker) onNewLeader(s *server) {
+	k.states[s.id].committable, k.states[s.id].announced = 0, 0
+}
+
+// onStart records the result of a successful Start.
+func (k *commitChecker) onStart(cmd any, id entryID) {
+	if isTestCommand(cmd) && len(k.startResults) < maxCommands {
+		k.startResults[cmd] = append(k.startResults[cmd], id)
+	}
+}
+
+// onLocalAppend is called when s has appended an entry in a call to Start that began at the given time.
+func (k *commitChecker) onLocalAppend(s *server, index int, calledAt time.Duration) {
+	if state := &k.states[s.id]; state.firstUnsaved == 0 && k.before(s.storage.changedAt, calledAt) {
+		state.firstUnsaved = index
+	}
+}
+
+func (k *commitChecker) onSaved(s *server) { k.states[s.id].firstUnsaved = 0 }
+
+func (k *commitChecker) resultsOf(cmd any) []entryID {
+	if !isTestCommand(cmd) { // it may not be hashable
+		return nil
+	}
+	return k.startResults[cmd]
+}
+
+// onDelivered is called when AppendEntries reaches s. It tests the assumption indexes on the last command.
+func (k *commitChecker) onDelivered(c *call, s *server, lastCommand any) {
+	if results := k.resultsOf(lastCommand); slices.Contains(results, c.lastEntry()) {
+		k.confirm(indexes)
+	} else if len(results) > 0 {
+		k.refute(indexes)
+	}
+	if c.hasCommit {
+		k.states[s.id].received = max(k.states[s.id].received, c.commit)
+	}
+}
+
+// onSent finds leaders whose AppendEntries have a stale leaderCommit.
+func (k *commitChecker) onSent(c *call, s *server) {
+	if !c.hasCommit {
+		return
+	}
+	k.states[s.id].announced = max(k.states[s.id].announced, c.commit)
+	if age := k.now - s.appliedAt; c.commit < s.lastApplied && age > reactionTime {
+		k.suspect(CommitNotSent, indexes, s.id,
+			"sent the stale leaderCommit %d; as leader of term %d, it had applied index %d %s earlier",
+			c.commit, c.term, s.lastApplied, millis(age))
+	}
+}
+
+// onReply updates how far the leader s may commit after a reply to AppendEntries or InstallSnapshot.
+func (k *commitChecker) onReply(c *call, s *server) {
+	state := &k.states[s.id]
+	if index := s.majorityIndex(c.term, true, false); index > state.committable && c.term == s.leaderTerm {
+		state.committable, state.committableAt = index, k.now
+	}
+	index := s.majorityIndex(c.term, true, true)
+	if index == math.MaxInt && c.term < s.leaderTerm {
+		index = s.log.lastIndexUpTo(c.term) // a delayed reply says nothing about later terms
+	} else if index == math.MaxInt {
+		index = s.possible.newest.index
+	}
+	if c.term == s.leaderTerm && c.reply.yes {
+		s.match[c.to] = max(s.match[c.to], c.index+c.count)
+		onAll := math.MaxInt // an entry that every server has is committed, whatever its term (5.4.2)
+		for id, match := range s.match {
+			if id != s.id {
+				onAll = min(onAll, match)
+			}
+		}
+		index = max(index, onAll)
+	}
+	s.knows.commit = max(s.knows.commit, index)
+	if c.reply.term <= c.term && s.mayBeLeader() {
+		s.commitLimit = max(s.commitLimit, s.knows.commit) // a leader's own log needs no verification
+	}
+}
+
+// onMessage is called when any message reaches s. It releases the findings that were held back.
+func (k *commitChecker) onMessage(s *server) {
+	if state := &k.states[s.id]; len(state.oldTermCommits) > 0 && k.now > state.oldTermCommits[0].At {
+		k.add(state.oldTermCommits...)
+		state.oldTermCommits = nil
+	}
+}
+
+// onApplied checks that s can know that an index is committed, and that the command belongs there.
+func (k *commitChecker) onApplied(s *server, index int, cmd any) {
+	if index <= max(s.knows.commit, s.storage.snapshotIndex) {
+		k.checkCommitted(s, index)
+	} else {
+		k.reportUncommitted(s, index)
+	}
+	if !isTestCommand(cmd) {
+		k.suspect(EntryWithoutStart, none, s.id, "applied %s at index %d; it was never passed to Start", Brief(cmd), index)
+	}
+	ids := k.resultsOf(cmd)
+	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id entryID) bool { return id.index == index }) {
+		k.suspect(StartIndex, none, s.id, "applied command %s at index %d; Start had returned index %d for it",
+			k.events.names.name(cmd), index, ids[0].index)
+	}
+	if _, known := k.firstApplied[index]; !known && s.log.termAt(index) != unknownTerm {
+		k.firstApplied[index] = firstApply{s.id, s.log.termAt(index)}
+	}
+}
+
+// checkCommitted checks an applied index that s can know to be committed.
+func (k *commitChecker) checkCommitted(s *server, index int) {
+	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
+		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false, true) {
+		k.violation(LogNotSaved, indexes, s.id, "committed index %d by counting its own copy before persisting it; "+
+			"as leader of term %d, it has saved nothing since Start returned index %d", index, s.leaderTerm, unsaved)
+	}
+	limit := max(s.commitLimit, s.storage.snapshotIndex)
+	if s.verified.term == s.heard.term {
+		limit = max(limit, min(s.knows.commit, s.verified.index))
+	}
+	for c := range s.handling { // the request may have taken effect before the reply
+		if c.kind == appendEntries || c.kind == installSnapshot {
+			limit = max(limit, min(s.knows.commit, s.verifiedAfter(c).index))
+		}
+	}
+	if s.mayBeLeader() {
+		limit = max(limit, s.knows.commit)
+	}
+	if index > limit {
+		k.violation(CommitUnchecked, indexes|acks, s.id, "applied index %d, which may not match the leader's entry; "+
+			"AppendEntries has verified its log only up to index %d", index, limit)
+	}
+}
+
+// reportUncommitted finds out why s has applied an index that it cannot know to be committed.
+func (k *commitChecker) reportUncommitted(s *server, index int) {
+	state, term := &k.states[s.id], s.log.termAt(index)
+	switch {
+	case !s.mayBeLeader() && state.received >= index:
+		leader, known := k.leaders[s.heard.term]
+		if !known {
+			leader = s.id
+		}
+		k.violation(CommitWithoutMajority, indexes, leader, "told server %d that index %d is committed; "+
+			"in term %d, a majority has only the entries up to index %d", s.id, index, s.heard.term, s.knows.commit)
+	case !s.mayBeLeader():
+		k.violation(AppliedUncommitted, indexes, s.id, "applied index %d before it was committed; "+
+			"it is not leader, and no message it received can show a commit beyond index %d", index, s.knows.commit)
+	case term != unknownTerm && term < s.leaderTerm && s.majorityMayHave(entryID{index, term}):
+		f := k.draft(OldTermCommit, indexes, s.id, "committed index %d from term %d by counting replicas; "+
+			"no entry from its own term %d is on a majority yet", index, term, s.leaderTerm)
+		if s.log.termAt(s.log.lastIndex()) == s.leaderTerm {
+			state.oldTermCommits = append(state.oldTermCommits, f)
+		} else {
+			k.add(f)
+		}
+	default:
+		state.oldTermCommits = nil
+		k.violation(CommitWithoutMajority, indexes, s.id, "committed index %d without a majority; "+
+			"in term %d, a majority has acknowledged only the entries up to index %d", index, s.leaderTerm, s.knows.commit)
+	}
+}
+
+// onBadApply names the rule behind an apply that the test has rejected. previous is the last index that s had applied.
+func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
+	report := func(rule Rule, format string, args ...any) { k.violation(rule, none, s.id, format, args...) }
+	var last eventKind
+	isOwnApply := func(e *event) bool { return int(e.server) == s.id && e.isApply() }
+	if i := k.events.lastBefore(k.events.next, isOwnApply); i >= 0 {
+		last = k.events.at(i).kind
+	}
+	switch restored := s.storage.restoredIndex; {
+	case restored > 0 && previous == restored && index <= previous && last == applied:
+		report(AppliedNotRestored, "applied index %d again after a restart; its snapshot already covers index %d",
+			index, previous)
+	case kind == ApplyOrder && index > 1 && restored == 0 && previous == 0 && s.storage.snapshotIndex > 0:
+		report(SnapshotLost, "resumed at index %d after a restart, but its service found no snapshot; "+
+			"the snapshot up to index %d was not passed to Save as the second argument", index, s.storage.snapshotIndex)
+	case kind == ApplyDiffers:
+		k.checkConflictKept(s, index)
+		report(StateMachineSafety, "applied a different command at index %d than was applied there before", index)
+	case kind == BadSnapshot:
+		report(SnapshotContent, "applied a snapshot for index %d that differs from the one the service created", index)
+	case last == snapshotApplied && index < previous:
+		report(SnapshotRollback, "applied a stale snapshot up to index %d; it had already applied index %d", index, previous)
+	case index <= previous && index > 0:
+		report(AppliedTwice, "applied index %d again; it had already applied index %d", index, previous)
+	default:
+		report(AppliedGap, "applied index %d out of order; the last index it had applied was %d", index, previous)
+	}
+}
+
+// checkConflictKept finds two servers that acknowledged the same entry but applied different commands for it.
+func (k *commitChecker) checkConflictKept(s *server, index int) {
+	first, known := k.firstApplied[index]
+	id, other := entryID{index, first.term}, k.servers[first.server]
+	if known && !k.hasSnapshots && other != s && s.log.has(id) && s.possible.entries[id] && other.possible.entries[id] &&
+		(s.possible.hasConflict(id) || other.possible.hasConflict(id)) {
+		k.suspect(ConflictKept, none, s.id, "and server %d applied different commands at index %d; "+
+			"both acknowledged the entry from term %d, so one of them kept a conflicting entry", other.id, index, id.term)
+	}
+}
+
+// onFailure finds servers that do not apply committed entries, and leaders that do not commit replicated ones.
+func (k *commitChecker) onFailure() {
+	for _, s := range k.servers {
+		known := max(s.knownCommit, k.states[s.id].announced)
+		if s.up && known > s.lastApplied && k.now-s.knownCommitAt > reactionTime {
+			k.suspect(NothingApplied, indexes, s.id,
+				"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",
+				known, s.lastApplied)
+		}
+	}
+	for _, s := range k.servers {
+		state := k.states[s.id]
+		if s.up && s.leaderTerm > 0 && s.leaderTerm == s.term && state.committable > max(state.announced, s.lastApplied) &&
+			s.log.termAt(state.committable) == s.leaderTerm && k.now-state.committableAt > reactionTime {
+			k.suspect(NotCommitted, indexes|acks, s.id, "has not committed index %d as leader of term %d; "+
+				"a majority acknowledged it at %s, but its lastApplied is %d and its leaderCommit is %d",
+				state.committable, s.leaderTerm, seconds(state.committableAt), s.lastApplied, state.announced)
+		}
+	}
+}

@@ -1,0 +1,287 @@
+package rules
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	// maxRetryTime is how long a candidate may keep resending the requests of one election.
+	maxRetryTime = 2 * time.Second
+	// maxSendDelay is how long after the start of an election its first requests may be sent.
+	maxSendDelay = 200 * time.Millisecond
+	// maxTakeOverTime is how long a candidate may take to become leader after the last vote it needs.
+	maxTakeOverTime = 150 * time.Millisecond
+)
+
+// A leaderChecker checks how candidates start elections, and whether leaders were elected.
+type leaderChecker struct {
+	*cluster
+	candidates []candidate
+	elected    map[voteRequest]election // by term and server, across restarts
+	claimed    map[int]int              // by term: the first server that said it was leader
+	// The variant and the term of the first RequestVote in the run.
+	firstVariant uint64
+	firstTerm    int
+}
+
+// A candidate is a leaderChecker's state for one server.
+type candidate struct {
+	// In the current incarnation:
+	firstTerm   int // the first term in which it asked for votes
+	elections   int // how many elections it has started
+	claimedTerm int // the highest term in which it said it was leader
+	election    election
+	won         victory
+
+	startedAt   time.Duration // when it started its last election
+	lastGranted bool          // the last reply in that election granted the vote
+	wasted      victory       // a victory after which it never became leader
+}
+
+// An election holds a server's votes at the moment when it first acted as leader of a term.
+type election struct {
+	term, incarnation int
+	replies, votes    int  // both include the server itself
+	votesOfAllTerms   int  // includes the votes from its earlier elections
+	duplicate         bool // some vote arrived more than once
+	lastGranted       bool
+	campaignTerm      int // the last term in which it had asked for votes
+	previousTerm      int // the last term in which it had acted as leader
+}
+
+// A victory is a majority of votes for a candidate.
+type victory struct {
+	termAt
+	votes  int
+	denied bool // the server later said that it was not leader
+}
+
+func (k *leaderChecker) onRestart(s *server) {
+	old := k.candidates[s.id]
+	k.candidates[s.id] = candidate{startedAt: old.startedAt, lastGranted: old.lastGranted, wasted: old.wasted}
+}
+
+// onRequestVote checks a RequestVote that s sends. It reports whether the request starts a new election.
+func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
+	if k.firstVariant == 0 {
+		k.firstVariant, k.firstTerm = c.variant, c.term
+	} else if k.firstVariant != c.variant {
+		k.abandon(votes) // one of the variants may be something else, such as a pre-vote
+	}
+	if !s.campaigned[c.term] && c.term < s.term && k.before(s.termSince, k.now-maxSendDelay) {
+		if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term {
+			k.violation(TermNotAdopted, votes, s.id,
+				"started an election for term %d; it had voted for server %d in term %d at %s, but replied with term %d",
+				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)
+		}
+		k.violation(TermWentBack, votes, s.id, "started an election for term %d; it had been in term %d since %s",
+			c.term, s.term, seconds(s.termSince))
+	}
+	if age := k.now - k.candidates[s.id].startedAt; c.term == s.campaignTerm && age > maxRetryTime {
+		k.suspect(ElectionInOldTerm, none, s.id,
+			"asked for votes in term %d again; it had started that election %.1f s earlier", c.term, age.Seconds())
+	}
+	return c.term > s.campaignTerm
+}
+
+// onElection is called when s starts an election.
+func (k *leaderChecker) onElection(c *call, s *server) {
+	cand := &k.candidates[s.id]
+	if s.campaignTerm == 0 {
+		resumes := c.term == s.termAtRestart && s.campaigned[c.term]
+		if k.cfg.Persistence && c.term <= s.termAtRestart && !resumes {
+			s.forgotTerm = true
+			k.suspect(TermNotSaved, none, s.id,
+				"started an election for term %d after a restart; it had already reached term %d before the restart",
+				c.term, s.termAtRestart)
+		}
+		cand.firstTerm = c.term
+	}
+	cand.startedAt = k.now
+	cand.elections++
+	s.campaignTerm, s.campaigned[c.term], s.revealedTerm = c.term, true, max(s.revealedTerm, c.term)
+}
+
+// onVoteReply counts a reply that has reached the candidate s.
+func (k *leaderChecker) onVoteReply(c *call, s *server) {
+	if c.to == s.id {
+		return
+	}
+	cand, t := &k.candidates[s.id], s.tallies[c.term]
+	if t.replied == nil {
+		t = tally{replied: map[int]bool{}, granted: map[int]bool{}}
+	}
+	if c.term == s.campaignTerm {
+		t.replied[c.to], cand.lastGranted = true, c.reply.yes
+	}
+	if c.reply.yes {
+		t.duplicate = t.duplicate || t.granted[c.to]
+		t.granted[c.to] = true
+	}
+	s.tallies[c.term] = t
+	term := s.campaignTerm
+	if c.reply.yes && k.isMajority(s.votesIn(term)) && s.heard.term == term && cand.won.term < term {
+		cand.won = victory{termAt: termAt{term, k.now}, votes: s.votesIn(term)}
+	}
+}
+
+// onAppendSent is called when s sends AppendEntries or InstallSnapshot.
+func (k *leaderChecker) onAppendSent(c *call, s *server) {
+	k.actsAsLeader(s, c.term)
+	if c.term > s.leaderTerm {
+		s.leaderTerm, s.leaderSince = c.term, k.now
+		clear(s.match)
+	}
+	s.lastContact, k.leaders[c.term] = k.now, s.id
+}
+
+// onLeaderClaim is called when GetState or Start says that s is the leader of a term.
+func (k *leaderChecker) onLeaderClaim(s *server, term int) {
+	s.timer.reset(k.now, byLeadership)
+	k.actsAsLeader(s, term)
+	if cand := &k.candidates[s.id]; term > cand.claimedTerm {
+		if cand.election.term == term && k.refuted&votes == 0 {
+			k.checkElection(s, cand.election)
+		}
+		cand.claimedTerm = term
+	}
+	if other, taken := k.claimed[term]; !taken {
+		k.claimed[term] = s.id
+	} else if other != s.id {
+		k.violation(TwoLeadersInTerm, none, s.id, "became leader of term %d; server %d was already leader of that term",
+			term, other)
+	}
+}
+
+// actsAsLeader records the election of s when it first acts as leader of a term.
+func (k *leaderChecker) actsAsLeader(s *server, term int) {
+	if term <= s.electedTerm {
+		return
+	}
+	cand := &k.candidates[s.id]
+	if e, resumed := k.elected[voteRequest{term, s.id}]; resumed { // it continues as leader after a restart
+		cand.election, s.electedTerm = e, term
+		return
+	}
+	voters, total := map[int]bool{}, cand.elections
+	for t, tally := range s.tallies {
+		for id := range tally.granted {
+			if t >= cand.firstTerm {
+				voters[id] = true
+				total++
+			}
+		}
+	}
+	e := election{
+		term: term, incarnation: s.incarnation, replies: len(s.tallies[term].replied) + 1, votes: s.votesIn(term),
+		votesOfAllTerms: len(voters) + 1, duplicate: s.tallies[term].duplicate, lastGranted: cand.lastGranted,
+		campaignTerm: s.campaignTerm, previousTerm: s.electedTerm,
+	}
+	if !k.isMajority(e.replies) {
+		e.votesOfAllTerms = max(e.votesOfAllTerms, total) // it may never reset its count
+	}
+	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
+	if e.previousTerm > 0 && e.campaignTerm != term { // not certain, because some followers forward the leader's entries
+		k.suspect(StaysLeader, votes, s.id, "sent entries in term %d without an election; it was leader of term %d",
+			term, e.previousTerm)
+	}
+	k.checkOwnVote(s, term)
+}
+
+// checkOwnVote checks the vote that the leader of a term gave to itself, if its majority needed that vote. A candidate
+// that loses may still vote for another server, because nobody else counts its own vote.
+func (k *leaderChecker) checkOwnVote(s *server, term int) {
+	e := k.elected[voteRequest{term, s.id}]
+	if e.term == 0 || e.campaignTerm != term || k.isMajority(e.votes-1) {
+		return
+	}
+	changedAt := s.storage.changedAt
+	if k.cfg.Persistence && !k.isInitial(term) && (changedAt < 0 || k.before(changedAt, s.lastSeenBelow(term))) {
+		k.violation(TermNotSaved, votes, s.id, "became leader of term %d without persisting the term or its own vote; "+
+			"its saved state has not changed since an earlier term", term)
+	}
+	if v, voted := s.votes[term]; voted {
+		rule, detail := DoubleVote, staleReplyHint(v.replyTerm, term)
+		if v.incarnation != e.incarnation {
+			rule, detail = TermNotSaved, ", before a restart"
+		} else if detail != "" {
+			rule = TermNotAdopted
+		}
+		k.violation(rule, votes, s.id,
+			"counted its own vote to become leader of term %d; it also voted for server %d in that term at %s%s",
+			term, v.candidate, seconds(v.at), detail)
+	}
+}
+
+// staleReplyHint returns a hint if a vote's reply had a lower term than the request. That is not a violation in itself,
+// because some Rafts fill in the reply before they update their term.
+func staleReplyHint(replyTerm, term int) string {
+	if replyTerm <= 0 || replyTerm >= term {
+		return ""
+	}
+	return fmt.Sprintf(". It replied with term %d: did it adopt the candidate's term?", replyTerm)
+}
+
+// isInitial reports whether a term precedes the first election. Some Rafts start with a predetermined leader.
+func (k *leaderChecker) isInitial(term int) bool { return k.firstVariant == 0 || term < k.firstTerm }
+
+// checkElection checks that a leader had a majority. It also confirms the assumption votes if the last reply completed
+// the majority: a second kind of positive reply, such as a pre-vote, would have produced more votes than necessary.
+func (k *leaderChecker) checkElection(s *server, e election) {
+	if k.isMajority(e.votes) {
+		if !k.isMajority(e.votes-1) && e.lastGranted && !e.duplicate {
+			k.confirm(votes)
+			k.cover(WinsWithMajority)
+		}
+		return
+	}
+	assumes := votes
+	if (e.campaignTerm == e.term || e.campaignTerm == 0) && !k.isMajority(e.replies) {
+		assumes = none // too few servers replied, whatever their replies mean
+	}
+	report := func(rule Rule, format string) {
+		k.violation(rule, assumes, s.id, "became leader of term %d "+format, e.term, e.votes, len(k.servers))
+	}
+	switch {
+	case e.campaignTerm == 0 && k.isInitial(e.term):
+		k.suspect(ElectedWithoutMajority, none, s.id, "became leader of term %d without ever asking for votes", e.term)
+	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
+		k.violation(StaysLeader, assumes, s.id, "stayed leader in term %d without an election; it was elected in term %d",
+			e.term, e.previousTerm)
+	case e.campaignTerm == e.term && k.isMajority(e.replies) && !e.lastGranted:
+		report(ElectedWithoutMajority, "with only %d of %d votes; the last reply it received was a refusal")
+	case e.duplicate:
+		report(VoteCountedTwice, "by counting a vote twice; only %d of %d servers voted for it, including itself")
+	case k.isMajority(e.votesOfAllTerms):
+		report(VotesOfOtherTerms,
+			"by counting votes from an earlier term; only %d of %d servers voted for it in this term, including itself")
+	default:
+		report(ElectedWithoutMajority, "without a majority; it had %d of %d votes, including its own")
+	}
+}
+
+// onNotLeader is called when GetState or Start says that s is not leader.
+func (k *leaderChecker) onNotLeader(s *server) {
+	if won := &k.candidates[s.id].won; s.heard.term == won.term && k.now-won.at > maxTakeOverTime {
+		won.denied = true
+	}
+}
+
+// onTermOver is called when s can no longer become leader of its term.
+func (k *leaderChecker) onTermOver(s *server) {
+	if cand := &k.candidates[s.id]; cand.won.denied && cand.won.term > s.electedTerm {
+		cand.wasted = cand.won
+	}
+}
+
+// onFailure finds candidates that had a majority but never became leader.
+func (k *leaderChecker) onFailure() {
+	for _, s := range k.servers {
+		k.onTermOver(s)
+		if v := k.candidates[s.id].wasted; v.term > 0 && k.refuted&votes == 0 {
+			k.suspect(NotElected, none, s.id, "did not become leader of term %d; it had %d of %d votes, including its own",
+				v.term, v.votes, len(k.servers))
+		}
+	}
+}

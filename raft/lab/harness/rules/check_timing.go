@@ -1,0 +1,194 @@
+package rules
+
+import "time"
+
+const (
+	// minTimeout is the shortest plausible election timeout: the next heartbeat cannot be expected any sooner.
+	minTimeout = 90 * time.Millisecond
+	// maxTimeout is the longest plausible election timeout.
+	maxTimeout = 2500 * time.Millisecond
+	// lateFactor times the longest timeout so far is too late. A ticker that sleeps and then checks for a heartbeat
+	// can legitimately take twice as long. minSamples timeouts must have been measured first.
+	lateFactor, minSamples = 2.5, 16
+	// Two elections within splitWindow count as simultaneous. maxSplits such terms in a row make a finding.
+	splitWindow, maxSplits = 2 * time.Millisecond, 4
+	// maxHeartbeats is the tolerated number of heartbeats per second and follower. The lab allows ten.
+	maxHeartbeats = 13
+)
+
+// A timingChecker checks election timers and heartbeats.
+type timingChecker struct {
+	*cluster
+	links [][]linkTiming // by leader and follower
+
+	// The election timeouts measured so far, from a reset of the timer to the election with no event in between.
+	samples           int
+	shortest, longest time.Duration
+
+	// The first election in the highest term, whether another was simultaneous, and how many terms in a row had that.
+	firstElection  termAt
+	firstCandidate int
+	isSplit        bool
+	splits         int
+}
+
+type linkTiming struct {
+	lastSentAt  time.Duration // the last AppendEntries or InstallSnapshot in the leader's term
+	windowStart time.Duration
+	heartbeats  int // since windowStart
+}
+
+func (k *timingChecker) onRestart(s *server) { clear(k.links[s.id]) }
+
+// onSent is called when a leader sends AppendEntries or InstallSnapshot.
+func (k *timingChecker) onSent(c *call) {
+	link := &k.links[c.from][c.to]
+	if link.lastSentAt = k.now; c.kind != appendEntries || c.count > 0 {
+		return
+	}
+	if age := k.now - link.windowStart; age >= time.Second {
+		if age < 2*time.Second {
+			k.checkHeartbeatRate(c.from, c.to)
+		}
+		link.windowStart, link.heartbeats = k.now, 0
+	}
+	link.heartbeats++
+}
+
+func (k *timingChecker) checkHeartbeatRate(from, to int) {
+	if link := k.links[from][to]; link.heartbeats > maxHeartbeats {
+		k.suspect(TooManyHeartbeats, none, from, "sent %d heartbeats to server %d in %.1f s; the limit is ten per second",
+			link.heartbeats, to, (k.now - link.windowStart).Seconds())
+	}
+}
+
+// onElection is called when s starts an election.
+func (k *timingChecker) onElection(c *call, s *server) {
+	k.checkSilentLeader(s)
+	t := s.timer
+	if waited := k.now - t.resetAt; t.cause != byLeadership && t.maybeResetAt <= t.resetAt {
+		switch undisturbed := t.staleAppends == 0 && t.refusedVotes == 0; {
+		case undisturbed && (t.cause == byAppend && s.campaigned[t.term] || t.cause == byHigherTerm):
+			// The timer may not have been reset at all, so this is no measurement.
+		case undisturbed && t.cause == byRestart:
+			k.shortest = min(k.shortest, waited) // some Rafts use a shorter first timeout
+		case undisturbed && (t.cause == byElection || waited >= minTimeout):
+			k.samples, k.shortest, k.longest = k.samples+1, min(k.shortest, waited), max(k.longest, waited)
+		case waited >= minTimeout:
+			k.checkLate(s, waited)
+		}
+		// A server that has since learned of a higher term may have a reason not to wait.
+		if waited < minTimeout && t.cause != byRestart && t.cause != byHigherTerm && k.before(t.resetAt, k.now) &&
+			(t.cause == byElection || s.heard.term == t.term) {
+			k.reportEarly(s, c.term, waited)
+		}
+	}
+	s.timer.reset(k.now, byElection)
+	k.checkSplit(s, c.term)
+}
+
+// checkSilentLeader finds a leader that could reach s but sent nothing until s timed out.
+func (k *timingChecker) checkSilentLeader(s *server) {
+	id, known := k.leaders[s.term]
+	leader := k.servers[id]
+	if !known || id == s.id || !k.canReach(leader, s, s.term) || leader.term > s.term {
+		return
+	}
+	silent := k.now - max(k.links[id][s.id].lastSentAt, leader.leaderSince, leader.connectedAt, s.connectedAt)
+	if silent > 2*minTimeout {
+		k.suspect(NoHeartbeats, none, id, "sent nothing to server %d for %s; "+
+			"it was leader of term %d, and the follower timed out and started an election", s.id, millis(silent), s.term)
+	}
+}
+
+// canReach reports whether a server is still leader of a term and connected to s.
+func (k *timingChecker) canReach(leader, s *server, term int) bool {
+	return leader.up && leader.connected && s.connected && leader.leaderTerm == term
+}
+
+// reportEarly is called when s starts an election sooner after a reset than any plausible timeout.
+func (k *timingChecker) reportEarly(s *server, term int, waited time.Duration) {
+	report := func(rule Rule, format string, args ...any) {
+		k.suspect(rule, none, s.id, "started an election for term %d only %s after "+format,
+			append([]any{term, millis(waited)}, args...)...)
+	}
+	switch t, c := s.timer, s.timer.request; {
+	case k.shortest < minTimeout:
+		report(TimeoutTooShort, "its timer was reset")
+	case t.cause == byVote:
+		report(TimerNotResetByVote, "it granted a vote")
+	case t.cause != byAppend:
+	case !k.canReach(k.servers[c.from], s, c.term) || k.links[c.from][s.id].lastSentAt > c.sentAt:
+		// The leader has failed, or its next heartbeat was lost.
+	case k.shortest < 2*minTimeout: // its undisturbed timeouts are no longer than this one
+		report(TimeoutTooShort, "AppendEntries from the current leader")
+	case s.campaigned[t.term]:
+		report(CandidateStays, "AppendEntries from server %d, the leader of term %d; it was a candidate in that term",
+			c.from, t.term)
+	default:
+		report(TimerNotReset, "AppendEntries from the current leader")
+	}
+}
+
+// checkLate finds an election that was delayed by requests that must not reset the timer.
+func (k *timingChecker) checkLate(s *server, waited time.Duration) {
+	sinceIgnored := k.now - s.timer.ignoredAt
+	if !k.cfg.Virtual || k.samples < minSamples || float64(waited) < lateFactor*float64(k.longest) ||
+		sinceIgnored < k.shortest || sinceIgnored > k.longest {
+		return
+	}
+	const late, usual = "waited %s before it started an election; ", ". All other timeouts were at most %s"
+	if t := s.timer; t.refusedVotes > 0 {
+		k.suspect(TimerResetByRefused, none, s.id, late+"it heard from no leader, but refused %s"+usual,
+			millis(waited), plural(t.refusedVotes, "vote"), millis(k.longest))
+	} else {
+		k.suspect(TimerResetByOld, none, s.id, late+"it received only AppendEntries with a stale term (%d)"+usual,
+			millis(waited), t.staleAppends, millis(k.longest))
+	}
+}
+
+// checkSplit finds servers that keep starting elections at the same moment.
+func (k *timingChecker) checkSplit(s *server, term int) {
+	if term > k.firstElection.term {
+		if !k.isSplit {
+			k.splits = 0
+		}
+		k.firstElection, k.firstCandidate, k.isSplit = termAt{term, k.now}, s.id, false
+	} else if term == k.firstElection.term && !k.isSplit && k.now-k.firstElection.at <= splitWindow {
+		k.isSplit = true
+		if k.splits++; k.splits >= maxSplits {
+			k.suspect(SameTimeouts, none, s.id, "and server %d started elections for term %d at the same moment; "+
+				"two servers timed out together in each of the last %d terms", k.firstCandidate, term, k.splits)
+		}
+	}
+}
+
+// checkOverdueElections finds servers that should have started an election by now.
+func (k *timingChecker) checkOverdueElections() {
+	for _, s := range k.servers {
+		idle := k.now - max(s.timer.resetAt, s.timer.maybeResetAt, s.startedAt)
+		const overdue = "has not started an election for %.1f s; "
+		switch {
+		case k.refuted&votes != 0 || !s.up || s.term > 0 && s.leaderTerm == s.term || idle < maxTimeout:
+		case s.timer.refusedVotes > 1:
+			k.suspect(TimerResetByRefused, none, s.id, overdue+"it heard from no leader, but refused %d votes",
+				idle.Seconds(), s.timer.refusedVotes)
+		case s.timer.staleAppends > 1:
+			k.suspect(TimerResetByOld, none, s.id, overdue+"it received only AppendEntries with a stale term (%d)",
+				idle.Seconds(), s.timer.staleAppends)
+		default:
+			k.suspect(NeverCampaigns, none, s.id, overdue+"it heard from no leader in that time", idle.Seconds())
+		}
+	}
+}
+
+// checkLastHeartbeats checks the heartbeat rates in the last, incomplete second of a run.
+func (k *timingChecker) checkLastHeartbeats() {
+	for from, row := range k.links {
+		for to, link := range row {
+			if k.now-link.windowStart <= time.Second {
+				k.checkHeartbeatRate(from, to)
+			}
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package rules
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	// stickiness is how long after hearing from a leader a server may refuse votes, which is a common extension.
+	stickiness = 300 * time.Millisecond
+	// restoreTime is how long GetState may return a stale term after a restart.
+	restoreTime = 100 * time.Millisecond
+	// maxInventedTerms is how many replies with a term that has had no election make a finding. A few are normal,
+	// because a server may increment its term shortly before it asks for votes.
+	maxInventedTerms = 3
+)
+
+// A voteChecker checks the votes that servers grant or refuse, and the terms that they report.
+type voteChecker struct {
+	*cluster
+	leaderChecker *leaderChecker
+	lastStartAt   time.Duration // when any server last accepted a command
+	inventedTerms int
+}
+
+// onGetState checks the term that GetState returns.
+func (k *voteChecker) onGetState(s *server, term int) {
+	if last := s.lastState; term < last.term && k.before(last.at, k.now) && last.incarnation == s.incarnation {
+		k.violation(TermWentBack, none, s.id, "went back to term %d; GetState had returned term %d at %s",
+			term, last.term, seconds(last.at))
+	} else if term < s.termAtRestart && k.cfg.Persistence && k.now-s.startedAt > restoreTime {
+		s.forgotTerm = true
+		k.suspect(TermNotSaved, none, s.id, "restarted in term %d; it had already reached term %d before the restart",
+			term, s.termAtRestart)
+	}
+	if term < s.term && k.before(s.termSince, k.now) {
+		k.suspect(TermNotAdopted, none, s.id, "is still in term %d; it handled or sent an RPC of term %d at %s",
+			term, s.term, seconds(s.termSince))
+	}
+}
+
+// checkReplyTerm checks the term with which s replies to any request.
+func (k *voteChecker) checkReplyTerm(c *call, s *server) {
+	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) {
+		k.suspect(TermWentBack, none, s.id, "replied with the stale term %d; it had been in term %d since %s",
+			c.term, s.term, seconds(s.termSince))
+	}
+	if c.reply.term > max(s.heard.term, s.campaignTerm) {
+		if k.inventedTerms++; k.inventedTerms >= maxInventedTerms {
+			k.suspect(TermNotAdopted, none, s.id,
+				"replied to a request of term %d with term %d; no server has started an election in that term",
+				c.term, c.reply.term)
+		}
+	}
+}
+
+// onHandled checks the reply of s to a RequestVote.
+func (k *voteChecker) onHandled(c *call, s *server) {
+	switch earlier, voted := s.votes[c.term]; {
+	case c.reply.no:
+		k.checkRefusal(c, s)
+	case !c.reply.yes:
+	case voted && earlier.candidate == c.from: // a retry, because the first reply may have been lost
+	case voted && c.from != s.id:
+		k.checkSecondVote(c, s, earlier)
+	default:
+		k.checkGrant(c, s)
+	}
+}
+
+// checkSecondVote is called when s votes for a second candidate in a term. That is harmless only if s has already heard
+// from the term's leader, and the leader is not its first choice.
+func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
+	if leader, known := k.leaders[c.term]; known && s.heardLeader.term >= c.term && leader != first.candidate {
+		return
+	}
+	rule, detail := DoubleVote, staleReplyHint(first.replyTerm, c.term)
+	switch {
+	case first.incarnation != s.incarnation && s.forgotTerm:
+		rule, detail = TermNotSaved, ", and then restarted in an earlier term"
+	case first.incarnation != s.incarnation:
+		rule, detail = VoteNotSaved, ", before a restart"
+	case c.reply.term > 0 && c.reply.term < c.term:
+		rule, detail = TermNotAdopted, fmt.Sprintf(". It is still in term %d, so it adopted neither request's term",
+			c.reply.term)
+	}
+	k.violation(rule, votes, s.id, "voted twice in term %d; it voted for server %d now, and for server %d at %s%s",
+		c.term, c.from, first.candidate, seconds(first.at), detail)
+}
+
+// checkGrant checks and records the first vote of s in a term.
+func (k *voteChecker) checkGrant(c *call, s *server) {
+	if k.isStale(c, s) {
+		k.violation(OldTermVote, votes, s.id, "voted for server %d in the stale term %d; it had been in term %d since %s",
+			c.from, c.term, s.term, seconds(s.termSince))
+	}
+	// Only an entry that s has shown in this incarnation counts, because a restart may have lost its log.
+	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
+		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
+		k.violation(StaleLogVote, all, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+
+			"the candidate's log ends at index %d of term %d, and its own has index %d of term %d",
+			c.term, c.from, c.index, c.logTerm, own.index, own.term)
+	}
+	if k.cfg.Persistence && c.from != s.id {
+		k.checkVoteSaved(c, s)
+	}
+	s.acceptedIn(c.term, c.deliveredAt)
+	if c.from != s.id {
+		s.votes[c.term], s.lastVoted = vote{c.from, s.incarnation, k.now, c.reply.term}, c.term
+		k.leaderChecker.checkOwnVote(s, c.term)
+	}
+	s.timer.resetByVote(c)
+}
+
+func (k *voteChecker) checkVoteSaved(c *call, s *server) {
+	savedAt := s.storage.changedAt
+	// Some Rafts set votedFor when they hear from a leader, and have saved it then.
+	if savedAt >= s.voteRequestAt[voteRequest{c.term, c.from}] ||
+		s.heardLeader.term == c.term && savedAt >= s.heardLeader.at {
+		return
+	}
+	if 0 < c.reply.term && c.reply.term < s.lastVoted {
+		k.violation(TermNotAdopted, votes, s.id,
+			"voted for server %d in term %d but replied with term %d; it had already voted in term %d",
+			c.from, c.term, c.reply.term, s.lastVoted)
+	}
+	last, voted := s.votes[s.lastVoted]
+	sameCandidate := voted && last.candidate == c.from
+	if sameCandidate && savedAt <= last.at {
+		k.violation(TermNotSaved, votes, s.id, "voted for server %d in term %d without persisting the term; "+
+			"its saved state has not changed since it voted for that server in term %d", c.from, c.term, s.lastVoted)
+	}
+	// Some Rafts keep votedFor in a new term. They may refuse other candidates, but this vote is already saved.
+	if !sameCandidate || s.campaignTerm >= s.lastVoted {
+		k.violation(VoteNotSaved, votes, s.id, "voted for server %d in term %d without persisting the vote; "+
+			"its saved state has not changed since the request arrived%s", c.from, c.term, staleReplyHint(c.reply.term, c.term))
+	}
+}
+
+// checkRefusal finds votes that were refused for no reason.
+func (k *voteChecker) checkRefusal(c *call, s *server) {
+	s.timer.refusedVotes, s.timer.ignoredAt = s.timer.refusedVotes+1, k.now
+	switch {
+	case s.hasVoted(c.term) || c.term < s.term || c.reply.term > c.term:
+	case k.refuted&indexes != 0 || !c.hasLog || c.logPosition().olderThan(s.possible.newest):
+	case !k.before(k.lastStartAt, c.deliveredAt-time.Millisecond) || !k.before(s.lastContact, c.deliveredAt-stickiness):
+	case c.reply.term > 0 && c.reply.term < c.term:
+		k.suspect(TermNotAdopted, none, s.id, "refused to vote for server %d in term %d; it stayed in term %d",
+			c.from, c.term, c.reply.term)
+	default:
+		k.suspect(VoteRefused, none, s.id, "refused to vote for server %d in term %d; it had not voted in that term, "+
+			"and the candidate's log is at least as up-to-date as its own", c.from, c.term)
+	}
+}

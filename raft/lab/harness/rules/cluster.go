@@ -1,0 +1,60 @@
+package rules
+
+import "time"
+
+// Config holds the settings of an Observer.
+type Config struct {
+	Servers int
+	// Group selects the RPCs to observe by labrpc.Link.Group. Name, if set, is the prefix of every finding's text.
+	Group int
+	Name  string
+	// StartTime is the start of the test. All times are relative to it.
+	StartTime time.Time
+	// Virtual is set if time passes only while all goroutines are blocked.
+	Virtual bool
+	// Persistence is set if servers must persist their state before they reply, as they must from part C on.
+	Persistence bool
+	// KeepAfterViolation makes a finding's timeline continue after the violation.
+	KeepAfterViolation bool
+	// RecordStacks records the stack of each event, so that a finding can name a line of the student's code.
+	RecordStacks bool
+	// OnViolation is called for each certain finding. It must not call the Observer.
+	OnViolation func(Finding)
+}
+
+// A cluster is the state that all checkers share: the models of the servers, and the findings so far.
+type cluster struct {
+	reporter
+	cfg          Config
+	servers      []*server
+	leaders      map[int]int // by term: the server that sent AppendEntries or InstallSnapshot
+	hasSnapshots bool
+	covered      map[CoveragePoint]bool
+}
+
+// before reports whether time a is certainly earlier than time b.
+func (c *cluster) before(a, b time.Duration) bool {
+	const realTimeMargin = 50 * time.Millisecond
+	if c.cfg.Virtual {
+		return a < b
+	}
+	return a+realTimeMargin < b
+}
+
+// isStale reports whether a server was certainly in a higher term when a request reached it.
+func (c *cluster) isStale(rpc *call, s *server) bool {
+	return rpc.term < s.term && c.before(s.termSince, rpc.deliveredAt)
+}
+
+func (c *cluster) isMajority(n int) bool { return 2*n > len(c.servers) }
+
+func (c *cluster) cover(point CoveragePoint) { c.covered[point] = true }
+
+// matrix returns a table with one element for each pair of servers.
+func matrix[T any](servers int) [][]T {
+	rows := make([][]T, servers)
+	for i := range rows {
+		rows[i] = make([]T, servers)
+	}
+	return rows
+}

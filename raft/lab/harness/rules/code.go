@@ -1,0 +1,117 @@
+package rules
+
+import (
+	"bytes"
+	"encoding/json"
+	"path"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Code is a location in the student's code.
+type Code struct {
+	File string `json:"file"`
+	Line int    `json:"line"`
+	// Func is the function's name without its package, such as "(*Raft).RequestVote".
+	Func string `json:"func"`
+}
+
+// labPackages and standardPackages are the packages that can appear on a Raft's stacks and are not the student's.
+var (
+	labPackages = []string{
+		"suite.", "labrpc.", "labgob.", "tester.", "service/rpc.", "service/kvtest.",
+		"harness/rules.", "harness/exam.", "harness/room.", "harness/runner.", "harness/loopcheck.", "harness/probe.",
+		"harness/kvsuite.", "harness/kvsuite/causes.", "harness/sharded.", "harness/sharded/causes.", "harness/shardcases.",
+	}
+	standardPackages = []string{
+		"runtime", "sync", "sync/atomic", "time", "testing", "testing/synctest", "reflect", "encoding/gob",
+		"encoding/json", "bytes", "strings", "fmt", "os", "log", "io", "context", "math/rand", "math/rand/v2", "sort",
+		"slices", "maps", "errors", "panic",
+	}
+)
+
+// IsStudentCode reports whether a function belongs neither to Go nor to the lab.
+func IsStudentCode(function string) bool {
+	inLab := func(pkg string) bool { return strings.HasPrefix(function, "tabraft/raft/lab/"+pkg) }
+	if slices.ContainsFunc(labPackages, inLab) || function == "main.main" ||
+		strings.HasPrefix(function, "tabraft/raft/linearizability.") {
+		return false
+	}
+	pkg, _, _ := strings.Cut(function, ".")
+	return !slices.Contains(standardPackages, pkg) && !strings.HasPrefix(pkg, "internal/") &&
+		!strings.HasPrefix(pkg, "runtime/")
+}
+
+var testerFiles []string
+
+// SetTesterFiles names the files of a course's own tester, which shares packages with the student's code. It must be
+// called before any run.
+func SetTesterFiles(files []string) { testerFiles = files }
+
+// IsTesterFile reports whether a file name from a stack trace belongs to a course's own tester.
+func IsTesterFile(file string) bool { return slices.Contains(testerFiles, file) }
+
+// studentCode returns the location of a stack frame, or nil if the frame is not in the student's code.
+func studentCode(function, file string, line int) *Code {
+	if !IsStudentCode(function) || IsTesterFile(file) {
+		return nil
+	}
+	_, name, _ := strings.Cut(path.Base(function), ".")
+	return &Code{file, line, name}
+}
+
+// A stack holds the program counters of the calls that led to an event, innermost first.
+type stack []uintptr
+
+// callers returns the stack of the current goroutine.
+func callers() stack {
+	const maxDepth = 32
+	calls := make(stack, maxDepth)
+	return calls[:runtime.Callers(2, calls)]
+}
+
+// studentFrames returns the frames that are in the student's code.
+func (s stack) studentFrames() (own []Code) {
+	for frames, more := runtime.CallersFrames(s), len(s) > 0; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if code := studentCode(frame.Function, frame.File, frame.Line); frame.PC != 0 && code != nil {
+			own = append(own, *code)
+		}
+	}
+	return own
+}
+
+// goStatement returns the go statement that started the current goroutine, or nil if it is not in the student's code.
+func goStatement() *Code {
+	trace := make([]byte, 16<<10)
+	_, created, _ := bytes.Cut(trace[:runtime.Stack(trace, false)], []byte("\ncreated by "))
+	function, location, _ := strings.Cut(string(created), "\n")
+	function, _, _ = strings.Cut(function, " in goroutine ")
+	location, _, _ = strings.Cut(strings.TrimSpace(location), " ")
+	colon := strings.LastIndexByte(location, ':')
+	if colon < 0 {
+		return nil
+	}
+	line, _ := strconv.Atoi(location[colon+1:])
+	return studentCode(function, location[:colon], line)
+}
+
+// Variables are the fields of a student's server as text, in declaration order.
+type Variables []Variable
+
+// A Variable is one field of a student's server.
+type Variable struct{ Name, Value string }
+
+// MarshalJSON encodes the variables as an object that keeps their order.
+func (vs Variables) MarshalJSON() ([]byte, error) {
+	var members []string
+	for _, v := range vs {
+		name, _ := json.Marshal(v.Name) // encoding a string cannot fail
+		value, _ := json.Marshal(v.Value)
+		members = append(members, string(name)+":"+string(value))
+	}
+	return []byte("{" + strings.Join(members, ",") + "}"), nil
+}

@@ -1,0 +1,177 @@
+package rules
+
+import (
+	"time"
+
+	"tabraft/raft/lab/labrpc"
+)
+
+type eventKind uint8
+
+const (
+	sent    eventKind = iota + 1 // a request left its sender
+	handled                      // the receiver's method returned
+	replied                      // the reply reached the sender
+	lost                         // the request or the reply was lost
+	started                      // Start accepted a command
+	applied
+	snapshotApplied
+	snapshotTaken
+	stateSeen // GetState returned a new result
+	crashed
+	restarted
+	disconnected
+	connected
+	saved
+	noted
+)
+
+// An event is one externally visible step of a server.
+type event struct {
+	at           time.Duration
+	kind         eventKind
+	server, peer int8
+
+	// RPCs only:
+	call    uint64
+	args    request
+	entries []int // the terms of the delivered entries
+	reply   reply
+	why     labrpc.Reason
+
+	flag  bool   // stateSeen: is leader; lost: the request was handled; saved: includes a snapshot
+	term  int    // stateSeen, started: the term; applied: a hash of the command, for the digest
+	index int    // the log index; saved: the size of the Raft state in bytes
+	label string // the name of a command, or the text of a note
+	code  stack  // the student's code that caused the event
+}
+
+func (e *event) is(kind eventKind, rpc rpcKind) bool { return e.kind == kind && e.args.kind == rpc }
+
+func (e *event) isApply() bool { return e.kind == applied || e.kind == snapshotApplied }
+
+// isHeartbeat reports whether the event is a step of an empty AppendEntries that was not rejected.
+func (e *event) isHeartbeat() bool {
+	return e.args.kind == appendEntries && e.args.count == 0 && !e.reply.no
+}
+
+// resetsTimer reports whether the event must reset the server's election timer.
+func (e *event) resetsTimer() bool {
+	return e.kind == restarted || e.kind == handled && e.reply.yes || e.is(sent, requestVote)
+}
+
+// appendsEntries reports whether the server appended to its log, as a follower or in Start.
+func (e *event) appendsEntries() bool {
+	return e.is(handled, appendEntries) && e.reply.yes && e.args.count > 0 || e.kind == started
+}
+
+// highestTerm returns the highest term that appears in the event.
+func (e *event) highestTerm() int { return max(e.args.term, e.reply.term, e.term) }
+
+// leaderTerm returns the term in which the server acts as leader in this event, or 0.
+func (e *event) leaderTerm() int {
+	switch {
+	case e.kind == started || e.kind == stateSeen && e.flag:
+		return e.term
+	case e.kind == sent && e.args.kind != requestVote:
+		return e.args.term
+	}
+	return 0
+}
+
+// maxLastIndex returns the highest index at which the server's log can end, given that the event is a RequestVote
+// that it sent or an AppendEntries that it rejected.
+func (e *event) maxLastIndex() int {
+	if e.kind == sent {
+		return e.args.index
+	}
+	return e.args.index - 1
+}
+
+// maxEvents is how many of the most recent events are kept.
+const maxEvents = 1 << 13
+
+// An eventLog keeps the most recent events of a run. An event's position counts from the start of the run.
+type eventLog struct {
+	ring   []event
+	next   int    // the position of the next event
+	digest uint64 // a hash of all events so far
+	names  commandNames
+
+	// The model counts indexes and terms from 1, and uses 0 for none. Some Rafts count from 0, so these offsets are
+	// added to their numbers. The first request reveals both, because all logs are still empty then.
+	indexShift, termShift int
+	shiftsKnown           bool
+}
+
+func (l *eventLog) add(e event) {
+	if len(l.ring) < maxEvents {
+		l.ring = append(l.ring, e)
+	} else {
+		l.ring[l.next%maxEvents] = e
+	}
+	l.next++
+	for _, v := range [...]uint64{
+		uint64(e.at), uint64(e.kind)<<32 | uint64(uint8(e.server))<<8 | uint64(uint8(e.peer)), e.call,
+		uint64(e.args.term)<<32 ^ uint64(e.args.index), uint64(e.args.logTerm)<<32 ^ uint64(e.args.count),
+		uint64(e.term)<<32 ^ uint64(e.index),
+	} {
+		l.digest = (l.digest ^ v) * 1099511628211
+		l.digest ^= l.digest >> 29
+	}
+	if e.flag {
+		l.digest++
+	}
+}
+
+// first returns the position of the oldest event that is still kept.
+func (l *eventLog) first() int { return l.next - len(l.ring) }
+
+func (l *eventLog) at(position int) *event { return &l.ring[position%maxEvents] }
+
+// lastBefore returns the position of the last matching event before the given position, or -1.
+func (l *eventLog) lastBefore(position int, matches func(*event) bool) int {
+	for i := position - 1; i >= l.first(); i-- {
+		if matches(l.at(i)) {
+			return i
+		}
+	}
+	return -1
+}
+
+// shift converts the indexes and terms of a request to the model's numbering.
+func (l *eventLog) shift(r *request) {
+	if !l.shiftsKnown && r.kind.inPaper() {
+		l.shiftsKnown, l.indexShift, l.termShift = true, -r.index, max(0, 1-r.term)
+	}
+	r.term, r.commit, r.index = r.term+l.termShift, r.commit+l.indexShift, r.index+l.indexShift
+	r.rawTerm, r.logTerm = r.logTerm, r.logTerm+l.termShift
+	if r.index <= 0 {
+		r.logTerm = 0 // for an empty log, some Rafts send 0 and others -1
+	}
+}
+
+// forDisplay returns a copy of all kept events, with terms converted back to the student's numbering.
+func (l *eventLog) forDisplay() []event {
+	events := make([]event, len(l.ring))
+	for i := range events {
+		e := &events[i]
+		if *e = *l.at(l.first() + i); l.termShift == 0 {
+			continue
+		}
+		if e.kind == stateSeen || e.kind == started {
+			e.term -= l.termShift
+		}
+		e.args.term -= l.termShift
+		e.args.logTerm -= l.termShift
+		if e.reply.term != 0 {
+			e.reply.term -= l.termShift
+		}
+		terms := make([]int, len(e.entries))
+		for i, term := range e.entries {
+			terms[i] = term - l.termShift
+		}
+		e.entries = terms
+	}
+	return events
+}

@@ -1,0 +1,249 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// assumptions is a set of guesses about the meaning of a Raft's messages, whose fields students name freely.
+//
+// Each assumption is confirmed or refuted by data that needs no guessing: the results of Start and GetState, and the
+// applied commands. Whichever happens first is final. A finding becomes certain when all its assumptions are confirmed,
+// and is dropped when one is refuted.
+type assumptions uint8
+
+const (
+	// votes assumes that a positive reply to RequestVote is a vote in the request's term. It is confirmed when a
+	// server becomes leader on exactly the reply that completes its majority.
+	votes assumptions = 1 << iota
+	// indexes assumes that AppendEntries has entries, their terms, and the index before them. It is confirmed when a
+	// command is sent at the index that Start returned for it.
+	indexes
+	// acks assumes that a positive reply to AppendEntries means that the entries are in the log. It is confirmed when
+	// a leader continues with the next entries after such a reply.
+	acks
+
+	none assumptions = 0
+	all              = votes | indexes | acks
+)
+
+// A Finding is a violation of a rule by a server, or a suspected one.
+type Finding struct {
+	Rule   Rule          `json:"rule"`
+	At     time.Duration `json:"at"`     // nanoseconds since the start of the test
+	Server int           `json:"server"` // -1 if unknown
+	// Text says what happened. The page shows the part before the first "; " as a headline.
+	Text string `json:"text"`
+	// Certain is set if the run has confirmed how messages are decoded, and no Raft that follows the paper behaves
+	// like this. It is still only a suspicion until harm is observed.
+	Certain bool `json:"certain"`
+	// Service is set if the rule is for a service, not for the Raft underneath it.
+	Service  bool   `json:"service,omitempty"`
+	Sentence string `json:"sentence"` // the rule's statement
+	Where    string `json:"where"`    // the rule's source
+	// Proof explains, for some rules of services, why the Raft cannot be the cause.
+	Proof string   `json:"proof,omitempty"`
+	Hints []string `json:"hints"`
+
+	provable    bool // it becomes certain when its assumptions are confirmed
+	assumes     assumptions
+	position    int   // the number of events when it was found
+	firstSeen   int   // the same for the first violation of this rule
+	evidence    []int // positions of the events that show it, the trigger last
+	goStatement *Code // where the offending goroutine was started, if the trigger is a request
+}
+
+func newFinding(rule Rule, at time.Duration, server int, text string) Finding {
+	f := Finding{Rule: rule, At: at, Server: server, Text: text, Service: rule.IsForService(), Hints: rule.Hints()}
+	f.Sentence, f.Where = rule.Statement()
+	return f
+}
+
+// NewFinding returns a suspected cause that another package has found. server is a goroutine label, usually a digit.
+func NewFinding(rule Rule, server, text string) *Finding {
+	id := -1
+	if len(server) == 1 && server[0] >= '0' && server[0] <= '9' {
+		id = int(server[0] - '0')
+	}
+	return new(newFinding(rule, 0, id, text))
+}
+
+// Line formats the finding as one line.
+func (f Finding) Line() string { return fmt.Sprintf("%s: %s [%s]", seconds(f.At), f.Text, f.Rule) }
+
+// IsHarm reports whether the finding is itself a safety violation, independent of how messages are decoded.
+func (f Finding) IsHarm() bool {
+	return f.Certain && (f.Rule == TwoLeadersInTerm || f.Rule == StateMachineSafety)
+}
+
+// Report formats the finding as a few lines of a test report. harmed says whether harm was observed.
+func (f Finding) Report(harmed bool) string {
+	const newline = "\n            "
+	title, text := "Perhaps:", f.Text
+	if f.Certain && harmed {
+		title = "Broken:"
+	} else if f.Certain {
+		title = "Suspected:"
+	}
+	if f.At > 0 {
+		text = "at " + seconds(f.At) + " " + text
+	}
+	if f.Proof != "" {
+		text += "\n" + f.Proof
+	}
+	text = strings.ReplaceAll("\n"+text+"\nRule: "+f.Where, "\n", newline)
+	return fmt.Sprintf("  %-9s %s [%s]%s\n", title, f.Sentence, f.Rule, text)
+}
+
+func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+func millis(d time.Duration) string  { return fmt.Sprintf("%.0f ms", d.Seconds()*1000) }
+
+func plural(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+const (
+	maxFindings = 128
+	// maxShown is how many events a failure's timeline shows, unless the evidence starts earlier.
+	maxShown = 1000
+)
+
+// A reporter collects the findings of a run.
+type reporter struct {
+	now          time.Duration // the time of the event being processed
+	events       eventLog
+	group        string // see Config.Name
+	recordStacks bool
+
+	confirmed, refuted assumptions
+	findings           []Finding // in the order in which the rules were first violated
+	pending            []Finding // certain findings that have not been passed to Config.OnViolation yet
+}
+
+// violation reports that a server broke a rule, provided that the assumptions hold. The text follows "server 2 ".
+func (r *reporter) violation(rule Rule, assumes assumptions, server int, format string, args ...any) {
+	r.add(r.draft(rule, assumes, server, format, args...))
+}
+
+// suspect is like violation, but for behavior that a correct Raft can also show. It may explain a later failure.
+func (r *reporter) suspect(rule Rule, assumes assumptions, server int, format string, args ...any) {
+	f := r.draft(rule, assumes, server, format, args...)
+	f.provable = false
+	r.add(f)
+}
+
+var termInText = regexp.MustCompile(`([tT]erm )(-?\d+)`)
+
+// draft returns a violation without adding it, for checkers that need a later event to decide.
+func (r *reporter) draft(rule Rule, assumes assumptions, server int, format string, args ...any) Finding {
+	text := fmt.Sprintf("server %d ", server) + fmt.Sprintf(format, args...)
+	if r.group != "" {
+		text = r.group + ": " + text
+	}
+	if shift := r.events.termShift; shift != 0 { // show the student's numbering
+		text = termInText.ReplaceAllStringFunc(text, func(found string) string {
+			part := termInText.FindStringSubmatch(found)
+			term, _ := strconv.Atoi(part[2])
+			return part[1] + strconv.Itoa(term-shift)
+		})
+	}
+	f := newFinding(rule, r.now, server, text)
+	f.provable, f.assumes, f.position, f.firstSeen = catalog[rule].certain, assumes, r.events.next, r.events.next
+	return f
+}
+
+// add records findings, except those for which the same rule already has a finding that is at least as strong.
+func (r *reporter) add(findings ...Finding) {
+	for _, f := range findings {
+		if f.assumes&r.refuted != 0 || len(r.findings) >= maxFindings {
+			continue
+		}
+		i := slices.IndexFunc(r.findings, func(old Finding) bool {
+			return old.Rule == f.Rule &&
+				(old.Certain || old.provable == f.provable && old.assumes&^f.assumes == 0 || old.provable && !f.provable)
+		})
+		if i < 0 {
+			r.findEvidence(&f)
+			r.promote(&f)
+			r.findings = append(r.findings, f)
+			slices.SortStableFunc(r.findings, func(a, b Finding) int { return cmp.Compare(a.firstSeen, b.firstSeen) })
+		} else if old := &r.findings[i]; old.provable == f.provable && !old.Certain &&
+			f.position-old.position > maxEvents-maxShown {
+			// The events of the earlier occurrence are about to be overwritten, so show this one instead.
+			f.firstSeen, f.assumes = old.firstSeen, old.assumes
+			r.findEvidence(&f)
+			*old = f
+		}
+	}
+}
+
+// promote makes a finding certain if all its assumptions are confirmed.
+func (r *reporter) promote(f *Finding) {
+	if !f.Certain && f.provable && f.assumes&^r.confirmed == 0 {
+		f.Certain = true
+		r.pending = append(r.pending, *f)
+	}
+}
+
+// confirm marks assumptions as true, unless they have been refuted.
+func (r *reporter) confirm(a assumptions) {
+	if a &^= r.refuted | r.confirmed; a != 0 {
+		r.confirmed |= a
+		for i := range r.findings {
+			r.promote(&r.findings[i])
+		}
+	}
+}
+
+// refute marks assumptions as false, unless they have been confirmed.
+func (r *reporter) refute(a assumptions) {
+	if a &^= r.confirmed; a&^r.refuted != 0 {
+		r.refuted |= a
+		r.findings = slices.DeleteFunc(r.findings, func(f Finding) bool { return !f.Certain && f.assumes&a != 0 })
+	}
+}
+
+// abandon refutes assumptions even if they were confirmed. An unknown kind of message may carry any information, and
+// may change the meaning of the other messages.
+func (r *reporter) abandon(a assumptions) {
+	r.confirmed &^= a
+	r.refute(a)
+}
+
+// findEvidence sets the evidence of a finding. It stays empty if the trigger has been overwritten.
+func (r *reporter) findEvidence(f *Finding) {
+	log, info, position := &r.events, catalog[f.Rule], f.position-1
+	if info.trigger != nil {
+		position = log.lastBefore(f.position, func(e *event) bool { return int(e.server) == f.Server && info.trigger(e) })
+	}
+	if position < log.first() {
+		return
+	}
+	trigger := log.at(position)
+	if r.recordStacks && trigger.kind == sent && position == log.next-1 && int(trigger.server) == f.Server {
+		f.goStatement = goStatement() // the offending goroutine is the one running now
+	}
+	if term := trigger.leaderTerm(); term > 0 && info.atTermStart {
+		leads := func(e *event) bool { return e.server == trigger.server && e.leaderTerm() == term }
+		for earlier := position; earlier >= 0; earlier = log.lastBefore(earlier, leads) {
+			position = earlier
+		}
+		trigger = log.at(position)
+	}
+	f.evidence = []int{position}
+	for _, matches := range info.evidence {
+		if position = log.lastBefore(position, func(e *event) bool { return matches(trigger, e) }); position < 0 {
+			break
+		}
+		f.evidence = append(f.evidence, position)
+	}
+	slices.Reverse(f.evidence)
+}

@@ -1,0 +1,174 @@
+package rules
+
+import (
+	"fmt"
+	"hash/fnv"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// rpcKind is the kind of an RPC, guessed from the method's name and the arguments.
+type rpcKind uint8
+
+const (
+	unknownRPC rpcKind = iota
+	requestVote
+	appendEntries
+	installSnapshot
+	preVote // an extension of Raft that no rule covers
+)
+
+func (k rpcKind) String() string {
+	return [...]string{"RPC", "RequestVote", "AppendEntries", "InstallSnapshot", "PreVote"}[k]
+}
+
+// inPaper reports whether the RPC is one of the three that the paper specifies.
+func (k rpcKind) inPaper() bool { return k != unknownRPC && k != preVote }
+
+// A request holds the decoded arguments of an RPC.
+type request struct {
+	kind    rpcKind
+	term    int
+	index   int  // lastLogIndex, prevLogIndex or lastIncludedIndex
+	logTerm int  // the term of the entry at index
+	rawTerm int  // logTerm as it was sent, for display
+	hasLog  bool // index and logTerm were found
+
+	// AppendEntries only:
+	count     int // the number of entries; if opaque is set, only whether it is 0 is reliable
+	commit    int
+	hasCommit bool
+	opaque    bool // the entries cannot be decoded
+
+	// variant is a hash of the method name and the unknown fields of a RequestVote. If a Raft sends two variants,
+	// one of them may be something else, such as a pre-vote.
+	variant uint64
+}
+
+// readRequest classifies an RPC and decodes its arguments, except for the entries.
+func readRequest(method string, args any) request {
+	v, l := structOf(args)
+	name := normalize(method[strings.LastIndexByte(method, '.')+1:])
+	if l == nil || l.term < 0 || l.namedSuccess || carriesReply(name) {
+		return request{}
+	}
+	r := request{term: intField(v, l.term)}
+	switch {
+	case strings.Contains(name, "prevote") || l.preVote >= 0 && v.Field(l.preVote).Bool():
+		r.kind = preVote
+	case l.snapIndex >= 0 && l.slice < 0:
+		r.kind, r.index, r.logTerm = installSnapshot, intField(v, l.snapIndex), intField(v, l.snapTerm)
+		r.hasLog = l.snapTerm >= 0
+	case strings.Contains(name, "vote") || l.slice < 0 && l.prevIndex < 0 && l.lastIndex >= 0 && l.lastTerm >= 0:
+		r.kind, r.index, r.logTerm = requestVote, intField(v, l.lastIndex), intField(v, l.lastTerm)
+		r.hasLog = l.lastIndex >= 0 && l.lastTerm >= 0
+		h := fnv.New64a()
+		fmt.Fprint(h, name)
+		for _, i := range l.unknown {
+			fmt.Fprintf(h, " %v", v.Field(i))
+		}
+		r.variant = h.Sum64()
+	case l.prevIndex >= 0 || strings.Contains(name, "append") || strings.Contains(name, "heart"):
+		r.kind, r.index, r.logTerm = appendEntries, intField(v, l.prevIndex), intField(v, l.prevTerm)
+		r.hasLog = l.prevIndex >= 0 && l.prevTerm >= 0
+		r.opaque = l.slice >= 0 && (l.entries < 0 || !r.hasLog) || l.entries < 0 && len(l.containers) > 0
+		r.commit, r.hasCommit = intField(v, l.commit), l.commit >= 0
+		switch {
+		case l.entries >= 0 && slices.ContainsFunc(l.containers, func(i int) bool { return hasBytes(v.Field(i)) }):
+			return request{} // a snapshot is sent along with the entries, which changes the meaning of the other fields
+		case l.entries >= 0:
+			r.count = v.Field(l.entries).Len()
+		case l.slice >= 0:
+			r.count = v.Field(l.slice).Len()
+		case slices.ContainsFunc(l.containers, func(i int) bool { return !isEmpty(v.Field(i)) }):
+			r.count = 1 // at least
+		}
+	}
+	return r
+}
+
+// carriesReply reports whether a method's name suggests that it delivers the reply to another RPC.
+func carriesReply(name string) bool {
+	return namePattern{[][]string{{"reply", "response", "answer", "result"}}, nil}.matches(name) ||
+		strings.HasSuffix(name, "resp") || strings.HasSuffix(name, "ack")
+}
+
+// Summarize returns the sender's term and the number of entries in an RPC, or zeros if it cannot be decoded.
+func Summarize(method string, args any) (term, entries int) {
+	r := readRequest(method, args)
+	return r.term, r.count
+}
+
+// readEntries returns the terms of the entries in an AppendEntries, and the last command.
+func readEntries(args any) (terms []int, last any) {
+	v, l := structOf(args)
+	if l == nil || l.entries < 0 {
+		return nil, nil
+	}
+	list := v.Field(l.entries)
+	terms = make([]int, list.Len())
+	for i := range terms {
+		if e := reflect.Indirect(list.Index(i)); e.IsValid() {
+			terms[i] = intField(e, l.entryTerm)
+			if i == len(terms)-1 && l.entryCommand >= 0 {
+				last = e.Field(l.entryCommand).Interface()
+			}
+		}
+	}
+	return terms, last
+}
+
+// Entries is a decoded AppendEntries request, with the indexes and terms that the student's Raft uses.
+type Entries struct {
+	Term                int // the leader's term
+	PrevIndex, PrevTerm int
+	Commit              int // -1 if the request has no commit index
+	Terms               []int
+	Commands            []any
+}
+
+// ReadEntries decodes an AppendEntries request. It returns false for other RPCs and for entries that it cannot decode.
+func ReadEntries(method string, args any) (Entries, bool) {
+	r := readRequest(method, args)
+	v, l := structOf(args)
+	if r.kind != appendEntries || !r.hasLog || r.opaque || l.entryCommand < 0 {
+		return Entries{}, false
+	}
+	e := Entries{Term: r.term, PrevIndex: r.index, PrevTerm: r.logTerm, Commit: -1}
+	if r.hasCommit {
+		e.Commit = r.commit
+	}
+	for i, list := 0, v.Field(l.entries); i < list.Len(); i++ {
+		entry := reflect.Indirect(list.Index(i))
+		if !entry.IsValid() {
+			return Entries{}, false
+		}
+		e.Terms = append(e.Terms, intField(entry, l.entryTerm))
+		e.Commands = append(e.Commands, entry.Field(l.entryCommand).Interface())
+	}
+	return e, true
+}
+
+// A reply holds the decoded result of an RPC. An all-zero reply is neither yes nor no, because killed servers send it.
+type reply struct {
+	term    int // 0 if the reply has no term
+	yes, no bool
+	opaque  bool // the outcome is in an unknown form, such as a string
+}
+
+// readReply decodes a reply and adds termShift to its term.
+func readReply(result any, termShift int) (r reply) {
+	v, l := structOf(result)
+	if l == nil || v.IsZero() {
+		return r
+	}
+	if l.term >= 0 {
+		r.term = intField(v, l.term) + termShift
+	}
+	if r.opaque = l.success < 0; !r.opaque {
+		r.yes = v.Field(l.success).Bool()
+		r.no = !r.yes
+	}
+	return r
+}

@@ -1,0 +1,171 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"time"
+)
+
+// An Observer observes one Raft group during one run. Its methods may be called from any goroutine.
+type Observer struct {
+	mu sync.Mutex
+	*cluster
+	inFlight map[uint64]*call
+
+	leaderChecker *leaderChecker
+	voteChecker   *voteChecker
+	appendChecker *appendChecker
+	backtrack     *backtrackChecker
+	commitChecker *commitChecker
+	timing        *timingChecker
+	coverage      *coverageChecker
+
+	instant     time.Duration // the start of the current instant of virtual time
+	lastEventAt time.Duration
+	stopped     bool // the test has failed, so later events explain nothing
+	panicked    any  // if not nil, a checker has panicked, and the Observer is disabled
+	largestSave int
+	variables   []Variables // by server, when the test failed
+}
+
+// New returns an Observer for a test that is starting.
+func New(cfg Config) *Observer {
+	n := cfg.Servers
+	c := &cluster{cfg: cfg, leaders: map[int]int{}, covered: map[CoveragePoint]bool{}}
+	c.group, c.recordStacks, c.events.digest = cfg.Name, cfg.RecordStacks, 14695981039346656037
+	for id := range n {
+		c.servers = append(c.servers, newServer(id, n))
+	}
+	o := &Observer{cluster: c, inFlight: map[uint64]*call{}}
+	o.leaderChecker = &leaderChecker{
+		cluster: c, candidates: make([]candidate, n), elected: map[voteRequest]election{}, claimed: map[int]int{},
+	}
+	o.voteChecker = &voteChecker{cluster: c, leaderChecker: o.leaderChecker}
+	o.appendChecker = &appendChecker{
+		cluster: c, awaiting: matrix[*call](n), rejected: matrix[*call](n), newestSentAt: make([]time.Duration, n),
+	}
+	o.backtrack = &backtrackChecker{c, o.appendChecker, matrix[backtrack](n), make([]int, n)}
+	o.commitChecker = &commitChecker{c, make([]commitState, n), map[any][]entryID{}, map[int]firstApply{}}
+	o.timing = &timingChecker{cluster: c, links: matrix[linkTiming](n), shortest: math.MaxInt64}
+	o.coverage = &coverageChecker{c, o.timing, o.backtrack, make([]coverageState, n)}
+	return o
+}
+
+// Now returns the time since the start of the test. It must be called within the test's synctest bubble.
+func (o *Observer) Now() time.Duration {
+	// The virtual clock advances slightly whenever it is read (see package toolchain), but that says nothing about the
+	// order in which goroutines ran. So times this close together count as the same instant.
+	const resolution = 10 * time.Microsecond
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now := time.Since(o.cfg.StartTime)
+	if !o.cfg.Virtual || now >= o.instant+resolution {
+		o.instant = now
+	}
+	return o.instant
+}
+
+// observe runs f for an event that is happening now. It does nothing after Stop, because servers with an empty Kill
+// keep running.
+func (o *Observer) observe(f func()) {
+	now := o.Now()
+	o.check(func() {
+		if !o.stopped {
+			o.now, o.lastEventAt = now, max(o.lastEventAt, now)
+			f()
+		}
+	})
+}
+
+// checkAtEnd runs f at the time of the last event. It may be called from outside the bubble.
+func (o *Observer) checkAtEnd(f func()) {
+	o.check(func() {
+		o.now = o.lastEventAt
+		f()
+	})
+}
+
+// check runs f with the lock held, and then reports new certain findings. f inspects values of unknown types, so it
+// may panic, which only disables the Observer.
+func (o *Observer) check(f func()) {
+	o.mu.Lock()
+	if o.panicked == nil {
+		func() {
+			defer func() { o.panicked = recover() }()
+			f()
+		}()
+	}
+	pending := o.pending
+	o.pending = nil
+	o.mu.Unlock()
+	for _, finding := range pending {
+		if o.cfg.OnViolation != nil {
+			o.cfg.OnViolation(finding)
+		}
+	}
+}
+
+// record adds an event at the given server to the log.
+func (o *Observer) record(server, peer int, e event) {
+	e.at, e.server, e.peer = o.now, int8(server), int8(peer)
+	o.events.add(e)
+}
+
+// callers returns the current stack, or nil unless Config.RecordStacks is set.
+func (o *Observer) callers() stack {
+	if !o.cfg.RecordStacks {
+		return nil
+	}
+	return callers()
+}
+
+// hear records that a message with the given term has reached s.
+func (o *Observer) hear(s *server, term int) {
+	if s.timer.cause == byLeadership && term > s.leaderTerm {
+		s.timer.reset(o.now, byLeadership) // it steps down
+	} else if s.timer.cause == byElection && term > s.campaignTerm {
+		s.timer.reset(o.now, byHigherTerm)
+	}
+	if term > s.heard.term {
+		o.leaderChecker.onTermOver(s)
+		s.heard = termAt{term, o.now}
+	}
+}
+
+// adopt records that s has shown that it is in the given term or a higher one.
+func (o *Observer) adopt(s *server, term int) {
+	if term > s.term {
+		s.term, s.termSince = term, o.now
+	}
+	o.hear(s, term)
+}
+
+// Stop ignores all further events. It is called within the test's bubble when the test has failed.
+func (o *Observer) Stop() { o.observe(func() { o.stopped = true }) }
+
+// Digest returns a hash of all events and their times.
+func (o *Observer) Digest() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return fmt.Sprintf("%016x", o.events.digest)
+}
+
+// Coverage returns the coverage points of the run, sorted.
+func (o *Observer) Coverage() []CoveragePoint {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Sorted(maps.Keys(o.covered))
+}
+
+// Command describes one of the test's commands for a failure message, such as "command c (8907)".
+func (o *Observer) Command(cmd any) string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if name, value := o.events.names.name(cmd), Brief(cmd); name != value {
+		return fmt.Sprintf("command %s (%s)", name, value)
+	}
+	return "command " + Brief(cmd)
+}

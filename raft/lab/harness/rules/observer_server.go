@@ -1,0 +1,230 @@
+package rules
+
+import (
+	"hash/maphash"
+	"math"
+	"time"
+)
+
+const (
+	// maxStartTime is how long Start may take. It takes no virtual time, but a busy machine may need some real time.
+	maxStartTime = 100 * time.Millisecond
+	// maxNoteLength is the maximum number of characters in a note.
+	maxNoteLength = 200
+)
+
+// ServerStarted records that a new incarnation of a server starts. restoredIndex is the last index of the snapshot from
+// which its service has restored its state, or 0.
+func (o *Observer) ServerStarted(id, incarnation, restoredIndex int) {
+	o.observe(func() {
+		o.record(id, -1, event{kind: restarted})
+		s := o.servers[id]
+		if s.storage.hadSnapshot && !s.storage.hasSnapshot {
+			o.suspect(SnapshotLost, none, id,
+				"restarted without its snapshot; it had saved one, but a later Save had none as its second argument")
+		}
+		s.restart(incarnation, restoredIndex, o.now)
+		o.leaderChecker.onRestart(s)
+		o.appendChecker.onRestart(s)
+		o.backtrack.onRestart(s)
+		o.commitChecker.onRestart(s)
+		o.timing.onRestart(s)
+		o.coverage.onRestart(s)
+	})
+}
+
+// ServerCrashed records that a server's current incarnation ends.
+func (o *Observer) ServerCrashed(id int) {
+	o.observe(func() {
+		o.record(id, -1, event{kind: crashed})
+		s := o.servers[id]
+		s.up = false
+		s.log.dropLocal()
+		for c := range s.handling { // the request may have taken effect before the crash
+			s.mayAccept(c)
+		}
+	})
+}
+
+// SetConnected records that a server is connected to the network or disconnected from it.
+func (o *Observer) SetConnected(id int, isConnected bool) {
+	o.observe(func() {
+		kind := disconnected
+		if isConnected {
+			kind = connected
+		}
+		o.record(id, -1, event{kind: kind})
+		o.servers[id].connected, o.servers[id].connectedAt = isConnected, o.now
+	})
+}
+
+var hashSeed = maphash.MakeSeed()
+
+// hashState returns a hash of a persistent state. The empty state has hash 0.
+func hashState(state, snapshot []byte) uint64 {
+	empty := maphash.Bytes(hashSeed, nil)
+	return maphash.Bytes(hashSeed, state) ^ empty ^ 31*(maphash.Bytes(hashSeed, snapshot)^empty)
+}
+
+// Saved records that a server has persisted its state.
+func (o *Observer) Saved(id, incarnation int, state, snapshot []byte) {
+	o.observe(func() {
+		s := o.servers[id]
+		if !s.isRunning(incarnation) {
+			return
+		}
+		hasSnapshot := len(snapshot) > 0
+		o.record(id, -1, event{kind: saved, index: len(state), flag: hasSnapshot, code: o.callers()})
+		o.largestSave = max(o.largestSave, len(state))
+		if hash := hashState(state, snapshot); hash != s.storage.hash {
+			s.storage.hash, s.storage.changedAt = hash, o.now
+			o.commitChecker.onSaved(s)
+		}
+		s.storage.hasSnapshot, s.storage.hadSnapshot = hasSnapshot, s.storage.hadSnapshot || hasSnapshot
+	})
+}
+
+// GetStateReturned records a result of GetState.
+func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
+	o.observe(func() {
+		s := o.servers[id]
+		if !s.isRunning(incarnation) {
+			return
+		}
+		term += o.events.termShift
+		if last := s.lastState; last.incarnation != incarnation || last.term != term || last.isLeader != isLeader {
+			o.record(id, -1, event{kind: stateSeen, term: term, flag: isLeader})
+		}
+		o.voteChecker.onGetState(s, term)
+		if isLeader {
+			o.leaderChecker.onLeaderClaim(s, term)
+		} else {
+			o.coverage.onNotLeader(s, term)
+			o.leaderChecker.onNotLeader(s)
+		}
+		o.adopt(s, term)
+		s.lastState = getState{termAt{term, o.now}, incarnation, isLeader}
+	})
+}
+
+// StartReturned records a result of Start. pc is the address of that method, and calledAt is the value of Now before
+// the call. In real time, other goroutines may have run since the call returned.
+func (o *Observer) StartReturned(
+	id, incarnation int, pc uintptr, cmd any, index, term int, isLeader bool, calledAt, took time.Duration,
+) {
+	o.observe(func() {
+		s := o.servers[id]
+		term += o.events.termShift
+		if isLeader {
+			o.record(id, -1, event{kind: started, index: index, term: term, label: o.events.names.name(cmd), code: stack{pc}})
+			o.commitChecker.onStart(cmd, entryID{index, term})
+		}
+		if took > maxStartTime {
+			o.suspect(StartWaits, none, id, "took %v to return from Start; Start must not wait for the command to be committed",
+				took.Round(time.Millisecond))
+		}
+		switch {
+		case isLeader && index < 0:
+			o.violation(StartUnwritten, none, id,
+				"accepted a command without giving it an index; Start returned (%d, %d, true)", index, term)
+		case !s.isRunning(incarnation):
+		case isLeader:
+			o.onCommandAccepted(s, entryID{index, term}, calledAt)
+		default:
+			o.leaderChecker.onNotLeader(s)
+		}
+	})
+}
+
+func (o *Observer) onCommandAccepted(s *server, entry entryID, calledAt time.Duration) {
+	if entry.term <= 0 && s.campaignTerm == 0 {
+		o.suspect(ElectedWithoutMajority, none, s.id, "accepted a command as leader of term %d; it never asked for votes",
+			entry.term)
+	}
+	o.leaderChecker.onLeaderClaim(s, entry.term)
+	o.adopt(s, entry.term)
+	if entry.index > 0 && entry.term > 0 {
+		s.log.set(entry, true, o.now)
+		s.possible.add(entry)
+		s.log.leaderTerm, s.lastAppended = max(s.log.leaderTerm, entry.term), newer(s.lastAppended, entry)
+		o.voteChecker.lastStartAt = o.now
+		o.commitChecker.onLocalAppend(s, entry.index, calledAt)
+	}
+}
+
+// Applied records that a server has applied a command.
+func (o *Observer) Applied(id, incarnation, index int, cmd any) {
+	o.observe(func() {
+		hash := 0 // makes the digest depend on the command
+		switch cmd := cmd.(type) {
+		case int:
+			hash = cmd & math.MaxInt32
+		case string:
+			hash = len(cmd)
+		}
+		o.record(id, -1, event{kind: applied, index: index, term: hash, label: o.events.names.name(cmd)})
+		if s := o.servers[id]; s.isRunning(incarnation) {
+			o.commitChecker.onApplied(s, index, cmd)
+			o.coverage.onApplied(s, index)
+			if index > s.lastApplied {
+				s.lastApplied, s.appliedAt = index, o.now
+			}
+		}
+	})
+}
+
+// AppliedSnapshot records that a server has applied a snapshot.
+func (o *Observer) AppliedSnapshot(id, incarnation, index int) {
+	o.observe(func() {
+		o.record(id, -1, event{kind: snapshotApplied, index: index})
+		if s := o.servers[id]; s.isRunning(incarnation) {
+			s.lastApplied, s.storage.snapshotIndex = max(s.lastApplied, index), max(s.storage.snapshotIndex, index)
+		}
+	})
+}
+
+// SnapshotTaken records that the service has passed a snapshot to its server.
+func (o *Observer) SnapshotTaken(id, index int) {
+	o.observe(func() {
+		o.hasSnapshots = true
+		o.record(id, -1, event{kind: snapshotTaken, index: index})
+		s := o.servers[id]
+		s.storage.snapshotIndex, s.possible.compacted = max(s.storage.snapshotIndex, index), max(s.possible.compacted, index)
+		s.log.compact(index, o.now)
+	})
+}
+
+// BadApply records that the test has just failed, because a server applied a wrong command or snapshot at index.
+// previous is the last index that the server had applied before.
+func (o *Observer) BadApply(id int, kind Kind, index, previous int) {
+	o.checkAtEnd(func() { o.commitChecker.onBadApply(o.servers[id], kind, index, previous) })
+}
+
+// Panicked records that a server has panicked in a function that the lab called, such as "Make" or "Raft.RequestVote".
+func (o *Observer) Panicked(id int, function string) {
+	if id < 0 || id >= o.cfg.Servers {
+		return
+	}
+	o.observe(func() {
+		if s := o.servers[id]; function != "Make" {
+			o.appendChecker.onPanic(s)
+		} else if s.storage.changedAt >= 0 {
+			o.suspect(NotRestored, none, id, "panicked in Make while restarting from its persisted state")
+		}
+	})
+}
+
+// Note adds an annotation from the student's Raft to the timeline. server is -1 if the note names no server.
+func (o *Observer) Note(server int, text string) {
+	if server >= o.cfg.Servers {
+		server = -1
+	}
+	o.observe(func() { o.record(server, 0, event{kind: noted, label: shorten(text, maxNoteLength)}) })
+}
+
+// SetVariables stores each server's variables at the time of the failure, for the timeline.
+func (o *Observer) SetVariables(variables []Variables) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.variables = variables
+}

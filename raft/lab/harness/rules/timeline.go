@@ -1,0 +1,315 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// A Timeline holds the events of a run for the page's pictures; www/src/pictures documents the format. It starts with
+// the observable state of each server. Times are in milliseconds since the start of the test.
+type Timeline struct {
+	Servers []TimelineServer `json:"servers"`
+	Events  []TimelineEvent  `json:"events"`
+	End     float64          `json:"end"`
+	// Calls maps each message to the student's calls that sent it, innermost first. Only a full timeline has them.
+	Calls map[uint64][]Code `json:"calls,omitempty"`
+	// Commands has the values of the commands that the events call a, b, c, and so on.
+	Commands Legend `json:"commands,omitempty"`
+	// Shards covers the whole test, and is set only for a sharded service.
+	Shards []ShardChange `json:"shards,omitempty"`
+}
+
+// A ShardChange says which groups serve a shard from the given time on. A shard in transit has no group.
+type ShardChange struct {
+	At     float64 `json:"at"`
+	Shard  int     `json:"shard"`
+	Groups []int   `json:"groups"`
+}
+
+// A TimelineServer is one column of a timeline.
+type TimelineServer struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+}
+
+// A TimelineEvent has the keys "at" and "kind", and further keys that depend on the kind. A note that only exists as
+// evidence has the key "proof".
+type TimelineEvent map[string]any
+
+// A TimelineEntry is a log entry in an event of kind "log".
+type TimelineEntry struct {
+	Term int    `json:"term"`
+	Text string `json:"text"`
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+
+// timeline returns up to limit events that end at a finding, or at the end of the run if f is nil. It starts earlier if
+// the evidence does. variables, by server, are attached at the end.
+func (c *cluster) timeline(f *Finding, limit int, variables []Variables) *Timeline {
+	events, first := c.events.forDisplay(), c.events.first()
+	if f != nil && f.position > first && !c.cfg.KeepAfterViolation {
+		events = events[:f.position-first]
+	}
+	start := max(0, len(events)-limit)
+	var evidence []int // indexes into events
+	if f != nil && len(f.evidence) > 0 {
+		start = min(start, f.evidence[0]-first)
+		for _, position := range f.evidence {
+			if i := position - first; i >= 0 && i < len(events) {
+				evidence = append(evidence, i)
+			}
+		}
+	}
+	decisive, request := decisiveDelivery(f, events, evidence)
+	if decisive != nil {
+		start = min(start, request)
+	}
+
+	b := newTimelineBuilder(len(c.servers), limit == maxEvents)
+	proof, end := []int{}, time.Duration(0)
+	for i := range events {
+		e := &events[i]
+		if end = e.at; !b.recording && i >= start {
+			b.startRecording(e.at)
+		}
+		from := len(b.Events)
+		if b.convert(e); slices.Contains(evidence, i) {
+			proof = append(proof, b.visibleEvent(from, e))
+		}
+	}
+	for id, v := range variables {
+		b.add(end, "server", TimelineEvent{"server": id, "variables": v})
+	}
+	if f != nil {
+		e := TimelineEvent{"rule": string(f.Rule), "text": f.Text, "proof": proof, "server": serverOrNil(f.Server)}
+		involved := []int{f.Server}
+		for _, i := range evidence {
+			involved = append(involved, int(events[i].server), int(events[i].peer))
+		}
+		if decisive != nil {
+			e["decisive"] = messageID(decisive.call, decisive.kind == replied)
+			involved = append(involved, int(decisive.server), int(decisive.peer))
+		}
+		slices.Sort(involved)
+		e["involved"] = slices.DeleteFunc(slices.Compact(involved), func(id int) bool { return id < 0 })
+		b.add(max(f.At, end), "broken", e)
+	}
+	b.End, b.Commands = milliseconds(end), c.events.names.legend(slices.Collect(maps.Values(b.commands)))
+	return b.Timeline
+}
+
+// decisiveDelivery returns the delivery of the message that led to a finding: the last one in the evidence, or else the
+// last one at the offending server. It also returns the index of the RPC's request, or nil if that is no longer kept.
+func decisiveDelivery(f *Finding, events []event, evidence []int) (delivery *event, request int) {
+	isDelivery := func(i int) bool { return events[i].kind == handled || events[i].kind == replied }
+	for _, i := range evidence {
+		if isDelivery(i) {
+			delivery = &events[i]
+		}
+	}
+	if delivery == nil && len(evidence) > 0 {
+		for i := slices.Max(evidence); i >= 0 && delivery == nil; i-- {
+			if isDelivery(i) && int(events[i].server) == f.Server {
+				delivery = &events[i]
+			}
+		}
+	}
+	if delivery != nil {
+		if i := slices.IndexFunc(events, func(e event) bool { return e.kind == sent && e.call == delivery.call }); i >= 0 {
+			return delivery, i
+		}
+	}
+	return nil, 0
+}
+
+// messageID returns the number of an RPC's request or reply in a timeline.
+func messageID(call uint64, isReply bool) uint64 {
+	if isReply {
+		return 2*call + 1
+	}
+	return 2 * call
+}
+
+// serverOrNil converts the unknown server -1 to a JSON null.
+func serverOrNil(id int) any {
+	if id < 0 {
+		return nil
+	}
+	return id
+}
+
+// A timelineBuilder converts events to a Timeline. Until it starts recording, it only tracks the servers' states.
+type timelineBuilder struct {
+	*Timeline
+	recording bool
+	states    []TimelineEvent
+	logs      [][]TimelineEntry
+	commands  map[entryID]string
+}
+
+func initialState() TimelineEvent {
+	return TimelineEvent{"up": true, "cut": false, "role": "follower", "term": 0}
+}
+
+func newTimelineBuilder(servers int, withCalls bool) *timelineBuilder {
+	b := &timelineBuilder{
+		Timeline: &Timeline{Events: []TimelineEvent{}}, logs: make([][]TimelineEntry, servers),
+		commands: map[entryID]string{},
+	}
+	if withCalls {
+		b.Calls = map[uint64][]Code{}
+	}
+	for id := range servers {
+		b.Servers = append(b.Servers, TimelineServer{ID: strconv.Itoa(id), Name: fmt.Sprintf("S%d", id)})
+		b.states = append(b.states, initialState())
+	}
+	return b
+}
+
+func (b *timelineBuilder) add(at time.Duration, kind string, e TimelineEvent) {
+	if b.recording {
+		e["at"], e["kind"] = milliseconds(at), kind
+		b.Events = append(b.Events, e)
+	}
+}
+
+// startRecording adds the current state and log of each server as the first events.
+func (b *timelineBuilder) startRecording(at time.Duration) {
+	b.recording = true
+	for id, state := range b.states {
+		b.states[id] = initialState()
+		b.update(at, id, state)
+		if log := b.logs[id]; len(log) > 0 {
+			b.add(at, "log", TimelineEvent{"server": id, "from": 1, "entries": slices.Clone(log)})
+		}
+	}
+}
+
+// visibleEvent returns the index of a timeline event that shows e, among those from index from on. The page hides
+// heartbeats and saves, so for these it adds a note.
+func (b *timelineBuilder) visibleEvent(from int, e *event) int {
+	for i := len(b.Events) - 1; i >= from; i-- {
+		if kind := b.Events[i]["kind"]; !e.isHeartbeat() || kind != "sent" && kind != "received" {
+			return i
+		}
+	}
+	text := e.text()
+	if e.isHeartbeat() {
+		text = fmt.Sprintf(map[eventKind]string{
+			sent: "sends a heartbeat to S%d", handled: "accepts a heartbeat from S%d",
+			replied: "receives a heartbeat reply from S%d",
+		}[e.kind], e.peer)
+	}
+	b.add(e.at, "note", TimelineEvent{"server": int(e.server), "text": text, "by": "test", "proof": true})
+	return len(b.Events) - 1
+}
+
+// update adds an event with those of the given values that differ from the server's current state.
+func (b *timelineBuilder) update(at time.Duration, id int, values TimelineEvent) {
+	state, changed := b.states[id], TimelineEvent{}
+	_, setsVote := values["votedFor"]
+	if term, ok := values["term"]; ok && term != state["term"] && !setsVote && state["votedFor"] != nil {
+		values["votedFor"] = nil // a vote is valid for one term
+	}
+	for key, v := range values {
+		if old, known := state[key]; !known || old != v {
+			changed[key], state[key] = v, v
+		}
+	}
+	if len(changed) > 0 {
+		changed["server"] = id
+		b.add(at, "server", changed)
+	}
+}
+
+// setEntries replaces a server's log from index on with entries that have the given terms.
+func (b *timelineBuilder) setEntries(at time.Duration, id, index int, terms ...int) {
+	log, end := b.logs[id], index-1+len(terms)
+	var entries []TimelineEntry
+	for i, term := range terms {
+		entries = append(entries, TimelineEntry{term, b.commands[entryID{index + i, term}]})
+	}
+	if index < 1 || index > len(log)+1 || end <= len(log) && slices.Equal(log[index-1:end], entries) {
+		return // the preceding entries are unknown, or the server already has these
+	}
+	b.logs[id] = append(slices.Clone(log[:index-1]), entries...)
+	b.add(at, "log", TimelineEvent{"server": id, "from": index, "entries": entries})
+}
+
+// addMessage adds the event for sending a request or a reply, with the given additional keys.
+func (b *timelineBuilder) addMessage(e *event, message TimelineEvent) {
+	id := messageID(e.call, e.kind == handled)
+	maps.Copy(message, TimelineEvent{
+		"message": id, "from": int(e.server), "to": int(e.peer), "type": e.args.kind.String(), "text": e.text(),
+		"entries": slices.Repeat([]int{e.args.term}, e.args.count),
+	})
+	if b.Calls != nil {
+		if frames := e.code.studentFrames(); len(frames) > 0 {
+			b.Calls[id] = frames
+		}
+	}
+	b.add(e.at, "sent", message)
+}
+
+func (b *timelineBuilder) convert(e *event) {
+	id, a := int(e.server), e.args
+	update := func(values TimelineEvent) { b.update(e.at, id, values) }
+	switch e.kind {
+	case sent:
+		if a.kind == requestVote {
+			update(TimelineEvent{"role": "candidate", "term": a.term, "votedFor": id})
+		} else if a.kind.inPaper() {
+			update(TimelineEvent{"role": "leader", "term": a.term, "leader": id})
+		}
+		message := TimelineEvent{"term": a.term}
+		if a.hasLog {
+			message["index"], message["indexTerm"] = a.index, a.logTerm
+		}
+		if a.hasCommit {
+			message["commit"] = a.commit
+		}
+		b.addMessage(e, message)
+	case handled:
+		b.add(e.at, "received", TimelineEvent{"message": messageID(e.call, false)})
+		if e.reply.yes && a.kind == requestVote {
+			update(TimelineEvent{"role": "follower", "term": a.term, "votedFor": int(e.peer)})
+		} else if e.reply.yes && a.kind == appendEntries {
+			update(TimelineEvent{"role": "follower", "term": a.term, "leader": int(e.peer)})
+			b.setEntries(e.at, id, a.index+1, e.entries...)
+		} else if e.reply.term > b.states[id]["term"].(int) { // any other reply also reveals a new term
+			update(TimelineEvent{"role": "follower", "term": e.reply.term})
+		}
+		b.addMessage(e, TimelineEvent{"term": max(a.term, e.reply.term), "reply": true, "yes": e.reply.yes})
+	case replied:
+		b.add(e.at, "received", TimelineEvent{"message": messageID(e.call, true)})
+	case lost:
+		b.add(e.at, "lost", TimelineEvent{"message": messageID(e.call, e.flag), "why": e.why.String()})
+	case started:
+		b.commands[entryID{e.index, e.term}] = e.label
+		update(TimelineEvent{"role": "leader", "term": e.term})
+		b.setEntries(e.at, id, e.index, e.term)
+		b.add(e.at, "note", TimelineEvent{"server": id, "text": e.text(), "by": "test"})
+	case stateSeen:
+		role := "follower"
+		if e.flag {
+			role = "leader"
+		} else if b.states[id]["role"] == "candidate" {
+			role = "candidate"
+		}
+		update(TimelineEvent{"role": role, "term": e.term})
+	case applied, snapshotApplied:
+		update(TimelineEvent{"lastApplied": e.index, "commitIndex": e.index})
+	case snapshotTaken:
+		update(TimelineEvent{"firstIndex": e.index + 1})
+	case crashed, restarted:
+		update(TimelineEvent{"up": e.kind == restarted, "role": "follower"})
+	case disconnected, connected:
+		update(TimelineEvent{"cut": e.kind == disconnected})
+	case noted:
+		b.add(e.at, "note", TimelineEvent{"text": e.label, "by": "raft", "server": serverOrNil(id)})
+	}
+}
