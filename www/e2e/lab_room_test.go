@@ -145,7 +145,7 @@ func (tb *tab) startCommand(command string) {
 	tb.eval(fmt.Sprintf(`document.querySelector("form input").value = %q; document.querySelector("form button").click()`, command), nil)
 }
 
-// A Raft from the editor runs in three tabs, with only a server for plain files. It works after a
+// A Raft from the editor starts in one tab, and two more take over servers, on a static site. It works after a
 // cut link, after one tab or all tabs were closed and opened again, and after a change of the Raft.
 func TestRaftFromTheEditorInTabs(t *testing.T) {
 	tier.Browser(t)
@@ -156,14 +156,16 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	editor.writeFiles("", goFiles(t, textbook))
 	first := editor.runInTabs()
 	link := first.roomLink()
+	waitText(t, first, "section.trouble", "is the leader of term", labBuildTimeout) // it runs all three servers
 	tabs := append([]*tab{first}, b.openAll(link, 2)...)
 	waitLabRoom(t, "", tabs...)
 	full := b.open(link)
-	waitText(t, full, "section.trouble", "all seats of this room are taken", loadTimeout)
+	waitText(t, full, "section.trouble", "every server of this room already has a tab", loadTimeout)
 	full.close()
 
 	leader := waitLabRoom(t, "<b>one</b>", tabs...)
 	leader.front() // a hidden tab draws nothing
+	leader.eval(`document.querySelector(".variables").parentElement.open = true`, nil)
 	waitText(t, leader, ".variables", "currentTerm", loadTimeout)
 	wantReadable(t, leader, "lab room")
 	for _, tb := range tabs {
@@ -176,6 +178,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	state, _ := leader.labState()
 	others := except(tabs, leader)
 	press := fmt.Sprintf(`document.querySelectorAll("lab-seat")[%d].querySelectorAll(".links button").forEach((b) => b.click())`, state.Me)
+	others[0].front() // a tab builds its list of servers only when it is visible
+	waitText(t, others[0], ".seats", "S2", loadTimeout)
 	others[0].eval(press, nil)
 	waitTrue(t, leader, "both cuts to be known", loadTimeout, "room.state().cuts?.length === 2")
 	waitLabRoom(t, "two", others...)
@@ -263,19 +267,20 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	ask(leader, "append x 2", "")
 
 	leader.front()
-	leader.labPress("main", "Cut the leader off")
-	waitText(t, leader, "section.trouble", "Links are cut", loadTimeout)
+	waitText(t, leader, "section.trouble", "Cut off the leader", loadTimeout)
+	leader.labPress("section.trouble", "Cut off the leader")
+	waitText(t, leader, "section.trouble", "is cut off", loadTimeout)
 	leader.eval(`void (window.late = room.ask("append x 3"))`, nil)
 	ask(others[0], "append x 4", "")
 	waitText(t, leader, `lab-operations [data-state="waiting"]`, "append x 3", loadTimeout)
 	wantReadable(t, leader, "lab room with a database")
-	leader.labPress("main", "Mend all links")
+	leader.labPress("section.trouble", "Heal the network")
 	if err := leader.evalWithin(labBuildTimeout, "window.late", nil); err != nil {
 		t.Errorf("the client that was cut off: %v", err)
 	}
-	leader.labPress("header", "Crash")
+	leader.eval(`document.querySelectorAll("lab-seat")[room.state().me].querySelector(".danger").click()`, nil)
 	ask(others[1], "get x", "1243")
-	leader.labPress("section.trouble", "Start again")
+	leader.labPress("section.trouble", "Restart S")
 	leader.startCommand("get x")
 	waitText(t, leader, answers, `x = "1243"`, labBuildTimeout)
 }
@@ -348,14 +353,14 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	panics.startCommand("panic")
 	waitText(t, panics, "section.trouble", "index out of range", labRunTimeout)
 	waitText(t, panics, "section.trouble", "raft.go:", labRunTimeout)
-	panics.labPress("section.trouble", "Start again")
+	panics.labPress("section.trouble", "Restart S")
 	loops.front()
 	if slowest := pageDelay(loops, time.Second); slowest > mostDelay {
 		t.Errorf("the page of the loop did not come to its events for %.0f ms", slowest)
 	}
 	waitLabRoom(t, "two", tabs[:4]...)
 	waitText(t, loops, "section.trouble", "a loop never ends", labRunTimeout)
-	loops.labPress("section.trouble", "Start again")
+	loops.labPress("section.trouble", "Restart S")
 	waitLabRoom(t, "three", tabs...)
 
 	// The browser with three seats is killed, and takes all three again after a restart.

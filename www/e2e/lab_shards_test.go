@@ -6,8 +6,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The plain service with shards opens by a link. Group 2 joins and gets half of the shards. When its tab is closed,
-// their keys wait and the others do not. In a room of two tabs, each is a group.
+// The shards demo starts with all of its servers in one tab, and group 2 joins. A new tab takes over the only server
+// of group 2 with its data. While that tab is closed, the keys of group 2 wait and the others do not.
 func TestShardsInTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -20,29 +20,31 @@ func TestShardsInTabs(t *testing.T) {
 			t.Errorf("%s: %v", script, err)
 		}
 	}
-	waitText(t, first, "lab-groups", "Group 2", labBuildTimeout)
+	waitText(t, first, "section.trouble", "Group 2 has no shards yet", labBuildTimeout)
 	ask(`room.ask("put x 1")`)
-	first.startCommand("join 2")
-	waitText(t, first, answers, "open 1 more tab first", loadTimeout)
-	second := b.open(link)
-	waitText(t, first, "section.trouble", "Write join 2", labBuildTimeout)
-	first.front()
-	first.startCommand("join 2")
+	first.labPress("section.trouble", "Add group 2")
 	waitText(t, first, answers, "group 2 has joined", labBuildTimeout)
-	waitText(t, first, "lab-groups [aria-label='Group 2']", "1 of 1 servers, 6 shards", loadTimeout)
+	waitText(t, first, "lab-groups [aria-label='Group 2']", "serves 6 shards", loadTimeout)
 
 	const keys = `const { keys, now } = room.state().seats[0].digest.raft.database.shards;
 		const of = (group) => keys.find((_, shard) => now.shards[shard] === group);`
 	ask(`(async () => {` + keys + ` await Promise.all(keys.map((key) => room.ask("put " + key + " 1"))); })()`)
+	second := b.open(link + "&server=1")
+	waitFor(t, "the new tab to run S1", labBuildTimeout, func() error {
+		_, err := second.labRaft()
+		return err
+	})
+	first.front()
+	waitText(t, first, "lab-seat:last-child", "another tab", loadTimeout)
 	second.close()
-	waitText(t, first, "section.trouble", "wait: group 2 has 0 of 1 servers", loadTimeout)
+	waitText(t, first, "section.trouble", "Group 2 has 0 of 1 server running and needs 1 more", loadTimeout)
 	ask(`(async () => {` + keys + `
 		window.late = room.ask("append " + of(2) + " 2").then(() => room.ask("get " + of(2)));
 		await room.ask("append " + of(1) + " 2");
 	})()`)
 	waitText(t, first, `lab-operations [data-state="waiting"]`, "append", loadTimeout)
 	wantReadable(t, first, "shards")
-	b.open(link)
+	first.labPress("section.trouble", "Restart S1")
 	var value string
 	if err := first.evalWithin(labBuildTimeout, "window.late", &value); err != nil || value != "12" {
 		t.Errorf("the key that has waited is %q, %v", value, err)

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync"
 	"syscall/js"
 	"time"
 
@@ -35,7 +36,9 @@ func main() {
 		if t.room != nil {
 			t.room.Tell()
 		}
-		t.tell("state", t.state())
+		if !t.page.Extra || t.failed != nil {
+			t.tell("state", t.state())
+		}
 	}
 }
 
@@ -45,6 +48,10 @@ type tab struct {
 	page struct {
 		Signal, Base, Fragment string
 		Memory                 map[string]string
+		// Seat is the seat that the page prefers, or -1. If Extra is set, the page runs this seat in addition to its
+		// own, until another tab asks for it.
+		Seat  int
+		Extra bool
 	}
 	failed error // why this tab is not in the room
 
@@ -76,7 +83,15 @@ func (t *tab) open() error {
 	}
 	memory, stored := "tabraft/lab/"+r.Token(), "lab/"+r.Token()
 	own, _ := raft.ParseID(t.page.Memory[memory])
-	t.seat, t.saved, err = takeSeat(d, stored, t.ids, own, func() []signaling.Peer { return present(t.page.Signal, r) })
+	if t.page.Seat >= 0 && t.page.Seat < seats {
+		own = t.ids[t.page.Seat]
+	}
+	if t.page.Extra {
+		t.seat = t.page.Seat
+		t.saved, err = takeExtra(d, stored, own)
+	} else {
+		t.seat, t.saved, err = takeSeat(d, stored, t.ids, own, func() []signaling.Peer { return present(t.page.Signal, r) })
+	}
 	if err != nil {
 		d.Close()
 		return err
@@ -86,9 +101,21 @@ func (t *tab) open() error {
 	t.mesh = mesh.Open(mesh.Config{
 		Self: mesh.Peer{ID: t.ids[t.seat], Incarnation: mesh.NewIncarnation(rand.Uint64()), Kind: signaling.KindTab},
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), 0)),
-		Room: r, Signal: t.page.Signal, Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Clock: browser.NewClock(), Logger: browser.Log{},
+		Room: r, Signal: t.page.Signal, Broadcaster: mesh.Browser{},
+		// An extra talks only to this browser, which spares the page a WebRTC connection for each pair of servers.
+		NoWebRTC: t.page.Extra || !mesh.HasWebRTC(),
+		Clock:    browser.NewClock(), Logger: browser.Log{},
 	})
 	t.room = NewRoom(t.roomConfig())
+	if t.page.Extra {
+		d.OnRequest(own, sync.OnceFunc(func() {
+			t.hangUp()
+			t.mesh.Close()
+			t.saved.close()
+			d.Released(own)
+			t.tell("again")
+		}))
+	}
 	go t.mesh.Run(func(e mesh.Event) {
 		switch seat := slices.Index(t.ids, e.Peer.ID); e.Kind {
 		case mesh.Up, mesh.Down:
@@ -106,7 +133,7 @@ func (t *tab) open() error {
 // roomConfig connects the room with the student's program and the page.
 func (t *tab) roomConfig() Config {
 	return Config{
-		Seats: len(t.ids), Me: t.seat,
+		Seats: len(t.ids), Me: t.seat, Headless: t.page.Extra,
 		Send:    func(seat int, message []byte) bool { return t.mesh.Send(t.ids[seat], message) },
 		Deliver: func(seat int, frame []byte) { t.post("frame", seat, browser.Array(frame)) },
 		Down:    func(seat int) { t.post("down", seat) },
@@ -129,7 +156,7 @@ const (
 	defaultSeats = 3
 )
 
-var errSeats = fmt.Errorf("a room has %d to %d seats: n=3 in its address", minSeats, maxSeats)
+var errSeats = fmt.Errorf("a room has %d to %d servers: use n=3 in its address, for example", minSeats, maxSeats)
 
 // chooseRoom returns the room of an address. #new and #new&n=5 make a new room.
 func chooseRoom(hash string) (room client.Room, seats int, err error) {

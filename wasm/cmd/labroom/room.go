@@ -20,6 +20,8 @@ const (
 type Config struct {
 	// Seats is the number of seats. Me is the seat of this tab, from 0.
 	Seats, Me int
+	// Headless is set if nothing displays this Room. It then skips decoding the state of the other servers.
+	Headless bool
 	// Send sends a message of at most MaxMessage bytes to the tab on a seat. It returns false if it
 	// dropped the message.
 	Send func(seat int, message []byte) bool
@@ -133,7 +135,14 @@ func (r *Room) Receive(from int, b []byte) {
 		r.receiveFrame(from, m.program, m.body)
 	case msgDigest:
 		d := &Digest{}
-		if len(m.body) <= maxDigest && json.Unmarshal(m.body, d) == nil {
+		var into any = d
+		if r.cfg.Headless {
+			into = &struct {
+				Program *Program
+				Cuts    *Cuts
+			}{&d.Program, &d.Cuts}
+		}
+		if len(m.body) <= maxDigest && json.Unmarshal(m.body, into) == nil {
 			r.receiveDigest(from, d)
 		}
 	case msgWant:

@@ -17,19 +17,26 @@ import (
 // handOver is how long a tab waits for a free seat, since another tab may be closing.
 const handOver = time.Second
 
-var errFull = errors.New("all seats of this room are taken: close one of its tabs, or make another room")
+var errFull = errors.New("every server of this room already has a tab: close one of them, or create a new room")
 
 // takeSeat takes a free seat among ids: own, which the tab had before a reload, or one that a tab
 // of this browser had, or any. present returns who is in the room, from all browsers.
-func takeSeat(d *disk.Disk, room string, ids []raft.ID, own raft.ID, present func() []signaling.Peer) (seat int, s *saved, err error) {
+func takeSeat(
+	d *disk.Disk, room string, ids []raft.ID, own raft.ID, present func() []signaling.Peer,
+) (seat int, s *saved, err error) {
 	for end := time.Now().Add(handOver); ; time.Sleep(handOver / 10) {
 		there := sync.OnceValue(present)
+		known, err := d.InRoom(room)
+		if err != nil {
+			return 0, nil, err
+		}
 		take := func(server disk.Server) (bool, error) {
 			if seat = slices.Index(ids, server.ID); seat < 0 {
 				return false, nil // the room's address had more seats earlier
 			}
 			isServer := func(p signaling.Peer) bool { return p.ID == server.ID.String() }
-			if server.ID != own && slices.ContainsFunc(there(), isServer) {
+			isExtra := func(s disk.Server) bool { return s.ID == server.ID && s.Extra }
+			if server.ID != own && !slices.ContainsFunc(known, isExtra) && slices.ContainsFunc(there(), isServer) {
 				return false, nil
 			}
 			s, err = openSeat(d, room, server)
@@ -48,6 +55,21 @@ func takeSeat(d *disk.Disk, room string, ids []raft.ID, own raft.ID, present fun
 			return 0, nil, errFull
 		}
 	}
+}
+
+// takeExtra takes one particular seat for a page that runs it in addition to its own.
+func takeExtra(d *disk.Disk, room string, id raft.ID) (*saved, error) {
+	for end := time.Now().Add(handOver); time.Now().Before(end); time.Sleep(handOver / 10) {
+		server, err := d.Unused(room, id)
+		if err != nil && !errors.Is(err, disk.ErrTaken) {
+			return nil, err
+		}
+		server.ID, server.Extra = id, true // if the server is not new but taken, openSeat refuses it
+		if s, err := openSeat(d, room, server); s != nil || err != nil {
+			return s, err
+		}
+	}
+	return nil, disk.ErrTaken
 }
 
 // openSeat takes the server of a seat, and returns its saved state. It returns nil if another tab

@@ -49,6 +49,9 @@ type peers struct {
 	handlers int
 	counts   map[string]*Count
 	bytes    int64 // of arguments and replies sent
+	// campaignTerm is the last term in which this server requested votes, and leaderTerm the last one in which it heard
+	// from a leader.
+	campaignTerm, leaderTerm uint32
 }
 
 // waiting is a call that waits for its reply.
@@ -97,6 +100,9 @@ func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	w := &waiting{seat: t.seat, reply: make(chan []byte, 1)}
 	p.mu.Lock()
 	p.count(req.Method).Sent++
+	if isVote(req.Method) {
+		p.campaignTerm = uint32(term)
+	}
 	p.bytes += int64(len(req.Args))
 	call := p.next
 	p.next++
@@ -191,6 +197,9 @@ func (p *peers) handle(seat int, f Frame) {
 	}
 	p.handlers++
 	p.count(f.Method).Handled++
+	if !isVote(f.Method) {
+		p.leaderTerm = max(p.leaderTerm, f.Term) // the calls of clients have no term
+	}
 	p.mu.Unlock()
 	go func() {
 		reply, err := call(f.Body)
@@ -236,6 +245,16 @@ func (p *peers) down(seat int) {
 	for _, w := range lost {
 		close(w.reply)
 	}
+}
+
+// isVote reports whether a method requests votes. Students choose the names of their methods.
+func isVote(method string) bool { return strings.Contains(strings.ToLower(method), "vote") }
+
+// campaigning reports whether this server has requested votes in a term, and has not heard from its leader.
+func (p *peers) campaigning(term int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return int(p.campaignTerm) == term && int(p.leaderTerm) < term
 }
 
 // count returns the counter of a method. p.mu is held.

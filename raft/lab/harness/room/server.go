@@ -72,6 +72,8 @@ type Digest struct {
 	Snap    int              `json:"snapshot"` // bytes of the snapshot
 	RPCs    map[string]Count `json:"rpcs"`
 	Bytes   int64            `json:"bytes"` // of arguments and replies sent
+	// Candidate is inferred from the server's messages, because GetState does not distinguish it from a follower.
+	Candidate bool `json:"candidate"`
 	// Variables are the variables of the student's Raft, by name, in the order of the type's
 	// fields.
 	Variables json.RawMessage `json:"variables,omitempty"`
@@ -185,6 +187,7 @@ func (s *Server) digest() Digest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d.Term, d.Leader, d.Blocked = s.term, s.leader, !s.asked.IsZero() && time.Since(s.asked) > blockedAfter
+	d.Candidate = !d.Leader && s.peers.campaigning(d.Term)
 	d.Complaints = append([]string{}, s.complaints...)
 	return d
 }

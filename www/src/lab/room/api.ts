@@ -1,29 +1,29 @@
-// The messages between a room's page and its program, and the calls for scripts and tests.
+// The messages between a room's page and the room's program, and the API for scripts and tests.
 //
-// The program (wasm/cmd/labroom) runs in a Worker, as any server does (../server.ts). It has the tab's
-// seat, its connections, and the state that its server saves. The student's program runs in a
-// sandbox of the page. Both programs exchange messages through a port.
+// The room's program (wasm/cmd/labroom) runs in a Worker. It owns one seat, which is a server's position in the room,
+// along with that server's connections and persistent state. The student's program runs in the sandbox. The two
+// exchange messages through a MessagePort.
 
-/** A message of the page. */
+/** A message from the page to the room's program. */
 export type ToProgram =
-  | ["retry"] // the network is back
-  | ["offer", number: number, packed: Uint8Array] // puts a program into the room
-  | ["begin", number: number, port: MessagePort] // the student's program runs, behind this port
+  | ["retry"] // the browser is online again
+  | ["offer", number: number, packed: Uint8Array] // proposes a program for the room
+  | ["begin", number: number, port: MessagePort] // the student's program has started on this port
   | ["end", why: string] // the student's program has ended
   | ["start" | "snapshot", number: number, command: string] // calls the student's method
-  | ["ask", number: number, operation: string] // lets the student's Clerk carry out an Asked, as JSON
-  | ["cut", a: number, b: number, on: boolean]; // cuts the link between two servers, or mends it
+  | ["ask", number: number, operation: string] // a ClientRequest as JSON, for the student's Clerk
+  | ["cut", a: number, b: number, on: boolean]; // cuts the link between two servers, or restores it
 
-/** A message of the program. */
+/** A message from the room's program to the page. */
 export type FromProgram =
-  | ["state", state: string] // a RoomState as JSON, again and again
+  | ["state", state: string] // a RoomState as JSON, sent periodically
   | ["run", number: number, packed: Uint8Array<ArrayBuffer>] // the page has to run this program from now on
   | ["refused", why: string] // the reason why an offer was refused
-  | ["broken", why: string] // the server in this tab cannot go on
+  | ["broken", why: string] // the server in this tab cannot continue
   | ["answer", number: number, text: string, failed: boolean] // the answer to start, snapshot or ask
   | ["seen", from: number, to: number, method: string, reply: boolean, term: number, entries: number, lost: boolean] // a frame
-  | ["remember", key: string, value: string] // for the time after a reload
-  | ["again"]; // this tab needs another seat
+  | ["remember", key: string, value: string] // a value to keep across a reload
+  | ["again"]; // this server has lost its seat to another tab
 
 export interface Count {
   sent: number;
@@ -31,64 +31,64 @@ export interface Count {
   handled: number;
 }
 
-/** What a client of a database can do. With shards it can also change the configuration: key is the number of the group
- * that joins or leaves, or that of the shard that moves to the group value. */
-export interface Asked {
+/** A client's request. For join and leave, key is a group number. For move, key is the shard and value the destination
+ * group. */
+export interface ClientRequest {
   kind: "get" | "put" | "append" | "join" | "leave" | "move";
   key: string;
   value: string;
 }
 
-/** An operation of the client in a tab. value is the answer to a get, and the end of a long text. */
-export interface Operation extends Asked {
+/** A request and its progress. For a get, value is the result. Long values are truncated at the start. */
+export interface Operation extends ClientRequest {
   number: number;
   done: boolean;
-  /** The reason if it has no certain answer. */
+  /** The error, if the operation failed or its outcome is unknown. */
   failed?: string;
   /** The server that answered last, or -1. */
   by: number;
   /** The shard of the key, or -1. */
   shard: number;
-  /** Milliseconds since it began, and until its answer or until now. */
+  /** The time since the operation began, and how long it waited for its reply, in milliseconds. */
   ageMs: number;
   waitedMs: number;
 }
 
 /** The visible state of a key/value service, and of the client in its tab. */
 export interface Service {
-  /** The number of keys, and those that have changed last, the newest first. */
+  /** The number of keys, and the most recently changed ones, newest first. */
   keys: number;
   latest: { key: string; value: string }[] | null;
   variables?: Record<string, string> | null;
   operations: Operation[] | null;
-  /** Undefined for a service without shards. */
+  /** Absent for a service without shards. */
   shards?: Shards | null;
 }
 
-/** What a server knows of the shards: room.Shards of raft/lab/harness/room. */
+/** A server's view of the shards: room.Shards in raft/lab/harness/room. */
 export interface Shards {
   /** The seats of each group. The first is group 1. */
   groups: number[][];
-  /** For each shard: a key to which no other tab writes on and on, and the key that has changed last. */
+  /** For each shard: a key reserved for this server's continuous writer, and the most recently changed key. */
   keys: string[];
   latest: ({ key: string; value: string } | null)[];
-  /** The present configuration, and the next one while shards move. Only S0 knows them. */
+  /** The current configuration, and the next one while shards are moving. Only S0 reports them. */
   now?: Configuration | null;
   next?: Configuration | null;
 }
 
-/** Which group has which shard. */
+/** The assignment of shards to groups. */
 export interface Configuration {
   number: number;
   shards: number[];
   joined: number[] | null;
 }
 
-/** The visible state of a server: room.Digest of raft/lab/harness/room. A student's program has written
- * it. */
+/** The visible state of a server: room.Digest in raft/lab/harness/room. It comes from untrusted code. */
 export interface Raft {
   term: number;
   leader: boolean;
+  candidate?: boolean;
   /** GetState has not returned for a while. */
   blocked: boolean;
   /** The last applied index, and a hash of everything that was applied. */
@@ -104,16 +104,16 @@ export interface Raft {
   /** The student's own variables. */
   variables?: Record<string, string> | null;
   snapshots: boolean;
-  /** Undefined for a Raft alone. */
+  /** Absent for a bare Raft. */
   database?: Service | null;
   problem: string;
   complaints: string[] | null;
 }
 
-/** What a tab reports about itself. */
+/** The report that each server periodically sends to the others. */
 export interface Digest {
   program: { number: number; size: number };
-  /** null if no server runs. trouble has the reason then. */
+  /** null if the server is not running, in which case trouble gives the reason. */
   raft: Raft | null;
   trouble: string;
 }
@@ -145,17 +145,15 @@ export interface RoomState {
 /** window.room, for teachers' scripts and tests. */
 export interface RoomApi {
   state(): RoomState | undefined;
-  /** Calls Start of the Raft in this tab with a command. Resolves to "index 3, term 1", or to "" if
-   * this server does not lead. */
+  /** Calls Start on this tab's own server. Resolves to "index 3, term 1", or to "" if it is not the leader. */
   start(command: string): Promise<string>;
   snapshot(): Promise<string>;
-  /** Ends the server in this tab as a crash would. The state that its Raft has saved stays. */
+  /** Crashes this tab's own server. Its persistent state survives. */
   stop(): void;
   restart(): void;
   cut(a: number, b: number, on: boolean): void;
-  /** In a room with a database: lets the student's Clerk in this tab carry out "put x 1", "append x 2" or
-   * "get x", and with shards also "join 2", "leave 1" or "move 7 2". Resolves to the value of a get, and otherwise
-   * to "". */
+  /** Runs "put x 1", "append x 2" or "get x" through the Clerk of this tab's own server. With shards it also accepts
+   * "join 2", "leave 1" and "move 7 2". Resolves to the value for a get, and to "" otherwise. */
   ask(line: string): Promise<string>;
 }
 

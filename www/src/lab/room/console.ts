@@ -1,4 +1,4 @@
-// <tabraft-console> in a lab room: a line for the student's Clerk or, without a database, for Start.
+// The console of a lab room. It sends each line to the student's Clerk or, for a bare Raft, to Start.
 
 import { h } from "../../ui/dom";
 import { CommandLine } from "../../room/elements/command-line";
@@ -15,14 +15,11 @@ export class RoomConsole extends CommandLine {
       if (now === this.#offered) return;
       this.#offered = now;
       if (now === "shards") {
-        this.offer(
-          ["put x 1", "get x", "join 2", "move 7 2", "leave 2", "help"],
-          "each key belongs to one of twelve shards",
-        );
+        this.offer(["put x 1", "get x", "join 2", "move 7 2", "leave 2", "help"], "each key belongs to one shard");
       } else if (now === "database") {
-        this.offer(["put x 1", "append x 2", "get x", "help"], "your Clerk in this tab carries it out");
+        this.offer(["put x 1", "append x 2", "get x", "help"], "runs through your Clerk");
       } else {
-        this.offer(["hello"], "any text is a command for ", h("code", {}, "Start"));
+        this.offer(["hello"], "any text is passed to ", h("code", {}, "Start"));
       }
     };
     model.changed.on(draw);
@@ -30,6 +27,6 @@ export class RoomConsole extends CommandLine {
   }
 
   protected override carryOut(line: string): Promise<string> {
-    return this.#model!.carryOut(line);
+    return this.#model!.execute(line);
   }
 }

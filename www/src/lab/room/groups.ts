@@ -1,33 +1,33 @@
-// <lab-groups> shows the servers of a room. With shards, each group has a ring of its own, and beside
-// it the shards that it serves. A shard that moves flies from one group to the other.
+// <lab-groups> draws the servers of a room. With shards, each group has its own ring, with its shards below it. A shard
+// that moves is animated from one group to the other.
 
 import { button, h, say, set } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import type { RoomState } from "./api";
 import { RoomRing } from "./ring";
-import type { Group, Shard, Sharding } from "./sharding";
+import type { Shard, ShardGroup, Sharding } from "./sharding";
 
-/** How long a shard flies, and the time between the starts of two, in milliseconds. */
+/** The duration of a shard's animation, and the delay between two shards, in milliseconds. */
 const flight = 900;
-const apart = 90;
+const stagger = 90;
 
-/** What people can do here. */
-export interface Hands {
-  /** Somebody has clicked on a server. */
-  picked(seat: number): void;
-  /** Carries out a command as if it was written in the console. */
-  command(line: string): void;
+/** The callbacks for clicks in the picture. */
+export interface Actions {
+  /** Selects a server. */
+  select(seat: number): void;
+  /** Runs a line as if it had been typed in the console. */
+  enter(line: string): void;
 }
 
 export class RoomGroups extends HTMLElement {
-  #hands: Hands | undefined;
+  #actions: Actions | undefined;
   #rings: RoomRing[] = [];
   #views: GroupView[] = [];
   #squares: HTMLLIElement[] = [];
   #drawn = "";
 
-  begin(hands: Hands): void {
-    this.#hands = hands;
+  begin(actions: Actions): void {
+    this.#actions = actions;
   }
 
   draw(state: RoomState, sharding: Sharding | undefined): void {
@@ -46,8 +46,8 @@ export class RoomGroups extends HTMLElement {
     for (const ring of this.#rings) ring.send(...frame);
   }
 
-  #make(groups: readonly Group[] | undefined): void {
-    const picked = (seat: number) => this.#hands!.picked(seat);
+  #make(groups: readonly ShardGroup[] | undefined): void {
+    const picked = (seat: number) => this.#actions!.select(seat);
     set(this, "data-groups", groups ? groups.length : false);
     this.#squares = [];
     if (!groups) {
@@ -61,7 +61,7 @@ export class RoomGroups extends HTMLElement {
     this.replaceChildren(...this.#views.map(({ element }) => element));
   }
 
-  /** Puts each shard beside the group that has it. */
+  /** Puts each shard into the group that owns it. */
   #place({ groups, shards }: Sharding): void {
     const flying: { square: HTMLElement; from: DOMRect }[] = [];
     for (const shard of shards) {
@@ -83,7 +83,7 @@ export class RoomGroups extends HTMLElement {
           { translate: `${from.x - to.x}px ${from.y - to.y}px`, zIndex: 1 },
           { translate: "0 0", zIndex: 1 },
         ],
-        { duration: flight, delay: i * apart, easing: "ease-in-out", fill: "backwards" },
+        { duration: flight, delay: i * stagger, easing: "ease-in-out", fill: "backwards" },
       );
     }
   }
@@ -94,17 +94,17 @@ export class RoomGroups extends HTMLElement {
       {},
       button("", () => {
         const to = this.#squares[number]!.dataset["to"];
-        if (to) this.#hands!.command(`move ${number} ${to}`);
+        if (to) this.#actions!.enter(`move ${number} ${to}`);
       }),
     );
   }
 }
 
-/** Draws a shard. A click moves it to the next group that has joined. Its key and value come from other tabs. */
+/** Draws a shard. A click moves it to the next joined group. Its key and value are untrusted. */
 function drawSquare(
   square: HTMLLIElement,
-  { number, group, to, waits, latest }: Shard,
-  groups: readonly Group[],
+  { number, group, to, blockedBy, latest }: Shard,
+  groups: readonly ShardGroup[],
 ): void {
   const press = square.querySelector("button")!,
     pair = latest ? `${latest.key}=${latest.value}` : "";
@@ -112,10 +112,14 @@ function drawSquare(
   const target = others.find((other) => other.number > group) ?? others[0];
   if (press.childElementCount === 0) press.replaceChildren(h("b", {}, String(number)), h("span", { translate: "no" }));
   say(press.lastElementChild!, pair);
-  set(square, "data-state", waits ? "waits" : to ? "moves" : "served");
+  set(square, "data-state", blockedBy ? "waits" : to ? "moves" : "served");
   set(square, "data-to", target ? target.number : false);
-  const state = waits ? `waits: ${waits}` : to ? `moves to group ${to}` : `group ${group} serves it`;
-  set(press, "title", `Shard ${number}: ${state}${target ? `. Press to move it to group ${target.number}` : ""}`);
+  const state = blockedBy
+    ? `unavailable, group ${blockedBy} has no majority`
+    : to
+      ? `moving to group ${to}`
+      : `served by group ${group}`;
+  set(press, "title", `Shard ${number}: ${state}${target ? `. Click to move it to group ${target.number}` : ""}`);
   set(
     press,
     "aria-label",
@@ -143,10 +147,9 @@ class GroupView {
     );
   }
 
-  draw({ seats, up, works, joined }: Group, shards: readonly Shard[]): void {
-    const has = shards.filter(({ group }) => group === this.number).length;
-    set(this.element, "data-state", !joined ? "apart" : works ? "works" : "waits");
-    const serves = `${count(has, "shard")}${works || has === 0 ? "" : has === 1 ? " waits" : " wait"}`;
-    say(this.#state, `${up} of ${seats.length} servers, ${joined ? serves : "has not joined"}`);
+  draw({ available, joined }: ShardGroup, shards: readonly Shard[]): void {
+    const owned = count(shards.filter(({ group }) => group === this.number).length, "shard");
+    set(this.element, "data-state", !joined ? "apart" : available ? "works" : "waits");
+    say(this.#state, !joined ? "not joined" : available ? `serves ${owned}` : `no majority: ${owned} unavailable`);
   }
 }

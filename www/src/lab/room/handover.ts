@@ -1,6 +1,5 @@
-// Hands a Raft from the editor to the tabs of a room. The room's tabs send it to other browsers
-// (wasm/cmd/labroom). The IndexedDB database "tabraft-program" has two programs: the last one of this
-// browser's editor, and the last one that came from another browser.
+// Passes a compiled program from the editor to a room's tabs, which forward it to other browsers. The IndexedDB
+// database "tabraft-program" holds two programs: the latest from this browser's editor, and the latest from elsewhere.
 
 import { at } from "../../ui/site";
 import { Database } from "../workspace/indexed-db";
@@ -11,34 +10,33 @@ export interface Packed {
    * which the program was sent, in milliseconds. */
   number: number;
   bytes: Uint8Array<ArrayBuffer>;
-  /** The part of the room's address after #; "" for a room that a tab is making. */
+  /** The room's address after the #, or "" for a room that is still being created. */
   room: string;
   /** True if the program comes from the editor of this browser. */
   own: boolean;
 }
 
-/** A message of the editor. If sent is false, it asks whether a tab is in the room, and the tab
- * answers "here". If sent is true, it has sent a program to the room. */
-interface Word {
+/** A broadcast from the editor. If sent is true, a new program has been stored for the room. Otherwise the editor is
+ * asking whether the room has an open tab, which replies "here". */
+interface EditorMessage {
   room: string;
   sent: boolean;
 }
 
-/** How long a tab of the room has to answer, in milliseconds. This is used on plain http, which has
- * no Web Locks. */
+/** How long to wait for "here", in milliseconds. This is needed only on plain HTTP, which has no Web Locks. */
 const answerWithin = 400;
 
 const database = new Database("tabraft-program", "program");
 const openChannel = () => new BroadcastChannel("tabraft-lab");
 
-export function keepProgram(program: Packed): Promise<void> {
+export function storeProgram(program: Packed): Promise<void> {
   return database.run("readwrite", (store) => {
     store.put(program, program.own ? "last" : "guest");
   });
 }
 
 /** Returns the stored programs, the newest first. */
-export async function keptPrograms(): Promise<Packed[]> {
+export async function storedPrograms(): Promise<Packed[]> {
   let found: Packed[] = [];
   await database.run("readonly", (store) => {
     const request = store.getAll();
@@ -49,20 +47,21 @@ export async function keptPrograms(): Promise<Packed[]> {
   return found.sort((a, b) => b.number - a.number);
 }
 
-/** Opens a tab in the editor's room, unless this browser has a tab in it. A new room has so many seats. Resolves to the
- * room and, if a tab was opened, its address. */
+/** Opens a tab for the editor's room, unless one is open. seats is the size of a new room. Resolves to the room and, if
+ * a tab was opened, its address. */
 export async function openRoom(seats: number): Promise<{ room: string; opened?: string }> {
-  const room = (await keptPrograms()).find(({ own }) => own)?.room ?? "";
+  const room = (await storedPrograms()).find(({ own }) => own)?.room ?? "";
   if (room && (await isOpen(room))) return { room };
-  const opened = at(`lab/room/#${room || `new&wait&n=${seats}`}`);
-  window.open(opened, "_blank", "noopener"); // noopener gives the tab its own process, so that tabs do not slow one another down
-  return { room, opened };
+  // A room is reused only while it is open, because the new program may need another number of servers.
+  const opened = at(`lab/room/#new&wait&all&n=${seats}`);
+  window.open(opened, "_blank", "noopener"); // noopener gives the tab its own process
+  return { room: "", opened };
 }
 
 const lockOf = (room: string) => `tabraft-room/${room}`;
 
-/** Reports whether this browser has a tab in a room. A tab on a busy computer can take seconds to
- * answer. So Web Locks are used if there are any. */
+/** Reports whether this browser has a tab in a room. It prefers Web Locks, because a tab on a busy computer can take
+ * seconds to reply. */
 async function isOpen(room: string): Promise<boolean> {
   if (navigator.locks) return (await navigator.locks.query()).held!.some(({ name }) => name === lockOf(room));
   const channel = openChannel();
@@ -72,7 +71,7 @@ async function isOpen(room: string): Promise<boolean> {
     };
     setTimeout(() => resolve(false), answerWithin);
   });
-  channel.postMessage({ room, sent: false } satisfies Word);
+  channel.postMessage({ room, sent: false } satisfies EditorMessage);
   try {
     return await answer;
   } finally {
@@ -80,32 +79,32 @@ async function isOpen(room: string): Promise<boolean> {
   }
 }
 
-/** Sends a program of the editor to a room. */
+/** Sends the editor's program to a room. */
 export async function sendProgram(program: ArrayBuffer, room: string): Promise<void> {
-  const [last] = await keptPrograms();
-  await keepProgram({
+  const [last] = await storedPrograms();
+  await storeProgram({
     number: Math.max(Date.now(), (last?.number ?? 0) + 1),
     bytes: await deflate(program),
     room,
     own: true,
   });
   const channel = openChannel();
-  channel.postMessage({ room, sent: true } satisfies Word);
+  channel.postMessage({ room, sent: true } satisfies EditorMessage);
   channel.close();
 }
 
-/** Calls fn when the editor sends a program to one of these rooms. The first one is the tab's own
- * room. From now on the editor sees that this tab is in it. */
+/** Calls fn when the editor sends a program to one of the rooms. It also marks this tab as open in the first of
+ * them. */
 export function awaitProgram(rooms: () => string[], fn: (program: Packed) => void): void {
   void navigator.locks?.request(lockOf(rooms()[0]!), { mode: "shared" }, () => new Promise(() => {})); // held until the tab closes
   const channel = openChannel();
-  channel.onmessage = async ({ data }: MessageEvent<Word>) => {
+  channel.onmessage = async ({ data }: MessageEvent<EditorMessage>) => {
     if (!rooms().includes(data.room)) return;
     if (!data.sent) {
       channel.postMessage("here");
       return;
     }
-    const program = (await keptPrograms()).find(({ own, room }) => own && room === data.room);
+    const program = (await storedPrograms()).find(({ own, room }) => own && room === data.room);
     if (program) fn(program);
   };
 }

@@ -2,18 +2,34 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import type { Raft, Seat } from "./api";
-import { newest, refusal } from "./labels";
+import { latestChange, refusal, status, withRoleName } from "./labels";
 
-test("a leader whose Start returns false hears that Start is not written yet, and others where to send", () => {
-  const seat = (term: number, leader: boolean) => ({ up: true, ageMs: 0, digest: { raft: { term, leader } } }) as Seat;
-  const seats = [seat(2, false), seat(1, true), seat(2, true)];
-  assert.match(refusal({ me: 2, seats }), /this server leads, as GetState says. Start is part B/);
-  assert.equal(refusal({ me: 0, seats }), "not accepted: S2 leads. Send it there");
-  assert.equal(refusal({ me: 0, seats: [seat(2, false)] }), "not accepted: no server leads");
+const seat = (term: number, leader: boolean, more = {}) =>
+  ({ up: true, ageMs: 0, digest: { raft: { term, leader, ...more } } }) as Seat;
+
+test("a rejected command is redirected only to a leader that can reach a majority", () => {
+  const seats = [seat(2, false), seat(2, false), seat(2, true)];
+  assert.match(refusal({ seats, cuts: [] }, 2), /although S2 is the leader. Start is part B/);
+  assert.equal(refusal({ seats, cuts: [] }, 0), "rejected: S2 is the leader. Send the command in its tab");
+  const cuts: [number, number][] = [
+    [0, 2],
+    [1, 2],
+  ];
+  assert.equal(refusal({ seats, cuts }, 0), "rejected: the majority has no leader yet");
+  assert.equal(refusal({ seats, cuts: [...cuts, [0, 1]] }, 0), "rejected: no server can reach a majority");
+  assert.match(refusal({ seats: [seat(2, false), seat(1, true), seat(2, true)], cuts: [] }, 0), /S2 is the leader/);
 });
 
-test("beside a server on the ring stands the end of a long value", () => {
-  const last = (key: string, value: string) => newest({ database: { keys: 1, latest: [{ key, value }] } } as Raft);
+test("roles have their names", () => {
+  const seats = [seat(1, true), seat(1, false), seat(1, false, { candidate: true })];
+  assert.deepEqual(seats.map(status), ["leader", "follower", "candidate"]);
+  const raft = seat(1, true, { variables: { role: "2", me: "2" } }).digest!.raft!;
+  assert.deepEqual(withRoleName(raft), { role: "leader (2)", me: "2" });
+});
+
+test("the ring shows the end of a long value", () => {
+  const last = (key: string, value: string) =>
+    latestChange({ database: { keys: 1, latest: [{ key, value }] } } as Raft);
   assert.deepEqual(
     [last("x", "12"), last("S0", "1 2 3 4 5 6"), last("my favourite", "green")],
     ["x = 12", "S0 = …3 4 5 6", "my favourite = …een"],

@@ -1,96 +1,92 @@
-// What a tab of a lab room says about its servers and their clients.
+// The texts of a lab room about servers and operations, and the syntax of its console.
 
 import { words } from "../../ui/console-syntax";
 import { duration } from "../../ui/labels";
-import type { Asked, Operation, Raft, RoomState, Seat } from "./api";
+import type { ClientRequest, Operation, Raft, Seat } from "./api";
+import { groupOf, type Network, raftOf, silentAfter } from "./quorum";
 
-/** A report that is older than this many milliseconds counts as old. */
-const oldAfter = 2000;
+/** The reason given for a server that the user has crashed. */
+export const crashedByUser = "you crashed it";
 
-/** The number of characters that a key and its value have beside a server on the ring. A longer value has at least
- * its last ones. */
+/** On the ring, a key and its value get shortPair characters, of which the value gets at least shortValue. */
 const shortPair = 11,
   shortValue = 4;
 
-/** Describes in few words what a server is doing. */
-export function standing(seat: Seat): string {
-  const digest = seat.digest,
-    raft = digest?.raft;
-  if (!seat.up) return digest ? "its tab is gone" : "no tab yet";
-  if (!raft) return digest?.trouble ? "stopped" : "starting";
-  if (seat.ageMs > oldAfter) return `silent for ${Math.round(seat.ageMs / 1000)} s`;
-  // GetState does not distinguish a candidate from a follower.
-  return raft.blocked ? "GetState does not return" : raft.leader ? "★ leader" : "does not lead";
+export function roleOf({ leader, candidate }: Raft): "leader" | "candidate" | "follower" {
+  return leader ? "leader" : candidate ? "candidate" : "follower";
 }
 
-/** Reports whether the link between two servers is cut. */
-export function isCut({ cuts }: Pick<RoomState, "cuts">, a: number, b: number): boolean {
-  return a !== b && (cuts ?? []).some((link) => link.includes(a) && link.includes(b));
+/** Describes a server in a few words. */
+export function status({ up, ageMs, digest }: Seat): string {
+  if (!up) return digest ? "tab closed" : "not started";
+  if (!digest?.raft) return digest?.trouble ? "crashed" : "starting";
+  if (ageMs > silentAfter) return `silent for ${Math.round(ageMs / 1000)} s`;
+  return digest.raft.blocked ? "GetState hangs" : roleOf(digest.raft);
 }
 
-/** Returns the server that leads, or -1. Of several, the one in the highest term counts. */
-export function leaderOf(seats: readonly Seat[] | null): number {
-  const terms = (seats ?? []).map(({ up, ageMs, digest }) =>
-    up && ageMs <= oldAfter && digest?.raft?.leader ? digest.raft.term : -1,
-  );
-  const newest = Math.max(...terms);
-  return newest < 0 ? -1 : terms.indexOf(newest);
+/** Returns a Raft's variables, with the name of its role added to a numeric variable called role or state. */
+export function withRoleName(raft: Raft): Record<string, string> {
+  const named = ([name, value]: [string, string]): [string, string] => [
+    name,
+    /^(role|state)$/i.test(name) && /^\d$/.test(value) ? `${roleOf(raft)} (${value})` : value,
+  ];
+  return Object.fromEntries(Object.entries(raft.variables ?? {}).map(named));
 }
 
-/** Says why Start has refused a command in this tab. */
-export function refusal({ me, seats }: Pick<RoomState, "me" | "seats">): string {
-  const leader = leaderOf(seats);
-  if (leader < 0) return "not accepted: no server leads";
-  if (leader === me)
-    return "Start returned false, but this server leads, as GetState says. Start is part B of the lab: it adds the command to the log and returns true";
-  return `not accepted: S${leader} leads. Send it there`;
+/** Explains why Start at a server has rejected a command. */
+export function refusal(network: Network, seat: number): string {
+  if (raftOf(network, seat)?.leader)
+    return `Start returned false although S${seat} is the leader. Start is part B of the lab: it must append the command and return true`;
+  const { leader, available } = groupOf(network);
+  if (leader >= 0) return `rejected: S${leader} is the leader. Send the command in its tab`;
+  return available ? "rejected: the majority has no leader yet" : "rejected: no server can reach a majority";
 }
 
-/** What clients of a database can ask, by name, and those of a service with shards. */
+/** The syntax of each console command, for a database and for a sharded one. */
 const forms = { put: "put KEY VALUE", append: "append KEY VALUE", get: "get KEY" };
 const shardForms = { ...forms, join: "join GROUP", leave: "leave GROUP", move: "move SHARD GROUP" };
 
 const meanings: Record<keyof typeof shardForms, string> = {
   put: "writes a key",
-  append: "adds text to its value",
-  get: "reads it",
-  join: "gives shards to a group of this room",
-  leave: "takes them from it, so that all its tabs can close",
-  move: "moves one of the twelve shards",
+  append: "appends to the value of a key",
+  get: "reads a key",
+  join: "moves some shards to a group",
+  leave: "moves all shards away from a group",
+  move: "moves one shard",
 };
 
-/** Lists what the console can do in a room with a database. */
-export function helpWords(sharded: boolean): string {
+/** Lists the console's commands in a room with a database. */
+export function helpText(sharded: boolean): string {
   return Object.entries(sharded ? shardForms : forms)
     .map(([kind, form]) => `${form}: ${meanings[kind as keyof typeof shardForms]}`)
     .join("\n");
 }
 
-/** Reads a line for the student's Clerk or, with shards, also for the controller. */
-export function parseAsked(line: string, sharded = false): Asked {
+/** Parses a console line into a request for the student's Clerk or controller. */
+export function parseRequest(line: string, sharded = false): ClientRequest {
   const [first = "", ...rest] = words(line).map(({ text }) => text),
     kind = first.normalize("NFKC").toLowerCase();
   const known: Partial<Record<string, string>> = sharded ? shardForms : forms;
   const form = known[kind],
     all = Object.values(known);
-  if (!form) throw new Error(`write ${all.slice(0, -1).join(", ")} or ${all.at(-1)}`);
+  if (!form) throw new Error(`usage: ${all.slice(0, -1).join(", ")} or ${all.at(-1)}`);
   const [key, value = ""] = rest,
     want = form.split(" ").length - 1;
   if (!key || rest.length !== want) {
     const advice = rest.length > want && want === 2 && kind !== "move" ? " (put quotes around text with spaces)" : "";
-    throw new Error(`write ${form}${advice}`);
+    throw new Error(`usage: ${form}${advice}`);
   }
-  return { kind: kind as Asked["kind"], key, value };
+  return { kind: kind as ClientRequest["kind"], key, value };
 }
 
 /** Describes an operation: "append x 2". */
-export function operationWords({ kind, key, value, done, failed }: Operation): string {
+export function formatOperation({ kind, key, value, done, failed }: Operation): string {
   if (kind !== "get") return `${kind} ${key} ${value}`.trim();
   return done && !failed ? `get ${key}: ${value === "" ? "nothing" : value}` : `get ${key}`;
 }
 
-/** Answers a line of the console. */
-export function answerWords(op: Operation): string {
+/** Formats the console's reply to a completed operation. */
+export function formatReply(op: Operation): string {
   const { kind, key, value, by, waitedMs } = op;
   const did = {
     put: `${key} = ${JSON.stringify(value)}`,
@@ -98,26 +94,25 @@ export function answerWords(op: Operation): string {
     get: value === "" ? `${key} is empty` : `${key} = ${JSON.stringify(value)}`,
     join: `group ${key} has joined`,
     leave: `group ${key} has left`,
-    move: `shard ${key} is in group ${value}`,
+    move: `shard ${key} moved to group ${value}`,
   }[kind];
   return `${did}  ·  ${duration(waitedMs).replace(" ", "\u00a0")}${by < 0 ? "" : `, from S${by}`}`;
 }
 
-/** Says what is wrong with a value to which one client has appended the numbers from 1 to n, or returns "". */
-export function lostWords(key: string, value: string, n: number): string {
+/** Checks a value to which the numbers 1 to n were appended. Returns the error, or "". */
+export function checkAppends(key: string, value: string, n: number): string {
   const there = value.split(" ");
   for (let i = 1; i <= n; i++) {
     const times = there.filter((text) => text === String(i)).length;
-    if (times === 0)
-      return `The database has lost a write: the client was told that ${i} is in ${key}, and it is not there any more.`;
+    if (times === 0) return `The database lost a write: appending ${i} to ${key} succeeded, but ${i} is missing.`;
     if (times > 1)
-      return `The database has carried out a write twice: ${i} is in ${key} ${times} times, and was written once.`;
+      return `The database applied a duplicate: ${i} was appended to ${key} once, but appears ${times} times.`;
   }
   return "";
 }
 
-/** Describes what a server has carried out last: the keys that changed, or the commands. */
-export function holds({ database, recent }: Raft): string {
+/** Lists a server's most recently changed keys or, for a bare Raft, its most recently applied commands. */
+export function contents({ database, recent }: Raft): string {
   if (!database) return (recent ?? []).map(({ index, text }) => `${index}: ${text}`).join("   ");
   const latest = database.latest ?? [],
     more = database.keys - latest.length;
@@ -126,8 +121,8 @@ export function holds({ database, recent }: Raft): string {
   );
 }
 
-/** The same in a few words. Of a long value it has the end, where text is appended. */
-export function newest({ database, index }: Raft): string {
+/** Summarizes a server's latest change for the ring. A long value keeps its end, where text is appended. */
+export function latestChange({ database, index }: Raft): string {
   const [pair] = database?.latest ?? [];
   if (!pair) return database ? "" : `applied ${index}`;
   const { key, value } = pair,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
-import type { Asked, Operation, RoomState, Seat, ToProgram } from "./api";
+import type { ClientRequest, Configuration, Operation, RoomState, Seat, ToProgram } from "./api";
 import { RoomModel, type Parts } from "./model";
 
 const seat = (term: number, leader: boolean, operations?: Partial<Operation>[], ageMs = 0) =>
@@ -15,6 +15,8 @@ const seat = (term: number, leader: boolean, operations?: Partial<Operation>[], 
     },
   }) as unknown as Seat;
 
+const vacant: Seat = { up: false, ageMs: 0, digest: null };
+
 /** A room whose state has these seats. Its server answers as given. */
 function begin(
   seats: Seat[],
@@ -25,19 +27,22 @@ function begin(
     runs: true,
     canRun: true,
     why: { line: "", text: "" },
-    stop: () => {},
+    crash: () => {},
+    start: async () => {},
     ask: async (word: string, command = "") => answer(word, command),
   };
   const model = new RoomModel({
     server,
-    tell: (asked) => told.push(asked),
-    coming: "",
+    extras: new Map(),
+    openTab: () => {},
+    send: (message) => told.push(message),
+    loading: "",
     signaling: true,
     webRTC: true,
     ...parts,
   });
   const learn = (news: Partial<RoomState> = {}) =>
-    model.learn({
+    model.update({
       me: 0,
       seats,
       cuts: [],
@@ -54,29 +59,122 @@ function begin(
   return { model, told, learn, server };
 }
 
-test("one button cuts the leader of the highest term off, and then mends every link", () => {
+test("the advice follows a leader that is cut off, until the network is healed", () => {
   const { model, told, learn } = begin([seat(2, true), seat(3, false), seat(3, true)]);
-  model.cutLeaderOrMend();
+  model.advice.action!.run();
   assert.deepEqual(told.splice(0), [
     ["cut", 2, 0, true],
     ["cut", 2, 1, true],
   ]);
-  assert.match(model.notice.text, /^Links are cut: S2 is alone, .* elect another leader\.$/); // before the others have done it
-  learn({
-    cuts: [
-      [0, 2],
-      [1, 2],
-    ],
-    seats: [seat(4, true), seat(4, false), seat(3, true)],
-  });
-  assert.match(model.notice.text, /^Links are cut: S2 is alone, .* S0 leads the others\.$/);
-  model.cutLeaderOrMend();
+  const cuts = model.state!.cuts;
+  learn({ cuts, seats: [seat(3, false), seat(3, false), seat(3, true)] });
+  assert.equal(
+    model.advice.text,
+    "S2 is cut off. The majority has no leader yet. S2 can still act as leader, but cannot commit.",
+  );
+  learn({ cuts, seats: [seat(4, true), seat(4, false), seat(3, true)] });
+  assert.match(model.advice.text, /^S2 is cut off. S0 leads the majority in term 4\./);
+  model.advice.action!.run();
   assert.deepEqual(told.splice(0), [
-    ["cut", 0, 2, false],
-    ["cut", 1, 2, false],
+    ["cut", 2, 0, false],
+    ["cut", 2, 1, false],
   ]);
-  model.toggle(2, 0);
-  assert.deepEqual(told, [["cut", 2, 0, true]]); // the page knows at once that all are mended
+  model.toggleLink(2, 0);
+  assert.deepEqual(told, [["cut", 2, 0, true]]);
+});
+
+test("the advice asks for exactly as many servers as a majority needs", () => {
+  for (const [size, running, missing] of [
+    [3, 1, 1],
+    [4, 2, 1],
+    [5, 1, 2],
+    [5, 2, 1],
+    [7, 1, 3],
+    [3, 2, 0],
+    [5, 3, 0],
+  ] as const) {
+    const { advice } = begin(Array.from({ length: size }, (_, n) => (n < running ? seat(1, false) : vacant))).model;
+    assert.match(advice.text, missing > 0 ? new RegExp(`needs ${missing} more for a majority`) : /which is enough/);
+    assert.equal(advice.action?.label, `Open a tab for S${running}`);
+  }
+});
+
+test("rising terms are explained, with and without a fault", () => {
+  const candidate = seat(9, false);
+  candidate.digest!.raft!.candidate = true;
+  assert.match(begin([candidate, vacant, vacant]).model.advice.text, /term rises because S0 cannot win an election/);
+  const { model, learn } = begin([seat(1, true), seat(1, false), seat(1, false)]);
+  const unstable = [2, 3, 4, 5].map((term) => {
+    learn({ seats: [seat(term, true), seat(term, false), seat(term, false)] });
+    return model.advice.text.includes("Terms keep rising");
+  });
+  assert.deepEqual(unstable, [false, false, false, true]);
+});
+
+/** The seats of two groups of three. running lists the servers that run, and second the shards of group 2. */
+function sharded(running: number[], second: number[], next?: Configuration): Seat[] {
+  const shards = Array.from({ length: 12 }, (_, n) => (second.includes(n) ? 2 : 1));
+  const now = { number: 1, shards, joined: second.length > 0 ? [1, 2] : [1] };
+  return [0, 1, 2, 3, 4, 5].map((n) => {
+    const one = seat(1, n % 3 === 1, []),
+      latest = shards.map((_, shard) => ({ key: `k${shard}`, value: `of ${n}` }));
+    one.digest!.raft!.database!.shards = {
+      groups: [
+        [0, 1, 2],
+        [3, 4, 5],
+      ],
+      keys: [],
+      latest,
+      ...(n === 0 && { now, next: next ?? null }),
+    };
+    return running.includes(n) ? one : { ...one, digest: { ...one.digest!, raft: null, trouble: "you crashed it" } };
+  });
+}
+const everyone = [0, 1, 2, 3, 4, 5];
+
+test("only the shards of a group without a majority are unavailable", () => {
+  const { model, learn } = begin(sharded([0, 1, 2, 4], [0, 1, 2, 7]));
+  const blocked = () => model.sharding!.shards.filter(({ blockedBy }) => blockedBy).map(({ number }) => number);
+  assert.deepEqual(blocked(), [0, 1, 2, 7]);
+  assert.deepEqual(
+    [7, 8].map((n) => model.sharding!.shards[n]!.latest?.value),
+    ["of 4", "of 1"],
+  );
+  assert.match(
+    model.advice.text,
+    /^Group 2 has 1 of 3 servers running and needs 1 more for a majority. Shards 0, 1, 2 and 7 are unavailable\..* Restart S3 in/,
+  );
+  learn({
+    seats: sharded(everyone, [5]),
+    cuts: [
+      [3, 4],
+      [3, 5],
+      [4, 5],
+    ],
+  });
+  assert.match(model.advice.text, /^Group 2 is partitioned, and no side has a majority. Shard 5 is unavailable/);
+  const next = { number: 2, shards: Array.from({ length: 12 }, (_, n) => (n === 3 ? 2 : 1)), joined: [1, 2] };
+  learn({ seats: sharded([0, 1, 2, 3, 4], [], next) });
+  assert.deepEqual([blocked(), model.sharding!.shards[3]!.to], [[], 2]);
+  learn({ seats: sharded([0, 1, 2, 3], [], next) });
+  assert.deepEqual(blocked(), [3]);
+});
+
+test("the shards stay on the page while S0, which stores the configuration, is down", () => {
+  const { model, learn, server } = begin(sharded(everyone, []));
+  assert.equal(model.advice.action?.label, "Add group 2");
+  learn({ seats: sharded(everyone, [1]) });
+  assert.equal(model.advice.action?.label, "Start writing");
+  Object.assign(server, { runs: false, why: { line: "you crashed it", text: "" } });
+  learn({ seats: sharded([1, 2, 3, 4, 5], [1]) });
+  assert.match(model.advice.text, /which is enough.* S0 also stores the configuration/);
+  assert.deepEqual([model.sharding!.shards.length, model.advice.action?.label], [12, "Restart S0"]);
+});
+
+test("the console sends a command to the leader if this tab runs it", async () => {
+  const { server } = begin([], { answer: () => "index 1, term 1" });
+  const { model } = begin([seat(1, false), seat(1, true), seat(1, false)], { extras: new Map([[1, server]]) });
+  assert.equal(await model.execute("hello"), "index 1, term 1, at S1");
 });
 
 test("the operations of all clients stand in the order in which they began, after those that wait", () => {
@@ -101,21 +199,21 @@ test("the console asks the student's Clerk, or Start of a Raft alone", async () 
   const asked: string[] = [];
   const answer = (word: string, command: string) => {
     asked.push(`${word} ${command}`);
-    return word === "start" ? "" : JSON.stringify({ ...(JSON.parse(command) as Asked), by: 1, waitedMs: 31 });
+    return word === "start" ? "" : JSON.stringify({ ...(JSON.parse(command) as ClientRequest), by: 1, waitedMs: 31 });
   };
   const { model } = begin([seat(1, false, [])], { answer });
-  assert.equal(await model.carryOut('put x "a b"'), 'x = "a b"  ·  31\u00a0ms, from S1');
+  assert.equal(await model.execute('put x "a b"'), 'x = "a b"  ·  31\u00a0ms, from S1');
   assert.deepEqual(asked, ['ask {"kind":"put","key":"x","value":"a b"}']);
   for (const [line, why] of [
-    ["put x", /write put KEY VALUE$/],
+    ["put x", /usage: put KEY VALUE$/],
     ["put x a b", /quotes/],
     ["get", /get KEY/],
     ["delete x", /put KEY VALUE, append KEY VALUE or get KEY/],
   ] as const) {
-    await assert.rejects(model.carryOut(line), why);
+    await assert.rejects(model.execute(line), why);
   }
   const alone = begin([seat(1, false), seat(1, true)], { answer });
-  await assert.rejects(alone.model.carryOut("put x 1"), /not accepted: S1 leads. Send it there/);
+  await assert.rejects(alone.model.execute("put x 1"), /rejected: S1 is the leader/);
   assert.equal(asked.at(-1), "start put x 1");
 });
 
@@ -132,30 +230,27 @@ test("with shards the console also changes the configuration", async () => {
     };
   }
   const { model } = begin(seats, {
-    answer: (_, command) => JSON.stringify({ ...(JSON.parse(command) as Asked), by: -1, waitedMs: 200 }),
+    answer: (_, command) => JSON.stringify({ ...(JSON.parse(command) as ClientRequest), by: -1, waitedMs: 200 }),
   });
-  assert.equal(await model.carryOut("move 7 2"), "shard 7 is in group 2  ·  200\u00a0ms");
-  assert.equal(await model.carryOut("leave 1"), "group 1 has left  ·  200\u00a0ms");
-  assert.match(
-    await model.carryOut("help"),
-    /^put KEY VALUE: writes a key\n.*\nmove SHARD GROUP: moves one of the twelve shards$/s,
-  );
+  assert.equal(await model.execute("move 7 2"), "shard 7 moved to group 2  ·  200\u00a0ms");
+  assert.equal(await model.execute("leave 1"), "group 1 has left  ·  200\u00a0ms");
+  assert.match(await model.execute("help"), /^put KEY VALUE: writes a key\n.*\nmove SHARD GROUP: moves one shard$/s);
   const refused = [
-    ["join 2", /group 2 has 1 of 3 servers: open 2 more tabs/],
-    ["move 7", /write move SHARD GROUP$/],
+    ["join 2", /group 2 has no majority: start 1 more of its servers/],
+    ["move 7", /usage: move SHARD GROUP$/],
     ["split 1", /join GROUP, leave GROUP or move SHARD GROUP$/],
   ] as const;
   for (const [line, why] of refused) {
-    await assert.rejects(model.carryOut(line), why);
+    await assert.rejects(model.execute(line), why);
   }
 });
 
-test("a client that writes on and on appends to its own key until it is stopped or its server ends", async () => {
+test("the continuous writer appends to its own key until it is stopped or its server ends", async () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   const values: string[] = [];
   const { model } = begin([seat(1, true, [])], {
     answer: (_, command) => {
-      const { kind, key, value } = JSON.parse(command) as Asked;
+      const { kind, key, value } = JSON.parse(command) as ClientRequest;
       values.push(`${kind} ${key}${value}`);
       if (values.length === 5) throw new Error("the server has ended");
       return command;
@@ -167,57 +262,56 @@ test("a client that writes on and on appends to its own key until it is stopped 
     mock.timers.tick(1000);
     await settle();
   };
-  const first = model.writeOnAndOn();
+  const first = model.toggleWriting();
   await pass();
-  void model.writeOnAndOn(); // stops it
+  void model.toggleWriting(); // stops it
   await pass();
   await first;
   assert.deepEqual([values, model.writing], [["put S01", "append S0 2"], false]);
-  const second = model.writeOnAndOn();
+  const second = model.toggleWriting();
   for (let i = 0; i < 3; i++) await pass();
   await second;
   assert.deepEqual([values.length, model.writing], [5, false]);
   mock.timers.reset();
 });
 
-test("a client that writes on and on says if one of its writes is lost or there twice", async () => {
+test("the continuous writer says if one of its writes is lost or there twice", async () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   for (const [value, said] of [
-    ["1 2 3 4 5 6 7 8 9 10", /^All 1 servers/],
-    ["1 2 3 4 5 6 8 9 10", /lost a write: .* 7 is in S0,/],
-    ["1 2 3 3 4 5 6 7 8 9 10", /twice: 3 is in S0 2 times/],
+    ["1 2 3 4 5 6 7 8 9 10", /^S0 is the leader/],
+    ["1 2 3 4 5 6 8 9 10", /lost a write: appending 7 to S0/],
+    ["1 2 3 3 4 5 6 7 8 9 10", /duplicate: 3 was appended to S0 once, but appears 2 times/],
   ] as const) {
     const { model } = begin([seat(1, true, [])], {
-      answer: (_, command) => JSON.stringify({ ...(JSON.parse(command) as Asked), value }),
+      answer: (_, command) => JSON.stringify({ ...(JSON.parse(command) as ClientRequest), value }),
     });
-    const writes = model.writeOnAndOn();
+    const writes = model.toggleWriting();
     for (let i = 0; i < 11; i++) {
       await new Promise((resolve) => setImmediate(resolve));
       mock.timers.tick(1000);
     }
-    void model.writeOnAndOn(); // stops it
+    void model.toggleWriting(); // stops it
     await new Promise((resolve) => setImmediate(resolve));
     mock.timers.tick(1000);
     await writes;
-    assert.match(model.notice.text, said);
+    assert.match(model.advice.text, said);
   }
   mock.timers.reset();
 });
 
-test("the notice says what people can do", () => {
-  const { model, learn, server } = begin([seat(1, true), { up: false, ageMs: 0, digest: null }]);
-  assert.match(model.notice.text, /^1 of 2 servers are here. Open one more tab\.$/);
-  learn({ problem: "servers 0 and 1 both lead in term 1" });
-  assert.deepEqual([model.notice.text, model.notice.failed], ["servers 0 and 1 both lead in term 1", true]);
-  server.runs = false;
-  server.why = { line: "you crashed it", text: "" };
-  assert.match(model.notice.text, /S0 has stopped: you crashed it\. After a restart/);
-  learn({ ended: "all seats are taken" });
-  assert.match(model.notice.text, /not in the room: all seats are taken/);
-  model.learn({ text: "Reload the tab.", details: "", failed: true });
-  assert.equal(model.notice.text, "Reload the tab.");
-  assert.match(
-    begin([seat(1, true), { up: false, ageMs: 0, digest: null }], { signaling: false }).model.notice.text,
-    /no signaling server/,
+test("errors take precedence over advice", () => {
+  const { model, learn, server } = begin([seat(1, true), vacant], { signaling: false });
+  assert.match(model.advice.text, /needs 1 more .* no signaling server/);
+  learn({ problem: "S0 and S1 are both leader in term 1" });
+  assert.deepEqual([model.advice.text, model.advice.tone], ["S0 and S1 are both leader in term 1", "failed"]);
+  Object.assign(server, { runs: false, why: { line: "panic: index out of range", text: "" } });
+  assert.deepEqual(
+    [model.advice.text, model.advice.action?.label],
+    ["S0 has stopped: panic: index out of range.", "Restart S0"],
   );
+  learn({ ended: "it is full" });
+  assert.match(model.advice.text, /could not join the room: it is full/);
+  model.update({ text: "Reload the tab.", tone: "failed" });
+  assert.equal(model.advice.text, "Reload the tab.");
+  assert.equal(model.sharding, undefined);
 });

@@ -1,91 +1,121 @@
-// The model of a tab of a lab room: what is known of the room's servers and clients, and what people ask of
-// them. The page shows it (room-page.ts), and calls it when people press something. It touches no element.
+// The model of a lab room's tab: the state of the room's servers and clients, and the actions that a user can take. It
+// does not touch the DOM.
 
 import { Emitter } from "../../ui/emitter";
-import { count } from "../../ui/labels";
+import { type Advice, advise } from "./advice";
 import type { Operation, RoomState, Seat, ToProgram } from "./api";
+import { checkAppends, formatReply, helpText, parseRequest, refusal } from "./labels";
+import { type Group, groupOf, isCut, raftOf } from "./quorum";
 import type { RoomServer } from "./server";
-import { missingTabs, shardingOf, shardNotice, whyStuck, type Sharding } from "./sharding";
-import { answerWords, helpWords, isCut, leaderOf, lostWords, parseAsked, refusal } from "./labels";
+import { type Sharding, shardingOf } from "./sharding";
 
-/** What the room's page says above all else: a line, and perhaps details. waits is true if keys wait. */
-export interface Notice {
-  text: string;
-  details: string;
-  failed: boolean;
-  waits?: boolean;
-}
-
-/** An operation of the client in a tab. */
+/** An operation, with the seat of the client that issued it. */
 export interface ClientOperation extends Operation {
   client: number;
 }
 
-/** What the model needs of the page. */
+export type LocalServer = Pick<RoomServer, "runs" | "canRun" | "why" | "ask" | "crash" | "start">;
+
+/** The model's dependencies on the page. */
 export interface Parts {
-  /** The server in this tab. */
-  server: Pick<RoomServer, "runs" | "canRun" | "why" | "ask" | "stop">;
+  /** This tab's own server, and the others that it runs, by seat. */
+  server: LocalServer;
+  extras: ReadonlyMap<number, LocalServer>;
+  /** Runs another server in this tab. Only a host tab has this function. */
+  startExtra?(seat: number): void;
+  /** Opens a tab that takes over a server. */
+  openTab(seat: number): void;
   /** Sends a message to the room's program. */
-  tell(asked: ToProgram): void;
-  /** Says from where a program is about to come; "" if none is. */
-  coming: string;
-  /** The site's signaling server and the browser's WebRTC connect tabs of several browsers. */
+  send(message: ToProgram): void;
+  /** The text to show while the student's program is on its way, or "" if none is expected. */
+  loading: string;
+  /** Tabs of different browsers can connect only if the site has a signaling server and the browser has WebRTC. */
   signaling: boolean;
   webRTC: boolean;
 }
 
-/** The number of operations that are shown. */
-const operationsShown = 6;
-/** A client that writes on and on pauses between two writes, in milliseconds. It stops after so many, since
- * people leave tabs open. */
-const pause = 250;
-const mostWrites = 200;
-/** After so many writes it reads what it has written. */
+const operationsShown = 5;
+/** The continuous writer pauses for this many milliseconds between two writes to a key. With shards it writes twelve
+ * keys, and pauses longer so that the load does not delay heartbeats. */
+const pause = { plain: 250, sharded: 1200 };
+/** The writer stops after this many writes to a key, because people leave tabs open. */
+const maxWrites = 200;
+/** The writer reads its key back after every so many writes. */
 const readEvery = 10;
+/** A fault-free cluster counts as unstable if the term rises this often within this many milliseconds. */
+const churn = { terms: 4, within: 20_000 };
+
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 export class RoomModel {
-  /** The latest state of the room. */
   state: RoomState | undefined;
-  /** True while this tab's client writes on and on. */
-  writing = false;
-  /** What this client has found wrong with its own writes, or "". */
+  /** The groups and their shards, or undefined if the room has no shards. */
+  sharding: Sharding | undefined;
+  groups: readonly Group[] = [];
+  /** The lost or duplicated write that the continuous writer has detected, or "". */
   lost = "";
   readonly changed = new Emitter();
-  /** Takes the place of what is known of the room. */
-  #notice: Notice | undefined;
+  /** Emitted with a line that the console should run as if the user had typed it. */
+  readonly entered = new Emitter<string>();
+  /** Shown while there is no state. */
+  #status: Advice = { text: "Joining the room…" };
+  /** Identifies the current run of the continuous writer. */
+  #writer: object | undefined;
+  /** For each group, its highest term and the times at which the term rose while there was no fault. */
+  #terms: { term: number; rose: number[] }[] = [];
 
   constructor(readonly parts: Parts) {}
 
   get seats(): readonly Seat[] {
     return this.state?.seats ?? [];
   }
-  /** What the tab on this seat reports about itself. */
+  /** The report of this tab's own server. */
   get own(): Seat["digest"] {
     return this.seats[this.state?.me ?? -1]?.digest ?? null;
   }
-  get leader(): number {
-    return leaderOf(this.seats);
-  }
-  /** True if a database is on the room's Raft. */
   get hasDatabase(): boolean {
     return this.seats.some(({ up, digest }) => up && digest?.raft?.database);
-  }
-  /** The groups and their shards, or undefined if the database has none. */
-  get sharding(): Sharding | undefined {
-    return shardingOf(this.state);
   }
   get isCut(): boolean {
     return (this.state?.cuts ?? []).length > 0;
   }
+  get writing(): boolean {
+    return this.#writer !== undefined;
+  }
+  /** True if elections keep happening although no server is down or cut off. */
+  get unstable(): boolean {
+    return this.#terms.some(({ rose }) => rose.length >= churn.terms);
+  }
+  get advice(): Advice {
+    return this.state ? advise(this, this.state) : this.#status;
+  }
 
-  /** Takes a new state, or a notice in its place. */
-  learn(news: RoomState | Notice): void {
-    if ("text" in news) [this.#notice, this.state] = [news, undefined];
-    else [this.#notice, this.state] = [undefined, news];
+  /** Returns the server on a seat, if it belongs to this tab. */
+  local(seat: number): LocalServer | undefined {
+    return seat === this.state?.me ? this.parts.server : this.parts.extras.get(seat);
+  }
+  get localSeats(): number[] {
+    return [...this.seats.keys()].filter((seat) => this.local(seat));
+  }
+
+  /** Takes the latest state of the room, or an error that replaces it. */
+  update(news: RoomState | Advice): void {
+    if ("text" in news) [this.#status, this.state] = [news, undefined];
+    else this.state = news;
+    const { state } = this;
+    this.sharding = shardingOf(state, this.sharding?.configuration);
+    this.groups = this.sharding?.groups ?? (state ? [groupOf(state)] : []);
+    this.#terms = this.groups.map(({ seats, running }, i) => {
+      const term = Math.max(0, ...running.map((seat) => raftOf(state!, seat)!.term)),
+        before = this.#terms[i];
+      if (!before || this.isCut || running.length < seats.length) return { term, rose: [] };
+      const rose = before.rose.filter((at) => Date.now() - at < churn.within);
+      return { term, rose: term > before.term ? [...rose, Date.now()] : rose };
+    });
     this.changed.emit();
   }
 
-  /** The last operations of all clients, the newest first. Those that wait come before the others. */
+  /** The latest operations of all clients: pending ones first, then the newest. */
   get operations(): ClientOperation[] {
     return this.seats
       .flatMap(({ up, ageMs, digest }, client) =>
@@ -100,156 +130,105 @@ export class RoomModel {
       .slice(0, operationsShown);
   }
 
-  /** Carries out a line of the console: an operation of the student's Clerk or, without a database, a command
-   * for Start. */
-  async carryOut(line: string): Promise<string> {
-    if (this.hasDatabase && /^(help|\?)$/i.test(line)) return helpWords(this.sharding !== undefined);
-    if (this.hasDatabase) return answerWords(await this.ask(line));
-    const accepted = await this.parts.server.ask("start", line);
-    if (!accepted) throw new Error(refusal(this.state!));
-    return accepted;
+  /** Runs a line of the console: an operation of the student's Clerk or, for a bare Raft, a command for Start. */
+  async execute(line: string): Promise<string> {
+    if (this.hasDatabase && /^(help|\?)$/i.test(line)) return helpText(this.sharding !== undefined);
+    if (this.hasDatabase) return formatReply(await this.ask(line));
+    const state = this.state!,
+      { leader, isolated } = this.groups[0]!,
+      seat = this.local(leader) ? leader : this.#clientSeat;
+    const accepted = await this.local(seat)!.ask("start", line);
+    if (!accepted) throw new Error(refusal(state, seat));
+    return `${accepted}, at S${seat}${isolated.includes(seat) ? ", which cannot commit it without a majority" : ""}`;
   }
 
-  /** Lets the student's Clerk carry out "put x 1", "append x 2" or "get x". */
-  async ask(line: string): Promise<Operation> {
-    const asked = parseAsked(line, this.sharding !== undefined),
-      { kind, key } = asked;
-    const group = kind === "join" ? this.sharding?.groups[Number(key) - 1] : undefined;
-    if (group && !group.works) {
-      const missing = missingTabs(group),
-        advice = missing > 0 ? `: open ${count(missing, "more tab")} first` : "";
-      throw new Error(`${whyStuck(group)}${advice}`);
-    }
-    return JSON.parse(await this.parts.server.ask("ask", JSON.stringify(asked))) as Operation;
+  /** The seat whose client the console uses: this tab's own, unless another of its servers is better connected. */
+  get #clientSeat(): number {
+    const { me, cuts } = this.state!,
+      cutsAt = (seat: number) => (cuts ?? []).filter((link) => link.includes(seat)).length;
+    const running = [me, ...this.localSeats].filter((seat) => this.local(seat)?.runs);
+    return running.sort((a, b) => cutsAt(a) - cutsAt(b))[0] ?? me;
   }
 
-  /** Cuts a link between two servers, or mends it. */
-  toggle(a: number, b: number): void {
-    this.parts.tell(["cut", a, b, !isCut(this.state!, a, b)]);
-  }
-
-  /** Cuts the leader off from all other servers. If anything is cut, mends everything instead. The page shows it at
-   * once, although it takes the other tabs a moment. */
-  cutLeaderOrMend(): void {
-    const { state, leader } = this,
-      mended = state?.cuts ?? [];
-    if (!state || (mended.length === 0 && leader < 0)) return;
-    const cuts =
-      mended.length > 0
-        ? []
-        : this.seats.flatMap((_, other): [number, number][] => (other === leader ? [] : [[leader, other]]));
-    for (const [a, b] of mended) this.parts.tell(["cut", a, b, false]);
-    for (const [a, b] of cuts) this.parts.tell(["cut", a, b, true]);
-    this.learn({ ...state, cuts });
-  }
-
-  /** Starts or stops a client that appends one number after another to a key of its own. So everybody sees
-   * whether a number is missing, or there twice. With shards it counts in each of them at the same time: those of a
-   * group that has lost its majority stand still. */
-  async writeOnAndOn(): Promise<void> {
-    this.writing = !this.writing;
-    if (this.writing) this.lost = "";
-    this.changed.emit();
-    const shards = this.own?.raft?.database?.shards;
-    await (shards ? Promise.all(shards.keys.map((key) => this.#count(key))) : this.#append(`S${this.state?.me}`));
-    this.writing = false;
-    this.changed.emit();
-  }
-
-  /** Writes 1, 2, 3, … to a key, one after another. */
-  async #count(key: string): Promise<void> {
-    try {
-      for (let n = 1; this.writing && n <= mostWrites; n++) {
-        await this.ask(`put ${key} ${n}`);
-        if (n % readEvery === 0) {
-          const { value } = await this.ask(`get ${key}`),
-            is = value || "not there";
-          if (value !== String(n)) {
-            this.lost ||= `The database has lost a write: the client was told that ${key} is ${n}, and it is ${is}.`;
-          }
-        }
-        await new Promise((resolve) => setTimeout(resolve, pause));
-      }
-    } catch {
-      // the list of operations says why
-    }
-  }
-
-  /** Appends 1, 2, 3, … to a key. */
-  async #append(key: string): Promise<void> {
-    try {
-      for (let n = 1; this.writing && n <= mostWrites; n++) {
-        await this.ask(n === 1 ? `put ${key} 1` : `append ${key} " ${n}"`);
-        if (n % readEvery === 0) this.lost ||= lostWords(key, (await this.ask(`get ${key}`)).value, n);
-        await new Promise((resolve) => setTimeout(resolve, pause));
-      }
-    } catch {
-      // the list of operations says why
-    }
-  }
-
-  /** The state of the room, or what is wrong and what people can do. */
-  get notice(): Notice {
-    const {
-        state,
-        seats,
-        parts: { server, coming },
-      } = this,
-      { own } = this;
-    const good = (text: string, details = ""): Notice => ({ text, details, failed: false }),
-      bad = (text: string, details = ""): Notice => ({ text, details, failed: true });
-    if (!state) return this.#notice ?? good("Entering the room…");
-    if (state.ended) return bad(`This tab is not in the room: ${state.ended}.`);
-    if (!server.canRun && state.arrived > 0)
-      return good(`The program of this room is coming from another tab: ${Math.round(100 * state.arrived)} %.`);
-    if (!server.why.line && !server.runs && own?.program.number) return good("Starting your program…");
-    if (!server.canRun && !server.why.line) {
-      return good(
-        coming || "This room has no Raft yet. Press Run it in tabs in the editor, or open a tab that has it.",
+  /** Runs an operation such as "put x 1" through the student's Clerk at a server. */
+  async ask(line: string, server = this.local(this.#clientSeat)!): Promise<Operation> {
+    const request = parseRequest(line, this.sharding !== undefined);
+    const group = request.kind === "join" ? this.sharding?.groups[Number(request.key) - 1] : undefined;
+    if (group && !group.available) {
+      const missing = group.majority - group.running.length;
+      throw new Error(
+        `group ${group.number} has no majority: ${missing > 0 ? `start ${missing} more of its servers` : "heal the network"} first`,
       );
     }
-    if (!server.runs)
-      return bad(
-        `S${state.me} has stopped: ${server.why.line}. After a restart it has what it had saved, and nothing else.`,
-        server.why.text,
-      );
-    const complaints = (own?.raft?.complaints ?? []).join("\n");
-    if (state.problem || this.lost) return bad(state.problem || this.lost, complaints);
-    const { sharding } = this;
-    if (sharding) {
-      return { ...good(shardNotice(sharding), complaints), waits: sharding.shards.some(({ waits }) => waits) };
-    }
-    const missing = seats.filter((seat) => !seat.up).length;
-    if (missing > 0)
-      return good(
-        `${seats.length - missing} of ${seats.length} servers are here. Open ${missing === 1 ? "one more tab" : `${missing} more tabs`}.${this.#away(state)}`,
-        complaints,
-      );
-    const all = [...seats.keys()],
-      alone = all.find((n) => all.every((other) => n === other || isCut(state, n, other))),
-      { leader } = this;
-    if (alone !== undefined && seats.length > 2) {
-      return good(
-        `Links are cut: S${alone} is alone, and commits nothing. ${leader === alone || leader < 0 ? "The others soon miss its heartbeats, and elect another leader." : `S${leader} leads the others.`}`,
-        complaints,
-      );
-    }
-    if (this.isCut)
-      return good(
-        "Links are cut. A server that reaches no majority cannot commit anything until they are mended.",
-        complaints,
-      );
-    return good(
-      `All ${seats.length} servers are here, with your ${this.hasDatabase ? "database" : "Raft"} of ${new Date(own!.program.number).toLocaleTimeString()}.`,
-      complaints,
+    return JSON.parse(await server.ask("ask", JSON.stringify(request))) as Operation;
+  }
+
+  canRestart(seat: number): boolean {
+    const local = this.local(seat);
+    return local ? local.canRun && !local.runs : this.parts.startExtra !== undefined && this.seats[seat]?.up === false;
+  }
+
+  restart(seat: number): void {
+    if (this.local(seat)) void this.local(seat)!.start();
+    else this.parts.startExtra?.(seat);
+  }
+
+  toggleLink(a: number, b: number): void {
+    this.#setLinks([[a, b]], !isCut(this.state!, a, b));
+  }
+
+  /** Cuts or restores all links of a server. */
+  disconnect(seat: number, cut: boolean): void {
+    this.#setLinks(
+      [...this.seats.keys()].filter((other) => other !== seat).map((other) => [seat, other]),
+      cut,
     );
   }
 
-  /** Says why a tab of another browser may not come. */
-  #away({ beyond, signaling }: RoomState): string {
-    if (!this.parts.signaling) return " This site has no signaling server, so they have to be tabs of this browser.";
-    if (!this.parts.webRTC) return " This browser has no WebRTC, so they have to be its own tabs.";
-    if (beyond) return " A tab of another browser cannot take part, since that browser has no WebRTC.";
-    return signaling ? "" : " The signaling server does not answer.";
+  heal(): void {
+    this.#setLinks(this.state?.cuts ?? [], false);
+  }
+
+  /** Changes links, and shows the change without waiting for the room to confirm it. */
+  #setLinks(links: [number, number][], cut: boolean): void {
+    for (const [a, b] of links) this.parts.send(["cut", a, b, cut]);
+    const others = (this.state!.cuts ?? []).filter(([a, b]) => !isCut({ cuts: links }, a, b));
+    this.update({ ...this.state!, cuts: cut ? [...others, ...links] : others });
+  }
+
+  /** Starts or stops a client that writes consecutive numbers and checks that none is lost or applied twice. With
+   * shards it keeps one counter in each shard, so the counters of a group without a majority visibly stop. */
+  async toggleWriting(): Promise<void> {
+    const writer = (this.#writer = this.#writer ? undefined : {});
+    this.changed.emit();
+    if (!writer) return;
+    this.lost = "";
+    const seat = this.#clientSeat,
+      keys = raftOf(this.state!, seat)?.database?.shards?.keys;
+    const repeat = async (delay: number, every: number, write: (n: number) => Promise<void>) => {
+      if (delay > 0) await sleep(delay);
+      for (let n = 1; this.#writer === writer && n <= maxWrites; n++) {
+        await write(n);
+        await sleep(every);
+      }
+    };
+    const { plain, sharded } = pause;
+    const loops = keys?.map((key, i) => repeat((i * sharded) / keys.length, sharded, (n) => this.#put(key, n)));
+    await Promise.allSettled(loops ?? [repeat(0, plain, (n) => this.#append(`S${seat}`, n))]); // failures are listed
+    if (this.#writer === writer) this.#writer = undefined;
+    this.changed.emit();
+  }
+
+  async #put(key: string, n: number): Promise<void> {
+    await this.ask(`put ${key} ${n}`);
+    if (n % readEvery > 0) return;
+    const { value } = await this.ask(`get ${key}`);
+    if (value !== String(n))
+      this.lost ||= `The database lost a write: put ${key} ${n} succeeded, but ${key} is ${value || "empty"}.`;
+  }
+
+  async #append(key: string, n: number): Promise<void> {
+    await this.ask(n === 1 ? `put ${key} 1` : `append ${key} " ${n}"`);
+    if (n % readEvery === 0) this.lost ||= checkAppends(key, (await this.ask(`get ${key}`)).value, n);
   }
 }

@@ -1,10 +1,9 @@
-// <lab-operations> lists the last operations of all clients: who asked what, which server answered, and
-// how long the client waited.
+// <lab-operations> lists the latest operations of all clients, with the server that replied and the latency.
 
 import { h, say, set } from "../../ui/dom";
 import { duration } from "../../ui/labels";
 import type { ClientOperation } from "./model";
-import { operationWords } from "./labels";
+import { formatOperation } from "./labels";
 
 export class RoomOperations extends HTMLElement {
   #rows = h("tbody");
@@ -14,18 +13,18 @@ export class RoomOperations extends HTMLElement {
       h(
         "table",
         {},
-        h("caption", {}, "The last operations"),
+        h("caption", {}, "Latest operations"),
         h(
           "thead",
           {},
-          h("tr", {}, ...["client", "asked", "answered by", "waited"].map((text) => h("th", { scope: "col" }, text))),
+          h("tr", {}, ...["Client", "Operation", "Server", "Latency"].map((text) => h("th", { scope: "col" }, text))),
         ),
         this.#rows,
       ),
     );
   }
 
-  /** Draws the operations, the newest first. Their texts come from other tabs. */
+  /** Draws the operations in the given order. Their texts are untrusted. */
   draw(operations: readonly ClientOperation[]): void {
     const { rows } = this.#rows;
     while (rows.length > operations.length) this.#rows.deleteRow(-1);
@@ -34,8 +33,8 @@ export class RoomOperations extends HTMLElement {
       set(row, "data-state", op.failed ? "failed" : op.done ? "done" : "waiting");
       const texts = [
         `S${op.client}`,
-        operationWords(op),
-        op.failed ?? (op.done ? (op.by < 0 ? "" : `S${op.by}`) : "nobody yet"),
+        formatOperation(op),
+        op.failed ?? (op.done ? (op.by < 0 ? "" : `S${op.by}`) : "pending"),
         op.done ? duration(op.waitedMs) : `${Math.round(op.waitedMs / 1000)} s`,
       ];
       for (const [k, text] of texts.entries()) say(row.cells[k] ?? row.insertCell(), text);

@@ -1,18 +1,19 @@
-// Draws the page of a lab room's tab from its model.
+// Builds the page of a lab room's tab, and redraws it when the model changes.
 
-import { button, drawOnce, h, say, set } from "../../ui/dom";
+import { StoryRing } from "../../pictures/ring";
 import { InviteDialog } from "../../room/elements/invite-dialog";
 import { PageHeader } from "../../room/elements/page-header";
-import { StoryRing } from "../../pictures/ring";
+import { button, drawOnce, h, popover, say, set } from "../../ui/dom";
 import { at } from "../../ui/site";
 import { showInTabStrip } from "../../ui/tab-strip";
-import type { RoomModel } from "./model";
+import { variablesTable } from "../results/variables";
 import { RoomConsole } from "./console";
 import { RoomGroups } from "./groups";
+import { roleOf, withRoleName } from "./labels";
+import type { RoomModel } from "./model";
 import { RoomOperations } from "./operations";
 import { RoomSeat } from "./seat";
 import type { RoomServer } from "./server";
-import { variablesTable } from "../results/variables";
 
 customElements.define("tabraft-header", PageHeader);
 customElements.define("story-ring", StoryRing);
@@ -22,107 +23,80 @@ customElements.define("lab-operations", RoomOperations);
 customElements.define("tabraft-console", RoomConsole);
 customElements.define("tabraft-invite", InviteDialog);
 
-/** Makes the page. Returns the picture of the servers, which also shows messages. */
+/** Builds the page. Returns the picture of the servers, so that the caller can add messages to it. */
 export function drawRoom(model: RoomModel, server: RoomServer): RoomGroups {
-  const groups = document.createElement("lab-groups") as RoomGroups;
-  const name = h("span", { class: "offscreen" }),
-    title = h("span", { class: "package" });
-  const invite = document.createElement("tabraft-invite") as InviteDialog;
-  // If the browser allows it, each tab gets a process of its own, so that tabs do not slow one
-  // another down.
-  const openTab = () => void window.open(model.state?.link, "_blank", "noopener");
-  const another = button("Open another tab", openTab, { class: "primary" });
-  const crash = button("Crash", () => server.crash(), {
-    class: "danger",
-    title: "This server loses its memory and keeps what it has saved",
+  const groups = document.createElement("lab-groups") as RoomGroups,
+    inviteDialog = document.createElement("tabraft-invite") as InviteDialog,
+    commands = document.createElement("tabraft-console") as RoomConsole,
+    operations = document.createElement("lab-operations") as RoomOperations;
+  const title = h("h1");
+  const invite = button("Invite", () => void inviteDialog.open(model.state?.link ?? location.href));
+  const write = button("", () => void model.toggleWriting(), { title: "Writes 1, 2, 3, … and checks the result" });
+  const snapshot = button("Snapshot", () => void commands.show("Snapshot", server.ask("snapshot")), {
+    title: "Calls Snapshot on this tab's own server",
   });
-  const cut = button("", () => model.cutLeaderOrMend(), { class: "cut" });
-  const write = button("", () => void model.writeOnAndOn(), { title: "This tab's client appends 1, 2, 3, … to a key" });
-  const lines = document.createElement("tabraft-console") as RoomConsole;
-  const snapshot = button("Snapshot", () => void lines.show("Snapshot", server.ask("snapshot")), {
-    title: "Hand the state of the service to Snapshot",
-  });
-  const operations = document.createElement("lab-operations") as RoomOperations;
   const seats: RoomSeat[] = [],
     servers = h("div", { class: "seats", role: "list", "aria-label": "Servers" });
-  const notice = noticeOf(model, server),
+  const banner = bannerOf(model),
     variables = variablesOf(model),
-    printed = printedBy(server);
+    printed = outputOf(server);
+  const hint = h("p", {}, "Select a server to crash it, cut it off or move it to its own tab.");
   document.body.append(
     h(
       "tabraft-header" as "div",
       { here: "lab", guide: "docs/labs/start/", apart: true },
-      h(
-        "header",
-        {},
-        h("h1", {}, name, title),
-        h(
-          "nav",
-          { class: "actions" },
-          another,
-          crash,
-          newRoom(model),
-          h("a", { href: at("lab/"), target: "_blank" }, "Editor"),
-          button("Invite", () => void invite.open(model.state?.link ?? location.href)),
-        ),
-      ),
+      h("header", {}, title, h("nav", { class: "actions" }, invite, newRoomMenu())),
     ),
-    notice.element,
+    banner.element,
     h(
       "main",
       {},
       h(
         "section",
-        { class: "cluster", "aria-label": "The cluster, as this tab sees it" },
+        { class: "cluster", "aria-label": "The cluster" },
         groups,
-        h("div", { class: "actions" }, cut, write, snapshot),
-        lines,
-        printed.element,
+        h("div", { class: "actions" }, hint, write, snapshot),
       ),
-      h("div", { class: "side" }, operations, servers, variables.element),
+      h("div", { class: "side" }, commands, servers, operations, variables.element, printed.element),
     ),
-    invite,
+    inviteDialog,
   );
-  lines.begin(model);
-  groups.begin({
-    picked: (seat) => {
-      if (model.seats[seat]?.up) seats[seat]!.scrollIntoView({ block: "nearest" });
-      else openTab();
-    },
-    command: (line) => void lines.show(line, model.carryOut(line)),
-  });
+  commands.begin(model);
+  model.entered.on((line) => void commands.show(line, model.execute(line)));
+  groups.begin({ select: (seat) => seats[seat]?.open(), enter: (line) => model.entered.emit(line) });
 
   const draw = () => {
-    notice.draw();
-    const { state, own, hasDatabase } = model;
-    if (!state || document.hidden) return;
+    banner.draw();
+    const { state, own, hasDatabase, sharding } = model;
+    if (!state) return;
     const raft = own?.raft;
-    say(name, hasDatabase ? (model.sharding ? "Shards in tabs " : "Your database in tabs ") : "Your Raft in tabs ");
-    say(title, state.room);
     showInTabStrip({
-      name: state.me < 0 ? "no server" : `S${state.me}`,
-      role: raft ? (raft.leader ? "leader" : "follower") : "stopped",
+      name:
+        state.me < 0
+          ? "no server"
+          : model.parts.extras.size > 0
+            ? `S${state.me} +${model.parts.extras.size}`
+            : `S${state.me}`,
+      role: raft ? roleOf(raft) : "stopped",
       term: raft?.term ?? 0,
       room: { name: state.room },
     });
-    another.hidden = model.seats.every((seat) => seat.up);
-    crash.hidden = !server.runs;
-    say(cut, model.isCut ? "Mend all links" : "Cut the leader off");
-    cut.disabled = !model.isCut && model.leader < 0;
-    say(write, model.writing ? "Stop writing" : "Write on and on");
-    write.hidden = !raft?.database;
+    if (document.hidden) return;
+    say(title, sharding ? "Shards" : hasDatabase ? "Your database" : raft ? "Your Raft" : "Lab room");
+    invite.hidden = model.parts.startExtra !== undefined; // other browsers cannot reach extras
+    say(write, model.writing ? "Stop writing" : "Start writing");
+    write.hidden = !hasDatabase || model.advice.action?.label === write.textContent;
     snapshot.hidden = !raft?.snapshots;
     while (seats.length < model.seats.length) {
-      const seat = document.createElement("lab-seat") as RoomSeat;
+      const seat = servers.appendChild(document.createElement("lab-seat") as RoomSeat);
+      seat.begin(model, seats.length);
       seats.push(seat);
-      servers.append(seat);
     }
-    seats.forEach((seat, n) => seat.draw(state, n, (other) => model.toggle(n, other)));
-    operations.hidden = !hasDatabase;
+    for (const seat of seats) seat.draw();
     operations.draw(model.operations);
     variables.draw();
     printed.draw();
-    groups.draw(state, model.sharding);
+    groups.draw(state, sharding);
   };
   model.changed.on(draw);
   document.addEventListener("visibilitychange", draw);
@@ -130,88 +104,78 @@ export function drawRoom(model: RoomModel, server: RoomServer): RoomGroups {
   return groups;
 }
 
-/** A part of the page that draws itself. */
-interface Part {
+interface Panel {
   element: HTMLElement;
   draw(): void;
 }
 
-function noticeOf(model: RoomModel, server: RoomServer): Part {
+function bannerOf(model: RoomModel): Panel {
   const line = h("p", { class: "notice-line", role: "status" });
   const detail = h("pre", { tabindex: 0, role: "region", "aria-label": "Details", hidden: true });
-  const again = button("Start again", () => void server.start(), { class: "primary", hidden: true });
+  let run: (() => void) | undefined;
+  const primary = button("", () => run?.(), { class: "primary", hidden: true });
   const element = h(
     "section",
     { class: "trouble", "aria-label": "State" },
-    h("div", { class: "actions" }, line, again),
+    h("div", { class: "actions" }, line, primary),
     detail,
   );
   return {
     element,
     draw: () => {
-      const { text, details, failed, waits } = model.notice;
+      const { text, details = "", tone = "good", action } = model.advice;
       say(line, text);
       say(detail, details);
       detail.hidden = details === "";
-      again.hidden = !server.canRun || server.runs;
-      set(element, "data-state", failed ? "failed" : waits ? "waits" : "good");
+      run = action?.run;
+      say(primary, action?.label ?? "");
+      primary.hidden = !action;
+      set(element, "data-state", tone);
     },
   };
 }
 
-/** A new room has the program of this one. The plain service with shards is there for a room without any. */
-function newRoom(model: RoomModel): HTMLSelectElement {
-  const select = h(
-    "select",
-    { "aria-label": "New room" },
-    h("option", { value: "" }, "New room"),
-    ...[3, 5, 7].map((n) => h("option", { value: `n=${n}` }, `of ${n} servers`)),
-    h("option", { value: "n=6" }, "with shards"),
+/** A new room runs the latest program of this browser, except for the demo. */
+function newRoomMenu(): HTMLElement {
+  const link = (fields: string, text: string) =>
+    h("a", { href: at(`lab/room/#new&${fields}`), target: "_blank", rel: "noopener" }, text);
+  return popover(
+    "New room",
+    link("n=5&all", "5 servers in one tab"),
+    ...[3, 5, 6, 7].map((n) => link(`n=${n}`, `${n} servers on several devices`)),
+    link("n=6&shards", "The shards demo"),
   );
-  select.addEventListener("change", () => {
-    const plain = select.value === "n=6" && !model.sharding;
-    window.open(at(`lab/room/#new&${select.value}${plain ? "&shards" : ""}`), "_blank", "noopener");
-    select.value = "";
-  });
-  return select;
 }
 
-/** The student's variables in all servers: those of the Raft, and those of the service on it. */
-function variablesOf(model: RoomModel): Part {
-  const element = h("div", {
-    class: "variables",
-    tabindex: 0,
-    role: "region",
-    "aria-label": "Your variables in each server",
-  });
+/** The student's variables in every server, for the service and for its Raft. */
+function variablesOf(model: RoomModel): Panel {
+  const tables = h("div", { class: "variables", tabindex: 0, role: "region", "aria-label": "Variables" });
+  const element = h("details", {}, h("summary", {}, "Variables of each server"), tables);
   return {
     element,
     draw: () => {
-      const rafts = model.seats.flatMap(({ digest }, n) =>
+      if (!element.open) return;
+      const all = model.seats.flatMap(({ digest }, n) =>
         digest?.raft ? [{ server: `S${n}`, raft: digest.raft }] : [],
       );
-      const services = rafts
-        .filter(({ raft }) => raft.database)
-        .map(({ server, raft }) => ({ server, values: raft.database!.variables ?? {} }));
-      const all = rafts.map(({ server, raft }) => ({ server, values: raft.variables ?? {} }));
-      drawOnce(element, [services, all], () => [
-        ...(services.length > 0 ? [variablesTable("The variables of your service", services)] : []),
-        variablesTable(services.length > 0 ? "The variables of your Raft" : "Your variables", all),
-      ]);
+      const rafts = all.map(({ server, raft }) => ({ server, values: withRoleName(raft) })),
+        services = all.map(({ server, raft }) => ({ server, values: raft.database?.variables ?? {} }));
+      drawOnce(tables, [rafts, services], () => [variablesTable("Raft", rafts), variablesTable("Service", services)]);
     },
   };
 }
 
-function printedBy(server: RoomServer): Part {
-  const text = h("pre", { tabindex: 0, role: "region", "aria-label": "Printed by your program" });
-  const element = h("details", { hidden: true }, h("summary", {}, "Printed by your program in this tab"), text);
+function outputOf(server: RoomServer): Panel {
+  const text = h("pre", { tabindex: 0, role: "region", "aria-label": "Output" }),
+    title = h("summary");
+  const element = h("details", { hidden: true }, title, text);
   return {
     element,
     draw: () => {
-      const { printed } = server;
-      element.hidden = printed.text === "";
-      if (element.open)
-        say(text, (printed.dropped > 0 ? `(${printed.dropped} lines before these are left out)\n` : "") + printed.text);
+      const { text: output, dropped } = server.printed;
+      element.hidden = output === "";
+      say(title, `Output of S${server.seats().me}`);
+      if (element.open) say(text, (dropped > 0 ? `(earlier lines omitted: ${dropped})\n` : "") + output);
     },
   };
 }

@@ -1,19 +1,19 @@
-// Shows servers of a lab room on the same ring as the lessons: all, or one group of a service with shards. The messages
-// are only those that this tab sends and receives.
+// Draws the servers of a room, or of one group, on the ring that the lessons use. It shows only the messages that this
+// tab's servers send and receive.
 
 import type { Pick, RingServer, StoryRing } from "../../pictures/ring";
 import type { ServerNow } from "../../pictures/story";
 import { Traffic } from "../../pictures/traffic";
 import type { RoomState } from "./api";
-import { isCut, newest, standing } from "./labels";
+import { latestChange, roleOf, status } from "./labels";
+import { groupOf } from "./quorum";
 
 export class RoomRing {
   #servers: RingServer[] = [];
   #database = false;
   #traffic = new Traffic((at) => this.ring.draw(this.#servers, this.#traffic.moment, at));
 
-  /** picked is called with the seat of a server on which somebody clicks. group has the seats that are
-   * shown, by default all. */
+  /** picked is called with the seat of a clicked server. group lists the seats to show, by default all. */
   constructor(
     readonly ring: StoryRing,
     picked: (seat: number) => void,
@@ -32,20 +32,20 @@ export class RoomRing {
     this.#database = seats.some(({ digest }) => digest?.raft?.database);
     this.#servers = seats.map((seat, i) => {
       const n = members[i]!,
-        does = standing(seat);
-      const name = n === state.me ? `S${n},\u00a0this\u00a0tab` : `S${n}`; // the name stays whole
+        does = status(seat);
+      const name = `S${n}`;
       return {
         id: String(n),
         name,
         alarm: seat.up && Boolean(seat.digest?.trouble),
-        ...(!seat.up && { vacant: true, description: `S${n} has no tab: open one` }),
-        // With entries, the ring has room for the note. A group's ring is small, and its shards stand beside it.
-        ...(this.group
-          ? { standing: [], ...(seat.up && { description: `${name}, ${does}` }) }
-          : { standing: [does], note: seat.digest?.raft ? newest(seat.digest.raft) : "", entries: [] }),
+        ...(!seat.up && { vacant: true, description: `S${n} is not running` }),
+        standing: [does],
+        // The empty list of entries makes the ring reserve a line for the note. A group's ring is too small for that.
+        ...(!this.group && { note: seat.digest?.raft ? latestChange(seat.digest.raft) : "", entries: [] }),
       };
     });
-    const { moment } = this.#traffic;
+    const { moment } = this.#traffic,
+      { isolated } = groupOf(state, members);
     moment.cuts = (state.cuts ?? [])
       .map(([a, b]): [number, number] => [members.indexOf(a), members.indexOf(b)])
       .filter((link) => !link.includes(-1));
@@ -54,11 +54,10 @@ export class RoomRing {
       const leader = raft
         ? seats.findIndex((other) => other.up && other.digest?.raft?.leader && other.digest.raft.term === raft.term)
         : -1;
-      const reached = seats.filter((other, j) => other.up && !isCut(state, members[i]!, members[j]!));
       return {
         up: Boolean(raft),
-        cut: 2 * reached.length <= seats.length,
-        role: raft?.leader ? "leader" : "follower",
+        cut: isolated.includes(members[i]!),
+        role: raft ? roleOf(raft) : "follower",
         term: raft?.term ?? 0,
         votedFor: null,
         leader: leader < 0 ? null : leader,
@@ -74,8 +73,8 @@ export class RoomRing {
     this.#traffic.show();
   }
 
-  /** Shows a message that travels between two servers of this ring. Students choose the names of their methods, so the
-   * kind of message is a guess. Calls of a database's clients have the colour of the term in which they arrive. */
+  /** Animates a message between two servers of this ring. Its type is guessed from the method name, which the student
+   * chose. A client's call has no term, so it takes the color of the server's term. */
   send(
     sender: number,
     receiver: number,
@@ -97,9 +96,9 @@ export class RoomRing {
           : /snap/i.test(name)
             ? "InstallSnapshot"
             : "AppendEntries";
-    const colour = term || this.#traffic.moment.servers[reply ? from : to]?.term || 0;
+    const color = term || this.#traffic.moment.servers[reply ? from : to]?.term || 0;
     this.#traffic.send(
-      { from, to, type, reply, term: colour, entries: reply ? [] : new Array<number>(Math.min(entries, 4)).fill(term) },
+      { from, to, type, reply, term: color, entries: reply ? [] : new Array<number>(Math.min(entries, 4)).fill(term) },
       { lost },
     );
   }

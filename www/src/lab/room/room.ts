@@ -1,21 +1,24 @@
-// A tab of a lab room. It runs the student's Raft, or the database on it, as one server. This file connects
-// the room's program (wasm/cmd/labroom) with the server in this tab, with the editor, and with the model of the
-// page.
+// The entry point of a lab room's tab. It runs the student's Raft, or a service on it, as one or more servers.
+//
+// Every tab has one server of its own. A host tab also runs all other servers as extras, each until a new tab takes it
+// over. Each server has its own instance of the room's program (wasm/cmd/labroom), in a Worker.
+//
+// Read api.ts (the messages), quorum.ts, model.ts and advice.ts (the logic), and then page.ts (the elements).
 
-import { deflate } from "../../ui/bytes";
 import { hasWebRTC } from "../../client/peer-connection-host";
-import { linkFields } from "../../ui/link";
 import { loadProgram, loadScript } from "../../client/program";
+import { type Parts, Server } from "../../client/server";
 import { rememberedInTab, rememberInTab } from "../../client/web-storage";
-import { Server } from "../../client/server";
+import { deflate } from "../../ui/bytes";
+import { linkFields } from "../../ui/link";
 import { leaveFrames, signalAddress } from "../../ui/site";
 import { applyTheme } from "../../ui/theme";
-import { awaitProgram, keepProgram, keptPrograms, type Packed } from "./handover";
+import { joinPrograms } from "../compile/whole-program";
 import type { FromProgram, RoomState, ToProgram } from "./api";
+import { awaitProgram, type Packed, storedPrograms, storeProgram } from "./handover";
 import { RoomModel } from "./model";
 import { drawRoom } from "./page";
-import { RoomServer } from "./server";
-import { joinPrograms } from "../compile/whole-program";
+import { RoomServer, SharedProgram } from "./server";
 
 leaveFrames();
 applyTheme();
@@ -24,96 +27,116 @@ const meta = (name: string) =>
   new URL(document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!.content, location.href).href;
 const scripts = Promise.all(["seeded", "exec", "suite"].map(async (name) => (await fetch(meta(name))).text()));
 
-/** fresh: this tab makes a new room. awaited: the editor is about to send it a program. plain: it is for the plain
- * service with shards. */
-const fresh = location.hash === "" || location.hash.startsWith("#new"),
-  asked = linkFields(location.hash);
-const awaited = asked.has("wait"),
-  plain = asked.has("shards");
-const coming = awaited
-  ? "Your program is coming from the editor. If it does not, look there: Go may not accept it."
-  : plain
-    ? "The service with shards is coming…"
-    : "";
+// The fields of the address: "new" creates a room, "wait" expects a program from the editor, "shards" runs the
+// reference sharded service, "all" makes this tab the host, and "server=2" asks for S2.
+const fields = linkFields(location.hash);
+const isNew = location.hash === "" || location.hash.startsWith("#new"),
+  awaitsEditor = fields.has("wait"),
+  demo = fields.has("shards");
+/** The sessionStorage key for the room that this tab hosts, so that it still does after a reload. */
+const hostKey = "tabraft/lab/host";
+/** The room's address after the #. */
+const roomId = () => location.hash.slice(1);
+const hosts = demo || fields.has("all") || rememberedInTab()[hostKey] === roomId();
 
-/** The room's program. */
-let program: Server<FromProgram> | undefined;
-const tell = (asked: ToProgram, hand?: Transferable[]): void => program?.post(asked, hand);
-const server: RoomServer = new RoomServer(scripts, tell, () => ({ me: model.state!.me, seats: model.seats.length }));
+let parts: Parts;
+let connection: Server<FromProgram> | undefined;
+/** The program that the room runs now. */
+let current: [number: number, packed: Uint8Array<ArrayBuffer>] | undefined;
+const shared = new SharedProgram(scripts);
+const send = (message: ToProgram, transfer?: Transferable[]): void => connection?.post(message, transfer);
+const server: RoomServer = new RoomServer(shared, send, () => ({ me: model.state!.me, seats: model.seats.length }));
+const extras = new Map<number, RoomServer>();
 const model: RoomModel = new RoomModel({
   server,
-  tell,
-  coming,
+  extras,
+  send,
+  // noopener gives the new tab its own process, so that tabs do not slow each other down.
+  openTab: (seat) => void window.open(`${model.state!.link}&server=${seat}`, "_blank", "noopener"),
+  ...(hosts && { startExtra }),
+  loading: awaitsEditor
+    ? "Waiting for your program. If it does not arrive, check the editor for compile errors."
+    : demo
+      ? "Loading the sharded database…"
+      : "",
   signaling: signalAddress() !== "",
   webRTC: hasWebRTC(),
 });
 const groups = drawRoom(model, server);
 
-/** Is called when the room is open. Gives it the program that this browser has for it. */
-async function enter({ link, ended }: RoomState): Promise<void> {
-  if (link) history.replaceState(null, "", link);
-  if (ended) return;
-  if (plain) {
-    plainService()
-      .then((program) => tell(["offer", Date.now(), program]))
-      .catch((error: unknown) =>
-        server.stop(`the service could not be loaded: ${String(error)}. Reload the tab to try again`),
-      );
-  }
-  const take = async (program: Packed) => {
-    if (program.room !== room()) await keepProgram({ ...program, room: room(), own: true });
-    tell(["offer", program.number, program.bytes]);
+/** Starts an instance of the room's program. seat is the server that it should be, or -1 for any. */
+function connect(seat: number, extra: boolean, handle: (message: FromProgram) => void): Server<FromProgram> {
+  const page = {
+    signal: signalAddress(),
+    base: location.origin + location.pathname,
+    fragment: location.hash.replace(/&server=\d+/, ""),
+    memory: rememberedInTab(),
+    seat,
+    extra,
   };
-  awaitProgram(
-    () => (awaited && !server.canRun ? [room(), ""] : [room()]),
-    (program) => void take(program),
+  const worker = new Server<FromProgram>(parts, page, handle, (details) =>
+    model.update({ text: "This tab has lost its connection to the room. Reload it.", details, tone: "failed" }),
   );
-  const last = (await keptPrograms()).find(
-    (kept) => kept.room === room() || (awaited ? kept.room === "" : fresh && !plain),
-  );
-  if (last) await take(last);
+  window.addEventListener("pagehide", () => worker.stop());
+  return worker;
 }
 
-/** Returns the program of the plain service with shards. */
-async function plainService(): Promise<Uint8Array<ArrayBuffer>> {
-  const load = async (name: string) => (await fetch(meta(name))).arrayBuffer();
-  const [base, added] = await Promise.all(["base", "shards"].map(load));
-  return deflate(joinPrograms(base!, added!).buffer);
+/** Handles the messages that are the same for this tab's own server and for an extra. */
+function handleFor(local: RoomServer, message: FromProgram): void {
+  switch (message[0]) {
+    case "run":
+      return void local.run(message[1], message[2]);
+    case "refused":
+    case "broken":
+      return local.stop(message[1]);
+    case "answer":
+      return local.answered(message[1], message[2], message[3]);
+    case "seen": {
+      // Both ends report a message. Between two servers of this tab, only the sender's report counts.
+      const [, ...frame] = message,
+        [from] = frame;
+      if (from === local.seats().me || !model.local(from)) groups.send(...frame);
+    }
+  }
 }
 
-/** The end of the room's address. */
-const room = () => location.hash.slice(1);
+/** Runs another server in this tab, until a tab takes it over. */
+function startExtra(seat: number): void {
+  if (model.local(seat) || !current) return;
+  const worker = connect(seat, true, (message) => {
+    // An extra reports its state only if it could not get its seat.
+    if (message[0] !== "state" && message[0] !== "again") return handleFor(extra, message);
+    extra.stop("");
+    worker.stop();
+    extras.delete(seat);
+  });
+  const extra = new RoomServer(shared, worker.post.bind(worker), () => ({ me: seat, seats: model.seats.length }));
+  extras.set(seat, extra);
+  extra.send(["offer", ...current]);
+}
 
-/** Handles a message of the room's program. */
-function hear(message: FromProgram): void {
+/** Handles a message for this tab's own server. */
+function handle(message: FromProgram): void {
+  handleFor(server, message);
   switch (message[0]) {
     case "state": {
       const first = model.state === undefined,
         state = JSON.parse(message[1]) as RoomState;
-      model.learn(state);
+      model.update(state);
       if (first) void enter(state);
       break;
     }
     case "run": {
-      const [, number, packed] = message;
-      void server.run(number, packed);
-      // Stored for a reload without other tabs that have the program.
-      void keptPrograms().then((kept) => {
-        if (!kept.some((other) => other.number === number))
-          return keepProgram({ number, bytes: packed, room: room(), own: false });
+      const [, number, packed] = message,
+        first = current === undefined;
+      current = [number, packed];
+      for (const extra of extras.values()) extra.send(["offer", number, packed]);
+      if (first && hosts) model.seats.forEach(({ up }, seat) => up || startExtra(seat));
+      // The program is stored in case this tab is reloaded while no other tab has it.
+      void storedPrograms().then((stored) => {
+        if (!stored.some((other) => other.number === number))
+          return storeProgram({ number, bytes: packed, room: roomId(), own: false });
       });
-      break;
-    }
-    case "refused":
-    case "broken":
-      server.stop(message[1]);
-      break;
-    case "answer":
-      server.answered(message[1], message[2], message[3]);
-      break;
-    case "seen": {
-      const [, ...frame] = message;
-      groups.send(...frame);
       break;
     }
     case "remember":
@@ -124,41 +147,59 @@ function hear(message: FromProgram): void {
   }
 }
 
+/** Offers the room the program that this browser has for it. It is called once the tab has joined. */
+async function enter({ link, ended }: RoomState): Promise<void> {
+  if (link) history.replaceState(null, "", link);
+  if (ended) return;
+  if (hosts) rememberInTab(hostKey, roomId());
+  if (demo) {
+    loadDemo()
+      .then((program) => send(["offer", Date.now(), program]))
+      .catch((error: unknown) => server.stop(`the service could not be loaded (${String(error)}). Reload the tab`));
+  }
+  const offer = async (program: Packed) => {
+    if (program.room !== roomId()) await storeProgram({ ...program, room: roomId(), own: true });
+    send(["offer", program.number, program.bytes]);
+  };
+  awaitProgram(
+    () => (awaitsEditor && !server.canRun ? [roomId(), ""] : [roomId()]),
+    (program) => void offer(program),
+  );
+  const last = (await storedPrograms()).find(
+    (stored) => stored.room === roomId() || (awaitsEditor ? stored.room === "" : isNew && !demo),
+  );
+  if (last) await offer(last);
+}
+
+/** Returns the packed program of the reference sharded service. */
+async function loadDemo(): Promise<Uint8Array<ArrayBuffer>> {
+  const load = async (name: string) => (await fetch(meta(name))).arrayBuffer();
+  const [base, added] = await Promise.all(["base", "shards"].map(load));
+  return deflate(joinPrograms(base!, added!).buffer);
+}
+
 window.room = {
   state: () => model.state,
   start: async (command) => server.ask("start", command),
   snapshot: async () => server.ask("snapshot"),
   stop: () => server.crash(),
   restart: () => void server.start(),
-  cut: (a, b, on) => tell(["cut", a, b, on]),
+  cut: (a, b, on) => send(["cut", a, b, on]),
   ask: async (line) => {
-    const { kind, value } = await model.ask(line);
+    const { kind, value } = await model.ask(line, server);
     return kind === "get" ? value : "";
   },
 };
 
 async function boot(): Promise<void> {
-  const parts = { script: await loadScript(meta("exec"), meta("worker")), program: await loadProgram(meta("room")) };
-  const page = {
-    signal: signalAddress(),
-    base: location.origin + location.pathname,
-    fragment: location.hash,
-    memory: rememberedInTab(),
-  };
-  program = new Server<FromProgram>(parts, page, hear, (details) =>
-    model.learn({ text: "The program that connects this tab has ended. Reload the tab.", details, failed: true }),
-  );
-  window.addEventListener("pagehide", () => program!.stop());
+  parts = { script: await loadScript(meta("exec"), meta("worker")), program: await loadProgram(meta("room")) };
+  connection = connect(Number(/&server=(\d)\b/.exec(location.hash)?.[1] ?? -1), false, handle);
   window.addEventListener("pageshow", ({ persisted }) => {
     if (persisted) location.reload();
   });
   window.addEventListener("hashchange", () => location.reload());
-  window.addEventListener("online", () => tell(["retry"]));
+  window.addEventListener("online", () => send(["retry"]));
 }
 void boot().catch((error: unknown) =>
-  model.learn({
-    text: "The page's program could not be loaded. Reload the tab to try again.",
-    details: String(error),
-    failed: true,
-  }),
+  model.update({ text: "The page could not be loaded. Reload the tab.", details: String(error), tone: "failed" }),
 );

@@ -1,91 +1,89 @@
-// <lab-seat> shows one server of the room, from the latest report of its tab.
+// <lab-seat> is one row in the list of servers. Opening it reveals the server's controls and statistics.
 
-import { button, h, say, set } from "../../ui/dom";
-import type { RoomState } from "./api";
-import { holds, isCut, standing } from "./labels";
+import { button, drawOnce, h, say, set } from "../../ui/dom";
+import { count } from "../../ui/labels";
+import { contents, status } from "./labels";
+import type { RoomModel } from "./model";
+import { isCut, raftOf } from "./quorum";
 
 export class RoomSeat extends HTMLElement {
-  #name = h("h3");
-  #state = h("span", { class: "state" });
-  #facts = h("summary");
-  #applied = h("p", { class: "applied", translate: "no" });
+  #model!: RoomModel;
+  #seat = 0;
+  #others: number[] = [];
+  #status = h("span", { class: "state" });
+  #place = h("span", { class: "place" });
+  #applied = h("span", { class: "applied", translate: "no" });
+  #crash = button("Crash", () => this.#model.local(this.#seat)?.crash(), {
+    class: "danger",
+    title: "The server loses its memory, and keeps what it has persisted",
+  });
+  #restart = button("Restart", () => this.#model.restart(this.#seat));
+  #disconnect = button("", () => this.#model.disconnect(this.#seat, !this.#disconnected));
+  #move = button("", () => this.#model.parts.openTab(this.#seat), { title: "Closing that tab crashes the server" });
   #links = h("div", { class: "links" });
-  #rpcs = h("tbody");
+  #facts = h("p", { class: "facts" });
+  #details = h("details", { name: "server" });
 
-  connectedCallback(): void {
-    this.setAttribute("role", "listitem");
-    this.append(
-      h("div", { class: "head" }, this.#name, this.#state, this.#links),
-      this.#applied,
-      h(
-        "details",
-        {},
-        this.#facts,
-        h(
-          "table",
-          { class: "calls" },
-          h(
-            "thead",
-            {},
-            h("tr", {}, ...["RPC", "sent", "answered", "handled"].map((t) => h("th", { scope: "col" }, t))),
-          ),
-          this.#rpcs,
-        ),
-      ),
-    );
-  }
-
-  /** Draws server n. toggle cuts or mends the link to another server. */
-  draw(state: RoomState, n: number, toggle: (other: number) => void): void {
-    const seat = state.seats![n]!,
-      raft = seat.digest?.raft;
-    const group = (raft?.database?.shards?.groups ?? []).findIndex((seats) => seats.includes(n)) + 1;
-    set(this, "data-tint", seat.up && raft ? (group || raft.term) % 6 : false);
-    set(this, "data-role", !seat.up || !raft ? "gone" : raft.leader ? "leader" : "server");
-    say(this.#name, `S${n}${n === state.me ? ", this tab" : ""}`);
-    say(this.#state, standing(seat));
-    this.#facts.parentElement!.hidden = !raft;
-    const place = group ? `group ${group}, ` : "";
-    const applied = !raft || raft.database ? "" : `applied ${raft.index}, `;
-    say(
+  begin(model: RoomModel, seat: number): void {
+    [this.#model, this.#seat] = [model, seat];
+    this.#others = [...model.seats.keys()].filter((other) => other !== seat);
+    const link = (other: number) =>
+      button(`S${other}`, () => model.toggleLink(seat, other), {
+        "aria-label": `Cut the link between S${seat} and S${other}`,
+      });
+    this.#links.append(h("span", {}, "Cut one link:"), ...this.#others.map(link));
+    this.#details.append(
+      h("summary", {}, h("b", {}, `S${seat}`), this.#status, this.#place, this.#applied),
+      h("div", { class: "actions" }, this.#crash, this.#restart, this.#disconnect, this.#move),
+      this.#links,
       this.#facts,
-      raft
-        ? `${place}term ${raft.term}, ${applied}${raft.state} bytes saved in ${raft.saves} saves` +
-            (raft.snapshot > 0 ? `, snapshot of ${raft.snapshot} bytes` : "")
-        : "",
     );
-    say(this.#applied, raft ? holds(raft) : "");
-    this.#drawLinks(state, n, toggle);
-    rows(
-      this.#rpcs,
-      Object.entries(raft?.rpcs ?? {}).map(([name, c]) => [name, c.sent, c.answered, c.handled].map(String)),
-    );
+    this.setAttribute("role", "listitem");
+    this.append(this.#details);
   }
 
-  #drawLinks(state: RoomState, n: number, toggle: (other: number) => void): void {
-    const others = state.seats!.map((_, other) => other).filter((other) => other !== n);
-    if (this.#links.childElementCount === 0) {
-      this.#links.append(
-        h("span", {}, "Cut link to"),
-        ...others.map((other) =>
-          button(String(other), () => toggle(other), {
-            "data-to": other,
-            "aria-label": `Cut the link between S${n} and S${other}`,
-          }),
-        ),
-      );
-    }
-    for (const other of others) {
-      set(this.#links.querySelector(`[data-to="${other}"]`)!, "aria-pressed", String(isCut(state, n, other)));
-    }
+  open(): void {
+    this.#details.open = true;
+    this.#details.querySelector("summary")!.focus();
+    this.scrollIntoView({ block: "nearest" });
   }
-}
 
-/** Fills a table. Its texts come from other tabs. */
-function rows(body: HTMLTableSectionElement, texts: string[][]): void {
-  while (body.rows.length > texts.length) body.deleteRow(-1);
-  for (const [i, cells] of texts.entries()) {
-    const row = body.rows[i] ?? body.insertRow();
-    for (const [k, text] of cells.entries()) say(row.cells[k] ?? row.insertCell(), String(text));
+  get #disconnected(): boolean {
+    return this.#others.every((other) => isCut(this.#model.state!, this.#seat, other));
+  }
+
+  draw(): void {
+    const model = this.#model,
+      state = model.state!,
+      n = this.#seat,
+      seat = model.seats[n]!,
+      raft = raftOf(state, n),
+      local = model.local(n);
+    const group = model.sharding?.groups.find(({ seats }) => seats.includes(n))?.number;
+    set(this, "data-tint", raft ? (group ?? raft.term) % 6 : false);
+    set(this, "data-role", !raft ? "down" : raft.leader ? "leader" : "server");
+    const cutOff = this.#others.length > 0 && this.#disconnected ? ", cut off" : "";
+    say(this.#status, status(seat) + (raft ? `, term ${raft.term}` : "") + cutOff);
+    say(this.#place, local ? "this tab" : seat.up ? "another tab" : "");
+    say(this.#applied, raft && !group ? contents(raft) : "");
+    this.#crash.hidden = !local?.runs;
+    this.#restart.hidden = !model.canRestart(n);
+    say(this.#disconnect, this.#disconnected ? "Reconnect" : "Cut off");
+    this.#move.hidden = n === state.me || (seat.up && !local);
+    say(this.#move, local ? "Move to a new tab" : "Open in a new tab");
+    this.#others.forEach((other, i) =>
+      set(this.#links.children[i + 1]!, "aria-pressed", String(isCut(state, n, other))),
+    );
+    const facts =
+      !raft || !this.#details.open
+        ? []
+        : [
+            `Persisted ${count(raft.saves, "time")}: state ${count(raft.state, "byte")}, snapshot ${count(raft.snapshot, "byte")}`,
+            ...Object.entries(raft.rpcs ?? {}).map(
+              ([name, { sent, answered, handled }]) =>
+                `${name}: ${sent} sent, ${answered} answered, ${handled} received`,
+            ),
+          ];
+    drawOnce(this.#facts, facts, () => [facts.join("\n")]);
   }
 }

@@ -1,34 +1,53 @@
-// The server in a room's tab. The student's program runs in its sandbox. The room's program
-// (wasm/cmd/labroom) carries its calls and stores the state that it saves.
+// One server that runs in this tab. The student's program runs in the sandbox, and the room's program
+// (wasm/cmd/labroom) transports its calls and stores its persistent state.
 
 import { Requests } from "../../client/requests";
-import { Program, type Seats, type Printed } from "../run/program";
-import type { ToProgram } from "./api";
-import { Sandbox } from "../run/sandbox";
 import { inflate } from "../../ui/bytes";
+import { type Printed, Program, type Seats } from "../run/program";
+import { Sandbox } from "../run/sandbox";
+import type { ToProgram } from "./api";
+import { crashedByUser } from "./labels";
 
-/** The largest unpacked program, in bytes. */
-const programMost = 64 << 20;
+/** The size limit of an unpacked program, in bytes. */
+const maxProgram = 64 << 20;
+
+/** The student's program. It is compiled once for all servers in this tab. */
+export class SharedProgram {
+  #sandbox: Sandbox;
+  #latest: { number: number; loaded: Promise<Program> } | undefined;
+
+  constructor(scripts: Promise<string[]>) {
+    this.#sandbox = new Sandbox(scripts);
+  }
+
+  /** Loads a program, unless it or a newer one was loaded already. */
+  load(number: number, packed: Uint8Array<ArrayBuffer>): Promise<Program> {
+    if (this.#latest && this.#latest.number >= number) return this.#latest.loaded;
+    const loaded = inflate(packed, maxProgram).then(async ({ buffer }) => {
+      if (this.#latest!.number === number) await this.#sandbox.load(buffer);
+      return new Program(this.#sandbox, "");
+    });
+    this.#latest = { number, loaded };
+    return loaded;
+  }
+}
 
 export class RoomServer {
-  #sandbox: Sandbox;
   #program: Program | undefined;
   #number = 0;
-  /** Ends the server; undefined if no server runs. */
+  /** Stops the server. It is undefined while the server is not running. */
   #running: AbortController | undefined;
-  #asked = new Requests<string>();
-  /** The reason why no server runs, in one line and in full. */
+  #requests = new Requests<string>();
+  /** Why the server is not running: a one-line summary, and the full text. */
   why = { line: "", text: "" };
   printed: Printed = { text: "", dropped: 0 };
 
-  /** tell sends a message to the room's program. seats returns the seat of this tab. */
+  /** send passes a message to the room's program. seats returns this server's number and the size of the room. */
   constructor(
-    scripts: Promise<string[]>,
-    readonly tell: (asked: ToProgram, hand?: Transferable[]) => void,
+    readonly shared: SharedProgram,
+    readonly send: (message: ToProgram, transfer?: Transferable[]) => void,
     readonly seats: () => Seats,
-  ) {
-    this.#sandbox = new Sandbox(scripts);
-  }
+  ) {}
 
   get runs(): boolean {
     return this.#running !== undefined;
@@ -43,23 +62,22 @@ export class RoomServer {
     this.stop("");
     this.#program = undefined;
     try {
-      const program = await inflate(packed, programMost);
-      if (this.#number === number) await this.#sandbox.load(program.buffer);
+      const program = await this.shared.load(number, packed);
       if (this.#number !== number) return; // a newer program has arrived
-      this.#program = new Program(this.#sandbox, "");
+      this.#program = program;
       await this.start();
     } catch (error) {
       this.#end(`the program cannot be read: ${String(error)}`);
     }
   }
 
-  /** Starts the server with its saved state. */
+  /** Starts the server from its persistent state. */
   async start(): Promise<void> {
     const program = this.#program;
     if (this.#running || !program) return;
     const running = (this.#running = new AbortController());
     const { port1, port2 } = new MessageChannel();
-    this.tell(["begin", this.#number, port1], [port1]);
+    this.send(["begin", this.#number, port1], [port1]);
     try {
       const why = await program.serve(
         this.seats(),
@@ -68,7 +86,7 @@ export class RoomServer {
           printed: (output) => {
             this.printed = output;
           },
-          ended: () => this.#end("its program has ended"),
+          ended: () => this.#end("its program has exited"),
         },
         running.signal,
       );
@@ -78,33 +96,32 @@ export class RoomServer {
     }
   }
 
-  /** Ends the server because a person wants it to crash. */
+  /** Crashes the server at the user's request. */
   crash(): void {
-    this.stop("you crashed it");
+    this.stop(crashedByUser);
   }
 
-  /** Ends the server as a crash would. */
+  /** Stops the server abruptly. Only its persistent state survives. */
   stop(why: string): void {
     this.#running?.abort();
     this.#end(why);
   }
 
-  /** Calls Start or Snapshot of a Raft alone, or lets the student's Clerk carry out an operation. Resolves
-   * to the answer. */
-  ask(word: "start" | "snapshot" | "ask", command = ""): Promise<string> {
-    if (!this.runs) return Promise.reject(new Error("no server runs in this tab"));
-    return this.#asked.ask((number) => this.tell([word, number, command]));
+  /** Calls Start or Snapshot on a bare Raft, or passes an operation to the student's Clerk. Resolves to the reply. */
+  ask(method: "start" | "snapshot" | "ask", command = ""): Promise<string> {
+    if (!this.runs) return Promise.reject(new Error("no server is running in this tab"));
+    return this.#requests.ask((number) => this.send([method, number, command]));
   }
 
-  /** Handles an answer. It can be anything, since a stranger may have written the program. */
+  /** Handles a reply. It comes from untrusted code, so its type is not guaranteed. */
   answered(number: number, text: string, failed: boolean): void {
-    this.#asked.answer(number, failed ? new Error(String(text)) : String(text));
+    this.#requests.answer(number, failed ? new Error(String(text)) : String(text));
   }
 
   #end(line: string, text = ""): void {
     this.#running = undefined;
     this.why = { line, text };
-    this.tell(["end", line]);
-    this.#asked.drop(new Error("the server has ended"));
+    this.send(["end", line]);
+    this.#requests.drop(new Error("the server has stopped"));
   }
 }

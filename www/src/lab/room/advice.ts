@@ -1,0 +1,199 @@
+// The banner of a lab room: what the cluster is doing now, and the one thing to try next. Every statement is computed
+// from the reported state of the servers.
+
+import { count } from "../../ui/labels";
+import type { RoomState } from "./api";
+import { crashedByUser } from "./labels";
+import type { RoomModel } from "./model";
+import { type Group, raftOf } from "./quorum";
+import type { Sharding } from "./sharding";
+
+export interface Advice {
+  text: string;
+  details?: string;
+  tone?: "warning" | "failed";
+  /** The page's primary action. */
+  action?: { label: string; run: () => void };
+}
+
+export function advise(model: RoomModel, state: RoomState): Advice {
+  const details = (model.own?.raft?.complaints ?? []).join("\n");
+  return { details, ...(notRunning(model, state) ?? fault(model, state) ?? withoutFault(model, state)) };
+}
+
+/** Joins names: "S0, S1 and S2". */
+const list = (names: readonly (string | number)[]) => names.join(", ").replace(/, ([^,]*)$/, " and $1");
+const servers = (seats: readonly number[]) => list(seats.map((seat) => `S${seat}`));
+const are = ({ length }: readonly unknown[]) => (length === 1 ? "is" : "are");
+const sentences = (...all: (string | false)[]) => all.filter((text) => text).join(" ");
+
+/** Covers startup, and errors in the student's program. */
+function notRunning(model: RoomModel, state: RoomState): Advice | undefined {
+  const { server, loading } = model.parts;
+  if (state.ended) return { text: `This tab could not join the room: ${state.ended}.`, tone: "failed" };
+  if (!server.canRun && !server.why.line && !model.own?.program.number) {
+    if (state.arrived > 0) return { text: `Receiving the program: ${Math.round(100 * state.arrived)}%` };
+    return { text: loading || "This room has no program yet. Press “Run it in tabs” in the lab." };
+  }
+  const seats = model.localSeats;
+  for (const seat of seats) {
+    const { runs, why, canRun } = model.local(seat)!;
+    if (runs || !why.line || why.line === crashedByUser) continue;
+    return {
+      text: `S${seat} has stopped: ${why.line}.`,
+      details: why.text,
+      tone: "failed",
+      ...(canRun && restart(model, [seat])),
+    };
+  }
+  if (state.problem || model.lost) return { text: state.problem || model.lost, tone: "failed" };
+  const starting = seats.filter(
+    (seat) => !raftOf(state, seat) && (model.local(seat)!.runs || !model.local(seat)!.why.line),
+  );
+  return starting.length > 0 ? { text: `Starting ${servers(starting)}…` } : undefined;
+}
+
+/** Returns the action that brings back one of the stopped servers, if this tab can do that. */
+function restart(model: RoomModel, stopped: readonly number[]): Pick<Advice, "action"> {
+  const seat = stopped.find((seat) => model.canRestart(seat)) ?? stopped.find((seat) => !model.seats[seat]?.up);
+  if (seat === undefined) return {};
+  return model.canRestart(seat)
+    ? { action: { label: `Restart S${seat}`, run: () => model.restart(seat) } }
+    : { action: { label: `Open a tab for S${seat}`, run: () => model.parts.openTab(seat) } };
+}
+
+/** Covers crashes and partitions. A group without a majority is reported before a group that has only lost a server. */
+function fault(model: RoomModel, state: RoomState): Advice | undefined {
+  const { groups, sharding } = model,
+    stoppedIn = ({ seats, running }: Group) => seats.filter((seat) => !running.includes(seat));
+  const group =
+    groups.find(({ available }) => !available) ??
+    groups.find(({ isolated }) => isolated.length > 0) ??
+    groups.find((group) => stoppedIn(group).length > 0);
+  const heal = { action: { label: "Heal the network", run: () => model.heal() } };
+  if (!group)
+    return model.isCut ? { text: "Links are cut, but every server still reaches a majority.", ...heal } : undefined;
+
+  const { seats, running, isolated, majority, available, leader } = group,
+    stopped = stoppedIn(group),
+    missing = majority - running.length,
+    number = groups.indexOf(group) + 1;
+  const subject = sharding ? `Group ${number}` : "The cluster",
+    size = `${subject} has ${running.length} of ${count(seats.length, "server")} running`;
+  const stale = isolated.filter((seat) => raftOf(state, seat)!.leader),
+    candidates = isolated.filter((seat) => raftOf(state, seat)!.candidate);
+  const remarks = sentences(
+    stale.length > 0 && `${servers(stale)} can still act as leader, but cannot commit.`,
+    candidates.length > 0 && `The term rises because ${servers(candidates)} cannot win an election.`,
+    sharding !== undefined &&
+      (!raftOf(state, 0) || (groups[0]!.isolated.includes(0) && model.isCut)) &&
+      "S0 also stores the configuration, so shards cannot be looked up or moved without it.",
+  );
+  if (missing > 0) {
+    const text = `${size} and needs ${missing} more for a majority.`;
+    const recovery = restart(model, stopped),
+      where = recovery.action ? unreachable(model, state) : `Restart ${servers(stopped.slice(0, missing))} in its tab.`;
+    return { text: sentences(text, outage(sharding, number), remarks, where), tone: "warning", ...recovery };
+  }
+  if (!available) {
+    const text = `${subject} is partitioned, and no side has a majority.`;
+    return { text: sentences(text, outage(sharding, number), remarks), tone: "warning", ...heal };
+  }
+  const lead =
+    leader < 0
+      ? "The majority has no leader yet."
+      : `S${leader} leads the majority in term ${raftOf(state, leader)!.term}.`;
+  if (isolated.length > 0)
+    return {
+      text: sentences(`${servers(isolated)} ${are(isolated)} cut off.`, lead, remarks),
+      tone: "warning",
+      ...heal,
+    };
+  return {
+    text: sentences(`${size}, which is enough.`, lead, remarks, unreachable(model, state)),
+    ...restart(model, stopped),
+  };
+}
+
+/** Names the shards that are unavailable because of a group. */
+function outage(sharding: Sharding | undefined, group: number): string | false {
+  const numbers = (sharding?.shards ?? []).filter(({ blockedBy }) => blockedBy === group).map(({ number }) => number);
+  const consecutive = numbers.length > 2 && numbers.at(-1)! - numbers[0]! === numbers.length - 1;
+  const names = consecutive ? `${numbers[0]} to ${numbers.at(-1)}` : list(numbers);
+  return numbers.length > 0 && `${numbers.length === 1 ? "Shard" : "Shards"} ${names} ${are(numbers)} unavailable.`;
+}
+
+/** Explains why tabs of other browsers cannot fill a vacant seat, if the room is meant for them. */
+function unreachable({ parts, seats }: RoomModel, { beyond, signaling }: RoomState): string | false {
+  if (parts.startExtra || seats.every(({ up }) => up)) return false;
+  if (!parts.signaling) return "This site has no signaling server, so only tabs of this browser can join.";
+  if (!parts.webRTC) return "This browser has no WebRTC, so only its own tabs can join.";
+  if (beyond) return "A tab of another browser cannot join without WebRTC.";
+  return !signaling && "The signaling server is not responding.";
+}
+
+function withoutFault(model: RoomModel, state: RoomState): Advice {
+  const step = nextStep(model, state);
+  if (!model.unstable) return step;
+  const text =
+    "Terms keep rising because heartbeats arrive after the election timeout. " +
+    "Either this computer is overloaded, or the Raft sends too few heartbeats.";
+  return { ...step, text: `${step.text} ${text}`, tone: "warning" };
+}
+
+/** Suggests an experiment for a cluster without faults. */
+function nextStep(model: RoomModel, state: RoomState): Advice {
+  const { sharding, groups } = model;
+  if (sharding) return nextWithShards(model, sharding);
+  if (groups[0]!.leader < 0) return { text: "All servers are running. There is no leader yet." };
+  const { leader } = groups[0]!,
+    raft = raftOf(state, leader)!,
+    text = `S${leader} is the leader of term ${raft.term}.`;
+  if (raft.database ? raft.database.keys === 0 : raft.index === 0) {
+    if (!raft.database && !model.local(leader)) return { text: `${text} Send it a command in its tab.` };
+    const action = enter(
+      model,
+      ...((raft.database ? ["Write a key", "put x 1"] : ["Send a command", "hello"]) as [string, string]),
+    );
+    return { text: `${text} Give it something to replicate.`, ...action };
+  }
+  if (model.seats.length < 3) return { text };
+  const action = { label: "Cut off the leader", run: () => model.disconnect(leader, true) };
+  return { text: `${text} What happens if the others cannot reach it?`, action };
+}
+
+function nextWithShards(model: RoomModel, { groups, shards }: Sharding): Advice {
+  if (shards.length === 0) return { text: "Reading the configuration…" };
+  const moving = shards.filter(({ to }) => to).length,
+    spare = groups.find(({ joined }) => !joined);
+  if (moving > 0)
+    return { text: `The controller is moving ${count(moving, "shard")}: freeze, install, publish, delete.` };
+  if (spare) {
+    const text = `The keys are split into ${shards.length} shards, and each group runs its own Raft.`;
+    return {
+      text: `${text} Group ${spare.number} has no shards yet.`,
+      ...enter(model, `Add group ${spare.number}`, `join ${spare.number}`),
+    };
+  }
+  if (!model.writing)
+    return {
+      text: "Each group serves its own shards. Start a client that keeps writing to all of them.",
+      ...toggleWriting(model, "Start writing"),
+    };
+  const { number, seats, majority } = groups.at(-1)!,
+    victims = seats.filter((seat) => seat > 0 && model.local(seat)).slice(majority - seats.length - 1);
+  const text = `Every shard is taking writes. What happens if group ${number} loses its majority?`;
+  if (seats.length - victims.length >= majority)
+    return { text: `${text} Close ${count(seats.length - majority + 1, "tab")} of that group.` };
+  return {
+    text,
+    action: { label: `Crash ${servers(victims)}`, run: () => victims.forEach((seat) => model.local(seat)?.crash()) },
+  };
+}
+
+const enter = (model: RoomModel, label: string, line: string) => ({
+  action: { label, run: () => model.entered.emit(line) },
+});
+const toggleWriting = (model: RoomModel, label: string) => ({
+  action: { label, run: () => void model.toggleWriting() },
+});
