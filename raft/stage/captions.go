@@ -18,11 +18,13 @@ var placeholders = map[string]func(*World) string{
 	"{votes}": func(w *World) string {
 		term := w.lastLedTerm()
 		leader := w.leaders[term].ID
-		return w.listHosts(func(h *host) bool { return h.id == leader || w.received[voteKey{h.id, term}] == leader })
+		voters := w.names(func(h *host) bool { return w.received[voteKey{h.id, term}] == leader })
+		return enumerate(append(voters, "itself"))
 	},
 	// The servers that have stored the last committed entry.
 	"{holders}": func(w *World) string {
-		return w.listHosts(func(h *host) bool { return w.has(&h.disk, w.facts[len(w.facts)-1].Entry) })
+		last := w.commits[len(w.commits)-1].Entry
+		return enumerate(w.names(func(h *host) bool { return w.has(&h.disk, last) }))
 	},
 	"{value}":     func(w *World) string { return w.valueAt(w.committed()) },
 	"{refusal}":   func(w *World) string { return w.lastRefusal },
@@ -42,32 +44,37 @@ func (w *World) expand(text string) string {
 
 func serverName(id raft.ID) string { return "S" + strconv.Itoa(int(id)) }
 
-// listHosts names the servers that match, as in "S1, S2 and S4".
-func (w *World) listHosts(match func(*host) bool) string {
-	var names []string
+// names returns the names of the servers that match.
+func (w *World) names(match func(*host) bool) (names []string) {
 	for _, h := range w.hosts {
 		if match(h) {
 			names = append(names, serverName(h.id))
 		}
 	}
+	return names
+}
+
+// enumerate joins names as in "S1, S2 and S4".
+func enumerate(names []string) string {
 	if last := len(names) - 1; last > 0 {
 		return strings.Join(names[:last], ", ") + " and " + names[last]
 	}
 	return strings.Join(names, "")
 }
 
-// quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if none are missing.
+// quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if none are
+// missing.
 func (w *World) quorumAdvice() string {
 	// A server counts as cut off if it has no link to the best-connected one.
 	var hub raft.ID
 	most := -1
 	for _, h := range w.hosts {
-		if n := w.countHosts(func(o *host) bool { return !w.apart[link{h.id, o.id}] }); n > most {
+		if n := w.countHosts(func(o *host) bool { return !w.cutLinks[link{h.id, o.id}] }); n > most {
 			hub, most = h.id, n
 		}
 	}
 	count := func(up, cut bool) int {
-		return w.countHosts(func(h *host) bool { return (h.core != nil) == up && w.apart[link{hub, h.id}] == cut })
+		return w.countHosts(func(h *host) bool { return (h.core != nil) == up && w.cutLinks[link{hub, h.id}] == cut })
 	}
 	quorum := len(w.hosts)/2 + 1
 	missing := quorum - count(true, false)

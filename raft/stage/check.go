@@ -9,17 +9,17 @@ import (
 	"tabraft/raft"
 )
 
-// check.go: the rules that must hold after every step. These are the five properties of Figure 3,
-// that reads are not stale, and that the core promises nothing before it is on disk.
+// check.go: the invariants that are checked after every input: the five properties of Figure 3, that reads are not
+// stale, and that the core acknowledges nothing before it is on disk.
 
-// rule is something that must always hold.
+// rule is a safety property.
 type rule struct {
 	name string
 	// text is the rule in one sentence, in the paper's words if the paper has it.
 	text string
 }
 
-// The rules, as people see them. The world stops when one of them breaks.
+// Indexes into rules. The world stops when one is violated.
 const (
 	ruleElection = iota
 	ruleAppendOnly
@@ -28,23 +28,26 @@ const (
 	ruleMachine
 	ruleReads
 	ruleLinear
-	ruleCore // a mistake in package raft, or here
+	ruleCore // a bug in package raft, or in this one
 )
 
-// rules are the properties of Figure 3 of the paper, the promise of section 8 to readers, and the
-// core's contract.
+// rules are the properties of Figure 3 of the paper, the guarantees for clients from section 8, and the core's
+// contract.
 var rules = [...]rule{
 	{"Election Safety", "At most one leader can be elected in a given term."},
 	{"Leader Append-Only", "A leader never overwrites or deletes entries in its log; it only appends new entries."},
-	{"Log Matching", "If two logs contain an entry with the same index and term, then the logs are identical in all entries up through the given index."},
-	{"Leader Completeness", "If a log entry is committed in a given term, then that entry will be present in the logs of the leaders for all higher-numbered terms."},
-	{"State Machine Safety", "If a server has applied a log entry at a given index, no other server will ever apply a different log entry for the same index."},
+	{"Log Matching", "If two logs contain an entry with the same index and term, then the logs are identical in " +
+		"all entries up through the given index."},
+	{"Leader Completeness", "If a log entry is committed in a given term, then that entry will be present in the " +
+		"logs of the leaders for all higher-numbered terms."},
+	{"State Machine Safety", "If a server has applied a log entry at a given index, no other server will ever " +
+		"apply a different log entry for the same index."},
 	{"Fresh reads", "A read sees every write that was committed before the read began."},
 	{"Linearizable", "Each operation appears to take effect at one instant between its request and its reply."},
 	{"The core's contract", "Nothing is acknowledged before it is durable."},
 }
 
-// Broken names the rule that broke, and says how.
+// Broken is a safety violation: the name of the property, and a description of how it was violated.
 type Broken struct {
 	Rule, Text string
 	server     raft.ID // the server that broke the rule
@@ -52,44 +55,43 @@ type Broken struct {
 
 func (b *Broken) Error() string { return b.Rule + ": " + b.Text }
 
-// fail stops the world.
+// fail reports a violation by panicking with a *Broken, which guard recovers.
 func (w *World) fail(rule int, h *host, format string, args ...any) {
 	panic(&Broken{rules[rule].name, fmt.Sprintf(format, args...), h.id})
 }
 
-// fact is a committed entry, with the term of the leader that committed it. state is that of a
-// state machine that has applied all entries up to this one.
-type fact struct {
+// committedEntry is a committed entry, with the term of the leader that committed it. state is a hash of the log up to
+// this entry, and stands for the state machine's state.
+type committedEntry struct {
 	raft.Entry
 	committedIn uint64
 	state       []byte
-	mark
+	eventRef
 }
 
-// place is an index and a term. By the Log Matching Property it identifies an entry and all entries
-// before it.
-type place struct{ index, term uint64 }
+// entryID is an entry's index and term. By the Log Matching Property they identify the entry and all entries before it.
+type entryID struct{ index, term uint64 }
 
 type voteKey struct {
 	voter raft.ID
 	term  uint64
 }
 
-// voice is a server, and the event that shows what it did.
-type voice struct {
+// serverEvent is a server's id, with the event in which it won an election or was voted for.
+type serverEvent struct {
 	raft.ID
-	mark
+	eventRef
 }
 
-// history is what the whole cluster has done so far.
+// history records the cluster's past, for checks that span servers and time.
 type history struct {
-	leaders map[uint64]voice     // by term
-	votes   map[voteKey]voice    // the candidate that got a server's vote in a term
-	born    map[place]raft.Entry // every entry ever in a log
-	before  map[place]uint64     // the term of the entry before it
-	facts   []fact               // every committed entry
+	leaders   map[uint64]serverEvent  // by term
+	votes     map[voteKey]serverEvent // the candidate that got a server's vote in a term
+	entries   map[entryID]raft.Entry  // every entry ever in a log
+	prevTerms map[entryID]uint64      // the term of the entry before it
+	commits   []committedEntry        // every committed entry
 	// For the goals of lessons.
-	written     bool                // a client was told that its write is safe
+	written     bool                // a write has been confirmed to a client
 	lastDiscard string              // describes the last command that was deleted from a log
 	lastRefusal string              // describes the last vote that was refused
 	received    map[voteKey]raft.ID // the votes that have reached their candidate
@@ -97,8 +99,9 @@ type history struct {
 }
 
 func newHistory() history {
-	return history{leaders: map[uint64]voice{}, votes: map[voteKey]voice{}, born: map[place]raft.Entry{},
-		before: map[place]uint64{}, refused: map[raft.ID]bool{}, received: map[voteKey]raft.ID{}}
+	return history{leaders: map[uint64]serverEvent{}, votes: map[voteKey]serverEvent{},
+		entries:   map[entryID]raft.Entry{},
+		prevTerms: map[entryID]uint64{}, refused: map[raft.ID]bool{}, received: map[voteKey]raft.ID{}}
 }
 
 // lastLedTerm returns the newest term that has had a leader, or 0.
@@ -110,22 +113,22 @@ func (w *World) lastLedTerm() (newest uint64) {
 }
 
 // committed returns the index of the last entry that any server has committed.
-func (w *World) committed() uint64 { return uint64(len(w.facts)) }
+func (w *World) committed() uint64 { return uint64(len(w.commits)) }
 
-// addFact records that the leader of a term has committed e.
-func (w *World) addFact(e raft.Entry, term uint64) {
+// addCommit records that the leader of a term has committed e.
+func (w *World) addCommit(e raft.Entry, term uint64) {
 	h := fnv.New64a()
-	if n := len(w.facts); n > 0 {
-		h.Write(w.facts[n-1].state)
+	if n := len(w.commits); n > 0 {
+		h.Write(w.commits[n-1].state)
 	}
 	fmt.Fprintf(h, "%d %d %s", e.Index, e.Kind, e.Data)
-	w.facts = append(w.facts, fact{e, term, h.Sum(nil), w.mark(`"commitIndex"`)})
+	w.commits = append(w.commits, committedEntry{e, term, h.Sum(nil), w.mark(`"commitIndex"`)})
 }
 
 // has reports whether a disk holds an entry, in its log or in its snapshot.
 func (w *World) has(d *raft.Stored, e raft.Entry) bool {
 	if d.Snapshot != nil && e.Index <= d.Snapshot.Index {
-		return e.Index <= w.committed() && w.facts[e.Index-1].Term == e.Term
+		return e.Index <= w.committed() && w.commits[e.Index-1].Term == e.Term
 	}
 	i := int(e.Index) - 1 - int(lastOf(d)) + len(d.Entries)
 	return i < len(d.Entries) && d.Entries[i].Term == e.Term
@@ -171,34 +174,38 @@ func (w *World) checkLog(h *host, was *seen) {
 		if old.term(i) == e.Term {
 			break
 		}
-		p, prev := place{e.Index, e.Term}, log.term(e.Index-1)
-		if known, ok := w.born[p]; !ok {
-			w.born[p], w.before[p] = e, prev
-		} else if !sameEntry(known, e) || w.before[p] != prev {
-			w.fail(ruleMatching, h, "S%d has another entry %d of term %d, or another one before it, than was seen before", h.id, e.Index, e.Term)
+		p, prev := entryID{e.Index, e.Term}, log.term(e.Index-1)
+		if known, ok := w.entries[p]; !ok {
+			w.entries[p], w.prevTerms[p] = e, prev
+		} else if !sameEntry(known, e) || w.prevTerms[p] != prev {
+			w.fail(ruleMatching, h, "S%d has another entry %d of term %d, or another one before it, than was "+
+				"seen before", h.id, e.Index, e.Term)
 		}
 	}
-	if s := h.core.Snapshot(); s != nil && s.Index > old.base && (s.Index > w.committed() || w.facts[s.Index-1].Term != s.Term) {
-		w.fail(ruleMachine, h, "S%d has a snapshot of entry %d of term %d, which is not committed", h.id, s.Index, s.Term)
+	if s := h.core.Snapshot(); s != nil && s.Index > old.base && (s.Index > w.committed() ||
+		w.commits[s.Index-1].Term != s.Term) {
+		w.fail(ruleMachine, h, "S%d has a snapshot of entry %d of term %d, which is not committed", h.id,
+			s.Index, s.Term)
 	}
 }
 
 // checkLeader checks Election Safety and Leader Completeness.
 func (w *World) checkLeader(h *host) {
 	term := h.seen.Term
-	leads := voice{h.id, w.mark(`"role":"leader"`)}
+	leads := serverEvent{h.id, w.mark(`"role":"leader"`)}
 	if first, known := w.leaders[term]; known {
 		if first.ID != h.id {
-			w.proof = []mark{first.mark, leads.mark}
+			w.proof = []eventRef{first.eventRef, leads.eventRef}
 			w.fail(ruleElection, h, "S%d and S%d both lead in term %d%s", first.ID, h.id, term, w.votedTwice(term))
 		}
 		return
 	}
 	w.leaders[term] = leads
-	for _, f := range w.facts {
+	for _, f := range w.commits {
 		if f.committedIn < term && f.Index > h.seen.log.base && h.seen.log.term(f.Index) != f.Term {
-			w.proof = []mark{f.mark, leads.mark}
-			w.fail(ruleComplete, h, "S%d leads in term %d without entry %d of term %d, which was committed in term %d. It will replace it in every log",
+			w.proof = []eventRef{f.eventRef, leads.eventRef}
+			w.fail(ruleComplete, h, "S%d leads in term %d without entry %d of term %d, which was committed in "+
+				"term %d. It will replace it in every log",
 				h.id, term, f.Index, f.Term, f.committedIn)
 		}
 	}
@@ -210,25 +217,28 @@ func (w *World) checkCommit(h *host, was *seen) {
 	for i := max(was.CommitIndex, log.base) + 1; i <= h.seen.CommitIndex; i++ {
 		e := *log.at(i)
 		if i <= w.committed() {
-			if f := w.facts[i-1]; !sameEntry(e, f.Entry) {
-				w.proof = []mark{f.mark, w.mark(`"commitIndex"`)}
-				w.fail(ruleMachine, h, "S%d applies entry %d of term %d, where others have applied that of term %d", h.id, i, e.Term, f.Term)
+			if f := w.commits[i-1]; !sameEntry(e, f.Entry) {
+				w.proof = []eventRef{f.eventRef, w.mark(`"commitIndex"`)}
+				w.fail(ruleMachine, h, "S%d applies entry %d of term %d, where others have applied that of term "+
+					"%d", h.id, i, e.Term, f.Term)
 			}
 			continue
 		}
 		if was.Role != raft.Leader {
 			w.fail(ruleCore, h, "S%d commits entry %d, which no leader did", h.id, i)
 		}
-		w.addFact(e, h.seen.Term)
-		if i == h.seen.CommitIndex && !(w.onMostDisks(was.conf.Voters, e) && w.onMostDisks(was.conf.Outgoing, e)) {
-			w.fail(ruleCore, h, "S%d commits entry %d of term %d, which is not on the disks of a quorum of %s", h.id, i, e.Term, &was.conf)
+		w.addCommit(e, h.seen.Term)
+		if i == h.seen.CommitIndex && !(w.onQuorumOfDisks(was.conf.Voters, e) &&
+			w.onQuorumOfDisks(was.conf.Outgoing, e)) {
+			w.fail(ruleCore, h, "S%d commits entry %d of term %d, which is not on the disks of a quorum of %s",
+				h.id, i, e.Term, &was.conf)
 		}
 	}
 }
 
-// onMostDisks reports whether more than half of these servers have an entry on disk. It does not
-// use the core's own count, which may be wrong.
-func (w *World) onMostDisks(ids []raft.ID, e raft.Entry) bool {
+// onQuorumOfDisks reports whether a majority of these servers have an entry on disk. It does not rely on the core's own
+// count, which is under test.
+func (w *World) onQuorumOfDisks(ids []raft.ID, e raft.Entry) bool {
 	have := 0
 	for _, id := range ids {
 		if h := w.host(id); h != nil && w.has(&h.disk, e) {
@@ -242,7 +252,7 @@ func sameEntry(a, b raft.Entry) bool {
 	return a.Index == b.Index && a.Term == b.Term && a.Kind == b.Kind && bytes.Equal(a.Data, b.Data)
 }
 
-// apply stands for the state machine, which applies an entry.
+// apply simulates the state machine applying an entry.
 func (w *World) apply(h *host, e raft.Entry) {
 	if e.Index <= min(h.counted, h.seen.applied) {
 		return // with the flaw commitByCounting, it is applied already
@@ -251,15 +261,16 @@ func (w *World) apply(h *host, e raft.Entry) {
 	if e.Index != h.seen.applied {
 		w.fail(ruleCore, h, "S%d applies entry %d when %d is due", h.id, e.Index, h.seen.applied)
 	}
-	if e.Index > w.committed() || !sameEntry(e, w.facts[e.Index-1].Entry) {
+	if e.Index > w.committed() || !sameEntry(e, w.commits[e.Index-1].Entry) {
 		w.fail(ruleMachine, h, "S%d applies entry %d of term %d, which is not committed", h.id, e.Index, e.Term)
 	}
 	w.answerWrites(h, e)
 }
 
 func (w *World) checkRestored(h *host, s *raft.Snapshot) {
-	if s.Index <= h.seen.applied || s.Index > w.committed() || !bytes.Equal(s.Data[:8], w.facts[s.Index-1].state) {
-		w.fail(ruleMachine, h, "S%d is given a snapshot of %d that is not the state, after it applied %d", h.id, s.Index, h.seen.applied)
+	if s.Index <= h.seen.applied || s.Index > w.committed() || !bytes.Equal(s.Data[:8], w.commits[s.Index-1].state) {
+		w.fail(ruleMachine, h, "S%d is given a snapshot of %d that is not the state, after it applied %d", h.id,
+			s.Index, h.seen.applied)
 	}
 }
 
@@ -268,8 +279,8 @@ func (w *World) checkWritten(h *host, s *raft.Save, was *raft.Stored) {
 	for _, old := range was.Entries {
 		// A server that does not know the committing leader's term may still accept a different
 		// entry from an earlier leader.
-		if i := old.Index; i <= w.committed() && w.facts[i-1].Term == old.Term && !w.has(&h.disk, old) &&
-			s.HardState.Term >= w.facts[i-1].committedIn {
+		if i := old.Index; i <= w.committed() && w.commits[i-1].Term == old.Term && !w.has(&h.disk, old) &&
+			s.HardState.Term >= w.commits[i-1].committedIn {
 			w.fail(ruleMachine, h, "S%d deletes the committed entry %d", h.id, i)
 		}
 	}
@@ -285,13 +296,14 @@ func (w *World) checkSave(h *host, s *raft.Save) {
 		w.fail(ruleCore, h, "S%d: save %d follows save %d", h.id, s.Seq, last.Seq)
 	case s.HardState.Term < last.HardState.Term || s.HardState.Commit < last.HardState.Commit:
 		w.fail(ruleCore, h, "S%d: save %d goes back from %+v to %+v", h.id, s.Seq, last.HardState, s.HardState)
-	case s.HardState.Term == last.HardState.Term && last.HardState.Vote != raft.None && s.HardState.Vote != last.HardState.Vote:
+	case s.HardState.Term == last.HardState.Term && last.HardState.Vote != raft.None &&
+		s.HardState.Vote != last.HardState.Vote:
 		w.fail(ruleCore, h, "S%d: save %d changes the vote in term %d", h.id, s.Seq, s.HardState.Term)
 	}
 }
 
-// checkPromise compares a message with the sender's disk at the moment of sending.
-func (w *World) checkPromise(h *host, m raft.Message) {
+// checkDurable checks that everything that a message acknowledges is on the sender's disk when it is sent.
+func (w *World) checkDurable(h *host, m raft.Message) {
 	if m.From != h.id {
 		w.fail(ruleCore, h, "S%d sends as S%d", h.id, m.From)
 	}
@@ -309,38 +321,41 @@ func (w *World) checkPromise(h *host, m raft.Message) {
 		w.refused[m.To], w.lastRefusal = true, w.explainRefusal(h, &m)
 	case m.Type == raft.RequestVoteReply:
 		w.checkVote(h, m.Term, m.To)
-	case (m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot || m.Type == raft.TimeoutNow) && w.leaders[m.Term].ID != h.id:
+	case (m.Type == raft.AppendEntries || m.Type == raft.InstallSnapshot || m.Type == raft.TimeoutNow) &&
+		w.leaders[m.Term].ID != h.id:
 		w.fail(ruleCore, h, "S%d sends %s of term %d, which it does not lead", h.id, m.Type, m.Term)
 	case m.Type == raft.AppendEntriesReply && !m.Reject && disk.Term == m.Term:
 		if lastOf(&h.disk) < m.LogIndex {
 			w.fail(ruleCore, h, "S%d acknowledges entry %d, its disk ends at %d", h.id, m.LogIndex, lastOf(&h.disk))
 		}
-		if l := w.host(m.To); l != nil && l.core != nil && l.seen.Role == raft.Leader && l.seen.Term == m.Term && m.LogIndex > l.seen.log.base &&
+		if l := w.host(m.To); l != nil && l.core != nil && l.seen.Role == raft.Leader && l.seen.Term == m.Term &&
+			m.LogIndex > l.seen.log.base &&
 			!w.has(&h.disk, *l.seen.log.at(m.LogIndex)) {
 			w.fail(ruleCore, h, "S%d acknowledges entry %d, its disk has another one than the leader", h.id, m.LogIndex)
 		}
 	}
 }
 
-// checkVote checks a message in which h reveals its vote: h votes only once in a term.
+// checkVote checks a message that reveals h's vote: the vote must be on disk, and be h's only one in that term.
 func (w *World) checkVote(h *host, term uint64, candidate raft.ID) {
 	if disk := h.disk.HardState; disk.Term == term && disk.Vote != candidate {
-		w.fail(ruleCore, h, "S%d tells of its vote for S%d in term %d, its disk says S%d", h.id, candidate, term, disk.Vote)
+		w.fail(ruleCore, h, "S%d tells of its vote for S%d in term %d, its disk says S%d", h.id, candidate, term,
+			disk.Vote)
 	}
 	key := voteKey{h.id, term}
-	vote := voice{candidate, w.mark(`"type":"RequestVote"`)}
+	vote := serverEvent{candidate, w.mark(`"type":"RequestVote"`)}
 	before, again := w.votes[key]
 	if again && before.ID != candidate {
 		if !w.flaws[forgetVotes] {
 			w.fail(ruleElection, h, "S%d votes for S%d and for S%d in term %d", h.id, before.ID, candidate, term)
 		}
-		w.twice = append(w.twice, secondVote{key, before, vote})
+		w.doubleVotes = append(w.doubleVotes, secondVote{key, before, vote})
 		return
 	}
 	w.votes[key] = vote
 }
 
-// guard runs f and returns the rule that broke, or nil.
+// guard runs f and returns the violation that it caused, or nil.
 func guard(f func()) (broken *Broken) {
 	defer func() {
 		switch r := recover().(type) {

@@ -10,37 +10,37 @@ import (
 	linear "tabraft/raft/linearizability"
 )
 
-// clients.go: what clients ask of a server, and its answers. The state machine is a single value:
-// the last command written.
+// clients.go: client requests and their replies. The state machine is a single register, which holds the last command
+// written.
 //
-// A client with a number, as in "ask 1 2 x=1", has at most one operation under way. The history of
-// these clients must be linearizable, or the world stops.
+// A numbered client, as in "ask 1 2 x=1", has at most one operation in progress. The history of these clients is
+// checked for linearizability.
 
 const (
-	// somebody writes by "propose", and waits for no answer. Such writes may explain what others read.
-	somebody = 0
-	// noOp is for reads that are not in the history.
+	// anonymousClient is the client of "propose", which does not wait for a reply. Its writes are recorded because they
+	// may explain what other clients read.
+	anonymousClient = 0
+	// noOp is the operation number of a read that is not recorded in the history.
 	noOp = -1
-	// theKey is the name of the value in what clients are told.
-	theKey = "x"
+	// registerKey is the register's name.
+	registerKey = "x"
 )
 
-// clients are the clients that wait for an answer of one server.
+// clients holds the requests that are pending at one server.
 type clients struct {
-	writes []written
-	asked  map[uint64]reading // by ticket; the index is the last one that was committed when the client asked
-	reads  []reading
+	writes []pendingWrite
+	asked  map[uint64]pendingRead // by ticket; the index is the last one that was committed when the client asked
+	reads  []pendingRead
 }
 
-// written is a command that waits at the server that accepted it. op is its number in the history of the
-// clients.
-type written struct {
-	place
+// pendingWrite is a write that a server has accepted but not confirmed. op is its number in the client history.
+type pendingWrite struct {
+	entryID
 	op int
 }
 
-// reading is a read, which waits until this index is applied. op is as in written, or noOp.
-type reading struct {
+// pendingRead is a read that waits until index is applied. op is its number in the client history, or noOp.
+type pendingRead struct {
 	index uint64
 	op    int
 }
@@ -48,15 +48,15 @@ type reading struct {
 func (w *World) propose(a args) {
 	h := w.running(number(a.word(0)))
 	a.word(1)
-	w.moment(0)
+	w.beginInput(0)
 	for _, what := range a.words[1:] {
-		w.give(h, what, w.record(somebody, what))
+		w.submit(h, what, w.record(anonymousClient, what))
 	}
 	w.output(h)
 }
 
-// give gives a server a command.
-func (w *World) give(h *host, what string, op int) {
+// submit proposes a command to a server.
+func (w *World) submit(h *host, what string, op int) {
 	w.input(h, func(c *raft.Core) {
 		index, term, err := c.Propose(h.now, []byte(what))
 		if err != nil {
@@ -64,12 +64,12 @@ func (w *World) give(h *host, what string, op int) {
 			w.note("raft", h, w.refusal(h, err))
 			return
 		}
-		w.author[place{index, term}] = op
-		h.clients.writes = append(h.clients.writes, written{place{index, term}, op})
+		w.author[entryID{index, term}] = op
+		h.clients.writes = append(h.clients.writes, pendingWrite{entryID{index, term}, op})
 	})
 }
 
-// refusal returns the answer to a client that this server cannot serve.
+// refusal describes why a server rejects a client's request.
 func (w *World) refusal(h *host, err error) string {
 	switch {
 	case err != raft.ErrNotLeader:
@@ -82,7 +82,7 @@ func (w *World) refusal(h *host, err error) string {
 
 // answerWrites answers the clients that wait for the entry that h has just applied.
 func (w *World) answerWrites(h *host, e raft.Entry) {
-	h.clients.writes = slices.DeleteFunc(h.clients.writes, func(c written) bool {
+	h.clients.writes = slices.DeleteFunc(h.clients.writes, func(c pendingWrite) bool {
 		switch {
 		case c.index > e.Index:
 			return false
@@ -101,7 +101,7 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 func (w *World) read(a args) {
 	for _, id := range numbers(a.words) {
 		h := w.running(id)
-		w.moment(0)
+		w.beginInput(0)
 		w.readFor(h, noOp)
 	}
 }
@@ -119,13 +119,13 @@ func (w *World) readFor(h *host, op int) {
 			return
 		}
 		if h.clients.asked == nil {
-			h.clients.asked = map[uint64]reading{}
+			h.clients.asked = map[uint64]pendingRead{}
 		}
-		h.clients.asked[ticket] = reading{w.committed(), op}
+		h.clients.asked[ticket] = pendingRead{w.committed(), op}
 	})
 }
 
-// mayRead handles the core's answer to a read.
+// mayRead handles the core's reply to ReadIndex.
 func (w *World) mayRead(h *host, r raft.Read) {
 	least, asked := h.clients.asked[r.Ticket]
 	if !asked {
@@ -133,14 +133,15 @@ func (w *World) mayRead(h *host, r raft.Read) {
 	}
 	delete(h.clients.asked, r.Ticket)
 	if r.Index < least.index {
-		w.fail(ruleReads, h, "S%d may read at entry %d, when %d were committed before the read began", h.id, r.Index, least.index)
+		w.fail(ruleReads, h, "S%d may read at entry %d, when %d were committed before the read began", h.id,
+			r.Index, least.index)
 	}
-	h.clients.reads = append(h.clients.reads, reading{r.Index, least.op})
+	h.clients.reads = append(h.clients.reads, pendingRead{r.Index, least.op})
 }
 
 // answerReads answers the reads whose index is applied.
 func (w *World) answerReads(h *host) {
-	h.clients.reads = slices.DeleteFunc(h.clients.reads, func(r reading) bool {
+	h.clients.reads = slices.DeleteFunc(h.clients.reads, func(r pendingRead) bool {
 		if r.index > h.seen.applied {
 			return false
 		}
@@ -154,7 +155,7 @@ func (w *World) answerReads(h *host) {
 // valueAt returns the state machine's value after the entry at index.
 func (w *World) valueAt(index uint64) string {
 	for i := index; i > 0; i-- {
-		if f := &w.facts[i-1]; f.Kind == raft.EntryCommand && (w.flaws[runTwice] || !w.repeats(i)) {
+		if f := &w.commits[i-1]; f.Kind == raft.EntryCommand && (w.flaws[runTwice] || !w.repeats(i)) {
 			return string(f.Data)
 		}
 	}
@@ -164,53 +165,54 @@ func (w *World) valueAt(index uint64) string {
 // nothing is the value before the first write.
 const nothing = "nothing"
 
-// answers is the history of the clients.
-type answers struct {
+// clientHistory is the client history.
+type clientHistory struct {
 	ops    *linear.Recorder
-	author map[place]int // by entry: the operation that wrote it
-	marks  []mark        // by operation: the event that shows the question
-	last   map[int]int   // by client with a number: its last operation
+	author map[entryID]int // by entry: the operation that wrote it
+	marks  []eventRef      // the event of its request
+	last   map[int]int     // by numbered client: its last operation
 	// For the goals of lessons.
-	repeated bool // a write that stands in the log twice took effect once
+	repeated bool // a write that is in the log twice took effect once
 	overlaps bool // a client read the value that another one was replacing
 }
 
-func (w *World) newAnswers() answers {
-	return answers{ops: linear.NewRecorder(func() time.Duration { return w.at }), author: map[place]int{}, last: map[int]int{}}
+func (w *World) newAnswers() clientHistory {
+	return clientHistory{ops: linear.NewRecorder(func() time.Duration { return w.at }),
+		author: map[entryID]int{}, last: map[int]int{}}
 }
 
 // record adds an operation to the history. Without a text it is a read.
 func (w *World) record(client int, text string) int {
-	o := linear.Op{Client: client, Kind: linear.Get, Key: theKey}
+	o := linear.Op{Client: client, Kind: linear.Get, Key: registerKey}
 	if text != "" {
 		o.Kind, o.Value = linear.Put, valueOf(text)
 	}
 	w.marks = append(w.marks, w.mark(`"asked"`))
 	op := w.ops.Call(o)
-	if client != somebody {
+	if client != anonymousClient {
 		w.last[client] = op
 	}
 	return op
 }
 
 // valueOf returns the value in a command such as x=1.
-func valueOf(text string) string { return strings.TrimPrefix(text, theKey+"=") }
+func valueOf(text string) string { return strings.TrimPrefix(text, registerKey+"=") }
 
 // ask lets a client write or read.
 func (w *World) ask(a args) {
 	h, client := w.running(number(a.word(0))), int(number(a.word(1)))
-	if client == somebody || client > maxServers {
-		panic(usage("clients have the numbers 1 to 9"))
+	if client == anonymousClient || client > maxServers {
+		panic(usageError("clients have the numbers 1 to 9"))
 	}
 	text := strings.Join(a.words[2:], " ")
 	op, known := w.last[client]
-	w.moment(0)
+	w.beginInput(0)
 	if text == "again" {
 		ops := w.ops.Ops()
 		if !known || ops[op].Return != 0 || ops[op].Kind != linear.Put {
 			panic(usagef("client %d has no pending write to retry", client))
 		}
-		w.give(h, theKey+"="+ops[op].Value, op)
+		w.submit(h, registerKey+"="+ops[op].Value, op)
 		w.output(h)
 		return
 	}
@@ -228,19 +230,19 @@ func (w *World) ask(a args) {
 		w.readFor(h, op)
 		return
 	}
-	w.give(h, text, op)
+	w.submit(h, text, op)
 	w.output(h)
 }
 
-// answer tells a client the result of its operation, and checks the answers so far. text is the value
-// for a read.
+// answer completes a client's operation, and checks that the history is still linearizable. For a read, text is the
+// value.
 func (w *World) answer(h *host, op int, text string) {
 	if op == noOp {
 		return
 	}
 	all := w.ops.Ops()
 	o := all[op]
-	if o.Client == somebody || o.Return != 0 {
+	if o.Client == anonymousClient || o.Return != 0 {
 		return
 	}
 	found := ""
@@ -248,7 +250,7 @@ func (w *World) answer(h *host, op int, text string) {
 		found = valueOf(text)
 	}
 	w.overlaps = w.overlaps || o.Kind == linear.Get && slices.ContainsFunc(all, func(other linear.Op) bool {
-		return other.Client != somebody && other.Kind == linear.Put && other.Return == 0 && other.Value != found
+		return other.Client != anonymousClient && other.Kind == linear.Put && other.Return == 0 && other.Value != found
 	})
 	w.ops.Return(op, found, 0, linear.OK)
 	told := w.mark(`"answered"`)
@@ -267,11 +269,11 @@ func (w *World) answer(h *host, op int, text string) {
 	w.fail(ruleLinear, h, "%s", strings.TrimSuffix(verdict.Text, "."))
 }
 
-// repeats reports whether the committed entry at index is a write that was committed before.
+// repeats reports whether the committed entry at index duplicates an earlier committed write.
 func (w *World) repeats(index uint64) bool {
-	op, known := w.author[place{index, w.facts[index-1].Term}]
-	return known && slices.ContainsFunc(w.facts[:index-1], func(f fact) bool {
-		before, known := w.author[place{f.Index, f.Term}]
+	op, known := w.author[entryID{index, w.commits[index-1].Term}]
+	return known && slices.ContainsFunc(w.commits[:index-1], func(f committedEntry) bool {
+		before, known := w.author[entryID{f.Index, f.Term}]
 		return known && before == op
 	})
 }

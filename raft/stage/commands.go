@@ -9,21 +9,23 @@ import (
 	"tabraft/raft"
 )
 
-// commands.go: the commands that make servers, move time, or tell servers to do something.
+// commands.go: the commands that create servers, advance time, or give a server an input.
 
 // entryBytes is the size that raft.Config counts for an empty entry.
 const entryBytes = 64
 
 func (w *World) create(a args) {
 	if len(w.hosts) > 0 {
-		panic(usage("new must be the first command"))
+		panic(usageError("new must be the first command"))
 	}
 	off := func(name string) bool { return a.text(name, "on") == "off" }
 	cfg := raft.Config{
 		ElectionTimeout: duration(a.text("timeout", "0")), HeartbeatInterval: duration(a.text("heartbeat", "0")),
 		DisablePreVote: off("prevote"), DisableCheckQuorum: off("checkquorum"), DisableStickiness: off("stickiness"),
-		MaxAppendBytes: a.number("append") * entryBytes, MaxInflightMessages: a.number("inflight"), MaxSaves: a.number("saves"),
-		SnapshotChunkBytes: a.number("chunk"), RetainedBytes: a.number("retain") * entryBytes, LeaseReads: a.text("lease", "off") == "on",
+		MaxAppendBytes: a.number("append") * entryBytes, MaxInflightMessages: a.number("inflight"),
+		MaxSaves:           a.number("saves"),
+		SnapshotChunkBytes: a.number("chunk"), RetainedBytes: a.number("retain") * entryBytes,
+		LeaseReads: a.text("lease", "off") == "on",
 	}
 	if cfg.RetainedBytes == 0 {
 		cfg.RetainedBytes = -1
@@ -33,11 +35,11 @@ func (w *World) create(a args) {
 	w.fixed = a.text("travel", "random") == "fixed"
 	conf := raft.Configuration{Voters: numbers(a.words), Learners: a.list("learners")}
 	if len(conf.Voters) == 0 {
-		panic(usage("new needs the numbers of the servers, such as new 1 2 3"))
+		panic(usageError("new needs the numbers of the servers, such as new 1 2 3"))
 	}
-	w.addFact(foundingDisk(conf).Entries[0], 1)
+	w.addCommit(bootstrapDisk(conf).Entries[0], 1)
 	for _, id := range conf.Members() {
-		w.addHost(id, foundingDisk(conf)).manual = a.text("storage", "auto") == "manual"
+		w.addHost(id, bootstrapDisk(conf)).manual = a.text("storage", "auto") == "manual"
 	}
 	for _, h := range w.hosts {
 		w.begin(h)
@@ -46,7 +48,7 @@ func (w *World) create(a args) {
 
 func (w *World) found(a args) {
 	if len(w.hosts) > 0 {
-		panic(usage("found must be the first command"))
+		panic(usageError("found must be the first command"))
 	}
 	id := number(a.word(0))
 	s := raft.Bootstrap(id)
@@ -62,14 +64,15 @@ func (w *World) stored(a args) {
 	}
 	terms := a.list("terms")
 	if len(terms) == 0 {
-		panic(usage("stored needs terms=(...)"))
+		panic(usageError("stored needs terms=(...)"))
 	}
 	conf := h.disk.Entries[0]
 	w.crash(h)
 	h.disk = raft.Stored{HardState: raft.HardState{Commit: 1}, Entries: []raft.Entry{conf}}
 	for i, term := range terms[1:] {
 		data := fmt.Sprintf("t%d", term)
-		h.disk.Entries = append(h.disk.Entries, raft.Entry{Index: uint64(i) + 2, Term: uint64(term), Data: []byte(data)})
+		h.disk.Entries = append(h.disk.Entries, raft.Entry{Index: uint64(i) + 2, Term: uint64(term),
+			Data: []byte(data)})
 	}
 	last := h.disk.Entries[len(terms)-1]
 	h.disk.HardState.Term = max(last.Term, uint64(a.number("term")))
@@ -77,16 +80,17 @@ func (w *World) stored(a args) {
 	w.begin(h)
 }
 
-// impose does what joint consensus prevents. It appends a new list of members to the first server's
-// log, copies that log to the other servers, and restarts them.
+// impose changes the configuration without joint consensus, which is unsafe. It appends the new configuration to the
+// first server's log, copies that log to the other listed servers, and restarts them.
 func (w *World) impose(a args) {
 	conf := raft.Configuration{Voters: a.list("voters")}
 	disk := w.running(number(a.word(0))).disk
 	if disk.Snapshot != nil || len(disk.Entries) == 0 || len(conf.Voters) == 0 {
-		panic(usage("impose needs a server with a log, and voters=(...)"))
+		panic(usageError("impose needs a server with a log, and voters=(...)"))
 	}
 	last := disk.Entries[len(disk.Entries)-1]
-	disk.Entries = append(slices.Clone(disk.Entries), raft.Entry{Index: last.Index + 1, Term: last.Term, Kind: raft.EntryConfiguration, Data: conf.Encode()})
+	disk.Entries = append(slices.Clone(disk.Entries), raft.Entry{Index: last.Index + 1, Term: last.Term,
+		Kind: raft.EntryConfiguration, Data: conf.Encode()})
 	for _, id := range numbers(a.words) {
 		h := w.running(id)
 		w.crash(h)
@@ -98,7 +102,7 @@ func (w *World) impose(a args) {
 
 // begin starts a server.
 func (w *World) begin(h *host) {
-	w.moment(0)
+	w.beginInput(0)
 	w.start(h)
 	s := h.core.Status()
 	w.printf("%d: %s of term %d, last %d, %s", h.id, s.Role, s.Term, s.LastIndex, s.Configuration)
@@ -108,7 +112,7 @@ func (w *World) begin(h *host) {
 func (w *World) tick(a args) {
 	for _, id := range numbers(a.words) {
 		h := w.running(id)
-		w.moment(0)
+		w.beginInput(0)
 		h.now = max(h.now, h.core.NextDeadline())
 		w.act(h, func(c *raft.Core) { c.Tick(h.now) })
 	}
@@ -116,10 +120,10 @@ func (w *World) tick(a args) {
 
 func (w *World) elapse(a args) {
 	d := duration(a.word(0))
-	for _, h := range w.some(numbers(a.words[1:])) {
+	for _, h := range w.runningHosts(numbers(a.words[1:])) {
 		h.now += d
 	}
-	w.moment(0)
+	w.beginInput(0)
 	w.printf("ok")
 }
 
@@ -129,16 +133,16 @@ func (w *World) run(a args) {
 	w.deliverAll()
 	for {
 		next := left
-		for _, h := range w.some(nil) {
+		for _, h := range w.runningHosts(nil) {
 			next = min(next, max(0, h.core.NextDeadline()-h.now))
 		}
-		w.pass(next)
+		w.advance(next)
 		if left -= next; left <= 0 {
 			return
 		}
-		for _, h := range w.some(nil) {
+		for _, h := range w.runningHosts(nil) {
 			if h.core.NextDeadline() <= h.now {
-				w.moment(0)
+				w.beginInput(0)
 				w.act(h, func(c *raft.Core) { c.Tick(h.now) })
 			}
 		}
@@ -153,7 +157,7 @@ func (w *World) playFor(a args) {
 
 func (w *World) reconfigure(a args) {
 	h := w.running(number(a.word(0)))
-	w.moment(0)
+	w.beginInput(0)
 	w.act(h, func(c *raft.Core) {
 		if _, err := c.Reconfigure(a.list("voters"), a.list("learners")); err != nil {
 			w.printf("%d: %v", h.id, err)
@@ -171,10 +175,10 @@ func (w *World) compact(a args) {
 	if index == 0 || index > w.committed() {
 		panic(usagef("entry %d is not committed", index))
 	}
-	w.moment(0)
+	w.beginInput(0)
 	w.act(h, func(c *raft.Core) {
-		// The state is as long as the log was, so that it is sent in several chunks.
-		data := bytes.Repeat(w.facts[index-1].state, int(index))
+		// The snapshot grows with the log, so that it is sent in several chunks.
+		data := bytes.Repeat(w.commits[index-1].state, int(index))
 		if err := c.Compact(index, data); err != nil {
 			w.printf("%d: %v", h.id, err)
 		}
@@ -183,7 +187,7 @@ func (w *World) compact(a args) {
 
 func (w *World) transfer(a args) {
 	h, to := w.running(number(a.word(0))), number(a.word(1))
-	w.moment(0)
+	w.beginInput(0)
 	w.act(h, func(c *raft.Core) {
 		if err := c.Transfer(h.now, to); err != nil {
 			w.printf("%d: %v", h.id, err)
@@ -194,14 +198,14 @@ func (w *World) transfer(a args) {
 
 func (w *World) handOver(a args) {
 	h := w.running(number(a.word(0)))
-	w.moment(0)
+	w.beginInput(0)
 	w.act(h, func(c *raft.Core) { c.HandOver(h.now) })
 }
 
 func (w *World) peerDown(a args) {
 	h, peer := w.running(number(a.word(0))), number(a.word(1))
 	before := h.core.NextDeadline()
-	w.moment(0)
+	w.beginInput(0)
 	w.act(h, func(c *raft.Core) { c.PeerDown(h.now, peer) })
 	if after := h.core.NextDeadline(); after < before {
 		w.printf("%d: will campaign %s earlier", h.id, (before - after).Round(time.Millisecond))
@@ -211,7 +215,7 @@ func (w *World) peerDown(a args) {
 func (w *World) stop(a args) {
 	for _, id := range numbers(a.words) {
 		h := w.running(id)
-		w.moment(0)
+		w.beginInput(0)
 		w.printf("%d: crashed, %d saves lost", id, len(h.writing))
 		w.crash(h)
 	}
@@ -238,7 +242,7 @@ func (w *World) restart(a args) {
 func (w *World) storage(a args) {
 	h := w.running(number(a.word(0)))
 	h.manual = a.has("manual")
-	w.moment(0)
+	w.beginInput(0)
 	w.printf("ok")
 	w.output(h)
 	if !h.manual {
@@ -252,12 +256,13 @@ func (w *World) save(a args) {
 	var seqs []uint64
 	for _, n := range numbers(a.words[1:]) {
 		seq := uint64(n)
-		if !slices.Contains(h.unreported, seq) && !slices.ContainsFunc(h.writing, func(s *raft.Save) bool { return s.Seq == seq }) {
+		if !slices.Contains(h.unreported, seq) && !slices.ContainsFunc(h.writing,
+			func(s *raft.Save) bool { return s.Seq == seq }) {
 			panic(usagef("save %d of S%d is not pending", seq, h.id))
 		}
 		seqs = append(seqs, seq)
 	}
-	w.moment(0)
+	w.beginInput(0)
 	w.complete(h, seqs)
 	w.output(h)
 }

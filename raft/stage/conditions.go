@@ -11,9 +11,9 @@ import (
 
 type condition func(*World) bool
 
-// conditions by name. Each function gets the text after the name.
+// conditions maps each condition's name to a constructor, which receives the text after the name.
 var conditions = map[string]func(what string) condition{
-	// leaders 2: in two terms a server has led.
+	// leaders 2: at least two terms have had a leader.
 	"leaders": func(n string) condition {
 		return func(w *World) bool { return len(w.leaders) >= int(number(n)) }
 	},
@@ -30,7 +30,7 @@ var conditions = map[string]func(what string) condition{
 	},
 	// led: a server leads.
 	"led": func(string) condition {
-		return func(w *World) bool { return w.latest() != nil }
+		return func(w *World) bool { return w.currentLeader() != nil }
 	},
 	// two leaders: two servers lead at the same time.
 	"two leaders": func(string) condition {
@@ -48,7 +48,7 @@ var conditions = map[string]func(what string) condition{
 	// safe: the last entry of the newest leader is a command, and is committed.
 	"safe": func(string) condition {
 		return func(w *World) bool {
-			h := w.latest()
+			h := w.currentLeader()
 			return h != nil && h.seen.LastIndex == h.seen.CommitIndex && h.lastIsCommand()
 		}
 	},
@@ -58,16 +58,16 @@ var conditions = map[string]func(what string) condition{
 			return w.countHosts(func(h *host) bool { return h.leads() && h.lastIsCommand() }) >= 2
 		}
 	},
-	// written: a client was told that its write is safe.
+	// written: a write has been confirmed to a client.
 	"written": func(string) condition { return func(w *World) bool { return w.written } },
 	// committed on 3: the last committed entry is a command, and exactly three servers have it on
 	// disk.
 	"committed on": func(n string) condition {
 		return func(w *World) bool {
-			if len(w.facts) == 0 || w.facts[len(w.facts)-1].Kind != raft.EntryCommand {
+			if len(w.commits) == 0 || w.commits[len(w.commits)-1].Kind != raft.EntryCommand {
 				return false
 			}
-			last := w.facts[len(w.facts)-1].Entry
+			last := w.commits[len(w.commits)-1].Entry
 			return w.countHosts(func(h *host) bool { return w.has(&h.disk, last) }) == int(number(n))
 		}
 	},
@@ -79,10 +79,13 @@ var conditions = map[string]func(what string) condition{
 			}) == len(w.hosts)
 		}
 	},
-	// candidates 2: so many servers ask for votes now.
+	// candidates 2: at least two servers are candidates.
 	"candidates": func(n string) condition {
 		return func(w *World) bool {
-			return w.countHosts(func(h *host) bool { return h.core != nil && h.seen.Role == raft.Candidate }) >= int(number(n))
+			return w.countHosts(func(h *host) bool {
+				return h.core != nil &&
+					h.seen.Role == raft.Candidate
+			}) >= int(number(n))
 		}
 	},
 	// split vote: in some term two servers have half of the votes each.
@@ -106,12 +109,12 @@ var conditions = map[string]func(what string) condition{
 			return false
 		}
 	},
-	// few: too few servers are up and connected for a majority.
-	"few": func(string) condition { return (*World).tooFew },
+	// few: the servers that are up and connected are not a quorum.
+	"few": func(string) condition { return (*World).lacksQuorum },
 	// waits: a leader has a command that it cannot commit, since it reaches no majority.
 	"waits": func(string) condition {
 		return func(w *World) bool {
-			return w.tooFew() && w.countHosts(func(h *host) bool {
+			return w.lacksQuorum() && w.countHosts(func(h *host) bool {
 				return h.leads() && h.seen.LastIndex > h.seen.CommitIndex && h.lastIsCommand()
 			}) > 0
 		}
@@ -128,14 +131,14 @@ var conditions = map[string]func(what string) condition{
 			}) > 0
 		}
 	},
-	// answered 2: client 2 has the answer to its last question.
+	// answered 2: client 2 has the reply to its last request.
 	"answered": func(client string) condition {
 		return func(w *World) bool {
 			op, known := w.last[int(number(client))]
 			return known && w.ops.Ops()[op].Return > 0
 		}
 	},
-	// has read 2: the last question of client 2 was a read, and it has the answer.
+	// has read 2: the last request of client 2 was a read, and it has the reply.
 	"has read": func(client string) condition {
 		return func(w *World) bool {
 			op, known := w.last[int(number(client))]
@@ -144,18 +147,18 @@ var conditions = map[string]func(what string) condition{
 	},
 	// overlaps: a client read the old value while another one was writing.
 	"overlaps": func(string) condition { return func(w *World) bool { return w.overlaps } },
-	// once: a write that stands in the log twice took effect once.
+	// once: a write that is in the log twice took effect once.
 	"once": func(string) condition { return func(w *World) bool { return w.repeated } },
-	// voters 5: most servers use a configuration with 5 voters, and know that it is committed.
+	// voters 5: a majority of the servers have a committed, non-joint configuration of 5 voters.
 	"voters": func(n string) condition {
 		return func(w *World) bool {
 			return 2*w.countHosts(func(h *host) bool {
-				return len(h.seen.conf.Voters) == int(number(n)) && !h.seen.conf.Joint() && h.seen.ConfigurationIndex <= h.seen.CommitIndex
+				return len(h.seen.conf.Voters) == int(number(n)) && !h.seen.conf.Joint() &&
+					h.seen.ConfigurationIndex <= h.seen.CommitIndex
 			}) > len(w.hosts)
 		}
 	},
-	// broken Election Safety: the world has stopped because this rule broke. Without a name: any
-	// rule.
+	// broken Election Safety: this property has been violated. Without a name, any property counts.
 	"broken": func(rule string) condition {
 		return func(w *World) bool { return w.broken != nil && (rule == "" || w.broken.Rule == rule) }
 	},
@@ -178,9 +181,9 @@ func (h *host) lastIsCommand() bool {
 	return n > 0 && h.seen.log.entries[n-1].Kind == raft.EntryCommand
 }
 
-// tooFew reports whether no majority is up and connected.
-func (w *World) tooFew() bool {
-	return 2*w.countHosts(func(h *host) bool { return h.core != nil && !w.look(h).cut }) <= len(w.hosts)
+// lacksQuorum reports whether the servers that are up and connected are fewer than a quorum.
+func (w *World) lacksQuorum() bool {
+	return 2*w.countHosts(func(h *host) bool { return h.core != nil && !w.displayState(h).cut }) <= len(w.hosts)
 }
 
 func (w *World) countHosts(is func(*host) bool) (n int) {

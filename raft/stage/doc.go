@@ -1,33 +1,34 @@
-// Package stage is a small cluster of real cores in one program, moved by commands. It plays the
-// stories of raft/testdata and the lessons on the page.
+// Package stage is a deterministic simulator: a small cluster of real Raft cores in one process, driven by text
+// commands. It runs the scenarios in raft/testdata and the lessons on the page.
 //
-// A World has its own network, storage and clock. The same commands make the same events, byte for
-// byte. So a Story is the list of its commands: it fits into a link, and to go back in time is to
-// play the commands again up to an earlier moment. After every input the world checks the
-// properties of Figure 3 of the paper (check.go). When a property breaks, the world stops and says
-// why.
+// A World has its own network, storage and clock, and the same commands always produce the same events. So a scenario
+// (type Story) is just its list of commands: it fits into a link, and rewinding means replaying it up to an earlier
+// time. After every input the world checks the safety properties of Figure 3 of the paper. If one is violated, the
+// world stops and explains why.
+//
+// Read world.go (time and network), host.go (one server), script.go (commands) and check.go (safety) first. story.go
+// adds rewinding, lesson.go the lessons, and events.go and reply.go the JSON for the page.
 //
 // # The commands
 //
-// Servers are named 1 to 9. As the first argument, "leader" stands for the server that leads in the
-// latest term: crash leader. Every server has its own clock. Lines that begin with # are comments
-// for the reader. With @50ms at its end, a command ends after 50 ms of the story's time, even if it
-// is not done.
+// Servers are numbered 1 to 9. As the first argument, "leader" stands for the leader of the latest term, as in "crash
+// leader". Every server has its own clock. Lines that begin with # are comments. A trailing @50ms ends a command after
+// 50 ms of scenario time, even if it is not finished.
 //
-// Making servers:
+// Creating servers:
 //
 //	new 1 2 3 [learners=(4)] [storage=manual] [OPTION...]
 //	    a cluster. The first log entry of every server lists the members.
 //	    Options for all servers: prevote=off checkquorum=off stickiness=off,
 //	    timeout=150ms and heartbeat=50ms (400ms and 50ms if not given; a server
 //	    waits one to two timeouts before it campaigns), seed=N (another seed,
-//	    another story), append=N (entries in an AppendEntries), inflight=N
+//	    another run), append=N (entries in an AppendEntries), inflight=N
 //	    (AppendEntries ahead of replies), saves=N (saves in flight), chunk=N
 //	    (bytes in an InstallSnapshot), retain=N (entries that stay in the log
 //	    although a snapshot covers them), lease=on, travel=fixed (during play,
 //	    the time of a message depends on its link only).
 //	found 1
-//	    a cluster of one server, which founds it.
+//	    bootstraps a cluster of one server.
 //	join 4
 //	    a server with an empty disk, to be added to the cluster.
 //	stored 1 terms=(1 1 4 4) [term=4] [vote=2]
@@ -64,9 +65,9 @@
 //	cut 3 [1-4]
 //	    cuts all links of server 3, or one link. A cut link loses its messages.
 //	heal [3] [1-4]
-//	    mends these links, or all links.
+//	    restores these links, or all links.
 //	partition 1,2 3,4,5
-//	    cuts the links between groups, and mends the links within them.
+//	    cuts the links between groups, and restores the links within them.
 //	network
 //	    lists the waiting messages.
 //
@@ -90,11 +91,11 @@
 //	impose 3 4 5 voters=(1 2 3 4 5)
 //	                   writes a new list of members into the logs of some servers
 //	                   at once. Joint consensus exists to prevent this
-//	flaw NAME [off]    breaks a rule: forget-votes, commit-by-counting,
+//	flaw NAME [off]    injects a bug: forget-votes, commit-by-counting,
 //	                   read-at-once, run-twice (flaw.go)
 //	status [1 2]
 //	log [1 2]          entries as index/term and content; || ends the committed part
 //
-// The output tells for each server what changed, what it saves (with manual storage) and what it
-// sends. Entries are written index/term.
+// The output lists each server's state changes, its saves (with manual storage) and the messages that it sends. Entries
+// are written index/term.
 package stage

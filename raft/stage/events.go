@@ -9,16 +9,15 @@ import (
 	"tabraft/raft"
 )
 
-// events.go: the story as events, from which the page draws all pictures
-// (www/src/pictures/story.ts). Each event is a JSON object. It is written by hand, since
-// encoding/json would make the program that a page loads a tenth larger.
+// events.go: records the scenario as events, from which the page draws all pictures (www/src/pictures/story.ts). Each
+// event is a JSON object, encoded without encoding/json because that would make stage.wasm a tenth larger.
 
-// recorder keeps the story.
+// recorder holds the scenario's events.
 type recorder struct {
 	events []string
 	broken *Broken
-	proof  []mark // the events that show how a rule broke
-	room   object // a buffer for the next event
+	proof  []eventRef // the events that demonstrate the violation
+	buffer object     // a buffer for the next event
 }
 
 // object is an unfinished JSON object.
@@ -84,16 +83,16 @@ func appendText(b []byte, s string) []byte {
 func list(values []string) string { return "[" + strings.Join(values, ",") + "]" }
 
 func (w *World) event(kind string) *object {
-	w.room = append(w.room[:0], '{')
-	w.room.time("at", w.at)
-	w.room.text("kind", kind)
-	return &w.room
+	w.buffer = append(w.buffer[:0], '{')
+	w.buffer.time("at", w.at)
+	w.buffer.text("kind", kind)
+	return &w.buffer
 }
 
 // add adds an event. It must be called before the next call of event, which uses the same buffer.
 func (w *World) add(o *object) { w.events = append(w.events, o.end()) }
 
-// indexOf returns a server's index in the story's list of servers, or -1.
+// indexOf returns a server's index in w.hosts, or -1.
 func (w *World) indexOf(id raft.ID) int {
 	for i, h := range w.hosts {
 		if h.id == id {
@@ -103,7 +102,7 @@ func (w *World) indexOf(id raft.ID) int {
 	return -1
 }
 
-// server writes a server's index, or null if the story does not have the server.
+// server writes a server's index, or null if there is no such server.
 func (w *World) server(o *object, name string, id raft.ID) {
 	if i := w.indexOf(id); i >= 0 {
 		o.number(name, i)
@@ -139,8 +138,7 @@ func (w *World) showSent(f *flight) {
 	w.add(o)
 }
 
-// carried returns the entries that a message brings. For a reply, these are the entries that it
-// acknowledges for the first time.
+// carried returns the entries in a message or, for a reply, the entries that it newly acknowledges.
 func (w *World) carried(m *raft.Message) []raft.Entry {
 	leader, h := w.host(m.To), w.host(m.From)
 	if m.Type != raft.AppendEntriesReply || m.Reject || !leader.leads() {
@@ -170,8 +168,8 @@ func (w *World) showLost(f *flight, why string) {
 	w.add(o)
 }
 
-// note adds a remark of a person, a server ("raft") or the story ("test"). It is about a server or,
-// if h is nil, about the whole cluster.
+// note adds a remark by the user ("person"), a server ("raft") or the scenario ("test"). It is about server h or, if h
+// is nil, about the whole cluster.
 func (w *World) note(by string, h *host, text string) {
 	o := w.event("note")
 	if h != nil {
@@ -203,24 +201,24 @@ func (w *World) showBroken(b *Broken) {
 	w.add(o)
 }
 
-// mark identifies an event that shows why a rule broke: the first event at or after from that
+// eventRef identifies an event that may become evidence of a violation: the first event at or after index from that
 // contains text.
-type mark struct {
+type eventRef struct {
 	from int
 	text string
 }
 
 // mark returns the mark of an event that is about to be added.
-func (w *World) mark(text string) mark { return mark{len(w.events), text} }
+func (w *World) mark(text string) eventRef { return eventRef{len(w.events), text} }
 
-// shown is the state of a server as the story last told it.
+// shown is a server's state as of the last event about it.
 type shown struct {
 	up, cut               bool
 	role                  string
 	term, commit, applied uint64
 	first                 uint64
 	vote, leader          raft.ID
-	votes                 uint16 // the set of servers that vote for it
+	votes                 uint16 // a bit set of the servers that have voted for it
 	timer                 string
 	timeout, timerEnd     time.Duration
 	log                   log
@@ -234,7 +232,7 @@ func (w *World) showAll() {
 
 // show adds an event with everything that has changed in a server since the last one.
 func (w *World) show(h *host) {
-	was, is := h.shown, w.look(h)
+	was, is := h.shown, w.displayState(h)
 	o := w.event("server")
 	w.server(o, "server", h.id)
 	named := len(*o)
@@ -268,8 +266,8 @@ func (w *World) show(h *host) {
 	if was.first != is.first {
 		o.number("firstIndex", int(is.first))
 	}
-	// When a command moves servers by hand, the story's clock runs ahead of their clocks. The timer
-	// has not changed then.
+	// Commands such as deliver advance the scenario's clock but not the servers' clocks. The resulting small drift is
+	// not a change of the timer.
 	if moved := is.timerEnd - was.timerEnd; was.timer == is.timer && moved.Abs() < time.Millisecond {
 		is.timerEnd = was.timerEnd
 	} else {
@@ -282,12 +280,11 @@ func (w *World) show(h *host) {
 	h.shown = is
 }
 
-// look returns what the story tells of a server now. For a server that is down, that is its last
-// state.
-func (w *World) look(h *host) shown {
+// displayState returns a server's current state for display, or its last state if it is down.
+func (w *World) displayState(h *host) shown {
 	is := h.shown
 	apart := 0
-	for l := range w.apart {
+	for l := range w.cutLinks {
 		if l.from == h.id {
 			apart++
 		}
@@ -310,10 +307,10 @@ func (w *World) look(h *host) shown {
 	if s.Role == raft.Candidate {
 		is.votes |= 1 << h.id
 	}
-	// A core ends its candidacy as soon as it cannot win any more. In the paper such a server is a candidate
-	// until its timeout or a leader ends that. It does the same: it waits, and votes for nobody else. So the
-	// story shows what the paper says.
-	if was := &h.shown; was.up && was.role == raft.Candidate.String() && s.Role == raft.Follower && was.term == is.term && is.leader == raft.None {
+	// The core ends a candidacy as soon as it cannot win, whereas in the paper the server stays a candidate until it
+	// times out or hears from a leader. The behavior is the same, so the display follows the paper.
+	if was := &h.shown; was.up && was.role == raft.Candidate.String() && s.Role == raft.Follower &&
+		was.term == is.term && is.leader == raft.None {
 		is.role, is.votes = was.role, was.votes
 	}
 	is.commit, is.applied, is.first, is.log = h.seen.CommitIndex, h.seen.applied, h.seen.log.base+1, h.seen.log

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft"
 )
 
-// flaw.go: rules that people can switch off to see why they are needed. The cores do not change.
-// Instead the world around them forgets what it should have stored, or changes messages.
+// flaw.go: bugs that users can inject to see why a rule is needed. The cores stay correct; the simulator around them
+// drops stored state or alters messages.
 
 const (
 	forgetVotes = iota
@@ -29,12 +29,13 @@ var flaws = [flawCount]struct{ name, label string }{
 func (w *World) flaw(a args) {
 	i := slices.IndexFunc(flaws[:], func(f struct{ name, label string }) bool { return f.name == a.word(0) })
 	if i < 0 {
-		panic(usagef("there is no flaw %q: there are %s, %s, %s and %s", a.word(0), flaws[0].name, flaws[1].name, flaws[2].name, flaws[3].name))
+		panic(usagef("there is no flaw %q: there are %s, %s, %s and %s", a.word(0), flaws[0].name, flaws[1].name,
+			flaws[2].name, flaws[3].name))
 	}
-	w.moment(0)
+	w.beginInput(0)
 	w.flaws[i] = !a.has("off")
 	w.printf("ok")
-	for _, h := range w.some(nil) {
+	for _, h := range w.runningHosts(nil) {
 		was := h.seen
 		w.observe(h) // counting alone may already commit entries
 		w.changes(h, &was)
@@ -45,14 +46,14 @@ func (w *World) flaw(a args) {
 // secondVote is the second vote of a server in one term, after it forgot the first.
 type secondVote struct {
 	voteKey
-	first, second voice
+	first, second serverEvent
 }
 
 // votedTwice names the server whose two votes made two leaders of one term possible.
 func (w *World) votedTwice(term uint64) string {
-	for _, v := range w.twice {
+	for _, v := range w.doubleVotes {
 		if v.term == term {
-			w.proof = append(w.proof, v.first.mark, v.second.mark)
+			w.proof = append(w.proof, v.first.eventRef, v.second.eventRef)
 			return fmt.Sprintf(": S%d has voted for S%d and for S%d", v.voter, v.first.ID, v.second.ID)
 		}
 	}
@@ -67,14 +68,15 @@ func (w *World) countCommitted(h *host) {
 		for _, p := range h.core.Status().Progress {
 			match[p.ID] = p.Match
 		}
-		for h.counted < h.seen.LastIndex && most(h.seen.conf.Voters, match, h.counted+1) && most(h.seen.conf.Outgoing, match, h.counted+1) {
+		for h.counted < h.seen.LastIndex && quorumHas(h.seen.conf.Voters, match, h.counted+1) &&
+			quorumHas(h.seen.conf.Outgoing, match, h.counted+1) {
 			h.counted++
 		}
 	}
 	h.seen.CommitIndex = max(h.seen.CommitIndex, h.counted)
 }
 
-func most(ids []raft.ID, match map[raft.ID]uint64, index uint64) bool {
+func quorumHas(ids []raft.ID, match map[raft.ID]uint64, index uint64) bool {
 	have := 0
 	for _, id := range ids {
 		if match[id] >= index {
@@ -93,14 +95,14 @@ func (w *World) applyCounted(h *host) []raft.Entry {
 	return log.entries[h.seen.applied-log.base : h.counted-log.base : h.counted-log.base]
 }
 
-// tamper makes a flawed leader send the commit index that it has counted.
-func (w *World) tamper(m *raft.Message) {
+// applyCountingBug makes a leader with the bug commitByCounting send the commit index that it reached by counting.
+func (w *World) applyCountingBug(m *raft.Message) {
 	if w.flaws[commitByCounting] && m.Type == raft.AppendEntries {
 		m.Commit = max(m.Commit, w.host(m.From).counted)
 	}
 }
 
-// readAtOnce answers a read with what the server has applied.
+// readAtOnce answers a read from the server's applied state, without ReadIndex.
 func (w *World) readAtOnce(h *host, op int) {
 	value, newest := w.valueAt(h.seen.applied), w.valueAt(w.committed())
 	w.printf("%d reads %s", h.id, value)
@@ -111,7 +113,7 @@ func (w *World) readAtOnce(h *host, op int) {
 		return
 	}
 	if value != newest {
-		w.proof = []mark{w.facts[w.committed()-1].mark, answer}
+		w.proof = []eventRef{w.commits[w.committed()-1].eventRef, answer}
 		w.fail(ruleReads, h, "S%d answers %s, but %s was committed before the read began", h.id, value, newest)
 	}
 }

@@ -22,7 +22,7 @@ type host struct {
 	manual     bool         // saves wait for the command "save"
 	writing    []*raft.Save // handed out by the core, not yet on disk
 	unreported []uint64     // on disk, not yet reported to the core
-	lastSave   raft.Save    // the last save of this run
+	lastSave   raft.Save    // the last save since the server started
 
 	seen    seen
 	counted uint64 // with the flaw commitByCounting: the last entry committed by counting alone
@@ -30,8 +30,7 @@ type host struct {
 	shown   shown
 }
 
-// seen is the state of a server after its last input in this run. The next state is checked against
-// it.
+// seen is a server's state after its last input. The next state is checked against it.
 type seen struct {
 	raft.View
 	applied uint64
@@ -87,15 +86,15 @@ func lastOf(d *raft.Stored) uint64 {
 	return uint64(len(d.Entries))
 }
 
-// foundingDisk returns the disk of a new cluster's server. Its only entry lists the members.
-func foundingDisk(c raft.Configuration) raft.Stored {
+// bootstrapDisk returns the initial disk of a server in a new cluster. Its only entry is the configuration.
+func bootstrapDisk(c raft.Configuration) raft.Stored {
 	return raft.Stored{
 		HardState: raft.HardState{Term: 1, Commit: 1},
 		Entries:   []raft.Entry{{Index: 1, Term: 1, Kind: raft.EntryConfiguration, Data: c.Encode()}},
 	}
 }
 
-// start starts a new run of a server from its disk.
+// start boots a server from its disk.
 func (w *World) start(h *host) {
 	st := raft.Stored{HardState: h.disk.HardState, Snapshot: h.disk.Snapshot, Entries: slices.Clone(h.disk.Entries)}
 	if w.flaws[forgetVotes] {
@@ -153,8 +152,7 @@ func (w *World) do(h *host, input func(*raft.Core)) {
 	w.observe(h)
 }
 
-// ready takes a server's output: it sends the messages and queues the save. It checks that messages
-// promise only what is on disk.
+// ready handles a core's Ready: it sends the messages, queues the save and applies committed entries, checking each.
 func (w *World) ready(h *host) (raft.Ready, bool) {
 	rd, ok := h.core.Ready()
 	w.observe(h)
@@ -164,7 +162,7 @@ func (w *World) ready(h *host) (raft.Ready, bool) {
 		h.writing = append(h.writing, s)
 	}
 	for _, m := range rd.Messages {
-		w.checkPromise(h, m)
+		w.checkDurable(h, m)
 		w.send(m)
 	}
 	if rd.Snapshot != nil {

@@ -14,13 +14,15 @@ func (a args) label() (what string, server raft.ID) {
 		server = raft.ID(of[0] - '0')
 	}
 	switch a.name {
-	case "", "new", "stored", "play", "run", "settle", "deliver", "elapse", "storage", "save", "status", "log", "network":
+	case "", "new", "stored", "play", "run", "settle", "deliver", "elapse", "storage", "save", "status", "log",
+		"network":
 		return "", raft.None
 	case "drop", "repeat", "delay":
 		if of == "" {
 			return "", raft.None // scenario files drop messages in bulk only for brevity
 		}
-		return "message " + map[string]string{"drop": "dropped", "repeat": "duplicated", "delay": "delayed"}[a.name], raft.None
+		return "message " + map[string]string{"drop": "dropped", "repeat": "duplicated",
+			"delay": "delayed"}[a.name], raft.None
 	case "flaw":
 		if a.has("off") {
 			return "rule restored", raft.None

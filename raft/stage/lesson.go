@@ -10,10 +10,9 @@ import (
 	"time"
 )
 
-// lesson.go: lessons are the files of the folder lessons, in the order of their names. The digits
-// before a name are the lesson's number for ever: links, stored progress and the lessons in real tabs
-// use it. What people see, and type, is its place in the order: /learn/#13. So a new lesson comes last, and has
-// three digits, since some type lesson=13 for the 13th: 130_NAME.txt.
+// lesson.go: each file in lessons/ is a lesson, ordered by name. The leading digits are the lesson's permanent id,
+// which links, stored progress and the lessons in real tabs use. Users see and type its position instead, as in
+// /learn/#13. A new lesson needs a three-digit id, such as 130_NAME.txt, so that lesson=13 can also mean the 13th.
 //
 // A line that starts with one of these keys begins an item, which ends at the next such line:
 //
@@ -22,40 +21,39 @@ import (
 //	question:  a question to answer before trying
 //	wrong:     a wrong answer
 //	right:     the right answer
-//	why:       the reason; it is shown when the goals above it are reached, since people have seen the answer then
+//	why:       the explanation, shown once the goals above it are reached
 //	start:     the commands that set the scene
-//	still:     [condition] and a text: time stands until the condition holds
+//	still:     [condition] and a text: time is paused until the condition holds
 //	goal:      [condition, condition] and a text; see conditions.go
 //	again:     a goal for which the student starts over
 //	pause:     for the goal above it: the page pauses when it is reached, and shows this caption (captions.go)
 //	hint:      for the goal above it; each hint says more than the one before
-//	stuck:     [condition] and a text, for the goal above it: what keeps the student from reaching it
+//	stuck:     [condition] and a text, for the goal above it: why it is unreachable while the condition holds
 //	do:        the label of a button, and below it the commands that it runs
 //	real:      what to try with real tabs
 //	steps:     commands that reach all goals, for the test
 //
 // Texts name the servers by their numbers in commands, from S1. The page displays them from S0, as the lab does.
 //
-// A goal is reached when the goals before it are reached and all its conditions hold at the same
-// time. It then stays reached, even if the student goes back in time, but not if the student starts over:
-// then the scene fits the first goal only, unless the next one is an "again". Among the steps, "back" starts over.
+// A goal is reached when all earlier goals are reached and all its conditions hold at once. It stays reached if the
+// student rewinds. Starting over resets all goals, unless the next one is an "again". In the steps, "back" starts over.
 
-// lesson is one file.
+// lesson is a parsed lesson file.
 type lesson struct {
-	number   int
-	title    string
-	text     []string
-	question question
-	start    string
-	still    *goal // nil if time never stands
-	goals    []goal
-	actions  []action
-	real     string
-	steps    []string
+	number    int
+	title     string
+	text      []string
+	question  question
+	start     string
+	waitUntil *goal // time is paused until this holds; nil if the lesson never waits
+	goals     []goal
+	actions   []action
+	real      string
+	steps     []string
 }
 
-// question is asked before the student tries. right is the index of the right choice. seen is the number of
-// goals after which the student has seen the answer.
+// question is asked before the experiment. right is the index of the correct choice, and seen is the number of goals
+// after which it is revealed.
 type question struct {
 	text    string
 	choices []string
@@ -74,7 +72,7 @@ type goal struct {
 	stuck []goal // conditions under which it cannot be reached
 }
 
-// action is a button.
+// action is a button that runs commands.
 type action struct{ label, commands string }
 
 //go:embed lessons/*.txt
@@ -164,7 +162,7 @@ func (l *lesson) add(key string, lines []string) error {
 		}
 		switch key {
 		case "still":
-			l.still = &g
+			l.waitUntil = &g
 		case "stuck":
 			its := &l.goals[len(l.goals)-1]
 			its.stuck = append(its.stuck, g)
@@ -208,16 +206,16 @@ func (g *goal) holds(w *World) bool {
 	return !slices.ContainsFunc(g.when, func(holds condition) bool { return !holds(w) })
 }
 
-// attempt is the present lesson, and its goals.
+// attempt is the student's progress in the current lesson.
 type attempt struct {
 	lesson  *lesson       // nil if there is none
-	begin   time.Duration // when the student could do something first
+	begin   time.Duration // the time at the end of the start commands
 	done    []bool        // by goal: it is reached
-	moves   bool          // time does not stand any more, since the condition for it has held in this story
+	started bool          // the lesson's "still" condition has held, so time may pass
 	caption string        // of the last goal that was reached during the current request
 }
 
-// Begin opens the lesson with this number. The first is number 1; 0 ends the present lesson.
+// Begin opens the lesson with this id. The first lesson is 1, and 0 closes the current lesson.
 func (s *Story) Begin(number int) error {
 	if number == 0 {
 		s.attempt = attempt{}
@@ -235,24 +233,24 @@ func (s *Story) Begin(number int) error {
 	return err
 }
 
-// startOver forgets the goals that do not fit the beginning of the lesson.
+// startOver resets the goals, unless the next goal asks the student to start over.
 func (a *attempt) startOver() {
-	done := make([]bool, len(a.done)) // a new one, since the story may take this back
+	done := make([]bool, len(a.done)) // a copy, because Do may roll this back
 	if next := slices.Index(a.done, false); next > 0 && a.lesson.goals[next].again {
 		copy(done, a.done)
 	}
 	a.done = done
 }
 
-// stands returns the reason why time stands, or "" if it does not.
-func (a *attempt) stands() string {
-	if a.lesson == nil || a.lesson.still == nil || a.moves {
+// waitReason says which action the lesson is waiting for before time may pass, or returns "".
+func (a *attempt) waitReason() string {
+	if a.lesson == nil || a.lesson.waitUntil == nil || a.started {
 		return ""
 	}
-	return a.lesson.still.text
+	return a.lesson.waitUntil.text
 }
 
-// stuck returns what keeps the student from reaching the next goal, or "".
+// stuck explains why the next goal is currently unreachable, or returns "".
 func (a *attempt) stuck(w *World) string {
 	next := slices.Index(a.done, false)
 	if next < 0 {
@@ -266,10 +264,10 @@ func (a *attempt) stuck(w *World) string {
 	return ""
 }
 
-// look notes whether time stands, and which goals are reached now.
-func (a *attempt) look(w *World) {
-	if a.stands() != "" {
-		a.moves = a.lesson.still.holds(w)
+// evaluate evaluates the lesson's conditions after an input.
+func (a *attempt) evaluate(w *World) {
+	if a.waitReason() != "" {
+		a.started = a.lesson.waitUntil.holds(w)
 	}
 	for i, done := range a.done {
 		g := &a.lesson.goals[i]

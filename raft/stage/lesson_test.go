@@ -105,7 +105,7 @@ func TestLessonsWaitForSlowReaders(t *testing.T) {
 
 // read lets time pass as the page does while somebody reads.
 func (s *Story) read(d time.Duration) {
-	if s.attempt.stands() == "" {
+	if s.attempt.waitReason() == "" {
 		_, _ = s.Do(s.at, playText(d))
 	}
 }
@@ -119,11 +119,11 @@ func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 				continue
 			}
 			s := try(t, 4, []string{fmt.Sprint("tick ", a)})
-			if s.attempt.stands() == "" {
+			if s.attempt.waitReason() == "" {
 				t.Errorf("time goes on after S%d alone", a)
 			}
-			if _, err := s.Do(s.at, fmt.Sprint("tick ", b)); err != nil || s.attempt.stands() != "" {
-				t.Errorf("with S%d and S%d: %q, %v", a, b, s.attempt.stands(), err)
+			if _, err := s.Do(s.at, fmt.Sprint("tick ", b)); err != nil || s.attempt.waitReason() != "" {
+				t.Errorf("with S%d and S%d: %q, %v", a, b, s.attempt.waitReason(), err)
 			}
 			if _, err := s.Do(s.at, "play 40ms"); err != nil || !s.attempt.done[0] {
 				t.Errorf("S%d and S%d do not split the vote (%v)", a, b, err)
@@ -161,24 +161,24 @@ func TestQuorumAdvice(t *testing.T) {
 // Played as the page plays it, each lesson pauses at least once, with these captions.
 func TestLessonsPause(t *testing.T) {
 	want := map[int][]string{
-		1: {"S5 won term 3 with the votes of S3, S4 and S5.",
+		1: {"S5 won term 3 with votes from S3, S4 and itself.",
 			"All five follow S4 in term 4. The old leaders came back as followers."},
 		2: {"S1 has heard from enough followers, so it commits the write.",
 			"Only S1, S2 and S3 have stored this write. Three of five are a quorum, so it is committed."},
 		3: {"The write is committed, and the client has its confirmation.",
-			"S4 won term 3 with the votes of S3, S4 and S5. Your write is in its log.",
+			"S4 won term 3 with votes from S3, S5 and itself. Your write is in its log.",
 			"All five logs are identical again."},
 		4: {"A split vote: each candidate has two votes, and a quorum is three.",
-			"S4 won term 3 with the votes of S2, S3 and S4."},
+			"S4 won term 3 with votes from S2, S3 and itself."},
 		5: {"The write is in the leader's log, but without a quorum it cannot be committed.",
 			"Now S1 and S2 have the write. That is a quorum, so S1 commits it."},
 		6: {"S3 won term 3, but the old leader has not heard of it. Both now act as leaders.",
 			"S1 has discarded x=1, which was never committed. All logs are identical again."},
 		7: {"S2 refuses to vote for S3: its own log is more up-to-date.",
-			"S2 won term 4 with the votes of S2 and S3."},
-		8: {"S1 won term 8 with the votes of S1, S2, S3 and S6. Watch the logs as you continue.",
+			"S2 won term 4 with votes from S3 and itself."},
+		8: {"S1 won term 8 with votes from S2, S3, S6 and itself. Watch the logs as you continue.",
 			"All seven logs now match the log of S1."},
-		9:   {"S5 won term 5 with the votes of S3, S4 and S5. S2 has discarded t2."},
+		9:   {"S5 won term 5 with votes from S3, S4 and itself. S2 has discarded t2."},
 		10:  {"The read waits. This server's value is stale, and no quorum has confirmed that it may answer."},
 		105: {"The read returned the old value while the write was still in progress. This is still linearizable."},
 		107: {"The log has x=1 twice, but it took effect only once. The servers have x=2."},
@@ -220,7 +220,7 @@ func TestLessonsPause(t *testing.T) {
 func TestLowestNumberDoesNotLeadNext(t *testing.T) {
 	for wait := time.Duration(0); wait < 3*time.Second; wait += 30 * time.Millisecond {
 		s := try(t, 1, []string{"play " + max(wait, time.Millisecond).String(), "crash leader", "play 500ms"})
-		if h := s.latest(); h == nil || h.id == 1 || len(s.leaders) < 2 {
+		if h := s.currentLeader(); h == nil || h.id == 1 || len(s.leaders) < 2 {
 			t.Errorf("stopped after %v, the first leader is followed by %+v", wait, s.leaders)
 		}
 	}

@@ -7,10 +7,9 @@ import (
 	"tabraft/raft"
 )
 
-// network.go: the commands for waiting messages and for the links between servers.
+// network.go: the commands for messages in flight and for the links between servers.
 
-// chosen returns the waiting messages with the given numbers, or those that match the command's
-// filters.
+// chosen returns the messages in flight that have the given numbers and match the command's filters.
 func (w *World) chosen(a args) []flight {
 	first := a.has("first")
 	var ids []raft.ID
@@ -21,8 +20,10 @@ func (w *World) chosen(a args) []flight {
 	}
 	var chosen []flight
 	for _, f := range w.net {
-		if a.values["from"] != "" && raft.ID(a.number("from")) != f.From || a.values["to"] != "" && raft.ID(a.number("to")) != f.To ||
-			a.values["type"] != "" && a.values["type"] != f.Type.String() || len(ids) > 0 && !slices.Contains(ids, raft.ID(f.number)) {
+		if a.values["from"] != "" && raft.ID(a.number("from")) != f.From || a.values["to"] != "" &&
+			raft.ID(a.number("to")) != f.To ||
+			a.values["type"] != "" && a.values["type"] != f.Type.String() || len(ids) > 0 &&
+			!slices.Contains(ids, raft.ID(f.number)) {
 			continue
 		}
 		if chosen = append(chosen, f); first {
@@ -38,13 +39,13 @@ func (w *World) chosen(a args) []flight {
 func (w *World) deliver(a args) {
 	for _, f := range w.chosen(a) {
 		if a.name == "drop" {
-			w.moment(0)
+			w.beginInput(0)
 			w.take(&f)
 			w.printf("dropped: %s", messageText(&f.Message))
 			w.showLost(&f, "dropped")
 			continue
 		}
-		w.moment(f.sent + handTravel)
+		w.beginInput(f.sent + manualLatency)
 		w.take(&f)
 		if a.name == "repeat" {
 			w.send(f.Message)
@@ -57,7 +58,7 @@ func (w *World) delay(a args) {
 	d := duration(a.word(max(0, len(a.words)-1)))
 	a.words = a.words[:len(a.words)-1]
 	for _, f := range w.chosen(a) {
-		w.moment(0)
+		w.beginInput(0)
 		i := slices.IndexFunc(w.net, func(g flight) bool { return g.number == f.number })
 		w.net[i].due += d
 		w.showSent(&w.net[i])
@@ -68,7 +69,7 @@ func (w *World) delay(a args) {
 // arrive delivers a message, if the receiver is up and can be reached.
 func (w *World) arrive(f *flight) {
 	h := w.host(f.To)
-	if h == nil || h.core == nil || w.apart[link{f.From, f.To}] {
+	if h == nil || h.core == nil || w.cutLinks[link{f.From, f.To}] {
 		if !w.quiet {
 			w.printf("lost: %s", messageText(&f.Message))
 		}
@@ -96,19 +97,19 @@ func (w *World) arrive(f *flight) {
 func (w *World) settle(a args) {
 	w.quiet = a.has("quiet")
 	w.deliverAll()
-	for w.tellNews() {
+	for w.propagateCommit() {
 		w.deliverAll()
 	}
 }
 
-// tellNews lets time pass until a leader's heartbeat tells its followers what is committed. It
-// returns false if they know already.
-func (w *World) tellNews() bool {
-	for _, h := range w.some(nil) {
+// propagateCommit advances time to a leader's next heartbeat, which carries its commit index to the followers. It
+// returns false if they already have it.
+func (w *World) propagateCommit() bool {
+	for _, h := range w.runningHosts(nil) {
 		untold := func(p raft.ProgressStatus) bool { return p.State == raft.Replicate && p.Commit < h.seen.CommitIndex }
 		if h.seen.Role == raft.Leader && slices.ContainsFunc(h.core.Status().Progress, untold) {
-			w.pass(max(0, h.core.NextDeadline()-h.now))
-			w.moment(0)
+			w.advance(max(0, h.core.NextDeadline()-h.now))
+			w.beginInput(0)
 			w.act(h, func(c *raft.Core) { c.Tick(h.now) })
 			return true
 		}
@@ -120,16 +121,16 @@ func (w *World) deliverAll() {
 	for range 10000 {
 		if len(w.net) > 0 {
 			f := w.net[0]
-			w.moment(f.sent + handTravel)
+			w.beginInput(f.sent + manualLatency)
 			w.take(&f)
 			w.arrive(&f)
 			continue
 		}
 		idle := true
-		for _, h := range w.some(nil) {
+		for _, h := range w.runningHosts(nil) {
 			if len(h.writing)+len(h.unreported) > 0 {
 				idle = false
-				w.moment(0)
+				w.beginInput(0)
 				w.complete(h, nil)
 				w.output(h)
 			}
@@ -138,19 +139,19 @@ func (w *World) deliverAll() {
 			return
 		}
 	}
-	panic(usage("the cluster does not settle"))
+	panic(usageError("the cluster does not settle"))
 }
 
-// setApart cuts or mends the links between two servers.
-func (w *World) setApart(a, b raft.ID, apart bool) {
+// setCut cuts or restores both directions of the link between two servers.
+func (w *World) setCut(a, b raft.ID, apart bool) {
 	if a == b {
 		return
 	}
 	for _, l := range [2]link{{a, b}, {b, a}} {
 		if apart {
-			w.apart[l] = true
+			w.cutLinks[l] = true
 		} else {
-			delete(w.apart, l)
+			delete(w.cutLinks, l)
 		}
 	}
 }
@@ -162,10 +163,10 @@ func (w *World) partition(a args) {
 			group[id] = i
 		}
 	}
-	w.moment(0)
+	w.beginInput(0)
 	for _, x := range w.hosts {
 		for _, y := range w.hosts {
-			w.setApart(x.id, y.id, group[x.id] != group[y.id])
+			w.setCut(x.id, y.id, group[x.id] != group[y.id])
 		}
 	}
 	w.showAll()
@@ -188,18 +189,18 @@ func (w *World) eachLink(words []string, f func(a, b raft.ID)) {
 
 func (w *World) cut(a args) {
 	a.word(0)
-	w.moment(0)
-	w.eachLink(a.words, func(a, b raft.ID) { w.setApart(a, b, true) })
+	w.beginInput(0)
+	w.eachLink(a.words, func(a, b raft.ID) { w.setCut(a, b, true) })
 	w.showAll()
 	w.printf("ok")
 }
 
 func (w *World) heal(a args) {
-	w.moment(0)
+	w.beginInput(0)
 	if len(a.words) == 0 {
-		clear(w.apart)
+		clear(w.cutLinks)
 	}
-	w.eachLink(a.words, func(a, b raft.ID) { w.setApart(a, b, false) })
+	w.eachLink(a.words, func(a, b raft.ID) { w.setCut(a, b, false) })
 	w.showAll()
 	w.printf("ok")
 }

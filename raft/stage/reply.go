@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// reply.go: the page's requests to a story, and the replies: JSON for www/src/learn/stage.ts.
+// reply.go: the request and JSON reply protocol between a Story and www/src/learn/stage.ts.
 
-// Call carries out a request of the page at a time of the story, in milliseconds. It returns the
-// new events and the state as JSON. For the verbs branch and lesson, ms is a number instead.
+// Call executes a request from the page at scenario time ms, in milliseconds, and returns the new events and the state
+// as JSON. For the verbs branch and lesson, ms is the branch's index or the lesson's id instead.
 func (s *Story) Call(verb string, ms float64, text string) string {
 	before, known, at := s.World, len(s.events), time.Duration(ms*1000+0.5)*time.Microsecond
 	var out string
@@ -31,7 +31,7 @@ func (s *Story) Call(verb string, ms float64, text string) string {
 	case "open":
 		err = s.Open(text)
 	}
-	if s.World != before { // the story was replayed: most events are the same
+	if s.World != before { // after a replay, send only the events that differ
 		known = 0
 		for known < min(len(before.events), len(s.events)) && before.events[known] == s.events[known] {
 			known++
@@ -51,7 +51,7 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 		o.text("error", err.Error())
 	}
 	o.text("text", s.Text())
-	o.raw("lights", s.lights())
+	o.raw("lights", s.properties())
 	o.raw("flaws", s.flawList())
 	o.raw("branches", s.branchList())
 	done := make([]string, len(s.attempt.done))
@@ -59,7 +59,7 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 		done[i] = strconv.FormatBool(d)
 	}
 	o.raw("done", list(done))
-	o.text("stands", s.attempt.stands())
+	o.text("stands", s.attempt.waitReason())
 	o.text("stuck", s.attempt.stuck(s.World))
 	if verb == "play" || verb == "run" || verb == "next" {
 		o.text("caption", s.attempt.caption)
@@ -133,8 +133,8 @@ func (s *Story) servers() string {
 	return list(all)
 }
 
-// lights are the properties of Figure 3, and the rules about clients while they can break.
-func (s *Story) lights() string {
+// properties lists the properties of Figure 3, plus those about clients when they apply, and whether each holds.
+func (s *Story) properties() string {
 	var all []string
 	for i, r := range rules[:ruleCore] {
 		if i == ruleReads && (!s.flaws[readAtOnce] || len(s.last) > 0) || i == ruleLinear && len(s.last) == 0 {
@@ -172,7 +172,7 @@ func (s *Story) branchList() string {
 	return list(all)
 }
 
-// Failure is the reply when the stage itself has failed.
+// Failure returns the reply for an internal error of the simulator.
 func Failure(what string) string {
 	o := object{'{'}
 	o.text("error", "The simulator has failed, which is a bug in tabraft: "+what)

@@ -11,8 +11,7 @@ import (
 	"tabraft/raft"
 )
 
-// script.go: reads commands, runs them, and prints what they did. The package comment describes
-// them.
+// script.go: parses and runs commands, and prints their effects. The package comment lists the commands.
 
 const (
 	// maxServers is how many servers a world may have. Their numbers have one digit.
@@ -21,19 +20,19 @@ const (
 	maxDuration = 10_000 * time.Hour
 )
 
-// script is the state of the present command.
+// script is the state of the command that is running.
 type script struct {
 	out   strings.Builder
 	quiet bool // messages are not listed
-	doing args // the present command, until the story has told it
+	doing args // the running command, until its note has been recorded
 }
 
-// usage is the value of a panic that reports a mistake in a command.
-type usage string
+// usageError is an error in a command. Commands panic with it, and Run recovers.
+type usageError string
 
-func (u usage) Error() string { return string(u) }
+func (u usageError) Error() string { return string(u) }
 
-func usagef(format string, args ...any) usage { return usage(fmt.Sprintf(format, args...)) }
+func usagef(format string, args ...any) usageError { return usageError(fmt.Sprintf(format, args...)) }
 
 var commands = map[string]func(*World, args){
 	"new": (*World).create, "found": (*World).found, "join": (*World).join, "stored": (*World).stored,
@@ -48,9 +47,8 @@ var commands = map[string]func(*World, args){
 	"status": (*World).status, "log": (*World).printLog,
 }
 
-// Run runs one command and returns what it printed. If the command has a mistake, Run returns an
-// error, and the command has done nothing or only a part of its work. If a rule breaks, the error
-// is a *Broken, and from then on the world stands still.
+// Run runs one command and returns its output. An invalid command returns an error, possibly after doing part of its
+// work. A safety violation returns a *Broken, after which the world accepts no more commands.
 func (w *World) Run(line string) (out string, err error) {
 	line = strings.Map(plainSpace, line)
 	if comment, ok := strings.CutPrefix(strings.TrimSpace(line), "#"); ok {
@@ -64,10 +62,10 @@ func (w *World) Run(line string) (out string, err error) {
 	switch {
 	case w.broken != nil:
 		return "", usagef("the simulation has stopped: %s. Go back in time, or start over", w.broken.Text)
-	case w.moments == maxMoments:
+	case w.inputs == maxInputs:
 		return "", tooLong
 	}
-	if h := w.latest(); h != nil && len(a.words) > 0 && a.words[0] == "leader" {
+	if h := w.currentLeader(); h != nil && len(a.words) > 0 && a.words[0] == "leader" {
 		a.words[0] = strconv.Itoa(int(h.id))
 	}
 	w.out.Reset()
@@ -78,7 +76,7 @@ func (w *World) Run(line string) (out string, err error) {
 	defer func() {
 		switch r := recover().(type) {
 		case nil, stopped:
-		case usage:
+		case usageError:
 			err = r
 		default:
 			panic(r)
@@ -91,11 +89,11 @@ func (w *World) Run(line string) (out string, err error) {
 		w.showBroken(w.broken)
 		err = w.broken
 	}
-	w.judge(w)
+	w.afterInput(w)
 	return
 }
 
-// plainSpace replaces the other spaces that come with text pasted from slides and web pages.
+// plainSpace maps tabs and Unicode spaces, which come with text pasted from slides and web pages, to an ASCII space.
 func plainSpace(r rune) rune {
 	if r == '\t' || unicode.Is(unicode.Zs, r) {
 		return ' '
@@ -151,8 +149,8 @@ func parse(line string) (args, error) {
 	return a, nil
 }
 
-// latest returns the server that leads in the latest term, or nil if no server leads.
-func (w *World) latest() (latest *host) {
+// currentLeader returns the server that leads in the latest term, or nil if no server leads.
+func (w *World) currentLeader() (latest *host) {
 	for _, h := range w.hosts {
 		if h.leads() && (latest == nil || h.seen.Term > latest.seen.Term) {
 			latest = h
@@ -187,7 +185,7 @@ func number(s string) raft.ID {
 	n, err := strconv.ParseUint(s, 10, 32)
 	switch {
 	case s == "leader":
-		panic(usage("there is no leader now"))
+		panic(usageError("there is no leader now"))
 	case err != nil:
 		panic(usagef("%q is not a number", s))
 	}
@@ -210,7 +208,7 @@ func duration(s string) time.Duration {
 	return d
 }
 
-// running returns a server that must be up.
+// running returns a server, and rejects the command if it is down.
 func (w *World) running(id raft.ID) *host {
 	h := w.host(id)
 	if h == nil || h.core == nil {
@@ -219,8 +217,8 @@ func (w *World) running(id raft.ID) *host {
 	return h
 }
 
-// some returns those of the given servers that are up. Without ids, it returns all that are up.
-func (w *World) some(ids []raft.ID) []*host {
+// runningHosts returns those of the given servers that are up. Without ids, it returns all that are up.
+func (w *World) runningHosts(ids []raft.ID) []*host {
 	var hosts []*host
 	for _, h := range w.hosts {
 		if h.core != nil && (len(ids) == 0 || slices.Contains(ids, h.id)) {
@@ -232,7 +230,7 @@ func (w *World) some(ids []raft.ID) []*host {
 
 func (w *World) printf(format string, args ...any) { fmt.Fprintf(&w.out, format+"\n", args...) }
 
-// act gives a server one input and takes its output.
+// act gives a server one input and processes its output.
 func (w *World) act(h *host, input func(*raft.Core)) {
 	w.input(h, input)
 	w.output(h)
@@ -246,7 +244,7 @@ func (w *World) input(h *host, input func(*raft.Core)) {
 	w.changes(h, &was)
 }
 
-// output carries out what a server wants: messages go to the network, saves to storage.
+// output processes a server's Ready until it is empty: messages go to the network, and saves to storage.
 func (w *World) output(h *host) {
 	defer w.show(h)
 	for {

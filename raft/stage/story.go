@@ -8,18 +8,17 @@ import (
 	"tabraft/raft/testdata"
 )
 
-// story.go: a world that can go back in time. A story is the list of its commands, and the same
-// commands make the same events, byte for byte. So to do something at an earlier moment, the story
-// replays the commands before that moment and goes on from there.
+// story.go: a world that can be rewound. Because the simulation is deterministic, acting at an earlier time means
+// replaying the commands up to that time and continuing from there.
 
 const (
 	// maxBranches is how many branches are kept. Then the oldest is dropped.
 	maxBranches = 50
-	// maxText is the longest text of a story, in bytes.
+	// maxText limits the text of a scenario, in bytes.
 	maxText = 64 << 10
 )
 
-// Story is a world, and the commands that made it.
+// Story is a scenario: a world, and the commands that produced it.
 type Story struct {
 	*World
 	lines    []line
@@ -27,24 +26,24 @@ type Story struct {
 	attempt  attempt
 }
 
-// line is a command, and the time of the story at which it began.
+// line is a command, and the scenario time at which it began.
 type line struct {
 	text string
 	from time.Duration
 }
 
-// branch is an earlier version of the story.
+// branch is an abandoned continuation of the scenario.
 type branch struct {
 	label string
-	at    time.Duration // when the present story began to differ from it
+	at    time.Duration // when the current scenario diverged from it
 	lines []line
 }
 
 // NewStory returns an empty story.
 func NewStory() *Story { return &Story{World: New()} }
 
-// Open starts again and plays commands, one a line. It skips empty lines, and everything from a
-// line ---- to the next empty line. These are the answers in a file of testdata.
+// Open resets the world and runs commands, one per line. It skips empty lines, and everything from a line "----" to the
+// next empty line, which in testdata files is the expected output.
 func (s *Story) Open(text string) error {
 	if len(text) > maxText {
 		return usagef("a scenario is limited to %d bytes, and this one has %d", maxText, len(text))
@@ -72,7 +71,7 @@ func (s *Story) Open(text string) error {
 	return nil
 }
 
-// do runs a command at the end of the story. A command with a mistake does nothing.
+// do appends a command to the scenario and runs it. An invalid command has no effect.
 func (s *Story) do(text string) (string, error) {
 	from := s.at
 	out, err := s.Run(text)
@@ -97,13 +96,13 @@ func isComment(text string) bool { return strings.HasPrefix(text, "#") }
 
 func playText(d time.Duration) string { return "play " + d.String() }
 
-// Do runs a command at a time of the story. The events after that time are kept as a branch.
+// Do runs a command at a scenario time. Any events after that time are kept as a branch.
 func (s *Story) Do(at time.Duration, text string) (string, error) {
 	if at >= s.at {
 		return s.do(text)
 	}
 	whole := *s
-	s.leave(at)
+	s.saveBranch(at)
 	if at <= s.attempt.begin {
 		s.attempt.startOver()
 	}
@@ -120,7 +119,7 @@ func (s *Story) Do(at time.Duration, text string) (string, error) {
 func (s *Story) Next() (string, error) {
 	due, happen := s.next()
 	if happen == nil {
-		return "", usage("no message or timer is pending")
+		return "", usageError("no message or timer is pending")
 	}
 	return s.do(playText(due - s.at))
 }
@@ -139,20 +138,20 @@ func (s *Story) playUntilCaption(duration string) error {
 	return err
 }
 
-// GoBackTo returns to a branch. The present story becomes a branch in its place.
+// GoBackTo switches to a branch. The current scenario becomes a branch in turn.
 func (s *Story) GoBackTo(i int) error {
 	if i < 0 || i >= len(s.branches) {
 		return usagef("there is no branch %d", i)
 	}
 	b := s.branches[i]
 	s.branches = append(s.branches[:i:i], s.branches[i+1:]...)
-	s.leave(b.at)
+	s.saveBranch(b.at)
 	s.replay(b.lines)
 	return nil
 }
 
-// leave keeps the present story as a branch. The story is about to change from a time on.
-func (s *Story) leave(at time.Duration) {
+// saveBranch saves the current scenario as a branch, because it is about to diverge at the given time.
+func (s *Story) saveBranch(at time.Duration) {
 	var did []string
 	for _, l := range s.lines {
 		if a, err := parse(l.text); err == nil && l.from >= at {
@@ -168,7 +167,7 @@ func (s *Story) leave(at time.Duration) {
 	s.branches = append([]branch{{label, at, s.lines}}, s.branches[:min(len(s.branches), maxBranches-1)]...)
 }
 
-// upTo returns the commands that lead to a time of the story. The last one may be shortened.
+// upTo returns the commands up to a scenario time. The last one may be shortened.
 func (s *Story) upTo(at time.Duration) []line {
 	n := 0
 	for n < len(s.lines) && (s.lines[n].from < at || s.lines[n].from == at && isComment(s.lines[n].text)) {
@@ -188,16 +187,16 @@ func (s *Story) upTo(at time.Duration) []line {
 	return lines
 }
 
-// replay makes the world again from commands.
+// replay rebuilds the world from commands.
 func (s *Story) replay(lines []line) {
 	s.World, s.lines = New(), nil
-	s.judge, s.attempt.moves = s.attempt.look, false
+	s.afterInput, s.attempt.started = s.attempt.evaluate, false
 	for _, l := range lines {
-		s.do(l.text) // an error here is one that was reported before
+		s.do(l.text) // any error was reported when the command first ran
 	}
 }
 
-// Text returns the commands, one a line.
+// Text returns the commands, one per line.
 func (s *Story) Text() string {
 	var b strings.Builder
 	for _, l := range s.lines {
@@ -208,7 +207,7 @@ func (s *Story) Text() string {
 	return b.String()
 }
 
-// OpenNamed opens a story of raft/testdata.
+// OpenNamed opens a scenario from raft/testdata.
 func (s *Story) OpenNamed(name string) error {
 	text, err := testdata.Stories.ReadFile(name + ".txt")
 	if err != nil {

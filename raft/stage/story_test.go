@@ -128,7 +128,7 @@ func TestReplayGivesSameEvents(t *testing.T) {
 			}
 			at := time.Duration(e.At*1000+0.5) * time.Microsecond
 			cut := opened(t, text)
-			cut.leave(at)
+			cut.saveBranch(at)
 			cut.replay(cut.upTo(at))
 			if n := len(cut.events); !slices.Equal(cut.events, whole.events[:min(n, len(whole.events))]) || n <= i {
 				t.Fatalf("cut at %s, event %d of %d, it has %d events:\n%s", at, i, len(whole.events), n, cut.Text())
@@ -206,7 +206,7 @@ func TestMistakeDoesNotEndStory(t *testing.T) {
 	if !slices.Equal(s.events[:len(before)], before) {
 		t.Error("events are gone")
 	}
-	s.moments = maxMoments - 100
+	s.inputs = maxInputs - 100
 	if _, err := s.Do(s.at, "play 1000h"); err != nil || s.at > time.Hour {
 		t.Errorf("a story without end: %v, it ends at %v", err, s.at)
 	}

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// text.go: servers, messages and entries in words. Entries are written index/term.
+// text.go: formats servers, messages and entries for command output. Entries are written index/term.
 
 func (w *World) changes(h *host, was *seen) {
 	is := &h.seen
@@ -132,12 +132,13 @@ func roundText(m *raft.Message) string {
 }
 
 func (w *World) status(a args) {
-	for _, h := range w.some(numbers(a.words)) {
+	for _, h := range w.runningHosts(numbers(a.words)) {
 		s := h.core.Status()
 		w.printf("%d: %s of term %d, vote %d, leader %d, last %d (durable %d), commit %d, %s", h.id, s.Role, s.Term,
 			s.Vote, s.Leader, s.LastIndex, s.DurableIndex, s.CommitIndex, s.Configuration)
 		for _, p := range s.Progress {
-			how := map[raft.ProgressState]string{raft.Probe: "probing", raft.Replicate: "replicating", raft.SendSnapshot: "sending the snapshot"}[p.State]
+			how := map[raft.ProgressState]string{raft.Probe: "probing", raft.Replicate: "replicating",
+				raft.SendSnapshot: "sending the snapshot"}[p.State]
 			if p.State == raft.SendSnapshot {
 				how += fmt.Sprintf(" of %d (%d of %d bytes)", p.SnapshotIndex, p.SnapshotReceived, p.SnapshotSize)
 			}
@@ -147,7 +148,7 @@ func (w *World) status(a args) {
 }
 
 func (w *World) printLog(a args) {
-	for _, h := range w.some(numbers(a.words)) {
+	for _, h := range w.runningHosts(numbers(a.words)) {
 		s, log := fmt.Sprintf("%d:", h.id), &h.seen.log
 		if log.base > 0 {
 			s += fmt.Sprintf(" (compacted up to %d/%d)", log.base, log.baseTerm)

@@ -10,47 +10,46 @@ import (
 
 // world.go: the servers, the network between them, and time.
 //
-// There are two kinds of time. Every server has its own clock. And the story has a clock, which
-// orders the events that people see. Each input to a server happens at its own moment of the story.
-// This is so even when a command moves servers by hand, while their clocks stand still.
+// Every server has its own clock, and the scenario has a further one that orders the events. Each input has a distinct
+// scenario time, even when a command such as deliver leaves the servers' clocks unchanged.
 
 const (
-	// tick is the least time between two moments of the story.
+	// tick is the resolution of the scenario's clock.
 	tick = time.Microsecond
-	// handTravel is the shortest time that a message takes if it is delivered by hand.
-	handTravel = 5 * time.Millisecond
-	// A message takes from travelMin to travelMax while the stage plays.
-	travelMin, travelMax = 8 * time.Millisecond, 14 * time.Millisecond
-	// With travel=fixed, the travel times of a server's links differ by fixedStep. Of two candidates among
-	// four servers, each is then nearer to one of the two others.
+	// manualLatency is the minimum latency of a message that a command delivers.
+	manualLatency = 5 * time.Millisecond
+	// The range of message latencies during play.
+	minLatency, maxLatency = 8 * time.Millisecond, 14 * time.Millisecond
+	// With travel=fixed, the latencies of a server's links differ by fixedStep. Then any two candidates among four
+	// servers are each nearest to a different voter, and split the vote.
 	fixedStep = 2 * time.Millisecond
-	// maxMoments is the number of inputs that a story may have: some minutes of five servers.
-	maxMoments = 100_000
-	never      = time.Duration(1 << 62)
+	// maxInputs limits the inputs of a scenario, to a few minutes with five servers.
+	maxInputs = 100_000
+	never     = time.Duration(1 << 62)
 )
 
-// World is a cluster of real cores, moved by commands.
+// World is a cluster of real Raft cores, driven by commands.
 type World struct {
-	hosts  []*host
-	net    []flight // in the order in which they were sent
-	sent   int      // messages so far
-	apart  map[link]bool
-	flaws  [flawCount]bool
-	cfg    raft.Config
-	seed   uint64
-	travel *rand.PCG
-	fixed  bool // each link has its own travel time
+	hosts    []*host
+	net      []flight // in the order in which they were sent
+	sent     int      // messages so far
+	cutLinks map[link]bool
+	flaws    [flawCount]bool
+	cfg      raft.Config
+	seed     uint64
+	travel   *rand.PCG
+	fixed    bool // each link has its own travel time
 
-	at       time.Duration          // the story's clock
-	moments  int                    // inputs so far
-	until    time.Duration          // when the present command ends, even if it is not done
+	at       time.Duration          // the scenario's clock
+	inputs   int                    // inputs so far
+	until    time.Duration          // when the running command is cut short
 	arrivals map[link]time.Duration // when the last message of each link is due
 
-	judge func(*World) // called after each step
+	afterInput func(*World) // called after each step
 
 	history
-	twice []secondVote
-	answers
+	doubleVotes []secondVote
+	clientHistory
 	script
 	recorder
 }
@@ -59,23 +58,24 @@ type World struct {
 type flight struct {
 	raft.Message
 	number    int
-	sent, due time.Duration // by the story's clock
+	sent, due time.Duration // by the scenario's clock
 }
 
-// link is the way from one server to another.
+// link is the one-way connection from one server to another.
 type link struct{ from, to raft.ID }
 
 // New returns an empty world.
 func New() *World {
-	w := &World{apart: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0), history: newHistory(), judge: func(*World) {}}
-	w.answers = w.newAnswers()
+	w := &World{cutLinks: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
+		history: newHistory(), afterInput: func(*World) {}}
+	w.clientHistory = w.newAnswers()
 	return w
 }
 
 // addHost adds a server with this disk. The server is down.
 func (w *World) addHost(id raft.ID, disk raft.Stored) *host {
 	if id == raft.None || id > maxServers {
-		panic(usage("servers have the numbers 1 to 9"))
+		panic(usageError("servers have the numbers 1 to 9"))
 	}
 	if w.host(id) != nil {
 		panic(usagef("server %d already exists", id))
@@ -98,36 +98,36 @@ func (w *World) host(id raft.ID) *host {
 // stopped is the panic that ends a command early.
 type stopped struct{}
 
-// moment begins the next input that a command makes. It happens at the given time of the story, or
-// as soon as possible after it. The servers' clocks stand still.
-func (w *World) moment(at time.Duration) {
+// beginInput starts a command's next input, at the given scenario time or as soon after it as possible. The servers'
+// clocks do not advance.
+func (w *World) beginInput(at time.Duration) {
 	if at = max(w.at+tick, at); at > w.until {
 		w.at = w.until
 		panic(stopped{})
 	}
 	w.at = at
-	w.count()
+	w.countInput()
 	if what, server := w.doing.label(); what != "" && w.doing.name != "crash" { // a crash has its own event
 		w.note("person", w.host(server), what)
 	}
-	w.doing = args{} // each command is told once
+	w.doing = args{} // one note per command
 }
 
-// count counts an input. It ends a story that has too many.
-func (w *World) count() {
-	w.judge(w)
-	if w.moments == maxMoments {
+// countInput counts an input, and ends the scenario at maxMoments.
+func (w *World) countInput() {
+	w.afterInput(w)
+	if w.inputs == maxInputs {
 		w.note("test", nil, tooLong.Error())
 		panic(stopped{})
 	}
-	w.moments++
+	w.inputs++
 }
 
-// tooLong is the message for people.
-const tooLong usage = "this scenario has reached its maximum length. Go back in time, or start over"
+// tooLong is the error of a scenario that has reached maxMoments.
+const tooLong usageError = "this scenario has reached its maximum length. Go back in time, or start over"
 
-// pass advances all clocks.
-func (w *World) pass(d time.Duration) {
+// advance advances all clocks.
+func (w *World) advance(d time.Duration) {
 	left := w.until - w.at
 	for _, h := range w.hosts {
 		h.now += min(d, left)
@@ -140,11 +140,11 @@ func (w *World) pass(d time.Duration) {
 
 // send sends a message. Messages of one link do not overtake each other.
 func (w *World) send(m raft.Message) {
-	w.tamper(&m)
+	w.applyCountingBug(&m)
 	l := link{m.From, m.To}
-	travel := travelMin + time.Duration(w.travel.Uint64()%uint64(travelMax-travelMin))
+	travel := minLatency + time.Duration(w.travel.Uint64()%uint64(maxLatency-minLatency))
 	if w.fixed {
-		travel = travelMin + time.Duration((m.From-1)^(m.To-1))*fixedStep
+		travel = minLatency + time.Duration((m.From-1)^(m.To-1))*fixedStep
 	}
 	w.arrivals[l] = max(w.at+travel, w.arrivals[l]+tick).Truncate(tick)
 	w.sent++
@@ -166,14 +166,14 @@ func (w *World) play(d time.Duration) {
 		if happen == nil || at > end {
 			break
 		}
-		w.pass(at - w.at)
-		w.count()
+		w.advance(at - w.at)
+		w.countInput()
 		happen()
 	}
-	w.pass(end - w.at)
+	w.advance(end - w.at)
 }
 
-// next returns the next thing that happens by itself, and its time.
+// next returns the next message delivery or timeout, and its time.
 func (w *World) next() (at time.Duration, happen func()) {
 	at = never
 	for i := range w.net {

@@ -43,7 +43,7 @@ func stopFirstLeader(t *testing.T, tb hands) {
 	waitText(t, tb, "stage-scene .menu", "Stop", spreadTimeout)
 	tb.click(`stage-scene .menu button`)
 	tb.press("++")
-	waitText(t, tb, "stage-scene [data-caption]", "with the votes of", stageTimeout)
+	waitText(t, tb, "stage-scene [data-caption]", "with votes from", stageTimeout)
 	stageHas(t, tb, "a pause at the election", `!stage.playing && s.servers.some((x) => x.up && x.role === "leader")`)
 	tb.click("stage-scene [data-caption] button")
 	stageHas(t, tb, "another leader", `s.servers.some((x) => !x.up) && `+stageLeads)
