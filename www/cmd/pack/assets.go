@@ -39,8 +39,7 @@ func (a *assets) all() []*piece {
 	return pieces
 }
 
-// beside reports whether a file is outside www/src. The manual links to such files, and shows them
-// unchanged.
+// beside reports whether a file is outside www/src, like the source files that the manual links to.
 func beside(name string) bool { return strings.HasPrefix(name, "../") }
 
 func (a *assets) add(name string, raw []byte) {

@@ -21,11 +21,11 @@ type page interface {
 	render(s surroundings) ([]byte, error)
 }
 
-// surroundings are the things that a page can refer to.
+// surroundings holds what a page's template can refer to.
 type surroundings struct {
 	src    string // folder of all templates
 	signal string
-	later  []string // names of assets that are still being made
+	later  []string // names of assets that are still being built
 	asset  func(name string) (*piece, error)
 }
 
@@ -72,13 +72,13 @@ func rootFrom(address string) string {
 func socketOf(signal string) string {
 	u, err := url.Parse(strings.TrimPrefix(signal, client.BrokerPrefix))
 	if err != nil {
-		return "" // it was checked
+		return "" // main has validated it
 	}
 	u.User, u.Fragment, u.RawQuery = nil, "", ""
 	return u.String()
 }
 
-// fill executes the template with this name for the page at an address.
+// fill executes the named template for the page at an address.
 func (s surroundings) fill(name, address string, data any) ([]byte, error) {
 	root := rootFrom(address)
 	signal, elsewhere := s.signal, ""

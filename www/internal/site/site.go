@@ -1,8 +1,7 @@
 // Package site serves a folder that www/cmd/pack wrote.
 //
-// A page is a folder with an index.html. Everything else is under assets/ and has a hash of its
-// content in its name, so browsers may keep it for ever. Pages contain the names of assets. So
-// browsers ask for a page each time, and get 304 if it has not changed.
+// A page is a folder with an index.html. Other files are under assets/ and have a content hash in their name, so
+// browsers may cache them forever. Pages name their assets, so browsers revalidate a page on every load.
 package site
 
 import (
@@ -18,7 +17,7 @@ import (
 	"strings"
 )
 
-// Written is the name of the list of all files that www/cmd/pack wrote into the folder. It is written last.
+// Written is the manifest of all files that www/cmd/pack wrote into the folder. It is written last.
 const Written = ".tabraft-files"
 
 const (
@@ -31,21 +30,17 @@ const (
 	cacheForever = "public, max-age=31536000, immutable"
 	cacheAsk     = "no-cache"
 
-	// permissions switches off the features that pages never use. This also binds code that an
-	// attacker might get into a page.
+	// permissions disables the browser features that no page uses, which also limits any injected code.
 	permissions = "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()"
 
-	// SandboxPolicy is the policy of the frame in which the lab runs other people's programs. They
-	// can compute, and cannot reach anything. The frame's one script is inline. That is safe, since
-	// the frame has no origin.
+	// SandboxPolicy is the Content-Security-Policy of the frame in which the lab runs untrusted programs: they can
+	// compute, but not access the network. The frame's inline script is safe because the frame has an opaque origin.
 	SandboxPolicy = "default-src 'none'; script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; worker-src blob:"
 )
 
-// Policy lets a page run only its own files: no inline script or style, and nothing from other
-// sites. wasm-unsafe-eval allows compiling WebAssembly. A page can send data only to its own site,
-// with its signaling, and to the signaling server at signal. signal is the address of a WebSocket,
-// or empty. A server's Worker begins with a blob, so that it can begin again without a network. Each
-// page also contains its policy, for plain file servers.
+// Policy returns the Content-Security-Policy of pages. It allows only the site's own files, WebAssembly, and
+// connections to the site and to signal, the optional URL of a signaling WebSocket. Workers may be blobs, so that they
+// can restart offline. Each page also has the policy in a meta tag, for static hosts.
 func Policy(signal string) string {
 	return "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; " +
 		strings.TrimSpace("connect-src 'self' "+signal) + "; img-src 'self' data:; worker-src 'self' blob:; frame-src 'self'; manifest-src 'self'; " +
@@ -64,7 +59,7 @@ which builds the page and then the server, or <code>make run</code>, which also 
 </html>
 `
 
-// contentTypes are fixed here, since the system's table of types differs from machine to machine.
+// contentTypes is hard-coded, because the system's MIME table differs between machines.
 var contentTypes = map[string]string{
 	".html": "text/html; charset=utf-8",
 	".js":   "text/javascript; charset=utf-8",
@@ -101,8 +96,7 @@ type form struct {
 // encodings are the encodings of files in the tree, best first.
 var encodings = []struct{ name, suffix string }{{"br", ".br"}, {"gzip", ".gz"}, {"", ""}}
 
-// New reads a tree. It leaves out a file that it cannot read, so a damaged tree causes 404s, and
-// the server still starts.
+// New indexes a tree. It skips unreadable files, so a damaged tree causes 404s but the server still starts.
 func New(tree fs.FS) *Site {
 	s := &Site{tree: tree, files: make(map[string]*file)}
 	_ = fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
@@ -145,7 +139,7 @@ func (s *Site) copy(w io.Writer, name string) (int64, error) {
 // Built reports whether the site has been built.
 func (s *Site) Built() bool { return s.files[indexName] != nil }
 
-// SetPolicy sets the headers that every answer to a page has.
+// SetPolicy sets the security headers of every response.
 func SetPolicy(h http.Header) {
 	h.Set("Content-Security-Policy", Policy("")+"; frame-ancestors 'none'")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
@@ -169,8 +163,8 @@ func Local(host string) bool {
 func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	SetPolicy(h)
-	// A page from another computer by plain http makes browsers ignore this header and complain
-	// about it. They also leave out Sec-Fetch-Mode then.
+	// Over plain http to another machine, browsers ignore this header and log a warning. They omit Sec-Fetch-Mode in
+	// exactly that case.
 	if r.TLS != nil || r.Header.Get("Sec-Fetch-Mode") != "" || Local(r.Host) {
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	}
@@ -194,7 +188,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		name += indexName
 	}
 	if address, found := withFragment(r.URL.RequestURI()); found {
-		h.Set("Cache-Control", "no-store") // the fragment can have a key
+		h.Set("Cache-Control", "no-store") // the fragment may contain a room's key
 		h.Set("Location", address)
 		w.WriteHeader(http.StatusFound)
 		return
@@ -218,8 +212,8 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// withFragment returns the address that was meant, relative to the one that was asked for, if a chat
-// program has written the # of a link as %23.
+// withFragment repairs a link whose # a chat program has escaped as %23. It returns the intended URL, relative to the
+// requested one.
 func withFragment(asked string) (address string, found bool) {
 	before, fragment, found := strings.Cut(asked, "%23")
 	at, query, hasQuery := strings.Cut(before, "?")

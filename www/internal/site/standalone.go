@@ -8,7 +8,7 @@ import (
 	"regexp"
 )
 
-// What a page refers to, as www/cmd/pack writes it.
+// The tags that refer to other files, as www/cmd/pack writes them.
 var (
 	policyTag = regexp.MustCompile(`<meta http-equiv="Content-Security-Policy"[^>]*>\n?`)
 	iconTag   = regexp.MustCompile(`<link rel="icon"[^>]*>`)
@@ -16,10 +16,10 @@ var (
 	scriptTag = regexp.MustCompile(`<script src="([^"]*)" defer></script>\n?`)
 )
 
-// Standalone returns a page that needs no other file: its style and its script are inside, and so is
-// data, as the JSON of the element with the id "data".
+// Standalone returns a self-contained page: its style and script are inlined, and data is embedded as JSON in the
+// element with the id "data".
 func (s *Site) Standalone(address string, data any) ([]byte, error) {
-	text, err := json.Marshal(data) // it writes < as \u003c, so no text ends the element
+	text, err := json.Marshal(data) // escapes <, so the data cannot close the element
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
-// Messages between real tabs, on their way across the ring. Nobody stops them, so the browser moves them by
-// itself: each is a small layer, and the page draws nothing while they travel.
+// Animates the messages between real tabs. Real time cannot be paused, so each message is a compositor animation, and
+// the page does not repaint while it travels.
 
 import { h, set, svg } from "../ui/dom";
 import { messageSize, picture } from "./ring-messages";
@@ -7,10 +7,10 @@ import { way, type Geometry, type Point } from "./ring-geometry";
 import type { Flight, Moment } from "./story";
 import { isHeartbeat } from "./words";
 
-/** The time between two steps, in milliseconds. All messages take theirs at the same moments. */
+/** The interval between animation steps, in milliseconds. All messages step in sync. */
 const step = 50;
-/** How long a message stands at its goal if it is not removed, in milliseconds. If its motion ended before, the
- * page would have to be drawn once more. */
+/** How long an animation holds at its destination, in milliseconds. The message is normally removed before that,
+ * which saves the repaint at the animation's end. */
 const rest = 300;
 
 export class RingFlights {

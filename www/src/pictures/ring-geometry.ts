@@ -8,14 +8,14 @@ export interface Point {
 /** The side of a server's disc where its label is, outside the ring. */
 export type Side = "above" | "below" | "left" | "right";
 
-/** A server's spot, and the room for its label: the number of lines, and the width. */
+/** A server's position, and the space for its label: the number of lines and the width. */
 export interface Spot extends Point {
   side: Side;
   lines: number;
   room: number;
 }
 
-/** The measures of a ring of servers in a box. */
+/** The layout of a ring of servers in a box. */
 export interface Geometry {
   centre: Point;
   /** Half axes of the ring. */
@@ -26,8 +26,7 @@ export interface Geometry {
   spots: Spot[];
 }
 
-/** The largest number of lines beside a disc, and the number that is used unless layOut is told
- * another one. */
+/** The maximum and the default number of label lines. */
 const mostLines = 3;
 const usualLines = 2;
 /** In units of the text size: the height of a line, the space between disc and label, and the largest
@@ -35,8 +34,7 @@ const usualLines = 2;
 export const lineHeight = 1.25;
 export const labelGap = 1;
 const widest = 11;
-/** In boxes that are narrower than this, in the same unit, no label is at the left or right of a
- * disc. */
+/** In boxes narrower than this many em, labels are only above or below the discs. */
 const narrow = 27;
 
 interface Box {
@@ -46,9 +44,8 @@ interface Box {
   bottom: number;
 }
 
-/** Places n servers in a box. em is the size of the text, and name the width of the longest name in
- * units of em. No label leaves the box or touches another label or disc. So with many servers,
- * labels have fewer lines, and at last none. */
+/** Lays out n servers in a box. em is the font size, and name the width of the longest name in em. Labels never
+ * leave the box or overlap, so with many servers they get fewer lines, or none. */
 export function layOut(n: number, width: number, height: number, em: number, name = 0, wanted = usualLines): Geometry {
   const beside = width >= narrow * em;
   const spots = Array.from({ length: n }, (_, i) => {
@@ -170,9 +167,8 @@ export function meet(a: Box, b: Box): boolean {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
 
-/** Returns a straight way between two discs, which begins and ends at a distance of `short` from
- * their centres. aside moves the way to the right of its direction, so that the ways in both
- * directions are apart. */
+/** Returns the line between two discs, shortened by `short` at both ends. `aside` shifts it to the right of its
+ * direction, so that the two directions do not overlap. */
 export function way(from: Point, to: Point, short: number, aside: number): { from: Point; to: Point } {
   const dx = to.x - from.x;
   const dy = to.y - from.y;

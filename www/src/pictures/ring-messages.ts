@@ -9,9 +9,9 @@ import { isHeartbeat, kindOf } from "./words";
 
 /** The largest number of messages that are drawn at a time. */
 const most = 80;
-/** How long a message travels if the story does not tell it, in milliseconds. */
+/** The latency of a message whose arrival time is unknown, in milliseconds. */
 const travel = 10;
-/** There fingers need larger targets. */
+/** Phones need larger touch targets. */
 const phone = matchMedia("(max-width: 60rem)");
 /** The largest number of entries that are drawn for one message. */
 const mostBlocks = 4;
@@ -66,7 +66,7 @@ export class RingMessages {
         tabindex: heartbeat ? -1 : 0,
         "data-tint": flight.term % 6,
         "data-reply": flight.reply === true,
-        "aria-label": `${kindOf(flight)}, term ${flight.term}, on its way`,
+        "aria-label": `${kindOf(flight)}, term ${flight.term}, in flight`,
       },
       svg("circle", { class: "grip" }),
       ...picture(flight, size, heartbeat),
@@ -90,7 +90,8 @@ export function messageSize({ radius }: Geometry): number {
   return clamp(radius * 0.3, 7, 17);
 }
 
-/** Returns the parts of a message around its middle. The last one is the cross, which only a lost message shows. */
+/** Returns a message's shapes, centered on the origin. The last one is the cross, which is visible only if the
+ * message is lost. */
 export function picture(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
   return [
     ...shape(flight, size, heartbeat),
@@ -126,7 +127,7 @@ function signOf(flight: Flight): string {
   return flight.type.includes("Vote") ? "?" : flight.type === "TimeoutNow" ? "!" : "…";
 }
 
-/** Returns the share of its way that a message has travelled, from 0 to 1. */
+/** Returns the fraction of its path that a message has traveled, from 0 to 1. */
 function share(flight: Flight, at: number): number {
   return clamp((at - flight.at) / ((flight.due ?? flight.at + travel) - flight.at || 1), 0, 1);
 }

@@ -7,15 +7,13 @@ import type { ServerNow, StoryServer } from "./story";
 import { fit, smallest } from "./text";
 import { standing } from "./words";
 
-/** A server as the ring shows it. Real tabs know more about a server than a story does. */
+/** A server as the ring shows it. The optional fields are for real tabs, which know more than a scenario does. */
 export interface RingServer extends StoryServer {
-  /** The line about its role, if the story does not tell it, and then shorter forms of it. Without any, there is no
-   * such line. */
+  /** Overrides the role label: the preferred text, followed by shorter alternatives. An empty list hides the label. */
   standing?: string[];
   /** A third line. */
   note?: string;
-  /** The newest entries of its log, the latest last. They replace the note while there is
-   * none. */
+  /** The newest entries of its log, oldest first. They are shown unless there is a note. */
   entries?: readonly Square[];
   /** True for a spot without a server. */
   vacant?: boolean;
@@ -25,8 +23,7 @@ export interface RingServer extends StoryServer {
   description?: string;
 }
 
-/** An entry on the ring. Its term is null if it is not known, and null stands for an entry that the
- * server lacks. */
+/** A log entry on the ring, or null if the server lacks it. term is null if it is unknown. */
 export type Square = { term: number | null; state: "stored" | "committed" | "applied" } | null;
 
 /** The size of the word "term" as a share of the radius. */
@@ -106,14 +103,13 @@ export class RingNode {
     say(this.#term, server.vacant ? "+" : now.term > 0 ? String(now.term) : "");
     say(this.#caption, now.term > 0 ? "term" : "");
     set(this.element, "aria-label", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
-    const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" is the otter, but "Ann 2" is not the 2
+    const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" becomes "Otter", but "Ann 2" stays whole
     this.#write([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : (server.entries?.length ?? 0));
     this.#colour(server.entries ?? []);
     this.wait(now, at);
   }
 
-  /** Writes as many lines beside the disc as there is room for, and leaves the last one free if there are
-   * squares. */
+  /** Writes as many label lines as fit, and reserves the last one for the squares, if there are any. */
   #write(texts: string[][], squares: number): void {
     const written = `${texts.join("\n")} ${squares}`;
     if (written === this.#written) return;
@@ -124,7 +120,7 @@ export class RingNode {
       { x, top, anchor } = this.#label(rows);
     let row = 0;
     this.#texts.forEach((element, i) => {
-      const nameless = i > 0 && row === 0; // where the name does not fit, a part of the role only confuses
+      const nameless = i > 0 && row === 0; // a role without a name would be confusing
       const text = fit(row < rows && !nameless ? texts[i]! : [], room, element);
       say(element, text);
       if (text === "") return;

@@ -1,10 +1,9 @@
 // <story-ring> shows the servers in a ring: the leader, the terms, the links, and the time until
 // each election timeout. Messages travel across the ring.
 //
-// A server's disc has the colour of its term. The leader's disc is full. A line leads from each
-// server to the leader that it follows, or to the candidate that it has voted for. The arc around a
-// disc is the time that is left until the election timeout. A click on a server or a message sends
-// the event "pick".
+// A server's disc has the color of its term, and the leader's is solid. A line connects each server to its leader, or
+// to the candidate that it voted for. The arc around a disc is the time left until its election timeout. A click on a
+// server or a message dispatches a "pick" event.
 
 import { h, set, svg } from "../ui/dom";
 import { RingFlights } from "./ring-flights";
@@ -20,8 +19,8 @@ export type Pick = { server: number } | { message: number };
 
 /** The width of a letter, in units of the text size. */
 const letter = 0.58;
-/** The label of a real server has room for at least so many letters, since it says more than its name. */
-const talkative = 13;
+/** The minimum label width, in characters, for a server whose label also shows its role. */
+const minLabelWidth = 13;
 
 declare global {
   interface HTMLElementTagNameMap {
@@ -83,11 +82,11 @@ export class StoryRing extends HTMLElement {
       : servers.some(({ standing }) => standing?.length !== 0)
         ? 2
         : 1;
-    const widths = servers.map(({ name, standing }) => Math.max(name.length, standing?.length ? talkative : 0));
+    const widths = servers.map(({ name, standing }) => Math.max(name.length, standing?.length ? minLabelWidth : 0));
     const geometry = this.#layOut(servers.length, Math.max(...widths), lines);
     if (!geometry) return;
     const name = (index: number) => servers[index]?.name ?? "?";
-    // Between real tabs, messages begin and end far more often than anything else changes.
+    // With real tabs, most redraws only add or remove messages, so the servers are not redrawn.
     const same =
       moment.live &&
       geometry === this.#drawn?.geometry &&
@@ -126,8 +125,7 @@ export class StoryRing extends HTMLElement {
     this.dispatchEvent(new CustomEvent<Pick>("pick", { detail: what, bubbles: true }));
   }
 
-  /** Moves the servers to their spots if their number, the longest name or the size of the ring
-   * has changed. */
+  /** Recomputes the layout if the number of servers, the longest name or the ring's size has changed. */
   #layOut(n: number, longest: number, lines: number): Geometry | undefined {
     const { width, height, em } = this.#size;
     if (width === 0 || height === 0 || n === 0) return undefined;

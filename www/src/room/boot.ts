@@ -1,5 +1,4 @@
-// Starts the tab's server. First it checks that the browser has everything that the server needs,
-// then it loads and compiles tab.wasm.
+// Starts the tab's server: checks the browser's features, then loads and compiles tab.wasm.
 
 import type { Settings, Tabraft } from "../client/api";
 import type { Client } from "../client/client";
@@ -14,11 +13,11 @@ export interface BootReport {
   /** share is from 0 to 1, or undefined if it is not known. */
   progress(text: string, share?: number): void;
   up(server: Client): void;
-  /** The server cannot start, or has ended. text has the reason and what people can do. */
+  /** The server cannot start, or has ended. text gives the reason and what the user can do. */
   failed(text: string, details: string): void;
 }
 
-/** What the program needs, and the text to show if it is missing. */
+/** The required browser features, each with its description for the error message. */
 const needs: readonly [has: () => boolean, missing: string][] = [
   [
     () => typeof WebAssembly === "object" && typeof WebAssembly.instantiate === "function",
@@ -26,7 +25,7 @@ const needs: readonly [has: () => boolean, missing: string][] = [
   ],
   [() => hasIndexedDB(), "IndexedDB, where the server keeps its log (some private windows have none)"],
   [() => typeof Worker === "function", "Workers, in which the server runs"],
-  [() => typeof WebSocket === "function", "WebSockets, by which tabs find one another"],
+  [() => typeof WebSocket === "function", "WebSockets, through which tabs find each other"],
 ];
 
 // Reading indexedDB throws where storage is forbidden altogether.
@@ -38,7 +37,7 @@ function hasIndexedDB(): boolean {
   }
 }
 
-/** Starts the server in this tab. It reports only after the current task. */
+/** Starts the server in this tab. It never calls report synchronously. */
 export async function boot(report: BootReport): Promise<void> {
   const missing = needs.filter(([has]) => !has()).map(([, what]) => what);
   if (missing.length > 0) {
@@ -79,7 +78,7 @@ export async function boot(report: BootReport): Promise<void> {
         parts.script = script;
       },
       () => {},
-    ); // for another Worker after the network has gone
+    ); // so that a new Worker can start offline
   });
   try {
     await program;
@@ -92,8 +91,7 @@ export async function boot(report: BootReport): Promise<void> {
   }
 }
 
-// All tabs of a browser share their settings, which are in its local storage. So it does not matter
-// which tab leads.
+// The settings are in localStorage and shared by all tabs, so they apply whichever tab leads.
 
 const settingsKey = "tabraft/settings";
 

@@ -1,15 +1,15 @@
-// Keeps back words about what will be over in a moment, such as an entry that is under way. Nobody could read
-// them, and each change of a text makes the browser draw more.
+// Suppresses short-lived status texts, such as one about an entry in flight. They are unreadable, and each change costs
+// a repaint.
 
-/** How long something must last before it has words, in milliseconds. */
-const patience = 250;
+/** How long a condition must last before its text is shown, in milliseconds. */
+const minDuration = 250;
 
-export class Lasting {
+export class TextDebouncer {
   #since = new Map<string, { at: number; mark: number }>();
 
-  /** Returns the words about something if they have differed from the usual ones for long enough, and the usual
-   * ones otherwise. With another mark it is something else, and has just begun. */
-  words(about: string, now: string, usual: string, mark = 0): string {
+  /** Returns `now` if the text for `about` has differed from `usual` for long enough, and `usual` otherwise. A
+   * change of `mark` restarts the wait. */
+  text(about: string, now: string, usual: string, mark = 0): string {
     if (now === usual) {
       this.#since.delete(about);
       return usual;
@@ -18,6 +18,6 @@ export class Lasting {
       before = this.#since.get(about),
       since = before?.mark === mark ? before : { at, mark };
     this.#since.set(about, since);
-    return at - since.at < patience ? usual : now;
+    return at - since.at < minDuration ? usual : now;
   }
 }

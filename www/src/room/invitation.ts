@@ -1,14 +1,14 @@
-// Brings more servers into the room: another tab in this browser, or a link for other people.
+// Adds servers to the room, through another tab or an invitation link.
 
 import { live } from "./live";
 
-/** The address that leads into this room. */
+/** The URL that joins this room. */
 export function invitation(): string {
   return live.state?.room.link || location.href;
 }
 
-/** Opens one more tab in this room. If the browser allows it, the tab gets a process of its own, so
- * that a crash ends only one of them. */
+/** Opens another tab in this room. noopener lets the browser give it its own process, so that the tabs crash
+ * independently. */
 export function openAnotherTab(): void {
   window.open(invitation(), "_blank", "noopener");
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State } from "../client/api";
-import { beginAnew, goBack, isClassRoom, leftRoom, noteClassRoom } from "./left-room";
+import { openNewRoom, goBack, isClassRoom, leftRoom, noteClassRoom } from "./left-room";
 
 const stored = new Map<string, string>();
 const localStorage = {
@@ -18,7 +18,7 @@ const room = (name: string, guest = false): State["room"] => ({
 });
 
 test("a room that people leave has a way back, until they take it", () => {
-  beginAnew(room("yesterday"));
+  openNewRoom(room("yesterday"));
   assert.equal(location.hash, "new");
   assert.equal(leftRoom(room("yesterday")), undefined);
   assert.equal(leftRoom(room("of-others", true)), undefined);
@@ -35,7 +35,7 @@ test("the room of a class leads back to the class, and no other room does", () =
 });
 
 test("a room with values in it gets a way back in its turn", () => {
-  beginAnew(room("yesterday"));
+  openNewRoom(room("yesterday"));
   goBack(leftRoom(room("today"))!, room("today"), true);
   assert.equal(leftRoom(room("yesterday"))?.name, "today");
 });

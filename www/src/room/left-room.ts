@@ -1,5 +1,4 @@
-// People may begin anew in another room at any time, since the page keeps a way back to the room that
-// they left.
+// Switching rooms. The page remembers the previous room, so that starting a new one loses nothing.
 
 import type { State } from "../client/api";
 import { remember, remembered, rememberedAs } from "../client/web-storage";
@@ -7,35 +6,34 @@ import { remember, remembered, rememberedAs } from "../client/web-storage";
 const key = "tabraft.left",
   classKey = "tabraft.classroom";
 
-/** The name of the teacher's window, to which the room of a class leads back. */
+/** The name of the teacher's window, to which a class's room links back. */
 export const classPage = "tabraft-class";
 
 type Room = Pick<State["room"], "name" | "link">;
 
 /** Moves this tab into a new room. */
-export function beginAnew(from: Room | undefined): void {
+export function openNewRoom(from: Room | undefined): void {
   if (from?.link) leave(from);
   location.hash = "new";
 }
 
-/** Returns the room that was left for the present one, if there is one. */
+/** Returns the room that the user left for the current one, if any. */
 export function leftRoom({ name, guest }: State["room"]): Room | undefined {
   const left = rememberedAs<Partial<Room>>(key, {});
   return left.link && left.name !== name && !guest ? (left as Room) : undefined;
 }
 
-/** Notes that this browser's class is in a room. */
+/** Records the room of the class that this browser teaches. */
 export function noteClassRoom({ name }: Pick<Room, "name">): void {
   remember(classKey, name);
 }
 
-/** Reports whether this browser's teacher has taken a class into a room. */
+/** Reports whether this is the room of the class that this browser teaches. */
 export function isClassRoom({ name, guest }: State["room"]): boolean {
   return guest && remembered(classKey) === name;
 }
 
-/** Moves this tab back into the room that was left. The present one is worth a way back if something is
- * stored in it. */
+/** Returns to the previous room. The current one is remembered in turn if it holds any data. */
 export function goBack(to: Room, present: Room, isUsed: boolean): void {
   if (isUsed) leave(present);
   else remember(key, "");

@@ -1,16 +1,14 @@
-// The newest state, and the parts of the page that draw it.
+// Distributes the server's latest state to the elements that draw it.
 //
-// The server sends its state soon after a change, twelve times a second at most. The page draws it at
-// once. So each part must change only what is new: then a drawing costs a few milliseconds.
-// A hidden tab draws only after the server's role has changed. It takes its time for that, since nobody
-// sees it, and an election needs the processor.
+// The server sends at most twelve states a second, and each is drawn at once, so elements must update only what has
+// changed. A hidden tab redraws only after a role change, and with a delay, to leave the CPU to the election.
 
 import type { MessageEvent, State } from "../client/api";
 import type { Client } from "../client/client";
 import { keepNames } from "../ui/dom";
 
-/** Nobody can read more new entries than this in one picture. While so many come, the next picture waits
- * for floodGap, in milliseconds, and the commands have the processor. */
+/** If more than `flood` entries arrive between two frames, the next frame waits floodGap milliseconds, which leaves
+ * the CPU to the commands. */
 const flood = 4;
 const floodGap = 400;
 
@@ -21,7 +19,7 @@ const hiddenGap = 1000;
 type Watcher = (state: State, at: number) => void | Promise<void>;
 
 class Live {
-  /** The server's calls; undefined until it is up. */
+  /** The server's API; undefined until the server is up. */
   api: Client | undefined;
   /** The newest state, and its time of arrival by performance.now(). */
   state: State | undefined;
@@ -29,7 +27,7 @@ class Live {
 
   #watchers = new Set<Watcher>();
   #messageWatchers = new Set<(message: MessageEvent) => void>();
-  #deaf: (() => void) | undefined;
+  #stopListening: (() => void) | undefined;
   #timer = 0;
   #hiddenTimer = 0;
   #drawing = false;
@@ -37,7 +35,7 @@ class Live {
   #notBefore = 0;
   #drawn: State | undefined;
   #halted = false;
-  /** The names of the room and its servers, one a line. */
+  /** The names of the room and its servers, one per line. */
   #names = "";
 
   /** Calls fn with the present state, if there is one, and with each newer one. */
@@ -55,10 +53,10 @@ class Live {
   /** Starts when the server is up. */
   start(api: Client): void {
     this.api = api;
-    api.on("state", (state) => this.#take(state));
-    document.addEventListener("visibilitychange", () => this.#shown());
-    this.#take(api.state());
-    this.#shown();
+    api.on("state", (state) => this.#receive(state));
+    document.addEventListener("visibilitychange", () => this.#visibilityChanged());
+    this.#receive(api.state());
+    this.#visibilityChanged();
   }
 
   /** Stops drawing, since the program has ended. */
@@ -66,8 +64,8 @@ class Live {
     this.#halted = true;
   }
 
-  /** Draws the state again at once, since time has passed or the user has done something. */
-  stale(): void {
+  /** Requests an immediate redraw, because time has passed or the user has acted. */
+  redraw(): void {
     this.#notBefore = 0;
     this.#drawLater();
   }
@@ -76,7 +74,7 @@ class Live {
     this.#stale = true;
     if (this.#drawing || document.hidden || this.#halted) return;
     clearTimeout(this.#timer);
-    // At the earliest after the answers in the server's message.
+    // Even with no delay, the timer lets the replies in the same Worker message be handled first.
     this.#timer = window.setTimeout(() => this.#drawNow(), this.#notBefore - performance.now());
   }
 
@@ -90,7 +88,7 @@ class Live {
     });
   }
 
-  #take(state: State): void {
+  #receive(state: State): void {
     this.state = state;
     const names = [state.name, state.room.name, ...state.members.map((member) => member.name)].join("\n");
     if (names !== this.#names) keepNames((this.#names = names).split("\n"));
@@ -105,15 +103,15 @@ class Live {
   }
 
   /** Listens to messages only while the tab is visible. */
-  #shown(): void {
-    this.#deaf?.();
-    this.#deaf = document.hidden
+  #visibilityChanged(): void {
+    this.#stopListening?.();
+    this.#stopListening = document.hidden
       ? undefined
       : this.api!.on("message", (message) => {
           for (const fn of this.#messageWatchers) fn(message);
         });
-    this.stale();
-    if (!document.hidden) this.#drawNow(); // the tab may show an old state, and people click at once
+    this.redraw();
+    if (!document.hidden) this.#drawNow(); // before the user can click on stale content
   }
 
   /** Draws the state. */

@@ -1,5 +1,5 @@
-// The page. It starts the tab's program and shows its state. Every part of the page is a custom
-// element in elements/.
+// The first page. It starts this tab's server and displays its state. Each part of the page is a custom element in
+// elements/.
 
 import { boot } from "./boot";
 import { onKey } from "../ui/dom";
@@ -8,7 +8,7 @@ import { BootProgress } from "./elements/boot-progress";
 import { CommandConsole } from "./elements/command-console";
 import { ElectionNote } from "./elements/election-note";
 import { FactsLine } from "./elements/facts-line";
-import { FoundAnew } from "./elements/found-anew";
+import { ForceCluster } from "./elements/force-cluster";
 import { InviteDialog } from "./elements/invite-dialog";
 import { KeysHelp } from "./elements/keys-help";
 import { LessonGuide } from "./elements/lesson-guide";
@@ -36,7 +36,7 @@ const offlineDelay = 2000;
 leaveFrames();
 applyTheme();
 
-// This comes first, since the program loads and compiles beside everything else.
+// Boot first, so that the program downloads and compiles while the page is set up.
 void boot({
   progress: (text, share) => progress.show(text, share),
   up: (server) => {
@@ -77,9 +77,9 @@ customElements.define("tab-set", TabSet);
 customElements.define("tabraft-facts", FactsLine);
 customElements.define("tabraft-keys", KeysHelp);
 customElements.define("tabraft-invite", InviteDialog);
-customElements.define("tabraft-anew", FoundAnew);
+customElements.define("tabraft-anew", ForceCluster);
 
-// The page's address becomes the invitation, so that a reload stays in the room.
+// Put the invitation into the URL, so that a reload stays in the room.
 let invitation = "";
 live.watch(({ room: { link } }) => {
   if (!link || link === invitation) return;
@@ -87,10 +87,9 @@ live.watch(({ room: { link } }) => {
   history.replaceState(null, "", location.search + new URL(link).hash);
 });
 
-// If another tab with a newer version of this page takes the storage, the server in this tab ends.
-// It goes on after a reload, which loads the new version here, too. If the server never ran in this
-// tab, the browser still has the old page, and a reload would not help. Then the banner says what
-// to do.
+// When a tab with a newer version of the page takes over the storage, this tab's server stops, and a reload brings the
+// new version here too. If the server never ran, the browser is still serving the old page and a reload would loop, so
+// the banner explains the situation instead.
 let ran = false;
 live.watch(({ role, storage }) => {
   if (role !== "stopped") ran = true;

@@ -1,4 +1,4 @@
-// Cuts in the room's network, from state().teaching.groups.
+// The room's network partitions, from state().teaching.groups.
 
 import type { Member, State } from "../client/api";
 
@@ -9,8 +9,8 @@ export function cutOff(groups: Groups, id: string): string[][] {
   return [[id], ...groups.map((group) => group.filter((other) => other !== id))];
 }
 
-/** Returns the links that are cut. A link is given by the indexes of its two servers. These are the
- * links between different groups, and the other blocked links of this tab's server. */
+/** Returns the cut links as pairs of member indexes: those between different groups, and any other blocked links of
+ * this tab's server. */
 export function cutLinks(
   members: readonly Member[],
   { teaching: { groups } }: Pick<State, "teaching">,

@@ -1,5 +1,5 @@
-/** Reports whether the browser deletes what a page has stored after seven days of its use without a
- * visit to the page. Pages on the Home Screen are not concerned. */
-export function forgetsSoon({ vendor, standalone }: { vendor: string; standalone?: boolean }): boolean {
+/** Reports whether the browser evicts a site's storage after seven days without a visit, as Safari does except for
+ * pages on the Home Screen. */
+export function evictsStorage({ vendor, standalone }: { vendor: string; standalone?: boolean }): boolean {
   return vendor.startsWith("Apple") && standalone !== true;
 }

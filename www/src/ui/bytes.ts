@@ -1,4 +1,4 @@
-// Bytes as text for links and JSON, and texts as few bytes.
+// Base64 and deflate, for links and JSON.
 
 /** Writes bytes in base64, for JSON. */
 export function toBase64(bytes: Uint8Array): string {
@@ -7,17 +7,17 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(letters);
 }
 
-/** Writes bytes with letters that are allowed in addresses. */
+/** Encodes bytes as base64url. */
 export function toLink(bytes: Uint8Array): string {
   return toBase64(bytes).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
 
-/** Reads a result of toBase64 or toLink. Throws if the text is none. */
+/** Decodes the result of toBase64 or toLink. Throws on any other text. */
 export function fromText(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (letter) => letter.charCodeAt(0));
 }
 
-/** Puts bytes one after another. */
+/** Concatenates byte arrays. */
 export function joined(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const all = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
   let at = 0;

@@ -17,7 +17,7 @@ function copyBySelecting(text: string): boolean {
   const field = h("textarea", { class: "offscreen", "aria-hidden": "true", tabindex: -1 });
   field.value = text;
   const focused = document.activeElement;
-  (focused?.closest("dialog") ?? document.body).append(field); // outside an open dialog nothing can be selected
+  (focused?.closest("dialog") ?? document.body).append(field); // a modal dialog makes the rest of the page inert
   field.select();
   let done = false;
   try {

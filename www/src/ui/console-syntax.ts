@@ -1,5 +1,4 @@
-// The console's language: one command a line. Spaces separate words, and quotes are needed around a
-// word with spaces.
+// The console's syntax: one command per line. Spaces separate words, and a word with spaces needs quotes.
 
 /** A word of a line. quoted is true if it was in quotes. */
 export interface Word {
@@ -10,7 +9,7 @@ export interface Word {
 /** A valid command, either for the server or for the console itself. */
 export type Command = ServerCommand | { name: "clear" } | { name: "help" };
 
-/** A command that the server carries out. */
+/** A command that the server executes. */
 export type ServerCommand =
   | { name: "put"; key: string; value: string }
   | { name: "get"; key: string }
@@ -20,32 +19,32 @@ export type ServerCommand =
   | { name: "removal"; seconds: number }
   | { name: "snapshot" | "crash" | "restart" | "heal" };
 
-/** Form and meaning of each command, as `help` lists them. */
+/** The syntax and meaning of each command, as `help` lists them. */
 export const manual: readonly [form: string, meaning: string][] = [
   ["put KEY VALUE", "set a key"],
-  ["get KEY", "read a key as it is now, without a log entry"],
-  ["cas KEY OLD NEW", "set a key if its value is OLD; nothing: if there is no key"],
+  ["get KEY", "read a key (linearizable, without a log entry)"],
+  ["cas KEY OLD NEW", "compare and swap; OLD is nothing for an absent key"],
   ["delete KEY", "remove a key"],
-  ["crash", "lose the memory, and keep the storage"],
-  ["restart", "start it again"],
-  ["cut NAME", "cut a server off from all others"],
-  ["heal", "mend all that is cut"],
+  ["crash", "crash this server; its storage is kept"],
+  ["restart", "restart this server"],
+  ["cut NAME", "partition a server from all others"],
+  ["heal", "heal all partitions"],
   ["transfer NAME", "make a server the leader"],
-  ["snapshot", "replace old entries by the state of the map"],
+  ["snapshot", "compact the log into a snapshot"],
   ["remove NAME", "remove a server from the cluster"],
-  ["removal SECONDS", "remove servers that are away for so long; removal off: never"],
+  ["removal SECONDS", "remove unreachable servers after this time, or off"],
   ["clear", "empty the console"],
 ];
 
 const forms = new Map(manual.map(([form]) => [form.split(" ", 1)[0]!, form]));
 
-/** Quotes that phones, word processors and slides write. A word can begin with one of them, and ends
- * at one of the same kind. In it's, as a phone writes it, the sign is an apostrophe. */
+/** The typographic quotes that phones, word processors and slides insert. A quoted word ends at a quote of the same
+ * kind. The apostrophe in it’s does not count. */
 const doubleQuotes = '"“”„‟«»＂',
   singleQuotes = "'‘’‚‛‹›＇";
 
-/** Splits a line into words. Both kinds of quotes work: "a 'b' c" has single quotes in it. Inside
- * double quotes, a backslash keeps the next character as it is. In it's, the sign is an apostrophe. */
+/** Splits a line into words. Single and double quotes both work, and either can contain the other. Inside double
+ * quotes, a backslash escapes the next character. An apostrophe inside a word is not a quote. */
 export function words(line: string): Word[] {
   const found: Word[] = [];
   let current: Word | undefined;
@@ -75,8 +74,7 @@ export function words(line: string): Word[] {
   return found;
 }
 
-/** Reports whether a quote begins a quoted word. A single one without an end is an apostrophe, as in
- * ’90s. */
+/** Reports whether a quote opens a quoted word. An unmatched single quote is an apostrophe, as in ’90s. */
 function opens(line: string, at: number): boolean {
   const c = line[at]!;
   let end = at + 1;
@@ -84,8 +82,8 @@ function opens(line: string, at: number): boolean {
   return doubleQuotes.includes(c) || (singleQuotes.includes(c) && end < line.length);
 }
 
-/** Reports whether the character at an index ends a text that began with a quote. A straight double quote
- * ends at the next one. Others end where a word ends, since a text can have quotes in it. */
+/** Reports whether the character at an index closes a quoted word. A straight double quote always does; other quotes
+ * only at the end of a word, because they may also occur inside it. */
 function closes(line: string, at: number, quote: string): boolean {
   const c = line[at]!,
     straight = quote === '"';
@@ -94,13 +92,12 @@ function closes(line: string, at: number, quote: string): boolean {
   return !(straight && line.includes(quote, at)) && /^(?:\s|$)/.test(line.slice(at + 1));
 }
 
-/** Parses a line. Returns undefined for an empty line. If the line is not valid, the Error says
- * what to write instead. A "/" before the command is ignored, since people press that key to get to
- * the console, and may press it again. */
+/** Parses a line, and returns undefined if it is empty. For an invalid line, the Error gives the correct syntax. A
+ * leading "/" is ignored, because that key focuses the console and is often pressed twice. */
 export function parse(line: string): Command | undefined {
   const [first, ...rest] = words(line.replace(/^\s*\//, ""));
   if (!first) return undefined;
-  const name = first.text.normalize("NFKC").toLowerCase(); // a Japanese keyboard writes wide letters
+  const name = first.text.normalize("NFKC").toLowerCase(); // Japanese input methods produce full-width letters
   const args = rest.map((word) => word.text);
   const want = (n: number) => {
     if (args.length === n) return;
@@ -159,8 +156,8 @@ export function findServer<S extends { id: string; name: string }>(servers: read
   );
 }
 
-/** Returns the text among known that looks like a typed one, or else the typed one. A letter with an
- * accent can be one character or two, and keyboards and systems differ in that. */
+/** Returns the string in `known` that equals `typed` after Unicode normalization, or else `typed`. Keyboards and
+ * systems differ in how they encode accented letters. */
 export function lookalike(typed: string, known: Iterable<string>): string {
   const composed = typed.normalize("NFC");
   let found: string | undefined;

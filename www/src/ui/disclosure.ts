@@ -1,13 +1,13 @@
-// How much the lab tells students about a run: the teacher's choice. The program that runs the tests keeps back what is
-// closed (raft/lab/harness/disclosure). So it is not in the page, and the page only says what is closed.
+// The teacher's policy for how much the lab reveals about a test run. The test runner enforces it
+// (raft/lab/harness/disclosure), so withheld details never reach the page, which only explains the policy.
 
 import { membership } from "../class/entry";
 
-/** Each step has all of the steps before it. */
+/** The disclosure levels. Each includes the previous ones. */
 export const steps = ["result", "seed", "diagram", "rule", "everything"] as const;
 export type Step = (typeof steps)[number];
 
-/** What each step adds: the same words as in raft/lab/harness/disclosure. */
+/** What each level reveals, in the same words as raft/lab/harness/disclosure. */
 export const adds: Record<Step, string> = {
   result: "whether a test passed",
   seed: "the seed that repeats a run, and how it failed",
@@ -16,7 +16,7 @@ export const adds: Record<Step, string> = {
   everything: "the line of code, and hints",
 };
 
-/** What opens when. Without from it is open. Without any opening, everything is. */
+/** The date from which each level applies. A level without a date applies now, and an empty plan reveals everything. */
 export type Plan = readonly { step: Step; from?: string }[];
 
 /** The plan of `tabraft lab serve`. */
@@ -26,7 +26,7 @@ export function servePlan(plan: Plan): void {
   served = plan;
 }
 
-/** Reads a plan that came from somebody else. */
+/** Parses an untrusted plan. */
 export function readPlan(text: string): Plan {
   try {
     const given = JSON.parse(text) as Plan;
@@ -36,14 +36,14 @@ export function readPlan(text: string): Plan {
   }
 }
 
-/** Returns the largest step that is open at a time, in milliseconds since 1970. */
+/** Returns the highest level that applies at a time, in milliseconds since 1970. */
 export function stepAt(plan: Plan, now: number): Step {
   if (plan.length === 0) return "everything";
   const open = plan.filter(({ from }) => from === undefined || Date.parse(from) <= now);
   return steps[Math.max(0, ...open.map(({ step }) => steps.indexOf(step)))]!;
 }
 
-/** Says to students what is open, what opens later, and what stays closed. It returns "" if everything is open. */
+/** Tells students what they can see now, later and never. Returns "" if nothing is withheld. */
 export function planWords(plan: Plan, now: number): string {
   let at = steps.indexOf(stepAt(plan, now)) + 1;
   if (at === steps.length) return "";
@@ -64,7 +64,7 @@ export function planWords(plan: Plan, now: number): string {
   return at < steps.length ? `${text} Closed: ${gives(at, steps.length)}.` : text;
 }
 
-/** Returns the plan that counts in this browser, and the time by the teacher's clock. */
+/** Returns the plan that applies in this browser, and the current time by the teacher's clock. */
 function present(): [Plan, number] {
   const { tells = "", ahead = 0 } = membership();
   return [tells ? readPlan(tells) : served, Date.now() + ahead];
@@ -77,7 +77,7 @@ export function openWords(): string {
   return planWords(...present());
 }
 
-/** Reports whether students see what a step adds. */
+/** Reports whether a level is revealed to students now. */
 export function isOpen(step: Step): boolean {
   return steps.indexOf(openStep()) >= steps.indexOf(step);
 }

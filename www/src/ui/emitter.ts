@@ -1,4 +1,4 @@
-// The parts of a model tell their listeners when they have changed.
+// A minimal event emitter, with which parts of a model notify listeners of changes.
 
 export class Emitter<T = void> {
   #listeners: ((what: T) => void)[] = [];

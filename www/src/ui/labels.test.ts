@@ -2,30 +2,30 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member, State } from "../client/api";
 import {
-  backWords,
+  welcomeBackText,
   bytes,
-  compactedWords,
+  compactedText,
   count,
   duration,
   grouped,
-  hostWords,
-  linkWords,
+  hostText,
+  linkText,
   logSentence,
-  logWords,
+  logText,
   lostLeader,
   membersOf,
   nameOf,
-  newLinkWords,
-  progressWords,
-  removalWords,
-  replicationWords,
-  roomWords,
-  serversWords,
-  staleWords,
+  newLinkText,
+  progressText,
+  removalText,
+  replicationText,
+  roomText,
+  serversText,
+  staleText,
   standing,
-  taughtWords,
-  voteWords,
-  wellWords,
+  teachingText,
+  voteText,
+  healthyStatus,
 } from "./labels";
 
 function member(id: string, name: string, more: Partial<Member> = {}): Member {
@@ -105,37 +105,37 @@ function state(more: Partial<State> = {}): State {
 }
 
 test("a link, in words", () => {
-  assert.equal(linkWords(member("a", "heron")), "connected by WebRTC");
+  assert.equal(linkText(member("a", "heron")), "connected by WebRTC");
   assert.equal(
-    linkWords(member("a", "heron", { transport: "broadcast" })),
+    linkText(member("a", "heron", { transport: "broadcast" })),
     "connected inside this browser, by BroadcastChannel",
   );
-  assert.equal(linkWords(member("a", "heron", { link: "connecting", transport: "" })), "connecting");
-  assert.match(linkWords(member("a", "heron", { via: "b" })), /^no direct link/);
-  assert.equal(linkWords(member("a", "heron", { blocked: true })), "cut off from this tab");
-  assert.equal(linkWords(member("a", "heron", { link: "self", transport: "" })), "this tab");
+  assert.equal(linkText(member("a", "heron", { link: "connecting", transport: "" })), "connecting");
+  assert.match(linkText(member("a", "heron", { via: "b" })), /^no direct link/);
+  assert.equal(linkText(member("a", "heron", { blocked: true })), "cut off from this tab");
+  assert.equal(linkText(member("a", "heron", { link: "self", transport: "" })), "this tab");
 });
 
 test("all is well, in words", () => {
-  assert.equal(wellWords(state()), "3 servers, heron leads.");
-  assert.equal(wellWords(state({ leader: "b2", role: "leader" })), "3 servers, this tab leads.");
-  assert.equal(wellWords(state({ leader: "", role: "candidate" })), "3 servers, no leader known yet.");
+  assert.equal(healthyStatus(state()), "3 servers, heron leads.");
+  assert.equal(healthyStatus(state({ leader: "b2", role: "leader" })), "3 servers, this tab leads.");
+  assert.equal(healthyStatus(state({ leader: "", role: "candidate" })), "3 servers, no leader known yet.");
   assert.equal(
-    wellWords(state({ role: "learner" })),
-    "3 servers, heron leads; this tab is catching up, then it votes.",
+    healthyStatus(state({ role: "learner" })),
+    "3 servers, heron leads; this tab is a learner until it has caught up.",
   );
   assert.equal(
-    wellWords(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
+    healthyStatus(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
     "2 of 3 servers connected, heron leads.",
   );
   assert.equal(
-    wellWords(state({ leader: "", quorum: { alive: 1, needed: 2, voters: 3 } })),
+    healthyStatus(state({ leader: "", quorum: { alive: 1, needed: 2, voters: 3 } })),
     "Looking for the room's other servers.",
   );
-  assert.equal(wellWords(state({ role: "joining" })), "Looking for the room's other servers.");
+  assert.equal(healthyStatus(state({ role: "joining" })), "Looking for the room's other servers.");
   const teaching = { ...state().teaching, groups: [["c3"], ["b2", "a1"]] };
   assert.equal(
-    wellWords(state({ quorum: { alive: 2, needed: 2, voters: 3 }, teaching })),
+    healthyStatus(state({ quorum: { alive: 2, needed: 2, voters: 3 }, teaching })),
     "2 of 3 servers connected, heron leads.",
   );
 });
@@ -149,21 +149,21 @@ const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => b
   [/^, this tab leads/, (s) => s.leader === "b2"],
   [/^, heron leads/, (s, reached) => s.leader === "a1" && reached.some((member) => member.id === "a1")],
   [/^, no leader known yet/, (s) => s.leader === ""],
-  [/^; this tab is catching up, then it votes/, (s) => s.role === "learner"],
-  [/^; this tab stands by, in case one of the 3 that vote is lost/, (s) => s.role === "standby"],
+  [/^; this tab is a learner until it has caught up/, (s) => s.role === "learner"],
+  [/^; this tab is a standby for the 3 voters/, (s) => s.role === "standby"],
   [/^\.$/, () => true],
   [
-    /^The leader is beyond the cut\. .* asks for votes\./,
+    /^The leader is partitioned from this tab\. .* starts an election\./,
     (s) => s.members.some((member) => member.id === s.leader && member.blocked),
   ],
   [
-    /^The leader cannot be reached\. .* asks for votes\./,
+    /^The leader cannot be reached\. .* starts an election\./,
     (s, reached) => s.leader !== "" && !reached.some((member) => member.id === s.leader),
   ],
   [/^Leadership is being handed to lynx\./, (s) => s.transfer === "c3"],
-  [/^The members are changing\./, (s) => s.configuration.outgoing.length > 0],
+  [/^A membership change is in progress\./, (s) => s.configuration.outgoing.length > 0],
   [/^1 entry not known to be committed yet\./, (s) => s.lastIndex === s.commitIndex + 1],
-  [/^lynx catching up\./, (_, reached) => reached.some((member) => member.id === "c3" && member.matchIndex! < 9)],
+  [/^lynx is catching up\./, (_, reached) => reached.some((member) => member.id === "c3" && member.matchIndex! < 9)],
   [/^All changes here are committed\./, (s) => s.lastIndex === s.commitIndex],
 ];
 
@@ -194,7 +194,7 @@ test("each sentence about a cluster is true when it is said, and each is said at
           ];
           const reached = members.filter((one) => one.reachable);
           const s = state({ role, leader, members, quorum: { alive: reached.length, needed: 2, voters: 3 }, ...more });
-          for (let rest of [wellWords(s), replicationWords(s)]) {
+          for (let rest of [healthyStatus(s), replicationText(s)]) {
             while (rest !== "") {
               const claim = claims.find(([says]) => says.test(rest));
               assert.ok(claim, `nothing tells when this is true: ${rest}`);
@@ -214,12 +214,12 @@ test("servers of closed tabs run in another tab", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const back = state({ members: [{ ...lynx, host: "b2" }, otter, { ...heron, host: "b2" }] });
   assert.deepEqual(
-    back.members.map((member) => hostWords(member, back)),
+    back.members.map((member) => hostText(member, back)),
     ["in this tab", "", "in this tab"],
   );
-  assert.equal(hostWords({ ...lynx, host: "a1" }, back), "in heron's tab");
-  assert.equal(hostWords({ ...lynx, host: "b2", reachable: false }, back), "");
-  assert.equal(wellWords(back), "3 servers, 3 in this tab, heron leads.");
+  assert.equal(hostText({ ...lynx, host: "a1" }, back), "in heron's tab");
+  assert.equal(hostText({ ...lynx, host: "b2", reachable: false }, back), "");
+  assert.equal(healthyStatus(back), "3 servers, 3 in this tab, heron leads.");
 });
 
 test("people who come back hear whose servers these are", () => {
@@ -227,13 +227,16 @@ test("people who come back hear whose servers these are", () => {
   const now = new Date(2026, 11, 20, 9),
     lastOpened = new Date(2026, 11, 19, 17, 32).getTime();
   const back = state({ lastOpened, members: [{ ...lynx, host: "b2" }, otter, { ...heron, host: "b2" }] });
-  assert.equal(backWords(back, now), "Welcome back, nothing is lost: these 3 servers are yours, from December 19.");
   assert.equal(
-    backWords({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)),
+    welcomeBackText(back, now),
+    "Welcome back, nothing is lost: these 3 servers are yours, from December 19.",
+  );
+  assert.equal(
+    welcomeBackText({ ...back, members: [otter] }, new Date(2026, 11, 19, 18)),
     "Welcome back, nothing is lost: this server is yours, from 5:32 PM.",
   );
-  assert.equal(backWords({ ...back, lastOpened: 0 }, now), "", "a new server");
-  assert.equal(backWords({ ...back, members: [lynx, otter] }, now), "", "another tab is open");
+  assert.equal(welcomeBackText({ ...back, lastOpened: 0 }, now), "", "a new server");
+  assert.equal(welcomeBackText({ ...back, members: [lynx, otter] }, now), "", "another tab is open");
 });
 
 test("a leader on the other side of a cut does not lead here", () => {
@@ -244,53 +247,56 @@ test("a leader on the other side of a cut does not lead here", () => {
     members: [lynx, otter, { ...heron, reachable: false, blocked: true }],
   });
   assert.ok(lostLeader(cut) && !lostLeader(state()) && !lostLeader(state({ leader: "b2" })));
-  assert.equal(wellWords(cut), "The leader is beyond the cut. The first server to lose its patience asks for votes.");
+  assert.equal(
+    healthyStatus(cut),
+    "The leader is partitioned from this tab. The first server to time out starts an election.",
+  );
 });
 
 test("a guest sees that the room was made elsewhere", () => {
-  assert.equal(roomWords(state()), "room meadow");
-  assert.equal(roomWords(state({ room: { name: "meadow", link: "", guest: true } })), "guest in room meadow");
+  assert.equal(roomText(state()), "room meadow");
+  assert.equal(roomText(state({ room: { name: "meadow", link: "", guest: true } })), "guest in room meadow");
 });
 
 test("the words for a new link name the servers that are away", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   assert.equal(
-    newLinkWords(state()),
-    "The link above then opens nothing any more. Everybody who is in the room then gets the new link. If somebody should not stay, remove their servers first and make the link at once: until then they can come back.",
+    newLinkText(state()),
+    "The link above will stop working, and every server in the room will get the new one. To exclude someone, remove their servers and replace the link right away, because until then they can rejoin.",
   );
-  const away = newLinkWords(
+  const away = newLinkText(
     state({ members: [{ ...lynx, reachable: false }, otter, { ...heron, reachable: false, blocked: true }] }),
   );
-  assert.match(away, /come back\. Away: lynx\. Give their people the new link/);
+  assert.match(away, /rejoin\. Away: lynx\. Send their owners the new link/);
 });
 
 test("how many servers there are", () => {
-  assert.equal(serversWords(state()), "3 of 3 connected, 2 needed");
+  assert.equal(serversText(state()), "3 of 3 connected, 2 needed");
   assert.equal(
-    serversWords(state({ role: "stopped", quorum: { alive: 0, needed: 2, voters: 3 } })),
+    serversText(state({ role: "stopped", quorum: { alive: 0, needed: 2, voters: 3 } })),
     "3 servers when it stopped",
   );
-  assert.equal(serversWords(state({ role: "joining", quorum: { alive: 0, needed: 0, voters: 0 } })), "no cluster yet");
+  assert.equal(serversText(state({ role: "joining", quorum: { alive: 0, needed: 0, voters: 0 } })), "no cluster yet");
 });
 
 test("the progress of replication, in words", () => {
-  assert.equal(replicationWords(state()), "All changes here are committed.");
-  assert.equal(replicationWords(state({ lastIndex: 10 })), "1 entry not known to be committed yet.");
+  assert.equal(replicationText(state()), "All changes here are committed.");
+  assert.equal(replicationText(state({ lastIndex: 10 })), "1 entry not known to be committed yet.");
   assert.equal(
-    replicationWords(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
+    replicationText(state({ quorum: { alive: 2, needed: 2, voters: 3 } })),
     "All changes here are committed.",
   );
   const lagging = state({
     members: [member("c3", "lynx", { matchIndex: 4 }), member("a1", "heron", { matchIndex: 9 })],
   });
-  assert.equal(replicationWords(lagging), "lynx catching up.");
+  assert.equal(replicationText(lagging), "lynx is catching up.");
   const closed = state({
     members: [member("c3", "lynx", { matchIndex: 4, reachable: false })],
     quorum: { alive: 2, needed: 2, voters: 3 },
   });
-  assert.equal(replicationWords(closed), "All changes here are committed.");
+  assert.equal(replicationText(closed), "All changes here are committed.");
   assert.equal(
-    replicationWords(state({ quorum: { alive: 1, needed: 1, voters: 1 } })),
+    replicationText(state({ quorum: { alive: 1, needed: 1, voters: 1 } })),
     "All changes here are committed.",
   );
 });
@@ -301,8 +307,8 @@ test("a change of members and of the leader, in words", () => {
     outgoing: ["a1", "b2"],
     text: "joint: to commit takes 2 of x, y and 2 of x, y, z",
   };
-  assert.equal(replicationWords(state({ configuration })), "The members are changing.");
-  assert.equal(replicationWords(state({ configuration, transfer: "c3" })), "Leadership is being handed to lynx.");
+  assert.equal(replicationText(state({ configuration })), "A membership change is in progress.");
+  assert.equal(replicationText(state({ configuration, transfer: "c3" })), "Leadership is being handed to lynx.");
 });
 
 test("how a member's log is brought up to date", () => {
@@ -313,63 +319,60 @@ test("how a member's log is brought up to date", () => {
     snapshotReceived: 419,
     snapshotSize: 1000,
   };
-  assert.equal(progressWords(member("c3", "lynx", { progress }), state()), "snapshot 41 %");
+  assert.equal(progressText(member("c3", "lynx", { progress }), state()), "snapshot 41 %");
   assert.equal(
-    progressWords(member("c3", "lynx", { progress: { ...progress, snapshotSize: 0 } }), state()),
+    progressText(member("c3", "lynx", { progress: { ...progress, snapshotSize: 0 } }), state()),
     "snapshot 0 %",
   );
-  assert.equal(progressWords(member("c3", "lynx", { progress, reachable: false }), state()), "");
+  assert.equal(progressText(member("c3", "lynx", { progress, reachable: false }), state()), "");
   const receiving = state({ members: [member("c3", "lynx", { progress, matchIndex: 0 })] });
-  assert.equal(replicationWords(receiving), "lynx is receiving the snapshot, 41 %.");
+  assert.equal(replicationText(receiving), "lynx is receiving the snapshot, 41 %.");
   assert.equal(
-    progressWords(member("c3", "lynx", { progress: { ...progress, state: "probe" } }), state()),
+    progressText(member("c3", "lynx", { progress: { ...progress, state: "probe" } }), state()),
     "comparing logs",
   );
   const replicate = { ...progress, state: "replicate" as const };
-  assert.equal(progressWords(member("c3", "lynx", { progress: replicate, matchIndex: 9 }), state()), "");
+  assert.equal(progressText(member("c3", "lynx", { progress: replicate, matchIndex: 9 }), state()), "");
   assert.equal(
-    progressWords(member("c3", "lynx", { progress: replicate, matchIndex: 4 }), state({ lastIndex: 10 })),
+    progressText(member("c3", "lynx", { progress: replicate, matchIndex: 4 }), state({ lastIndex: 10 })),
     "log 4 of 10",
   );
 });
 
 test("how far a member's log is, and how old that is", () => {
-  assert.equal(logWords(member("c3", "lynx")), "log 9");
-  assert.equal(logWords(member("c3", "lynx", { lastIndex: 1200 })), "log 1,200");
-  assert.equal(logWords(member("c3", "lynx", { ageMs: null })), "");
+  assert.equal(logText(member("c3", "lynx")), "log 9");
+  assert.equal(logText(member("c3", "lynx", { lastIndex: 1200 })), "log 1,200");
+  assert.equal(logText(member("c3", "lynx", { ageMs: null })), "");
   assert.equal(logSentence(member("c3", "lynx", { lastIndex: 1, commitIndex: 0 })), "log of 1 entry, 0 committed");
   assert.equal(logSentence(member("c3", "lynx", { ageMs: null })), "");
-  assert.equal(staleWords(member("c3", "lynx", { ageMs: 4000 })), "");
-  assert.equal(staleWords(member("c3", "lynx", { ageMs: 8400, stale: true })), "not heard for 8 s");
-  assert.equal(staleWords(member("c3", "lynx", { ageMs: 185_000, stale: true })), "not heard for 3 min");
+  assert.equal(staleText(member("c3", "lynx", { ageMs: 4000 })), "");
+  assert.equal(staleText(member("c3", "lynx", { ageMs: 8400, stale: true })), "silent for 8 s");
+  assert.equal(staleText(member("c3", "lynx", { ageMs: 185_000, stale: true })), "silent for 3 min");
   assert.equal(membersOf(state({ members: [] }))[0]!.lastIndex, 9);
 });
 
 test("removal, votes and the snapshot, in words", () => {
-  assert.equal(removalWords(member("c3", "lynx")), "");
-  assert.equal(removalWords(member("c3", "lynx", { removalMs: 12_001 })), "removed in 13 s");
-  assert.equal(removalWords(member("c3", "lynx", { removalMs: 0 })), "being removed");
+  assert.equal(removalText(member("c3", "lynx")), "");
+  assert.equal(removalText(member("c3", "lynx", { removalMs: 12_001 })), "removed in 13 s");
+  assert.equal(removalText(member("c3", "lynx", { removalMs: 0 })), "being removed");
   const votes = { granted: ["b2", "c3"], refused: ["a1"] };
   const campaigning = state({ role: "candidate", votes });
   assert.deepEqual(
-    campaigning.members.map((m) => voteWords(m, campaigning)),
-    ["for this tab", "2 votes of 2", "refused"],
+    campaigning.members.map((m) => voteText(m, campaigning)),
+    ["for this tab", "2 votes, 2 needed", "refused"],
   );
-  assert.equal(voteWords(member("d4", "owl"), campaigning), "no answer yet");
-  assert.equal(voteWords(member("d4", "owl"), state()), "");
-  assert.equal(compactedWords(state()), "");
-  assert.equal(compactedWords(state({ firstIndex: 2, snapshotIndex: 1 })), "Entry 1 is in the snapshot.");
+  assert.equal(voteText(member("d4", "owl"), campaigning), "no answer yet");
+  assert.equal(voteText(member("d4", "owl"), state()), "");
+  assert.equal(compactedText(state()), "");
+  assert.equal(compactedText(state({ firstIndex: 2, snapshotIndex: 1 })), "Entry 1 is in the snapshot.");
+  assert.equal(compactedText(state({ firstIndex: 4813, snapshotIndex: 4812 })), "Entries 1–4,812 are in the snapshot.");
   assert.equal(
-    compactedWords(state({ firstIndex: 4813, snapshotIndex: 4812 })),
-    "Entries 1–4,812 are in the snapshot.",
-  );
-  assert.equal(
-    compactedWords(state({ firstIndex: 4813, snapshotIndex: 5000 })),
-    "Entries 1–4,812 are in the snapshot. It goes up to 5,000; the newest are kept for servers that are a little behind.",
+    compactedText(state({ firstIndex: 4813, snapshotIndex: 5000 })),
+    "Entries 1–4,812 are in the snapshot. It goes up to 5,000; the newest are kept for followers that lag slightly.",
   );
   assert.equal(
-    compactedWords(state({ snapshotIndex: 7 })),
-    "Entries 1–7 are in the snapshot, and kept in the log for servers that are a little behind.",
+    compactedText(state({ snapshotIndex: 7 })),
+    "Entries 1–7 are in the snapshot, and kept in the log for followers that lag slightly.",
   );
   assert.equal(grouped(1234567), "1,234,567");
 });
@@ -402,9 +405,9 @@ test("numbers have units and plurals", () => {
 
 test("what a lesson has changed, in words", () => {
   const normal = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
-  assert.equal(taughtWords(normal), "");
+  assert.equal(teachingText(normal), "");
   assert.equal(
-    taughtWords({ ...normal, slow: 10, groups: [["a1"], ["b2"]], preVote: false, checkQuorum: false }),
+    teachingText({ ...normal, slow: 10, groups: [["a1"], ["b2"]], preVote: false, checkQuorum: false }),
     "Slow motion ×10 · Without pre-vote, check-quorum",
   );
   // A server behind a partition still reports its role. A server behind a cut link does not.
@@ -415,5 +418,5 @@ test("what a lesson has changed, in words", () => {
 test("the line of a working room counts those that stand by", () => {
   const standby = (id: string, reachable: boolean) => member(id, id, { role: "standby", voter: false, reachable });
   const members = [...state().members, standby("d4", true), standby("e5", false)];
-  assert.equal(wellWords(state({ members })), "4 servers (3 vote), heron leads.");
+  assert.equal(healthyStatus(state({ members })), "4 servers (3 vote), heron leads.");
 });

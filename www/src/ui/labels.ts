@@ -1,10 +1,10 @@
-// The page's words, so that every part of the page has the same word for the same thing.
+// The texts that several parts of the page share, so that each thing has one name.
 
 import type { Link, Member, Progress, Role, State, Teaching, Transport } from "../client/api";
 
 const roles: Record<Role, string> = {
   joining: "joining",
-  learner: "no vote yet",
+  learner: "learner",
   standby: "standby",
   follower: "follower",
   precandidate: "pre-candidate",
@@ -13,8 +13,8 @@ const roles: Record<Role, string> = {
   stopped: "stopped",
 };
 
-/** Returns the page's word for a role. */
-export function roleWord(role: Role): string {
+/** Returns the display name of a role. */
+export function roleName(role: Role): string {
   return roles[role] ?? role;
 }
 
@@ -23,7 +23,7 @@ const links: Record<Link, string> = {
   open: "connected",
   connecting: "connecting",
   probing: "checking the link",
-  waiting: "waiting to try again",
+  waiting: "waiting to retry",
   down: "no link",
 };
 
@@ -34,16 +34,15 @@ const transports: Record<Transport, string> = {
 };
 
 /** Describes the link to a member: its state and its transport. */
-export function linkWords(member: Member): string {
+export function linkText(member: Member): string {
   if (member.blocked) return "cut off from this tab";
-  if (member.via && member.reachable) return "no direct link: another server tells this tab how it is doing";
+  if (member.via && member.reachable) return "no direct link: another server forwards its status";
   const how = links[member.link] ?? member.link;
   const by = transports[member.transport] ?? member.transport;
   return by ? `${how} ${by}` : how;
 }
 
-/** Returns the members in the same order on every tab. It includes this server even before the
- * cluster has let it in. */
+/** Returns the members in the same order in every tab, including this server even before it has joined. */
 export function membersOf(state: State): Member[] {
   const members = [...state.members];
   if (!members.some((member) => member.self)) {
@@ -69,15 +68,15 @@ export function membersOf(state: State): Member[] {
   return members.sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
 }
 
-/** Returns the role to show for a member. The role is known for this server, for reachable servers,
- * and for servers behind a partition, which still report it. All others are away. */
+/** Returns the role to display for a member. It is known for this server, for reachable servers, and for partitioned
+ * servers, whose reports still arrive. All others are "away". */
 export function standing(member: Member): string {
   if (!member.self && !member.reachable && (!member.blocked || member.stale)) return "away";
-  return roleWord(member.role);
+  return roleName(member.role);
 }
 
-/** Says in whose tab a server runs because its own tab is closed. Empty for all other servers. */
-export function hostWords({ host, reachable }: Member, state: State): string {
+/** Says which tab hosts a server whose own tab is closed. Empty for all other servers. */
+export function hostText({ host, reachable }: Member, state: State): string {
   if (host === "" || !reachable) return "";
   return host === state.id ? "in this tab" : `in ${nameOf(state, host)}'s tab`;
 }
@@ -93,12 +92,16 @@ export function count(n: number, one: string, many = one + "s"): string {
   return `${n} ${n === 1 ? one : many}`;
 }
 
-/** The settings of a room that no lesson has changed, besides its partition. */
-export const untaught: Omit<Teaching, "groups"> = { slow: 1, preVote: true, checkQuorum: true, stickiness: true };
+/** The default teaching settings, apart from the partition. */
+export const defaultTeaching: Omit<Teaching, "groups"> = {
+  slow: 1,
+  preVote: true,
+  checkQuorum: true,
+  stickiness: true,
+};
 
-/** Describes what a lesson has changed for the whole room; empty if nothing. The ring shows
- * partitions. */
-export function taughtWords({ slow, preVote, checkQuorum, stickiness }: Teaching): string {
+/** Describes the teaching settings that differ from the defaults, except for partitions, which the ring shows. */
+export function teachingText({ slow, preVote, checkQuorum, stickiness }: Teaching): string {
   const off = [preVote || "pre-vote", checkQuorum || "check-quorum", stickiness || "stickiness"].filter(
     (name) => name !== true,
   );
@@ -136,9 +139,8 @@ export function snapshotShare(progress: Progress): number {
   return progress.snapshotSize > 0 ? Math.floor((100 * progress.snapshotReceived) / progress.snapshotSize) : 0;
 }
 
-/** Describes briefly how the leader in this tab brings a member's log up to date. Empty if there is
- * nothing to report. */
-export function progressWords(member: Member, state: State): string {
+/** Describes how a member is catching up with the leader in this tab. Empty if it is up to date. */
+export function progressText(member: Member, state: State): string {
   const progress = member.progress;
   if (!progress || member.self || !member.reachable) return "";
   switch (progress.state) {
@@ -154,11 +156,11 @@ export function progressWords(member: Member, state: State): string {
 }
 
 /** Returns the length of a member's log in few words; empty if it is not known. */
-export function logWords(member: Member): string {
+export function logText(member: Member): string {
   return member.ageMs === null ? "" : `log ${grouped(member.lastIndex)}`;
 }
 
-/** The same for screen readers. */
+/** Describes a member's log for screen readers. */
 export function logSentence(member: Member): string {
   if (member.ageMs === null) return "";
   return `log of ${count(member.lastIndex, "entry", "entries")}, ${grouped(member.commitIndex)} committed`;
@@ -166,41 +168,40 @@ export function logSentence(member: Member): string {
 
 /** Says that the last report of a member is old; empty if it is not. The text changes only every
  * second, and after a minute only every minute, since screen readers speak every change. */
-export function staleWords(member: Member): string {
+export function staleText(member: Member): string {
   if (!member.stale || member.ageMs === null || standing(member) === "away") return "";
   const seconds = Math.floor(member.ageMs / 1000);
-  return `not heard for ${seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min`}`;
+  return `silent for ${seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min`}`;
 }
 
 /** Returns when the leader in this tab will remove a member that is away; empty if it will not. */
-export function removalWords(member: Member): string {
+export function removalText(member: Member): string {
   if (member.removalMs === null) return "";
   return member.removalMs > 0 ? `removed in ${Math.ceil(member.removalMs / 1000)} s` : "being removed";
 }
 
-/** Returns a member's answer to the candidate in this tab; empty if this server is not a
- * candidate. */
-export function voteWords(member: Member, state: State): string {
+/** Describes a member's vote for the candidate in this tab; empty if this server is not a candidate. */
+export function voteText(member: Member, state: State): string {
   if (!state.votes || !member.voter) return "";
-  if (member.self) return `${count(state.votes.granted.length, "vote")} of ${state.quorum.needed}`;
+  if (member.self) return `${count(state.votes.granted.length, "vote")}, ${state.quorum.needed} needed`;
   if (state.votes.granted.includes(member.id)) return "for this tab";
   return state.votes.refused.includes(member.id) ? "refused" : "no answer yet";
 }
 
-/** Describes which entries are in the snapshot, and which of them are not in the log any more.
- * Empty without a snapshot. */
-export function compactedWords(state: State): string {
+/** Describes which entries the snapshot covers, and which of them have been discarded from the log. Empty without a
+ * snapshot. */
+export function compactedText(state: State): string {
   const { firstIndex, snapshotIndex } = state;
   if (snapshotIndex === 0) return "";
   const entries = (last: number) => (last === 1 ? "Entry 1 is" : `Entries 1–${grouped(last)} are`);
-  const kept = "for servers that are a little behind";
+  const kept = "for followers that lag slightly";
   if (firstIndex === 1) return `${entries(snapshotIndex)} in the snapshot, and kept in the log ${kept}.`;
   if (snapshotIndex < firstIndex) return `${entries(firstIndex - 1)} in the snapshot.`;
   return `${entries(firstIndex - 1)} in the snapshot. It goes up to ${grouped(snapshotIndex)}; the newest are kept ${kept}.`;
 }
 
-/** Returns how many servers can vote. For a stopped server it is the last number that it knew. */
-export function serversWords(state: State): string {
+/** Describes the quorum. For a stopped server it gives the last known number of voters. */
+export function serversText(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (voters === 0) return "no cluster yet";
   return state.role === "stopped"
@@ -208,40 +209,40 @@ export function serversWords(state: State): string {
     : `${alive} of ${voters} connected, ${needed} needed`;
 }
 
-/** Returns the leader that this server follows but cannot reach. It knows no other leader until its
- * election timeout has passed. */
+/** Returns this server's leader if it has become unreachable. The server keeps following it until its election
+ * timeout expires. */
 export function lostLeader(state: State): Member | undefined {
   return state.members.find((member) => member.id === state.leader && !member.self && !member.reachable);
 }
 
 /** Returns the name of the room, and whether this tab is a guest in it. */
-export function roomWords({ room }: State): string {
+export function roomText({ room }: State): string {
   return room.name === "" ? "" : room.guest ? `guest in room ${room.name}` : `room ${room.name}`;
 }
 
-/** Explains what a new link does, before people make one. */
-export function newLinkWords(state: State): string {
+/** Explains the consequences of replacing the room's link. */
+export function newLinkText(state: State): string {
   const away = state.members
     .filter((member) => !member.self && !member.reachable && !member.blocked)
     .map((member) => member.name);
   const missing =
-    away.length === 0 ? "" : ` Away: ${away.join(", ")}. Give their people the new link, then these servers come back.`;
-  return `The link above then opens nothing any more. Everybody who is in the room then gets the new link. If somebody should not stay, remove their servers first and make the link at once: until then they can come back.${missing}`;
+    away.length === 0 ? "" : ` Away: ${away.join(", ")}. Send their owners the new link so that they can return.`;
+  return `The link above will stop working, and every server in the room will get the new one. To exclude someone, remove their servers and replace the link right away, because until then they can rejoin.${missing}`;
 }
 
-/** The line that the page shows if nothing is wrong. */
-export function wellWords(state: State): string {
+/** The status line of a healthy cluster. */
+export function healthyStatus(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (state.role === "joining" || (alive < needed && state.teaching.groups.length === 0))
     return "Looking for the room's other servers.";
-  const here = state.members.filter((member) => hostWords(member, state) === "in this tab").length; // besides its own
+  const here = state.members.filter((member) => hostText(member, state) === "in this tab").length; // besides its own
   const standbys = state.members.filter((member) => member.role === "standby" && member.reachable).length;
   const all = standbys > 0 ? `${voters + standbys} servers (${voters} vote)` : count(voters, "server");
   const servers =
     (alive < voters ? `${alive} of ${voters} servers connected` : all) + (here > 0 ? `, ${here + 1} in this tab` : "");
   const lost = lostLeader(state);
   if (lost)
-    return `The leader ${lost.blocked ? "is beyond the cut" : "cannot be reached"}. The first server to lose its patience asks for votes.`;
+    return `The leader ${lost.blocked ? "is partitioned from this tab" : "cannot be reached"}. The first server to time out starts an election.`;
   const leader = state.leader
     ? state.leader === state.id
       ? "this tab leads"
@@ -249,20 +250,20 @@ export function wellWords(state: State): string {
     : "no leader known yet";
   const learning =
     state.role === "learner"
-      ? "; this tab is catching up, then it votes"
+      ? "; this tab is a learner until it has caught up"
       : state.role === "standby"
-        ? `; this tab stands by, in case one of the ${voters} that vote is lost`
+        ? `; this tab is a standby for the ${voters} voters`
         : "";
   return `${servers}, ${leader}${learning}.`;
 }
 
-/** The progress of replication while nothing is under way. */
+/** The replication status when nothing is in flight. */
 export const allCommitted = "All changes here are committed.";
 
 /** Describes the progress of replication, as far as this tab knows it. */
-export function replicationWords(state: State): string {
+export function replicationText(state: State): string {
   if (state.transfer) return `Leadership is being handed to ${nameOf(state, state.transfer)}.`;
-  if (state.configuration.outgoing.length > 0) return "The members are changing.";
+  if (state.configuration.outgoing.length > 0) return "A membership change is in progress.";
   const behind = state.members.filter(
     (m) => m.matchIndex !== null && m.matchIndex < state.commitIndex && m.reachable && !m.self,
   );
@@ -271,15 +272,15 @@ export function replicationWords(state: State): string {
   }
   const receiving = state.members.find((m) => m.progress?.state === "snapshot" && m.reachable);
   if (receiving) return `${receiving.name} is receiving the snapshot, ${snapshotShare(receiving.progress!)} %.`;
-  if (behind.length > 0) return `${behind.map((m) => m.name).join(", ")} catching up.`;
+  if (behind.length > 0)
+    return `${behind.map((m) => m.name).join(", ")} ${behind.length === 1 ? "is" : "are"} catching up.`;
   return allCommitted;
 }
 
-/** Greets people whose tabs were all closed before this one was opened: whose servers these are, and
- * that nothing is lost. Returns "" to all others. */
-export function backWords(state: State, now: Date): string {
+/** Greets a returning user whose tabs had all been closed. Returns "" in all other cases. */
+export function welcomeBackText(state: State, now: Date): string {
   const there = state.members.filter((member) => member.reachable);
-  const here = there.filter((member) => member.self || hostWords(member, state) === "in this tab");
+  const here = there.filter((member) => member.self || hostText(member, state) === "in this tab");
   if (state.lastOpened === 0 || here.length < there.length) return "";
   const last = new Date(state.lastOpened);
   const when =

@@ -1,8 +1,7 @@
-// Reads the fields in a page's address. Mail and chat programs, shells and people put quotes,
-// brackets, a full stop, line breaks or other text around and into links. raft/util/input does the same for
-// invitations, and for links that are not in an address.
+// Parses the fields of a URL's query or fragment. It tolerates the quotes, brackets, periods and line breaks that mail,
+// chat and shells add to links. raft/util/input does the same in Go.
 
-/** Characters that stand around links and values, and are no part of them. */
+/** Punctuation that may surround a link or value without being part of it. */
 const around = /^["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+|["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+$/g;
 
 /** Returns the fields of the part of an address after # or ?. */
@@ -16,7 +15,7 @@ export function linkFields(part: string): Map<string, string> {
         return codes;
       }
     })
-    .replace(/&amp;|&#38;|\\u0026|\^&/g, "&") // web pages, JSON and the command prompt of Windows write it so
+    .replace(/&amp;|&#38;|\\u0026|\^&/g, "&") // as escaped by HTML, JSON and cmd.exe
     .replace(/[\s\\>\u00ad\u200b-\u200f\u202a-\u202e\u2060\ufeff]/g, "")
     .replace(/[\u2010-\u2013\u2212]/g, "-")
     .replace(/[\uff01-\uff5e]/g, (wide) => String.fromCharCode(wide.charCodeAt(0) - 0xfee0));

@@ -1,24 +1,20 @@
-// What a person has done in this browser: lessons, gaps, tests, bugs found, and a Raft of their own in
-// tabs. The pages note it in localStorage. The first page shows it, and a class tells it to the teacher.
+// The user's progress: lessons, gaps, tests, bugs found, and whether their own Raft has run in tabs. It is kept in
+// localStorage, shown in "My progress", and reported to the teacher in a class.
 
 import { remember, remembered, rememberedAs } from "../client/web-storage";
 
-/** The numbers by which links name the lessons, in the order of the lessons (raft/stage/lessons). */
+/** The lessons' ids, in lesson order (raft/stage/lessons). */
 export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12];
 
-/** The lesson that explains the rule of each gap, from gap 1 on: those of the Raft, then those of a service. */
+/** For each gap, from gap 1, the id of the lesson that explains its rule. */
 export const lessonOfGap: readonly number[] = [1, 6, 4, 2, 8, 7, 9, 11, 8, 3, 105, 107, 10, 6, 8];
 
-/** The first gap in the service with shards. No lesson explains them. */
-export const firstOfShards = lessonOfGap.length + 1;
-
-/** Returns the gap in which people write the rule of a lesson, or 0. Of several gaps it is the one from which
- * they came. */
+/** Returns the gap that implements a lesson's rule, or 0. If there are several, it prefers the gap `from`. */
 export function gapOfLesson(lesson: number, from = 0): number {
   return lessonOfGap[from - 1] === lesson ? from : lessonOfGap.indexOf(lesson) + 1;
 }
 
-/** Where the pages note what was done. Browsers have these keys, so they stay. */
+/** The localStorage keys. Users have data under them, so they must not change. */
 const keys = {
   lessons: "tabraft.learn",
   bugs: "tabraft.bugs",
@@ -27,30 +23,29 @@ const keys = {
   exam: "tabraft.exam.result",
 };
 
-/** The event of the window when this page has noted something. Other tabs get "storage". */
+/** The window event for progress recorded by this page. Other tabs get "storage". */
 export const noted = "tabraft-noted";
 
-/** What the lab notes: the filled gaps and the passed tests, the number of all of them, and whether
- * the own Raft has run in tabs. */
+/** Progress in the lab: the solved gaps and passed tests, their totals, and whether the student's Raft has run in
+ * tabs. */
 export interface LabProgress {
   gaps: number[];
   gapsOf: number;
   tests: number;
   testsOf: number;
   inTabs: boolean;
-  /** The passed tests of a service on the own Raft, and the number of all of them. */
+  /** The number of key-value service tests passed, and their total. */
   service: number;
   serviceOf: number;
-  /** The same of the service with shards. */
+  /** The number of sharded service tests passed, and their total. */
   shards: number;
   shardsOf: number;
-  /** The ids of the passed tests, and the rules that the last runs certainly broke. */
+  /** The ids of the passed tests, and the rules that the latest runs provably violated. */
   passed: string[];
   broken: string[];
 }
 
-/** What is noted of a lesson: the guess, whether all goals were reached, and a link to the story in which some
- * of them were. */
+/** Progress in a lesson: the guess, whether it is complete, and a link to the saved session if it is partly done. */
 export interface LessonProgress {
   guess?: number;
   done?: boolean;
@@ -62,29 +57,29 @@ export interface Progress extends LabProgress {
   /** The guesses, by the lesson's number. */
   guesses: Record<string, number>;
   bugs: number[];
-  /** Where the person worked last: "lesson 3", "gap 2" or "". */
+  /** Where the user last worked: "lesson 3", "gap 2" or "". */
   work: string;
   /** The result of the last test of the class: a Result as JSON (lab/exam/paper.ts), or "". */
   exam: string;
 }
 
-/** Notes what was done in the lab. Absent fields stay as they are. */
+/** Records progress in the lab. Absent fields are unchanged. */
 export function noteLab(change: Partial<LabProgress>): void {
   note(keys.lab, { ...rememberedAs<Partial<LabProgress>>(keys.lab, {}), ...change });
 }
 
-/** Notes what was done in a lesson. Absent fields stay as they are. */
+/** Records progress in a lesson. Absent fields are unchanged. */
 export function noteLesson(number: number, change: LessonProgress): void {
   const all = lessonProgress();
   note(keys.lessons, { ...all, [number]: { ...all[number], ...change } });
 }
 
-/** Notes where the person works: "lesson 3" or "gap 2". */
+/** Records where the user is working: "lesson 3" or "gap 2". */
 export function noteWork(work: string): void {
   if (remembered(keys.place) !== work) note(keys.place, work);
 }
 
-/** Notes how far a test of the class is. */
+/** Records the current result of the class's test. */
 export function noteExam(result: string): void {
   note(keys.exam, result);
 }
@@ -94,12 +89,12 @@ function note(key: string, value: object | string): void {
   window.dispatchEvent(new Event(noted));
 }
 
-/** Returns what is noted of each lesson, by its number. */
+/** Returns the progress in each lesson, by id. */
 export function lessonProgress(): Record<number, LessonProgress> {
   return rememberedAs(keys.lessons, {});
 }
 
-/** Returns all that was done in this browser. */
+/** Returns all progress stored in this browser. */
 export function progress(): Progress {
   const lab = rememberedAs<Partial<LabProgress>>(keys.lab, {}),
     lessons = Object.entries(lessonProgress());

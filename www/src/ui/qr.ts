@@ -1,4 +1,4 @@
-// Makes QR codes in the page, which needs no network.
+// Generates QR codes locally, without a network.
 
 import { generate } from "../../vendor/lean-qr.mjs";
 import { svg } from "./dom";

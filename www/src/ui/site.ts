@@ -1,5 +1,4 @@
-// The addresses of this page's site, from head.html. The site can be at the top of a host, below a
-// path, or in a folder of plain files.
+// The site's URLs, from head.html. The site may be at the root of a host or below a path, and may be static.
 
 const meta = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)!.content;
 
@@ -8,9 +7,8 @@ export function at(path: string): string {
   return new URL(meta("tabraft-root") + path, location.href).href;
 }
 
-/** Shows the embedded stage instead of this page if another site has the page in a frame. That site
- * could lead people's clicks to buttons that they do not see. `tabraft serve` forbids such frames by a
- * header, which plain file servers do not send. */
+/** Redirects to /embed/ if this page is in a frame, to prevent clickjacking. `tabraft serve` forbids framing with a
+ * header, but static hosts do not send it. */
 export function leaveFrames(): void {
   if (window.top !== window.self) location.replace(at("embed/"));
 }
@@ -21,8 +19,8 @@ export function signalAddress(): string {
   return address && new URL(address, location.href).href.replace(/^http/, "ws");
 }
 
-/** Returns a link into this site in forms that other computers can open. A page on localhost asks
- * its server for the addresses of this computer. Without a network there are none. */
+/** Returns variants of a link that other devices can open. A page on localhost asks its server for the machine's
+ * network addresses, of which there may be none. */
 export async function forOthers(link: URL): Promise<string[]> {
   if (!/^(localhost|127\..*|\[::1\])$/.test(link.hostname)) return [link.href];
   try {

@@ -3,17 +3,16 @@
 
 import type { Role } from "../client/api";
 import { h } from "./dom";
-import { roleWord } from "./labels";
+import { roleName } from "./labels";
 
 let shown = "";
 
-/** Shows a server's name and role in the browser's tab strip. The icon has the colour of its
- * term. */
+/** Shows a server's name and role in the browser's tab strip, with an icon in the color of its term. */
 export function showInTabStrip(state: { name: string; role: Role; term: number; room: { name: string } }): void {
   const now = `${state.name} ${state.role} ${state.term} ${state.room.name}`;
   if (now === shown) return;
   shown = now;
-  const role = state.role === "leader" ? "★ " : state.role === "follower" ? "" : `(${roleWord(state.role)}) `;
+  const role = state.role === "leader" ? "★ " : state.role === "follower" ? "" : `(${roleName(state.role)}) `;
   document.querySelector("title")!.translate = false;
   document.title = `${role}${state.name} · ${state.room.name} · tabraft`;
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
@@ -32,8 +31,7 @@ function colourOf(term: number): string {
   return color;
 }
 
-/** The icon looks like the server on the ring: the leader's disc is full, that of a stopped server
- * is grey. */
+/** Draws the icon like the server on the ring: solid for the leader, gray for a stopped server. */
 function drawing(role: Role, colour: string): string {
   const inside =
     role === "leader"

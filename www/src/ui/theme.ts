@@ -23,8 +23,7 @@ function systemIsDark(): boolean {
   return matchMedia("(prefers-color-scheme: dark)").matches;
 }
 
-/** Changes from light to dark, or back. If that is what the system has, the page follows the system
- * again. */
+/** Toggles between light and dark. If the result matches the system's theme, the page follows the system again. */
 export function nextTheme(): Theme {
   const dark = !isDark(),
     next = dark === systemIsDark() ? "auto" : dark ? "dark" : "light";

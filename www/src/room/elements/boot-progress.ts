@@ -23,7 +23,7 @@ export class BootProgress extends HTMLElement {
     else this.#bar.value = share;
   }
 
-  /** Removes the element, since the program runs or has failed. */
+  /** Removes the element once the program is running or has failed. */
   done(): void {
     window.clearTimeout(this.#timer);
     this.remove();

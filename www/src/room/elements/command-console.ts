@@ -1,4 +1,4 @@
-// <tabraft-console> is the line for commands to the server in this tab.
+// <tabraft-console> is the command line of this tab's server.
 
 import type { Result } from "../../client/api";
 import { findServer, lookalike, parse, type ServerCommand } from "../../ui/console-syntax";
@@ -16,7 +16,7 @@ export class CommandConsole extends CommandLine {
     super.connectedCallback();
     this.offer(
       ["put colour green", "get colour", "cas colour green blue", "help"],
-      h("span", { class: "keyboard" }, h("kbd", {}, "/"), " to write, "),
+      h("span", { class: "keyboard" }, h("kbd", {}, "/"), " to type, "),
       h("kbd", {}, "help"),
       " for commands",
     );
@@ -41,15 +41,16 @@ export class CommandConsole extends CommandLine {
     }
     if ("key" in command && command.name !== "get") completeStep("sent");
     try {
-      return await run(await known(command), began);
+      return await run(await withStoredSpelling(command), began);
     } finally {
-      live.stale();
+      live.redraw();
     }
   }
 }
 
-/** Returns the command with the key as the map has it, and for cas with the value as the key has it. */
-async function known(command: ServerCommand): Promise<ServerCommand> {
+/** Replaces the command's key, and the expected value of a cas, with their stored spelling if they differ only in
+ * Unicode normalization. */
+async function withStoredSpelling(command: ServerCommand): Promise<ServerCommand> {
   if (!("key" in command) || !live.api || !/[^\x00-\x7f]/.test(JSON.stringify(command))) return command;
   const entries = (await live.api.entries().catch(() => ({}))) as Record<string, string>,
     key = lookalike(command.key, Object.keys(entries)),
@@ -79,7 +80,7 @@ async function run(command: ServerCommand, began: number): Promise<string> {
       );
     }
     case "cas": {
-      const result = await api.cas(command.key, command.old, command.value); // it rejects if the old value is another one
+      const result = await api.cas(command.key, command.old, command.value); // rejects if the value differs
       return outcome(`${command.key} = ${shown(result.value)}`, result);
     }
     case "delete": {
@@ -94,15 +95,15 @@ async function run(command: ServerCommand, began: number): Promise<string> {
       return "crashed: memory lost, storage kept; restart starts it again";
     case "restart":
       await api.restart();
-      return "restarted from what it stored";
+      return "restarted from storage";
     case "cut": {
       const server = findServer(membersOf(state), command.server);
       await api.partition(cutOff(state.teaching.groups, server.id));
-      return `${server.name} is cut off from the others; heal mends the network`;
+      return `${server.name} is cut off from the others; heal ends the partition`;
     }
     case "heal":
       await api.partition([]);
-      return "all servers reach one another";
+      return "the partition is healed";
     case "transfer": {
       const server = findServer(membersOf(state), command.server);
       await api.transfer(server.id);
@@ -110,13 +111,13 @@ async function run(command: ServerCommand, began: number): Promise<string> {
     }
     case "snapshot": {
       const { index } = await api.snapshot();
-      return `the snapshot stands for the entries up to ${index}`;
+      return `the snapshot covers the entries up to ${index}`;
     }
     case "removal": {
       const { removeAfterMs } = await api.settings({ removeAfterMs: command.seconds * 1000 });
       return removeAfterMs === 0
-        ? "servers that are away are not removed"
-        : `servers that are away for ${duration(removeAfterMs)} are removed, where fewer are needed for a majority afterwards`;
+        ? "unreachable servers are not removed"
+        : `servers that are unreachable for ${duration(removeAfterMs)} are removed if that makes the quorum smaller`;
     }
     case "remove": {
       const server = findServer(membersOf(state), command.server);

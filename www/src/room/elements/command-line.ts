@@ -1,5 +1,5 @@
-// A line for commands. Above it are the earlier commands, each with its answer. <tabraft-console> is one
-// for the server in a tab, and in a lab room one for the student's program.
+// The base class of the consoles: an input line below the earlier commands and their answers. It is used for a tab's
+// server and for a student's program in a lab room.
 
 import type { Failure } from "../../client/api";
 import { button, h, onKey, renew, say, set } from "../../ui/dom";
@@ -24,7 +24,7 @@ export abstract class CommandLine extends HTMLElement {
   #output = h("div", { class: "scroller", role: "log", "aria-live": "polite", "aria-label": "Answers", tabindex: 0 });
   #examples = h("div", { class: "examples" });
   #history: string[] = [];
-  /** Index in the history. The history's length stands for the line that is being written. */
+  /** The position in the history. history.length stands for the line being edited. */
   #recalled = 0;
   #draft = "";
 
@@ -54,10 +54,10 @@ export abstract class CommandLine extends HTMLElement {
     this.append(h("header", {}, h("h2", {}, "Console"), this.#summary), this.#output, this.#examples, form);
   }
 
-  /** Carries out a line, and resolves to the answer. Resolves to undefined if there is nothing to answer. */
+  /** Executes a line and resolves to its answer, or to undefined if it has none. */
   protected abstract carryOut(line: string): Promise<string | undefined>;
 
-  /** Sets the examples that the page offers as buttons, and the words beside the title. */
+  /** Sets the example commands, which are shown as buttons, and the text beside the title. */
   protected offer(examples: readonly string[], ...summary: (Node | string)[]): void {
     this.#input.placeholder = examples[0]!;
     renew(this.#examples, ...examples.map((line) => button(line, () => this.#enter(line))));
@@ -69,7 +69,7 @@ export abstract class CommandLine extends HTMLElement {
     this.#output.replaceChildren();
   }
 
-  /** Puts the cursor into the line. */
+  /** Focuses the input line. */
   focusInput(): void {
     this.#input.focus();
   }
@@ -104,7 +104,7 @@ export abstract class CommandLine extends HTMLElement {
     void this.show(line, this.carryOut(line));
   }
 
-  /** Shows what was asked, and its answer when it has come. */
+  /** Shows a command, and then its answer when it arrives. */
   async show(line: string, coming: Promise<string | undefined>): Promise<void> {
     const text = h("p", { class: "answer" }, "…");
     const item = h(

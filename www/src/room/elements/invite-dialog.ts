@@ -6,13 +6,13 @@ import { button, dialog, h, say } from "../../ui/dom";
 import { qrCode } from "../../ui/qr";
 import { live } from "../live";
 import { forOthers, signalAddress } from "../../ui/site";
-import { newLinkWords } from "../../ui/labels";
+import { newLinkText } from "../../ui/labels";
 
 export class InviteDialog extends HTMLElement {
   #dialog = dialog({ "aria-labelledby": "invite-title" });
   #code = h("div", { class: "code" });
   #addresses = h("select", { "aria-label": "Address" });
-  /** The whole link, on several lines if needed, since people may have to type it. */
+  /** The whole link, wrapped if necessary, because users may have to type it. */
   #link = h("output", { "aria-label": "Invite link", translate: "no" });
   #words = h("p");
   #said = h("p", { role: "status" });
@@ -20,11 +20,11 @@ export class InviteDialog extends HTMLElement {
   #renew = h(
     "details",
     {},
-    h("summary", {}, "Did the link get to the wrong people?"),
+    h("summary", {}, "Did the link reach the wrong people?"),
     this.#consequence,
     button("Make a new link", () => void this.#newLink()),
   );
-  /** The invitation from which the dialog was made. */
+  /** The link that the dialog currently shows, before it is adapted for other devices. */
   #own = "";
 
   connectedCallback(): void {
@@ -52,16 +52,16 @@ export class InviteDialog extends HTMLElement {
     this.#renew.addEventListener("toggle", () => this.#renew.scrollIntoView({ block: "nearest" }));
     live.watch((state) => {
       if (!this.#dialog.open) return;
-      say(this.#consequence, newLinkWords(state));
+      say(this.#consequence, newLinkText(state));
       if (state.room.link !== this.#own) void this.#renewed(state.room.link);
     });
   }
 
-  /** Shows the dialog for a link, which may work on this computer only. */
+  /** Opens the dialog for a link, whose host may be localhost. */
   async open(own: string): Promise<void> {
     this.#renew.open = false;
     this.#renew.hidden = own !== live.state?.room.link; // a room of the lab keeps its link
-    if (live.state) say(this.#consequence, newLinkWords(live.state));
+    if (live.state) say(this.#consequence, newLinkText(live.state));
     say(this.#said, "");
     await this.#load(own);
     if (!this.#dialog.open) this.#dialog.showModal();
@@ -90,7 +90,7 @@ export class InviteDialog extends HTMLElement {
     try {
       await live.api?.newLink();
     } catch (error) {
-      say(this.#said, `The link is as it was, or this is not certain: ${(error as Error).message}`);
+      say(this.#said, `The link may not have changed: ${(error as Error).message}`);
     }
   }
 
@@ -98,7 +98,7 @@ export class InviteDialog extends HTMLElement {
   async #renewed(link: string): Promise<void> {
     this.#renew.open = false;
     await this.#load(link);
-    say(this.#said, "This is the new link. The old one opens nothing any more.");
+    say(this.#said, "This is the new link. The old one no longer works.");
   }
 
   #show(link: string): void {
@@ -108,6 +108,6 @@ export class InviteDialog extends HTMLElement {
 
   async #copy(): Promise<void> {
     const done = await copy(this.#link.textContent!);
-    say(this.#said, done ? "Copied." : "Select the link and copy it by hand, please.");
+    say(this.#said, done ? "Copied." : "Select the link and copy it manually.");
   }
 }

@@ -4,35 +4,35 @@ import { manual } from "../../ui/console-syntax";
 import { button, dialog, h, onKey } from "../../ui/dom";
 
 const keys: readonly [key: string, meaning: string][] = [
-  ["/", "write a command"],
+  ["/", "type a command"],
   ["↑ ↓", "in the console: earlier commands"],
   ["Tab, Enter", "go to a server, open it"],
   ["Esc", "leave the console, close this"],
   ["?", "this help"],
-  ["H", "larger text, for a hall"],
+  ["H", "large text, for a lecture hall"],
 ];
 
 const picture: readonly [mark: string, meaning: string][] = [
-  ["disc", "a server, with its term. The leader's is full"],
-  ["dashed disc", "a candidate. Dotted: a pre-candidate. Grey: away"],
-  ["arc", "how long this server still waits for a leader"],
-  ["squares", "the newest entries of its log, in the colours of their terms. Dashed: perhaps not committed yet"],
-  ["line", "leads to the leader. Dotted: to who got the vote"],
+  ["disc", "a server, with its term. The leader is solid"],
+  ["dashed disc", "a candidate. Dotted: a pre-candidate. Gray: unreachable"],
+  ["arc", "the time left until its election timeout"],
+  ["squares", "the newest entries of its log, colored by term. Dashed: not known to be committed"],
+  ["line", "from a follower to its leader. Dotted: a vote"],
   ["● ○", "a heartbeat, and its answer"],
   ["▮", "an entry on its way to another log"],
-  ["?  !", "asks for a vote; tells a server to lead"],
+  ["?  !", "a vote request; a handover"],
   ["…", "anything else: a read, a snapshot"],
-  ["✕", "a link that is cut, or a message that got lost"],
+  ["✕", "a cut link, or a lost message"],
 ];
 
 const terms: readonly [word: string, meaning: string][] = [
-  ["term", "counts the elections. It has one leader at most"],
-  ["pre-candidate", "asks whether it could win an election"],
-  ["committed", "no later leader can be without it: it stays"],
-  ["not known yet", "stored here, and perhaps committed already"],
-  ["new leader", "it begins with an entry of its own"],
-  ["no vote yet", "a new server first copies the log"],
-  ["changing", "old and new members must both agree"],
+  ["term", "the number of an election; it has at most one leader"],
+  ["pre-candidate", "checks whether it could win an election"],
+  ["committed", "every future leader will have the entry"],
+  ["pending", "stored here, but not known to be committed"],
+  ["no-op", "the empty entry with which a leader begins its term"],
+  ["learner", "a new server that copies the log before it votes"],
+  ["joint", "old and new members must both form a majority"],
 ];
 
 export class KeysHelp extends HTMLElement {
@@ -65,19 +65,19 @@ export class KeysHelp extends HTMLElement {
           {},
           h("h3", {}, "The picture"),
           table(picture, "span"),
-          h("h3", {}, "Words"),
+          h("h3", {}, "Terms"),
           table(terms, "span"),
         ),
       ),
       h(
         "p",
         {},
-        "Scripts use the same calls as this page: try ",
+        "Scripts can use the same API as this page: try ",
         h("code", {}, "tabraft.state()"),
         " in the browser's own console.",
       ),
     );
-    // A user who goes on typing wants to write a command, so the dialog closes.
+    // Typing closes the dialog, because the user probably wants to enter a command.
     onKey(this.#dialog, (event) => {
       if (event.key.length === 1 && event.key !== " " && !event.ctrlKey && !event.metaKey && !event.altKey)
         this.#dialog.close();

@@ -1,10 +1,9 @@
-// <tabraft-lesson> leads through a lesson on the real cluster, step by step. The page's address
-// names the lesson: ?lesson=3.
+// <tabraft-lesson> guides the user through a lesson on the real cluster. The URL selects the lesson, as in ?lesson=3.
 
 import type { Result, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { linkFields } from "../../ui/link";
-import { realLessons, Walk } from "../lesson/real";
+import { realLessons, LessonProgress } from "../lesson/real";
 import { live } from "../live";
 import { lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
@@ -12,12 +11,12 @@ import { at } from "../../ui/site";
 export class LessonGuide extends HTMLElement {
   #number = Number.parseInt(linkFields(location.search).get("lesson") ?? "", 10);
   #lesson = realLessons[this.#number];
-  #walk = new Walk(this.#lesson?.steps ?? []);
+  #progress = new LessonProgress(this.#lesson?.steps ?? []);
   #steps = h("ol", { "aria-label": "Steps" });
   #text = h("p", { class: "text", role: "status" });
   #answer = h("p", { class: "answer", role: "status" });
   #act = button("", () => void this.#run(), { class: "primary" });
-  // In a tab of its own, since this tab is a server.
+  // Opens in a new tab, because a server is running in this one.
   #back = h("a", { target: "_blank", rel: "noopener" }, "Back to the lesson");
 
   connectedCallback(): void {
@@ -47,8 +46,8 @@ export class LessonGuide extends HTMLElement {
   }
 
   async #follow(state: State): Promise<void> {
-    await this.#walk.follow(state, () => live.api!.entries());
-    const { steps, at: place } = this.#walk,
+    await this.#progress.follow(state, () => live.api!.entries());
+    const { steps, at: place } = this.#progress,
       now = steps[place];
     say(this.#text, now?.text ?? this.#lesson!.seen);
     this.#act.hidden = !now?.act;
@@ -67,10 +66,10 @@ export class LessonGuide extends HTMLElement {
   }
 
   async #run(): Promise<void> {
-    const step = this.#walk.steps[this.#walk.at];
+    const step = this.#progress.steps[this.#progress.at];
     const { api, state } = live;
     if (!step?.act || !api || !state) return;
-    this.#walk.acted = true;
+    this.#progress.acted = true;
     const name = step.act.label;
     say(this.#answer, "");
     // Most answers come at once. If one takes longer, the page says so.
@@ -87,7 +86,7 @@ export class LessonGuide extends HTMLElement {
       say(this.#answer, `${name}: ${(error as Error).message}`);
     }
     window.clearTimeout(waiting);
-    live.stale();
+    live.redraw();
   }
 
   #end(): void {

@@ -1,19 +1,18 @@
-// <tabraft-log> shows the newest entries of this server's log. Signs and words, and not only
-// colours, tell which entries are committed and applied.
+// <tabraft-log> shows the newest entries of this server's log. Symbols and words, not only colors, mark entries as
+// committed or applied.
 
 import type { LogEntry, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
-import { compactedWords, count, grouped } from "../../ui/labels";
+import { compactedText, count, grouped } from "../../ui/labels";
 
 /** The largest number of entries in the table. Older ones are removed. */
 const shown = 200;
-/** The table follows new entries if it is scrolled to within this many pixels of its end. Then it has only the
- * entries in view and as many before them, since each row makes a drawing take longer. While many entries come, it
- * has only these few before them. */
+/** The table follows new entries while it is scrolled to within nearEnd pixels of its end. Rendering time grows with
+ * the rows, so it then keeps only two screenfuls or, under heavy load, one screenful plus fewBefore rows. */
 const nearEnd = 24;
 const fewBefore = 3;
-/** The least height of a row, in pixels. */
+/** The minimum height of a row, in pixels. */
 const rowHeight = 24;
 /** The text of the command that opens a client session: see wasm/tab/view/log.go. */
 const openSession = "client session opened";
@@ -74,20 +73,20 @@ export class LogTable extends HTMLElement {
     );
     this.#before.hidden = true;
     this.append(this.#summary, this.#scroller, this.#foldAgain, this.#newer);
-    // The scroller is upside down (tables.css): 0 is its end, where it stays while the log grows.
+    // The scroller is column-reverse (tables.css), so scrollTop 0 is its end, where it stays as the log grows.
     this.#scroller.addEventListener(
       "scroll",
       () => {
         const follows = this.#scroller.scrollTop >= -nearEnd;
         if (follows === this.#newer.hidden) return;
         this.#newer.hidden = follows;
-        live.stale();
+        live.redraw();
       },
       { passive: true },
     );
     new ResizeObserver(([entry]) => {
       this.#inView = Math.ceil(entry!.contentRect.height / rowHeight);
-      live.stale();
+      live.redraw();
     }).observe(this.#scroller);
     live.watch((state) => this.#draw(state));
   }
@@ -105,7 +104,7 @@ export class LogTable extends HTMLElement {
     if (now === this.#drawn) return;
     this.#drawn = now;
     this.#last = state.lastIndex;
-    // Another cluster has another log. Other names change its texts.
+    // Discard the rows if the cluster has changed, or a name that their texts may contain.
     if ((state.cluster && state.cluster !== this.#cluster) || names !== this.#names) {
       this.#cluster = state.cluster || this.#cluster;
       this.#names = names;
@@ -120,10 +119,10 @@ export class LogTable extends HTMLElement {
     for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);
     for (const [index, row] of this.#rows) this.#mark(row, index, state);
     this.#fold(first, state.lastIndex);
-    this.#summarise(state, first);
+    this.#summarize(state, first);
   }
 
-  /** Uses the old rows for these entries, and removes the other rows. That is faster than making new rows. */
+  /** Reuses existing rows for these entries and removes the rest, which is faster than creating rows. */
   #reuse(entries: LogEntry[]): void {
     const rows = [...this.#rows].sort(([a], [b]) => a - b).map(([, row]) => row);
     for (const row of rows.splice(entries.length)) row.element.remove();
@@ -192,7 +191,7 @@ export class LogTable extends HTMLElement {
       if (!isSummary) cell.children[1]?.remove();
       else say(cell.children[1] ?? cell.appendChild(button("", () => this.#unfold(true))), `${run} internal entries`);
     }
-    if (hidden > this.#hiddenRows) live.stale(); // more entries fit now
+    if (hidden > this.#hiddenRows) live.redraw(); // more entries fit now
     this.#hiddenRows = hidden;
   }
 
@@ -200,12 +199,11 @@ export class LogTable extends HTMLElement {
     this.#unfolded = unfolded;
     this.#foldAgain.hidden = !unfolded;
     this.#scroller.focus(); // the button that was pressed disappears
-    live.stale();
+    live.redraw();
   }
 
   #mark(row: Row, index: number, state: State): void {
-    // A crashed server has only the log in its storage. An entry can be committed before this server
-    // knows it: after a start, it knows that of no entry.
+    // "open" does not mean uncommitted: the server may not have learned of the commit yet, as after a restart.
     const mark =
       state.role === "stopped"
         ? "stored"
@@ -220,12 +218,12 @@ export class LogTable extends HTMLElement {
       stored: ["", "stored"],
       applied: ["✓", " applied"],
       committed: ["●", " committed"],
-      open: ["○", " not known yet"],
+      open: ["○", " pending"],
     }[mark] as [string, string];
     row.element.cells[3]!.replaceChildren(sign, h("span", {}, word));
   }
 
-  #summarise(state: State, first: number): void {
+  #summarize(state: State, first: number): void {
     const open = state.lastIndex - state.commitIndex,
       unread = state.lastIndex - Math.max(0, ...this.#rows.keys());
     say(
@@ -236,13 +234,13 @@ export class LogTable extends HTMLElement {
           ? unread > 0
             ? `${count(state.lastIndex, "entry", "entries")}, ${unread} not shown`
             : `${count(state.lastIndex, "entry", "entries")} in storage`
-          : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ${open <= 0 ? "all committed" : `${open} not known yet`}`,
+          : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ${open <= 0 ? "all committed" : `${open} pending`}`,
     );
     const hidden =
       first > Math.max(1, state.firstIndex)
         ? `Entries ${grouped(state.firstIndex)}–${grouped(first - 1)} are not shown.`
         : "";
-    say(this.#before, [compactedWords(state), hidden].filter(Boolean).join(" "));
+    say(this.#before, [compactedText(state), hidden].filter(Boolean).join(" "));
     set(this.#before, "hidden", this.#before.textContent === "");
   }
 }

@@ -1,5 +1,5 @@
-// <tabraft-machine> shows state machine replication: every tab applies the same log to a calculator of its own,
-// and reports its result. The room gets the machine only when somebody presses a button.
+// <tabraft-machine> demonstrates state machine replication: every tab applies the same log to its own calculator and
+// reports the result. The machine is created in the room on the first button press.
 
 import type { ActionContext, Machine, Tabraft } from "../../client/api";
 import { button, h, renew, say, set } from "../../ui/dom";
@@ -13,7 +13,7 @@ const results = `${name}/`;
 const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=0": () => 0 };
 type Operation = keyof typeof operations;
 
-/** steps has the last operations, each with the value after it. */
+/** steps holds the most recent operations, each with its result. */
 interface Calculator {
   value: number;
   seq: number;

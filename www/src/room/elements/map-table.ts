@@ -1,5 +1,5 @@
-// <tabraft-map> shows the replicated map as this server has applied it. A large map shows its first
-// keys in alphabetical order.
+// <tabraft-map> shows the key-value store as this server has applied it. Of a large store it shows the first keys in
+// alphabetical order.
 
 import type { State } from "../../client/api";
 import type { Preview } from "../../client/client";
@@ -24,7 +24,7 @@ export class MapTable extends HTMLElement {
       this.#summary,
       h(
         "div",
-        { class: "scroller", tabindex: 0, role: "region", "aria-label": "The map" },
+        { class: "scroller", tabindex: 0, role: "region", "aria-label": "Key-value store" },
         this.#empty,
         h(
           "table",
@@ -47,9 +47,9 @@ export class MapTable extends HTMLElement {
     renew(
       this.#empty,
       ...(state.problem === "crashed"
-        ? ["Lost in the crash. A restart makes it anew, from the log and the snapshot."]
+        ? ["Lost in the crash. A restart rebuilds it from the snapshot and the log."]
         : state.role === "stopped"
-          ? ["This server has stopped, and with it its copy of the map."]
+          ? ["This server has stopped, so its copy of the data is unavailable."]
           : ["Nothing stored yet. Try ", h("code", {}, "put colour green"), "."]),
     );
     this.#show(await live.api!.first().catch(() => ({ count: 0, entries: [] })), first);

@@ -1,11 +1,10 @@
-// What was done in this browser, and the next step. The header of every page opens it.
+// The "My progress" dialog, which the header of every page opens.
 
 import { button, dialog, h, set, showOnce } from "../../ui/dom";
 import { progress, lessons, type Progress } from "../../ui/progress";
 import { at } from "../../ui/site";
 
-/** One part of what people can do here: its name, what it is, how much of it is done, and the page that goes on
- * with it. */
+/** One part of the curriculum: its name, description and progress, and the label and URL of its next step. */
 export interface Part {
   what: string;
   is: string;
@@ -54,7 +53,7 @@ export function openMyProgress(apart: boolean): void {
   showOnce(shown);
 }
 
-/** Returns the first number from 1 on that is not done. */
+/** Returns the smallest number, from 1, that is not in done. */
 function firstOpen(done: readonly number[], of: number): number {
   return Array.from({ length: of }, (_, i) => i + 1).find((n) => !done.includes(n)) ?? 1;
 }
@@ -75,7 +74,7 @@ export function partsOf(now: Progress): Part[] {
     },
     {
       what: "Write a Raft",
-      is: `You get its code with ${now.gapsOf} gaps, and fill them`,
+      is: `Fill ${now.gapsOf} gaps in a working implementation`,
       done: now.gaps.length,
       of: now.gapsOf,
       next: `Gap ${gap}`,
@@ -83,7 +82,7 @@ export function partsOf(now: Progress): Part[] {
     },
     {
       what: "Tests of your Raft",
-      is: "They stop its servers, and cut them off",
+      is: "Crashes, partitions and lost messages",
       done: now.tests,
       of: now.testsOf,
       next: "Run them",
@@ -91,7 +90,7 @@ export function partsOf(now: Progress): Part[] {
     },
     {
       what: "Find the bug",
-      is: "In each run a server makes one mistake",
+      is: "Spot the faulty step in a recorded run",
       done: now.bugs.length,
       of: bugs,
       next: `Bug ${bug}`,
@@ -107,7 +106,7 @@ export function partsOf(now: Progress): Part[] {
     },
     {
       what: "A database on your Raft",
-      is: "Your Raft keeps all its copies the same",
+      is: "A linearizable key-value service",
       done: now.service,
       of: now.serviceOf,
       next: now.service > 0 ? "Go on" : "Begin",
@@ -115,7 +114,7 @@ export function partsOf(now: Progress): Part[] {
     },
     {
       what: "Shards",
-      is: "Many groups of servers, each with some of the keys",
+      is: "Several Raft groups, each with some of the keys",
       done: now.shards,
       of: now.shardsOf,
       next: now.shards > 0 ? "Go on" : "Begin",

@@ -2,7 +2,7 @@
 
 import type { State } from "../../client/api";
 import { button, h, popover, say, set } from "../../ui/dom";
-import { roomWords } from "../../ui/labels";
+import { roomText } from "../../ui/labels";
 import { at } from "../../ui/site";
 import { invitation, openAnotherTab } from "../invitation";
 import { live } from "../live";
@@ -45,7 +45,7 @@ export class RoomTools extends HTMLElement {
   }
 
   #draw(state: State): void {
-    say(this.#room, roomWords(state));
+    say(this.#room, roomText(state));
     set(this.#home, "hidden", !state.room.guest);
     // During a lesson, the lesson's step is the primary action.
     this.#open.classList.toggle("primary", !document.querySelector("tabraft-lesson:not([hidden])"));

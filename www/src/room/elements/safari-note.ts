@@ -1,9 +1,8 @@
-// <safari-note> warns of Safari's habit to delete what a page has stored if nobody uses the page for
-// seven days. It is there in Safari only, and in all browsers of iPhones and iPads, which are Safari
-// inside. Its attribute `for` says what is stored: "cluster" or "lab".
+// <safari-note> warns that Safari deletes a site's data after seven days without a visit. It appears only in Safari and
+// in iOS browsers, which all use WebKit. The attribute `for` names the data at risk: "cluster" or "lab".
 
 import { button, h } from "../../ui/dom";
-import { forgetsSoon } from "../safari";
+import { evictsStorage } from "../safari";
 import { remember, remembered } from "../../client/web-storage";
 
 const key = "tabraft.safari";
@@ -16,7 +15,7 @@ const remedies: Record<string, string> = {
 
 export class SafariNote extends HTMLElement {
   connectedCallback(): void {
-    if (!forgetsSoon(navigator) || matchMedia("(display-mode: standalone)").matches || remembered(key) === "seen") {
+    if (!evictsStorage(navigator) || matchMedia("(display-mode: standalone)").matches || remembered(key) === "seen") {
       this.remove();
       return;
     }

@@ -1,25 +1,24 @@
-// <tabraft-details> shows facts about one server, and has buttons to control it. It opens after a
-// click on a server of the ring. It never covers the ring, the log or the console.
+// <tabraft-details> shows one server's state and controls. A click on a server in the ring opens it.
 
 import type { Member, State } from "../../client/api";
 import { button, h, onKey, renew, say } from "../../ui/dom";
 import { live } from "../live";
 import { cutOff } from "../network";
-import type { FoundAnew } from "./found-anew";
+import type { ForceCluster } from "./force-cluster";
 import {
   bytes,
   count,
   duration,
   grouped,
-  hostWords,
-  linkWords,
+  hostText,
+  linkText,
   membersOf,
   nameOf,
-  removalWords,
+  removalText,
   snapshotShare,
-  staleWords,
+  staleText,
   standing,
-  voteWords,
+  voteText,
 } from "../../ui/labels";
 
 /** Settings.removeAfterMs if the checkbox is on. */
@@ -31,31 +30,29 @@ export class ServerDetails extends HTMLElement {
   #away = h(
     "p",
     { class: "away" },
-    "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser goes on as this server.",
+    "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser brings this server back.",
   );
   #facts = h("dl");
   #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
   #campaign = button(
-    "Start election",
+    "Time out now",
     () =>
       this.#do(async () => {
         await live.api?.campaign(this.#id);
         if (live.state?.leader && live.state.teaching.stickiness)
           say(
             this.#trouble,
-            "It asks for votes. Servers that hear from the leader refuse. To change the leader, press “Make leader”.",
+            "It has started an election, but servers that still hear from the leader refuse to vote. To change the leader, press “Make leader”.",
           );
       }),
-    { title: "It waits no longer for the leader, and asks for votes" },
+    { title: "Its election timeout expires, and it starts an election" },
   );
   #snapshot = button("Snapshot", () => this.#do(() => live.api?.snapshot()));
-  #cut = button(
-    "Cut it off",
-    () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))),
-    { title: "No message gets to it or away from it" },
-  );
-  #back = button("Take back…", () => document.querySelector<FoundAnew>("tabraft-anew")?.askBack(), {
-    title: "Servers of this browser that were put aside in the last week",
+  #cut = button("Cut off", () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))), {
+    title: "Partition it from all other servers",
+  });
+  #back = button("Restore…", () => document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {
+    title: "Servers of this browser that were archived in the last week",
   });
   #remove = button("", () => this.#removeServer(), { class: "danger" });
   #removal = checkbox((on) => live.api?.settings({ removeAfterMs: on ? removeAfter : 0 }));
@@ -142,21 +139,21 @@ export class ServerDetails extends HTMLElement {
     const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
     this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
-    this.#cut.hidden = members.length < 2 || !there || cut; // the banner mends it
+    this.#cut.hidden = members.length < 2 || !there || cut; // the banner offers to heal it
     this.#away.hidden = there || state.role === "stopped";
     this.#back.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;
     this.#settings.hidden = !member.self;
-    say(this.#remove, this.#sure ? "Remove for good?" : "Remove");
+    say(this.#remove, this.#sure ? "Remove permanently?" : "Remove");
     this.#removal.show(state.settings.removeAfterMs > 0, removalLabel(state));
-    this.#handOver.show(state.settings.handOver, "A leader whose tab is closed hands over at once");
+    this.#handOver.show(state.settings.handOver, "Hand over leadership when the leader's tab is closed");
   }
 
   #removeServer(): void {
     if (!this.#sure) {
       this.#sure = true;
-      live.stale();
+      live.redraw();
       return;
     }
     this.#sure = false;
@@ -170,37 +167,37 @@ export class ServerDetails extends HTMLElement {
     } catch (error) {
       say(this.#trouble, (error as Partial<Error>).message ?? String(error));
     }
-    live.stale();
+    live.redraw();
   }
 }
 
 /** Returns the known facts about a server, except for its role and term. */
 function factsOf(member: Member, state: State): [string, string][] {
-  const facts: [string, string][] = [["id", member.id]]; // first, so that it stays selected
+  const facts: [string, string][] = [["id", member.id]]; // first, so that updates do not clear a selection of it
   if (member.self) {
     facts.push(
-      ["log", logWords(state)],
+      ["log", logText(state)],
       ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${grouped(state.snapshotIndex)}`],
       ["members", state.configuration.text],
       ["cluster", state.cluster.slice(0, 8) || "none yet"],
       ["signaling", state.signaling === "none" ? "none: tabs of this browser only" : state.signaling],
       ["storage", state.storage.kind],
     );
-    if (state.votes) facts.push(["votes", voteWords(member, state)]);
+    if (state.votes) facts.push(["votes", voteText(member, state)]);
   } else {
-    const host = hostWords(member, state);
+    const host = hostText(member, state);
     if (host) facts.push(["runs", `${host}, since its own is closed`]);
-    facts.push(["link", linkWords(member)]);
-    if (member.ageMs !== null) facts.push(["its log", entriesWords(member)]);
+    facts.push(["link", linkText(member)]);
+    if (member.ageMs !== null) facts.push(["its log", entriesText(member)]);
     if (member.leader) facts.push(["follows", member.leader === member.id ? "itself" : nameOf(state, member.leader)]);
     if (member.hidden) facts.push(["its tab", "in the background"]);
-    if (member.ageMs !== null) facts.push(["as of", staleWords(member) || `${duration(member.ageMs)} ago`]);
+    if (member.ageMs !== null) facts.push(["as of", staleText(member) || `${duration(member.ageMs)} ago`]);
     if (member.rttMs !== null) facts.push(["round trip", duration(member.rttMs)]);
     if (member.matchIndex !== null) facts.push(["matchIndex", `${member.matchIndex} of ${state.lastIndex}`]);
     if (member.nextIndex !== null) facts.push(["nextIndex", `${member.nextIndex}`]);
-    if (member.progress) facts.push(["entries go", sendingWords(member)]);
-    if (state.votes && member.voter) facts.push(["vote", voteWords(member, state)]);
-    if (member.removalMs !== null) facts.push(["away", removalWords(member)]);
+    if (member.progress) facts.push(["replication", sendingText(member)]);
+    if (state.votes && member.voter) facts.push(["vote", voteText(member, state)]);
+    if (member.removalMs !== null) facts.push(["away", removalText(member)]);
   }
   return facts;
 }
@@ -208,41 +205,41 @@ function factsOf(member: Member, state: State): [string, string][] {
 function removalLabel(state: State): string {
   const after = state.settings.removeAfterMs;
   const time = after === 0 || after === removeAfter ? "a minute" : duration(after);
-  return `Remove servers that are away for ${time}, where fewer are needed afterwards`;
+  return `Remove servers that are unreachable for ${time}, if that makes the quorum smaller`;
 }
 
 /** Describes this server's log in numbers: the committed entries, and those that are in the
  * snapshot only. */
-function logWords(state: State): string {
+function logText(state: State): string {
   const entries = count(state.lastIndex - state.firstIndex + 1, "entry", "entries");
   const from = state.firstIndex > 1 ? `, from ${grouped(state.firstIndex)} on` : "";
   return `${entries}${from}; ${grouped(state.commitIndex)} committed`;
 }
 
 /** Describes the log of another server in numbers. */
-function entriesWords(member: Member): string {
-  const rate = member.appliedPerSecond ? `, ${grouped(member.appliedPerSecond)} a second` : "";
+function entriesText(member: Member): string {
+  const rate = member.appliedPerSecond ? `, ${grouped(member.appliedPerSecond)} per second` : "";
   return `up to ${grouped(member.lastIndex)}; ${grouped(member.commitIndex)} committed, ${grouped(member.lastApplied)} applied${rate}`;
 }
 
 /** Describes how the leader sends its log to a member. */
-function sendingWords(member: Member): string {
+function sendingText(member: Member): string {
   const progress = member.progress!;
-  if (!member.reachable) return "when it is back";
+  if (!member.reachable) return "paused until it is back";
   if (progress.state === "snapshot") {
     return `receiving the snapshot, ${snapshotShare(progress)} %: ${bytes(progress.snapshotReceived)} of ${bytes(progress.snapshotSize)}`;
   }
-  if (progress.state === "probe") return "not yet: comparing logs";
-  return progress.inflight === 0 ? "as it grows" : `as it grows, ${count(progress.inflight, "message")} under way`;
+  if (progress.state === "probe") return "probing for the last matching entry";
+  return progress.inflight === 0 ? "streaming" : `streaming, ${count(progress.inflight, "message")} in flight`;
 }
 
-/** Returns a checkbox with a label. It shows the setting of the server, and not the last click. */
+/** Returns a labeled checkbox that reflects the server's actual setting rather than the last click. */
 function checkbox(changed: (on: boolean) => void): { element: HTMLElement; show(on: boolean, label: string): void } {
   const input = h("input", { type: "checkbox" });
   const text = h("span");
   input.addEventListener("change", () => {
     changed(input.checked);
-    live.stale();
+    live.redraw();
   });
   return {
     element: h("label", {}, input, text),

@@ -1,12 +1,11 @@
-// <tabraft-ring> shows the cluster of real tabs on the same ring as the lessons, with the newest
-// entries of each log. The servers report which leader they follow. The messages are only those that
-// this tab sends and receives. Places for three servers are always there: a click on an empty one opens
-// a tab.
+// <tabraft-ring> shows the cluster of real tabs on the same ring as the lessons, with the newest entries of each log.
+// Only the messages that this tab sends and receives are drawn. There are always at least three slots, and a click on
+// an empty one opens a tab.
 
 import type { Member, MessageEvent, State } from "../../client/api";
 import { h, say, set } from "../../ui/dom";
 import { openAnotherTab } from "../invitation";
-import { Lasting } from "../debounce";
+import { TextDebouncer } from "../debounce";
 import { live } from "../live";
 import { cutLinks } from "../network";
 import type { Pick, RingServer } from "../../pictures/ring";
@@ -14,22 +13,22 @@ import type { Role, ServerNow } from "../../pictures/story";
 import type { Square } from "../../pictures/ring-node";
 import { Traffic } from "../../pictures/traffic";
 import {
-  hostWords,
-  linkWords,
+  hostText,
+  linkText,
   logSentence,
   lostLeader,
   membersOf,
-  progressWords,
-  removalWords,
-  serversWords,
-  staleWords,
+  progressText,
+  removalText,
+  serversText,
+  staleText,
   standing,
-  voteWords,
+  voteText,
 } from "../../ui/labels";
 
-/** So many servers survive the loss of one. */
-const fewest = 3;
-/** A server that lacks fewer entries is not far behind. */
+/** The smallest cluster that tolerates one failure. */
+const minSlots = 3;
+/** A follower that lags by fewer entries than this counts as keeping up. */
 const few = 10;
 /** The number of entries that are shown for each server. */
 const newest = 6;
@@ -39,9 +38,9 @@ const vacant: RingServer = {
   name: "Open a tab",
   standing: [""],
   vacant: true,
-  description: "An empty place: open a tab, and it becomes a server",
+  description: "An empty slot: open a tab to add a server",
 };
-const nobody: ServerNow = {
+const emptySlot: ServerNow = {
   up: true,
   cut: false,
   role: "follower",
@@ -66,7 +65,7 @@ export class ServerRing extends HTMLElement {
   #logged = "";
   #servers: RingServer[] = [];
   #members: Member[] = [];
-  #lasting = new Lasting();
+  #debouncer = new TextDebouncer();
   #traffic = new Traffic((at) => this.#ring.draw(this.#servers, this.#traffic.moment, at));
 
   connectedCallback(): void {
@@ -88,8 +87,8 @@ export class ServerRing extends HTMLElement {
 
   async #draw(state: State, at: number): Promise<void> {
     say(this.#name, state.name || "not a server yet");
-    say(this.#summary, serversWords(state));
-    // The ground has the colour of the leader's term, and is grey while nobody leads.
+    say(this.#summary, serversText(state));
+    // The background has the color of the leader's term, and is gray without a leader.
     set(this, "data-tint", state.leader !== "" && !lostLeader(state) && state.term % 6);
     this.#members = membersOf(state);
     const last = Math.max(...this.#members.map((member) => member.lastIndex));
@@ -98,7 +97,7 @@ export class ServerRing extends HTMLElement {
       ...describe(member, state, this.#progress(member, state)),
       entries: squaresOf(member, last, this.#terms),
     }));
-    const free = state.role === "stopped" ? 0 : Math.max(0, fewest - this.#members.length);
+    const free = state.role === "stopped" ? 0 : Math.max(0, minSlots - this.#members.length);
     for (let i = 0; i < free; i++) this.#servers.push(vacant);
     const indexOf = (id: string) => {
       const found = this.#members.findIndex((member) => member.id === id);
@@ -110,17 +109,18 @@ export class ServerRing extends HTMLElement {
       cuts.filter((link) => link.includes(i)).length >= Math.max(1, this.#members.length / 2);
     this.#traffic.moment.servers = [
       ...this.#members.map((member, i) => now(member, state, at, isCut(i), indexOf)),
-      ...new Array<ServerNow>(free).fill(nobody),
+      ...new Array<ServerNow>(free).fill(emptySlot),
     ];
     this.#traffic.show();
   }
 
-  /** Describes how a member catches up. While people write, it is always a few entries behind, but not the same ones. */
+  /** Describes a member's catch-up. Under load a healthy follower always lags by a few entries, which is reported
+   * only if its matchIndex stops moving. */
   #progress(member: Member, state: State): string {
     const match = member.matchIndex ?? 0;
-    return this.#lasting.words(
+    return this.#debouncer.text(
       member.id,
-      progressWords(member, state),
+      progressText(member, state),
       "",
       state.commitIndex - match < few ? match : 0,
     );
@@ -142,7 +142,7 @@ export class ServerRing extends HTMLElement {
     if (self < 0 || peer < 0) return;
     // A message without a connection is not shown. On a cut link it is shown, and lost half way.
     if (message.dir === "sent" && !message.lost && this.#members[peer]!.link !== "open") return;
-    // In slow motion the message was already shown when it was coming.
+    // In slow motion the message was already drawn at its "coming" event.
     if (message.dir === "received" && message.travelMs > 0) return;
     const reply = message.type.endsWith("Reply");
     this.#traffic.send(
@@ -159,8 +159,8 @@ export class ServerRing extends HTMLElement {
   }
 }
 
-/** Returns the newest entries of a member, up to an index. Entries that are committed, or that the leader
- * in this tab knows to match, are the same as in this tab's log. Of others the term is not known. */
+/** Returns a member's newest entries, up to index `last`. An entry's term is known only if it is committed or the
+ * leader in this tab knows that it matches, because then it equals this tab's entry. */
 function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, number>): Square[] {
   if (member.ageMs === null) return [];
   const same = member.self ? Infinity : Math.max(member.commitIndex, member.matchIndex ?? 0);
@@ -174,14 +174,14 @@ function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, numb
 
 /** Returns the texts beside a server: its role, and then the most important fact. */
 function describe(member: Member, state: State, progress: string): RingServer {
-  const votes = voteWords(member, state);
-  const removal = removalWords(member);
-  const stale = staleWords(member);
+  const votes = voteText(member, state);
+  const removal = removalText(member);
+  const stale = staleText(member);
   // A crashed server does not know the state of the others.
   const role = state.role === "stopped" && !member.self ? "not known" : standing(member);
-  const host = hostWords(member, state);
+  const host = hostText(member, state);
   const facts = [
-    member.self ? `, this tab` : `, ${host || linkWords(member)}`,
+    member.self ? `, this tab` : `, ${host || linkText(member)}`,
     `, ${role}`,
     member.term === 0 ? "" : `, term ${member.term}`,
     ...[logSentence(member), removal, stale, ...(member.self ? [] : [votes, progress])]
@@ -205,7 +205,7 @@ function describe(member: Member, state: State, progress: string): RingServer {
   };
 }
 
-/** Returns a server as the ring draws it. A tab knows only its own timer. */
+/** Converts a member for the ring. A tab knows only its own timer. */
 function now(
   member: Member,
   state: State,

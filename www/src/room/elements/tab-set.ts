@@ -35,9 +35,9 @@ export class TabSet extends HTMLElement {
     this.show(0);
   }
 
-  /** Shows a child, by its place. */
+  /** Shows the child with this index. */
   show(shown: number): void {
-    live.stale(); // a hidden child does not draw
+    live.redraw(); // a hidden child does not draw
     this.#panels.forEach((panel, i) => {
       panel.hidden = i !== shown;
     });

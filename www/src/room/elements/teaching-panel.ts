@@ -1,5 +1,5 @@
-// <tabraft-teaching> has the tools for a lecture. They change time, the network and Raft itself for
-// all tabs of the room. The banner of every tab shows what was changed, and has a button to end it.
+// <tabraft-teaching> has the tools for a lecture: slow motion, partitions and Raft's optional rules, for all tabs of
+// the room. Every tab's banner shows the active settings and a button that resets them.
 
 import type { State, Teaching } from "../../client/api";
 import { button, h, say } from "../../ui/dom";
@@ -9,9 +9,9 @@ import { membersOf } from "../../ui/labels";
 
 const paces = [1, 10, 50];
 const refinements = [
-  ["preVote", "Pre-vote", "Before a server raises its term, it asks whether it could win."],
-  ["checkQuorum", "Check-quorum", "A leader that no majority answers steps down."],
-  ["stickiness", "Stickiness", "A server that hears a leader gives its vote to nobody else."],
+  ["preVote", "Pre-vote", "A server checks that it could win before it increments its term."],
+  ["checkQuorum", "Check-quorum", "A leader steps down if it does not hear from a quorum."],
+  ["stickiness", "Stickiness", "A server that hears from a leader ignores vote requests."],
 ] as const;
 
 export class TeachingPanel extends HTMLElement {
@@ -35,8 +35,8 @@ export class TeachingPanel extends HTMLElement {
       h(
         "header",
         {},
-        h("h2", { id: "teaching-title" }, "Teach"),
-        h("p", { class: "summary" }, "for all tabs of the room"),
+        h("h2", { id: "teaching-title" }, "Teaching tools"),
+        h("p", { class: "summary" }, "for all tabs"),
         button("✕", () => this.toggle(), { class: "quiet", "aria-label": "Close" }),
       ),
       h(
@@ -44,14 +44,14 @@ export class TeachingPanel extends HTMLElement {
         { class: "scroller" },
         this.#trouble,
         h("fieldset", { class: "paces" }, h("legend", {}, "Slow motion"), ...this.#paces.map((pace) => pace.element)),
-        h("fieldset", {}, h("legend", {}, "Tick the servers to cut off"), this.#servers),
+        h("fieldset", {}, h("legend", {}, "Partition these servers from the rest"), this.#servers),
         h(
           "fieldset",
           {},
-          h("legend", {}, "Untick a rule to see what it is for"),
+          h("legend", {}, "Turn a rule off to see why it is needed"),
           ...this.#refinements.map((choice) => choice.element),
         ),
-        h("p", {}, "A class with lessons, a test and marks: ", h("a", { href: at("class/") }, "start one"), "."),
+        h("p", {}, "A class with lessons, a test and grades: ", h("a", { href: at("class/") }, "start one"), "."),
       ),
     );
     live.watch((state) => this.#draw(state));
@@ -78,14 +78,14 @@ export class TeachingPanel extends HTMLElement {
       this.#listed = listed;
       this.#servers.replaceChildren(
         ...members.map((member) => {
-          const side = this.#choice("checkbox", member.name, () => this.#part());
+          const side = this.#choice("checkbox", member.name, () => this.#partition());
           side.input.value = member.id;
           return h(
             "li",
             {},
             side.element,
-            button("Start election", () => this.#do(live.api?.campaign(member.id)), {
-              title: `${member.name} waits no longer for the leader, and asks for votes`,
+            button("Time out now", () => this.#do(live.api?.campaign(member.id)), {
+              title: `${member.name} starts an election`,
             }),
           );
         }),
@@ -99,8 +99,8 @@ export class TeachingPanel extends HTMLElement {
     return [...this.#servers.querySelectorAll("input")];
   }
 
-  /** Separates the servers that are ticked from the others. */
-  #part(): void {
+  /** Partitions the checked servers from the others. */
+  #partition(): void {
     this.#do(
       live.api?.partition([
         this.#sides()
@@ -116,7 +116,7 @@ export class TeachingPanel extends HTMLElement {
 
   #do(action: Promise<void> | undefined): void {
     say(this.#trouble, "");
-    action?.catch((error: Error) => say(this.#trouble, error.message)).finally(() => live.stale());
+    action?.catch((error: Error) => say(this.#trouble, error.message)).finally(() => live.redraw());
   }
 
   /** Returns a checkbox or a radio button with a label. */

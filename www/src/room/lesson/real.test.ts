@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member, State, Teaching } from "../../client/api";
-import { realLessons, Walk } from "./real";
+import { realLessons, LessonProgress } from "./real";
 
 const normal: Teaching = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
 
@@ -46,7 +46,7 @@ test("a step with a button is not done before somebody acts", () => {
   for (const [number, lesson] of Object.entries(realLessons)) {
     // The room has three servers and no cut, so the steps with these buttons are done already.
     const asked = lesson.steps.filter(
-      (step) => step.act && !["Open another tab", "Mend the cut"].includes(step.act.label),
+      (step) => step.act && !["Open another tab", "Heal the partition"].includes(step.act.label),
     );
     assert.ok(asked.length > 0, number);
     for (const step of asked) {
@@ -57,7 +57,7 @@ test("a step with a button is not done before somebody acts", () => {
 });
 
 test("two states that come together end one step, not two", async () => {
-  const walk = new Walk(realLessons[6]!.steps),
+  const walk = new LessonProgress(realLessons[6]!.steps),
     entries = async () => ({});
   await Promise.all([walk.follow(room(), entries), walk.follow(room(), entries)]);
   assert.equal(walk.at, 1);

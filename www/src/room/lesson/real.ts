@@ -1,15 +1,15 @@
-// The lessons for real tabs: what to do in each step, and how the page notices that it was done.
-// /learn/ links here by ?lesson=N.
+// The lessons for real tabs: each step's instruction, and the condition that completes it. /learn/ links here with
+// ?lesson=N.
 //
-// A step compares only state() now with the state when the step began. So it does not matter
-// whether people use the step's button, another button or another tab.
+// A step only compares the current state() with the state at its start, so it does not matter which button or tab the
+// user acts in.
 
 import type { Member, State, Tabraft } from "../../client/api";
 import { openAnotherTab } from "../invitation";
-import { untaught } from "../../ui/labels";
+import { defaultTeaching } from "../../ui/labels";
 
 export interface Step {
-  /** What to do, what to guess, and what to look at. */
+  /** The instruction, often with a question. */
   text: string;
   /** A button that does the step from this tab. The page shows the result of the promise. */
   act?: { label: string; run: (api: Tabraft, now: State) => Promise<unknown> };
@@ -21,12 +21,12 @@ export interface Step {
 export interface RealLesson {
   title: string;
   steps: Step[];
-  /** The text at the end: what people have seen. */
+  /** The conclusion, shown after the last step. */
   seen: string;
 }
 
-/** Where somebody is in a lesson. */
-export class Walk {
+/** The user's position in a lesson. */
+export class LessonProgress {
   /** The index of the present step, or the number of steps at the end. */
   at = 0;
   /** True if the step's button was pressed. */
@@ -40,7 +40,7 @@ export class Walk {
   async follow(now: State, entries: () => Promise<Record<string, string>>): Promise<void> {
     this.#then ??= now;
     const copy = await entries().catch(() => ({}));
-    // Meanwhile an earlier state may have ended a step. So only now it is known which one is the present one.
+    // Read this.at only after the await, because a concurrent call may have advanced it.
     if (!this.steps[this.at]?.done(now, this.#then, { entries: copy, acted: this.acted })) return;
     this.at++;
     this.#then = now;
@@ -62,12 +62,12 @@ const whole = (state: State) =>
   state.teaching.groups.length === 0 &&
   state.leader !== "" &&
   voters(state).every((m) => m.reachable && m.leader === state.leader);
-/** Returns the voters whose tabs are there. */
+/** Returns the voters whose tabs are open, including partitioned ones. */
 const voters = (state: State) => state.members.filter((m) => m.voter && (m.reachable || m.blocked));
 
 const open = { label: "Open another tab", run: async () => openAnotherTab() };
 const three: Step = {
-  text: "Three servers make a cluster that survives the loss of one. Open this room in two more tabs, or on two phones.",
+  text: "A cluster of three servers tolerates one failure. Open this room in two more tabs, or on two phones.",
   act: open,
   done: (now) => voters(now).filter((m) => m.host === "").length >= 3 && now.leader !== "",
 };
@@ -76,15 +76,19 @@ const slower = (slow: number, why: string): Step => ({
   act: { label: `Slow motion ×${slow}`, run: (api) => api.teach({ slow }) },
   done: (now) => now.teaching.slow >= slow,
 });
-/** The first write of a tab has two entries, since it also introduces the tab to the servers. So it is made before. */
+/** A tab's first write also opens its session, which takes a second entry. This step gets that done before slowing
+ * down. */
 const slowWrite: Step = {
   text: "Slow time down, so that one write takes seconds.",
   act: { label: "Slow motion ×50", run: (api) => api.put("lesson", "begun").then(() => api.teach({ slow: 50 })) },
   done: (now) => now.teaching.slow >= 50,
 };
-const mend = (text: string): Step => ({
+const heal = (text: string): Step => ({
   text,
-  act: { label: "Mend the cut", run: (api, now) => api.teach({ ...untaught, slow: now.teaching.slow, groups: [] }) },
+  act: {
+    label: "Heal the partition",
+    run: (api, now) => api.teach({ ...defaultTeaching, slow: now.teaching.slow, groups: [] }),
+  },
   done: whole,
 });
 const cutLeader = (text: string): Step => ({
@@ -96,36 +100,36 @@ const cutLeader = (text: string): Step => ({
 /** The lessons, by their numbers. */
 export const realLessons: Record<number, RealLesson> = {
   1: {
-    title: "A leader appears",
+    title: "Leader election",
     steps: [
       three,
       slower(10, "An election takes a tenth of a second. Slow time down, in all tabs at once, to watch one."),
       cutLeader(
-        "Who will lead next? Guess, then cut the leader off. Each tab shows its own patience, as an arc. The first one whose arc ends asks for votes.",
+        "Who will lead next? Guess, then cut the leader off. Each tab shows its own election timeout as an arc. The first to time out starts an election.",
       ),
-      mend("The old leader still has its old term. What will it do when it hears of the new one?"),
+      heal("The old leader still has its old term. What will it do when it hears of the new one?"),
     ],
-    seen: "The first server whose patience ran out asked for votes and got a majority. The old leader met a higher term and followed.",
+    seen: "The first server to time out asked for votes and got a majority. The old leader saw the higher term and stepped down.",
   },
   2: {
-    title: "A write becomes safe",
+    title: "Committing a write",
     steps: [
       three,
       slowWrite,
       {
-        text: "After how many answers is a write safe? Guess, then write, and watch the entry travel to the other logs.",
+        text: "How many replies does the leader need to commit a write? Guess, then write, and watch the entry travel to the other logs.",
         act: { label: "Write colour = green", run: (api) => api.put("colour", "green") },
         done: (now, then) => most(now.members, (m) => m.lastIndex) > committed(then),
       },
       {
-        text: "The entry is in some logs, and nobody may rely on it yet. The leader counts the answers.",
+        text: "The entry is in some logs, but it is not committed yet. The leader counts the replies.",
         done: (now, then) => committed(now) >= most(then.members, (m) => m.lastIndex),
       },
     ],
-    seen: "The leader and one more server of three had stored the entry: a majority. That was enough, and the third got it all the same.",
+    seen: "Once a quorum had stored the entry, it was committed. The leader did not wait for the remaining servers, which got it anyway.",
   },
   3: {
-    title: "Lose the leader",
+    title: "Losing the leader",
     steps: [
       three,
       {
@@ -147,7 +151,7 @@ export const realLessons: Record<number, RealLesson> = {
     seen: "Nothing was lost. What is committed is in the logs of a majority, and only a server that has it can win an election.",
   },
   4: {
-    title: "Split vote",
+    title: "A split vote",
     steps: [
       three,
       {
@@ -159,7 +163,7 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now) => now.teaching.groups.length > 1 && leaders(now).length === 0,
       },
       {
-        text: "Now just enough servers for a majority meet again, and two of them ask for votes in the same moment. Each has voted for itself. Who wins?",
+        text: "Now a bare quorum is reconnected, and two of its servers start an election at the same moment. Each has voted for itself. Who wins?",
         act: { label: "Let two campaign", run: splitVote },
         done: (now) => now.members.filter((m) => m.role === "candidate" && !m.stale && m.term === term(now)).length > 1,
       },
@@ -168,15 +172,17 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Slow motion ×10", run: (api) => api.teach({ slow: 10 }) },
         done: succeeded,
       },
-      mend("Chance ended it: each server draws how long it waits, so one of them was first. Mend the rest."),
+      heal(
+        "Randomness ended it: each server picks its own election timeout, so one of them was first. Now heal the partition.",
+      ),
     ],
-    seen: "An election can have no winner. Random timeouts make sure that this does not go on for long.",
+    seen: "An election can have no winner. Randomized election timeouts make repeated split votes unlikely.",
   },
   5: {
-    title: "No majority",
+    title: "No quorum",
     steps: [
       three,
-      slower(10, "Commands give up after 5 seconds. Slow time down, and they wait for 50."),
+      slower(10, "Commands time out after 5 seconds. Slow time down, and they wait for 50."),
       {
         text: "Cut this tab off from all others.",
         act: { label: "Cut this tab off", run: (api, now) => api.partition([[now.id]]) },
@@ -187,16 +193,18 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Write note = hello", run: (api) => api.put("note", "hello") },
         done: (_, __, more) => more.acted,
       },
-      mend("It says nothing, for it cannot know. Mend the cut and see what becomes of the write."),
+      heal(
+        "It does not answer, because it cannot reach a quorum. Heal the partition and see what becomes of the write.",
+      ),
     ],
-    seen: "Without a majority nothing is promised. The command waited and took effect when the majority was back; had it waited too long, it would have said so.",
+    seen: "Without a quorum nothing is committed. A command waits until the quorum is back, or else reports a timeout.",
   },
   6: {
-    title: "Two leaders",
+    title: "A network partition",
     steps: [
       three,
       {
-        text: "A leader that no majority answers steps down: that is check-quorum. Switch it off and cut the leader off. How many leaders will there be?",
+        text: "With check-quorum, a leader steps down if it does not hear from a quorum. Turn it off and cut the leader off. How many leaders will there be?",
         act: {
           label: "Cut off a leader that does not notice",
           run: (api, now) => api.teach({ checkQuorum: false, groups: [[now.leader]] }),
@@ -204,16 +212,18 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now) => new Set(leaders(now).map((m) => m.term)).size > 1,
       },
       {
-        text: "Two at once, of different terms. Write something here, and something else in a tab on the other side of the cut. Which write survives?",
+        text: "There are two leaders, in different terms. Write something here, and something else in a tab on the other side of the partition. Which write survives?",
         act: { label: "Write here", run: (api, now) => api.put("survivor", now.name) },
         done: (_, __, more) => more.acted,
       },
-      mend("Only the side with a majority could commit. Mend the cut, and look at the log: whose entry goes?"),
+      heal(
+        "Only the side with a majority could commit. Heal the partition, and look at the log: whose entry is discarded?",
+      ),
     ],
-    seen: "The old leader met a higher term, followed, and lost the entry that it could not commit. Nobody had been told that this was safe. A tab that still waits for its answer then sends its write again, to the new leader.",
+    seen: "The old leader saw the higher term, stepped down and discarded its uncommitted entry, which no client had been promised. A tab that is still waiting retries its write with the new leader.",
   },
   7: {
-    title: "Who may not lead",
+    title: "The election restriction",
     steps: [
       three,
       {
@@ -229,21 +239,21 @@ export const realLessons: Record<number, RealLesson> = {
       cutLeader(
         "Now the others lose their leader, and meet the one that was left behind. It has waited as long as they did. Can it win?",
       ),
-      mend("It cannot: the other server has the better log, and votes for no worse one. Mend the cut."),
+      heal("It cannot: the other server's log is more up-to-date, so it refuses its vote. Heal the partition."),
     ],
-    seen: "A server votes only for a log at least as good as its own: the later term of the last entry wins, then the longer log. So the winner has everything that is committed.",
+    seen: "A server votes only for a log at least as up-to-date as its own: the later term of the last entry wins, then the longer log. So the winner has everything that is committed.",
   },
   10: {
     title: "A stale read",
     steps: [
       three,
       {
-        text: "This tab is to be the old leader. Have it lead.",
+        text: "This tab will play the old leader. Make it the leader first.",
         act: { label: "Lead", run: (api, now) => api.transfer(now.id) },
         done: (now) => now.leader === now.id,
       },
       {
-        text: "Cut it off, with check-quorum off, so that it goes on believing that it leads. The others choose another leader.",
+        text: "Cut it off, with check-quorum off, so that it still believes that it leads. The others elect another leader.",
         act: {
           label: "Cut this leader off",
           run: (api, now) => api.teach({ slow: 10, checkQuorum: false, groups: [[now.id]] }),
@@ -255,12 +265,14 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Read colour", run: (api) => api.get("colour") },
         done: (_, __, more) => more.acted,
       },
-      mend("It asks a majority first whether it still leads, and hears nothing. Mend the cut: now it can answer."),
+      heal(
+        "It first checks with a quorum that it still leads, and gets no reply. Heal the partition: now it can answer.",
+      ),
     ],
-    seen: "A leader answers a read only after a majority has confirmed it. So nobody was told an old value.",
+    seen: "A leader answers a read only after a majority has confirmed it. So no client gets a stale value.",
   },
   105: {
-    title: "As if there were one copy",
+    title: "Linearizability",
     steps: [
       three,
       {
@@ -277,18 +289,18 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Read x", run: (api) => api.get("x") },
         done: (_, __, more) => more.acted,
       },
-      mend(
-        "The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know the new one, and says nothing. Mend the cut.",
+      heal(
+        "The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know the new one, and says nothing. Heal the partition.",
       ),
     ],
-    seen: "Every answer was as if there were one copy of x. A server that could not be sure gave none.",
+    seen: "The history was linearizable: every answer was as if there were a single copy of x. A server that could not be sure did not answer.",
   },
   107: {
-    title: "Once, not twice",
+    title: "Exactly once",
     steps: [
       three,
       {
-        text: "This tab is to be a client of another one. Have another tab lead.",
+        text: "This tab will be a client of another one. Make another tab the leader.",
         act: {
           label: "Follow another tab",
           run: (api, now) => api.transfer(voters(now).find((m) => !m.self && m.reachable)?.id ?? ""),
@@ -301,16 +313,16 @@ export const realLessons: Record<number, RealLesson> = {
         act: { label: "Write sent = once, and cut the leader off", run: writeUnanswered },
         done: succeeded,
       },
-      mend(
-        "It did not know whether the write was kept, so it sent it again, to the next leader. Mend the cut, and look for the write in the log.",
+      heal(
+        "It did not know whether the write was committed, so it retried with the next leader. Heal the partition, and look for the write in the log.",
       ),
     ],
-    seen: "If the next leader had the write already, the log has it twice. It took effect once, since each write has a number that the servers remember.",
+    seen: "If the next leader had the write already, the log has it twice. It took effect once, because each write has a sequence number that the servers remember.",
   },
   12: {
-    title: "New members",
+    title: "Membership changes",
     steps: [
-      slower(10, "A new server is taken in within a moment. Slow time down to see how."),
+      slower(10, "A new server joins in an instant. Slow time down to see how."),
       {
         text: "Open one more tab of this room. Who decides while the members change: the old ones, or the new ones?",
         act: open,
@@ -320,14 +332,14 @@ export const realLessons: Record<number, RealLesson> = {
           now.quorum.voters > then.quorum.voters,
       },
       {
-        text: "It learns the log first, without a vote. Then both majorities must agree, the old one and the new one.",
+        text: "It first copies the log as a learner. Then comes joint consensus: the old and the new majority must both agree.",
         done: (now) =>
           !now.members.some((m) => m.role === "learner") &&
           now.configuration.outgoing.length === 0 &&
           now.configuration.committed,
       },
     ],
-    seen: "At no time could two majorities decide without one another.",
+    seen: "At no point could the old and the new majority decide independently.",
   },
 };
 
@@ -354,7 +366,8 @@ async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
   return written;
 }
 
-/** Causes a split vote in the smallest majority: without it nobody would ask for votes. In slow motion both servers ask for votes before either request arrives. */
+/** Causes a split vote within a bare quorum, which pre-vote needs to let an election start. In slow motion, both
+ * servers become candidates before either request arrives. */
 async function splitVote(api: Tabraft, now: State): Promise<void> {
   const ids = voters(now).map((m) => m.id),
     [a, b] = ids;

@@ -1,5 +1,5 @@
-// <tabraft-anew> founds the room's cluster anew. A note says what was put aside in this browser.
-// Before anything happens, a dialog asks, and says what is lost and what the other servers do.
+// <tabraft-anew> forces a new cluster in the room, after a confirmation dialog that explains what will be lost. It also
+// shows a notice when this browser has archived a server's data.
 
 import type { Kept, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
@@ -7,30 +7,28 @@ import { live } from "../live";
 import { remember, remembered } from "../../client/web-storage";
 import { count, nameOf } from "../../ui/labels";
 
-/** The storage key for the id of the newest server for which the user dismissed the note. */
+/** The localStorage key for the id of the newest archived server whose notice was dismissed. */
 const key = "tabraft.kept";
 
-/** Reasons for which the note is not shown. After these, the cluster still has all data that the
- * server had. */
+/** Reasons for archiving that need no notice, because the cluster still has all of the server's data. */
 const quiet = new Set(["removed", "copied", "restored"]);
 
-/** With these problems, the servers that were put aside may have the best data there is. Then the
- * note is always shown. */
+/** With these problems an archived server may hold the best remaining data, so the notice is always shown. */
 const needed = new Set(["no-quorum", "alone", "two-clusters"]);
 
 const reasons: Readonly<Record<string, string>> = {
   removed: "The cluster removed a server of this browser",
-  replaced: "The room was founded anew by others",
-  snapshot: "A server that this one did not know may have replaced what was stored here",
-  founded: "The room was founded anew in this browser",
-  copied: "A copy of a server that runs elsewhere was put aside",
-  restored: "An old state of a server was put aside",
+  replaced: "Another server forced a new cluster",
+  snapshot: "An unknown server may have replaced the data stored here",
+  founded: "A new cluster was forced from this browser",
+  copied: "A copy of a server that runs elsewhere was archived",
+  restored: "A rolled-back server was archived",
 };
 
-export class FoundAnew extends HTMLElement {
+export class ForceCluster extends HTMLElement {
   #title = h("h2", { id: "anew-title" });
   #points = h("ul");
-  #which = h("select", { "aria-label": "What to take back" });
+  #which = h("select", { "aria-label": "Archive to restore" });
   #trouble = h("p", { class: "trouble", role: "alert" });
   #go = button("", () => void this.#found(), { class: "danger" });
   #dialog = h(
@@ -56,14 +54,13 @@ export class FoundAnew extends HTMLElement {
     h(
       "div",
       { class: "actions" },
-      button("Take it back…", () => this.askBack()),
+      button("Restore…", () => this.askRestore()),
       button("Dismiss", () => this.#dismiss()),
     ),
   );
-  /** The server that the note is about. */
+  /** The id of the server that the notice is about. */
   #newest = "";
-  /** The server to found the cluster from. If it is undefined, the connected servers choose the
-   * longest log. */
+  /** The archived server to bootstrap from. If undefined, the connected server with the longest log is used. */
   #from: string | undefined;
 
   connectedCallback(): void {
@@ -80,43 +77,43 @@ export class FoundAnew extends HTMLElement {
     set(this.#note, "hidden", newest === undefined || (remembered(key) === newest.id && !needed.has(state.problem)));
     if (!newest || this.#note.hidden) return;
     this.#newest = newest.id;
-    say(this.#happened, `${reasons[newest.why] ?? "A server of this browser was put aside"}. `);
+    say(this.#happened, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
     say(
       this.#kept,
-      `What this browser had stored before is kept until ${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be taken back.`,
+      `This browser's previous data is kept until ${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be restored.`,
     );
   }
 
   #dismiss(): void {
     remember(key, this.#newest);
-    live.stale();
+    live.redraw();
   }
 
-  /** Asks whether to go on with the connected servers. */
+  /** Asks whether to continue with only the connected servers. */
   ask(): void {
     const state = live.state!;
     const gone = new Intl.ListFormat("en").format(state.gone.map((id) => nameOf(state, id)));
     if (gone === "") {
       this.#show(undefined, "Keep this cluster?", "Keep this one", [
-        "The room is founded anew from this side, with all that it has stored.",
-        "The servers of the other side join as new ones. What they have stored is not merged: it is kept aside for a week, in their browsers.",
+        "A new cluster is started from this side's data.",
+        "The servers of the other side join as new ones. Their data is not merged, but archived in their browsers for a week.",
       ]);
       return;
     }
-    this.#show(undefined, `Go on without ${gone}?`, "Go on without them", [
+    this.#show(undefined, `Continue without ${gone}?`, "Force a new cluster", [
       "Do this only if they are gone for good. Otherwise open their tabs again or, if the room got a new link, open that link. Then nothing is lost.",
-      "The servers that are here become a new cluster, with new names and the longest log that one of them has. The newest changes are lost if only the others had stored them.",
-      "If the others come back, they join as new servers. What they have written meanwhile is not merged, even if they are the majority: it is kept aside for a week, in their browsers.",
+      "The connected servers form a new cluster, with new names and the longest of their logs. Recent writes are lost if only the others had stored them.",
+      "If the others come back, they join as new servers. Their writes are not merged, even if they are the majority, but archived in their browsers for a week.",
     ]);
   }
 
-  /** Asks whether to go back to a server that was put aside, and to which one. */
-  askBack(): void {
+  /** Asks whether to restore an archived server, and which one. */
+  askRestore(): void {
     const kept = live.state!.kept;
-    this.#which.replaceChildren(...kept.map((one) => h("option", { value: one.id }, keptWords(one))));
-    this.#show(kept[0]!.id, "Take back what was put aside?", "Take it back", [
-      "The room is founded anew from what this browser had stored, for everybody in it.",
-      "What was written in the room since then is not merged: it is kept aside for a week, in each browser.",
+    this.#which.replaceChildren(...kept.map((one) => h("option", { value: one.id }, describeArchive(one))));
+    this.#show(kept[0]!.id, "Restore archived data?", "Restore", [
+      "A new cluster is started from this browser's archive, for everyone in the room.",
+      "Later writes are not merged, but archived in each browser for a week.",
     ]);
   }
 
@@ -140,6 +137,6 @@ export class FoundAnew extends HTMLElement {
   }
 }
 
-function keptWords(one: Kept): string {
-  return `${one.name}, ${count(one.lastIndex, "entry", "entries")}, put aside ${new Date(one.at).toLocaleString("en")}`;
+function describeArchive(one: Kept): string {
+  return `${one.name}, ${count(one.lastIndex, "entry", "entries")}, archived ${new Date(one.at).toLocaleString("en")}`;
 }
