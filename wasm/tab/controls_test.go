@@ -282,7 +282,7 @@ func TestNewServerSaysHowMuchHasCome(t *testing.T) {
 		founder.Faults().Set(late.id, node.Fault{Delay: 100 * time.Millisecond})
 		late.Faults().Set(founder.id, node.Fault{Delay: 100 * time.Millisecond})
 		w.await("a part has come", func() bool {
-			return strings.Contains(late.State().Reason, " of 3.6 MB of its data have come")
+			return strings.Contains(late.State().Reason, " of 3.6 MB of the snapshot")
 		})
 		w.await("it is in", func() bool { return late.State().Role == "follower" })
 	})

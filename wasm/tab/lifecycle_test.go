@@ -271,7 +271,7 @@ func TestFullDisk(t *testing.T) {
 		s.home.refuse(full)
 		for range 100 {
 			time.Sleep(retryPause / 10)
-			if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, "goes on by itself") {
+			if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, "resumes automatically") {
 				t.Fatalf("%s: %s", state.Problem, state.Reason)
 			}
 		}

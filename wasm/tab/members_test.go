@@ -105,8 +105,8 @@ func TestFourthAndFifthServer(t *testing.T) {
 				t.Errorf("%s is in no configuration:\n%s", view.Name(s.id), texts)
 			}
 		}
-		if !strings.Contains(texts, " (no vote yet)\n") || !strings.Contains(texts, " votes\n") ||
-			!strings.Contains(texts, "changed: 5 voters") {
+		if !strings.Contains(texts, " (learner)\n") || !strings.Contains(texts, " votes\n") ||
+			!strings.Contains(texts, "configuration: 5 voters") {
 			t.Errorf("configurations:\n%s", texts)
 		}
 		gone := without(servers, leader)[0]

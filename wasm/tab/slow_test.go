@@ -27,7 +27,7 @@ func slowStorage(t *testing.T, w *world, n int) {
 	first.home.storage.Stall(true)
 	answer := first.ask(put("k", "v"))
 	w.await("it is reported", slow)
-	if s := first.State(); s.Role == "stopped" || !strings.Contains(s.Reason, "storage does not answer") {
+	if s := first.State(); s.Role == "stopped" || !strings.Contains(s.Reason, "storage is not responding") {
 		t.Errorf("%s: %s", s.Role, s.Reason)
 	}
 	told := func(e view.Event) bool {

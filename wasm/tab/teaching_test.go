@@ -228,9 +228,9 @@ func TestBadTeachingIsRefused(t *testing.T) {
 		w.awaitLeader(s)
 		good := s.Teaching()
 		for says, change := range map[string]func(*view.Teaching){
-			"1 to 100":        func(to *view.Teaching) { to.Slow = 0 },
-			"is in one group": func(to *view.Teaching) { to.Groups = [][]raft.ID{ids(s), ids(s)} },
-			"not 101":         func(to *view.Teaching) { to.Slow = view.MaxSlow + 1 },
+			"1 to 100":       func(to *view.Teaching) { to.Slow = 0 },
+			"only one group": func(to *view.Teaching) { to.Groups = [][]raft.ID{ids(s), ids(s)} },
+			"not 101":        func(to *view.Teaching) { to.Slow = view.MaxSlow + 1 },
 		} {
 			to := good
 			change(&to)

@@ -29,7 +29,7 @@ func TestBrowserAndServerKilled(t *testing.T) {
 	first.front()
 	waitText(t, first, notice, "nothing is lost", spreadTimeout)
 	waitText(t, first, "tabraft-ring", "in this tab", spreadTimeout)
-	first.click("tabraft-banner button") // Begin anew
+	first.click("tabraft-banner button") // New room
 	waitText(t, first, "tabraft-banner button", "Back to room", loadTimeout)
 	first.click("tabraft-banner button")
 	r.waitAlone(first, 2)

@@ -221,7 +221,7 @@ func TestGoOnWithoutTheSite(t *testing.T) {
 	gone.Store(true)
 	second.close()
 	first.front()
-	waitText(t, first, notice, "go on without them", offerTimeout)
+	waitText(t, first, notice, "continue without them", offerTimeout)
 	first.click("tabraft-banner button")
 	first.click("tabraft-anew dialog button.danger")
 	c.waitLeader(identityTimeout, 1, first)

@@ -44,7 +44,7 @@ type failure struct {
 
 // failures lose no data.
 var failures = []failure{
-	{name: "quota reached", cause: "full", words: "goes on by itself when there is space",
+	{name: "quota reached", cause: "full", words: "resumes automatically when there is space",
 		quota: little, fail: func(*tab) {}}, // the commands in flight fill the storage
 	{name: "saves fail", cause: "other", words: "It acknowledged nothing that it had not stored",
 		fail: func(tb *tab) { tb.failSaves("AbortError") }},
@@ -182,7 +182,7 @@ func TestStorageIsBusy(t *testing.T) {
 	tabs[1].eval(`tabraft.restart().catch(() => {}), true`, nil)
 	late := r.browser.open(link)
 	late.front() // a hidden page does not paint
-	waitText(t, late, notice, "tries again by itself", identityTimeout)
+	waitText(t, late, notice, "retries automatically", identityTimeout)
 	if s := late.state(); s.Role != "stopped" || s.Problem != "storage" || s.Storage.Cause != "busy" {
 		t.Errorf("it is %s, problem %q, cause %q: %s", s.Role, s.Problem, s.Storage.Cause, s.Reason)
 	}

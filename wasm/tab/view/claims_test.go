@@ -29,43 +29,42 @@ var (
 
 var claims = []claim{
 	{"This server is cut off from all others.", func(f *Facts) bool { return f.Run.Isolated }},
-	{"It cannot commit anything until the cut is mended.", func(f *Facts) bool { return f.Run.Isolated && !f.commits() }},
-	{"The browser's storage does not answer. .*? open one again.", func(f *Facts) bool { return f.Node.StorageSilent > 0 }},
-	{"This server has committed other changes than Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Foreign[2] == f.Node.Cluster }},
-	{"This server belongs to another cluster than this room's, which does not let it in: .*? site's data first.",
+	{"It cannot commit anything until the partition heals.", func(f *Facts) bool { return f.Run.Isolated && !f.commits() }},
+	{"The browser's storage is not responding. .*? open one again.", func(f *Facts) bool { return f.Node.StorageSilent > 0 }},
+	{"This server's committed log differs from that of Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Foreign[2] == f.Node.Cluster }},
+	{"This server belongs to a different cluster, so the room's cluster rejects it: .*? site's data first.",
 		func(f *Facts) bool { return f.isNew() && errors.Is(f.Run.Trouble, node.ErrOtherCluster) }},
 
-	{"This browser has no WebRTC, so only its own tabs can let this server in, and none has done so yet. If the room is elsewhere, .*? another browser.",
+	{"This browser has no WebRTC, so only its own tabs can admit this server, and none has yet. If the room is elsewhere, .*? another browser.",
 		func(f *Facts) bool { return f.isNew() && f.Run.NoWebRTC }},
-	{"Asking the other tabs of this browser to let this server in.", func(f *Facts) bool { return f.isNew() && f.any(near) }},
-	{`Asking the cluster to let this server in\.`, func(f *Facts) bool { return f.isNew() && f.any(connected) }},
+	{"Asking the other tabs of this browser to admit this server.", func(f *Facts) bool { return f.isNew() && f.any(near) }},
+	{`Asking the cluster to admit this server\.`, func(f *Facts) bool { return f.isNew() && f.any(connected) }},
 	{"Connecting to the room's other servers.",
 		func(f *Facts) bool { return f.isNew() && f.any(present) && !f.any(connected) }},
-	{"The room's other servers are here, but no connection to them succeeds. .*? let its own port through its firewall, " +
+	{"The room's other servers are here, but no connection to them succeeds. .*? open its port in its firewall, " +
 		"over UDP and TCP.",
 		func(f *Facts) bool {
 			return f.isNew() && f.any(present) && !f.any(connected) && f.Now-f.Run.Began >= 20*time.Second
 		}},
-	{`Asking the cluster to let this server in \(slow network, 480 ms\).`,
+	{`Asking the cluster to admit this server \(slow network, 480 ms\).`,
 		func(f *Facts) bool { return f.isNew() && len(f.Run.RoundTrips) > 0 }},
-	{`The cluster lets this server in. ` +
-		`(3.2 of 10.0 MB of its data|7 of 9 entries of its log) have come` + slowWords480 + `.`,
+	{`This server is joining, and has received (3.2 of 10.0 MB of the snapshot|7 of 9 log entries)` + slowWords480 + `.`,
 		func(f *Facts) bool {
 			return f.isNew() && f.Node.Leader != raft.None && (f.Run.Arriving == 10_000_000 || f.Node.LastIndex == 7)
 		}},
-	{"The others who are here wait to be let in, too: no server of the cluster is here. .*? address.",
+	{"The other servers here are also waiting to join, and no member of the cluster is online. .*? address.",
 		func(f *Facts) bool {
 			inside := func(k mesh.LinkStatus) bool { return present(k) && f.Run.Reports[k.Peer.ID].Role != RoleJoining }
 			return f.isNew() && f.any(present) && !f.any(inside)
 		}},
-	{"This device seems to be offline. It comes back by itself.", func(f *Facts) bool {
+	{"This device seems to be offline. It will reconnect automatically.", func(f *Facts) bool {
 		isAlone := !f.any(func(k mesh.LinkStatus) bool { return k.Transport != "" && !k.SameBrowser })
 		return !f.Run.Near && isAlone && (f.Run.Offline || f.signals(mesh.SignalingOffline))
 	}},
 	{"Until then nothing can commit here.", func(f *Facts) bool { return !f.isNew() && !f.commits() }},
-	{"The cluster goes on in this browser, but no server from elsewhere can join until then. .*? not open again.",
+	{"The cluster keeps running in this browser, but no server from elsewhere can join until then. .*? not open again.",
 		func(f *Facts) bool { return f.commits() && f.Run.Offline }},
-	{"The signaling server still sees the others, and this server goes on connecting to them.",
+	{"The signaling server still sees the others, and this server keeps trying to connect.",
 		func(f *Facts) bool {
 			lost := func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }
 			return !f.commits() && f.signals(mesh.SignalingConnected) && f.any(lost)
@@ -77,18 +76,18 @@ var claims = []claim{
 	{"Connecting to the signaling server, to find the other servers.", func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnecting) }},
 	{"This page connects the tabs of one browser only, and no other tab of this browser is in this room. Make a room .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingNone) && !f.any(near) }},
-	{"No server answers to this link. Either none is online: .*? address.",
+	{"No server of this room is online. .*? address.",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
 	{"All servers that are here now are in a browser without WebRTC, .*? in another browser.",
 		func(f *Facts) bool {
 			return f.isNew() && !f.Run.NoWebRTC && f.any(present) && !f.any(func(k mesh.LinkStatus) bool { return k.State != "down" })
 		}},
-	{"The signaling server does not let this server in: this page is older than its server: reload it.", func(f *Facts) bool { return f.Run.Mesh.Refusal == error(errOld) }},
-	{"The signaling server refuses this server, which keeps asking: .*?room-full.",
+	{"The signaling server rejects this server: this page is older than its server: reload it.", func(f *Facts) bool { return f.Run.Mesh.Refusal == error(errOld) }},
+	{"The signaling server rejects this server, which keeps retrying: .*?room-full.",
 		func(f *Facts) bool { return !f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
 
 	{"1 of 3 servers connected, 2 needed: nothing can commit here.", func(f *Facts) bool { return !f.commits() && f.reached() == 1 }},
-	{"The room is cut into parts.", func(f *Facts) bool { return len(f.Teaching.Groups) > 1 }},
+	{"The network is partitioned.", func(f *Facts) bool { return len(f.Teaching.Groups) > 1 }},
 	{"If a tab was closed, open the room again in its browser: that brings the server back.",
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
 	{"This browser has no WebRTC, so it cannot reach servers in other browsers.", func(f *Facts) bool { return f.Run.NoWebRTC }},
@@ -96,22 +95,22 @@ var claims = []claim{
 		func(f *Facts) bool { // they are elsewhere, and nobody was there who would have told
 			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
 		}},
-	{"If the others are gone for good, go on without them.", func(f *Facts) bool {
+	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
 		return !f.commits() && f.Now-f.Run.Leaderless >= 10*time.Second && !f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
 	}},
-	{`This server knows no leader at the moment` + slowWords480 + `. Commands wait some seconds for one.`,
+	{`This server knows no leader at the moment` + slowWords480 + `. Commands wait a few seconds for an election.`,
 		func(f *Facts) bool { return f.Node.Leader == raft.None }},
 	{"This room has two clusters: this server's, 0{15}5, and 0{15}6, with Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Cluster == 5 && f.Node.Foreign[2] == 6 }},
 
 	{"This browser has no WebRTC, so only its own tabs can take part. For others to join, .*? another browser.", func(f *Facts) bool { return f.Run.NoWebRTC }},
-	{"The cluster works, but the signaling server refuses this server, which keeps asking: .*?room-full.", func(f *Facts) bool { return f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
-	{"The signaling server cannot be reached. The cluster goes on without it, but no server from elsewhere can join until it is back. If it also sends this page, .*? not open again.",
+	{"The cluster works, but the signaling server rejects this server, which keeps retrying: .*?room-full.", func(f *Facts) bool { return f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
+	{"The signaling server cannot be reached. The cluster keeps running without it, but no server from elsewhere can join until it is back. If it also serves this page .*? not open again.",
 		func(f *Facts) bool { return f.commits() && f.signals(mesh.SignalingOffline) }},
-	{"The cluster works, but WebRTC has not connected this tab with others yet. So they talk inside this browser, over BroadcastChannel. If this lasts, .*? the network.",
+	{"The cluster works, but WebRTC has not connected this tab with others yet. Tabs of this browser use BroadcastChannel instead. If this persists, .*? the network.",
 		func(f *Facts) bool {
 			return f.commits() && f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.Broadcast }) && !f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.WebRTC })
 		}},
-	{"Another tab of this browser has a newer version of this page. This server goes on. .*? here, too.", func(f *Facts) bool { return f.Outdated }},
+	{"Another tab of this browser has a newer version of this page. This server keeps running. .*? update it.", func(f *Facts) bool { return f.Outdated }},
 }
 
 // slowWords480 may follow a sentence.

@@ -5,7 +5,7 @@ import (
 	"tabraft/raft/kv"
 )
 
-// Event is something that happened. Listeners of window.tabraft.on get its Data.
+// Event is a notification for listeners of window.tabraft.on, which receive its Data.
 type Event struct {
 	Kind string // role, term, leader, commit, apply, message, peer, storage, error
 	Data any
@@ -13,7 +13,7 @@ type Event struct {
 
 // The data of Events.
 type (
-	// RoleEvent has what this server is now. leader is empty if no leader is known.
+	// RoleEvent is the server's new role. leader is empty if no leader is known.
 	RoleEvent struct {
 		Role   string  `json:"role"` // Role
 		Term   uint64  `json:"term"`
@@ -26,9 +26,9 @@ type (
 		From  uint64 `json:"from"`
 		Index uint64 `json:"index"`
 		Term  uint64 `json:"term"`
-		// Keys are those that the entries have written. They are valid during the Observer's call only.
+		// Keys are the keys that the entries wrote. They are valid only during the Observer's call.
 		Keys []string `json:"-"`
-		// Map has their values. It does not change during the Observer's call.
+		// Map is the key-value store, which does not change during the Observer's call.
 		Map *kv.Map `json:"-"`
 	}
 	// MessageEvent is a message between this server and a peer.
@@ -40,9 +40,9 @@ type (
 		// Id of the other server.
 		Peer raft.ID `json:"peer"`
 		Term uint64  `json:"term"`
-		// The last log index that it refers to.
+		// The last log index that the message refers to.
 		Index uint64 `json:"index"`
-		// Number of entries in it.
+		// Number of log entries in the message.
 		Entries int `json:"entries"`
 		// How long the message travels in slow motion, in milliseconds: after "sent", and from
 		// "coming" to "received". Otherwise 0.
@@ -50,10 +50,10 @@ type (
 		// True if the message is lost because its link was cut on purpose.
 		Lost bool `json:"lost"`
 	}
-	// PeerEvent is a change between this server and a peer, or in the room.
+	// PeerEvent reports a change in the connection to a peer, or in the room.
 	//
-	// With a peer: the connection came up, moved to another transport or went down, or this leader
-	// removes the peer because it was away.
+	// With a peer: the connection came up, changed its transport or went down, or this leader is removing the peer
+	// because it has been unreachable.
 	//
 	// Without a peer, reason says what changed: "members", "signaling" (the connection to the signaling
 	// server), "settings", "link" (the room's link), "teaching" (by teach() in any tab), or "clusters"
@@ -64,14 +64,14 @@ type (
 		Transport string  `json:"transport"` // Transport
 		Reason    string  `json:"reason"`
 	}
-	// SnapshotEvent is a snapshot that was taken. Or, if restored is true, a snapshot from storage or from
-	// the leader replaced the map and the log. index is that of the last entry in the snapshot.
+	// SnapshotEvent reports that a snapshot was taken or, if restored is true, that one from storage or from the leader
+	// has replaced the store and the log. index is the snapshot's last entry.
 	SnapshotEvent struct {
 		Index    uint64 `json:"index"`
 		Bytes    int    `json:"bytes"`
 		Restored bool   `json:"restored"`
 	}
-	// ErrorEvent is something that was refused or failed. peer is absent if no other server caused it.
+	// ErrorEvent reports a rejected message or a failure. peer is absent unless another server caused it.
 	ErrorEvent struct {
 		Message string  `json:"message"`
 		Peer    raft.ID `json:"peer,omitempty"`

@@ -12,7 +12,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// Facts are all that a server knows at one moment. Its State is a function of them.
+// Facts is everything that a server knows at one moment. State is computed from it.
 type Facts struct {
 	// Now is the real time, also in slow motion.
 	Now   time.Duration
@@ -20,16 +20,16 @@ type Facts struct {
 	Kind  signaling.Kind
 	Room  client.Room
 	Page  string // address of the page that invitations open
-	Guest bool   // this is no room of the browser's own
+	Guest bool   // the room was not created in this browser
 	Tab
 	LastOpened float64
 	Settings   Settings
 	Teaching   Teaching // the State gets a copy
-	Storage    string   // its kind
+	Storage    string   // the kind of storage
 	Kept       []Kept
 	Outdated   bool        // a newer version of the program shares the storage
-	Node       node.Status // the last one if the server does not run
-	// Run has what only a server that runs knows. It is nil for others, and Stopped has the reason.
+	Node       node.Status // the last known status if the server is stopped
+	// Run is nil if the server is stopped, and then Stopped says why.
 	Run     *Run
 	Stopped Stopped
 }
@@ -40,47 +40,46 @@ type Tab struct {
 	Host   raft.ID // Standing.Host
 }
 
-// Run is what a server that runs knows, besides its Node's status.
+// Run is the state of a running server beyond its node's status.
 type Run struct {
 	Began    time.Duration
 	Mesh     mesh.Status
 	NoWebRTC bool // in this browser
 	Offline  bool // the browser knows that there is no network
 	Near     bool // the signaling server is on this device
-	// Isolated: people have cut all links. Cut are the servers to which they cut the link.
+	// Isolated is set if the user has cut all links. Cut lists the servers to which single links were cut.
 	Isolated bool
 	Cut      []raft.ID
-	// RoundTrips are those to the connected servers. Tabs of this browser need no network, so theirs are 0.
+	// RoundTrips are the round-trip times to connected servers; 0 for tabs of the same browser.
 	RoundTrips map[raft.ID]time.Duration
 	Reports    map[raft.ID]Report // of the other servers
-	// Trouble is why the cluster does not let this server in, if another server has told that.
+	// Trouble is the reason that a peer gave for not admitting this server, or nil.
 	Trouble error
 	// Refused is the sender of the last refused message, and the reason.
 	Refused string
-	// Arrived is how much has come of the snapshot that a leader sends, and Arriving its size, in bytes.
-	// Both are 0 without one.
+	// Arrived and Arriving are the received and the total bytes of an incoming snapshot, or 0.
 	Arrived, Arriving uint64
-	// Leaderless is since when no leader is known. It is negative if one is.
+	// Leaderless is the time since which no leader has been known; negative while one is known.
 	Leaderless time.Duration
 	// StartsExtras is set while servers of closed tabs are being started in this page.
 	StartsExtras bool
-	// StoredHere are other servers of the room that this browser has stored, if that was looked up.
+	// StoredHere lists the room's other servers whose data is in this browser, once they have been looked up.
 	StoredHere []raft.ID
 	// Election is the last change of leader as this server saw it, or nil.
 	Election *Election
 }
 
-// Report is what another server has told about itself.
+// Report is the status that another server last sent about itself.
 type Report struct {
 	Standing
-	At   time.Duration // when it came
+	At   time.Duration // when it arrived
 	Rate float64       // Member.AppliedPerSecond
-	Via  raft.ID       // the hub that has passed it on; None if it came directly
+	Via  raft.ID       // the hub that forwarded it; None if it came directly
 	// Election is the sender's record of the election that it won, or nil.
 	Election *Election
 }
 
-// State returns the state that people see.
+// State computes the state that users see.
 func (f *Facts) State() State {
 	st := f.Node
 	s := State{
@@ -120,14 +119,16 @@ func (f *Facts) State() State {
 	s.Gone = f.gone(&s)
 	s.Problem, s.Reason = f.problem(&s)
 	if s.Problem == "" && f.Outdated {
-		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This server goes on. Reload the tab to get the newer version here, too."
+		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+
+			"server keeps running. Reload the tab to update it."
 	}
 	return s
 }
 
 // FailedState is the state of a tab that could not become a server.
 func FailedState(room client.Room, why Stopped) State {
-	s := State{Standing: Standing{Role: RoleStopped}, Members: []Member{}, Gone: []raft.ID{}, Kept: []Kept{}, Timer: TimerState{Kind: "none"},
+	s := State{Standing: Standing{Role: RoleStopped}, Members: []Member{}, Gone: []raft.ID{}, Kept: []Kept{},
+		Timer:     TimerState{Kind: "none"},
 		Signaling: mesh.SignalingOffline, Room: RoomState{Name: room.Name},
 		Configuration: configurationState(node.Status{}), Settings: DefaultSettings,
 		Teaching: DefaultTeaching}
@@ -135,13 +136,15 @@ func FailedState(room client.Room, why Stopped) State {
 	return s
 }
 
-// StandingOf returns the Standing of a server by its own status.
+// StandingOf extracts a server's Standing from its node's status.
 func StandingOf(st node.Status, tab Tab) Standing {
 	if st.Vote == raft.Abstained {
 		st.Vote = raft.None
 	}
-	return Standing{Role: roleIn(st), Hidden: tab.Hidden, Host: tab.Host, Term: st.Term, Leader: st.Leader, VotedFor: st.Vote, CommitIndex: st.CommitIndex,
-		LastApplied: st.LastApplied, LastIndex: st.LastIndex, DurableIndex: st.DurableIndex, SnapshotIndex: st.SnapshotIndex}
+	return Standing{Role: roleIn(st), Hidden: tab.Hidden, Host: tab.Host, Term: st.Term, Leader: st.Leader,
+		VotedFor: st.Vote, CommitIndex: st.CommitIndex,
+		LastApplied: st.LastApplied, LastIndex: st.LastIndex, DurableIndex: st.DurableIndex,
+		SnapshotIndex: st.SnapshotIndex}
 }
 
 func roleIn(st node.Status) string {
@@ -149,13 +152,14 @@ func roleIn(st node.Status) string {
 	case !st.Configuration.IsMember(st.ID):
 		return RoleJoining
 	case !st.Configuration.IsVoter(st.ID):
-		return withoutVote(&st.Configuration)
+		return nonVoterRole(&st.Configuration)
 	}
 	return st.Role.String()
 }
 
-// withoutVote returns the role of members that do not vote.
-func withoutVote(c *raft.Configuration) string {
+// nonVoterRole returns the role of non-voting members: standby if the cluster has all the voters it may have, and
+// learner otherwise.
+func nonVoterRole(c *raft.Configuration) string {
 	if len(c.Voters) >= node.DefaultVoters {
 		return RoleStandby
 	}
@@ -163,14 +167,15 @@ func withoutVote(c *raft.Configuration) string {
 }
 
 func (f *Facts) timer() TimerState {
-	t := TimerState{Kind: "election", RemainingMs: f.realMs(f.Node.Deadline - f.Node.Now), TotalMs: f.realMs(f.Node.Timeout)}
+	t := TimerState{Kind: "election", RemainingMs: f.realMs(f.Node.Deadline - f.Node.Now),
+		TotalMs: f.realMs(f.Node.Timeout)}
 	if f.Node.Role == raft.Leader {
 		t.Kind = "heartbeat"
 	}
 	return t
 }
 
-// realMs converts a time of the node, which slow motion makes longer, to real milliseconds.
+// realMs converts a duration on the node's clock, which slow motion stretches, to real milliseconds.
 func (f *Facts) realMs(d time.Duration) int64 {
 	return max(0, (d * time.Duration(f.Teaching.Slow)).Milliseconds())
 }
@@ -192,16 +197,17 @@ func votes(st node.Status) *Votes {
 	return v
 }
 
-// GoneAfter is how long a server knows no leader before it offers to go on without the servers that
-// are away.
+// GoneAfter is how long a server must be without a leader before it offers to force a new cluster without the
+// unreachable members.
 const GoneAfter = 10 * time.Second
 
-// gone returns the members that are probably gone for good, after GoneAfter without a majority. It
-// returns no member if a lesson cut one off, if the signaling server still sees one of them, or if
-// this server has lost signaling: then this server itself may be cut off.
+// gone returns the members that are probably lost permanently, after GoneAfter without a quorum. It returns none if a
+// link was cut on purpose, if the signaling server still lists one of them, or if this server has lost signaling and
+// may itself be the one that is cut off.
 func (f *Facts) gone(s *State) []raft.ID {
 	r := f.Run
-	if s.Quorum.Alive >= s.Quorum.Needed || s.Role == RoleJoining || r.Leaderless < 0 || f.Now-r.Leaderless < GoneAfter ||
+	if s.Quorum.Alive >= s.Quorum.Needed || s.Role == RoleJoining || r.Leaderless < 0 ||
+		f.Now-r.Leaderless < GoneAfter ||
 		r.Isolated || s.Signaling != mesh.SignalingConnected && s.Signaling != mesh.SignalingNone {
 		return []raft.ID{}
 	}
@@ -209,7 +215,8 @@ func (f *Facts) gone(s *State) []raft.ID {
 	for _, m := range s.Members {
 		switch {
 		case m.Reachable:
-		case m.Blocked || slices.ContainsFunc(r.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == m.ID && k.Listed }):
+		case m.Blocked || slices.ContainsFunc(r.Mesh.Links,
+			func(k mesh.LinkStatus) bool { return k.Peer.ID == m.ID && k.Listed }):
 			return []raft.ID{}
 		default:
 			gone = append(gone, m.ID)

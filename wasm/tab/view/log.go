@@ -12,11 +12,10 @@ import (
 
 // log.go: describes the log and its configurations in words.
 
-// Log describes entries of a log. earlier returns the ones before them, as far as the log has them. It
-// can be a long copy, so only a change of the members asks for it. repeated reports whether the command
-// at an index had no effect: see kv.Map.Repeated.
+// Log describes log entries. earlier returns the entries before them; it may copy much, so it is called only for a
+// configuration entry. repeated reports whether the command at an index was a duplicate: see kv.Map.Repeated.
 func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index uint64) bool) []LogEntry {
-	var before *raft.Configuration // that the next configuration entry changes; nil if not known yet
+	var before *raft.Configuration // the previous configuration; nil until it is needed
 	out := make([]LogEntry, len(entries))
 	for i, e := range entries {
 		out[i] = LogEntry{Index: e.Index, Term: e.Term, Kind: e.Kind.String()}
@@ -26,7 +25,7 @@ func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index 
 		case raft.EntryNoop:
 			out[i].Text = "no-op of a new leader"
 		case raft.EntryUpgrade:
-			out[i].Kind = raft.EntryCommand.String() // the page's scripts know no other kinds
+			out[i].Kind = raft.EntryCommand.String() // the JavaScript API has no kind for upgrades
 			out[i].Text = fmt.Sprintf("commands of version %d may follow", e.Data[0])
 		case raft.EntryConfiguration:
 			c, err := raft.DecodeConfiguration(e.Data)
@@ -71,8 +70,7 @@ func configurationBefore(index uint64, earlier []raft.Entry) *raft.Configuration
 	return nil
 }
 
-// changeText describes what a configuration changes. If the configuration before it is not known,
-// the text describes the whole configuration.
+// changeText describes the difference between two configurations or, if before is nil, the whole of c.
 func changeText(before, c *raft.Configuration) string {
 	switch {
 	case before == nil && c.Joint():
@@ -80,11 +78,11 @@ func changeText(before, c *raft.Configuration) string {
 	case before == nil:
 		return "voters: " + Names(c.Voters)
 	case len(before.Voters) == 0 && len(c.Voters) == 1:
-		return Name(c.Voters[0]) + " founds the cluster"
+		return Name(c.Voters[0]) + " bootstraps the cluster"
 	case len(c.Voters) == 1 && !before.IsMember(c.Voters[0]): // see foundation.go
-		return Name(c.Voters[0]) + " founds the cluster anew"
+		return Name(c.Voters[0]) + " forces a new cluster"
 	case before.Joint() && !c.Joint():
-		return "changed: " + voters(len(c.Voters))
+		return "configuration: " + voters(len(c.Voters))
 	}
 	var changes []string
 	for _, id := range c.Members() {
@@ -92,7 +90,7 @@ func changeText(before, c *raft.Configuration) string {
 		case !before.IsMember(id) && c.IsVoter(id):
 			changes = append(changes, "+ "+Name(id))
 		case !before.IsMember(id):
-			changes = append(changes, "+ "+Name(id)+" (no vote yet)")
+			changes = append(changes, "+ "+Name(id)+" (learner)")
 		case !before.IsVoter(id) && c.IsVoter(id):
 			changes = append(changes, Name(id)+" votes")
 		}
@@ -104,7 +102,7 @@ func changeText(before, c *raft.Configuration) string {
 	}
 	text := strings.Join(changes, ", ")
 	if c.Joint() {
-		return "changing: " + text
+		return "joint: " + text
 	}
 	return text
 }
@@ -131,17 +129,17 @@ func configurationState(st node.Status) ConfigurationState {
 	text := ""
 	switch {
 	case c.Joint():
-		text = fmt.Sprintf("joint: to commit or to lead takes %d of %s and %d of %s",
+		text = fmt.Sprintf("Joint majority: %d of %s and %d of %s",
 			len(c.Outgoing)/2+1, Names(c.Outgoing), len(c.Voters)/2+1, Names(c.Voters))
 	case len(c.Voters) > 0:
-		text = fmt.Sprintf("to commit or to lead takes %d of %s", len(c.Voters)/2+1, Names(c.Voters))
+		text = fmt.Sprintf("Majority: %d of %s", len(c.Voters)/2+1, Names(c.Voters))
 	}
 	if len(c.Learners) > 0 {
-		text += "; without a vote: " + Names(c.Learners)
+		text += "; learners: " + Names(c.Learners)
 	}
 	return ConfigurationState{Index: st.ConfigurationIndex, Committed: st.ConfigurationIndex <= st.CommitIndex,
 		Voters: list(c.Voters), Outgoing: list(c.Outgoing), Learners: list(c.Learners), Text: text}
 }
 
-// list returns a copy of ids that is [] in JSON if it is empty, not null.
+// list copies ids so that an empty list is encoded as [] and not as null.
 func list(ids []raft.ID) []raft.ID { return append([]raft.ID{}, ids...) }

@@ -15,17 +15,17 @@ func TestChangeText(t *testing.T) {
 		conf   conf
 		want   string
 	}{
-		{&conf{}, conf{Voters: ids(a)}, Name(a) + " founds the cluster"},
-		{&conf{Voters: ids(a)}, conf{Voters: ids(a), Learners: ids(b)}, "+ " + Name(b) + " (no vote yet)"},
-		{&conf{Voters: ids(a), Learners: ids(b)}, conf{Voters: ids(a, b), Outgoing: ids(a)}, "changing: " + Name(b) + " votes"},
-		{&conf{Voters: ids(a, b), Outgoing: ids(a)}, conf{Voters: ids(a, b)}, "changed: 2 voters"},
-		{&conf{Voters: ids(a, b), Outgoing: ids(a)}, conf{Voters: ids(a)}, "changed: 1 voter"},
-		{&conf{Voters: ids(a, b), Learners: ids(c)}, conf{Voters: ids(a, c), Outgoing: ids(a, b)}, "changing: " + Name(c) + " votes, − " + Name(b)},
-		{&conf{Voters: ids(a, b)}, conf{Voters: ids(a, b, c), Outgoing: ids(a, b)}, "changing: + " + Name(c)},
+		{&conf{}, conf{Voters: ids(a)}, Name(a) + " bootstraps the cluster"},
+		{&conf{Voters: ids(a)}, conf{Voters: ids(a), Learners: ids(b)}, "+ " + Name(b) + " (learner)"},
+		{&conf{Voters: ids(a), Learners: ids(b)}, conf{Voters: ids(a, b), Outgoing: ids(a)}, "joint: " + Name(b) + " votes"},
+		{&conf{Voters: ids(a, b), Outgoing: ids(a)}, conf{Voters: ids(a, b)}, "configuration: 2 voters"},
+		{&conf{Voters: ids(a, b), Outgoing: ids(a)}, conf{Voters: ids(a)}, "configuration: 1 voter"},
+		{&conf{Voters: ids(a, b), Learners: ids(c)}, conf{Voters: ids(a, c), Outgoing: ids(a, b)}, "joint: " + Name(c) + " votes, − " + Name(b)},
+		{&conf{Voters: ids(a, b)}, conf{Voters: ids(a, b, c), Outgoing: ids(a, b)}, "joint: + " + Name(c)},
 		{&conf{Voters: ids(a), Learners: ids(b)}, conf{Voters: ids(a)}, "− " + Name(b)},
-		{&conf{Voters: ids(a, b)}, conf{Voters: ids(c)}, Name(c) + " founds the cluster anew"},
+		{&conf{Voters: ids(a, b)}, conf{Voters: ids(c)}, Name(c) + " forces a new cluster"},
 		{nil, conf{Voters: ids(a, b)}, "voters: " + Name(a) + ", " + Name(b)},
-		{nil, conf{Voters: ids(a), Outgoing: ids(a, b)}, "changing: − " + Name(b)},
+		{nil, conf{Voters: ids(a), Outgoing: ids(a, b)}, "joint: − " + Name(b)},
 	} {
 		if got := changeText(test.before, &test.conf); got != test.want {
 			t.Errorf("%v, then %v: %q, want %q", test.before, test.conf, got, test.want)

@@ -11,11 +11,11 @@ import (
 
 // members.go: what a server knows about the members of its cluster.
 
-// StaleAfter is the age at which a Report is stale: then at least two later ones were lost.
+// StaleAfter is the age at which a Report is stale, because at least two later ones must have been lost.
 const StaleAfter = 5 * time.Second
 
-// members returns the cluster's servers, in the order of their ids. A server that is not a member
-// lists itself, too. own is its Standing.
+// members returns the cluster's servers sorted by id, including this server even if it is not a member yet. own is this
+// server's Standing.
 func (f *Facts) members(own Standing) []Member {
 	conf, ids := &f.Node.Configuration, f.Node.Configuration.Members()
 	if !slices.Contains(ids, f.ID) {
@@ -24,7 +24,8 @@ func (f *Facts) members(own Standing) []Member {
 	}
 	out := make([]Member, len(ids))
 	for i, id := range ids {
-		m := Member{Standing: Standing{Role: f.roleOf(id)}, ID: id, Name: Name(id), Link: "down", Voter: conf.IsVoter(id)}
+		m := Member{Standing: Standing{Role: f.roleOf(id)}, ID: id, Name: Name(id), Link: "down",
+			Voter: conf.IsVoter(id)}
 		switch {
 		case id == f.ID:
 			m.Standing, m.Self, m.Link, m.Reachable, m.AgeMs = own, true, "self", f.Run != nil, new(int64)
@@ -39,14 +40,14 @@ func (f *Facts) members(own Standing) []Member {
 	return out
 }
 
-// roleOf returns the role of a server as far as this server's log tells.
+// roleOf infers a server's role from the configuration and the known leader.
 func (f *Facts) roleOf(id raft.ID) string {
 	conf := &f.Node.Configuration
 	switch {
 	case !conf.IsMember(id):
 		return RoleJoining
 	case !conf.IsVoter(id):
-		return withoutVote(conf)
+		return nonVoterRole(conf)
 	case id == f.Node.Leader:
 		return raft.Leader.String()
 	}
@@ -65,7 +66,8 @@ func (f *Facts) describe(m *Member) {
 		m.Link = k.State
 	}
 	m.Transport = string(k.Transport)
-	m.Blocked = f.Run.Isolated || slices.Contains(f.Run.Cut, m.ID) || f.Teaching.Apart(f.ID, m.ID) || slices.Contains(OtherHistory(st), m.ID)
+	m.Blocked = f.Run.Isolated || slices.Contains(f.Run.Cut, m.ID) || f.Teaching.Apart(f.ID, m.ID) ||
+		slices.Contains(OtherHistory(st), m.ID)
 	m.Reachable = k.Transport != "" && !m.Blocked
 	if k.RTT > 0 {
 		ms := float64(k.RTT.Microseconds()) / 1000
@@ -76,7 +78,7 @@ func (f *Facts) describe(m *Member) {
 		ms := age.Milliseconds()
 		m.AgeMs, m.Stale, m.AppliedPerSecond = &ms, age > StaleAfter, report.Rate
 		m.Standing = report.Standing
-		// The configuration decides whether the member votes. The report has the role of a voter.
+		// The local configuration decides whether the member votes. Its report only supplies a voter's role.
 		if !m.Voter || slices.Contains([]string{RoleJoining, RoleLearner, RoleStandby}, m.Role) {
 			m.Role = role
 		}
@@ -87,7 +89,7 @@ func (f *Facts) describe(m *Member) {
 	}
 }
 
-// describeProgress fills in what a leader knows about the logs of the others.
+// describeProgress fills in the leader's replication progress for each follower.
 func (f *Facts) describeProgress(members []Member) {
 	for _, p := range f.Node.Progress {
 		i := slices.IndexFunc(members, func(m Member) bool { return m.ID == p.ID })
@@ -105,7 +107,7 @@ func (f *Facts) describeProgress(members []Member) {
 	}
 }
 
-// LinkTo returns the link to a server. Of several runs of the server it takes the one that is up.
+// LinkTo returns the link to a server. If there are links to several of its incarnations, it prefers a connected one.
 func LinkTo(id raft.ID, links []mesh.LinkStatus) (to mesh.LinkStatus) {
 	for _, k := range links {
 		if k.Peer.ID == id && to.Transport == "" {
@@ -115,11 +117,12 @@ func LinkTo(id raft.ID, links []mesh.LinkStatus) (to mesh.LinkStatus) {
 	return to
 }
 
-// quorum counts the voters that can be reached, except those that are silent while they recover. During a change of
-// members both the old and the new voters must agree. It then returns the group that lacks more voters.
+// quorum counts the reachable voters, except those that abstain while they recover lost storage. In a joint
+// configuration it returns the voter set that is further from a majority.
 func quorum(st node.Status, members []Member) Quorum {
 	if len(st.Silent) > 0 {
-		members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return slices.Contains(st.Silent, m.ID) })
+		members = slices.DeleteFunc(slices.Clone(members),
+			func(m Member) bool { return slices.Contains(st.Silent, m.ID) })
 	}
 	q := majority(st.Configuration.Voters, members)
 	if old := majority(st.Configuration.Outgoing, members); old.Voters > 0 && old.Alive-old.Needed < q.Alive-q.Needed {

@@ -44,7 +44,7 @@ func TestVotesAndConfigurationInState(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	c := configurationState(st)
-	want := fmt.Sprintf("joint: to commit or to lead takes 2 of %s, %s and 2 of %s, %s, %s; without a vote: %s",
+	want := fmt.Sprintf("Joint majority: 2 of %s, %s and 2 of %s, %s, %s; learners: %s",
 		Name(1), Name(2), Name(1), Name(2), Name(3), Name(4))
 	if c.Index != 8 || c.Committed || c.Text != want || len(c.Voters) != 3 || len(c.Outgoing) != 2 || len(c.Learners) != 1 {
 		t.Errorf("%+v", c)

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft"
 )
 
-// The words of servers' names: short and easy to tell apart when called across a room.
+// The parts of generated server names, chosen to be short and easy to tell apart when spoken.
 var (
 	adjectives = [...]string{"Brave", "Bright", "Calm", "Clever", "Eager", "Fair", "Gentle", "Happy",
 		"Keen", "Kind", "Lively", "Lucky", "Merry", "Noble", "Proud", "Quick",
@@ -21,52 +21,51 @@ var (
 		"Mole", "Moose", "Newt", "Otter", "Owl", "Panda", "Raven", "Wolf"}
 )
 
-// given has the names that people gave to servers. A class knows its servers by the names of their people.
-// It is the same for all that this program says, as the names from ids are.
-var given = struct {
+// givenNames holds the names that users have given to servers, such as a student's name in a class. It is global
+// because, like the generated names, they apply to every text that the program produces.
+var givenNames = struct {
 	sync.Mutex
 	names map[raft.ID]string
 }{names: map[raft.ID]string{}}
 
 const (
-	// maxGiven is how many given names are known at a time.
+	// maxGiven limits the number of stored names.
 	maxGiven = 128
-	// longestName is the length of a given name, in characters. A longer one is ignored.
+	// longestName is the maximum length of a given name in characters. Longer names are ignored.
 	longestName = 40
 )
 
-// GiveName gives a server another name. An empty one gives its own name back. The name can come from others.
+// GiveName sets a server's display name, which may be untrusted input. An empty name restores the generated one.
 func GiveName(id raft.ID, name string) {
 	if len(name) > utf8.UTFMax*longestName || utf8.RuneCountInString(name) > longestName {
 		name = ""
 	}
 	name = strings.TrimSpace(strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) {
-			return -1 // it would change the text around the name
+			return -1 // control and format characters could alter the surrounding text
 		}
 		return r
 	}, name))
-	given.Lock()
-	defer given.Unlock()
+	givenNames.Lock()
+	defer givenNames.Unlock()
 	if name == "" {
-		delete(given.names, id)
+		delete(givenNames.names, id)
 		return
 	}
-	if _, known := given.names[id]; !known && len(given.names) >= maxGiven {
-		clear(given.names) // the servers tell them again
+	if _, known := givenNames.names[id]; !known && len(givenNames.names) >= maxGiven {
+		clear(givenNames.names) // the servers resend their names
 	}
-	given.names[id] = name
+	givenNames.names[id] = name
 }
 
-// GivenName returns the name that people gave to a server, or "".
+// GivenName returns the name that a user gave to a server, or "".
 func GivenName(id raft.ID) string {
-	given.Lock()
-	defer given.Unlock()
-	return given.names[id]
+	givenNames.Lock()
+	defer givenNames.Unlock()
+	return givenNames.names[id]
 }
 
-// Name returns the name of a server. Without a given one it is friendly, such as "Swift Otter", and depends
-// only on the id. Two servers may have the same name. Their ids tell them apart.
+// Name returns a server's given name, or else one derived from its id, such as "Swift Otter". Names are not unique.
 func Name(id raft.ID) string {
 	if name := GivenName(id); name != "" {
 		return name

@@ -24,10 +24,10 @@ func TestGivenNames(t *testing.T) {
 	for i := range raft.ID(3 * maxGiven) {
 		GiveName(1+i, "Ann")
 	}
-	if len(given.names) > maxGiven {
-		t.Errorf("%d names", len(given.names))
+	if len(givenNames.names) > maxGiven {
+		t.Errorf("%d names", len(givenNames.names))
 	}
-	clear(given.names)
+	clear(givenNames.names)
 }
 
 func TestNamesFollowFromIDs(t *testing.T) {

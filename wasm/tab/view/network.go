@@ -9,13 +9,13 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// far.go: what a server knows of a network that is slow or gone, and of data that is still on its way.
+// network.go: diagnoses a slow or missing network, and reports the progress of a joining server.
 
-// offlineWords are for people whose device has lost its network.
-const offlineWords = "This device seems to be offline. It comes back by itself."
+// offlineText is the explanation for a device that has lost its network.
+const offlineText = "This device seems to be offline. It will reconnect automatically."
 
-// isOffline reports whether this device has probably lost its network. Browsers do not always know. So this is
-// also the case if neither the signaling server nor a server outside this browser can be reached.
+// isOffline reports whether this device has probably lost its network. Browsers do not always notice, so it also counts
+// as offline if neither the signaling server nor any server outside this browser is reachable.
 func (f *Facts) isOffline() bool {
 	r := f.Run
 	if r.Near || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone ||
@@ -25,8 +25,8 @@ func (f *Facts) isOffline() bool {
 	return r.Offline || r.Mesh.Signaling == mesh.SignalingOffline
 }
 
-// missing counts the voters that cannot be reached: those that this browser has not stored, and those that the
-// signaling server still lists, although they can be connected.
+// missing counts two kinds of unreachable voters: those whose data is not in this browser, and those that the signaling
+// server still lists and to which a connection is being attempted.
 func (f *Facts) missing(members []Member) (elsewhere, listed int) {
 	isSeen := f.Run.Mesh.Signaling == mesh.SignalingConnected
 	for _, m := range members {
@@ -43,11 +43,11 @@ func (f *Facts) missing(members []Member) (elsewhere, listed int) {
 	return elsewhere, listed
 }
 
-// slowFrom is the round trip from which on people are told that the network is slow.
-const slowFrom = 200 * time.Millisecond
+// slowRoundTrip is the round-trip time at which the network is reported as slow.
+const slowRoundTrip = 200 * time.Millisecond
 
-// SlowNetwork names a slow network, with the round trip in which a majority answers this server. For a new
-// server it is that of the nearest other one. It is empty if the network is fast.
+// SlowNetwork returns a parenthetical note with the round-trip time to a quorum, or for a joining server to the nearest
+// peer. It is empty if the network is fast.
 func (f *Facts) SlowNetwork() string {
 	conf, trips := &f.Node.Configuration, []time.Duration{}
 	if f.Run == nil {
@@ -60,14 +60,15 @@ func (f *Facts) SlowNetwork() string {
 	}
 	slices.Sort(trips)
 	last := max(1, len(conf.Voters)/2)
-	if last > len(trips) || trips[last-1] < slowFrom {
+	if last > len(trips) || trips[last-1] < slowRoundTrip {
 		return ""
 	}
 	return fmt.Sprintf(" (slow network, %d ms)", trips[last-1].Milliseconds())
 }
 
-// come returns how much of the room's data a leader has sent to this new server. It is empty if no leader does.
-func (f *Facts) come() string {
+// transferProgress describes how much of the snapshot or log this joining server has received. It is empty if no leader
+// is sending.
+func (f *Facts) transferProgress() string {
 	const mega = 1e6
 	has, last := f.Node.LastIndex, uint64(0)
 	for _, r := range f.Run.Reports {
@@ -77,14 +78,14 @@ func (f *Facts) come() string {
 	case f.Node.Leader == raft.None:
 		return ""
 	case f.Run.Arriving > 0:
-		return fmt.Sprintf("%.1f of %.1f MB of its data", float64(f.Run.Arrived)/mega, float64(f.Run.Arriving)/mega)
+		return fmt.Sprintf("%.1f of %.1f MB of the snapshot", float64(f.Run.Arrived)/mega, float64(f.Run.Arriving)/mega)
 	case 0 < has && has < last:
-		return fmt.Sprintf("%d of %d entries of its log", has, last)
+		return fmt.Sprintf("%d of %d log entries", has, last)
 	}
 	return ""
 }
 
-// onlyNewcomers reports whether all who are present have told that no cluster has let them in.
+// onlyNewcomers reports whether every other server in the room is also still waiting to join.
 func (f *Facts) onlyNewcomers() bool {
 	return !slices.ContainsFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool {
 		return (k.Listed || k.Transport != "") && f.Run.Reports[k.Peer.ID].Role != RoleJoining

@@ -46,7 +46,7 @@ func (f *Facts) offline() { f.Run.Offline = true }
 // What people read while their network is slow or gone, and while the room's data comes.
 func TestWordsOfFarServers(t *testing.T) {
 	type facts = func(*Facts)
-	const offline = "This device seems to be offline. It comes back by itself."
+	const offline = "This device seems to be offline. It will reconnect automatically."
 	outside := func(f *Facts) { f.Run.Trouble = node.ErrOutside }
 	joins, far, lost := (*Facts).joins, (*Facts).far, (*Facts).lost
 	connecting, noNetwork := (*Facts).connecting, (*Facts).offline
@@ -61,26 +61,26 @@ func TestWordsOfFarServers(t *testing.T) {
 		"the server was on this device": {[]facts{lost, func(f *Facts) { f.Run.Near = true }},
 			NoQuorum, "open the room again", "offline"},
 		"one browser goes on": {[]facts{func(f *Facts) { f.inBrowser(2); f.inBrowser(3) }, noNetwork},
-			Signaling, offline + " The cluster goes on in this browser", ""},
+			Signaling, offline + " The cluster keeps running in this browser", ""},
 		"a new server without a network": {[]facts{joins, connecting, noNetwork}, Signaling, offline, ""},
 
 		"the signaling server refuses its address": {[]facts{joins, func(f *Facts) {
 			f.Run.Mesh.Refusal = &signaling.Error{Code: signaling.CodeOrigin,
 				Text: "start it with -origin X to let this page in"}
-		}}, Signaling, "refuses this server, which keeps asking: signaling: start it with -origin X", "cannot be reached"},
+		}}, Signaling, "rejects this server, which keeps retrying: signaling: start it with -origin X", "cannot be reached"},
 
 		"no leader": {[]facts{func(f *Facts) { f.Node.Leader = raft.None }, far},
 			NoLeader, "no leader at the moment (slow network, 480 ms). Commands", ""},
 		"10 MB come": {[]facts{joins, far, func(f *Facts) {
 			f.Node.Leader, f.Run.Arrived, f.Run.Arriving = 2, 3_210_000, 10_000_000
-		}}, Joining, "3.2 of 10.0 MB of its data have come (slow network, 480 ms).", "Asking"},
+		}}, Joining, "3.2 of 10.0 MB of the snapshot (slow network, 480 ms).", "Asking"},
 		"a log comes": {[]facts{joins, func(f *Facts) { f.Node.Leader, f.Node.LastIndex = 2, 4 }},
-			Joining, "4 of 9 entries of its log have come.", "Asking"},
+			Joining, "4 of 9 log entries.", "Asking"},
 
 		"two join at once": {[]facts{joins, outside, func(f *Facts) { f.newcomer(2) }},
-			Joining, "Asking the cluster to let this server in.", "#new"},
+			Joining, "Asking the cluster to admit this server.", "#new"},
 		"only new ones are here": {[]facts{joins, outside, func(f *Facts) { f.newcomer(2); f.newcomer(3) }},
-			Alone, "wait to be let in, too", ""},
+			Alone, "are also waiting to join", ""},
 		"no connection yet": {[]facts{joins, connecting, func(f *Facts) { f.Run.Began = f.Now - 5*time.Second }},
 			Joining, "Connecting to the room's other servers.", "Asking"},
 		"no connection at all": {[]facts{joins, connecting}, Joining, "no connection to them succeeds", "Asking"},

@@ -1,38 +1,36 @@
 package view
 
-// Problem is the code of a problem, for scripts. The words for it are State.Reason.
+// Problem is a machine-readable code for a problem. State.Reason has the explanation.
 type Problem string
 
 // The manual lists the problems with their comments: `go generate ./wasm/cmd/tab`.
 
-// The problems of a server that runs.
+// The problems of a running server.
 const (
-	// All links of this server are cut, by isolate(true). isolate(false) mends them.
+	// isolate(true) has cut all links of this server. isolate(false) restores them.
 	Isolated Problem = "isolated"
-	// A lesson has cut the room into parts, and this part has no majority. partition([]) mends the
-	// cut.
+	// The room is partitioned, and this side has no quorum. partition([]) heals it.
 	Partition Problem = "partition"
-	// The storage does not answer. The server goes on by itself when it does. Close a tab that a
-	// debugger has stopped, or check the disk.
+	// The storage is not responding; the server resumes when it does. Close any tab that is paused in a debugger, or
+	// check the disk.
 	SlowStorage Problem = "slow-storage"
-	// This server belongs to another cluster than the room's. Open the link in another browser, or
-	// delete the site's data, to join as a new server.
+	// This server belongs to a different cluster than the room's. To join as a new server, open the link in another
+	// browser or delete the site's data.
 	OtherCluster Problem = "other-cluster"
 	// The room has two clusters, or two histories of one, after a profile was copied or a backup
 	// restored. Decide which one to keep, and call found() there.
 	TwoClusters Problem = "two-clusters"
-	// This server is not in the cluster yet. It goes on asking, or the room's data is on its way.
+	// This server has not joined yet. It keeps asking, or is receiving the cluster's data.
 	Joining Problem = "joining"
-	// Nobody is there who could let this server in. Wait for the others, ask them for the room's link,
-	// or make a new room with #new.
+	// No member is online to admit this server. Wait, ask for the room's current link, or make a new room with #new.
 	Alone Problem = "alone"
-	// This server reaches no majority, so nothing commits. The device may be offline: then wait.
-	// Otherwise open the tabs of the other servers again. If they are gone for good, call found().
+	// This server cannot reach a quorum, so nothing commits. If the device is offline, wait. Otherwise reopen the other
+	// servers' tabs or, if they are gone for good, call found().
 	NoQuorum Problem = "no-quorum"
 	// This server knows no leader at the moment. Commands wait until one is elected.
 	NoLeader Problem = "no-leader"
-	// The signaling server cannot be reached, or refuses this server. The cluster goes on, but new
-	// servers cannot join. Check the signaling server.
+	// The signaling server is unreachable or rejects this server. The cluster keeps running, but new servers cannot
+	// join.
 	Signaling Problem = "signaling"
 	// Only tabs of this browser are connected, since WebRTC is missing or finds no network. Allow
 	// WebRTC, or wait for the network.
@@ -41,7 +39,7 @@ const (
 	Outdated Problem = "outdated"
 )
 
-// The problems of a server that does not run.
+// The problems of a stopped server.
 const (
 	// The server is starting.
 	Starting Problem = "starting"
@@ -56,13 +54,11 @@ const (
 	// This server runs in another browser, too, so its storage was copied. Reload the tab to join as a
 	// new one.
 	Copied Problem = "copied"
-	// The storage of this server went back in time, as after the return to a backup. Reload the tab to
-	// join as a new one.
+	// This server's storage was rolled back, as by restoring a backup. Reload the tab to join as a new server.
 	Restored Problem = "restored"
-	// Others founded the room's cluster anew. Reload the tab to join it as a new server.
+	// Another server forced a new cluster in this room. Reload the tab to join it as a new server.
 	Replaced Problem = "replaced"
-	// The room's cluster is being founded anew from this server. If no new server begins, reload the
-	// tab.
+	// This server is forcing a new cluster. If no new server starts, reload the tab.
 	Founded Problem = "founded"
 	// The page's link names no room. Ask for the link again, and copy all of it.
 	BadLink Problem = "link"

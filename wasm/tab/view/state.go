@@ -16,22 +16,22 @@ const (
 	RoleStopped = "stopped"
 )
 
-// state.go: the types of window.tabraft.state(). `go generate ./wasm/cmd/tab` writes them into www/src/client/api.ts
-// with their comments. A comment behind a field is its type there, if that says more than Go's.
+// state.go: the types of window.tabraft.state(). `go generate ./wasm/cmd/tab` copies them, with their comments, to
+// www/src/client/api.ts. A trailing comment on a field overrides its TypeScript type.
 
-// Standing is the role of a server, and the state of its log. Servers send it to one another.
+// Standing is a server's role and the state of its log. Servers report it to one another.
 type Standing struct {
 	Role string `json:"role"` // Role
-	// Its tab is in the background.
+	// True if the server's tab is in the background.
 	Hidden bool `json:"hidden"`
-	// Id of the server in whose tab it runs, because its own tab is closed. Otherwise empty.
+	// If the server's own tab is closed, the id of the server whose tab hosts it. Otherwise empty.
 	Host raft.ID `json:"host"`
 	Term uint64  `json:"term"`
 	// Id of the leader that it knows; empty if it knows no leader.
 	Leader raft.ID `json:"leader"`
 	// Id of the server that it voted for in its term; empty if it has not voted.
 	VotedFor raft.ID `json:"votedFor"`
-	// Indexes of its last entry that is committed, applied, in the log, and stored.
+	// Indexes of the last committed, applied, appended and durable entry.
 	CommitIndex  uint64 `json:"commitIndex"`
 	LastApplied  uint64 `json:"lastApplied"`
 	LastIndex    uint64 `json:"lastIndex"`
@@ -46,8 +46,8 @@ type State struct {
 	Standing
 	ID   raft.ID `json:"id"`
 	Name string  `json:"name"`
-	// link is the invitation: everybody who opens it joins the room. guest is true if the room was
-	// made in another browser, or for a class. The plain address of the page does not lead to such a room.
+	// link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
+	// browser or for a class; the page's plain URL does not open such a room.
 	Room RoomState `json:"room"`
 	// Id of the cluster; empty before this server is in a cluster.
 	Cluster string `json:"cluster"`
@@ -59,34 +59,32 @@ type State struct {
 	Election *Election `json:"election"`
 	// Index of the oldest entry that log() returns. Earlier entries are in the snapshot only.
 	FirstIndex uint64 `json:"firstIndex"`
-	// The configuration in force. index is that of its log entry. The lists have ids, and outgoing is
-	// empty unless the configuration is joint. text says in words which majorities it needs.
+	// The current configuration. index is its log entry. The lists hold ids, and outgoing is empty unless the
+	// configuration is joint. text describes the majorities that it requires.
 	Configuration ConfigurationState `json:"configuration"`
 	Members       []Member           `json:"members"`
-	// Ids of the members that found() would leave behind. Empty, unless there has been no majority for
-	// a while and these members are probably gone for good.
+	// Ids of the members that found() would drop. Empty unless there has been no quorum for a while and they are
+	// probably gone for good.
 	Gone []raft.ID `json:"gone"`
-	// The servers that were put aside in this browser, the latest first.
+	// The servers archived in this browser, newest first.
 	Kept []Kept `json:"kept"`
-	// When a tab of this browser last became this server, before the present one did, in milliseconds
-	// since 1970. 0 for a new server.
+	// When this server was last started before the current start, in milliseconds since 1970; 0 for a new server.
 	LastOpened float64 `json:"lastOpened"`
 	// The last message that this server refused because it was forged, damaged or impossible: its
 	// sender, and the reason. Empty if there was no such message.
 	Refused string `json:"refused"`
-	// The timer that runs in this server.
+	// The server's running timer.
 	Timer TimerState `json:"timer"`
 	// "none": the site has no signaling server, and connects only the tabs of one browser.
 	Signaling mesh.SignalingState `json:"signaling"` // "connected" | "connecting" | "offline" | "none"
 	Quorum    Quorum              `json:"quorum"`
 	Settings  Settings            `json:"settings"`
 	Teaching  Teaching            `json:"teaching"`
-	// error is the reason why the storage failed, and this server with it; null without a failure.
-	// cause is the kind of failure: full, cleared, taken (by another tab), closed, denied, newer
-	// (written by a newer page), busy (does not answer; the server tries again), damaged or other. It
-	// is empty without a failure.
+	// error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
+	// another tab), closed, denied, newer (written by a newer page), busy (not responding; the server retries), damaged
+	// or other. It is empty without a failure.
 	Storage StorageState `json:"storage"`
-	// What is wrong and what people can do, in plain words. Empty if nothing is wrong.
+	// An explanation of the current problem and what to do about it. Empty if there is none.
 	Reason string `json:"reason"`
 	// A short code for the same problem, for scripts. Empty if nothing is wrong.
 	Problem Problem `json:"problem"`
@@ -114,36 +112,35 @@ type Member struct {
 	MatchIndex *uint64   `json:"matchIndex"`
 	NextIndex  *uint64   `json:"nextIndex"`
 	Progress   *Progress `json:"progress"`
-	// Milliseconds until this leader removes it because it is away. Otherwise null.
+	// Milliseconds until this leader removes the member for being unreachable. Otherwise null.
 	RemovalMs *int64 `json:"removalMs"`
 	// Round-trip time of the last answered ping, in milliseconds; null before the first one.
 	RTTMs *float64 `json:"rttMs"`
-	// State of the connection that transport names or, without one, of the attempt to connect by
-	// WebRTC.
+	// State of the connection over `transport` or, if there is none, of the WebRTC connection attempt.
 	Link      string `json:"link"`      // Link
 	Transport string `json:"transport"` // Transport
-	// In a room of more than 12 servers, two that do not vote are not connected to each other. Then this
-	// is the id of the server that passes the reports on, and link and transport are those to it.
-	// Otherwise empty.
+	// In a room of more than 12 servers, non-voters are not connected to each other. via is then the id of the server
+	// that forwards the member's reports, and link and transport describe the connection to that server. Otherwise
+	// empty.
 	Via raft.ID `json:"via"`
 	// True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
 	// does not stop the reports of the servers.
 	Blocked bool `json:"blocked"`
 	// Milliseconds since its last report; 0 for this tab, null before the first report.
 	AgeMs *int64 `json:"ageMs"`
-	// Its last report is older than 5 s, so much may have changed.
+	// True if the member's last report is more than 5 s old.
 	Stale bool `json:"stale"`
 	// Entries that it applies per second; 0 for this tab, and while the rate is not known.
 	AppliedPerSecond float64 `json:"appliedPerSecond"`
 }
 
-// Progress tells how a leader sends its log to a member.
+// Progress is the state of the leader's replication to a member.
 type Progress struct {
 	// "probe": the leader looks for the last entry that both logs have. "replicate": it sends entries
 	// without waiting for answers. "snapshot": it sends a snapshot, since its log no longer has the
 	// entries that the member lacks.
 	State string `json:"state"` // "probe" | "replicate" | "snapshot"
-	// Number of messages with entries that are not answered yet.
+	// Number of unacknowledged AppendEntries messages.
 	Inflight int `json:"inflight"`
 	// The snapshot that is being sent: its last index, the bytes that have arrived, and its size in
 	// bytes. All three are 0 without a snapshot.
@@ -175,7 +172,7 @@ type TimerState struct {
 	TotalMs     int64  `json:"totalMs"`
 }
 
-// Quorum tells how many voters can be reached, and how many are needed.
+// Quorum is the number of reachable voters, of voters needed, and of all voters.
 type Quorum struct {
 	Alive  int `json:"alive"`
 	Needed int `json:"needed"`
@@ -198,17 +195,15 @@ type LogEntry struct {
 	Text  string `json:"text"`
 }
 
-// Kept is a server of this room that was put aside in this browser. found(id) founds the room's cluster anew
-// from it.
+// Kept is a server of this room whose data is archived in this browser. found(id) forces a new cluster from it.
 type Kept struct {
 	ID   raft.ID `json:"id"`
 	Name string  `json:"name"`
-	// "removed": the cluster removed it. "replaced": others founded the room's cluster anew.
-	// "founded": this browser did so. "copied": it ran in another browser, too. "restored": its
-	// storage had gone back in time, as after the return to a backup. "snapshot": this is only a copy
-	// of a server's log, made before an unknown server could replace the log by a snapshot.
+	// "removed": the cluster removed it. "replaced": another server forced a new cluster. "founded": this browser did
+	// so. "copied": it also ran in another browser. "restored": its storage was rolled back. "snapshot": this is a copy
+	// of a log, made before a snapshot from an unknown server replaced it.
 	Why Problem `json:"why"`
-	// When it was put aside, in milliseconds since 1970.
+	// When it was archived, in milliseconds since 1970.
 	At float64 `json:"at"`
 	// When it will be deleted, a week later.
 	Until float64 `json:"until"`
@@ -216,12 +211,12 @@ type Kept struct {
 	LastIndex uint64 `json:"lastIndex"`
 }
 
-// Settings are what a user can choose for one server while it runs.
+// Settings are the options that can be changed while a server runs.
 type Settings struct {
-	// A leader removes a server that has been away for this many milliseconds, if a majority needs
-	// fewer servers afterwards. 0 means never, and 1 to 999 count as 1000.
+	// A leader removes a server that has been unreachable for this many milliseconds, if that makes the quorum smaller.
+	// 0 means never, and 1 to 999 count as 1000.
 	RemoveAfterMs int64 `json:"removeAfterMs"`
-	// A leader asks another server to lead when its tab is closed.
+	// If true, a leader hands over leadership when its tab is closed.
 	HandOver bool `json:"handOver"`
 }
 

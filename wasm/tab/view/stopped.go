@@ -8,48 +8,52 @@ import (
 	"tabraft/signaling"
 )
 
-// stopped.go: says why a server does not run, and what people can do. After a failure of its storage
-// a server has stopped as if it had crashed: it acknowledged nothing that it did not store. A storage
-// that does not answer has not failed. Then a server that runs waits, and one that starts tries
-// again, as it does after a full disk.
+// stopped.go: explains why a server is stopped, and what the user can do. A storage failure stops a server like a
+// crash, so it has acknowledged nothing that is not durable. Storage that merely does not respond has not failed: a
+// running server waits, and a starting one retries, as it does with a full disk.
 
-// Stopped is why a server does not run.
+// Stopped is the reason why a server is not running.
 type Stopped struct {
 	Problem Problem
 	Err     error // nil while it starts
 }
 
-// stop fills in why the server does not run.
+// stop sets the fields that explain why the server is not running.
 func (s *State) stop(why Stopped, kind signaling.Kind) {
-	s.Problem, s.Reason = why.Problem, stoppedWords(why, kind)
+	s.Problem, s.Reason = why.Problem, explainStop(why, kind)
 	if why.Problem == Storage {
 		text := why.Err.Error()
 		s.Storage.Error, s.Storage.Cause = &text, CauseOf(why.Err)
 	}
 }
 
-// stoppedWords says why a server does not run, and what people can do.
-func stoppedWords(why Stopped, kind signaling.Kind) string {
-	removed, again, left, share := "What was stored here is kept for a week. Reload to join as a new server.", "Reload the tab to try again.", "This tab is being closed.", ", or this site's share of it"
+// explainStop explains why a server is not running, and what the user can do.
+func explainStop(why Stopped, kind signaling.Kind) string {
+	removed, again, left, share := "Its data is kept for a week. Reload to join as a new server.",
+		"Reload the tab to try again.", "This tab is being closed.", ", or this site's share of it"
 	if kind == signaling.KindNative {
-		removed, again, left, share = "To join as a new one, start it with a new directory.", "Start it again to try again.", "This server is about to end.", ""
+		removed, again, left, share = "To join as a new one, start it with a new directory.",
+			"Start it again to try again.", "This server is shutting down.", ""
 	}
 	switch why.Problem {
 	case Starting:
 		return "This server is starting."
 	case Crashed:
-		return "This server crashed, as you asked: its memory is lost, its storage is kept. Restart it and watch it catch up."
+		return "This server crashed, as you asked: its memory is lost, its storage is kept. Restart it and watch " +
+			"it catch up."
 	case Left:
 		return left
 	case Copied:
-		return "This server already runs in another browser or process. What was stored here is a copy, and a server that runs twice could break what the cluster agreed on. So the copy stopped. " + removed
+		return "This server already runs in another browser or process. This one is a copy, and it has stopped " +
+			"because running a server twice could violate Raft's safety. " + removed
 	case Restored:
-		return "What was stored of this server here is older than what it had told the others. Perhaps a backup was restored, or this computer resets itself. " +
-			"A server that has forgotten votes and changes could undo what the cluster agreed on. So it stopped. " + removed
+		return "This server's storage is older than the state that it had reported to the others. Perhaps a " +
+			"backup was restored, or this computer resets itself. " +
+			"It has stopped, because a server that forgets votes and entries could undo committed writes. " + removed
 	case Founded:
-		return "This server ended: " + why.Err.Error() + ". If a new one does not begin by itself, nothing has changed. " + again
+		return "This server ended: " + why.Err.Error() + ". If no new server starts, nothing has changed. " + again
 	case Replaced:
-		return "The room was founded anew by others. " + removed
+		return "Another server has forced a new cluster in this room. " + removed
 	case BadLink:
 		return why.Err.Error()
 	case Removed:
@@ -59,11 +63,11 @@ func stoppedWords(why Stopped, kind signaling.Kind) string {
 	case cause == CauseNewer && kind == signaling.KindNative:
 		again = "update this program."
 	case cause == CauseNewer:
-		again = "reload the tab. If that does not help, ask the people who serve this page to update it."
+		again = "reload the tab. If that does not help, ask the site's operator to update it."
 	case cause == CauseFull && kind == signaling.KindTab:
-		again = "This server goes on by itself when there is space."
+		again = "This server resumes automatically when there is space."
 	}
-	return storageWords(why.Err, share, again)
+	return explainStorageError(why.Err, share, again)
 }
 
 // The causes of a failure of the storage: StorageState.Cause.
@@ -72,14 +76,14 @@ const (
 	CauseCleared = "cleared" // the storage was deleted
 	CauseTaken   = "taken"   // another tab took the server over
 	CauseClosed  = "closed"  // the browser closed it; it may have been deleted
-	CauseDenied  = "denied"  // the browser lets the page store nothing
+	CauseDenied  = "denied"  // the browser forbids the page to store data
 	CauseNewer   = "newer"   // a newer version wrote it
-	CauseBusy    = "busy"    // the browser does not answer, because of another tab
+	CauseBusy    = "busy"    // the storage is blocked by another tab
 	CauseDamaged = "damaged" // the stored data is not what was written
 	CauseOther   = "other"
 )
 
-// CauseOf returns the cause of an error. The errors of package disk have a method for it.
+// CauseOf classifies a storage error. Errors from package disk classify themselves.
 func CauseOf(why error) string {
 	var known interface{ StorageCause() string }
 	switch {
@@ -95,42 +99,55 @@ func CauseOf(why error) string {
 	return CauseOther
 }
 
-// slowWords explains that the storage has not answered for a while, and what people can do.
-func slowWords(kind signaling.Kind) string {
+// explainSlowStorage explains that the storage has not responded for a while, and what the user can do.
+func explainSlowStorage(kind signaling.Kind) string {
 	if kind == signaling.KindNative {
-		return "The disk does not answer. Until it does, this server can neither acknowledge anything nor vote. " +
-			"Check the disk that has its directory. The server goes on by itself when the disk answers."
+		return "The disk is not responding. Meanwhile, this server can neither acknowledge anything nor vote. " +
+			"Check the disk that has its directory. The server resumes when the disk responds."
 	}
-	return "The browser's storage does not answer. Until it does, this server can neither acknowledge anything nor vote. " +
-		"Perhaps a debugger has stopped another tab of this page: close it or let it go on. Or the disk is busy. " +
-		"This server goes on by itself when the storage answers. If that takes long, close all tabs of this page in this browser and open one again."
+	return "The browser's storage is not responding. Meanwhile, this server can neither acknowledge anything nor " +
+		"vote. " +
+		"Perhaps a debugger has stopped another tab of this page: close or resume it. Or the disk is busy. " +
+		"This server resumes when the storage responds. If that takes long, close all tabs of this page in this " +
+		"browser and open one again."
 }
 
-// storageWords explains a failure, and what people can do. share is the site's part of the disk, again how to try again.
-func storageWords(why error, share, again string) string {
+// explainStorageError explains a storage failure. share is a phrase about the site's quota, and again says how to
+// retry.
+func explainStorageError(why error, share, again string) string {
 	stopped := "This server stopped as if it had crashed: "
 	switch CauseOf(why) {
 	case CauseFull:
 		return stopped + "the disk is full" + share + ". Everything that it acknowledged is safe. " +
 			"Delete what you do not need. " + again + " (" + why.Error() + ")"
 	case CauseCleared:
-		return stopped + "what it had stored was deleted in this browser. \"Clear site data\" does that, and so does Safari if nobody visits the page for seven days. Without its votes and its log this server cannot come back. " +
-			"The others go on if they are a majority. Reload the tab to join as a new server. (" + why.Error() + ")"
+		return stopped + "its data was deleted from this browser. \"Clear site data\" does that, and so does " +
+			"Safari if nobody visits the page for seven days. Without its votes and its log this server cannot " +
+			"come back. " +
+			"The others continue if they are a majority. Reload the tab to join as a new server. (" + why.Error() + ")"
 	case CauseTaken:
-		return stopped + "another tab of this browser runs it now. This tab joins as another server. If it does not, reload it. (" + why.Error() + ")"
+		return stopped + "another tab of this browser runs it now. This tab joins as another server. If it does " +
+			"not, reload it. (" + why.Error() + ")"
 	case CauseClosed:
-		return stopped + "the browser closed its storage, as it does when the site's data is deleted or the disk fails. " + again +
+		return stopped + "the browser closed its storage, as it does when the site's data is deleted or the disk " +
+			"fails. " + again +
 			" If the site's data was deleted, the tab is a new server then. (" + why.Error() + ")"
 	case CauseBusy:
-		return "This server waits for the browser's storage, which does not answer. Probably another tab of this browser was stopped while it used the storage: " +
-			"by a debugger, by a page that hangs, or by the browser. Close that tab or let it go on. This one tries again by itself. (" + why.Error() + ")"
+		return "This server waits for the browser's storage, which is not responding. Probably another tab of " +
+			"this browser was stopped while it used the storage: " +
+			"by a debugger, by a page that hangs, or by the browser. Close or resume that tab. This one retries " +
+			"automatically. (" + why.Error() + ")"
 	case CauseDenied:
-		return "This server cannot run: the browser lets this page store nothing. Open it in a window that is not private, and allow the site to store data. (" + why.Error() + ")"
+		return "This server cannot run: the browser does not allow this page to store data. Open it in a window " +
+			"that is not private, and allow the site to store data. (" + why.Error() + ")"
 	case CauseNewer:
-		return "This server cannot run: a newer tabraft has stored its data here. It stays as it is. Use a newer tabraft: " + again
+		return "This server cannot run: a newer tabraft has stored its data here. The data is untouched. Use a " +
+			"newer tabraft: " + again
 	case CauseDamaged:
-		return "This server cannot run: what is stored of it is damaged, and a server that forgot its votes could harm the cluster. " +
-			"Remove it in another tab, delete this site's data here, and reload the tab to join as a new server. (" + why.Error() + ")"
+		return "This server cannot run: its stored data is corrupt, and a server that forgot its votes could " +
+			"harm the cluster. " +
+			"Remove it in another tab, delete this site's data here, and reload the tab to join as a new server. " +
+			"(" + why.Error() + ")"
 	}
 	return "This server stopped: " + why.Error() + ". It acknowledged nothing that it had not stored. " + again
 }

@@ -18,15 +18,15 @@ func TestStoppedWords(t *testing.T) {
 	}{
 		{Starting, nil, "is starting.", "is starting."},
 		{Crashed, nil, "Restart it and watch it catch up.", "Restart it and watch it catch up."},
-		{Left, nil, "This tab is being closed.", "This server is about to end."},
+		{Left, nil, "This tab is being closed.", "This server is shutting down."},
 		{Removed, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
 		{Replaced, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
 		{Copied, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
 		{Restored, nil, "is kept for a week. Reload to join as a new server.", "start it with a new directory."},
 		{Founded, errors.New("it founds"), "nothing has changed. Reload the tab to try again.", "nothing has changed. Start it again to try again."},
-		{Storage, causeError(CauseFull), "This server goes on by itself when there is space. (the storage is full)", "Start it again to try again. (the storage is full)"},
-		{Storage, fmt.Errorf("wal: log-a: %w", wal.ErrVersion), "Use a newer tabraft: reload the tab. If that does not help, ask the people who serve this page to update it.",
-			"It stays as it is. Use a newer tabraft: update this program."},
+		{Storage, causeError(CauseFull), "This server resumes automatically when there is space. (the storage is full)", "Start it again to try again. (the storage is full)"},
+		{Storage, fmt.Errorf("wal: log-a: %w", wal.ErrVersion), "Use a newer tabraft: reload the tab. If that does not help, ask the site's operator to update it.",
+			"The data is untouched. Use a newer tabraft: update this program."},
 		{Storage, errors.New("quota exceeded"), "quota exceeded. It acknowledged nothing that it had not stored. Reload the tab to try again.",
 			"quota exceeded. It acknowledged nothing that it had not stored. Start it again to try again."},
 	} {
@@ -49,7 +49,7 @@ func (e causeError) StorageCause() string { return string(e) }
 
 func TestSlowWords(t *testing.T) {
 	for kind, part := range map[signaling.Kind]string{signaling.KindTab: "a debugger has stopped another tab", signaling.KindNative: "Check the disk"} {
-		words := slowWords(kind)
+		words := explainSlowStorage(kind)
 		checkWords(t, SlowStorage, words)
 		if !strings.Contains(words, part) {
 			t.Error(words)

@@ -8,19 +8,19 @@ import (
 	"tabraft/raft"
 )
 
-// Teaching are the settings that a lesson changes for all servers of the room. They are the same in every
-// tab, also across a partition, and end with the room's last tab.
+// Teaching holds the settings that a lesson changes for the whole room. They reach every tab, even across a partition,
+// and last until the room's last tab closes.
 type Teaching struct {
-	// How many times slower than usual timers and links are, from 1 to 100.
+	// The slowdown factor of timers and links, from 1 to 100.
 	Slow int `json:"slow"`
-	// The parts of a partition, as ids; empty without a partition. A server receives messages from its
-	// own part only. A server that is in no part, such as a new one, belongs to the largest part.
+	// The sides of a network partition, as lists of ids; empty if there is none. A server receives messages only from
+	// its own side. An unlisted server, such as a new one, is on the largest side.
 	Groups [][]raft.ID `json:"groups"`
-	// Refinement of Raft: a server asks whether it could win before it raises its term.
+	// Pre-vote: a server checks whether it could win before it increments its term.
 	PreVote bool `json:"preVote"`
-	// Refinement of Raft: a leader steps down if no majority answers it.
+	// Check-quorum: a leader steps down if it does not hear from a quorum.
 	CheckQuorum bool `json:"checkQuorum"`
-	// Refinement of Raft: a server that hears a leader ignores requests for votes.
+	// Leader stickiness: a server that has recently heard from a leader ignores vote requests.
 	Stickiness bool `json:"stickiness"`
 }
 
@@ -30,10 +30,10 @@ const MaxSlow = 100
 // DefaultTeaching are the settings of a room in which no lesson has changed them.
 var DefaultTeaching = Teaching{Slow: 1, Groups: [][]raft.ID{}, PreVote: true, CheckQuorum: true, Stickiness: true}
 
-// Check returns an error for settings that are not possible.
+// Check returns an error if the settings are invalid.
 func (to Teaching) Check() error {
 	if to.Slow < 1 || to.Slow > MaxSlow {
-		return fmt.Errorf("slow is how many times slower everything goes, 1 to %d, not %d", MaxSlow, to.Slow)
+		return fmt.Errorf("slow is a slowdown factor from 1 to %d, not %d", MaxSlow, to.Slow)
 	}
 	seen := map[raft.ID]bool{}
 	for _, group := range to.Groups {
@@ -42,7 +42,7 @@ func (to Teaching) Check() error {
 		}
 		for _, id := range group {
 			if seen[id] {
-				return fmt.Errorf("%v is named twice: a server is in one group", id)
+				return fmt.Errorf("%v is named twice: a server can be in only one group", id)
 			}
 			seen[id] = true
 		}
@@ -79,8 +79,7 @@ func (to Teaching) Clone() Teaching {
 	return to
 }
 
-// WithRest adds a group of the members that are in no group. It returns no groups if only one is
-// left.
+// WithRest adds a group with all members that are in no group. It returns no groups if the result is a single one.
 func WithRest(groups [][]raft.ID, conf raft.Configuration) [][]raft.ID {
 	groups = slices.DeleteFunc(slices.Clone(groups), func(group []raft.ID) bool { return len(group) == 0 })
 	if len(groups) == 0 {

@@ -16,19 +16,19 @@ export type Link = "self" | "open" | "connecting" | "probing" | "waiting" | "dow
  */
 export type Transport = "webrtc" | "broadcast" | "";
 
-/** Standing is the role of a server, and the state of its log. Servers send it to one another. */
+/** Standing is a server's role and the state of its log. Servers report it to one another. */
 export interface Standing {
   role: Role;
-  /** Its tab is in the background. */
+  /** True if the server's tab is in the background. */
   hidden: boolean;
-  /** Id of the server in whose tab it runs, because its own tab is closed. Otherwise empty. */
+  /** If the server's own tab is closed, the id of the server whose tab hosts it. Otherwise empty. */
   host: string;
   term: number;
   /** Id of the leader that it knows; empty if it knows no leader. */
   leader: string;
   /** Id of the server that it voted for in its term; empty if it has not voted. */
   votedFor: string;
-  /** Indexes of its last entry that is committed, applied, in the log, and stored. */
+  /** Indexes of the last committed, applied, appended and durable entry. */
   commitIndex: number;
   lastApplied: number;
   lastIndex: number;
@@ -52,36 +52,35 @@ export interface Member extends Standing {
   matchIndex: number | null;
   nextIndex: number | null;
   progress: Progress | null;
-  /** Milliseconds until this leader removes it because it is away. Otherwise null. */
+  /** Milliseconds until this leader removes the member for being unreachable. Otherwise null. */
   removalMs: number | null;
   /** Round-trip time of the last answered ping, in milliseconds; null before the first one. */
   rttMs: number | null;
-  /** State of the connection that transport names or, without one, of the attempt to connect by
-   * WebRTC. */
+  /** State of the connection over `transport` or, if there is none, of the WebRTC connection attempt. */
   link: Link;
   transport: Transport;
-  /** In a room of more than 12 servers, two that do not vote are not connected to each other. Then this
-   * is the id of the server that passes the reports on, and link and transport are those to it.
-   * Otherwise empty. */
+  /** In a room of more than 12 servers, non-voters are not connected to each other. via is then the id of the server
+   * that forwards the member's reports, and link and transport describe the connection to that server. Otherwise
+   * empty. */
   via: string;
   /** True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
    * does not stop the reports of the servers. */
   blocked: boolean;
   /** Milliseconds since its last report; 0 for this tab, null before the first report. */
   ageMs: number | null;
-  /** Its last report is older than 5 s, so much may have changed. */
+  /** True if the member's last report is more than 5 s old. */
   stale: boolean;
   /** Entries that it applies per second; 0 for this tab, and while the rate is not known. */
   appliedPerSecond: number;
 }
 
-/** Progress tells how a leader sends its log to a member. */
+/** Progress is the state of the leader's replication to a member. */
 export interface Progress {
   /** "probe": the leader looks for the last entry that both logs have. "replicate": it sends entries
    * without waiting for answers. "snapshot": it sends a snapshot, since its log no longer has the
    * entries that the member lacks. */
   state: "probe" | "replicate" | "snapshot";
-  /** Number of messages with entries that are not answered yet. */
+  /** Number of unacknowledged AppendEntries messages. */
   inflight: number;
   /** The snapshot that is being sent: its last index, the bytes that have arrived, and its size in
    * bytes. All three are 0 without a snapshot. */
@@ -90,17 +89,15 @@ export interface Progress {
   snapshotSize: number;
 }
 
-/** Kept is a server of this room that was put aside in this browser. found(id) founds the room's cluster anew
- * from it. */
+/** Kept is a server of this room whose data is archived in this browser. found(id) forces a new cluster from it. */
 export interface Kept {
   id: string;
   name: string;
-  /** "removed": the cluster removed it. "replaced": others founded the room's cluster anew.
-   * "founded": this browser did so. "copied": it ran in another browser, too. "restored": its
-   * storage had gone back in time, as after the return to a backup. "snapshot": this is only a copy
-   * of a server's log, made before an unknown server could replace the log by a snapshot. */
+  /** "removed": the cluster removed it. "replaced": another server forced a new cluster. "founded": this browser did
+   * so. "copied": it also ran in another browser. "restored": its storage was rolled back. "snapshot": this is a copy
+   * of a log, made before a snapshot from an unknown server replaced it. */
   why: string;
-  /** When it was put aside, in milliseconds since 1970. */
+  /** When it was archived, in milliseconds since 1970. */
   at: number;
   /** When it will be deleted, a week later. */
   until: number;
@@ -129,28 +126,28 @@ export interface Votes {
   refused: string[];
 }
 
-/** Settings are what a user can choose for one server while it runs. */
+/** Settings are the options that can be changed while a server runs. */
 export interface Settings {
-  /** A leader removes a server that has been away for this many milliseconds, if a majority needs
-   * fewer servers afterwards. 0 means never, and 1 to 999 count as 1000. */
+  /** A leader removes a server that has been unreachable for this many milliseconds, if that makes the quorum smaller.
+   * 0 means never, and 1 to 999 count as 1000. */
   removeAfterMs: number;
-  /** A leader asks another server to lead when its tab is closed. */
+  /** If true, a leader hands over leadership when its tab is closed. */
   handOver: boolean;
 }
 
-/** Teaching are the settings that a lesson changes for all servers of the room. They are the same in every
- * tab, also across a partition, and end with the room's last tab. */
+/** Teaching holds the settings that a lesson changes for the whole room. They reach every tab, even across a partition,
+ * and last until the room's last tab closes. */
 export interface Teaching {
-  /** How many times slower than usual timers and links are, from 1 to 100. */
+  /** The slowdown factor of timers and links, from 1 to 100. */
   slow: number;
-  /** The parts of a partition, as ids; empty without a partition. A server receives messages from its
-   * own part only. A server that is in no part, such as a new one, belongs to the largest part. */
+  /** The sides of a network partition, as lists of ids; empty if there is none. A server receives messages only from
+   * its own side. An unlisted server, such as a new one, is on the largest side. */
   groups: string[][];
-  /** Refinement of Raft: a server asks whether it could win before it raises its term. */
+  /** Pre-vote: a server checks whether it could win before it increments its term. */
   preVote: boolean;
-  /** Refinement of Raft: a leader steps down if no majority answers it. */
+  /** Check-quorum: a leader steps down if it does not hear from a quorum. */
   checkQuorum: boolean;
-  /** Refinement of Raft: a server that hears a leader ignores requests for votes. */
+  /** Leader stickiness: a server that has recently heard from a leader ignores vote requests. */
   stickiness: boolean;
 }
 
@@ -158,8 +155,8 @@ export interface Teaching {
 export interface State extends Standing {
   id: string;
   name: string;
-  /** link is the invitation: everybody who opens it joins the room. guest is true if the room was
-   * made in another browser, or for a class. The plain address of the page does not lead to such a room. */
+  /** link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
+   * browser or for a class; the page's plain URL does not open such a room. */
   room: { name: string; link: string; guest: boolean };
   /** Id of the cluster; empty before this server is in a cluster. */
   cluster: string;
@@ -171,34 +168,32 @@ export interface State extends Standing {
   election: Election | null;
   /** Index of the oldest entry that log() returns. Earlier entries are in the snapshot only. */
   firstIndex: number;
-  /** The configuration in force. index is that of its log entry. The lists have ids, and outgoing is
-   * empty unless the configuration is joint. text says in words which majorities it needs. */
+  /** The current configuration. index is its log entry. The lists hold ids, and outgoing is empty unless the
+   * configuration is joint. text describes the majorities that it requires. */
   configuration: { index: number; committed: boolean; voters: string[]; outgoing: string[]; learners: string[]; text: string };
   members: Member[];
-  /** Ids of the members that found() would leave behind. Empty, unless there has been no majority for
-   * a while and these members are probably gone for good. */
+  /** Ids of the members that found() would drop. Empty unless there has been no quorum for a while and they are
+   * probably gone for good. */
   gone: string[];
-  /** The servers that were put aside in this browser, the latest first. */
+  /** The servers archived in this browser, newest first. */
   kept: Kept[];
-  /** When a tab of this browser last became this server, before the present one did, in milliseconds
-   * since 1970. 0 for a new server. */
+  /** When this server was last started before the current start, in milliseconds since 1970; 0 for a new server. */
   lastOpened: number;
   /** The last message that this server refused because it was forged, damaged or impossible: its
    * sender, and the reason. Empty if there was no such message. */
   refused: string;
-  /** The timer that runs in this server. */
+  /** The server's running timer. */
   timer: { kind: "election" | "heartbeat" | "none"; remainingMs: number; totalMs: number };
   /** "none": the site has no signaling server, and connects only the tabs of one browser. */
   signaling: "connected" | "connecting" | "offline" | "none";
   quorum: { alive: number; needed: number; voters: number };
   settings: Settings;
   teaching: Teaching;
-  /** error is the reason why the storage failed, and this server with it; null without a failure.
-   * cause is the kind of failure: full, cleared, taken (by another tab), closed, denied, newer
-   * (written by a newer page), busy (does not answer; the server tries again), damaged or other. It
-   * is empty without a failure. */
+  /** error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
+   * another tab), closed, denied, newer (written by a newer page), busy (not responding; the server retries), damaged
+   * or other. It is empty without a failure. */
   storage: { kind: string; error: string | null; cause: string };
-  /** What is wrong and what people can do, in plain words. Empty if nothing is wrong. */
+  /** An explanation of the current problem and what to do about it. Empty if there is none. */
   reason: string;
   /** A short code for the same problem, for scripts. Empty if nothing is wrong. */
   problem: string;
@@ -332,9 +327,9 @@ export interface MessageEvent {
   /** Id of the other server. */
   peer: string;
   term: number;
-  /** The last log index that it refers to. */
+  /** The last log index that the message refers to. */
   index: number;
-  /** Number of entries in it. */
+  /** Number of log entries in the message. */
   entries: number;
   /** How long the message travels in slow motion, in milliseconds: after "sent", and from
    * "coming" to "received". Otherwise 0. */
@@ -343,17 +338,17 @@ export interface MessageEvent {
   lost: boolean;
 }
 
-/** RoleEvent has what this server is now. leader is empty if no leader is known. */
+/** RoleEvent is the server's new role. leader is empty if no leader is known. */
 export interface RoleEvent {
   role: Role;
   term: number;
   leader: string;
 }
 
-/** PeerEvent is a change between this server and a peer, or in the room.
+/** PeerEvent reports a change in the connection to a peer, or in the room.
  *
- * With a peer: the connection came up, moved to another transport or went down, or this leader
- * removes the peer because it was away.
+ * With a peer: the connection came up, changed its transport or went down, or this leader is removing the peer
+ * because it has been unreachable.
  *
  * Without a peer, reason says what changed: "members", "signaling" (the connection to the signaling
  * server), "settings", "link" (the room's link), "teaching" (by teach() in any tab), or "clusters"
@@ -365,14 +360,14 @@ export interface PeerEvent {
   reason: string;
 }
 
-/** ErrorEvent is something that was refused or failed. peer is absent if no other server caused it. */
+/** ErrorEvent reports a rejected message or a failure. peer is absent unless another server caused it. */
 export interface ErrorEvent {
   message: string;
   peer?: string;
 }
 
-/** SnapshotEvent is a snapshot that was taken. Or, if restored is true, a snapshot from storage or from
- * the leader replaced the map and the log. index is that of the last entry in the snapshot. */
+/** SnapshotEvent reports that a snapshot was taken or, if restored is true, that one from storage or from the leader
+ * has replaced the store and the log. index is the snapshot's last entry. */
 export interface SnapshotEvent {
   index: number;
   bytes: number;
