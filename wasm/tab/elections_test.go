@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node"
 	"tabraft/wasm/tab/view"
 )
 
@@ -51,4 +52,21 @@ func TestAllServersDescribeTheElection(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Standbys take no part in an election, and still describe it as the winner does.
+func TestStandbysDescribeTheElection(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		servers := w.tabs(node.DefaultVoters, "broadcast")
+		standby := w.join()
+		w.await("a standby", func() bool { return standby.State().Role == view.RoleStandby })
+		old := w.awaitLeader(servers...)
+		old.Leave()
+		leader := w.awaitLeader(without(servers, old)...)
+		w.await("the winner's report", func() bool { return standby.State().Election != nil })
+		got, want := standby.State().Election, leader.State().Election
+		if !reflect.DeepEqual(got, want) || !got.Handover || len(got.Votes) <= node.DefaultVoters/2 {
+			t.Errorf("the standby reports %+v, the leader %+v", got, want)
+		}
+	})
 }
