@@ -1,8 +1,8 @@
-// Package service has a plain key/value service for each interface of the courses, on the textbook's
+// Package service has a reference key/value service for each interface of the courses, on the textbook's
 // Raft. Read them beside the course's page, in the order of the labs. If you take the course, write
 // your own first.
 //
-//	rpc, kvtest   what the course gives since 2025: messages and the interface of a client
+//	rpc, kvtest   provided by the course since 2025: messages and the client interface
 //	kvsrv1        2025 and later: one server without Raft, and its client
 //	kvsrv1/lock   a lock made of Get and Put
 //	kvraft1/rsm   a replicated state machine: any service on Raft
@@ -17,10 +17,10 @@
 //
 // Three rules are the same in all of them:
 //
-//   - All requests go through Raft's log, also those that only read. A leader that was cut off may not
+//   - All requests go through Raft's log, including reads. A leader that was cut off may not
 //     know that it has been replaced, and its data may be old.
-//   - A request has a number of its own in the log. The index is not enough to find the client that
+//   - Each request has a unique id in the log. The index is not enough to find the client that
 //     waits: after a loss of leadership another command can get the same index.
-//   - A client that got no answer knows nothing. The request may have been carried out, may still be,
+//   - A client that got no answer knows nothing. The request may have been applied, may still be,
 //     or may never be.
 package service

@@ -21,8 +21,8 @@ func MakeClerk(servers []*labrpc.ClientEnd) *Clerk {
 	return &Clerk{servers: servers, request: Request{Client: rand.Int63()}}
 }
 
-// Get returns the value of a key, or "" if the key does not exist. It asks one server after another
-// until the leader answers.
+// Get returns the value of a key, or "" if the key does not exist. It asks one
+// server after another until the leader answers.
 func (ck *Clerk) Get(key string) string {
 	ck.request.Number++
 	args := GetArgs{Request: ck.request, Key: key}
@@ -34,7 +34,7 @@ func (ck *Clerk) Get(key string) string {
 	}
 }
 
-// PutAppend writes a value, or adds it to the end of the present one.
+// PutAppend writes a value, or adds it to the end of the current one.
 func (ck *Clerk) PutAppend(key, value, op string) {
 	ck.request.Number++
 	args := PutAppendArgs{Request: ck.request, Key: key, Value: value, Op: op}

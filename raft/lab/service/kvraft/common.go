@@ -1,4 +1,5 @@
-// Package kvraft is a key/value service on Raft, in the form that the course had from 2018 to 2024.
+// Package kvraft is a key/value service on Raft, with the interface that the
+// course used from 2018 to 2024.
 package kvraft
 
 // An Err is the result of a request.
@@ -10,7 +11,8 @@ const (
 	ErrWrongLeader Err = "ErrWrongLeader"
 )
 
-// A Request identifies a client's request. It keeps its number when it is sent again.
+// A Request identifies a client's request. It keeps its number when it is
+// retried.
 type Request struct {
 	Client int64
 	Number int // 1, 2, ... for each client

@@ -33,8 +33,7 @@ type KVServer struct {
 	mu      sync.Mutex
 	waiting map[int64]chan string // by Op.Id: the requests that wait for a result
 
-	// The state, which is the same on all servers after the same part of the log. A snapshot has all
-	// of it.
+	// The replicated state. A snapshot contains all of it.
 	data map[string]string
 	last map[int64]int // by client: the number of its last Put or Append that was carried out
 }
@@ -62,19 +61,19 @@ func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persiste
 // Kill ends the server.
 func (kv *KVServer) Kill() { kv.rf.Kill() }
 
-// Get is called by clients. It goes through the log like a Put: a leader that was replaced without
-// knowing it would answer with old data.
+// Get is an RPC handler. A read goes through the log like a write, because a
+// deposed leader would otherwise return stale data.
 func (kv *KVServer) Get(args *GetArgs, reply *GetReply) {
 	reply.Value, reply.Err = kv.execute(Op{Request: args.Request, Kind: "Get", Key: args.Key})
 }
 
-// PutAppend is called by clients.
+// PutAppend is an RPC handler.
 func (kv *KVServer) PutAppend(args *PutAppendArgs, reply *PutAppendReply) {
 	_, reply.Err = kv.execute(Op{Request: args.Request, Kind: args.Op, Key: args.Key, Value: args.Value})
 }
 
-// execute gives an op to Raft and waits until it is applied. After ErrWrongLeader the op may still be
-// applied.
+// execute gives an op to Raft and waits until it is applied. After
+// ErrWrongLeader the op may still be applied.
 func (kv *KVServer) execute(op Op) (string, Err) {
 	op.Id = rand.Int63()
 	result := make(chan string, 1)
@@ -108,7 +107,7 @@ func (kv *KVServer) wait(id int64, result chan string) {
 	}
 }
 
-// applier carries out the committed ops, in the order of the log.
+// applier applies the committed ops, in the order of the log.
 func (kv *KVServer) applier() {
 	for msg := range kv.applyCh {
 		if msg.SnapshotValid {
@@ -122,9 +121,10 @@ func (kv *KVServer) applier() {
 	}
 }
 
-// apply carries out an op, and answers the request that waits for it. A request can be in the log
-// several times. It changes the data only once. A client has one request at a time, so the number of
-// the last one tells whether a request is new.
+// apply executes an op, and replies to the request that waits for it. A retried
+// request can be in the log several times, but changes the data only once. Each
+// client has one request in flight, so its last number is enough to detect
+// duplicates.
 func (kv *KVServer) apply(op Op) {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -153,8 +153,8 @@ func (kv *KVServer) snapshot() []byte {
 	return buf.Bytes()
 }
 
-// restore replaces the state. Without last, requests that are in both the snapshot and the log would
-// be carried out twice.
+// restore loads a snapshot. It includes last, because a retry of a request in
+// the snapshot would otherwise be applied again.
 func (kv *KVServer) restore(snapshot []byte) {
 	data, last := map[string]string{}, map[int64]int{}
 	d := labgob.NewDecoder(bytes.NewReader(snapshot))

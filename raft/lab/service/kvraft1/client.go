@@ -25,8 +25,8 @@ func MakeClerk(clnt *tester.Clnt, servers []string) kvtest.IKVClerk {
 // Leader returns the index of the server that answered last.
 func (ck *Clerk) Leader() int { return ck.leader }
 
-// Get returns the value and the version of a key. It asks one server after another until the leader
-// answers.
+// Get returns the value and the version of a key. It asks one server after
+// another until the leader answers.
 func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	args := rpc.GetArgs{Key: key}
 	for ; ; ck.next() {
@@ -37,9 +37,9 @@ func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	}
 }
 
-// Put writes a value if the key has the version. Only the answer to the first request is certain. Any
-// earlier request may have been carried out, also one that was answered with ErrWrongLeader: a leader
-// can lose its office while the request is in the log, and the next leader commits it.
+// Put writes a value if the key's version matches. After a retry, ErrVersion is
+// ambiguous: an earlier attempt may have been applied, even one that got
+// ErrWrongLeader, because the next leader can still commit it.
 func (ck *Clerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	args := rpc.PutArgs{Key: key, Value: value, Version: version}
 	for first := true; ; first = false {

@@ -1,4 +1,5 @@
-// Package kvraft is a key/value service on Raft, in the form that the course has since 2025.
+// Package kvraft is a key/value service on Raft, with the interface that the
+// course has used since 2025.
 package kvraft
 
 import (
@@ -19,7 +20,7 @@ type KVServer struct {
 	*kvsrv.KVServer
 }
 
-// DoOp carries out a request from the log.
+// DoOp applies a request from the log.
 func (kv *KVServer) DoOp(req any) any {
 	switch args := req.(type) {
 	case rpc.GetArgs:
@@ -34,8 +35,8 @@ func (kv *KVServer) DoOp(req any) any {
 	panic(fmt.Sprintf("the log has a request of type %T", req))
 }
 
-// Get is called by clients. It goes through the log like a Put: a leader that was replaced without
-// knowing it would answer with old data.
+// Get is an RPC handler. A read goes through the log like a write, because a
+// deposed leader would otherwise return stale data.
 func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) {
 	err, result := kv.rsm.Submit(*args)
 	if err != rpc.OK {
@@ -45,7 +46,7 @@ func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) {
 	*reply = result.(rpc.GetReply)
 }
 
-// Put is called by clients.
+// Put is an RPC handler.
 func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) {
 	err, result := kv.rsm.Submit(*args)
 	if err != rpc.OK {

@@ -1,4 +1,5 @@
-// Package kvsrv is a key/value service with one server and without Raft, in the form that the course had in 2024.
+// Package kvsrv is a key/value service with one server and without Raft, with the interface that the course used in
+// 2024.
 package kvsrv
 
 type GetArgs struct {
@@ -10,7 +11,7 @@ type GetReply struct {
 }
 
 type PutAppendArgs struct {
-	// A client has one request at a time. It keeps its number when it is sent again.
+	// A client has one request at a time. It keeps its number when it is retried.
 	Client int64
 	Number int
 

@@ -9,7 +9,7 @@ type KVServer struct {
 	last map[int64]write // by client
 }
 
-// A write is the last one of a client. Its answer may be lost, and then the client asks for it again.
+// A write records a client's last write, so that a retry gets the same reply.
 type write struct {
 	number int
 	before string // an Append has returned it
@@ -40,7 +40,7 @@ func (kv *KVServer) Append(args *PutAppendArgs, reply *PutAppendReply) {
 	if args.Number > kv.last[args.Client].number {
 		old := len(kv.data[args.Key])
 		kv.data[args.Key] += args.Value
-		// The beginning of the new value is the old one, and needs no memory of its own.
+		// The old value is a prefix of the new one, so it shares that memory.
 		kv.last[args.Client] = write{args.Number, kv.data[args.Key][:old]}
 	}
 	reply.Value = kv.last[args.Client].before

@@ -33,9 +33,9 @@ func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	}
 }
 
-// Put writes a value if the key has the version. ErrVersion after a repetition can mean two things:
-// another client was faster, or the first request was carried out and its reply was lost. So the
-// caller gets ErrMaybe.
+// Put writes a value if the key's version matches. After a retry, ErrVersion is
+// ambiguous: another client may have written first, or the first attempt
+// succeeded and its reply was lost. Put then returns ErrMaybe.
 func (ck *Clerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	args := rpc.PutArgs{Key: key, Value: value, Version: version}
 	for first := true; ; first = false {

@@ -1,4 +1,5 @@
-// Package kvsrv is a key/value service with one server, which keeps everything in memory.
+// Package kvsrv is a key/value service with one server, which keeps everything
+// in memory.
 package kvsrv
 
 import (
@@ -39,8 +40,8 @@ func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) {
 	reply.Value, reply.Version, reply.Err = entry.Value, entry.Version, rpc.OK
 }
 
-// Put writes args.Value if args.Version is the key's version. So a request that arrives a second time
-// changes nothing: the first one has changed the version.
+// Put writes args.Value if args.Version is the key's version. So a request that
+// arrives a second time changes nothing: the first one has changed the version.
 func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -56,10 +57,12 @@ func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) {
 	}
 }
 
-// Kill is called by the course's tests of 2025. The server has no goroutines that go on.
+// Kill is called by the course's tests of 2025. This server has no goroutines
+// to stop.
 func (kv *KVServer) Kill() {}
 
-// Snapshot returns all data, and Restore replaces it. They are for a replicated service.
+// Snapshot returns all data, and Restore replaces it. They are for a replicated
+// service.
 func (kv *KVServer) Snapshot() []byte {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()

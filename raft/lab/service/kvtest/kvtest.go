@@ -1,4 +1,4 @@
-// Package kvtest has what the course's labs since 2025 use of its package of the same name.
+// Package kvtest provides the parts of the course's kvtest package that students' code has used since 2025.
 package kvtest
 
 import (
@@ -11,7 +11,7 @@ import (
 type IKVClerk interface {
 	// Get returns the value and the version of a key, or ErrNoKey.
 	Get(key string) (string, rpc.Tversion, rpc.Err)
-	// Put writes a value if the key has the version. It returns OK, ErrNoKey, ErrVersion or ErrMaybe.
+	// Put writes a value if the key's version matches. It returns OK, ErrNoKey, ErrVersion or ErrMaybe.
 	Put(key string, value string, version rpc.Tversion) rpc.Err
 }
 

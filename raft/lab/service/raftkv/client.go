@@ -34,7 +34,7 @@ func (ck *Clerk) Get(key string) string {
 	}
 }
 
-// PutAppend writes a value, or adds it to the end of the present one.
+// PutAppend writes a value, or adds it to the end of the current one.
 func (ck *Clerk) PutAppend(key string, value string, op string) {
 	ck.request.Number++
 	args := PutAppendArgs{Request: ck.request, Key: key, Value: value, Op: op}

@@ -9,7 +9,7 @@ const (
 	ErrNoKey Err = "ErrNoKey"
 )
 
-// A Request identifies a client's request. It keeps its number when it is sent again.
+// A Request identifies a client's request. It keeps its number when it is retried.
 type Request struct {
 	Client int64
 	Number int // 1, 2, ... for each client

@@ -50,14 +50,14 @@ func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persiste
 // Kill ends the server.
 func (kv *RaftKV) Kill() { kv.rf.Kill() }
 
-// Get is called by clients. It goes through the log like a Put: a leader that was replaced without
-// knowing it would answer with old data.
+// Get is an RPC handler. A read goes through the log like a write, because a deposed leader would otherwise return
+// stale data.
 func (kv *RaftKV) Get(args *GetArgs, reply *GetReply) {
 	reply.Value, reply.WrongLeader = kv.execute(Op{Request: args.Request, Kind: "Get", Key: args.Key})
 	reply.Err = OK
 }
 
-// PutAppend is called by clients.
+// PutAppend is an RPC handler.
 func (kv *RaftKV) PutAppend(args *PutAppendArgs, reply *PutAppendReply) {
 	_, reply.WrongLeader = kv.execute(Op{Request: args.Request, Kind: args.Op, Key: args.Key, Value: args.Value})
 	reply.Err = OK
@@ -98,9 +98,8 @@ func (kv *RaftKV) wait(id int64, result chan string) {
 	}
 }
 
-// applier carries out the committed ops, in the order of the log. A request can be in the log several
-// times. It changes the data only once. A client has one request at a time, so the number of the last
-// one tells whether a request is new.
+// applier applies committed ops in log order. A retried request can be in the log several times, but changes the data
+// only once. Each client has one request in flight, so its last number is enough to detect duplicates.
 func (kv *RaftKV) applier() {
 	for msg := range kv.applyCh {
 		op := msg.Command.(Op)

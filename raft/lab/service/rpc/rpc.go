@@ -1,5 +1,5 @@
-// Package rpc has the messages between the clients and the servers of a key/value service, as the
-// course gives them since 2025.
+// Package rpc has the messages between the clients and the servers of a key/value service, as the course has provided
+// them since 2025.
 package rpc
 
 // An Err is the result of a request.
@@ -10,10 +10,10 @@ const (
 	ErrNoKey   Err = "ErrNoKey"
 	ErrVersion Err = "ErrVersion" // the key has another version, so a Put changed nothing
 
-	// ErrMaybe is for callers of a Clerk only: a Put may have been carried out or not.
+	// ErrMaybe means that a Put may or may not have been applied. Only a Clerk returns it.
 	ErrMaybe Err = "ErrMaybe"
 
-	// Only servers answer these. A Clerk then asks another server.
+	// Only servers return these errors. The Clerk handles them by retrying elsewhere.
 	ErrWrongLeader Err = "ErrWrongLeader"
 	ErrWrongGroup  Err = "ErrWrongGroup"
 )

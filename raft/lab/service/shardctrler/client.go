@@ -21,7 +21,7 @@ func MakeClerk(servers []*labrpc.ClientEnd) *Clerk {
 	return &Clerk{servers: servers, request: Request{Client: rand.Int63()}}
 }
 
-// next returns the name of a new request.
+// next returns the identifier of a new request.
 func (ck *Clerk) next() Request {
 	ck.request.Number++
 	return ck.request

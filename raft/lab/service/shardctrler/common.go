@@ -1,5 +1,5 @@
-// Package shardctrler keeps the configurations of a sharded service, in the form that the course had until 2024: which
-// group of servers has which shard. Until 2020 it was called shardmaster.
+// Package shardctrler keeps the configurations of a sharded service, with the interface that the course used until
+// 2024: which group of servers has which shard. Until 2020 it was called shardmaster.
 package shardctrler
 
 import (
@@ -19,12 +19,12 @@ type Config struct {
 	Groups map[int][]string // by group: the names of its servers
 }
 
-// balance gives each shard a group. All servers must do the same, so the order of the map must not matter.
+// balance assigns each shard to a group. It must be deterministic, so it cannot depend on map order.
 func (c *Config) balance() {
 	shardcfg.Balance(c.Shards[:], slices.Sorted(maps.Keys(c.Groups)))
 }
 
-// A Request identifies a client's request. It keeps its number when it is sent again.
+// A Request identifies a client's request. It keeps its number when it is retried.
 type Request struct {
 	Client int64
 	Number int // 1, 2, ... for each client
@@ -49,7 +49,7 @@ type QueryArgs struct {
 	Num int // -1 for the newest configuration
 }
 
-// A Reply is the answer to each of them.
+// A Reply is the reply to any of these requests.
 type Reply struct {
 	WrongLeader bool
 	Config      Config

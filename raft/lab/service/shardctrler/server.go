@@ -16,12 +16,12 @@ type ShardCtrler struct {
 	rsm *rsm.RSM
 	rf  raftapi.Raft
 
-	// The state, which is the same on all servers after the same part of the log.
+	// The replicated state.
 	configs []Config      // by number. They never change
 	last    map[int64]int // by client: the number of its last change that was carried out
 }
 
-// DoOp carries out a request from the log.
+// DoOp applies a request from the log.
 func (sc *ShardCtrler) DoOp(req any) any {
 	switch args := req.(type) {
 	case JoinArgs:
@@ -46,7 +46,7 @@ func (sc *ShardCtrler) DoOp(req any) any {
 	return Reply{Config: sc.configs[len(sc.configs)-1]}
 }
 
-// change adds a configuration that differs from the newest one, unless the request was carried out before.
+// change adds a configuration that differs from the newest one, unless the request was applied before.
 func (sc *ShardCtrler) change(r Request, edit func(*Config)) {
 	if r.Number <= sc.last[r.Client] {
 		return
@@ -72,13 +72,13 @@ func (sc *ShardCtrler) submit(req any, reply *Reply) {
 	*reply = result.(Reply)
 }
 
-// Clients call these.
+// These methods are RPC handlers.
 func (sc *ShardCtrler) Join(args *JoinArgs, reply *Reply)   { sc.submit(*args, reply) }
 func (sc *ShardCtrler) Leave(args *LeaveArgs, reply *Reply) { sc.submit(*args, reply) }
 func (sc *ShardCtrler) Move(args *MoveArgs, reply *Reply)   { sc.submit(*args, reply) }
 func (sc *ShardCtrler) Query(args *QueryArgs, reply *Reply) { sc.submit(*args, reply) }
 
-// Kill ends the server. Raft is for the tests.
+// Kill stops the server. The tests call Raft to get its Raft instance.
 func (sc *ShardCtrler) Kill()              { sc.rf.(raftapi.Killer).Kill() }
 func (sc *ShardCtrler) Raft() raftapi.Raft { return sc.rf }
 

@@ -1,4 +1,4 @@
-// Package shardkv is a sharded key/value service in the form that the course had until 2024. Groups read the
+// Package shardkv is a sharded key/value service with the interface that the course used until 2024. Groups read the
 // configurations themselves, and send one another the shards that move.
 package shardkv
 
@@ -27,7 +27,7 @@ type GetArgs struct {
 }
 
 type PutAppendArgs struct {
-	// A client has one request at a time. It keeps its number when it is sent again, also to another group.
+	// A client has one request at a time. It keeps its number when it is retried, also to another group.
 	Client int64
 	Number int
 
@@ -43,7 +43,7 @@ type InstallArgs struct {
 	State Shard
 }
 
-// A Reply is the answer to each of them.
+// A Reply is the reply to any of these requests.
 type Reply struct {
 	Err   Err
 	Value string

@@ -6,17 +6,17 @@ import (
 	"tabraft/raft/lab/service/shardctrler"
 )
 
-// moveInterval is how often a leader looks for a new configuration and for shards to send.
+// moveInterval is how often a leader checks for a new configuration and for shards to send.
 const moveInterval = 50 * time.Millisecond
 
-// Moved is an entry of the log: another group has got a shard.
+// Moved is a log entry that records that another group has received a shard.
 type Moved struct{ Num, Shard int }
 
-// Begin is an entry that does nothing.
+// Begin is a no-op log entry.
 type Begin struct{}
 
-// moves lets a leader carry out the configurations, one after another. All that it needs is in the state of the group,
-// so each new leader goes on where the one before has stopped.
+// moves makes the leader process the configurations in order. Its progress is part of the replicated state, so a new
+// leader continues where the old one stopped.
 func (kv *ShardKV) moves() {
 	begun := 0 // the last term in which this server has led
 	for ; !kv.killed.Load(); time.Sleep(moveInterval) {
@@ -46,7 +46,7 @@ func (kv *ShardKV) moves() {
 	}
 }
 
-// send gives a shard to the group that has it in a configuration. It reports whether that has worked.
+// send installs a shard in its new group, and reports whether it succeeded.
 func (kv *ShardKV) send(config shardctrler.Config, shard int, s Shard) bool {
 	args := InstallArgs{Num: config.Num, Shard: shard, State: s}
 	for _, server := range config.Groups[config.Shards[shard]] {

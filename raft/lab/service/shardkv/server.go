@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// A Phase is what a group does with a shard.
+// A Phase is the state of a shard in one group.
 type Phase int
 
 const (
@@ -26,7 +26,7 @@ const (
 	Leaving // the configuration gives it to another group, which has not got the data yet
 )
 
-// A Shard is what a group has of a shard.
+// A Shard is a group's state for one shard.
 type Shard struct {
 	Phase Phase
 	Data  map[string]string
@@ -43,13 +43,13 @@ type ShardKV struct {
 	rf      raftapi.Raft
 	killed  atomic.Bool
 
-	// The state, which is the same on all servers of the group after the same part of the log.
+	// The replicated state.
 	mu     sync.Mutex // moves reads it
 	config shardctrler.Config
 	shards [shardctrler.NShards]Shard
 }
 
-// DoOp carries out a request from the log.
+// DoOp applies a request from the log.
 func (kv *ShardKV) DoOp(req any) any {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -95,7 +95,7 @@ func (s *Shard) putAppend(args PutAppendArgs) Reply {
 	return Reply{Err: OK}
 }
 
-// adopt begins with the next configuration. The one before must be over: no shard travels any more.
+// adopt switches to the next configuration. All moves of the previous one must have finished.
 func (kv *ShardKV) adopt(next shardctrler.Config) {
 	if next.Num != kv.config.Num+1 || kv.travels() {
 		return
@@ -115,7 +115,7 @@ func (kv *ShardKV) adopt(next shardctrler.Config) {
 	kv.config = next
 }
 
-// travels reports whether a shard is on its way from or to this group.
+// travels reports whether any shard is moving to or from this group.
 func (kv *ShardKV) travels() bool {
 	for _, s := range kv.shards {
 		if s.Phase == Arriving || s.Phase == Leaving {
@@ -125,7 +125,7 @@ func (kv *ShardKV) travels() bool {
 	return false
 }
 
-// install takes a shard from the group that had it. The other group asks until the answer is OK.
+// install receives a shard from its previous group, which retries until it gets OK.
 func (kv *ShardKV) install(args InstallArgs) Reply {
 	if args.Num > kv.config.Num {
 		return Reply{Err: ErrWrongGroup}
@@ -137,7 +137,7 @@ func (kv *ShardKV) install(args InstallArgs) Reply {
 	return Reply{Err: OK}
 }
 
-// state is what is in a snapshot.
+// state is the content of a snapshot.
 type state struct {
 	Config shardctrler.Config
 	Shards [shardctrler.NShards]Shard
@@ -161,7 +161,7 @@ func (kv *ShardKV) Restore(snapshot []byte) {
 	kv.config, kv.shards = s.Config, s.Shards
 }
 
-// submit carries out a request on all servers of the group.
+// submit applies a request on all servers of the group.
 func (kv *ShardKV) submit(req any) Reply {
 	err, result := kv.rsm.Submit(req)
 	if err != rpc.OK {

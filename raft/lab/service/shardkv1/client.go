@@ -1,5 +1,6 @@
-// Package shardkv is the client of a sharded key/value service, in the form that the course has since 2025. Each shard
-// has some of the keys, and one group of servers serves it.
+// Package shardkv is the client of a sharded key/value service, with the
+// interface that the course has used since 2025. Each shard has some of the
+// keys, and one group of servers serves it.
 package shardkv
 
 import (
@@ -34,7 +35,8 @@ func (ck *Clerk) GetClerk(gid tester.Tgid) (*shardgrp.Clerk, bool) {
 	return group, known
 }
 
-// groupOf returns the client of the group that has a key, as far as this client knows.
+// groupOf returns the Clerk of the group that owns a key, according to the
+// cached configuration.
 func (ck *Clerk) groupOf(key string) *shardgrp.Clerk {
 	for {
 		if group := ck.groups[ck.config.Shards[shardcfg.Key2Shard(key)]]; group != nil {
@@ -44,7 +46,8 @@ func (ck *Clerk) groupOf(key string) *shardgrp.Clerk {
 	}
 }
 
-// readConfig reads the configuration. While a shard moves, the old one still holds, so it first waits a moment.
+// readConfig rereads the configuration after a pause, because the old one stays
+// current while a shard is moving.
 func (ck *Clerk) readConfig() {
 	time.Sleep(retryInterval)
 	old := ck.groups
@@ -66,8 +69,9 @@ func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	}
 }
 
-// Put writes a value if the key has the version. If a group has not answered, it may have carried out the Put, and the
-// shard may have moved since. Then the next group's ErrVersion can be the work of this Put.
+// Put writes a value if the key's version matches. A group that did not reply
+// may have applied the Put before the shard moved, so ErrVersion from the next
+// group is ambiguous.
 func (ck *Clerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	for certain := true; ; ck.readConfig() {
 		switch err := ck.groupOf(key).Put(key, value, version); {

@@ -13,7 +13,8 @@ import (
 	raft "tabraft/raft/lab/textbook"
 )
 
-// checkInterval is how often a waiting Submit looks whether this server still leads.
+// checkInterval is how often a waiting request checks that this server is still
+// the leader.
 const checkInterval = 50 * time.Millisecond
 
 // Op is a command in Raft's log.
@@ -25,7 +26,7 @@ type Op struct {
 // StateMachine is the service. All its methods are called by one goroutine, in the same order on all
 // servers.
 type StateMachine interface {
-	// DoOp carries out a request and returns the result.
+	// DoOp applies a request and returns the result.
 	DoOp(req any) any
 	// Snapshot returns the service's state, and Restore replaces it.
 	Snapshot() []byte
@@ -43,8 +44,8 @@ type RSM struct {
 	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result
 }
 
-// MakeRSM starts a server and returns at once. If maxraftstate is not -1, the server takes a snapshot
-// when Raft's saved state has about that many bytes.
+// MakeRSM starts a server and returns at once. If maxraftstate is not -1, the
+// server takes a snapshot when Raft's saved state has about that many bytes.
 func MakeRSM(servers []*labrpc.ClientEnd, me int, persister *tester.Persister, maxraftstate int, sm StateMachine) *RSM {
 	rsm := &RSM{
 		applyCh:      make(chan raft.ApplyMsg),
@@ -62,8 +63,9 @@ func MakeRSM(servers []*labrpc.ClientEnd, me int, persister *tester.Persister, m
 
 func (rsm *RSM) Raft() raftapi.Raft { return rsm.rf }
 
-// Submit carries out a request on all servers, and returns the result of this one. ErrWrongLeader
-// means that the client should ask another server. The request may still be carried out.
+// Submit applies a request on all servers, and returns the result of this one.
+// ErrWrongLeader means that the client should ask another server. The request
+// may still be applied.
 func (rsm *RSM) Submit(req any) (rpc.Err, any) {
 	op := Op{Id: rand.Int63(), Req: req}
 	result := make(chan any, 1)
@@ -97,7 +99,7 @@ func (rsm *RSM) wait(id int64, result chan any) {
 	}
 }
 
-// reader carries out the committed ops, in the order of the log.
+// reader applies the committed ops, in the order of the log.
 func (rsm *RSM) reader() {
 	for msg := range rsm.applyCh {
 		if msg.SnapshotValid {

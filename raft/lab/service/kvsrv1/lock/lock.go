@@ -1,4 +1,4 @@
-// Package lock makes locks of a key/value service.
+// Package lock implements locks on top of a key/value service.
 package lock
 
 import (
@@ -8,14 +8,15 @@ import (
 	"tabraft/raft/lab/service/rpc"
 )
 
-// waitInterval is the pause before a client looks again whether the lock is free.
+// waitInterval is the pause before a client checks again whether the lock is
+// free.
 const waitInterval = 10 * time.Millisecond
 
 // free is the value of a lock's key while nobody holds the lock.
 const free = ""
 
-// Lock is one client's access to a lock. The lock is a key, and its value is the me of the client
-// that holds the lock.
+// Lock is one client's handle on a lock. The lock is a key whose value
+// identifies the holder.
 type Lock struct {
 	ck  kvtest.IKVClerk
 	key string

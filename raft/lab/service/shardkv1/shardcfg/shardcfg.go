@@ -1,5 +1,5 @@
-// Package shardcfg has the configurations of a sharded service, as the course gives them since 2025: which group of
-// servers has which shard.
+// Package shardcfg has the configurations of a sharded service, as the course has provided them since 2025: which group
+// of servers has which shard.
 package shardcfg
 
 import (
@@ -85,7 +85,7 @@ func (cfg *ShardConfig) Join(groups map[tester.Tgid][]string) bool {
 	return true
 }
 
-// Leave removes groups, whose shards then have none. It returns false and changes nothing if one of them is missing.
+// Leave removes groups, and leaves their shards unassigned. It returns false and changes nothing if a group is unknown.
 func (cfg *ShardConfig) Leave(groups []tester.Tgid) bool {
 	for _, gid := range groups {
 		if cfg.Groups[gid] == nil {
@@ -102,14 +102,14 @@ func (cfg *ShardConfig) Leave(groups []tester.Tgid) bool {
 // Rebalance gives each shard a group: see Balance.
 func (cfg *ShardConfig) Rebalance() { Balance(cfg.Shards[:], slices.Sorted(maps.Keys(cfg.Groups))) }
 
-// Balance gives each shard one of some groups, so that no group has two shards more than another one. It moves as few
-// as it can. With equal arguments it has equal results.
+// Balance assigns the shards to groups so that their counts differ by at most one, moving as few shards as possible. It
+// is deterministic.
 func Balance[Gid ~int](shards, groups []Gid) {
 	if len(groups) == 0 {
 		clear(shards)
 		return
 	}
-	// Of groups with equally many shards, the first counts.
+	// Ties go to the first group.
 	extremes := func() (least, most Gid) {
 		byShards := func(a, b Gid) int { return has(shards, a) - has(shards, b) }
 		return slices.MinFunc(groups, byShards), slices.MaxFunc(groups, byShards)
@@ -138,7 +138,7 @@ func has[Gid ~int](shards []Gid, gid Gid) (n int) {
 	return n
 }
 
-// JoinBalance is Join with Rebalance, and LeaveBalance is Leave with it.
+// JoinBalance calls Join and then Rebalance. LeaveBalance does the same with Leave.
 func (cfg *ShardConfig) JoinBalance(groups map[tester.Tgid][]string) bool {
 	if !cfg.Join(groups) {
 		return false

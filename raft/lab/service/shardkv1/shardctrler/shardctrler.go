@@ -1,5 +1,6 @@
-// Package shardctrler changes the configuration of a sharded service. Several controllers may try it at the same time,
-// and each may stop in the middle of a change.
+// Package shardctrler changes the configuration of a sharded service. Several
+// controllers may try it at the same time, and each may stop in the middle of a
+// change.
 package shardctrler
 
 import (
@@ -13,8 +14,9 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// The keys of the store. The next configuration is written first. While it is newer than the current one, its shards
-// move, and any controller can finish that.
+// The keys in the configuration store. A controller writes the next
+// configuration first. While that is newer than the current one, shards are
+// moving, and any controller can finish the change.
 const (
 	currentKey = "current"
 	nextKey    = "next"
@@ -23,7 +25,8 @@ const (
 // retryInterval is the pause before a group is asked again.
 const retryInterval = 50 * time.Millisecond
 
-// ShardCtrler is a controller. Its state is in the key/value service with one server.
+// ShardCtrler is a controller. It keeps its state in a single-server key/value
+// store.
 type ShardCtrler struct {
 	clnt  *tester.Clnt
 	store kvtest.IKVClerk
@@ -54,16 +57,19 @@ func (sck *ShardCtrler) read(key string) (*shardcfg.ShardConfig, rpc.Tversion) {
 	}
 }
 
-// InitController is called before a controller changes anything. It finishes the change of one that has stopped.
+// InitController runs when a controller starts. It finishes any change that a
+// crashed controller left behind.
 func (sck *ShardCtrler) InitController() {
-	// In this order: a change that begins in between is then seen as one that goes on.
+	// Read the current configuration first, so that a change that begins
+	// between the two reads is seen as unfinished.
 	old, version := sck.read(currentKey)
 	if next, _ := sck.read(nextKey); next.Num > old.Num {
 		sck.change(old, next, version)
 	}
 }
 
-// ChangeConfigTo makes a configuration the current one, unless another controller is faster.
+// ChangeConfigTo makes cfg the current configuration, unless another controller
+// starts a change first.
 func (sck *ShardCtrler) ChangeConfigTo(cfg *shardcfg.ShardConfig) {
 	old, version := sck.read(currentKey)
 	next, nextVersion := sck.read(nextKey)
@@ -81,8 +87,8 @@ func (sck *ShardCtrler) ChangeConfigTo(cfg *shardcfg.ShardConfig) {
 	sck.change(old, cfg, version)
 }
 
-// change moves the shards from one configuration to the next, and then makes this one the current one. version is that
-// of the old one in the store.
+// change moves the shards from old to cfg, and then publishes cfg as the
+// current configuration. version is the store's version of old.
 func (sck *ShardCtrler) change(old, cfg *shardcfg.ShardConfig, version rpc.Tversion) {
 	for shard := range shardcfg.Tshid(shardcfg.NShards) {
 		if old.Shards[shard] != cfg.Shards[shard] && !sck.move(shard, old, cfg) {
@@ -101,7 +107,8 @@ func (sck *ShardCtrler) change(old, cfg *shardcfg.ShardConfig, version rpc.Tvers
 	}
 }
 
-// move moves a shard. It returns false if a later configuration has replaced this one.
+// move moves a shard. It returns false if a later configuration has replaced
+// this one.
 func (sck *ShardCtrler) move(shard shardcfg.Tshid, old, cfg *shardcfg.ShardConfig) bool {
 	_, from, _ := old.GidServers(shard)
 	_, to, _ := cfg.GidServers(shard)
@@ -114,8 +121,9 @@ func (sck *ShardCtrler) move(shard shardcfg.Tshid, old, cfg *shardcfg.ShardConfi
 	})
 }
 
-// insist asks a group until it answers, since all of its servers may be down for a while. It returns false if the
-// configuration is the current one already, or an old one: then a group may be gone for ever.
+// insist retries a request until the group replies, since all its servers may
+// be down for a while. It gives up once cfg or a later configuration has been
+// published, because the group may then have left for good.
 func (sck *ShardCtrler) insist(cfg *shardcfg.ShardConfig, ask func() rpc.Err) bool {
 	for {
 		switch ask() {

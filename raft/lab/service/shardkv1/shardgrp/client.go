@@ -9,14 +9,16 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// ErrNoAnswer means that the group has not answered, or has refused a request that was sent more than once. The request
-// may have been carried out. The caller should look whether the group still has the shard.
+// ErrNoAnswer means that the group did not reply, or rejected a retried
+// request. The request may have been applied. The caller should check whether
+// the group still owns the shard.
 const ErrNoAnswer rpc.Err = "ErrNoAnswer"
 
 const (
 	// retryInterval is the pause before the next server is asked.
 	retryInterval = 10 * time.Millisecond
-	// rounds is how often each server is asked. An election takes less time.
+	// rounds is the number of attempts at each server, enough to outlast an
+	// election.
 	rounds = 5
 )
 
@@ -34,8 +36,9 @@ func MakeClerk(clnt *tester.Clnt, servers []string) *Clerk {
 // Leader returns the index of the server that answered last.
 func (ck *Clerk) Leader() int { return ck.leader }
 
-// ask calls a method of one server after another until the leader answers. failed is the error in the reply. It returns
-// how often it has asked, or 0 if nobody has answered.
+// ask calls a method on one server after another until the leader replies.
+// failed is the error in the reply. It returns the number of attempts, or 0 if
+// no leader replied.
 func (ck *Clerk) ask(method string, args any, reply any, failed *rpc.Err) (asked int) {
 	for asked = 1; asked <= rounds*len(ck.servers); asked++ {
 		if ck.clnt.Call(ck.servers[ck.leader], method, args, reply) && *failed != rpc.ErrWrongLeader {
@@ -57,8 +60,9 @@ func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	return reply.Value, reply.Version, reply.Err
 }
 
-// Put writes a value if the key has the version. Only the answer to the first request is certain: any earlier one may
-// have been carried out. Its effect can also have moved to another group.
+// Put writes a value if the key's version matches. After a retry, an error is
+// ambiguous: an earlier attempt may have been applied, and the shard may have
+// moved since.
 func (ck *Clerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	var reply rpc.PutReply
 	switch asked := ck.ask("KVServer.Put", &rpc.PutArgs{Key: key, Value: value, Version: version}, &reply, &reply.Err); {
@@ -70,8 +74,9 @@ func (ck *Clerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	return reply.Err
 }
 
-// FreezeShard, InstallShard and DeleteShard are for the controller. They have the same effect if they are called again.
-// ErrWrongGroup means that a later configuration has moved the shard.
+// FreezeShard, InstallShard and DeleteShard are called by the controller, and
+// are idempotent. ErrWrongGroup means that a later configuration has moved the
+// shard.
 func (ck *Clerk) FreezeShard(shard shardcfg.Tshid, num shardcfg.Tnum) ([]byte, rpc.Err) {
 	var reply shardrpc.FreezeShardReply
 	if ck.ask("KVServer.FreezeShard", &shardrpc.FreezeShardArgs{Shard: shard, Num: num}, &reply, &reply.Err) == 0 {

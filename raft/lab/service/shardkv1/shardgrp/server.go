@@ -1,4 +1,5 @@
-// Package shardgrp is a group of servers on one Raft, which serves some of the shards.
+// Package shardgrp is a group of servers on one Raft, which serves some of the
+// shards.
 package shardgrp
 
 import (
@@ -21,16 +22,16 @@ type KVServer struct {
 	shards [shardcfg.NShards]shard
 }
 
-// A shard is what a group knows of a shard.
+// A shard is this group's state for one shard.
 type shard struct {
-	// num is the configuration of the last move that this group took part in. An earlier one is over: it belongs to a
-	// controller that another one has replaced.
+	// num is the configuration of the shard's last move to or from this group.
+	// A request with a lower number comes from an outdated controller.
 	num    shardcfg.Tnum
 	serves bool
 	data   *kvsrv.KVServer // the map of the service with one server
 }
 
-// DoOp carries out a request from the log.
+// DoOp applies a request from the log.
 func (kv *KVServer) DoOp(req any) any {
 	switch args := req.(type) {
 	case rpc.GetArgs:
@@ -55,8 +56,9 @@ func (kv *KVServer) DoOp(req any) any {
 	panic(fmt.Sprintf("the log has a request of type %T", req))
 }
 
-// freeze ends the service of a shard and returns its state. The controller may ask again, or another one that finishes
-// the move, so the answer stays the same until the shard is deleted.
+// freeze stops serving a shard and returns its state. The request may be
+// repeated, by this controller or its successor, so the reply stays the same
+// until the shard is deleted.
 func (s *shard) freeze(num shardcfg.Tnum) shardrpc.FreezeShardReply {
 	if num < s.num || s.data == nil {
 		return shardrpc.FreezeShardReply{Err: rpc.ErrWrongGroup}
@@ -65,7 +67,8 @@ func (s *shard) freeze(num shardcfg.Tnum) shardrpc.FreezeShardReply {
 	return shardrpc.FreezeShardReply{State: s.data.Snapshot(), Num: num, Err: rpc.OK}
 }
 
-// install begins the service of a shard. When the same move is asked for again, clients may have written to the shard.
+// install starts serving a shard. If the request is repeated, clients may
+// already have written to the shard.
 func (s *shard) install(num shardcfg.Tnum, state []byte) rpc.Err {
 	if num < s.num {
 		return rpc.ErrWrongGroup
@@ -77,7 +80,8 @@ func (s *shard) install(num shardcfg.Tnum, state []byte) rpc.Err {
 	return rpc.OK
 }
 
-// delete forgets the state of a frozen shard. Its num stays, so that old moves are still refused.
+// delete forgets the state of a frozen shard. Its num stays, so that old moves
+// are still refused.
 func (s *shard) delete(num shardcfg.Tnum) rpc.Err {
 	if num != s.num || s.serves {
 		return rpc.ErrWrongGroup
@@ -94,7 +98,8 @@ type saved struct {
 	State  []byte
 }
 
-// Snapshot returns all that DoOp has changed: also who serves what.
+// Snapshot encodes all replicated state, including which shards this group
+// serves.
 func (kv *KVServer) Snapshot() []byte {
 	var all [shardcfg.NShards]saved
 	for i, s := range kv.shards {
@@ -124,7 +129,8 @@ func (kv *KVServer) Restore(snapshot []byte) {
 	}
 }
 
-// submit carries out a request on all servers of the group. reply is the same as the result of DoOp.
+// submit replicates and applies a request. reply must point to the type that
+// DoOp returns.
 func submit[Reply any](kv *KVServer, req any, reply *Reply, failed *rpc.Err) {
 	err, result := kv.rsm.Submit(req)
 	if err != rpc.OK {
@@ -150,11 +156,11 @@ func (kv *KVServer) DeleteShard(args *shardrpc.DeleteShardArgs, reply *shardrpc.
 	submit(kv, *args, reply, &reply.Err)
 }
 
-// Kill is called by the course's tests of 2025. The Raft has a Kill of its own.
+// Kill is called by the course's tests of 2025. They kill the Raft separately.
 func (kv *KVServer) Kill() {}
 
-// StartServerShardGrp starts a server and returns at once. The first group begins with all shards, and all others with
-// none.
+// StartServerShardGrp starts a server and returns at once. The first group
+// begins with all shards, and all others with none.
 func StartServerShardGrp(servers []*labrpc.ClientEnd, gid tester.Tgid, me int, persister *tester.Persister,
 	maxraftstate int) []tester.IService {
 	labgob.Register(rsm.Op{})

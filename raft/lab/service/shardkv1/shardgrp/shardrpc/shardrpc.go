@@ -1,5 +1,5 @@
-// Package shardrpc has the messages by which the controller moves a shard, as the course gives them since 2025. Num is
-// always the number of the configuration for which the shard moves.
+// Package shardrpc has the messages by which the controller moves a shard, as the course has provided them since 2025.
+// Num is always the number of the configuration for which the shard moves.
 package shardrpc
 
 import (
