@@ -10,33 +10,32 @@ import (
 // operationsKept is how many operations of a client are shown.
 const operationsKept = 16
 
-// An Operation is an operation of the client in a tab.
+// An Operation is one request of this server's client, with its progress.
 type Operation struct {
-	Number int `json:"number"` // 1, 2, ... since the server was started
+	Number int `json:"number"` // counted from 1 since the server started
 	// Kind is "get", "put" or "append". With shards it can also be "join" or "leave", whose Key is the number of a
 	// group, or "move", which gives the shard Key to the group Value.
 	Kind  string `json:"kind"`
 	Key   string `json:"key"`
-	Value string `json:"value"` // of a get, the answer
-	// Done is set when it was answered. Failed is the reason if the answer is none, or no certain one.
+	Value string `json:"value"` // for a get, the result
+	// Done is set once the Clerk has returned. Failed is the error if the operation failed or its outcome is unknown.
 	Done   bool   `json:"done"`
 	Failed string `json:"failed,omitempty"`
 	// By is the server that answered last, or -1.
 	By int `json:"by"`
-	// Shard is that of the key, or -1.
+	// Shard is the key's shard, or -1.
 	Shard int `json:"shard"`
-	// AgeMs is the time since the client began, and WaitedMs the time until the answer or until now, in
-	// milliseconds.
+	// AgeMs is the time since the operation began. WaitedMs is its latency, or equal to AgeMs while it is pending.
 	AgeMs    int64 `json:"ageMs"`
 	WaitedMs int64 `json:"waitedMs"`
 	began    time.Time
 	took     time.Duration
 }
 
-// client is the client in a tab.
+// client runs operations through the student's Clerks, and keeps the latest ones for display.
 type client struct {
 	clerks []*clerk
-	// shard returns the shard of a key, which has a Clerk of its own. It is nil for a service without shards.
+	// shard returns the shard of a key, which selects its Clerk. It is nil for a service without shards.
 	shard func(kind, key string) int
 
 	mu         sync.Mutex
@@ -44,12 +43,11 @@ type client struct {
 	operations []*Operation
 }
 
-// A clerk is a student's Clerk. It makes one call at a time, so operations wait for one another, in the order in which
-// they came.
+// A clerk wraps a student's Clerk, which handles one call at a time. Concurrent operations queue in order.
 type clerk struct {
-	carryOut func(operation, key, value string) (string, error)
-	turn     chan struct{}
-	by       atomic.Int64 // the seat of the server that answered last, or -1
+	execute func(operation, key, value string) (string, error)
+	turn    chan struct{}
+	by      atomic.Int64 // the seat of the server that answered last, or -1
 }
 
 func newClerk() *clerk {
@@ -58,7 +56,7 @@ func newClerk() *clerk {
 	return c
 }
 
-// answered notes that a server has answered a call of the Clerk.
+// answered records which server replied to the Clerk.
 func (c *clerk) answered(seat int) { c.by.Store(int64(seat)) }
 
 func (c *client) ask(kind, key, value string) (Operation, error) {
@@ -71,7 +69,7 @@ func (c *client) ask(kind, key, value string) (Operation, error) {
 	c.begin(op)
 
 	ck.turn <- struct{}{}
-	got, err := ck.carryOut(kind, key, value)
+	got, err := ck.execute(kind, key, value)
 	by := int(ck.by.Load())
 	<-ck.turn
 
@@ -89,7 +87,7 @@ func (c *client) ask(kind, key, value string) (Operation, error) {
 	return answered, err
 }
 
-// begin adds an operation to the last ones. Those that wait stay longer than the others.
+// begin adds an operation to the list. When the list is full, completed operations are dropped first.
 func (c *client) begin(op *Operation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,7 +100,7 @@ func (c *client) begin(op *Operation) {
 	c.operations = append(c.operations, op)
 }
 
-// now returns the operation with the present times.
+// now returns a copy of the operation with its times updated.
 func (op Operation) now() Operation {
 	op.AgeMs = time.Since(op.began).Milliseconds()
 	op.WaitedMs = op.AgeMs
@@ -112,7 +110,7 @@ func (op Operation) now() Operation {
 	return op
 }
 
-// last returns the last operations, as they are now.
+// last returns copies of the latest operations.
 func (c *client) last() []Operation {
 	c.mu.Lock()
 	defer c.mu.Unlock()

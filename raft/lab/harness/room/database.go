@@ -12,41 +12,39 @@ import (
 )
 
 const (
-	// maxState is the maxraftstate of a student's service: its Raft has saved about that many bytes when
-	// it takes a snapshot.
+	// maxState is the maxraftstate passed to the student's service.
 	maxState = 4 << 10
-	// latestKept is how many keys are shown of a server.
+	// latestKept is the number of keys shown for each server.
 	latestKept = 8
 )
 
 // A Database is one server of a student's key/value service, with its Raft.
 type Database interface {
-	// Services returns the service and its Raft, whose methods can be called.
+	// Services returns the RPC receivers: the service and its Raft.
 	Services() []any
 	Service() any
 	// Raft returns nil if the student's Raft was not found.
 	Raft() any
 	// Contents returns the keys and values that this server has.
 	Contents() map[string]string
-	// Client makes a client of the service. Its function carries out one operation at a time.
+	// Client creates a Clerk, and returns a function that runs one operation at a time.
 	Client(ends []*labrpc.ClientEnd) (func(operation, key, value string) (string, error), error)
 }
 
 // A Service is the visible state of a student's service, and of the client in its tab.
 type Service struct {
-	// Keys is the number of keys. Latest are those that have changed last, the newest first.
+	// Keys is the number of keys. Latest lists the most recently changed ones, newest first.
 	Keys   int    `json:"keys"`
 	Latest []Pair `json:"latest"`
-	// Variables are those of the service, as Digest.Variables.
+	// Variables holds the service's variables, in the format of Digest.Variables.
 	Variables json.RawMessage `json:"variables,omitempty"`
-	// Operations are the last ones of the client, the newest last.
+	// Operations lists the client's latest operations, oldest first.
 	Operations []Operation `json:"operations"`
 	// Shards is nil for a service without shards.
 	Shards *Shards `json:"shards,omitempty"`
 }
 
-// A Pair is a key with its value. If they are long, the end of the key and the beginning of the value are
-// missing: appended text is at the end.
+// A Pair is a key and its value, shortened for display. A long value keeps its end, where text is appended.
 type Pair struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
@@ -59,8 +57,8 @@ type database struct {
 	shards *shards // nil for a service without shards
 
 	mu     sync.Mutex
-	known  map[string]string // the contents at the last look
-	latest []string          // its keys, in the order in which they have changed, the newest first
+	known  map[string]string // the contents at the previous digest
+	latest []string          // the keys of known, most recently changed first
 }
 
 func (s *Server) startDatabase(ctx context.Context, form tester.Form) (program, error) {
@@ -82,14 +80,14 @@ func (s *Server) startDatabase(ctx context.Context, form tester.Form) (program, 
 	}
 	ck := newClerk()
 	d.client = &client{clerks: []*clerk{ck}}
-	ck.carryOut, err = d.Client(s.peers.ends(ck.answered))
+	ck.execute, err = d.Client(s.peers.ends(ck.answered))
 	return d, err
 }
 
 func (d *database) services() []any { return d.Services() }
 func (d *database) raft() any       { return d.Raft() }
 
-// GetState implements program. A service whose Raft was not found never seems to lead.
+// GetState implements program. If the service's Raft was not found, it reports a follower of term 0.
 func (d *database) GetState() (term int, leader bool) {
 	if rf, ok := d.Raft().(interface{ GetState() (int, bool) }); ok {
 		return rf.GetState()
@@ -101,7 +99,7 @@ func (d *database) describe(digest *Digest) {
 	s := &Service{Operations: d.client.last()}
 	if d.cfg.Variables != nil {
 		s.Variables = d.cfg.Variables(d.Service())
-		s.Keys, s.Latest = d.look(d.Contents())
+		s.Keys, s.Latest = d.trackChanges(d.Contents())
 	}
 	if d.shards != nil {
 		s.Shards = d.shards.describe(d.newest)
@@ -109,8 +107,8 @@ func (d *database) describe(digest *Digest) {
 	digest.Database = s
 }
 
-// look compares the contents of the service with those at the last look.
-func (d *database) look(now map[string]string) (keys int, latest []Pair) {
+// trackChanges compares the service's contents with those at the previous digest, and returns the latest changes.
+func (d *database) trackChanges(now map[string]string) (keys int, latest []Pair) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var changed []string
@@ -132,7 +130,7 @@ func (d *database) look(now map[string]string) (keys int, latest []Pair) {
 	return len(now), latest
 }
 
-// newest returns the key that has changed last of those for which of returns true, or nil.
+// newest returns the most recently changed key for which of returns true, or nil.
 func (d *database) newest(of func(key string) bool) *Pair {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -143,5 +141,5 @@ func (d *database) newest(of func(key string) bool) *Pair {
 	return nil
 }
 
-// pair returns a key with its value, as they are shown. d.mu is held.
+// pair returns a key and its value, shortened for display. The caller holds d.mu.
 func (d *database) pair(key string) Pair { return Pair{shorten(key), shortenStart(d.known[key])} }

@@ -21,7 +21,7 @@ const (
 )
 
 var (
-	errFrame = errors.New("not a frame of a lab's room")
+	errFrame = errors.New("malformed frame")
 	errLarge = errors.New("a call does not fit into a frame of 255 KiB")
 )
 

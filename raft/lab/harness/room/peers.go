@@ -15,9 +15,8 @@ import (
 const (
 	// callLimit is how long a call waits for its reply.
 	callLimit = 7 * time.Second
-	// failTime is how long a refused call takes. Otherwise code that tries again at once would
-	// never wait.
-	failTime = 50 * time.Millisecond
+	// failDelay is how long a refused call takes, so that code that retries at once does not spin.
+	failDelay = 50 * time.Millisecond
 	// maxCalls is how many calls of a server may wait for replies. Further calls are lost.
 	maxCalls = 1 << 12
 	// maxHandlers is how many requests of other servers may be handled at a time. Further requests
@@ -27,7 +26,7 @@ const (
 	maxMethods = 16
 )
 
-// Count has the numbers of calls of a method.
+// Count holds the call statistics of one method.
 type Count struct {
 	Sent     int `json:"sent"`     // by this server
 	Answered int `json:"answered"` // how many of them got a reply
@@ -38,14 +37,14 @@ type Count struct {
 type peers struct {
 	seats, me int
 	send      func(seat int, frame []byte)
-	// complain takes a problem that the student should know about.
+	// complain reports a problem to the student.
 	complain func(string)
 
 	mu       sync.Mutex
 	server   *labrpc.Server // nil before Make has returned
-	store    *store         // of configurations, nil if it is on another seat
+	store    *store         // the configuration store, or nil if it runs on another seat
 	next     uint64
-	calls    map[uint64]*waiting
+	calls    map[uint64]*pendingCall
 	handlers int
 	counts   map[string]*Count
 	bytes    int64 // of arguments and replies sent
@@ -54,8 +53,8 @@ type peers struct {
 	campaignTerm, leaderTerm uint32
 }
 
-// waiting is a call that waits for its reply.
-type waiting struct {
+// pendingCall is a call that is waiting for its reply.
+type pendingCall struct {
 	seat  int
 	reply chan []byte // closed if no reply will come
 }
@@ -65,11 +64,11 @@ func newPeers(seats, me int, send func(int, []byte), complain func(string)) *pee
 	rand.Read(first[:]) // never fails
 	return &peers{
 		seats: seats, me: me, send: send, complain: complain,
-		next: binary.BigEndian.Uint64(first[:]), calls: map[uint64]*waiting{}, counts: map[string]*Count{},
+		next: binary.BigEndian.Uint64(first[:]), calls: map[uint64]*pendingCall{}, counts: map[string]*Count{},
 	}
 }
 
-// ends returns ends to all servers. answered, if not nil, is called with the seat of each reply.
+// ends returns a ClientEnd for each server. If answered is not nil, it is called with the seat of each reply.
 func (p *peers) ends(answered func(seat int)) []*labrpc.ClientEnd {
 	all := make([]*labrpc.ClientEnd, p.seats)
 	for seat := range all {
@@ -78,7 +77,7 @@ func (p *peers) ends(answered func(seat int)) []*labrpc.ClientEnd {
 	return all
 }
 
-// endOfStore returns an end to the store of configurations.
+// endOfStore returns a ClientEnd for the configuration store.
 func (p *peers) endOfStore() *labrpc.ClientEnd {
 	return labrpc.NewClientEnd(transport{p, storeSeat, nil, storePrefix})
 }
@@ -88,7 +87,7 @@ type transport struct {
 	p        *peers
 	seat     int
 	answered func(seat int)
-	prefix   string // of all methods
+	prefix   string // added to every method name
 }
 
 func (t transport) Complain(err error) { t.p.complain(err.Error()) }
@@ -97,7 +96,7 @@ func (t transport) Complain(err error) { t.p.complain(err.Error()) }
 func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	p := t.p
 	term, entries := rules.Summarize(req.Method, req.Value)
-	w := &waiting{seat: t.seat, reply: make(chan []byte, 1)}
+	w := &pendingCall{seat: t.seat, reply: make(chan []byte, 1)}
 	p.mu.Lock()
 	p.count(req.Method).Sent++
 	if isVote(req.Method) {
@@ -118,7 +117,7 @@ func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	}
 	if full || !p.post(t.seat, f) {
 		p.take(call, t.seat)
-		time.Sleep(failTime)
+		time.Sleep(failDelay)
 		return nil, false
 	}
 	limit := time.NewTimer(callLimit)
@@ -126,7 +125,7 @@ func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	select {
 	case reply, ok := <-w.reply:
 		if !ok {
-			time.Sleep(failTime)
+			time.Sleep(failDelay)
 			return nil, false
 		}
 		p.mu.Lock()
@@ -157,9 +156,8 @@ func (p *peers) post(seat int, f Frame) bool {
 	return true
 }
 
-// take removes a call from the waiting calls, and returns it. It returns nil if no such call waits
-// for this seat.
-func (p *peers) take(call uint64, seat int) *waiting {
+// take removes and returns a pending call to the given seat, or returns nil if there is none.
+func (p *peers) take(call uint64, seat int) *pendingCall {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w := p.calls[call]
@@ -170,7 +168,7 @@ func (p *peers) take(call uint64, seat int) *waiting {
 	return w
 }
 
-// receive takes a frame from a seat. It does not wait.
+// receive handles a frame from a seat without blocking.
 func (p *peers) receive(seat int, f Frame) {
 	if f.Kind == Request {
 		p.handle(seat, f)
@@ -189,7 +187,7 @@ func (p *peers) receive(seat int, f Frame) {
 // handle calls the student's method.
 func (p *peers) handle(seat int, f Frame) {
 	p.mu.Lock()
-	call := p.called(f.Method, seat)
+	call := p.handlerFor(f.Method, seat)
 	if call == nil || p.handlers >= maxHandlers {
 		p.mu.Unlock()
 		p.post(seat, f.Refusal())
@@ -219,8 +217,8 @@ func (p *peers) handle(seat int, f Frame) {
 	}()
 }
 
-// called returns what a seat calls by a method's name, or nil if that has not started yet. p.mu is held.
-func (p *peers) called(name string, seat int) func(args []byte) (reply []byte, err error) {
+// handlerFor returns the handler for a method, or nil if its server has not started. The caller holds p.mu.
+func (p *peers) handlerFor(name string, seat int) func(args []byte) (reply []byte, err error) {
 	method, ofStore := strings.CutPrefix(name, storePrefix)
 	switch {
 	case ofStore && p.store != nil && (seat == p.me || p.store.ready()):
@@ -231,10 +229,10 @@ func (p *peers) called(name string, seat int) func(args []byte) (reply []byte, e
 	return nil
 }
 
-// down ends the calls that wait for a seat, since the connection to it has ended.
+// down fails the pending calls to a seat whose connection was lost.
 func (p *peers) down(seat int) {
 	p.mu.Lock()
-	var lost []*waiting
+	var lost []*pendingCall
 	for call, w := range p.calls {
 		if w.seat == seat {
 			lost = append(lost, w)

@@ -74,7 +74,7 @@ func (d *disk) Save(state, snapshot []byte) {
 // cluster connects servers in one process.
 type cluster struct {
 	t       *testing.T
-	service kv.Lab // nil for a Raft alone
+	service kv.Lab // nil for a bare Raft
 	mu      sync.Mutex
 	seats   []*seat
 	// loses reports whether a frame is lost. May be nil.
@@ -144,7 +144,7 @@ func (c *cluster) open(n int) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cfg := Config{
 		Seats: len(c.seats), Me: n, Make: textbook.Make, State: at.state, Snapshot: at.snapshot, Store: &at.disk,
-		Tell: func(d Digest) {
+		Report: func(d Digest) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			at.now = d
@@ -334,7 +334,7 @@ func TestLatestKeys(t *testing.T) {
 		{map[string]string{"a": "1", "b": "3", "c": "4"}, "[{c 4} {b 3} {a 1}]"},
 		{map[string]string{"a": "1", "c": "5"}, "[{c 5} {a 1}]"},
 	} {
-		if keys, latest := d.look(c.now); keys != len(c.now) || fmt.Sprint(latest) != c.want {
+		if keys, latest := d.trackChanges(c.now); keys != len(c.now) || fmt.Sprint(latest) != c.want {
 			t.Errorf("after %v the latest are %v, want %s", c.now, latest, c.want)
 		}
 	}
@@ -362,7 +362,7 @@ func TestCalls(t *testing.T) {
 		end := pair[0].ends(nil)[1]
 		reply, word := "", "hello"
 		begun := time.Now()
-		if end.Call("echo.Say", &word, &reply) || time.Since(begun) != failTime {
+		if end.Call("echo.Say", &word, &reply) || time.Since(begun) != failDelay {
 			t.Errorf("a call of a server that is not made yet took %v", time.Since(begun))
 		}
 		e := &echo{hang: make(chan struct{})}
@@ -384,7 +384,7 @@ func TestCalls(t *testing.T) {
 			time.Sleep(time.Second)
 			pair[0].down(1)
 		}()
-		if end.Call("echo.Hang", &word, &reply) || time.Since(begun) != time.Second+failTime {
+		if end.Call("echo.Hang", &word, &reply) || time.Since(begun) != time.Second+failDelay {
 			t.Errorf("a call whose connection ended after 1 s took %v", time.Since(begun))
 		}
 		close(e.hang)
@@ -400,12 +400,12 @@ func TestCalls(t *testing.T) {
 }
 
 func TestService(t *testing.T) {
-	var s service
+	var s stateMachine
 	for i := 1; i <= 60; i++ {
 		s.apply(raftapi.ApplyMsg{CommandValid: true, CommandIndex: i, Command: i * 10})
 	}
 	index, data := s.snapshot()
-	var other service
+	var other stateMachine
 	if err := other.restore(data); err != nil || index != 60 || other.Hash != s.Hash || len(other.Recent) != recentKept || other.Recent[recentKept-1].Text != "600" {
 		t.Errorf("restored %+v, %v", other.serviceState, err)
 	}
@@ -421,4 +421,22 @@ func TestService(t *testing.T) {
 	if err := other.restore([]byte("{")); err == nil {
 		t.Error("a snapshot that is none is taken")
 	}
+}
+
+// GetState cannot tell a candidate from a follower, so the digest infers the role from the server's messages.
+func TestDigestTellsCandidatesFromFollowers(t *testing.T) {
+	inRoom(t, 3, nil, func(t *testing.T, c *cluster) {
+		c.lose(func(from, to int, _ Frame) bool { return from == 0 || to == 0 })
+		time.Sleep(10 * time.Second)
+		if !c.digest(0).Candidate || c.digest(1).Candidate || c.digest(2).Candidate {
+			t.Error("the server that is cut off is not the only candidate")
+		}
+		c.lose(nil)
+		time.Sleep(20 * time.Second)
+		for n := range 3 {
+			if c.digest(n).Candidate {
+				t.Errorf("S%d is still a candidate after the partition has healed", n)
+			}
+		}
+	})
 }

@@ -9,18 +9,16 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// saved is a Store that saves the state of a server to another Store. Beside Raft's state and the snapshot, that is
-// what the store of configurations has, if it is on this seat. The other Store gets it at the beginning of the
-// snapshot, after its length as an unsigned varint.
+// saved is a tester.Store that also persists the configuration store, on the seat that runs it. It prepends the
+// configurations to the snapshot, after their length as a uvarint.
 type saved struct {
 	store tester.Store
 
-	saving          sync.Mutex // held while the other Store saves
+	saving          sync.Mutex // held while the underlying Store saves
 	state, snapshot []byte
 	configs         []byte
 
-	// The page often asks for these numbers and must not wait for storage. The Persister's own methods would wait
-	// until a save has ended.
+	// These statistics have their own lock, so that a digest never waits for a save.
 	mu    sync.Mutex
 	saves int
 	sizes [2]int // of state and snapshot, in bytes
@@ -28,7 +26,7 @@ type saved struct {
 
 var errSaved = errors.New("the stored snapshot is damaged")
 
-// open sets what the store had from an earlier run.
+// open loads the data of a previous run.
 func (s *saved) open(store tester.Store, state, snapshot []byte) error {
 	s.store, s.state = store, state
 	if len(snapshot) > 0 {
@@ -55,7 +53,7 @@ func (s *saved) Save(state, snapshot []byte) {
 	s.sizes = [2]int{len(state), len(snapshot)}
 }
 
-// saveConfigs saves what the store of configurations has.
+// saveConfigs persists the contents of the configuration store.
 func (s *saved) saveConfigs(configs []byte) {
 	s.saving.Lock()
 	defer s.saving.Unlock()
@@ -69,7 +67,7 @@ func (s *saved) save() {
 	s.store.Save(s.state, append(append(all, s.configs...), s.snapshot...))
 }
 
-// counted returns how often the Raft has saved, and how many bytes.
+// counted returns the number of saves, and the sizes of the last one in bytes.
 func (s *saved) counted() (saves, state, snapshot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,14 +13,13 @@ import (
 )
 
 const (
-	// askEvery is the time between calls of GetState, and tellEvery the time between calls of
-	// Config.Tell.
-	askEvery  = 50 * time.Millisecond
-	tellEvery = 100 * time.Millisecond
-	// blockedAfter is how long a call of GetState may take.
+	// pollInterval is the time between calls of GetState, and reportInterval the time between calls of Config.Report.
+	// They are no shorter because one tab may run six servers.
+	pollInterval   = 100 * time.Millisecond
+	reportInterval = 200 * time.Millisecond
+	// blockedAfter is the time after which a call of GetState counts as blocked.
 	blockedAfter = 2 * time.Second
-	// maxCommand is the longest command that Start takes, and the longest key with its value that Ask
-	// takes, in bytes.
+	// maxCommand limits a command, or a key and its value together, in bytes.
 	maxCommand = 4 << 10
 	// maxComplaints is the maximum number of different complaints that are kept.
 	maxComplaints = 8
@@ -28,34 +27,33 @@ const (
 
 // Errors of a Server.
 var (
-	ErrCommand     = errors.New("a command has 1 to 4096 bytes")
-	ErrNoSnapshots = errors.New("this Raft has no Snapshot")
-	ErrNothing     = errors.New("nothing was applied that is not in a snapshot yet")
-	ErrDatabase    = errors.New("a database is on this Raft: ask it with get, put and append")
-	ErrKey         = errors.New("a key has at least 1 byte, and with its value at most 4096")
-	ErrNoDatabase  = errors.New("this is a Raft without a database")
+	ErrCommand     = errors.New("a command must have 1 to 4096 bytes")
+	ErrNoSnapshots = errors.New("this Raft has no Snapshot method")
+	ErrNothing     = errors.New("nothing has been applied since the last snapshot")
+	ErrDatabase    = errors.New("this room runs a database: use get, put or append")
+	ErrKey         = errors.New("the key must not be empty, and key and value together must fit in 4096 bytes")
+	ErrNoDatabase  = errors.New("this room runs a Raft without a database")
 )
 
 // Config has the settings of a Server.
 type Config struct {
 	// Seats is the number of servers. Me is the number of this server, from 0.
 	Seats, Me int
-	// Make is the student's function Make, in the form of any year.
+	// Make is the student's Make function, with the signature of any course year.
 	Make any
-	// Database starts the student's key/value service, which starts the Raft below it. Its result is a
-	// Database. If Database is nil, the server is the Raft alone. maxState is the student's maxraftstate.
+	// Database starts the student's key/value service, which starts its own Raft, and returns a Database. If it is nil,
+	// the server is a bare Raft. maxState is the service's maxraftstate.
 	Database func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
 	// State and Snapshot are the data in Store from an earlier run.
 	State, Snapshot []byte
 	Store           tester.Store
-	// Send sends a frame to a seat, without waiting. The frame may be lost. Code that knows that a
-	// request is lost should answer it with its Refusal.
+	// Send sends a frame to a seat without blocking, and may lose it. If the sender knows that a request was lost, it
+	// should pass the request's Refusal to Receive.
 	Send func(seat int, frame []byte)
-	// Tell is called with the state of the server every tellEvery.
-	Tell func(Digest)
-	// Variables returns the variables of the student's Raft or service. It reads what the student's
-	// goroutines change, so it must be nil where goroutines run at the same time. Then the contents of a
-	// database are not read either.
+	// Report is called with the server's state every reportInterval.
+	Report func(Digest)
+	// Variables formats the fields of the student's Raft or service. It reads them without a lock, so it must be nil
+	// unless the program is single-threaded. If it is nil, a database's contents are not read either.
 	Variables func(student any) json.RawMessage
 }
 
@@ -79,16 +77,14 @@ type Digest struct {
 	Variables json.RawMessage `json:"variables,omitempty"`
 	// Snapshots reports whether Server.Snapshot works.
 	Snapshots bool `json:"snapshots"`
-	// Database is the state of the student's service, nil for a Raft alone.
+	// Database is the state of the student's service, nil for a bare Raft.
 	Database *Service `json:"database,omitempty"`
-	// Problem is the first error of the Raft that the service noticed. Complaints are about calls
-	// that were impossible.
+	// Problem is the first Raft error that the state machine detected. Complaints describe RPCs that could not be made.
 	Problem    string   `json:"problem"`
 	Complaints []string `json:"complaints"`
 }
 
-// A Server is a student's server. Its methods may be called from any goroutine and do not wait, unless
-// they say so.
+// A Server runs a student's server. Its methods are safe for concurrent use, and do not block unless noted.
 type Server struct {
 	cfg       Config
 	persister *tester.Persister
@@ -99,23 +95,23 @@ type Server struct {
 	mu         sync.Mutex
 	term       int
 	leader     bool
-	asked      time.Time // when the present call of GetState began, or zero
+	asked      time.Time // when the pending call of GetState began, or zero
 	complaints []string
 }
 
-// A program is what runs on a server: a Raft alone, or a database with its Raft.
+// A program is the code that a Server runs: a bare Raft, or a database with its Raft.
 type program interface {
 	// services returns the values whose methods the other servers can call.
 	services() []any
 	GetState() (term int, leader bool)
 	// raft returns the student's own Raft, or nil if it is not known.
 	raft() any
-	// describe adds to a digest.
+	// describe fills in the program's part of a digest.
 	describe(*Digest)
 }
 
-// NewServer starts the student's server. It waits for the student's functions. When ctx ends, the
-// goroutines of this package end. The student's goroutines end with the program.
+// NewServer starts the student's server, and blocks until its constructor returns. Canceling ctx stops this package's
+// goroutines, but not the student's.
 func NewServer(ctx context.Context, cfg Config) (*Server, error) {
 	form, err := tester.Adapt(cfg.Make)
 	if err != nil {
@@ -130,7 +126,7 @@ func NewServer(ctx context.Context, cfg Config) (*Server, error) {
 	if cfg.Database != nil {
 		s.program, err = s.startDatabase(ctx, form)
 	} else {
-		s.program, err = s.startAlone(ctx, form)
+		s.program, err = s.startBareRaft(ctx, form)
 	}
 	if err != nil {
 		return nil, err
@@ -142,14 +138,14 @@ func NewServer(ctx context.Context, cfg Config) (*Server, error) {
 	s.peers.mu.Lock()
 	s.peers.server = server
 	s.peers.mu.Unlock()
-	go s.ask(ctx)
-	go s.tell(ctx)
+	go s.poll(ctx)
+	go s.report(ctx)
 	return s, nil
 }
 
-// ask calls GetState every askEvery. If GetState does not return, this goroutine waits for ever.
-func (s *Server) ask(ctx context.Context) {
-	for pause(ctx, askEvery) {
+// poll calls GetState periodically. It has its own goroutine because GetState may deadlock.
+func (s *Server) poll(ctx context.Context) {
+	for pause(ctx, pollInterval) {
 		s.mu.Lock()
 		s.asked = time.Now()
 		s.mu.Unlock()
@@ -160,9 +156,9 @@ func (s *Server) ask(ctx context.Context) {
 	}
 }
 
-func (s *Server) tell(ctx context.Context) {
-	for pause(ctx, tellEvery) {
-		s.cfg.Tell(s.digest())
+func (s *Server) report(ctx context.Context) {
+	for pause(ctx, reportInterval) {
+		s.cfg.Report(s.digest())
 	}
 }
 
@@ -192,21 +188,21 @@ func (s *Server) digest() Digest {
 	return d
 }
 
-// Receive takes a frame from a seat.
+// Receive handles a frame from a seat.
 func (s *Server) Receive(seat int, frame []byte) {
 	if f, err := Decode(frame); err != nil {
-		s.complain(fmt.Sprintf("server %d sent something that is not of a lab's room", seat))
+		s.complain(fmt.Sprintf("S%d sent a malformed frame", seat))
 	} else if seat >= 0 && seat < s.cfg.Seats && seat != s.cfg.Me {
 		s.peers.receive(seat, f)
 	}
 }
 
-// Down ends the calls that wait for a seat: the connection to it has ended.
+// Down fails the pending calls to a seat whose connection was lost.
 func (s *Server) Down(seat int) { s.peers.down(seat) }
 
-// Start calls the Start of a Raft alone with a command, and waits for it.
+// Start calls Start on a bare Raft, and blocks until it returns.
 func (s *Server) Start(command string) (index, term int, leader bool, err error) {
-	rf, ok := s.program.(*alone)
+	rf, ok := s.program.(*bareRaft)
 	switch {
 	case !ok:
 		return 0, 0, false, ErrDatabase
@@ -217,18 +213,17 @@ func (s *Server) Start(command string) (index, term int, leader bool, err error)
 	return index, term, leader, nil
 }
 
-// Snapshot takes a snapshot of the service above a Raft alone, calls the student's Snapshot with it, and
-// waits for that. It returns the snapshot's index.
+// Snapshot passes a snapshot of the state machine to a bare Raft, and blocks until the Raft's Snapshot returns. It
+// returns the snapshot's index.
 func (s *Server) Snapshot() (int, error) {
-	rf, ok := s.program.(*alone)
+	rf, ok := s.program.(*bareRaft)
 	if !ok {
 		return 0, ErrDatabase
 	}
 	return rf.takeSnapshot(s.persister.ReadSnapshot())
 }
 
-// Ask lets the client in this tab, the student's Clerk, carry out an operation, and returns it with its
-// answer. It waits for the answer, and first for those of earlier calls.
+// Ask runs an operation through the student's Clerk. It blocks until this and all earlier operations complete.
 func (s *Server) Ask(kind, key, value string) (Operation, error) {
 	db, ok := s.program.(*database)
 	switch {
@@ -240,7 +235,7 @@ func (s *Server) Ask(kind, key, value string) (Operation, error) {
 	return db.client.ask(kind, key, value)
 }
 
-// complain records a text for the student, each text once.
+// complain records a problem for the student, ignoring duplicates.
 func (s *Server) complain(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -24,23 +24,23 @@ type Applied struct {
 	Text  string `json:"text"`
 }
 
-// service applies the commands of a Raft alone. Its state has the last commands and a hash of all, so
-// that people can compare servers.
-type service struct {
+// stateMachine applies the commands of a bare Raft. It keeps the latest commands and a hash of all of them, so that
+// servers can be compared.
+type stateMachine struct {
 	mu sync.Mutex
 	serviceState
 	problem string // the first error of the Raft
 }
 
-// serviceState is also the content of a snapshot.
+// serviceState is the state of a stateMachine, and the content of its snapshots.
 type serviceState struct {
 	Index  int       `json:"index"` // of the last command
 	Hash   uint64    `json:"hash,string"`
 	Recent []Applied `json:"recent"`
 }
 
-// apply takes a message from applyCh.
-func (s *service) apply(m raftapi.ApplyMsg) {
+// apply handles a message from applyCh.
+func (s *stateMachine) apply(m raftapi.ApplyMsg) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -48,9 +48,9 @@ func (s *service) apply(m raftapi.ApplyMsg) {
 		state, err := decodeSnapshot(m.Snapshot)
 		switch {
 		case err != nil:
-			s.complain("a snapshot came up that is not what the service gave: %v", err)
+			s.complain("applyCh delivered a corrupt snapshot: %v", err)
 		case state.Index != m.SnapshotIndex:
-			s.complain("the snapshot of index %d came up as that of index %d", state.Index, m.SnapshotIndex)
+			s.complain("applyCh delivered the snapshot of index %d with SnapshotIndex %d", state.Index, m.SnapshotIndex)
 		case state.Index <= s.Index:
 			// The service ignores an old snapshot.
 		default:
@@ -71,14 +71,14 @@ func (s *service) apply(m raftapi.ApplyMsg) {
 	}
 }
 
-func (s *service) complain(format string, args ...any) {
+func (s *stateMachine) complain(format string, args ...any) {
 	if s.problem == "" {
 		s.problem = fmt.Sprintf(format, args...)
 	}
 }
 
-// restore sets the state to the snapshot that the server had before a restart.
-func (s *service) restore(snapshot []byte) error {
+// restore loads the snapshot that the server had persisted before a restart.
+func (s *stateMachine) restore(snapshot []byte) error {
 	if len(snapshot) == 0 {
 		return nil
 	}
@@ -93,10 +93,10 @@ func (s *service) restore(snapshot []byte) error {
 }
 
 // snapshot returns the encoded state, and its index.
-func (s *service) snapshot() (index int, data []byte) {
+func (s *stateMachine) snapshot() (index int, data []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	data, _ = json.Marshal(s.serviceState) // of numbers and strings: cannot fail
+	data, _ = json.Marshal(s.serviceState) // numbers and strings always marshal
 	return s.Index, data
 }
 
@@ -109,7 +109,7 @@ func decodeSnapshot(data []byte) (state serviceState, err error) {
 }
 
 // shown returns a copy of the state, and the first error.
-func (s *service) shown() (state serviceState, problem string) {
+func (s *stateMachine) shown() (state serviceState, problem string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state = s.serviceState
@@ -119,7 +119,7 @@ func (s *service) shown() (state serviceState, problem string) {
 
 func commandText(command any) string { return shorten(fmt.Sprint(command)) }
 
-// shorten cuts the end of a text that is too long to be shown, and shortenStart its beginning.
+// shorten truncates a long text for display. shortenStart truncates it at the start instead.
 func shorten(text string) string {
 	if len(text) > maxText {
 		text = strings.ToValidUTF8(text[:maxText], "") + "…"

@@ -14,16 +14,16 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// lookEvery is the time between two looks at the present configuration.
-const lookEvery = 100 * time.Millisecond
+// queryInterval is the time between two queries of the current configuration.
+const queryInterval = 250 * time.Millisecond
 
-// A Sharded is a Database with shards. Its servers form groups, and each group serves some of the shards. Functions
-// that return an end take the name of a server in the course.
+// A Sharded is a Database whose servers form groups, each serving some of the shards. The end functions take server
+// names as the course's tester formats them.
 type Sharded interface {
 	Database
 	// Groups returns the seats of each group. The first is group 1.
 	Groups() [][]int
-	// Store starts the store of configurations and returns its services.
+	// Store starts the configuration store and returns its RPC receivers.
 	Store() []any
 	// Controller makes a student's ShardCtrler, which is a shardcfg.Controller.
 	Controller(end func(server string) *labrpc.ClientEnd) any
@@ -31,16 +31,16 @@ type Sharded interface {
 	ClientOfAll(end func(server string) *labrpc.ClientEnd) (func(operation, key, value string) (string, error), error)
 }
 
-// Shards is what a server knows of its service's shards.
+// Shards is one server's view of the shards.
 type Shards struct {
 	// Groups has the seats of each group. The first is group 1.
 	Groups [][]int `json:"groups"`
-	// Keys has a short key for each shard, to which no other seat writes on and on.
+	// Keys has one short key in each shard, reserved for this seat's continuous writer.
 	Keys [shardcfg.NShards]string `json:"keys"`
-	// Latest has the key of each shard that has changed last, as far as this server has one.
+	// Latest has the most recently changed key of each shard that this server stores.
 	Latest [shardcfg.NShards]*Pair `json:"latest"`
-	// Now is the present configuration, and Next the one to which shards move. Only the server beside the store of
-	// configurations knows them. They are nil if there is none.
+	// Now is the current configuration, and Next the one that shards are moving to, or nil. Only the server that runs
+	// the configuration store reports them.
 	Now  *Configuration `json:"now,omitempty"`
 	Next *Configuration `json:"next,omitempty"`
 }
@@ -80,7 +80,7 @@ func (s *Server) startShards(ctx context.Context, sharded Sharded) (*shards, err
 	return sh, nil
 }
 
-// ends returns a function for the ends to all servers, by their names in the course. answered is as for peers.ends.
+// ends returns a function that maps a server's name to its ClientEnd. For answered, see peers.ends.
 func (s *shards) ends(answered func(seat int)) func(server string) *labrpc.ClientEnd {
 	byName := map[string]*labrpc.ClientEnd{tester.ServerName(tester.GRP0, 0): s.peers.endOfStore()}
 	seats := s.peers.ends(answered)
@@ -110,8 +110,7 @@ func (s *shards) controller(answered func(seat int)) (shardcfg.Controller, error
 	return c, nil
 }
 
-// watch looks at the present configuration again and again. In a new room it first writes one in which group 1 has all
-// shards.
+// watch polls the current configuration. In a new room it first stores one that gives all shards to group 1.
 func (s *shards) watch(ctx context.Context) {
 	c, err := s.controller(nil)
 	if err != nil {
@@ -124,7 +123,7 @@ func (s *shards) watch(ctx context.Context) {
 		c.InitConfig(first)
 	}
 	close(s.store.open)
-	for pause(ctx, lookEvery) {
+	for pause(ctx, queryInterval) {
 		cfg := c.Query()
 		if cfg == nil {
 			continue
@@ -151,7 +150,7 @@ func configurationOf(cfg *shardcfg.ShardConfig) *Configuration {
 	return c
 }
 
-// describe returns what is shown of the shards. newest is database.newest.
+// describe returns the Shards of a digest. newest is database.newest.
 func (s *shards) describe(newest func(of func(key string) bool) *Pair) *Shards {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +161,7 @@ func (s *shards) describe(newest func(of func(key string) bool) *Pair) *Shards {
 	return d
 }
 
-// keysOf returns a short key of a seat for each shard: some letters and the number of the seat.
+// keysOf returns one key in each shard, made of letters and the seat's number.
 func keysOf(seat int) (keys [shardcfg.NShards]string) {
 	for n, missing := 0, len(keys); missing > 0; n++ {
 		key := string(rune('a'+n%26)) + strconv.Itoa(seat)
@@ -177,8 +176,8 @@ func keysOf(seat int) (keys [shardcfg.NShards]string) {
 	return keys
 }
 
-// client makes the client in this tab. So that a shard whose group does not answer holds up no other one, each shard
-// has a Clerk of its own. The first clerk of the client is the controller.
+// client creates this server's client. Each shard has its own Clerk, so that an unavailable group does not block the
+// others. The first clerk is the controller.
 func (s *shards) client() *client {
 	c := &client{shard: func(kind, key string) int {
 		if changes(kind) {
@@ -188,7 +187,7 @@ func (s *shards) client() *client {
 	}}
 	for i := range shardcfg.NShards + 1 {
 		ck := newClerk()
-		// The student's function may wait for an answer, so it is called with the first operation.
+		// The student's constructor may block on an RPC, so it is called on first use.
 		make := func() (func(operation, key, value string) (string, error), error) {
 			return s.ClientOfAll(s.ends(ck.answered))
 		}
@@ -198,16 +197,16 @@ func (s *shards) client() *client {
 				return func(kind, key, value string) (string, error) { return "", s.change(c, kind, key, value) }, err
 			}
 		}
-		ck.carryOut = func(operation, key, value string) (string, error) {
+		ck.execute = func(operation, key, value string) (string, error) {
 			if s.store != nil {
 				<-s.store.open
 			}
-			carryOut, err := make()
+			execute, err := make()
 			if err != nil {
 				return "", err
 			}
-			ck.carryOut = carryOut
-			return carryOut(operation, key, value)
+			ck.execute = execute
+			return execute(operation, key, value)
 		}
 		c.clerks = append(c.clerks, ck)
 	}
@@ -217,21 +216,21 @@ func (s *shards) client() *client {
 // changes reports whether an operation changes the configuration.
 func changes(kind string) bool { return kind == "join" || kind == "leave" || kind == "move" }
 
-// Errors of people who change the configuration.
+// Errors of a configuration change.
 var (
-	errLast   = errors.New("no other group has joined, and the keys need a place: first let another group join")
-	errFaster = errors.New("another controller was faster: look where the shards are now, and try again")
+	errLast   = errors.New("the last group cannot leave: let another group join first")
+	errFaster = errors.New("another controller changed the configuration first: try again")
 )
 
-// alreadyError says that the configuration has what somebody wants.
+// alreadyError means that the configuration already is as requested.
 type alreadyError string
 
 func (e alreadyError) Error() string { return string(e) }
 
-// change lets a controller carry out "join 2", "leave 1" or "move 7 2". It waits until the shards have moved.
+// change runs "join 2", "leave 1" or "move 7 2" through a controller, and blocks until the shards have moved.
 func (s *shards) change(c shardcfg.Controller, kind, key, value string) error {
 	before := c.Query().Num
-	c.InitController() // it finishes what another one has begun, and that can be this very change
+	c.InitController() // finishes any interrupted change, which may be this same one
 	cfg := c.Query().Copy()
 	if err := s.plan(cfg, kind, key, value); err != nil {
 		if already := alreadyError(""); errors.As(err, &already) && cfg.Num > before {
@@ -246,7 +245,7 @@ func (s *shards) change(c shardcfg.Controller, kind, key, value string) error {
 	return nil
 }
 
-// plan changes a configuration.
+// plan applies a join, leave or move to cfg.
 func (s *shards) plan(cfg *shardcfg.ShardConfig, kind, key, value string) error {
 	name := key
 	if kind == "move" {
@@ -260,12 +259,12 @@ func (s *shards) plan(cfg *shardcfg.ShardConfig, kind, key, value string) error 
 	joined := cfg.Groups[gid] != nil
 	switch {
 	case kind == "join" && joined:
-		return alreadyError(fmt.Sprintf("group %d has joined already", group))
+		return alreadyError(fmt.Sprintf("group %d has already joined", group))
 	case kind == "join":
 		cfg.JoinBalance(map[tester.Tgid][]string{gid: s.servers(group)})
 		return nil
 	case !joined:
-		return alreadyError(fmt.Sprintf("group %d has not joined: first write join %[1]d", group))
+		return alreadyError(fmt.Sprintf("group %d has not joined: run join %[1]d first", group))
 	case kind == "leave" && len(cfg.Groups) == 1:
 		return errLast
 	case kind == "leave":
@@ -274,10 +273,10 @@ func (s *shards) plan(cfg *shardcfg.ShardConfig, kind, key, value string) error 
 	}
 	shard, err := strconv.Atoi(key)
 	if err != nil || shard < 0 || shard >= shardcfg.NShards {
-		return fmt.Errorf("there is no shard %s: they have the numbers 0 to %d", shorten(key), shardcfg.NShards-1)
+		return fmt.Errorf("there is no shard %s: shards are numbered 0 to %d", shorten(key), shardcfg.NShards-1)
 	}
 	if cfg.Shards[shard] == gid {
-		return alreadyError(fmt.Sprintf("group %d has shard %d already", group, shard))
+		return alreadyError(fmt.Sprintf("group %d already has shard %d", group, shard))
 	}
 	cfg.Shards[shard] = gid
 	cfg.Num++
@@ -289,7 +288,7 @@ func groupNames(n int) string {
 	case 1:
 		return "only group 1"
 	case 2:
-		return "the groups 1 and 2"
+		return "groups 1 and 2"
 	}
-	return fmt.Sprintf("the groups 1 to %d", n)
+	return fmt.Sprintf("groups 1 to %d", n)
 }

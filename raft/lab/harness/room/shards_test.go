@@ -51,7 +51,7 @@ func (c *cluster) shards() *Shards {
 func TestShardsOfLostGroupWait(t *testing.T) {
 	inShards(t, func(t *testing.T, c *cluster) {
 		if got := c.write(4, "a"); len(got) != 12 {
-			t.Fatalf("group 1 alone serves %v", got)
+			t.Fatalf("group 1 bareRaft serves %v", got)
 		}
 		if _, err := c.running(2).Ask("join", "2", ""); err != nil {
 			t.Fatal(err)
@@ -134,14 +134,14 @@ func TestStoreOfConfigurationsRestarts(t *testing.T) {
 func TestImpossibleChangesOfShards(t *testing.T) {
 	inShards(t, func(t *testing.T, c *cluster) {
 		for _, change := range []struct{ kind, key, value, want string }{
-			{"join", "3", "", "there is no group 3: this room has the groups 1 and 2"},
+			{"join", "3", "", "there is no group 3: this room has groups 1 and 2"},
 			{"join", "all", "", "there is no group all"},
-			{"join", "1", "", "group 1 has joined already"},
-			{"leave", "1", "", "no other group has joined"},
-			{"leave", "2", "", "group 2 has not joined: first write join 2"},
+			{"join", "1", "", "group 1 has already joined"},
+			{"leave", "1", "", "the last group cannot leave"},
+			{"leave", "2", "", "group 2 has not joined: run join 2 first"},
 			{"move", "7", "2", "group 2 has not joined"},
-			{"move", "12", "1", "there is no shard 12: they have the numbers 0 to 11"},
-			{"move", "7", "1", "group 1 has shard 7 already"},
+			{"move", "12", "1", "there is no shard 12: shards are numbered 0 to 11"},
+			{"move", "7", "1", "group 1 already has shard 7"},
 		} {
 			_, err := c.running(3).Ask(change.kind, change.key, change.value)
 			if err == nil || !strings.Contains(err.Error(), change.want) {

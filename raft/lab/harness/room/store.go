@@ -12,20 +12,21 @@ import (
 )
 
 const (
-	// storeSeat is the seat whose tab also runs the store of configurations.
+	// storeSeat is the seat that also runs the configuration store.
 	storeSeat = 0
-	// storePrefix begins the methods in calls of the store. Its type has the same name as the service of a group.
+	// storePrefix marks calls to the store, whose type has the same name as a group's server.
 	storePrefix = "store/"
-	// putMethod is how clients write to the store, as the course gives it since 2025.
+	// putMethod is the store's write RPC in the course's labs since 2025.
 	putMethod = "KVServer.Put"
 )
 
-// store is the store of configurations: a student's service with one server. In the course it never stops, so students
-// keep everything in memory. A tab can be closed. So what clients have put is saved, and put again after a restart.
+// store runs the student's single-server key/value service as the configuration store. The course never restarts that
+// server, so students keep its data in memory. A tab can be closed, so store persists every Put and replays them after
+// a restart.
 type store struct {
 	server *labrpc.Server
 	saved  *saved
-	// open is closed when the first configuration is there. Until then only this seat can call the store.
+	// open is closed once the first configuration is stored. Until then, only this seat can call the store.
 	open chan struct{}
 
 	mu     sync.Mutex
@@ -73,7 +74,7 @@ func (s *store) ready() bool {
 	}
 }
 
-// handle carries out a call. What a Put has changed is saved before it is answered.
+// handle serves a call. It persists a successful Put before replying.
 func (s *store) handle(method string, args []byte) ([]byte, error) {
 	reply, err := s.server.Handle(method, args)
 	var put rpc.PutArgs
@@ -84,7 +85,7 @@ func (s *store) handle(method string, args []byte) ([]byte, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.values[put.Key].Version <= put.Version { // a later Put may have been faster here
+	if s.values[put.Key].Version <= put.Version { // a later Put may already have been recorded
 		s.values[put.Key] = stored{put.Value, put.Version + 1}
 	}
 	all, err := json.Marshal(s.values)
@@ -92,8 +93,8 @@ func (s *store) handle(method string, args []byte) ([]byte, error) {
 	return reply, err
 }
 
-// later returns a configuration in the store that is later than the present one, or nil. A controller has planned it,
-// and moves shards. Services that keep their plans in another form have none here.
+// later returns a stored configuration that is newer than number, which means that shards are moving. It returns nil if
+// there is none, or if the student stores it in another format.
 func (s *store) later(number shardcfg.Tnum) *shardcfg.ShardConfig {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,15 +8,15 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// alone is a Raft without a database. The service above it only keeps commands.
-type alone struct {
+// bareRaft is a Raft without a student's service. Its state machine only records the commands.
+type bareRaft struct {
 	raftapi.Raft
 	form    tester.Form
-	service service
+	service stateMachine
 }
 
-func (s *Server) startAlone(ctx context.Context, form tester.Form) (program, error) {
-	a := &alone{form: form}
+func (s *Server) startBareRaft(ctx context.Context, form tester.Form) (program, error) {
+	a := &bareRaft{form: form}
 	if err := a.service.restore(s.persister.ReadSnapshot()); err != nil {
 		return nil, err
 	}
@@ -31,16 +31,16 @@ func (s *Server) startAlone(ctx context.Context, form tester.Form) (program, err
 	return a, nil
 }
 
-func (a *alone) services() []any { return []any{a.Raft} }
-func (a *alone) raft() any       { return tester.Inner(a.Raft) }
+func (a *bareRaft) services() []any { return []any{a.Raft} }
+func (a *bareRaft) raft() any       { return tester.Inner(a.Raft) }
 
-func (a *alone) describe(d *Digest) {
+func (a *bareRaft) describe(d *Digest) {
 	state, problem := a.service.shown()
 	d.Index, d.Hash, d.Recent, d.Problem, d.Snapshots = state.Index, state.Hash, state.Recent, problem, a.form.Snapshots
 }
 
-// applyAll is the service's goroutine. It receives from applyCh.
-func (a *alone) applyAll(ctx context.Context, applyCh chan raftapi.ApplyMsg, made chan struct{}) {
+// applyAll applies the messages from applyCh until ctx is done.
+func (a *bareRaft) applyAll(ctx context.Context, applyCh chan raftapi.ApplyMsg, made chan struct{}) {
 	for {
 		var m raftapi.ApplyMsg
 		select {
@@ -59,8 +59,8 @@ func (a *alone) applyAll(ctx context.Context, applyCh chan raftapi.ApplyMsg, mad
 	}
 }
 
-// takeSnapshot gives the Raft a snapshot of the service, unless the last one is as new.
-func (a *alone) takeSnapshot(last []byte) (int, error) {
+// takeSnapshot passes a snapshot of the state machine to the Raft, unless last is already up to date.
+func (a *bareRaft) takeSnapshot(last []byte) (int, error) {
 	if !a.form.Snapshots {
 		return 0, ErrNoSnapshots
 	}
