@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Cuts are the links that people have cut, for the whole room. The Cuts with the highest version
-// count. Tabs send them with their digests, which no cut stops, so people can mend every cut.
+// Cuts is the set of links that users have cut in a room. The highest version wins. Cuts travel in digests, which
+// ignore cuts, so every partition can be healed.
 type Cuts struct {
 	Version uint64   `json:"version"`
 	Links   [][2]int `json:"links"` // the lower seat first
@@ -17,8 +17,8 @@ func link(a, b int) [2]int { return [2]int{min(a, b), max(a, b)} }
 
 func (c Cuts) has(a, b int) bool { return slices.Contains(c.Links, link(a, b)) }
 
-// with returns the cuts after a change of one link. The version has a random part, which decides
-// between two changes at the same time.
+// with returns the cuts after one link is cut or restored. The version grows by a random amount, which breaks ties
+// between concurrent changes.
 func (c Cuts) with(a, b int, on bool) Cuts {
 	links := slices.DeleteFunc(slices.Clone(c.Links), func(l [2]int) bool { return l == link(a, b) })
 	if on {
@@ -27,7 +27,7 @@ func (c Cuts) with(a, b int, on bool) Cuts {
 	return Cuts{c.Version + 1 + rand.Uint64N(1000), links}
 }
 
-// sound reports whether all links belong to a room with this number of seats.
-func (c Cuts) sound(seats int) bool {
+// valid reports whether every link is between two seats of a room of this size.
+func (c Cuts) valid(seats int) bool {
 	return !slices.ContainsFunc(c.Links, func(l [2]int) bool { return l[0] < 0 || l[0] >= l[1] || l[1] >= seats })
 }

@@ -1,19 +1,15 @@
 //go:build !js
 
-// Command labroom runs a student's Raft as one server of a cluster of tabs. The student's program
-// runs in the page's sandbox (package raft/lab/harness/room). This program runs in a Worker of the page. It
-// carries the student's calls to the other tabs, and stores what the student's Raft saves.
+// Command labroom connects one server of a student's Raft to the other servers of a lab room, and stores its persistent
+// state. It runs in a Worker. The student's program runs separately, in the page's sandbox (raft/lab/harness/room).
 //
-//	Room    the room as this tab knows it
-//	share   hands on the student's program from tab to tab
-//	Cuts    the links that people have cut
-//	saved   what the student's Raft has saved
+// A room has one seat for each server. A seat's id is derived from the room and the seat's number, so the mesh detects
+// two browsers that take the same seat. A page can run extra seats besides its own, each with its own instance of this
+// program, and hands one over when a new tab asks for it (see package disk).
 //
-// These parts also run natively, where they are tested. Files ending in _js.go use the browser.
-//
-// A room has some seats, one for each tab. A seat is a server in the browser's storage (package
-// disk), as in an ordinary room. Its id is made from the room and the number of the seat. So if
-// tabs of two browsers take the same seat, they find out (package mesh).
+// Read room.go (message routing), cuts.go (partitions), share.go (distribution of the program), saved.go (persistence)
+// and view.go (the state for the page). These are tested natively. The _js.go files connect them to the browser,
+// starting with main_js.go.
 package main
 
 func main() {

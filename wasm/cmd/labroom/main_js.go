@@ -30,19 +30,19 @@ func main() {
 		panic(err) // our own page wrote it
 	}
 	t.failed = t.open()
-	host.Call("up", browser.Func(t.hear))
-	// Each tab reads what all others tell, so in a large room they tell it less often.
-	for ; ; time.Sleep(tellEvery * time.Duration(max(1, len(t.ids)/defaultSeats))) {
+	host.Call("up", browser.Func(t.handlePage))
+	// Every server decodes every other's digests, so larger rooms send them less often.
+	for ; ; time.Sleep(digestInterval * time.Duration(max(1, len(t.ids)/defaultSeats))) {
 		if t.room != nil {
-			t.room.Tell()
+			t.room.SendDigest()
 		}
 		if !t.page.Extra || t.failed != nil {
-			t.tell("state", t.state())
+			t.notify("state", t.state())
 		}
 	}
 }
 
-// tab is a room's tab.
+// tab connects one seat to the page, the mesh and the student's program.
 type tab struct {
 	host js.Value
 	page struct {
@@ -53,23 +53,23 @@ type tab struct {
 		Seat  int
 		Extra bool
 	}
-	failed error // why this tab is not in the room
+	failed error // why the room could not be joined
 
 	link, name string
-	ids        []raft.ID // of the servers, by seat
+	ids        []raft.ID // the servers' ids, by seat
 	seat       int
 	saved      *saved
 	mesh       *mesh.Mesh
 	room       *Room // nil if it could not be opened
 
-	port js.Value // of the student's program, undefined if none runs
+	port js.Value // connected to the student's program, or undefined if none is running
 	off  func()
 }
 
-// tell sends a message to the page.
-func (t *tab) tell(words ...any) { t.host.Call("tell", words) }
+// notify sends a message to the page.
+func (t *tab) notify(words ...any) { t.host.Call("tell", words) }
 
-// open enters the room, and takes a free seat.
+// open joins the room and takes a seat.
 func (t *tab) open() error {
 	r, seats, err := chooseRoom(t.page.Fragment)
 	if err != nil {
@@ -96,8 +96,8 @@ func (t *tab) open() error {
 		d.Close()
 		return err
 	}
-	d.OnLost(func(err error) { t.tell("broken", err.Error()) })
-	t.tell("remember", memory, t.ids[t.seat].String())
+	d.OnLost(func(err error) { t.notify("broken", err.Error()) })
+	t.notify("remember", memory, t.ids[t.seat].String())
 	t.mesh = mesh.Open(mesh.Config{
 		Self: mesh.Peer{ID: t.ids[t.seat], Incarnation: mesh.NewIncarnation(rand.Uint64()), Kind: signaling.KindTab},
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), 0)),
@@ -109,11 +109,11 @@ func (t *tab) open() error {
 	t.room = NewRoom(t.roomConfig())
 	if t.page.Extra {
 		d.OnRequest(own, sync.OnceFunc(func() {
-			t.hangUp()
+			t.disconnect()
 			t.mesh.Close()
 			t.saved.close()
 			d.Released(own)
-			t.tell("again")
+			t.notify("again")
 		}))
 	}
 	go t.mesh.Run(func(e mesh.Event) {
@@ -123,8 +123,8 @@ func (t *tab) open() error {
 		case mesh.Frame:
 			t.room.Receive(seat, e.Frame)
 		case mesh.Duplicate: // a tab of another browser took the seat at the same time
-			t.tell("remember", memory, "")
-			t.tell("again")
+			t.notify("remember", memory, "")
+			t.notify("again")
 		}
 	})
 	return nil
@@ -138,18 +138,18 @@ func (t *tab) roomConfig() Config {
 		Deliver: func(seat int, frame []byte) { t.post("frame", seat, browser.Array(frame)) },
 		Down:    func(seat int) { t.post("down", seat) },
 		Run: func(program uint64, packed []byte) {
-			// The page may be busy. Until it ends the old program, the other tabs would take that
-			// program's calls for calls of the new one.
-			t.hangUp()
-			t.tell("run", program, browser.Array(packed))
+			// Disconnect the old program at once. Until a busy page stops it, its calls would be labeled as the new
+			// program's.
+			t.disconnect()
+			t.notify("run", program, browser.Array(packed))
 		},
 		Seen: func(from, to int, f room.Frame, lost bool) {
-			t.tell("seen", from, to, f.Method, f.Kind != room.Request, f.Term, f.Entries, lost)
+			t.notify("seen", from, to, f.Method, f.Kind != room.Request, f.Term, f.Entries, lost)
 		},
 	}
 }
 
-// Seats of a room.
+// Limits on the number of seats.
 const (
 	minSeats     = 1
 	maxSeats     = 9
@@ -158,7 +158,7 @@ const (
 
 var errSeats = fmt.Errorf("a room has %d to %d servers: use n=3 in its address, for example", minSeats, maxSeats)
 
-// chooseRoom returns the room of an address. #new and #new&n=5 make a new room.
+// chooseRoom returns the room that an address names. #new and #new&n=5 create a room.
 func chooseRoom(hash string) (room client.Room, seats int, err error) {
 	link := input.FindLink(hash, "n")
 	seats = defaultSeats
@@ -174,8 +174,8 @@ func chooseRoom(hash string) (room client.Room, seats int, err error) {
 	return room, seats, err
 }
 
-// hear takes a message of the page.
-func (t *tab) hear(message js.Value) {
+// handlePage handles a message from the page.
+func (t *tab) handlePage(message js.Value) {
 	if t.room == nil {
 		return
 	}
@@ -184,21 +184,21 @@ func (t *tab) hear(message js.Value) {
 		t.mesh.Retry()
 	case "offer":
 		if err := t.room.Offer(uint64(message.Index(1).Float()), browser.Bytes(message.Index(2), math.MaxInt)); err != nil {
-			t.tell("refused", err.Error())
+			t.notify("refused", err.Error())
 		}
 	case "cut":
 		t.room.Cut(message.Index(1).Int(), message.Index(2).Int(), message.Index(3).Bool())
 	case "begin":
 		t.serve(uint64(message.Index(1).Float()), message.Index(2))
 	case "end":
-		t.hangUp()
-		t.room.Raft("", message.Index(1).String())
+		t.disconnect()
+		t.room.SetStatus("", message.Index(1).String())
 	default: // start or snapshot
 		t.post(word, message.Index(1), message.Index(2))
 	}
 }
 
-// state returns a View, with some facts about this tab, as JSON.
+// state returns the room's View and this tab's connection status, as JSON.
 func (t *tab) state() string {
 	out := struct {
 		View

@@ -6,14 +6,14 @@ import (
 	"tabraft/raft/lab/harness/room"
 )
 
-// A message between tabs:
+// A message is sent between the servers of a room:
 //
 //	kind u8 | program u64 | offset u32 | body
 //
 // Integers are big-endian. Fields that a kind does not use are 0.
 type message struct {
 	kind    byte
-	program uint64 // its number
+	program uint64 // the number of the student's program
 	offset  int
 	body    []byte
 }

@@ -13,10 +13,9 @@ import (
 // presentWait is how long present waits for signaling.
 const presentWait = 3 * time.Second
 
-// present asks signaling who is in a room, without taking a seat. It returns nil if signaling does
-// not answer.
+// present asks the signaling server who is in a room, without taking a seat. It returns nil if there is no reply.
 func present(signal string, room client.Room) []signaling.Peer {
-	l := make(look, 1)
+	l := make(peerList, 1)
 	c := client.Start(client.Config{
 		URL: signal, Room: room, Handler: l,
 		Peer: signaling.Peer{ID: raft.ID(rand.Uint64() | 1<<63).String(),
@@ -31,22 +30,22 @@ func present(signal string, room client.Room) []signaling.Peer {
 	}
 }
 
-// look is a client.Handler that takes the first list of peers.
-type look chan []signaling.Peer
+// peerList is a client.Handler that receives the first list of peers.
+type peerList chan []signaling.Peer
 
-func (l look) Welcome(peers []signaling.Peer) {
+func (l peerList) Welcome(peers []signaling.Peer) {
 	select {
 	case l <- peers:
 	default:
 	}
 }
 
-func (l look) Connection(connected bool, _ error) {
+func (l peerList) Connection(connected bool, _ error) {
 	if !connected {
 		l.Welcome(nil)
 	}
 }
 
-func (l look) Joined(signaling.Peer)         {}
-func (l look) Left(signaling.Peer)           {}
-func (l look) Signal(signaling.Peer, []byte) {}
+func (l peerList) Joined(signaling.Peer)         {}
+func (l peerList) Left(signaling.Peer)           {}
+func (l peerList) Signal(signaling.Peer, []byte) {}

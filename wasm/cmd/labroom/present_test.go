@@ -23,7 +23,7 @@ func TestPresent(t *testing.T) {
 	defer web.Close()
 	defer server.Shutdown(context.Background())
 	address, room := strings.Replace(web.URL, "http", "ws", 1)+signaling.Path, client.RandomRoom()
-	joined := make(look, 1)
+	joined := make(peerList, 1)
 	other := client.Start(client.Config{URL: address, Room: room, Handler: joined,
 		Peer: signaling.Peer{ID: "000000000000000a", Incarnation: mesh.NewIncarnation(1), Kind: signaling.KindTab}})
 	defer other.Close()

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// tellEvery is the time between two digests of a tab.
-	tellEvery = 150 * time.Millisecond
+	// digestInterval is the time between two digests of a server.
+	digestInterval = 150 * time.Millisecond
 	// maxDigest is the longest digest, in bytes.
 	maxDigest = 64 << 10
 )
 
-// Config connects a Room with its tab. Any goroutine may call the functions, which must not wait.
+// Config connects a Room to its environment. The functions are called from any goroutine and must not block.
 type Config struct {
 	// Seats is the number of seats. Me is the seat of this tab, from 0.
 	Seats, Me int
@@ -25,26 +25,25 @@ type Config struct {
 	// Send sends a message of at most MaxMessage bytes to the tab on a seat. It returns false if it
 	// dropped the message.
 	Send func(seat int, message []byte) bool
-	// Deliver gives the server in this tab a frame of package room. Down tells it that a seat
-	// cannot be reached any more.
+	// Deliver passes a frame of package room to the local server. Down reports that a seat has become unreachable.
 	Deliver func(seat int, frame []byte)
 	Down    func(seat int)
 	// Run replaces the program of the server in this tab.
 	Run func(program uint64, packed []byte)
-	// Seen is called for each frame of the server in this tab, for pictures.
+	// Seen is called for each frame that the local server sends or receives, for display.
 	Seen func(from, to int, f room.Frame, lost bool)
 }
 
-// A Digest is what a tab tells the others about itself.
+// A Digest is the status that each seat periodically sends to the others.
 type Digest struct {
 	Program Program `json:"program"`
 	Cuts    Cuts    `json:"cuts"`
-	// Raft is the state of its server, nil if the server does not run. Trouble is the reason then.
+	// Raft is the server's state. If the server is not running, Raft is nil and Trouble gives the reason.
 	Raft    *room.Digest `json:"raft"`
 	Trouble string       `json:"trouble"`
 }
 
-// A Room is the lab room, as the tab on one of its seats knows it. Its methods do not wait.
+// A Room is one seat's view of a lab room. Its methods do not block.
 type Room struct {
 	cfg Config
 
@@ -57,8 +56,8 @@ type Room struct {
 // NewRoom returns a Room without connections.
 func NewRoom(cfg Config) *Room { return &Room{cfg: cfg, seats: make([]Seat, cfg.Seats)} }
 
-// Tell sends this tab's digest to the others. It is to be called every tellEvery.
-func (r *Room) Tell() {
+// SendDigest sends this seat's digest to the others. Call it every digestInterval.
+func (r *Room) SendDigest() {
 	r.mu.Lock()
 	text, err := json.Marshal(r.own)
 	r.mu.Unlock()
@@ -72,7 +71,7 @@ func (r *Room) Tell() {
 
 func (r *Room) send(seat int, m message) bool { return r.cfg.Send(seat, m.appendTo(nil)) }
 
-// Connect notes whether the tab on a seat is connected.
+// Connect records whether a seat is connected.
 func (r *Room) Connect(seat int, up bool) {
 	if !r.isOther(seat) {
 		return
@@ -87,14 +86,13 @@ func (r *Room) Connect(seat int, up bool) {
 
 func (r *Room) isOther(seat int) bool { return seat >= 0 && seat < r.cfg.Seats && seat != r.cfg.Me }
 
-// Raft takes the state of the server in this tab: a room.Digest as JSON or, if the server does not
-// run, the reason.
-func (r *Room) Raft(digest, trouble string) {
+// SetStatus records the local server's state: a room.Digest as JSON or, if it is not running, the reason.
+func (r *Room) SetStatus(digest, trouble string) {
 	var d *room.Digest
 	if digest != "" {
 		d = &room.Digest{}
 		if len(digest) > maxDigest || json.Unmarshal([]byte(digest), d) != nil {
-			return // a stranger's program may send anything
+			return // the student's program is untrusted
 		}
 	}
 	r.mu.Lock()
@@ -102,7 +100,7 @@ func (r *Room) Raft(digest, trouble string) {
 	r.own.Raft, r.own.Trouble = d, trouble
 }
 
-// Forward takes a frame that the server in this tab sends.
+// Forward sends a frame from the local server to another seat.
 func (r *Room) Forward(to int, frame []byte) {
 	f, err := room.Decode(frame)
 	if err != nil || !r.isOther(to) {
@@ -125,7 +123,7 @@ func refusal(f room.Frame) []byte {
 	return b
 }
 
-// Receive takes a message from a seat. It ignores messages that it cannot read.
+// Receive handles a message from a seat. It ignores malformed messages.
 func (r *Room) Receive(from int, b []byte) {
 	if !r.isOther(from) {
 		return
@@ -162,14 +160,15 @@ func (r *Room) reply(to int, answer func() message) {
 	}
 }
 
-// receiveFrame takes a frame for the server in this tab. It refuses frames of other programs.
+// receiveFrame delivers a frame to the local server. It refuses frames from another version of the program.
 func (r *Room) receiveFrame(from int, number uint64, frame []byte) {
 	f, err := room.Decode(frame)
 	if err != nil {
 		return
 	}
 	r.mu.Lock()
-	open := number == r.share.Number && !r.own.Cuts.has(r.cfg.Me, from) && (r.own.Raft != nil || f.Kind != room.Request)
+	open := number == r.share.Number && !r.own.Cuts.has(r.cfg.Me, from) &&
+		(r.own.Raft != nil || f.Kind != room.Request)
 	r.mu.Unlock()
 	if open {
 		r.cfg.Seen(from, r.cfg.Me, f, false)
@@ -199,10 +198,10 @@ func (r *Room) receivePiece(from int, m message) {
 	}
 }
 
-// Offer gives the room a program. All tabs run the program with the highest number.
+// Offer proposes a program. Every server runs the program with the highest number.
 func (r *Room) Offer(number uint64, packed []byte) error {
 	if len(packed) == 0 || len(packed) > MaxProgram {
-		return fmt.Errorf("a program of %d bytes; a room takes up to %d MiB", len(packed), MaxProgram>>20)
+		return fmt.Errorf("the program has %d bytes, but the limit is %d MiB", len(packed), MaxProgram>>20)
 	}
 	r.run(number, packed)
 	return nil
@@ -222,21 +221,20 @@ func (r *Room) run(number uint64, packed []byte) {
 	}
 }
 
-// Cut cuts the link between two seats, or mends it.
+// Cut cuts or restores the link between two seats.
 func (r *Room) Cut(a, b int, on bool) {
 	r.mu.Lock()
 	cuts := r.own.Cuts.with(a, b, on)
 	r.mu.Unlock()
 	r.learnCuts(cuts)
-	r.Tell()
+	r.SendDigest()
 }
 
-// learnCuts takes cuts over if they are newer. It tells the server in this tab which seats it
-// cannot reach any more.
+// learnCuts adopts newer cuts, and tells the local server which seats have become unreachable.
 func (r *Room) learnCuts(now Cuts) {
 	r.mu.Lock()
 	old := r.own.Cuts
-	holds := now.Version > old.Version && now.sound(r.cfg.Seats)
+	holds := now.Version > old.Version && now.valid(r.cfg.Seats)
 	if holds {
 		r.own.Cuts = now
 	}

@@ -90,11 +90,11 @@ func openTabs(t *testing.T, seats, loses int) []*openTab {
 
 // live lets time pass, while the tabs send their digests.
 func live(d time.Duration, tabs ...*openTab) {
-	for ; d > 0; d -= tellEvery {
+	for ; d > 0; d -= digestInterval {
 		for _, this := range tabs {
-			this.Tell()
+			this.SendDigest()
 		}
-		time.Sleep(tellEvery)
+		time.Sleep(digestInterval)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestProgramThatNobodyHasAnyMore(t *testing.T) {
 		tabs := openTabs(t, 3, 0)
 		must.Succeed(t, tabs[0].Offer(5, []byte("old")))
 		must.Succeed(t, tabs[1].Offer(6, make([]byte, MaxProgram)))
-		tabs[1].Tell()
+		tabs[1].SendDigest()
 		time.Sleep(20 * time.Millisecond)
 		if arrived := tabs[2].View().Arrived; arrived == 0 || arrived == 1 {
 			t.Fatalf("%v of the new program has arrived", arrived)
@@ -171,7 +171,7 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 		live(time.Second, tabs...)
 		ask("refused") // no server runs there
 		for _, this := range tabs {
-			this.Raft(`{"term": 1}`, "")
+			this.SetStatus(`{"term": 1}`, "")
 		}
 		ask("arrived")
 

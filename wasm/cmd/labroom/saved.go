@@ -10,9 +10,9 @@ import (
 // maxSaved is how many bytes a Raft may save.
 const maxSaved = 64 << 20
 
-// saved is the saved state of the server in this tab. The store has one record, which each save
-// replaces: a message whose body is the state and, from its offset on, the snapshot. A Raft gets
-// only what the same program has saved, since another program may write its state in another way.
+// saved is the local server's persistent state. The store holds one record, which each save replaces: a message whose
+// body is Raft's state followed, at offset, by the snapshot. A new program starts empty, because it may encode its
+// state differently.
 type saved struct {
 	mu     sync.Mutex
 	store  wal.Store
@@ -35,7 +35,7 @@ func (s *saved) close() {
 	s.store.Close()
 }
 
-// load returns what a program saved last.
+// load returns the state that a program saved last.
 func (s *saved) load(program uint64) (state, snapshot []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,10 +46,10 @@ func (s *saved) load(program uint64) (state, snapshot []byte) {
 	return m.body[:m.offset], m.body[m.offset:]
 }
 
-// save returns when state and snapshot are durable. One of them is nil if it could not be read.
+// save returns once state and snapshot are durable. A nil argument means that the program sent an invalid value.
 func (s *saved) save(program uint64, state, snapshot []byte) error {
 	if state == nil || snapshot == nil || len(state)+len(snapshot) > maxSaved {
-		return fmt.Errorf("it is no state and snapshot of up to %d MiB", maxSaved>>20)
+		return fmt.Errorf("state and snapshot must be bytes, at most %d MiB in total", maxSaved>>20)
 	}
 	m := message{program: program, offset: len(state), body: state}
 	record := m.appendTo(make([]byte, wal.RecordHeader, wal.RecordHeader+messageHeader+len(state)+len(snapshot)))

@@ -14,17 +14,17 @@ import (
 	"tabraft/wasm/internal/disk"
 )
 
-// handOver is how long a tab waits for a free seat, since another tab may be closing.
-const handOver = time.Second
+// seatWait is how long to wait for a seat, because the tab that holds it may be closing.
+const seatWait = time.Second
 
 var errFull = errors.New("every server of this room already has a tab: close one of them, or create a new room")
 
-// takeSeat takes a free seat among ids: own, which the tab had before a reload, or one that a tab
-// of this browser had, or any. present returns who is in the room, from all browsers.
+// takeSeat takes one of the seats ids. It prefers own, then a seat whose data is in this browser, including another
+// page's extra, and then any free one. present lists the room's members in all browsers.
 func takeSeat(
 	d *disk.Disk, room string, ids []raft.ID, own raft.ID, present func() []signaling.Peer,
 ) (seat int, s *saved, err error) {
-	for end := time.Now().Add(handOver); ; time.Sleep(handOver / 10) {
+	for end := time.Now().Add(seatWait); ; time.Sleep(seatWait / 10) {
 		there := sync.OnceValue(present)
 		known, err := d.InRoom(room)
 		if err != nil {
@@ -59,7 +59,7 @@ func takeSeat(
 
 // takeExtra takes one particular seat for a page that runs it in addition to its own.
 func takeExtra(d *disk.Disk, room string, id raft.ID) (*saved, error) {
-	for end := time.Now().Add(handOver); time.Now().Before(end); time.Sleep(handOver / 10) {
+	for end := time.Now().Add(seatWait); time.Now().Before(end); time.Sleep(seatWait / 10) {
 		server, err := d.Unused(room, id)
 		if err != nil && !errors.Is(err, disk.ErrTaken) {
 			return nil, err
@@ -72,8 +72,7 @@ func takeExtra(d *disk.Disk, room string, id raft.ID) (*saved, error) {
 	return nil, disk.ErrTaken
 }
 
-// openSeat takes the server of a seat, and returns its saved state. It returns nil if another tab
-// has the server.
+// openSeat locks a seat's storage and loads it. It returns nil if another tab holds the seat.
 func openSeat(d *disk.Disk, room string, server disk.Server) (*saved, error) {
 	store, err := d.Take(room, server)
 	if errors.Is(err, disk.ErrTaken) {
@@ -90,8 +89,7 @@ func openSeat(d *disk.Disk, room string, server disk.Server) (*saved, error) {
 	return s, nil
 }
 
-// seatIDs returns the ids of a room's servers, by seat. They are the same in every browser. So if
-// two tabs take the same seat, they find out: see package mesh.
+// seatIDs returns the ids of a room's servers, by seat. They are the same in every browser.
 func seatIDs(token string, seats int) []raft.ID {
 	ids := make([]raft.ID, seats)
 	for seat := range ids {

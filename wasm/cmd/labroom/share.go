@@ -5,13 +5,12 @@ import "time"
 const (
 	// MaxProgram is how many bytes a packed program may have.
 	MaxProgram = 16 << 20
-	// pieceSize is how many bytes of a program one message has. Larger messages would delay a
-	// Raft's calls.
+	// pieceSize is the size of one chunk of a program. Larger chunks would delay Raft's messages.
 	pieceSize = 64 << 10
-	// askAgain is how long a tab waits for a piece before it asks again. It asks only while another
-	// tab has the program. If it has not asked for forgetAfter, no tab has the program any more.
-	askAgain    = time.Second
-	forgetAfter = 3 * askAgain
+	// retryAfter is how long to wait for a chunk before requesting it again. Requests are made only while some seat
+	// advertises the program, so a transfer without a request for forgetAfter is abandoned.
+	retryAfter  = time.Second
+	forgetAfter = 3 * retryAfter
 )
 
 // A Program identifies a student's program. A room runs the one with the highest number.
@@ -20,25 +19,25 @@ type Program struct {
 	Size   int    `json:"size"` // packed, in bytes
 }
 
-// share copies the room's program from tab to tab. A tab that learns of a newer program asks for
-// it, piece after piece.
+// share distributes the room's program. A seat that learns of a newer program downloads it chunk by chunk.
 type share struct {
 	Program
 	packed []byte
 
-	coming Program // zero if no program is coming
-	came   []byte
-	asked  time.Time
+	incoming Program // the program being downloaded, or zero
+	received []byte
+	asked    time.Time
 }
 
-// want returns the message that asks for a program, or an empty one if the program is not newer.
+// want returns a request for program p, or an empty message if p is not needed or was just requested.
 func (s *share) want(p Program) (m message) {
-	if p.Number <= s.Number || p.Number < s.coming.Number && time.Since(s.asked) < forgetAfter || p.Size < 1 || p.Size > MaxProgram {
+	if p.Number <= s.Number || p.Number < s.incoming.Number && time.Since(s.asked) < forgetAfter ||
+		p.Size < 1 || p.Size > MaxProgram {
 		return m
 	}
-	if p != s.coming {
-		s.coming, s.came = p, nil
-	} else if time.Since(s.asked) < askAgain {
+	if p != s.incoming {
+		s.incoming, s.received = p, nil
+	} else if time.Since(s.asked) < retryAfter {
 		return m
 	}
 	return s.ask()
@@ -46,7 +45,7 @@ func (s *share) want(p Program) (m message) {
 
 func (s *share) ask() message {
 	s.asked = time.Now()
-	return message{kind: msgWant, program: s.coming.Number, offset: len(s.came)}
+	return message{kind: msgWant, program: s.incoming.Number, offset: len(s.received)}
 }
 
 // piece returns the answer to a msgWant, or an empty message.
@@ -57,18 +56,18 @@ func (s *share) piece(want message) (m message) {
 	return m
 }
 
-// take takes a piece. It returns the message that asks for the next piece or, after the last one,
-// the whole packed program.
+// take stores a chunk. It returns the request for the next one or, after the last, the whole packed program.
 func (s *share) take(m message) (next message, packed []byte) {
-	if m.program != s.coming.Number || m.offset != len(s.came) || len(m.body) == 0 || len(s.came)+len(m.body) > s.coming.Size {
+	if m.program != s.incoming.Number || m.offset != len(s.received) || len(m.body) == 0 ||
+		len(s.received)+len(m.body) > s.incoming.Size {
 		return next, nil
 	}
-	s.came = append(s.came, m.body...)
-	if len(s.came) < s.coming.Size {
+	s.received = append(s.received, m.body...)
+	if len(s.received) < s.incoming.Size {
 		return s.ask(), nil
 	}
-	return next, s.came
+	return next, s.received
 }
 
-// arrived returns how much of a coming program has arrived, from 0 to 1.
-func (s *share) arrived() float64 { return float64(len(s.came)) / float64(max(s.coming.Size, 1)) }
+// arrived returns the progress of the download, from 0 to 1.
+func (s *share) arrived() float64 { return float64(len(s.received)) / float64(max(s.incoming.Size, 1)) }

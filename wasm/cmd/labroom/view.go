@@ -8,23 +8,22 @@ import (
 	"tabraft/raft/lab/harness/room"
 )
 
-// A View is the room, as one tab knows it.
+// A View is the state of the room as one seat sees it.
 type View struct {
 	Me    int    `json:"me"`
 	Seats []Seat `json:"seats"`
-	// Arrived is how much of a coming program has arrived, from 0 to 1.
+	// Arrived is the progress of a program's download, from 0 to 1.
 	Arrived float64 `json:"arrived"`
 	// Cuts are the links that are cut.
 	Cuts [][2]int `json:"cuts"`
-	// Problem describes an error that no correct Raft makes: servers that applied different
-	// commands, or two leaders in one term.
+	// Problem describes a safety violation: servers that applied different commands, or two leaders in one term.
 	Problem string `json:"problem"`
 }
 
-// A Seat is one tab, as another one knows it.
+// A Seat is the last known state of one server.
 type Seat struct {
 	Up    bool  `json:"up"`    // it is connected
-	AgeMs int64 `json:"ageMs"` // since the digest came; 0 for this tab
+	AgeMs int64 `json:"ageMs"` // the age of Digest; 0 for the local seat
 	// Digest is its last digest, nil if none has come.
 	Digest *Digest `json:"digest"`
 	heard  time.Time
@@ -48,7 +47,7 @@ func (r *Room) View() View {
 	return v
 }
 
-// disagreement returns the Problem of a View, or an empty text.
+// disagreement returns the Problem of a View, or "".
 func disagreement(all []Seat) string {
 	for n, seat := range all {
 		if seat.Digest == nil || seat.Digest.Raft == nil {
