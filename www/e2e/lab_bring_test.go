@@ -19,7 +19,7 @@ func TestHabitsInTheLab(t *testing.T) {
 	var dialog bool
 	tb.eval(`document.querySelector("code-editor").dispatchEvent(new KeyboardEvent("keydown",
 		{ key: "s", ctrlKey: true, bubbles: true, cancelable: true }))`, &dialog)
-	waitText(t, tb, ".notice-line", "Saved already", loadTimeout)
+	waitText(t, tb, ".notice-line", "saved in this browser", loadTimeout)
 	if dialog {
 		t.Error("Ctrl-S also opens the browser's dialog")
 	}
@@ -55,8 +55,8 @@ func TestHabitsInTheLab(t *testing.T) {
 		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
 	})()`, course), nil)
 	waitText(t, tb, ".notice-line", "raft.go is a whole Raft", loadTimeout)
-	tb.labPress(".notice-line", "Take it in their place")
-	waitText(t, tb, ".notice-line", "This is raft.go. What you had is under File, Earlier versions.", loadTimeout)
+	tb.labPress(".notice-line", "Replace the other files")
+	waitText(t, tb, ".notice-line", "This is raft.go. Your previous work is under File, Earlier versions.", loadTimeout)
 	if tb.eval(build, &problems); problems != "" {
 		t.Errorf("the course's raft.go has the problems %s", problems)
 	}

@@ -87,7 +87,7 @@ func TestLabInTwoTabs(t *testing.T) {
 
 	two.writeWord("third")
 	one.writeWord("fourth")
-	waitText(t, one, ".notice-line", "What it had is under File, Earlier versions", loadTimeout)
+	waitText(t, one, ".notice-line", "Its text is under File, Earlier versions", loadTimeout)
 	waitText(t, one, "select[aria-label=File]", "from another tab", loadTimeout)
 
 	// A tab whose files another one has replaced says so, and has what was there before.
@@ -161,4 +161,28 @@ func TestLabInTwoTabs(t *testing.T) {
 			t.Errorf("a test was %q (%v)", verdict, err)
 		}
 	})
+}
+
+// Older versions of the page kept one service at a time, and moved the other one into the File menu. Opening that part
+// brings the student's files back.
+func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb.writeWord("current")
+	tb.eval(`new Promise((resolve) => {
+		const opening = indexedDB.open("tabraft-work", 1);
+		opening.onsuccess = () => {
+			const archive = "-- raft.go --\npackage raft\n-- kvraft/client.go --\npackage kvraft // solved\n";
+			const transaction = opening.result.transaction("work", "readwrite");
+			transaction.objectStore("work").put({ at: 1, why: "before shards, with 5 gaps", archive }, ["version", 1]);
+			transaction.oncomplete = () => resolve(opening.result.close());
+		};
+	})`, nil)
+	tb.reload()
+	tb.waitLab()
+	tb.labPress(".chapters", "Database")
+	tb.waitWord("solved")
+	tb.waitWord("current")
+	waitText(t, tb, "select[aria-label=File]", "before shards, with 5 gaps", loadTimeout)
 }

@@ -222,7 +222,7 @@ func bringCheckout(t *testing.T, tb *tab) {
 		data.items.add(new File([Uint8Array.from(atob(%q), (c) => c.charCodeAt(0))], "homework.zip"));
 		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
 	})()`, base64.StdEncoding.EncodeToString(packed.Bytes())), nil)
-	waitText(t, tb, ".notice-line", "This is homework.zip. What you had is under File, Earlier versions.", loadTimeout)
+	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File, Earlier versions.", loadTimeout)
 	var found string
 	tb.eval(`lab.build().then((problems) => lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found)
 	if found != "old.go persister.go raft.go: " {

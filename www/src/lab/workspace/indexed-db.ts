@@ -1,10 +1,10 @@
-// An IndexedDB database with one store, version 1. If what is stored changes, the version changes,
-// and #open moves the old data. An older page then leaves the new data as it is.
+// An IndexedDB database with one object store. A change of the stored format needs a new version and a migration in
+// #open. An older page then refuses to touch the data.
 
-/** Is thrown if a newer version of the page has stored the data. */
+/** Thrown if a newer version of the page has stored the data. */
 export class NewerData extends Error {
   override message =
-    "a newer tabraft has stored this data. Use a newer tabraft: reload the page. If that does not help, ask the people who serve it to update it";
+    "a newer tabraft has stored this data. Use a newer tabraft: reload the page. If that does not help, ask the site's owner to update it";
 }
 
 export class Database {
@@ -39,7 +39,7 @@ export class Database {
       request.onerror = () => reject(request.error?.name === "VersionError" ? new NewerData() : request.error);
       request.onblocked = () => reject(new Error("another tab holds an older version of the storage open"));
       request.onsuccess = () => {
-        // Somebody deletes the database, or a newer page opens it. Neither must wait for this connection.
+        // Close the connection so that it does not block a deletion or a newer page's upgrade.
         request.result.onversionchange = () => request.result.close();
         resolve(request.result);
       };

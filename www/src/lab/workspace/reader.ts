@@ -1,26 +1,26 @@
-// Reads what people bring to the page: files that it has saved, links, and the Rafts of a course. The
-// program, wasm/cmd/labfiles, reads them as `tabraft lab run` does.
+// Reads imported work: saved files, links, and checkouts of a course. It runs wasm/cmd/labfiles, which shares its code
+// with `tabraft lab run`.
 
 import { loadProgram, loadScript } from "../../client/program";
 import type { SourceFile } from "../editor/source";
 
-export interface Given {
+export interface InputFile {
   name: string;
   content: Uint8Array;
 }
 
-export interface Brought {
+export interface Imported {
   files: SourceFile[];
-  /** True for a whole Raft, false for some files of one. */
+  /** True for a complete Raft, false for individual files. */
   whole: boolean;
-  /** What was left out, and what the student has to change by hand. */
+  /** Messages about skipped files, and about changes that the student must make by hand. */
   notes: string[];
 }
 
 /** The largest file that can be read, in bytes: MaxArchive in raft/lab/tool/submission. */
-export const fileMost = 16 << 20;
+export const maxFileSize = 16 << 20;
 
-/** Addresses of the parts of the program. */
+/** The URLs of the program's files. */
 interface Parts {
   exec: string;
   worker: string;
@@ -45,7 +45,7 @@ export class Reader {
   }
 
   /** Rejects if no Raft can be read from the files. The error says why. */
-  async read(given: readonly Given[]): Promise<Brought> {
+  async read(given: readonly InputFile[]): Promise<Imported> {
     const [script, program] = await this.load();
     const worker = new Worker(script);
     try {
@@ -54,15 +54,15 @@ export class Reader {
         worker.onerror = (event) => reject(new Error(event.message));
         worker.postMessage({ program, given });
       });
-      const { problem, ...brought } = JSON.parse(answer) as Brought & { problem: string };
+      const { problem, ...imported } = JSON.parse(answer) as Imported & { problem: string };
       if (problem) throw new Error(problem);
-      return brought;
+      return imported;
     } finally {
       worker.terminate();
     }
   }
 
-  /** Reads a text of the page: a saved Raft, or a link with one. */
+  /** Reads an archive or a link that this page has created. */
   async readText(text: string): Promise<SourceFile[]> {
     return (await this.read([{ name: "it", content: new TextEncoder().encode(text) }])).files;
   }

@@ -1,17 +1,16 @@
-// Runs wasm/cmd/labfiles once. In the Worker's script, wasm_exec.js comes before this file. files.ts is
-// the page's end.
+// Runs wasm/cmd/labfiles once, for reader.ts. In the Worker's script, wasm_exec.js precedes this file.
 
 import type { GoRuntime } from "../../client/go";
-import type { Given } from "./reader";
+import type { InputFile } from "./reader";
 
 const world = globalThis as unknown as {
   Go: new () => GoRuntime;
-  labFiles: { files: readonly Given[]; answer(text: string): void };
+  labFiles: { files: readonly InputFile[]; answer(text: string): void };
 };
 
 onmessage = async ({
   data: { program, given },
-}: MessageEvent<{ program: WebAssembly.Module; given: readonly Given[] }>) => {
+}: MessageEvent<{ program: WebAssembly.Module; given: readonly InputFile[] }>) => {
   let answer = JSON.stringify({ problem: "the program that reads files has failed" });
   world.labFiles = {
     files: given,

@@ -1,19 +1,19 @@
-// Tells a whole Raft in one file from a file of the Raft that is there.
+// Distinguishes a complete Raft in one file from a single file of the student's current Raft.
 
 import type { SourceFile } from "../editor/source";
 
-/** Returns what files declare: functions, methods with their type, and the rest. */
+/** Returns the top-level names that files declare, each as "Type.name" or ".name". */
 function declared(files: readonly SourceFile[]): Set<string> {
   const names = /^(?:func (?:\(\w+ \*?(\w+)\) )?|type |var |const )(\w+)/gm;
   const namesIn = (text: string) => [...text.matchAll(names)].map(([, type = "", name]) => `${type}.${name}`);
   return new Set(files.flatMap(({ text }) => namesIn(text)));
 }
 
-/** One or two functions can be there twice by mistake. */
+/** Up to this many duplicate declarations are treated as a mistake. */
 const mistakes = 2;
 
-/** Reports whether files start a Raft, and declare what the others of the present files declare, too. Together Go would
- * refuse them. */
+/** Reports whether found declares Make and duplicates the declarations of the current files that it does not
+ * replace. */
 export function isWholeRaft(found: readonly SourceFile[], present: readonly SourceFile[]): boolean {
   const kept = present.filter(({ name }) => !found.some((file) => file.name === name));
   const brought = declared(found),

@@ -1,15 +1,14 @@
-// Converts a student's work to text, for a file or a link. raft/lab/tool/submission reads both, in the page
-// (reader.ts) as in the command.
+// Encodes the student's files as text, for a saved file or a link. raft/lab/tool/submission decodes both.
 
 import { deflate, toLink } from "../../ui/bytes";
 import type { SourceFile } from "../editor/source";
 
-// A line of a file can look like the name of a file. These sentences at the beginning of an archive
-// say how such a line is written, and which files have no line end at their end.
+// A line of code can look like a txtar file marker. These notes at the top of an archive say that such lines are
+// escaped, and which files lack a final newline. The decoder matches their exact text.
 const escapes = "In these files, a line that begins with \\-- stands for one that begins with --.";
 const unended = "There is no line end after the last line of ";
 
-/** Matches a line that is the name of a file, with backslashes before it if it was escaped. */
+/** Matches a file marker, escaped or not. */
 const nameLine = /^\\*-- .*\S.* --[ \t]*$/s;
 
 /** Writes files as txtar, the format of Go's own tests:
@@ -37,7 +36,7 @@ export function writeArchive(files: readonly SourceFile[]): string {
   );
 }
 
-/** Packs files for the end of a link. */
+/** Compresses files for a link's fragment. */
 export async function pack(files: readonly SourceFile[]): Promise<string> {
   return toLink(await deflate(writeArchive(files)));
 }

@@ -1,4 +1,5 @@
-// The desk stores the student's work, and opens and saves files and links.
+// The workspace stores the student's work in the browser, and implements the File menu: opening and saving files,
+// links, and earlier versions.
 
 import { button, download, h, set } from "../../ui/dom";
 import { copy } from "../../ui/clipboard";
@@ -11,7 +12,7 @@ import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
 import type { Model } from "../model";
 import { folderOfGap, guidedServices, partOf } from "../gaps/next-service";
-import { fileMost, type Given, type Reader } from "./reader";
+import { maxFileSize, type InputFile, type Reader } from "./reader";
 import type { SourceFile } from "../editor/source";
 import { isWholeRaft } from "./whole-raft";
 import { pack, writeArchive } from "./work";
@@ -19,13 +20,13 @@ import { displacedService, type Version, type Work, WorkStore } from "./work-sto
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;
-/** After a failure, the desk tries again after this many milliseconds. */
+/** A failed save is retried after this many milliseconds. */
 const retryAfter = 5000;
 /** A notice that only confirms an action disappears after this many milliseconds. */
-const readWithin = 8000;
+const noticeDuration = 8000;
 const fileName = "myraft.txtar";
 
-/** What `tabraft lab serve` reports about the folder that it serves. */
+/** The status that `tabraft lab serve` reports for its folder. */
 interface Folder {
   folder: string;
   files: SourceFile[];
@@ -33,7 +34,7 @@ interface Folder {
   tells?: Plan;
 }
 
-/** Reports whether `tabraft lab serve` shows the files of a folder here. */
+/** Reports whether this page displays a folder served by `tabraft lab serve`. */
 export function showsFolder(): boolean {
   return location.search === "?folder";
 }
@@ -44,17 +45,17 @@ export class Workspace {
   #store = new WorkStore();
   #versions: Version[] = [];
   #timer = 0;
-  #reading = 0;
+  #noticeTimer = 0;
   /** See Work. */
   #replaced: Work["replaced"];
   #failed = false;
   #introduced = new Set<string>();
-  /** The open file is a whole Raft beside other files. */
+  /** True if the open file is a complete Raft that duplicates the other files. */
   #whole = false;
   #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar", hidden: true });
   readonly menu = h("select", { "aria-label": "File" });
-  #words = h("span");
-  readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#words);
+  #noticeText = h("span");
+  readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#noticeText);
 
   constructor(
     readonly model: Model,
@@ -62,24 +63,24 @@ export class Workspace {
     readonly editor: CodeEditor,
     readonly reader: Reader,
   ) {
-    this.menu.addEventListener("change", () => void this.#chosen());
-    this.#pick.addEventListener("change", () => void this.#take(this.#pick.files));
+    this.menu.addEventListener("change", () => void this.#runMenuItem());
+    this.#pick.addEventListener("change", () => void this.#openFiles(this.#pick.files));
     document.addEventListener("dragover", (event) => event.preventDefault());
     document.addEventListener("drop", (event) => {
       event.preventDefault();
-      void this.#take(event.dataTransfer?.files);
+      void this.#openFiles(event.dataTransfer?.files);
     });
-    document.addEventListener("visibilitychange", () => void (document.hidden ? this.#keep(true) : this.#look()));
-    window.addEventListener("focus", () => void this.#look());
+    document.addEventListener("visibilitychange", () => void (document.hidden ? this.#persist(true) : this.#sync()));
+    window.addEventListener("focus", () => void this.#sync());
     window.addEventListener("pagehide", () => {
-      if (!this.folder && !model.files.empty) this.#store.leave(this.#work);
-      void this.#keep();
+      if (!this.folder && !model.files.empty) this.#store.stash(this.#work);
+      void this.#persist();
     });
     window.addEventListener("pageshow", ({ persisted }) => {
-      if (persisted && !this.folder) this.#begin().catch((error: unknown) => this.#complain(error));
+      if (persisted && !this.folder) this.#load().catch((error: unknown) => this.#reportStorageError(error));
     });
     model.files.changed.on(() => this.#changed());
-    model.files.replaced.on(() => this.#list());
+    model.files.replaced.on(() => this.#fillMenu());
     model.files.rested.on(() => this.#offerWhole());
     model.runs.ended.on(() => this.#changed());
     model.gaps.changed.on(() => this.#changed());
@@ -98,35 +99,35 @@ export class Workspace {
     };
   }
 
-  /** Shows the work. Resolves to true on the first visit. If the files are edited in another
-   * program, reloaded is called after each change of them. */
+  /** Loads and shows the stored work. Resolves to true on the first visit. For a served folder, reloaded is called
+   * whenever its files change. */
   async open(reloaded: () => void): Promise<boolean> {
     if (showsFolder()) {
       await this.#follow(reloaded);
       return false;
     }
     try {
-      await this.#begin();
+      await this.#load();
       this.#versions = await this.#store.versions();
     } catch (error) {
-      this.#complain(error);
+      this.#reportStorageError(error);
     }
     const { files } = this.model,
       first = files.empty;
     if (first) {
       files.replace(this.lab.starts[0]!.files);
-      this.#store.begins(files.list);
+      this.#store.setBaseline(files.list);
     }
-    this.#list();
+    this.#fillMenu();
     return first;
   }
 
-  async #begin(): Promise<void> {
+  async #load(): Promise<void> {
     const { files } = this.model,
       { list: before, text } = files;
     const work = await this.#store.open();
     if (files.text !== text)
-      this.#store.begins(before); // the student has already gone on
+      this.#store.setBaseline(before); // the student has already edited the files
     else if (work && writeArchive(work.files) !== text) this.#show(work);
   }
 
@@ -138,15 +139,14 @@ export class Workspace {
     this.#replaced = work.replaced;
   }
 
-  /** Is called when the text has changed or a test has ended. */
+  /** Schedules a save. */
   #changed(): void {
-    if (!this.#timer && !this.folder) this.#timer = window.setTimeout(() => void this.#keep(), saveAfter);
+    if (!this.#timer && !this.folder) this.#timer = window.setTimeout(() => void this.#persist(), saveAfter);
   }
 
-  /** Replaces the work by other files. If the student had written anything, the old work becomes a
-   * version. */
+  /** Replaces all files. The student's previous work, if any, is kept as an earlier version. */
   async replace(files: readonly SourceFile[], why: string, words: string): Promise<void> {
-    if (files.length === 0) throw new Error("it holds no files");
+    if (files.length === 0) throw new Error("it contains no files");
     const written = await this.#makeVersion(why);
     this.model.files.replace(files);
     this.#whole = false;
@@ -166,12 +166,10 @@ export class Workspace {
     }
     if (gap) gaps.go(gap);
     else gaps.resume(folder);
-    const steps = gaps.stepsIn(folder),
-      unsolved = gaps.next(gaps.stepsIn(""));
-    if (steps.length === 0 || steps.some(({ changed }) => changed)) return;
-    if (!this.#introduced.has(folder)) showIntroduction(folder);
+    const steps = gaps.stepsIn(folder);
+    if (steps.length === 0 || steps.some(({ changed }) => changed) || this.#introduced.has(folder)) return;
     this.#introduced.add(folder);
-    if (unsolved) this.say(`The tests of this part need a working Raft, and gap ${unsolved.number} is unsolved.`, true);
+    showIntroduction(folder);
   }
 
   /** Follows the lab's links to a gap (#gap=12) or to a part (#part=E). */
@@ -211,37 +209,37 @@ export class Workspace {
     await this.openService(folder);
   }
 
-  /** Makes the present files a version, if the student had written anything. */
+  /** Stores the current files as an earlier version. Returns false if they are unmodified starter files. */
   async #makeVersion(why: string): Promise<boolean> {
     const version = { at: Date.now(), why, archive: this.model.files.text };
     if (this.lab.starts.some((start) => writeArchive(start.files) === version.archive)) return false;
     if (this.#versions[0]?.archive !== version.archive) this.#versions.unshift(version);
-    await this.#store.keep(version).catch((error: unknown) => this.#complain(error));
+    await this.#store.addVersion(version).catch((error: unknown) => this.#reportStorageError(error));
     return true;
   }
 
   #sayReplaced(words: string, written: boolean): void {
     this.#replaced = { at: Date.now(), words };
-    this.say(written ? `${words} What you had is under File, Earlier versions.` : words, true);
-    this.#list();
+    this.say(written ? `${words} Your previous work is under File, Earlier versions.` : words, true);
+    this.#fillMenu();
   }
 
-  /** Shows a notice above the code. If passing is true, it disappears after a while. */
+  /** Shows a notice. A passing notice disappears after a few seconds. */
   say(words: string, passing = false, ...more: Node[]): void {
-    clearTimeout(this.#reading);
+    clearTimeout(this.#noticeTimer);
     if (passing)
-      this.#reading = window.setTimeout(() => {
+      this.#noticeTimer = window.setTimeout(() => {
         this.notice.hidden = true;
-      }, readWithin);
-    this.#words.replaceChildren(words, ...more);
+      }, noticeDuration);
+    this.#noticeText.replaceChildren(words, ...more);
     this.notice.hidden = words === "";
     set(this.notice, "data-passing", passing);
     set(this.notice, "data-state", this.#failed ? "failed" : "good");
   }
 
-  /** Saves the work if it has changed. If the tab is left, it also saves the place in it, since browsers discard hidden
-   * tabs when memory is short. */
-  async #keep(left = false): Promise<void> {
+  /** Saves the work if it has changed. When the tab is being hidden, it also saves the cursor and the selected test,
+   * because browsers discard hidden tabs. */
+  async #persist(left = false): Promise<void> {
     const changed = this.#timer > 0;
     if (!changed && (!left || this.folder || this.model.files.empty)) return;
     clearTimeout(this.#timer);
@@ -249,24 +247,25 @@ export class Workspace {
     try {
       if (await this.#store.save(this.#work, changed)) {
         this.#versions = await this.#store.versions();
-        this.#list();
-        this.say("Another tab had changed your Raft, too. What it had is under File, Earlier versions.", true);
+        this.#fillMenu();
+        this.say("Another tab also changed your Raft. Its text is under File, Earlier versions.", true);
       }
       if (this.#failed) {
         this.#failed = false;
         this.say("");
       }
     } catch (error) {
-      this.#complain(error);
-      this.#timer ||= window.setTimeout(() => void this.#keep(), retryAfter);
+      this.#reportStorageError(error);
+      this.#timer ||= window.setTimeout(() => void this.#persist(), retryAfter);
     }
   }
 
-  #complain(error: unknown): void {
+  #reportStorageError(error: unknown): void {
     this.#failed = true;
     if (error instanceof NewerData) {
       this.say(
-        `This page cannot open the Raft that this browser keeps: ${error.message}. The page does not keep what you write here: choose “Save as a file” before you leave.`,
+        `This page cannot open your stored work: ${error.message}. ` +
+          "Changes made here are not stored, so choose “Save as a file” before you leave.",
         false,
         button("Reload", () => location.reload()),
       );
@@ -276,43 +275,39 @@ export class Workspace {
       error instanceof DOMException && error.name === "QuotaExceededError"
         ? "its storage or the disk is full"
         : String(error);
-    this.say(
-      `This browser does not keep your work: ${why}. Choose “Save as a file” in the menu before you leave. The page goes on trying.`,
-    );
+    this.say(`This browser cannot store your work: ${why}. Choose “Save as a file” in the menu before you leave.`);
   }
 
-  /** Loads the work again if another tab has changed it. If it has replaced all files, people are told. */
-  async #look(): Promise<void> {
+  /** Reloads the work if another tab has changed it, with a notice if that tab replaced all files. */
+  async #sync(): Promise<void> {
     if (this.folder) return;
-    const work = await this.#store.look(() => this.model.files.text).catch(() => undefined);
+    const work = await this.#store.changedElsewhere(() => this.model.files.text).catch(() => undefined);
     if (!work) return;
     const { replaced } = work,
       known = this.#replaced?.at;
     this.#show(work);
     if (!replaced || replaced.at === known) return;
     this.#versions = await this.#store.versions().catch(() => this.#versions);
-    this.#list();
+    this.#fillMenu();
     this.say(
-      `Another tab has replaced your files. There it says: “${replaced.words}” ` +
-        "What you had is under File, Earlier versions.",
+      `Another tab has replaced your files. It reported: “${replaced.words}” ` +
+        "Your previous work is under File, Earlier versions.",
     );
   }
 
   async #follow(reloaded: () => void): Promise<void> {
-    this.#list();
+    this.#fillMenu();
     await new Promise<void>(
       (resolve) =>
         void follow<Folder>(at("lab/files"), (now) => {
           if (!now || now.problem) {
-            this.say(now ? now.problem : "The lab's server does not answer. Is tabraft lab serve still running?");
+            this.say(now ? now.problem : "The lab's server is not responding. Is tabraft lab serve still running?");
             return;
           }
           this.folder = now.folder;
           servePlan(now.tells ?? []);
           this.model.files.replace(now.files, this.model.files.open, true);
-          this.say(
-            `These are the files in ${now.folder}. Change them there, in your own editor: each save is compiled here at once.`,
-          );
+          this.say(`Showing the files in ${now.folder}. Edit them in your own editor: every save is compiled here.`);
           resolve();
           reloaded();
         }),
@@ -320,14 +315,14 @@ export class Workspace {
   }
 
   /** Fills the menu. The value of an option is a kind and an index. */
-  #list(): void {
+  #fillMenu(): void {
     const group = (label: string, options: [string, string][]) =>
       h("optgroup", { label }, ...options.map(([value, text]) => h("option", { value }, text)));
-    const brought: [string, string][] = [
+    const imported: [string, string][] = [
       ["file", `Open ${fileName}, a .zip or .go files`],
       ["save", "Save as a file"],
     ];
-    const mine = group("Your Raft", [...(showsFolder() ? [] : brought), ["link", "Copy a link that holds it"]]);
+    const mine = group("Your Raft", [...(showsFolder() ? [] : imported), ["link", "Copy a link to your code"]]);
     this.menu.replaceChildren(
       h("option", { value: "" }, "File"),
       mine,
@@ -335,7 +330,7 @@ export class Workspace {
         ? []
         : [
             group(
-              "Begin with",
+              "Start over with",
               this.lab.starts.map((start, i) => [`start ${i}`, start.title]),
             ),
             group(
@@ -357,14 +352,14 @@ export class Workspace {
     );
   }
 
-  async #chosen(): Promise<void> {
+  async #runMenuItem(): Promise<void> {
     const [kind, index] = this.menu.value.split(" ");
     this.menu.value = "";
     if (kind === "file") this.#pick.click();
     if (kind === "save") this.#download();
     if (kind === "link") await this.copyLink();
     const start = kind === "start" ? this.lab.starts[Number(index)] : undefined;
-    if (start) await this.replace(start.files, `before ${start.title}`, "A new beginning.");
+    if (start) await this.replace(start.files, `before ${start.title}`, "You have started over.");
     if (kind === "service") await this.#startService(index!);
     const version = kind === "version" ? this.#versions[Number(index)] : undefined;
     if (version) {
@@ -376,19 +371,18 @@ export class Workspace {
   }
 
   /** Opens files of this computer. */
-  async #take(list: FileList | null | undefined): Promise<void> {
+  async #openFiles(list: FileList | null | undefined): Promise<void> {
     const files = [...(list ?? [])],
-      tooLarge = files.reduce((size, file) => size + file.size, 0) > fileMost;
+      tooLarge = files.reduce((size, file) => size + file.size, 0) > maxFileSize;
     this.#pick.value = "";
     if (files.length === 0) return;
     const read = async (file: File) => ({ name: file.name, content: new Uint8Array(await file.arrayBuffer()) });
     if (tooLarge) this.#refuse(files[0]!.name, "it is too large to be a Raft");
-    else await this.#bring(await Promise.all(files.map(read)));
+    else await this.#import(await Promise.all(files.map(read)));
   }
 
-  /** Takes what somebody brings. A whole Raft replaces the work, and so do Go files that are taken alone. Others are
-   * added to it. */
-  async #bring(given: readonly Given[], alone = false): Promise<void> {
+  /** Imports files. A complete Raft replaces the work, as do any files if alone is true. Otherwise they are added. */
+  async #import(given: readonly InputFile[], alone = false): Promise<void> {
     const { files } = this.model,
       { name } = given[0]!;
     try {
@@ -397,13 +391,13 @@ export class Workspace {
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
         this.say(notes.join(" "));
-        this.#whole = true; // the student knows
+        this.#whole = true; // do not ask again
       };
       if (whole || alone) {
         await this.replace(found, `before ${name}`, `This is ${name}.`);
         if (notes.length > 0) this.say([this.notice.textContent, ...notes].join(" ").trim());
       } else if (isWholeRaft(found, files.withoutService)) {
-        this.#askWhole(name, () => given, button("Add it to them", add));
+        this.#askWhole(name, () => given, button("Add it anyway", add));
       } else add();
     } catch (error) {
       this.#refuse(name, (error as Error).message);
@@ -411,58 +405,51 @@ export class Workspace {
   }
 
   #refuse(name: string, why: string): void {
-    this.say(`${name} cannot be opened: ${why}. It can be a file that was saved here, a Go file, or a folder as .zip.`);
+    this.say(`${name} cannot be opened: ${why}. Choose a file saved from this page, Go files, or a .zip.`);
   }
 
-  /** Somebody may have pasted a whole Raft into one of several files. */
+  /** Offers to replace all files if the student has pasted a complete Raft into one of them. */
   #offerWhole(): void {
     const { files } = this.model,
       { open: name } = files,
       text = () => files.read(name) ?? "";
     const whole = !this.folder && isWholeRaft([{ name, text: text() }], files.withoutService);
     if (whole && !this.#whole) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
-    if (!whole && this.#whole) this.say(""); // the question is answered
+    if (!whole && this.#whole) this.say(""); // the question no longer applies
     this.#whole = whole;
   }
 
-  #askWhole(name: string, given: () => readonly Given[], ...more: Node[]): void {
+  #askWhole(name: string, given: () => readonly InputFile[], ...more: Node[]): void {
     this.say(
-      `${name} is a whole Raft, and your other files declare the same. `,
+      `${name} is a complete Raft, which duplicates declarations in your other files. `,
       false,
-      button("Take it in their place", () => void this.#bring(given(), true)),
+      button("Replace the other files", () => void this.#import(given(), true)),
       ...more,
     );
   }
 
-  /** Answers Ctrl-S. */
+  /** Handles Ctrl-S. */
   async save(): Promise<void> {
-    await this.#keep();
+    await this.#persist();
     if (this.#failed) return;
     this.say(
       this.folder
         ? `This page shows the files in ${this.folder}. Save them in your own editor.`
-        : "Saved already: this browser keeps what you write. “Save as a file” in the menu makes a copy.",
+        : "Your work is saved in this browser automatically. “Save as a file” in the menu makes a copy.",
       true,
     );
   }
 
   #download(): void {
     download(fileName, this.model.files.text, "text/plain");
-    this.say(
-      `Saved. Drop ${fileName} on this page to go on elsewhere, or run it with your own Go: tabraft lab run ${fileName}`,
-      true,
-    );
+    this.say(`Saved. Drop ${fileName} on this page to continue elsewhere, or run: tabraft lab run ${fileName}`, true);
   }
 
   /** Copies a link to all files. run adds a test to the link, as "test=Backup2B&seed=3&". */
   async copyLink(run = ""): Promise<void> {
     const link = `${at("lab/")}#${run}work=${await pack(this.model.files.list)}`;
     const held = run ? "your files, this test and its seed" : "all of your files";
-    if (await copy(link))
-      this.say(
-        `The link is copied. It holds ${held} in ${link.length} characters. Where that is too long, save it as a file and send the file.`,
-        true,
-      );
-    else this.say("This browser does not let the page copy. Save your work as a file instead.");
+    if (await copy(link)) this.say(`The link is copied. It contains ${held} (${link.length} characters).`, true);
+    else this.say("This browser does not allow copying. Save your work as a file instead.");
   }
 }
