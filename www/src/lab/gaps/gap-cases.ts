@@ -4,8 +4,8 @@ import { button, h, renew, say, set } from "../../ui/dom";
 import type { Model } from "../model";
 import type { Case } from "./gaps";
 
-/** Joins the terms of a log, such as "1 1 2", with no-break spaces. */
-const unbroken = (text: string) => text.replace(/(\d) (?=\d)/g, "$1\u00a0");
+/** Keeps a log such as "1 1 2", or a count such as "group 2: 6", on one line. */
+const unbroken = (text: string) => text.replace(/(\d|\d:|group) (?=\d)/g, "$1\u00a0");
 
 function caseRow(row: Case): HTMLElement {
   const { you, right } = row.previous ?? row;

@@ -19,9 +19,10 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
     task = h("span"),
     lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" }),
     introduction = button("Introduction", () => showIntroduction(files.service), { class: "link" });
+  const warning = h("p", { class: "warning" });
   const tabs = h("nav", { class: "chapters", "aria-label": "Parts of the lab" }, ...parts.map(({ tab }) => tab));
   const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
-  const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text);
+  const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text, warning);
   const draw = () => {
     const current = gaps.current(),
       here = current ? gaps.folderOf(current) : files.service,
@@ -45,6 +46,9 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
       set(step, "data-done", done);
     });
     text.hidden = !current;
+    const unsolved = here && gaps.next(gaps.stepsIn(""));
+    warning.hidden = !unsolved;
+    if (unsolved) say(warning, `This part needs a working Raft: solve gap ${unsolved.number} first.`);
     if (!current) return;
     say(title, `Gap ${current.number}: ${current.title}.`);
     say(task, current.rule);

@@ -46,20 +46,18 @@ function databasePicture(): SVGElement[] {
 }
 
 function shardsPicture(): SVGElement[] {
-  const group = (number: number, x: number, shards: (number | undefined)[]) => [
+  const group = (number: number, x: number, shards: number[]) => [
     box(x, 104, 160, 146, "", { class: "card" }),
     label(x + 10, 122, `Group ${number}`, { class: "name left" }),
     ...[0, 1, 2].map((i) => svg("circle", { cx: x + 104 + 20 * i, cy: 122, r: 7, "data-tint": number })),
-    ...shards.flatMap((shard, i) =>
-      shard === undefined
-        ? []
-        : box(x + 8 + 37 * (i % 4), 142 + 37 * Math.floor(i / 4), 33, 33, String(shard), { "data-tint": number }),
+    ...shards.map((shard, i) =>
+      box(x + 8 + 37 * (i % 4), 142 + 37 * Math.floor(i / 4), 33, 33, String(shard), { "data-tint": number }),
     ),
   ];
   return [
     box(1, 22, 104, 36, "Controller", { class: "name" }),
     arrow(105, 40, 194, 40),
-    label(150, 26, "3 publish", { class: "note" }),
+    label(150, 26, "3. publish", { class: "note" }),
     box(196, 1, 203, 78, "", { class: "card" }),
     label(206, 19, "Configuration 2", { class: "name left" }),
     label(206, 42, "shards 0–5: group 1", { class: "left" }),
@@ -67,10 +65,11 @@ function shardsPicture(): SVGElement[] {
     arrow(53, 58, 53, 102),
     ...group(1, 1, [0, 1, 2, 3, 4, 5]),
     box(120, 179, 33, 33, "6", { class: "frozen", "data-tint": 1 }),
-    label(81, 232, "1 freeze, 4 delete", { class: "note" }),
-    ...group(2, 239, [7, 8, 9, 10, 6, 11]),
-    arrow(155, 196, 245, 196),
-    label(200, 182, "2 install", { class: "note" }),
+    label(81, 232, "1. freeze, 4. delete", { class: "note" }),
+    ...group(2, 239, [6, 7, 8, 9, 10, 11]),
+    svg("path", { class: "arrow", d: "M153 196H200V158" }),
+    arrow(200, 158, 245, 158),
+    label(200, 142, "2. install", { class: "note" }),
   ];
 }
 

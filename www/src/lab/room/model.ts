@@ -34,7 +34,8 @@ export interface Parts {
   webRTC: boolean;
 }
 
-const operationsShown = 5;
+const operationsShown = 5,
+  pendingShown = 3;
 /** The continuous writer pauses for this many milliseconds between two writes to a key. With shards it writes twelve
  * keys, and pauses longer so that the load does not delay heartbeats. */
 const pause = { plain: 250, sharded: 1200 };
@@ -127,6 +128,7 @@ export class RoomModel {
         })),
       )
       .sort((a, b) => Number(a.done) - Number(b.done) || a.ageMs - b.ageMs)
+      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done) // leave room for those that succeed
       .slice(0, operationsShown);
   }
 

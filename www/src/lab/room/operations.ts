@@ -5,6 +5,9 @@ import { duration } from "../../ui/labels";
 import type { ClientOperation } from "./model";
 import { formatOperation } from "./labels";
 
+/** An operation is highlighted once it has been pending for this many milliseconds. */
+const slowAfter = 1000;
+
 export class RoomOperations extends HTMLElement {
   #rows = h("tbody");
 
@@ -30,7 +33,7 @@ export class RoomOperations extends HTMLElement {
     while (rows.length > operations.length) this.#rows.deleteRow(-1);
     for (const [i, op] of operations.entries()) {
       const row = rows[i] ?? this.#rows.insertRow();
-      set(row, "data-state", op.failed ? "failed" : op.done ? "done" : "waiting");
+      set(row, "data-state", op.failed ? "failed" : op.done || op.waitedMs < slowAfter ? "normal" : "waiting");
       const texts = [
         `S${op.client}`,
         formatOperation(op),
