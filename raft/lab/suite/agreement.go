@@ -10,15 +10,15 @@ import (
 
 // Part B: agreement.
 
-// basicAgree: all servers apply three commands at the next indexes, and no command before it is
-// given to Start.
+// basicAgree checks that all servers apply three commands at consecutive indexes, and none before it is submitted.
 func basicAgree(l *lab) {
 	for index := 1; index <= 3; index++ {
 		if n, _ := l.applied(index); n > 0 {
-			l.failf(rules.BadState, "%d servers applied something at index %d before any command was given to Start", n, index)
+			l.Failf(rules.BadState, "%d servers applied something at index %d before any command was given to Start",
+				n, index)
 		}
 		if got := l.agree(index*100, l.n, false); got != index {
-			l.failf(rules.BadState, "the command was applied at index %d, but should be at %d", got, index)
+			l.Failf(rules.BadState, "the command was applied at index %d, but should be at %d", got, index)
 		}
 	}
 }
@@ -26,32 +26,32 @@ func basicAgree(l *lab) {
 // rpcBytesSlack is how many bytes ten commands may need beyond one copy for each server.
 const rpcBytesSlack = 50_000
 
-// rpcBytes: each command travels to each follower once.
+// rpcBytes checks that each command is sent to each follower only once.
 func rpcBytes(l *lab) {
 	const commands, size = 10, 5000
 	l.agree(99, l.n, false)
 	before := l.net.GetTotalBytes()
 	for i := range commands {
-		if got := l.agree(l.randText(size), l.n, false); got != i+2 {
-			l.failf(rules.BadState, "the command was applied at index %d, but should be at %d", got, i+2)
+		if got := l.agree(l.Text(size), l.n, false); got != i+2 {
+			l.Failf(rules.BadState, "the command was applied at index %d, but should be at %d", got, i+2)
 		}
 	}
 	got, limit := l.net.GetTotalBytes()-before, int64(l.n*commands*size+rpcBytesSlack)
-	l.gauge("bytes", float64(got), float64(limit), "for ten commands of 5,000")
+	l.Gauge("bytes", float64(got), float64(limit), "for ten commands of 5,000")
 	if got > limit {
-		l.failf(rules.TooManyBytes, "%d bytes in RPCs for %d commands of %d bytes, but at most %d are allowed: one copy for each server",
+		l.Failf(rules.TooManyBytes,
+			"%d bytes in RPCs for %d commands of %d bytes, but at most %d are allowed: one copy for each server",
 			got, commands, size, limit)
 	}
 }
 
-// followerFailure: with one follower disconnected there is agreement, with two there is no
-// agreement.
+// followerFailure checks that commands commit with one follower disconnected, but not with two.
 func followerFailure(l *lab) {
 	l.agree(101, l.n, false)
 	leader := l.oneLeader()
 	l.disconnect((leader + 1) % l.n)
 	l.agree(102, l.n-1, false)
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	l.agree(103, l.n-1, false)
 
 	leader = l.oneLeader()
@@ -59,22 +59,23 @@ func followerFailure(l *lab) {
 	l.disconnect((leader + 2) % l.n)
 	index, _, ok := l.start(leader, 104)
 	if !ok {
-		l.failf(rules.BadState, "the leader, server %d, rejected Start, although nobody replaced it", leader)
+		l.Failf(rules.BadState, "the leader, server %d, rejected Start, although nobody replaced it", leader)
 	}
 	if index != 4 {
-		l.failf(rules.BadState, "Start returned index %d, but should return 4", index)
+		l.Failf(rules.BadState, "Start returned index %d, but should return 4", index)
 	}
-	l.sleep(2 * electionTimeout)
+	l.Sleep(2 * electionTimeout)
 	l.notApplied(index)
 }
 
-// leaderFailure: a disconnected leader is replaced. After a second one, no majority is left.
+// leaderFailure checks that a disconnected leader is replaced, and that nothing commits once the second leader is
+// disconnected too.
 func leaderFailure(l *lab) {
 	l.agree(101, l.n, false)
 	first := l.oneLeader()
 	l.disconnect(first)
 	l.agree(102, l.n-1, false)
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	l.agree(103, l.n-1, false)
 
 	second := l.oneLeader()
@@ -82,29 +83,29 @@ func leaderFailure(l *lab) {
 	for i := range l.n {
 		l.start(i, 104)
 	}
-	l.sleep(2 * electionTimeout)
+	l.Sleep(2 * electionTimeout)
 	l.notApplied(4)
 }
 
-// failAgree: a follower that reconnects gets the entries that it missed.
+// failAgree checks that a reconnected follower receives the entries that it missed.
 func failAgree(l *lab) {
 	l.agree(101, l.n, false)
 	away := (l.oneLeader() + 1) % l.n
 	l.disconnect(away)
 	l.agree(102, l.n-1, false)
 	l.agree(103, l.n-1, false)
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	l.agree(104, l.n-1, false)
 	l.agree(105, l.n-1, false)
 
 	l.connect(away)
 	l.agree(106, l.n, true)
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	l.agree(107, l.n, true)
 }
 
-// failNoAgree: with three of five servers disconnected, nothing is committed. When they are back, a
-// leader goes on, with or without the earlier entry.
+// failNoAgree checks that nothing commits while three of five servers are disconnected. After they return, a leader
+// continues, with or without the uncommitted entry.
 func failNoAgree(l *lab) {
 	l.agree(10, l.n, false)
 	leader := l.oneLeader()
@@ -113,12 +114,12 @@ func failNoAgree(l *lab) {
 	}
 	index, _, ok := l.start(leader, 20)
 	if !ok {
-		l.failf(rules.BadState, "the leader, server %d, rejected Start, although nobody replaced it", leader)
+		l.Failf(rules.BadState, "the leader, server %d, rejected Start, although nobody replaced it", leader)
 	}
 	if index != 2 {
-		l.failf(rules.BadState, "Start returned index %d, but should return 2", index)
+		l.Failf(rules.BadState, "Start returned index %d, but should return 2", index)
 	}
-	l.sleep(2 * electionTimeout)
+	l.Sleep(2 * electionTimeout)
 	l.notApplied(index)
 
 	for i := 1; i <= 3; i++ {
@@ -127,23 +128,23 @@ func failNoAgree(l *lab) {
 	leader = l.oneLeader()
 	index, _, ok = l.start(leader, 30)
 	if !ok {
-		l.failf(rules.BadState, "the leader, server %d, rejected Start", leader)
+		l.Failf(rules.BadState, "the leader, server %d, rejected Start", leader)
 	}
 	if index < 2 || index > 3 {
-		l.failf(rules.BadState, "Start returned index %d, but should return 2 or 3", index)
+		l.Failf(rules.BadState, "Start returned index %d, but should return 2 or 3", index)
 	}
 	l.agree(1000, l.n, true)
 }
 
-// tries is how often a test starts again if it needs the term to stay the same.
+// tries is the number of attempts of a test that needs the term to stay the same.
 const tries = 5
 
-// concurrentStarts: commands that are given to Start at the same time are all applied.
+// concurrentStarts checks that all commands of concurrent Start calls are applied.
 func concurrentStarts(l *lab) {
 	const commands = 5
 	for try := range tries {
 		if try > 0 {
-			l.sleep(3 * electionTimeout) // let the election come to an end
+			l.Sleep(3 * electionTimeout) // let the election finish
 		}
 		leader := l.oneLeader()
 		_, term, ok := l.start(leader, 1)
@@ -153,7 +154,7 @@ func concurrentStarts(l *lab) {
 		indexes := make([]int, commands) // 0 if the command was not accepted in this term
 		var wg sync.WaitGroup
 		for i := range commands {
-			l.goAs(&wg, func() {
+			l.Go(&wg, func() {
 				if index, t, ok := l.start(leader, 100+i); ok && t == term {
 					indexes[i] = index
 				}
@@ -165,7 +166,7 @@ func concurrentStarts(l *lab) {
 			return
 		}
 	}
-	l.failf(rules.Unstable, "the term changed in each of %d tries, although nothing had failed", tries)
+	l.Failf(rules.Unstable, "the term changed in each of %d tries, although nothing had failed", tries)
 }
 
 // allApplied checks that the commands 100, 101, ... were applied at the indexes that Start
@@ -187,13 +188,14 @@ func (l *lab) allApplied(indexes []int, term int) bool {
 			if !l.inTerm(term) {
 				return false
 			}
-			l.failf(rules.NoAgreement, "command %d was given to Start together with others and is missing from what was applied", 100+i)
+			l.Failf(rules.NoAgreement, "command %d was given to Start together with others, but was never applied",
+				100+i)
 		}
 	}
 	return true
 }
 
-// rejoin: when a disconnected leader returns, the entries that it could not commit are replaced.
+// rejoin checks that the uncommitted entries of a partitioned leader are replaced when it returns.
 func rejoin(l *lab) {
 	l.agree(101, l.n, true)
 	first := l.oneLeader()
@@ -201,7 +203,7 @@ func rejoin(l *lab) {
 	for _, cmd := range []int{102, 103, 104} {
 		l.start(first, cmd)
 	}
-	l.agree(103, 2, true) // the other servers go on at the same index
+	l.agree(103, 2, true) // the other servers use the same index
 
 	second := l.oneLeader()
 	l.disconnect(second)
@@ -212,8 +214,7 @@ func rejoin(l *lab) {
 	l.agree(105, l.n, true)
 }
 
-// backup: logs that differ in 50 entries and several terms become equal within the time for one
-// agreement.
+// backup checks that logs which differ in 50 entries and several terms converge within the time limit of one agreement.
 func backup(l *lab) {
 	const many = 50
 	l.agree(l.rand(), l.n, true)
@@ -227,7 +228,7 @@ func backup(l *lab) {
 	for range many {
 		l.start(first, l.rand())
 	}
-	l.sleep(electionTimeout / 2)
+	l.Sleep(electionTimeout / 2)
 
 	// The other three servers commit many commands.
 	l.disconnect(at(0))
@@ -249,10 +250,9 @@ func backup(l *lab) {
 	for range many {
 		l.start(second, l.rand())
 	}
-	l.sleep(electionTimeout / 2)
+	l.Sleep(electionTimeout / 2)
 
-	// The first two servers lack all these commands. They go on with the server that was
-	// disconnected last.
+	// The first two servers lack all these commands. They form a majority with the server that was disconnected last.
 	for i := range l.n {
 		l.disconnect(i)
 	}
@@ -277,31 +277,31 @@ const (
 	countIdle     = 3 * 20 // in one second
 )
 
-// count: an election, ten commands and an idle second cost a reasonable number of RPCs.
+// count checks that an election, ten commands and an idle second take a reasonable number of RPCs.
 func count(l *lab) {
 	l.oneLeader()
 	n := l.net.GetTotalCount()
-	l.gauge("RPCs", float64(n), countElection, "to the first leader")
+	l.Gauge("RPCs", float64(n), countElection, "to the first leader")
 	if n < 1 || n > countElection {
-		l.failf(rules.TooManyRPCs, "%d RPCs until there was a leader, but 1 to %d are reasonable", n, countElection)
+		l.Failf(rules.TooManyRPCs, "%d RPCs until there was a leader, but 1 to %d are reasonable", n, countElection)
 	}
 
 	after := -1
 	for try := 0; try < tries && after < 0; try++ {
 		if try > 0 {
-			l.sleep(3 * electionTimeout)
+			l.Sleep(3 * electionTimeout)
 		}
 		after = l.countRPCs(l.oneLeader())
 	}
 	if after < 0 {
-		l.failf(rules.Unstable, "the term changed in each of %d tries, although nothing had failed", tries)
+		l.Failf(rules.Unstable, "the term changed in each of %d tries, although nothing had failed", tries)
 	}
 
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	n = l.net.GetTotalCount() - after
-	l.gauge("RPCs", float64(n), countIdle, "in an idle second")
+	l.Gauge("RPCs", float64(n), countIdle, "in an idle second")
 	if n > countIdle {
-		l.failf(rules.TooManyRPCs, "%d RPCs in a second without commands, but at most %d are reasonable", n, countIdle)
+		l.Failf(rules.TooManyRPCs, "%d RPCs in a second without commands, but at most %d are reasonable", n, countIdle)
 	}
 }
 
@@ -321,7 +321,7 @@ func (l *lab) countRPCs(leader int) int {
 			return -1
 		}
 		if index != first+i {
-			l.failf(rules.BadState, "Start returned index %d, but should return %d", index, first+i)
+			l.Failf(rules.BadState, "Start returned index %d, but should return %d", index, first+i)
 		}
 		cmds = append(cmds, cmd)
 	}
@@ -331,22 +331,22 @@ func (l *lab) countRPCs(leader int) int {
 			return -1
 		}
 		if got != cmds[i-1] {
-			l.failf(rules.BadState, "%v was applied at index %d, but Start had been given %d there", got, first+i, cmds[i-1])
+			l.Failf(rules.BadState, "%v was applied at index %d, but Start had been given %d there", got, first+i, cmds[i-1])
 		}
 	}
 	if !l.inTerm(term) {
 		return -1
 	}
 	after := l.net.GetTotalCount()
-	l.gauge("RPCs", float64(after-before), countLimit, "for "+strconv.Itoa(countEntries)+" entries")
+	l.Gauge("RPCs", float64(after-before), countLimit, "for "+strconv.Itoa(countEntries)+" entries")
 	if after-before > countLimit {
-		l.failf(rules.TooManyRPCs, "%d RPCs for %d entries, but at most %d are reasonable", after-before, countEntries, countLimit)
+		l.Failf(rules.TooManyRPCs, "%d RPCs for %d entries, but at most %d are reasonable",
+			after-before, countEntries, countLimit)
 	}
 	return after
 }
 
-// awaitSteps is how often await checks. It waits 10 ms first, then twice as long each time, up to a
-// second.
+// awaitSteps is the number of checks that await makes. The interval doubles from 10 ms up to a second.
 const awaitSteps = 30
 
 // await waits until n servers have applied an index, and returns the command. If term is not
@@ -357,7 +357,7 @@ func (l *lab) await(index, n, term int) (cmd any, ok bool) {
 		if got, cmd := l.applied(index); got >= n {
 			return cmd, true
 		}
-		l.sleep(wait)
+		l.Sleep(wait)
 		wait = min(2*wait, time.Second)
 		if term >= 0 && !l.inTerm(term) {
 			return nil, false
@@ -365,7 +365,7 @@ func (l *lab) await(index, n, term int) (cmd any, ok bool) {
 	}
 	got, cmd := l.applied(index)
 	if got < n {
-		l.failf(rules.NoAgreement, "only %d of %d servers applied index %d", got, n, index)
+		l.Failf(rules.NoAgreement, "only %d of %d servers applied index %d", got, n, index)
 	}
 	return cmd, true
 }

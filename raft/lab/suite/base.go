@@ -17,8 +17,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// Additions to the course's network. They make runs differ by seed, and give work a cost in virtual
-// time.
+// The lab adds these delays to the course's network, so that runs differ by seed and work costs virtual time.
 const (
 	// rpcCost is how long a server needs to handle an RPC.
 	rpcCost = 50 * time.Microsecond
@@ -35,37 +34,37 @@ const (
 	maxWarnings = 20
 )
 
-// A Base has what every run of a test needs, whatever it tests: time and chance, the network, calls
-// of the student's code, limits, and the first failure. Only goroutines in its bubble may use it.
+// A Base holds the state that every test run needs, whatever it tests: the clock, the random source, the network,
+// pending calls into the student's code, and the first failure. Only goroutines in its bubble may use it.
 type Base struct {
 	Case
-	subject   Subject
-	n         int
-	seed      uint64
-	real      bool
-	id        string // marks the goroutines of this run
-	began     time.Time
-	past      time.Duration // see Options
-	mode      Mode          // see Options
-	lines     bool          // see Options
-	tells     bool          // see Options.Story
-	changes   []labrpc.Change
-	hears     func(labrpc.Event) // see Options
-	onFinding func(Result)
+	subject      Subject
+	n            int
+	seed         uint64
+	real         bool
+	id           string // labels the goroutines of this run
+	began        time.Time
+	past         time.Duration // see Options
+	mode         Mode          // see Options
+	lines        bool          // see Options
+	keepTimeline bool          // see Options.Story
+	changes      []labrpc.Change
+	onRPC        func(labrpc.Event) // see Options
+	onFinding    func(Result)
 
-	net   *labrpc.Network
-	watch *rules.Observer
-	rules rules.Config // of watch
-	// explainer, if set, replaces watch in the report of a failure.
+	net            *labrpc.Network
+	observer       *rules.Observer
+	observerConfig rules.Config // the observer's configuration
+	// explainer, if set, is used instead of observer to explain a failure.
 	explainer atomic.Pointer[rules.Observer]
 
-	ticks    atomic.Int64 // grows while virtual time passes: see watchdog.go
-	bubble   atomic.Pointer[string]
-	stop     chan struct{} // closed at the end: services stop receiving
-	asTester context.Context
-	asServer []context.Context
+	ticks        atomic.Int64 // counts ticks of virtual time, for the watchdog
+	bubble       atomic.Pointer[string]
+	stop         chan struct{} // closed at the end: services stop receiving
+	testerLabels context.Context
+	serverLabels []context.Context
 
-	opened atomic.Bool // all fields above are set
+	opened atomic.Bool // set once the fields above are initialized
 
 	coursePassed, inExtraSteps atomic.Bool
 	// In a Complete run, hasFinding is set at the first finding, and finding once that has been explained.
@@ -73,55 +72,55 @@ type Base struct {
 	finding    atomic.Pointer[Failure]
 	harm       atomic.Pointer[string] // the first safety violation that a watch has seen
 
-	// The test's numbers: see measure.
+	// The statistics of the result line, taken by measure.
 	measured bool
 	seconds  time.Duration
 	rpcs     int
 	bytes    int64
 	commits  int
-	agreed   int // commands that agree has given, or calls of a service's clients
+	agreed   int // commands committed by agree, or operations of a service's clients
 
 	mu       sync.Mutex
 	rng      *rand.Rand
 	calls    map[*studentCall]bool
 	gauges   []Gauge
-	whole    *rules.Timeline // see Options.Story
+	timeline *rules.Timeline // see Options.Story
 	warnings []string
 	failure  *Failure
 	course   Verdict       // see Result.Course
-	failed   chan struct{} // closed with the failure
+	failed   chan struct{} // closed when failure is set
 	ended    bool
 }
 
-// A Subject is what a test tests, with the steps of the test. All methods but Report are called in
-// the bubble.
+// A Subject is the system under test, together with the test's steps. All methods except AsOfRaft and Report are called
+// in the bubble.
 type Subject interface {
 	// Start starts the servers. Steps is the test itself.
 	Start()
 	Steps()
-	// Observe gets each step of each RPC.
+	// Observe receives each step of each RPC.
 	Observe(e labrpc.Event)
-	// ServerOf returns the server that the calls of an end of the network reach, or -1.
+	// ServerOf returns the server to which a network end leads, or -1.
 	ServerOf(end any) int
-	// Kills returns a function for each running server, which ends it. The Base's lock is held.
+	// Kills returns a shutdown function for each running server. The Base's lock is held.
 	Kills() []func()
 	// Variables returns the variables of the servers, for the report. The Base's lock is held.
 	Variables() []rules.Variables
 	// Commits returns the number of applied indexes. The Base's lock is held.
 	Commits() int
-	// AsOfRaft returns the kind of a failure, as the tests of a Raft would call it. Like Report, it may be called
-	// while goroutines of the test still run.
+	// AsOfRaft translates a failure to the kind that a Raft test would report, which selects the Raft rules that may
+	// explain it. Like Report, it may be called while goroutines of the test are running.
 	AsOfRaft(f *Failure) rules.Kind
-	// Report adds to a result what only the subject knows.
+	// Report adds the subject's own details to a result.
 	Report(r *Result)
 }
 
-// A Lab has tests, and makes what they test. Package kvsuite has the labs of services above Raft.
+// A Lab is a set of tests that creates the Subject for each run. Package kvsuite has the labs for services.
 type Lab interface {
-	// Check says why the tests cannot call the student's functions.
+	// Check returns an error if the tests cannot call the student's functions.
 	Check() error
 	Cases() []Case
-	// Lacks says what the student's code lacks for a test, or "".
+	// Lacks returns the feature that a test needs and the student's code does not have, or "".
 	Lacks(c Case) string
 	Subject(b *Base) Subject
 }
@@ -134,16 +133,16 @@ func newBase(c Case, seed uint64, real bool) *Base {
 		id:    strconv.FormatInt(runs.Add(1), 10),
 		calls: map[*studentCall]bool{},
 	}
-	h := fold(seed, c.Name)
+	h := mixSeed(seed, c.Name)
 	l.rng = rand.New(rand.NewPCG(h, h^0x9e3779b97f4a7c15))
-	l.asTester = l.label("tester")
+	l.testerLabels = l.label("tester")
 	for i := range l.n {
-		l.asServer = append(l.asServer, l.label(strconv.Itoa(i)))
+		l.serverLabels = append(l.serverLabels, l.label(strconv.Itoa(i)))
 	}
 	return l
 }
 
-// label returns a context with the labels for goroutines of a server, or of anybody else.
+// label returns a context with the profiler labels for the goroutines of a server, a client or the tester.
 func (l *Base) label(who string) context.Context {
 	return pprof.WithLabels(context.Background(), pprof.Labels("lab", l.id, "test", l.ID(), "seed", strconv.FormatUint(l.seed, 10), "server", who))
 }
@@ -154,8 +153,8 @@ func nameOf(asServer context.Context) string {
 	return name
 }
 
-// fold mixes a test's name into a seed, so that the tests of one run differ.
-func fold(seed uint64, name string) uint64 {
+// mixSeed mixes a test's name into a seed, so that tests with the same seed differ.
+func mixSeed(seed uint64, name string) uint64 {
 	h := seed ^ 0xcbf29ce484222325
 	for i := range len(name) {
 		h = (h ^ uint64(name[i])) * 0x100000001b3
@@ -163,7 +162,7 @@ func fold(seed uint64, name string) uint64 {
 	return h
 }
 
-// open creates the network and the watch, which must be created inside the bubble.
+// open creates the network and the observer. It must be called inside the bubble.
 func (l *Base) open() {
 	l.stop, l.failed = make(chan struct{}), make(chan struct{})
 	time.Sleep(time.Duration(l.randUint64() % uint64(time.Second)))
@@ -172,7 +171,7 @@ func (l *Base) open() {
 		Seed:     l.randUint64(),
 		Changes:  l.changes,
 		Observe:  l.observe,
-		Complain: func(err error) { l.warnf("%v", err) },
+		Complain: func(err error) { l.Warnf("%v", err) },
 		Panicked: l.handlerPanicked,
 	}
 	if !l.real {
@@ -180,12 +179,12 @@ func (l *Base) open() {
 	}
 	l.net = labrpc.NewNetwork(cfg)
 	l.net.Reliable(!l.Unreliable)
-	l.rules = rules.Config{
+	l.observerConfig = rules.Config{
 		Servers: l.n, StartTime: l.began, Virtual: !l.real,
 		Persistence: l.Service || l.Part >= 'C',
 		OnViolation: func(f rules.Finding) { l.ruleBroken(nil, f) }, KeepAfterViolation: l.past > 0, RecordStacks: l.lines,
 	}
-	l.watch = rules.New(l.rules)
+	l.observer = rules.New(l.observerConfig)
 }
 
 // observe is called at each step of each RPC. It labels a handler's goroutine, and all goroutines
@@ -193,28 +192,30 @@ func (l *Base) open() {
 func (l *Base) observe(e labrpc.Event) {
 	if e.Step == labrpc.Delivered {
 		if to := l.subject.ServerOf(e.End); to >= 0 {
-			pprof.SetGoroutineLabels(l.asServer[to])
+			pprof.SetGoroutineLabels(l.serverLabels[to])
 		}
 	}
-	if l.hears != nil {
-		l.hears(e)
+	if l.onRPC != nil {
+		l.onRPC(e)
 	}
 	l.subject.Observe(e)
 }
 
-// now returns the time since the test began.
-func (l *Base) now() time.Duration { return time.Since(l.began) }
+// Now returns the time since the test began. Any goroutine may call it.
+func (l *Base) Now() time.Duration { return time.Since(l.began) }
 
-// rand returns a command, or any other number that fits into 31 bits.
+// rand returns a random 31-bit number, typically used as a command.
 func (l *Base) rand() int { return int(l.randUint64() >> 33) }
 
-func (l *Base) intn(n int) int {
+// Intn returns a random number in [0, n).
+func (l *Base) Intn(n int) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.rng.IntN(n)
 }
 
-func (l *Base) perm(n int) []int {
+// Perm returns a random permutation of [0, n).
+func (l *Base) Perm(n int) []int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.rng.Perm(n)
@@ -226,8 +227,8 @@ func (l *Base) randUint64() uint64 {
 	return l.rng.Uint64()
 }
 
-// randText returns a command of n bytes.
-func (l *Base) randText(n int) string {
+// Text returns a random string of n letters and digits. Like Intn and Perm, any goroutine may call it.
+func (l *Base) Text(n int) string {
 	const digits = "abcdefghijklmnopqrstuvwxyz0123456789"
 	b := make([]byte, n)
 	l.mu.Lock()
@@ -238,12 +239,11 @@ func (l *Base) randText(n int) string {
 	return string(b)
 }
 
-// stopped is the panic that ends a goroutine of a test that has failed.
+// stopped is the panic value that unwinds a test's goroutines after the test has failed.
 type stopped struct{}
 
-// unlessStopped, deferred in a goroutine of the test, recovers from the panic stopped and from no
-// other.
-func unlessStopped() {
+// recoverStopped is deferred in each goroutine of a test. It recovers from a stopped panic only.
+func recoverStopped() {
 	if v := recover(); v != nil {
 		if _, ok := v.(stopped); !ok {
 			panic(v)
@@ -258,15 +258,15 @@ func (l *Base) fail(kind rules.Kind, message string) {
 	if l.failure != nil || l.ended {
 		return
 	}
-	l.failure = &Failure{Kind: kind, Message: message, At: l.now().Seconds()}
+	l.failure = &Failure{Kind: kind, Message: message, At: l.Now().Seconds()}
 	l.course = l.courseVerdict(kind)
-	l.look()
-	l.watch.Stop()
+	l.captureVariables()
+	l.observer.Stop()
 	close(l.failed)
 }
 
-// failf fails the test and ends the calling goroutine, which must belong to the test.
-func (l *Base) failf(kind rules.Kind, format string, args ...any) {
+// Failf fails the test and ends the calling goroutine, which must belong to the test.
+func (l *Base) Failf(kind rules.Kind, format string, args ...any) {
 	l.fail(kind, fmt.Sprintf(format, args...))
 	panic(stopped{})
 }
@@ -280,8 +280,8 @@ func (l *Base) check() {
 	}
 }
 
-// sleep lets time pass for the test.
-func (l *Base) sleep(d time.Duration) {
+// Sleep pauses a goroutine of the test, and ends it if the test fails meanwhile.
+func (l *Base) Sleep(d time.Duration) {
 	l.check()
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -290,20 +290,21 @@ func (l *Base) sleep(d time.Duration) {
 	case <-l.failed:
 		panic(stopped{})
 	}
-	if l.now() > TestLimit {
-		l.failf(rules.Timeout, "the test has taken longer than %v", TestLimit)
+	if l.Now() > TestLimit {
+		l.Failf(rules.Timeout, "the test has taken longer than %v", TestLimit)
 	}
 }
 
-// goAs runs f in a goroutine of the test.
-func (l *Base) goAs(wg *sync.WaitGroup, f func()) {
+// Go runs f in a goroutine of the test.
+func (l *Base) Go(wg *sync.WaitGroup, f func()) {
 	wg.Go(func() {
-		defer unlessStopped()
+		defer recoverStopped()
 		f()
 	})
 }
 
-func (l *Base) warnf(format string, args ...any) {
+// Warnf adds a warning to the result. Any goroutine may call it.
+func (l *Base) Warnf(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.warnings) < maxWarnings {
@@ -311,7 +312,7 @@ func (l *Base) warnf(format string, args ...any) {
 	}
 }
 
-// measure takes the test's numbers, unless it has done so before.
+// measure records the statistics of the result line. Only the first call counts.
 func (l *Base) measure() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -319,13 +320,14 @@ func (l *Base) measure() {
 		return
 	}
 	l.measured = true
-	l.seconds, l.commits = l.now(), l.subject.Commits()
+	l.seconds, l.commits = l.Now(), l.subject.Commits()
 	if l.net != nil {
 		l.rpcs, l.bytes = l.net.GetTotalCount(), l.net.GetTotalBytes()
 	}
 }
 
-func (l *Base) countAgreement() {
+// CountOperation counts a committed command or an answered operation for the result line.
+func (l *Base) CountOperation() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.measured {
@@ -333,35 +335,33 @@ func (l *Base) countAgreement() {
 	}
 }
 
-// look adds the variables of all running servers to the story. It does so only under GOOS=js, where
-// one thread runs all goroutines. Elsewhere another goroutine could write the variables at the same
-// time. The caller holds the lock.
-func (l *Base) look() {
+// captureVariables adds the variables of all running servers to the timeline. It does so only under GOOS=js, where a
+// single thread runs all goroutines; elsewhere reading them would be a data race. The caller holds the lock.
+func (l *Base) captureVariables() {
 	if runtime.GOOS == "js" {
-		l.watch.SetVariables(l.subject.Variables())
+		l.observer.SetVariables(l.subject.Variables())
 	}
 }
 
-// tellAll keeps the story of a run that has passed, with the variables at its end. All other goroutines wait then, so
-// nobody writes the variables meanwhile.
-func (l *Base) tellAll() {
-	calm := runtime.GOOS != "js" && !l.real
-	if calm {
+// recordTimeline keeps the timeline of a passed run, with the final variables. It reads them only while all other
+// goroutines are blocked.
+func (l *Base) recordTimeline() {
+	canWait := runtime.GOOS != "js" && !l.real
+	if canWait {
 		synctest.Wait()
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if calm {
-		l.watch.SetVariables(l.subject.Variables())
+	if canWait {
+		l.observer.SetVariables(l.subject.Variables())
 	} else {
-		l.look()
+		l.captureVariables()
 	}
-	l.whole = l.watch.FullTimeline()
+	l.timeline = l.observer.FullTimeline()
 }
 
-// gauge records how near the run came to a limit. Of several values for the same limit, it keeps
-// the largest.
-func (l *Base) gauge(unit string, value, limit float64, what string) {
+// Gauge records how close the run came to a limit. It keeps the largest value for each limit.
+func (l *Base) Gauge(unit string, value, limit float64, what string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.measured {
@@ -383,17 +383,16 @@ type studentCall struct {
 	since  time.Time
 }
 
-// callLimit is how long a call into the student's code may take. Calls should return at once. The
-// limit leaves time for code that is only slow.
+// callLimit is how long a call into the student's code may take. Calls should return at once, but slow code gets some
+// slack.
 const callLimit = 5 * time.Second
 
-// killLimit is the same limit for Kill. It may wait for calls of servers that cannot be reached, which take up to
-// 7 s.
+// killLimit is the limit for Kill, which may wait for RPCs to unreachable servers. These take up to 7 s.
 const killLimit = 7*time.Second + callLimit
 
-// call calls the student's code on behalf of a server. A panic fails the test and ends the calling
-// goroutine, which must belong to the lab.
-func (l *Base) call(i int, what string, f func()) (took time.Duration) {
+// Call calls the student's code on behalf of a server, within callLimit. A panic fails the test and ends the calling
+// goroutine, which must belong to the test.
+func (l *Base) Call(i int, what string, f func()) (took time.Duration) {
 	c := &studentCall{server: i, what: what, since: time.Now()}
 	l.mu.Lock()
 	l.calls[c] = true
@@ -403,15 +402,15 @@ func (l *Base) call(i int, what string, f func()) (took time.Duration) {
 		delete(l.calls, c)
 		l.mu.Unlock()
 	}()
-	l.callAs(l.asServer[i], nameOf(l.asServer[i]), what, f)
+	l.callAs(l.serverLabels[i], nameOf(l.serverLabels[i]), what, f)
 	return time.Since(c.since)
 }
 
-// callAs is like call, for anybody. The call may take any time.
+// callAs is like Call, but takes the goroutine labels of any caller and has no time limit.
 func (l *Base) callAs(labels context.Context, who, what string, f func()) {
 	pprof.SetGoroutineLabels(labels)
 	defer func() {
-		pprof.SetGoroutineLabels(l.asTester)
+		pprof.SetGoroutineLabels(l.testerLabels)
 		if v := recover(); v != nil {
 			l.panicked(who, what, v, debug.Stack())
 			panic(stopped{})
@@ -440,7 +439,7 @@ func (l *Base) slowCall() *studentCall {
 func (l *Base) handlerPanicked(end any, method string, v any) {
 	who := ""
 	if server := l.subject.ServerOf(end); server >= 0 {
-		who = nameOf(l.asServer[server])
+		who = nameOf(l.serverLabels[server])
 	}
 	l.panicked(who, method, v, debug.Stack())
 }

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"bytes"
+	"math/rand"
 	"os"
 	"os/signal"
 	"runtime"
@@ -13,11 +14,11 @@ import (
 	"testing/synctest"
 )
 
-// inBubble runs f in virtual time. It returns true when all goroutines that f started have ended.
-// If the remaining ones wait for ever, it returns false and leaves them there.
+// inBubble runs f in virtual time. It reports whether all goroutines that f started have exited; those that are blocked
+// forever are abandoned.
 //
-// t is the running test. It may be nil: testing/synctest needs a test to fail it and to attribute
-// data races to it, but a program without tests can pass an empty one.
+// t is the running test, to which testing/synctest attributes failures and data races. It is nil in programs without
+// tests.
 func inBubble(t *testing.T, f func()) (clean bool) {
 	if t == nil {
 		t = new(testing.T)
@@ -45,27 +46,33 @@ func (l *Base) markBubble() {
 	l.bubble.Store(&name)
 }
 
-func (l *Base) setLabels() { pprof.SetGoroutineLabels(l.asTester) }
+func (l *Base) setLabels() { pprof.SetGoroutineLabels(l.testerLabels) }
 
-// prepare sets the process up for runs. The first signal.Notify starts a goroutine that waits for signals. In a
-// student's Raft it would belong to the bubble, and virtual time would not pass any more. So it is started here. There
-// is no signal 0.
+// prepare sets up the process for test runs. The first call of signal.Notify starts a goroutine that waits for signals.
+// If a student's Raft made that call, the goroutine would join the bubble and stop virtual time, so prepare makes it
+// first, with the unused signal 0.
 var prepare = sync.OnceFunc(func() {
 	none := make(chan os.Signal, 1)
 	signal.Notify(none, syscall.Signal(0))
 	signal.Stop(none)
-	given = os.Getenv("GODEBUG")
+	initialGODEBUG = os.Getenv("GODEBUG")
 })
 
-// given is what the process was told in GODEBUG.
-var given string
+// initialGODEBUG is the value of GODEBUG when the process started.
+var initialGODEBUG string
 
-// setOrder makes stacks show the labels of goroutines, and rand.Seed have an effect (see seedGlobal). If anyOrder is
-// set, goroutines run in any order: see package toolchain. Go's own runtime does not know this setting.
-func setOrder(anyOrder bool) {
+// setGODEBUG enables goroutine labels in stack traces and rand.Seed (see seedGlobal). anyOrder randomizes scheduling in
+// the runtime of package toolchain; Go's own runtime ignores that setting.
+func setGODEBUG(anyOrder bool) {
 	order := "0"
 	if anyOrder {
 		order = "1"
 	}
-	os.Setenv("GODEBUG", strings.TrimPrefix(given+",tracebacklabels=1,randseednop=0,anyorder="+order, ","))
+	os.Setenv("GODEBUG", strings.TrimPrefix(initialGODEBUG+",tracebacklabels=1,randseednop=0,anyorder="+order, ","))
+}
+
+// seedGlobal seeds the global source of math/rand, which students use for election timeouts. There is one such source
+// per process, so runs must not overlap. math/rand/v2, scheduling, select and map iteration cannot be seeded this way.
+func seedGlobal(seed uint64) {
+	rand.Seed(int64(seed)) //lint:ignore SA1019 there is no other way to seed a program that uses the package's functions
 }

@@ -10,15 +10,14 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// Limits of the course, on every Raft.
+// The course's limits.
 const (
 	// electionTimeout is the time that the tests allow for an election without other failures: the
 	// servers notice that the leader is gone, and elect a new one.
 	electionTimeout = time.Second
 	// TestLimit is the longest time of a test.
 	TestLimit = 120 * time.Second
-	// agreementLimit is how long it may take until enough servers have applied a command, all
-	// attempts together.
+	// agreementLimit is the total time allowed for enough servers to apply a command, over all attempts.
 	agreementLimit = 10 * time.Second
 	// attemptLimit is the same limit for one attempt, which begins with a call of Start.
 	attemptLimit = 2 * time.Second
@@ -30,14 +29,14 @@ const (
 type Case struct {
 	// Name is the course's name without "Test" and without the part: "InitialElection".
 	Name string
-	// Service is set for a test of a service above Raft. Then Name has the part: "Basic4B".
+	// Service is set for a test of a service. Name then includes the part: "Basic4B".
 	Service bool
 	// Part is 'A', 'B', 'C' or 'D'.
 	Part byte
 	// Title describes the test in the line that is printed before it runs.
 	Title   string
 	Servers int
-	// Year is the year of the result lines of a service.
+	// Year selects the format of the result lines.
 	Year course.Year
 	// Unreliable is set if the network loses and delays messages from the start.
 	Unreliable bool
@@ -47,7 +46,7 @@ type Case struct {
 	extra     []func(*lab) // steps after the course's: see extra.go
 }
 
-// ID returns the name with the part as until 2023: "InitialElection2A".
+// ID returns the name with the part, numbered as until 2023: "InitialElection2A".
 func (c Case) ID() string {
 	if c.Service {
 		return c.Name
@@ -68,7 +67,8 @@ func (c Case) functions() []string {
 func Cases() []Case {
 	return []Case{
 		{Name: "InitialElection", Part: 'A', Servers: 3, Title: "initial election", body: initialElection},
-		{Name: "ReElection", Part: 'A', Servers: 3, Title: "election after network failure", body: reElection, extra: []func(*lab){lateRequests, lateVote, oldRequest, rivals}},
+		{Name: "ReElection", Part: 'A', Servers: 3, Title: "election after network failure", body: reElection,
+			extra: []func(*lab){lateRequests, lateVote, oldRequest, rivals}},
 		{Name: "ManyElections", Part: 'A', Servers: 7, Title: "multiple elections",
 			body: manyElections, extra: []func(*lab){fewVotes}},
 
@@ -77,18 +77,24 @@ func Cases() []Case {
 		{Name: "FollowerFailure", Part: 'B', Servers: 3, Title: "progressive failure of followers", body: followerFailure},
 		{Name: "LeaderFailure", Part: 'B', Servers: 3, Title: "failure of leaders", body: leaderFailure},
 		{Name: "FailAgree", Part: 'B', Servers: 3, Title: "agreement after a follower reconnects", body: failAgree},
-		{Name: "FailNoAgree", Part: 'B', Servers: 5, Title: "no agreement if too many followers disconnect", body: failNoAgree, extra: []func(*lab){entryOfLastTerm, laterConflict, lateReplies}},
-		{Name: "ConcurrentStarts", Part: 'B', Servers: 3, Title: "concurrent Start()s", body: concurrentStarts, extra: []func(*lab){slowService}},
-		{Name: "Rejoin", Part: 'B', Servers: 3, Title: "rejoin of a partitioned leader", body: rejoin, extra: []func(*lab){shorterLog}},
+		{Name: "FailNoAgree", Part: 'B', Servers: 5, Title: "no agreement if too many followers disconnect",
+			body: failNoAgree, extra: []func(*lab){entryOfLastTerm, laterConflict, lateReplies}},
+		{Name: "ConcurrentStarts", Part: 'B', Servers: 3, Title: "concurrent Start()s", body: concurrentStarts,
+			extra: []func(*lab){slowService}},
+		{Name: "Rejoin", Part: 'B', Servers: 3, Title: "rejoin of a partitioned leader", body: rejoin,
+			extra: []func(*lab){shorterLog}},
 		{Name: "Backup", Part: 'B', Servers: 5, Title: "leader backs up quickly over incorrect follower logs", body: backup},
 		{Name: "Count", Part: 'B', Servers: 3, Title: "RPC counts aren't too high", body: count},
 
-		{Name: "Persist1", Part: 'C', Servers: 3, Title: "basic persistence", body: persist1, extra: []func(*lab){rivals, rivalsAfterRestart}},
+		{Name: "Persist1", Part: 'C', Servers: 3, Title: "basic persistence", body: persist1,
+			extra: []func(*lab){rivals, rivalsAfterRestart}},
 		{Name: "Persist2", Part: 'C', Servers: 5, Title: "more persistence", body: persist2},
-		{Name: "Persist3", Part: 'C', Servers: 3, Title: "partitioned leader and one follower crash, leader restarts", body: persist3, extra: []func(*lab){laterConflict, lateAppends}},
+		{Name: "Persist3", Part: 'C', Servers: 3, Title: "partitioned leader and one follower crash, leader restarts",
+			body: persist3, extra: []func(*lab){laterConflict, lateAppends}},
 		{Name: "Figure8", Part: 'C', Servers: 5, Title: "Figure 8", body: figure8},
 		{Name: "UnreliableAgree", Part: 'C', Servers: 5, Title: "unreliable agreement", Unreliable: true, body: unreliableAgree},
-		{Name: "Figure8Unreliable", Part: 'C', Servers: 5, Title: "Figure 8 (unreliable)", Unreliable: true, body: figure8Unreliable},
+		{Name: "Figure8Unreliable", Part: 'C', Servers: 5, Title: "Figure 8 (unreliable)", Unreliable: true,
+			body: figure8Unreliable},
 		{Name: "ReliableChurn", Part: 'C', Servers: 5, Title: "churn", body: churn},
 		{Name: "UnreliableChurn", Part: 'C', Servers: 5, Title: "unreliable churn", Unreliable: true, body: churn},
 
@@ -109,8 +115,7 @@ func Cases() []Case {
 	}
 }
 
-// Find returns the one of the 28 tests that a function's name means, with or without "Test" in
-// front: see functions.
+// Find returns the Raft test with a function name of any year. The prefix "Test" is optional.
 func Find(name string) (Case, error) { return FindIn(Cases(), name) }
 
 // FindIn is like Find, for the tests of a Lab.
@@ -123,16 +128,15 @@ func FindIn(cases []Case, name string) (Case, error) {
 	return Case{}, fmt.Errorf("suite: there is no test %q", name)
 }
 
-// Select returns those of the 28 tests that a pattern matches, like `go test -run`: a regular
-// expression that is searched for in the names of every year, such as "TestInitialElection2A". The
-// empty pattern matches all.
+// Select returns the Raft tests that a regular expression matches, like `go test -run`. It matches the names of every
+// year, such as "TestInitialElection2A". The empty pattern matches all tests.
 func Select(pattern string) ([]Case, error) { return SelectFrom(Cases(), pattern) }
 
 // SelectFrom is like Select, for the tests of a Lab.
 func SelectFrom(cases []Case, pattern string) ([]Case, error) {
 	re, err := regexp.Compile(pattern)
 	if err != nil {
-		return nil, fmt.Errorf("suite: not a pattern for tests: %w", err)
+		return nil, fmt.Errorf("suite: invalid test pattern: %w", err)
 	}
 	var chosen []Case
 	for _, c := range cases {
@@ -141,13 +145,13 @@ func SelectFrom(cases []Case, pattern string) ([]Case, error) {
 		}
 	}
 	if len(chosen) == 0 {
-		return nil, fmt.Errorf("suite: no test matches %q; there are %s", pattern, known(cases))
+		return nil, fmt.Errorf("suite: no test matches %q; there are %s", pattern, listTests(cases))
 	}
 	return chosen, nil
 }
 
-// known lists the tests, for users who mistyped a name.
-func known(cases []Case) string {
+// listTests lists the tests, for users who mistyped a name.
+func listTests(cases []Case) string {
 	var b strings.Builder
 	part := byte(0)
 	for _, c := range cases {

@@ -4,30 +4,31 @@ import "tabraft/raft/lab/harness/rules"
 
 // Part A: elections.
 
-// newTermsWithoutFailure is how many new terms in two seconds are too many for a warning.
+// newTermsWithoutFailure is the number of new terms in two seconds at which the test fails. Fewer only cause a warning.
 const newTermsWithoutFailure = 3
 
-// initialElection: three servers elect a leader, and the term stays the same while nothing fails.
+// initialElection checks that three servers elect a leader, and that the term is stable while nothing fails.
 func initialElection(l *lab) {
 	l.oneLeader()
 	// The other servers need time to learn the term.
-	l.sleep(electionTimeout / 20)
+	l.Sleep(electionTimeout / 20)
 	before := l.agreedTerm()
 	if before < 1 && !l.form.Old { // the courses until 2018 did not ask for it
-		l.failf(rules.BadState, "the term is %d, but should be at least 1", before)
+		l.Failf(rules.BadState, "the term is %d, but should be at least 1", before)
 	}
-	l.sleep(2 * electionTimeout)
+	l.Sleep(2 * electionTimeout)
 	switch after := l.agreedTerm(); {
 	case after-before >= newTermsWithoutFailure:
-		l.failf(rules.Unstable, "the term went from %d to %d in %v although nothing had failed: no leader stays", before, after, 2*electionTimeout)
+		l.Failf(rules.Unstable, "the term went from %d to %d in %v although nothing had failed: no leader stays",
+			before, after, 2*electionTimeout)
 	case after != before:
-		l.warnf("the term went from %d to %d although nothing had failed", before, after)
+		l.Warnf("the term went from %d to %d although nothing had failed", before, after)
 	}
 	l.oneLeader()
 }
 
-// reElection: a disconnected leader is replaced, its return does not disturb the new one, and
-// without a majority there is no leader.
+// reElection checks that a disconnected leader is replaced, that its return does not disturb the new leader, and that
+// no leader is elected without a majority.
 func reElection(l *lab) {
 	first := l.oneLeader()
 	l.disconnect(first)
@@ -39,7 +40,7 @@ func reElection(l *lab) {
 	other := (second + 1) % l.n
 	l.disconnect(second)
 	l.disconnect(other)
-	l.sleep(2 * electionTimeout)
+	l.Sleep(2 * electionTimeout)
 	l.noLeader()
 
 	l.connect(other)
@@ -48,12 +49,11 @@ func reElection(l *lab) {
 	l.oneLeader()
 }
 
-// manyElections: three random servers of seven are disconnected, ten times. Either the leader is
-// among the other four, or they elect a new one.
+// manyElections disconnects three random servers of seven, ten times. The other four must have or elect a leader.
 func manyElections(l *lab) {
 	l.oneLeader()
 	for range 10 {
-		away := l.perm(l.n)[:3]
+		away := l.Perm(l.n)[:3]
 		for _, i := range away {
 			l.disconnect(i)
 		}

@@ -6,20 +6,19 @@ import (
 	"time"
 )
 
-// Extra steps. The course's tests leave much to chance: they catch a server that votes in old terms
-// in one run of twenty. So some tests go on after the course's steps, and the network brings about
-// what those leave to chance. It does nothing that a real network could not do: requests come late,
-// or reach only some of the servers, and each is carried out at most once.
+// Extra steps. The course's tests leave much to chance: they catch a server that votes in old terms in one run of
+// twenty. So some tests continue after the course's steps with a network that provokes such bugs. It does nothing that
+// a real network could not do: requests are delayed or reach only some servers, and each is delivered at most once.
 //
-// Students compare the numbers of a test with those of the course. So they are taken before the
-// extra steps.
+// The statistics of the result line are taken before the extra steps, so that students can compare them with the
+// course's.
 
-// patience is how long the extra steps wait for servers that hear no leader. Most Rafts begin two
-// elections or more in this time.
-const patience = 3 * electionTimeout
+// electionWait is how long the extra steps wait for servers that receive no heartbeats. Most Rafts start at least two
+// elections in this time.
+const electionWait = 3 * electionTimeout
 
-// goOn runs the extra steps of a test.
-func (l *lab) goOn(steps []func(*lab)) {
+// runExtraSteps runs the given steps, and heals the network after each.
+func (l *lab) runExtraSteps(steps []func(*lab)) {
 	l.measure()
 	l.coursePassed.Store(true)
 	for _, step := range steps {
@@ -29,28 +28,28 @@ func (l *lab) goOn(steps []func(*lab)) {
 		}
 		for i := range l.n {
 			for j := range l.n {
-				l.way(i, j, open)
+				l.setLink(i, j, open)
 			}
 		}
 	}
 	l.oneLeader()
 }
 
-// A way is how the requests of one server reach another one: what the network does to them. Held
-// messages wait until they are no longer held. Then the last one arrives first.
-type way uint8
+// A linkState is the set of faults on the requests from one server to another. Held messages are delivered in reverse
+// order when they are released.
+type linkState uint8
 
 const (
-	closed     way = 1 << iota // requests are lost
-	held                       // requests are held
-	noReturn                   // replies are lost
-	heldReturn                 // replies are held
+	closed      linkState = 1 << iota // requests are lost
+	held                              // requests are held
+	repliesLost                       // replies are lost
+	repliesHeld                       // replies are held
 
-	open way = 0
+	open linkState = 0
 )
 
-// way sets the way from one server to another one. The way of a server to itself is always open.
-func (l *lab) way(from, to int, w way) {
+// setLink sets the state of the link from one server to another. A server's link to itself is always open.
+func (l *lab) setLink(from, to int, w linkState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	links := l.servers[from].links
@@ -59,20 +58,20 @@ func (l *lab) way(from, to int, w way) {
 	}
 	l.net.Enable(links[to], w&closed == 0)
 	l.net.Hold(links[to], w&held != 0)
-	l.net.LoseReplies(links[to], w&noReturn != 0)
-	l.net.HoldReplies(links[to], w&heldReturn != 0)
+	l.net.LoseReplies(links[to], w&repliesLost != 0)
+	l.net.HoldReplies(links[to], w&repliesHeld != 0)
 }
 
-// deafen closes all ways to a server. The others still hear it.
-func (l *lab) deafen(server int) {
+// blockInbound drops all requests to a server. Its own requests still arrive.
+func (l *lab) blockInbound(server int) {
 	for i := range l.n {
-		l.way(i, server, closed)
+		l.setLink(i, server, closed)
 	}
 }
 
-// say adds a line to the story.
-func (l *lab) say(server int, format string, args ...any) {
-	l.watch.Note(server, "the test: "+fmt.Sprintf(format, args...))
+// annotate adds a note to the timeline.
+func (l *lab) annotate(server int, format string, args ...any) {
+	l.observer.Note(server, "the test: "+fmt.Sprintf(format, args...))
 }
 
 // threeServers returns the leader and two other servers.
@@ -81,161 +80,160 @@ func (l *lab) threeServers() (leader, second, third int) {
 	return leader, (leader + 1) % l.n, (leader + 2) % l.n
 }
 
-// A standing is what GetState says.
-type standing struct {
+// A serverState is the result of GetState.
+type serverState struct {
 	term  int
 	leads bool
 }
 
-// until waits until done returns true for the standings of all servers, or until patience ends. The
-// watch sees the standings, too, so it learns who leads no more.
-func (l *lab) until(patience time.Duration, done func(all []standing) bool) {
-	for waited := time.Duration(0); waited < patience; waited += 20 * time.Millisecond {
-		all := make([]standing, l.n)
+// until polls the states of all servers until done returns true or the timeout passes. The observer also sees these
+// states, and so learns when a leader steps down.
+func (l *lab) until(timeout time.Duration, done func(all []serverState) bool) {
+	for waited := time.Duration(0); waited < timeout; waited += 20 * time.Millisecond {
+		all := make([]serverState, l.n)
 		for i := range all {
 			all[i].term, all[i].leads = l.state(i)
 		}
 		if done(all) {
 			return
 		}
-		l.sleep(20 * time.Millisecond)
+		l.Sleep(20 * time.Millisecond)
 	}
 }
 
-// never is for until, to wait as long as it can.
-func never([]standing) bool { return false }
+// never makes until wait for its whole timeout.
+func never([]serverState) bool { return false }
 
-// leads returns a condition for until.
-func leads(server int) func([]standing) bool {
-	return func(all []standing) bool { return all[server].leads }
+// leads returns the condition that a server is the leader.
+func leads(server int) func([]serverState) bool {
+	return func(all []serverState) bool { return all[server].leads }
 }
 
-// beyond returns a condition for until.
-func beyond(server, term int) func([]standing) bool {
-	return func(all []standing) bool { return all[server].term > term }
+// termAbove returns the condition that a server has passed a term.
+func termAbove(server, term int) func([]serverState) bool {
+	return func(all []serverState) bool { return all[server].term > term }
 }
 
-// lateRequests: a server hears nobody and begins elections. Its requests of several terms reach
-// another server at once, the last one first. Only that one may get a vote.
+// lateRequests lets a server that receives nothing start several elections. Its vote requests then reach another server
+// together, the newest first. Only the newest may be granted.
 func lateRequests(l *lab) {
 	leader, voter, candidate := l.threeServers()
-	l.say(candidate, "it hears nobody, and its requests are late")
-	l.deafen(candidate)
-	l.way(candidate, leader, closed)
-	l.way(candidate, voter, held)
-	l.until(patience, never)
-	l.way(candidate, voter, open)
-	l.sleep(electionTimeout / 10)
+	l.annotate(candidate, "it receives no requests, and its own are delayed")
+	l.blockInbound(candidate)
+	l.setLink(candidate, leader, closed)
+	l.setLink(candidate, voter, held)
+	l.until(electionWait, never)
+	l.setLink(candidate, voter, open)
+	l.Sleep(electionTimeout / 10)
 }
 
-// fewVotes: a server hears nobody, and reaches so few of the others that it lacks one vote.
+// fewVotes lets a candidate reach one server too few for a majority.
 func fewVotes(l *lab) {
 	candidate := (l.oneLeader() + 1) % l.n
-	l.say(candidate, "it hears nobody, and reaches %d others", l.n/2-1)
-	l.deafen(candidate)
+	l.annotate(candidate, "it receives no requests, and reaches %d other servers", l.n/2-1)
+	l.blockInbound(candidate)
 	for i := l.n / 2; i < l.n; i++ {
-		l.way(candidate, (candidate+i)%l.n, closed)
+		l.setLink(candidate, (candidate+i)%l.n, closed)
 	}
-	l.until(patience, never)
+	l.until(electionWait, never)
 }
 
-// lateVote: a candidate gets a vote after it has begun its next election.
+// lateVote delivers a vote to a candidate after it has started its next election.
 func lateVote(l *lab) {
 	leader, voter, candidate := l.threeServers()
-	l.say(candidate, "it hears nobody, and a vote for it is late")
-	l.deafen(candidate)
-	l.way(candidate, leader, closed)
-	l.way(candidate, voter, heldReturn)
+	l.annotate(candidate, "it receives no requests, and a vote for it is delayed")
+	l.blockInbound(candidate)
+	l.setLink(candidate, leader, closed)
+	l.setLink(candidate, voter, repliesHeld)
 	term, _ := l.state(candidate)
-	l.until(patience, beyond(candidate, term))
-	l.sleep(electionTimeout / 50)
-	l.way(candidate, voter, held|heldReturn)
-	l.until(patience, beyond(candidate, term+1))
-	l.way(candidate, voter, held)
+	l.until(electionWait, termAbove(candidate, term))
+	l.Sleep(electionTimeout / 50)
+	l.setLink(candidate, voter, held|repliesHeld)
+	l.until(electionWait, termAbove(candidate, term+1))
+	l.setLink(candidate, voter, held)
 	l.until(electionTimeout/10, never)
 }
 
-// oldRequest: a request for a vote is so late that its receiver, which has not voted since, has heard
-// of a leader of a later term. The request must get no vote.
+// oldRequest delays a vote request until its receiver, which has not voted since, follows a leader of a later term. The
+// vote must be refused.
 func oldRequest(l *lab) {
 	voter, first, second := l.threeServers()
-	l.say(first, "it hears nobody, and its request to server %d is late", voter)
-	l.way(voter, first, closed)
-	l.way(voter, second, closed)
-	l.way(first, voter, held)
-	l.way(second, voter, closed)
-	l.way(second, first, closed)
-	l.until(patience, leads(first))
-	l.say(second, "it hears nobody")
-	l.way(second, first, open)
-	l.way(first, second, closed)
-	l.until(patience, leads(second))
-	l.way(second, voter, open)
-	l.sleep(electionTimeout / 5)
-	l.way(first, voter, open)
-	l.sleep(electionTimeout / 10)
+	l.annotate(first, "it receives no requests, and its request to server %d is delayed", voter)
+	l.setLink(voter, first, closed)
+	l.setLink(voter, second, closed)
+	l.setLink(first, voter, held)
+	l.setLink(second, voter, closed)
+	l.setLink(second, first, closed)
+	l.until(electionWait, leads(first))
+	l.annotate(second, "it receives no requests")
+	l.setLink(second, first, open)
+	l.setLink(first, second, closed)
+	l.until(electionWait, leads(second))
+	l.setLink(second, voter, open)
+	l.Sleep(electionTimeout / 5)
+	l.setLink(first, voter, open)
+	l.Sleep(electionTimeout / 10)
 }
 
-// rivals: two servers hear nobody and begin elections in the same term. One of them wins, and then the
-// requests of the other one arrive.
+// rivals lets two servers start elections in the same term. One wins, and then the other's requests arrive.
 func rivals(l *lab) {
 	voter, one, other := l.threeServers()
-	l.say(other, "it and server %d hear nobody, and its requests are late", one)
+	l.annotate(other, "it and server %d receive no requests, and its own are delayed", one)
 	term, _ := l.state(other)
-	l.deafen(one)
-	l.deafen(other)
-	l.way(other, one, held)
-	l.way(other, voter, held)
-	l.until(patience, leads(one))
-	l.until(patience, beyond(other, term))
-	l.way(other, voter, open)
-	l.way(other, one, open)
-	l.until(patience/2, never)
+	l.blockInbound(one)
+	l.blockInbound(other)
+	l.setLink(other, one, held)
+	l.setLink(other, voter, held)
+	l.until(electionWait, leads(one))
+	l.until(electionWait, termAbove(other, term))
+	l.setLink(other, voter, open)
+	l.setLink(other, one, open)
+	l.until(electionWait/2, never)
 }
 
 // rivalsAfterRestart is like rivals, but the voter restarts between the two requests.
 func rivalsAfterRestart(l *lab) {
 	voter, first, second := l.threeServers()
-	l.say(first, "it hears nobody")
-	l.deafen(first)
-	l.way(first, second, closed)
-	l.until(patience, leads(first))
-	l.say(second, "it hears nobody")
+	l.annotate(first, "it receives no requests")
+	l.blockInbound(first)
+	l.setLink(first, second, closed)
+	l.until(electionWait, leads(first))
+	l.annotate(second, "it receives no requests")
 	l.restart(voter)
-	l.deafen(second)
-	l.until(patience/2, never)
+	l.blockInbound(second)
+	l.until(electionWait/2, never)
 }
 
-// shorterLog: a server misses one entry, hears nobody, and asks the others for their votes.
+// shorterLog lets a server that has missed one entry ask for votes.
 func shorterLog(l *lab) {
 	l.agree(l.rand(), l.n, true) // so that the last entries are of the same term
 	candidate := (l.oneLeader() + 1) % l.n
 	l.disconnect(candidate)
 	l.agree(l.rand(), l.n-1, true)
 	l.connect(candidate)
-	l.say(candidate, "it has missed an entry, and hears nobody")
-	l.deafen(candidate)
-	l.until(patience/2, never)
+	l.annotate(candidate, "it has missed an entry, and receives no requests")
+	l.blockInbound(candidate)
+	l.until(electionWait/2, never)
 }
 
-// entryOfLastTerm: all servers have an entry, but its leader never learns of that. The leader of the
-// next term must not commit the entry by counting the servers that have it.
+// entryOfLastTerm replicates an entry to all servers without its leader learning of that. The next leader must not
+// commit the entry by counting replicas.
 func entryOfLastTerm(l *lab) {
 	leader := l.oneLeader()
 	next := (leader + 1) % l.n
-	l.say(leader, "its entry reaches the others, and their replies are lost")
+	l.annotate(leader, "its entry reaches the others, and their replies are lost")
 	for i := range l.n {
-		l.way(leader, i, noReturn)
+		l.setLink(leader, i, repliesLost)
 	}
 	l.start(leader, l.rand())
-	l.sleep(electionTimeout / 5)
-	l.say(next, "it hears nobody")
-	l.deafen(next)
-	l.until(patience/2, never)
+	l.Sleep(electionTimeout / 5)
+	l.annotate(next, "it receives no requests")
+	l.blockInbound(next)
+	l.until(electionWait/2, never)
 }
 
-// laterConflict: a server has an entry of a later term than the leader has at the same index. The
-// entry was never committed, and has to go.
+// laterConflict gives a server an uncommitted entry of a later term than the leader's entry at that index. It must be
+// overwritten.
 func laterConflict(l *lab) {
 	first := l.oneLeader()
 	l.disconnect(first)
@@ -250,83 +248,83 @@ func laterConflict(l *lab) {
 	l.agree(l.rand(), l.n, true)
 }
 
-// lateReplies: a leader's entries reach one server, and are replaced there by the next leader's. When the
-// first one leads again, it gets the replies. They say nothing about the entries of its new term.
+// lateReplies replicates a leader's entries to one server, where the next leader overwrites them. The first leader
+// receives the replies when it leads again, and must not count them for its new term.
 func lateReplies(l *lab) {
 	leader := l.oneLeader()
 	follower, helper := (leader+1)%l.n, (leader+2)%l.n
-	reaches := func(follows, helps, rest way) {
-		l.way(leader, follower, follows)
-		l.way(leader, helper, helps)
+	reaches := func(follows, helps, rest linkState) {
+		l.setLink(leader, follower, follows)
+		l.setLink(leader, helper, helps)
 		for i := 3; i < l.n; i++ {
-			l.way(leader, (leader+i)%l.n, rest)
+			l.setLink(leader, (leader+i)%l.n, rest)
 		}
 	}
-	l.say(leader, "its entries reach server %d only, and the replies are late", follower)
-	reaches(heldReturn, closed, closed)
+	l.annotate(leader, "its entries reach server %d only, and the replies are delayed", follower)
+	reaches(repliesHeld, closed, closed)
 	for range 3 {
 		l.start(leader, l.rand())
 	}
-	l.sleep(2 * aBeat)
+	l.Sleep(2 * heartbeatWait)
 	term, _ := l.state(leader)
 	next := -1
-	l.until(patience, func(all []standing) bool {
-		next = slices.IndexFunc(all, func(s standing) bool { return s.leads && s.term > term })
+	l.until(electionWait, func(all []serverState) bool {
+		next = slices.IndexFunc(all, func(s serverState) bool { return s.leads && s.term > term })
 		return next >= 0
 	})
 	if next < 0 {
 		return
 	}
 	l.start(next, l.rand())
-	l.sleep(2 * aBeat)
-	l.say(leader, "it hears nobody")
-	l.deafen(leader)
-	reaches(heldReturn, open, open)
-	l.until(patience, leads(leader))
-	reaches(heldReturn|held, open, closed)
+	l.Sleep(2 * heartbeatWait)
+	l.annotate(leader, "it receives no requests")
+	l.blockInbound(leader)
+	reaches(repliesHeld, open, open)
+	l.until(electionWait, leads(leader))
+	reaches(repliesHeld|held, open, closed)
 	l.start(leader, l.rand())
-	l.sleep(aBeat)
+	l.Sleep(heartbeatWait)
 	reaches(held, open, closed)
-	l.until(aBeat, never)
+	l.until(heartbeatWait, never)
 }
 
-// slowService: more commands are committed while the services still work for the last ones.
+// slowService commits more commands while the services are still processing earlier ones.
 func slowService(l *lab) {
 	leader := l.oneLeader()
-	l.say(leader, "the services need 5 ms for each command")
+	l.annotate(leader, "the services need 5 ms for each command")
 	l.workTime.Store(int64(5 * time.Millisecond))
 	for range snapshotEvery {
 		for range 3 { // so that some are committed together
 			l.start(leader, l.rand())
 		}
-		l.sleep(3 * time.Millisecond)
+		l.Sleep(3 * time.Millisecond)
 	}
 	l.agree(l.rand(), l.n, true)
 	l.workTime.Store(0)
 }
 
-// aBeat is a little more than the time between two heartbeats. Two of them are shorter than the
-// election timeouts of most Rafts.
-const aBeat = electionTimeout / 9
+// heartbeatWait is slightly longer than a heartbeat interval. Twice this time is still shorter than most election
+// timeouts.
+const heartbeatWait = electionTimeout / 9
 
-// lateAppends: requests of a leader reach a follower in the opposite order, first with entries in all
-// of them, then with a heartbeat among them. The follower must keep what came first.
+// lateAppends delivers a leader's requests to a follower in reverse order, first only ones with entries, then also a
+// heartbeat. The follower must keep the entries that arrived first.
 func lateAppends(l *lab) {
 	leader, follower, _ := l.threeServers()
-	l.say(leader, "its requests to server %d are late", follower)
-	for _, before := range []time.Duration{0, aBeat} {
-		l.way(leader, follower, held)
-		l.sleep(before)
+	l.annotate(leader, "its requests to server %d are delayed", follower)
+	for _, before := range []time.Duration{0, heartbeatWait} {
+		l.setLink(leader, follower, held)
+		l.Sleep(before)
 		l.start(leader, l.rand())
 		l.start(leader, l.rand())
-		l.sleep(aBeat)
-		l.way(leader, follower, open)
-		l.sleep(aBeat)
+		l.Sleep(heartbeatWait)
+		l.setLink(leader, follower, open)
+		l.Sleep(heartbeatWait)
 		l.agree(l.rand(), l.n, true)
 	}
 }
 
-// lateSnapshots: a follower that lacks entries gets two snapshots, the newer one first.
+// lateSnapshots delivers two snapshots to a lagging follower, the newer one first.
 func lateSnapshots(l *lab) {
 	leader, follower, _ := l.threeServers()
 	more := func() {
@@ -338,11 +336,11 @@ func lateSnapshots(l *lab) {
 	l.crash(follower)
 	more()
 	l.restart(follower)
-	l.say(leader, "its snapshots to server %d are late", follower)
-	l.way(leader, follower, held)
-	l.sleep(aBeat)
+	l.annotate(leader, "its snapshots to server %d are delayed", follower)
+	l.setLink(leader, follower, held)
+	l.Sleep(heartbeatWait)
 	more()
-	l.sleep(aBeat)
-	l.way(leader, follower, open)
+	l.Sleep(heartbeatWait)
+	l.setLink(leader, follower, open)
 	l.agree(l.rand(), l.n, true)
 }

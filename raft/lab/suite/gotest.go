@@ -17,10 +17,10 @@ import (
 
 // The flags of `go test` with the suite:
 //
-//	-seed N  the run with this seed; with -count, N, N+1, ...
-//	-real    in real time
+//	-seed N  use this seed; with -count, use N, N+1, ...
+//	-real    run in real time
 //	-strict  a finding beyond the course's checks also fails the test
-//	-look    run no test, only see whether the lab takes the student's Make
+//	-look    run no test, only check that the lab accepts the student's Make
 var (
 	seedFlag   *uint64
 	realFlag   *bool
@@ -32,17 +32,17 @@ var (
 // testsOf is the year whose lab Test runs.
 var testsOf course.Year
 
-// TestsOf sets the year of the lab that Test runs. Test then skips the tests that this lab did not
-// have, unless -run has their name, and prints the result lines of the year.
+// TestsOf selects the course year for Test, which then prints that year's result lines and skips the tests that the
+// year did not have, unless -run names them.
 func TestsOf(year course.Year) { testsOf = year }
 
 func init() {
 	if !testing.Testing() {
 		return
 	}
-	seedFlag = flag.Uint64("seed", 0, "seed of the lab's tests; 0 is a random one")
+	seedFlag = flag.Uint64("seed", 0, "seed of the lab's tests; 0 selects a random seed")
 	realFlag = flag.Bool("real", false, "run the lab's tests in real time instead of virtual time")
-	lookFlag = flag.Bool("look", false, "do not run the lab's tests, only see whether they can start this Raft")
+	lookFlag = flag.Bool("look", false, "do not run the lab's tests, only check that they can start this Raft")
 	strictFlag = flag.Bool("strict", false, "also fail a test if the lab finds something beyond the course's checks")
 	testing.Init()
 	for _, name := range []string{"test.run", "test.skip"} {
@@ -55,11 +55,11 @@ func init() {
 	}
 }
 
-// anyYear is a flag with a pattern for names of tests. It finds the lab's tests by their names of
-// every year, like Select: `go test -run 3A` also runs TestInitialElection2A.
+// anyYear wraps a flag that selects tests by pattern, so that it matches the test names of every year, as Select does:
+// `go test -run 3A` also runs TestInitialElection2A.
 type anyYear struct {
 	flag.Value
-	asked string // the pattern as the user gave it
+	asked string // the pattern that the user gave
 }
 
 func (v *anyYear) Set(pattern string) error {
@@ -74,7 +74,7 @@ func (v *anyYear) Set(pattern string) error {
 	return v.Value.Set(pattern)
 }
 
-var played = struct {
+var runsByTest = struct {
 	sync.Mutex
 	times map[string]uint64
 }{times: map[string]uint64{}}
@@ -97,17 +97,17 @@ func Test(t *testing.T, mk any) {
 		t.Fatal(err)
 	}
 	if *lookFlag {
-		t.Skip("the lab takes this Make")
+		t.Skip("the lab accepts this Make")
 	}
 	if !testsOf.Has(c.Name) && !c.named(runFlag.asked) {
 		t.Skip(MissingTests(testsOf, []Case{c}))
 	}
 	seed := RandomSeed()
 	if *seedFlag != 0 {
-		played.Lock()
-		seed = *seedFlag + played.times[t.Name()]
-		played.times[t.Name()]++
-		played.Unlock()
+		runsByTest.Lock()
+		seed = *seedFlag + runsByTest.times[t.Name()]
+		runsByTest.times[t.Name()]++
+		runsByTest.Unlock()
 	}
 	head, replay := resultOf(c, seed), fmt.Sprintf("go test -run '^%s$' -seed %d", name, seed)
 	if !c.Service {
@@ -137,7 +137,7 @@ func judge(t *testing.T, c Case, lab Lab, seed uint64) (r Result, running bool) 
 		o := Options{Real: *realFlag, Year: testsOf, Mode: mode, OnFinding: func(r Result) {
 			fmt.Printf("  ... finding after %.3f s: %s; the test continues\n", r.Failure.At, indent(r.Failure.Message))
 		}}
-		r := o.one(t, c, lab, seed)
+		r := o.runOnce(t, c, lab, seed)
 		running = running || r.Failure != nil && r.Failure.Running
 		return r, nil
 	}

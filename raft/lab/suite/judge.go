@@ -150,12 +150,12 @@ func (l *Base) Violation(text string) {
 	}
 }
 
-// ruleBroken handles a certain finding of a watch.
-func (l *Base) ruleBroken(watch *rules.Observer, f rules.Finding) {
+// ruleBroken handles a certain finding of an observer.
+func (l *Base) ruleBroken(observer *rules.Observer, f rules.Finding) {
 	if l.mode == CourseOnly || l.mode == Aimed && !f.IsHarm() {
 		return
 	}
-	l.ExplainWith(watch)
+	l.ExplainWith(observer)
 	if f.IsHarm() {
 		l.harm.CompareAndSwap(nil, &f.Text)
 	}
@@ -166,7 +166,7 @@ func (l *Base) ruleBroken(watch *rules.Observer, f rules.Finding) {
 	}
 }
 
-// recordFinding explains the first finding of a Complete run at once, while the watch still has the events that led to
+// recordFinding explains the first finding of a Complete run at once, while the observer still has the events that led to
 // it. The run continues.
 func (l *Base) recordFinding(text string) {
 	l.mu.Lock()
@@ -175,8 +175,8 @@ func (l *Base) recordFinding(text string) {
 		return
 	}
 	r := resultOf(l.Case, l.seed)
-	r.Verdict, r.Failure = Failed, &Failure{Kind: rules.RuleBroken, Message: text, At: l.now().Seconds()}
-	l.look()
+	r.Verdict, r.Failure = Failed, &Failure{Kind: rules.RuleBroken, Message: text, At: l.Now().Seconds()}
+	l.captureVariables()
 	go func() { // the caller may hold locks of the subject
 		l.explain(&r)
 		l.finding.Store(r.Failure)
@@ -212,7 +212,7 @@ func aim(l *lab) {
 		steps = append(steps, rivalsAfterRestart, forgetfulMajority)
 	}
 	for _, step := range steps {
-		l.goOn([]func(*lab){step})
+		l.runExtraSteps([]func(*lab){step})
 		l.agree(l.rand(), l.n, true)
 	}
 }

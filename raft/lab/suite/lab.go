@@ -36,16 +36,16 @@ func (r raftLab) Subject(b *Base) Subject {
 	return &lab{Base: b, form: r.form, chosen: []any{nil}}
 }
 
-// A lab is one run of one of the 28 tests: the servers, and the service on each of them. Only
-// goroutines in its bubble may use it. The Base's lock guards its fields.
+// A lab is one run of a Raft test: the servers and the service on each of them. Only goroutines in its bubble may use
+// it. The Base's lock guards its fields.
 type lab struct {
 	*Base
 	form     tester.Form
-	workTime atomic.Int64 // how long the service works for each message of a Raft, in nanoseconds
+	workTime atomic.Int64 // the service's processing time per ApplyMsg, in nanoseconds
 
-	servers []*server
-	chosen  []any // command by index, as first applied by any server; [0] is unused
-	lives   int
+	servers      []*server
+	chosen       []any // command by index, as first applied by any server; [0] is unused
+	incarnations int
 	// startCode is the address of the student's method Start.
 	startCode uintptr
 	// conditional is set if the Raft has CondInstallSnapshot, as in 2021 and 2022.
@@ -69,12 +69,12 @@ func (l *lab) Start() {
 func (l *lab) Steps() {
 	l.body(l)
 	if l.extra != nil && l.runsExtraSteps() {
-		l.goOn(l.extra)
+		l.runExtraSteps(l.extra)
 	}
 }
 
 // Observe implements Subject.
-func (l *lab) Observe(e labrpc.Event) { l.watch.RPC(e) }
+func (l *lab) Observe(e labrpc.Event) { l.observer.RPC(e) }
 
 // ServerOf implements Subject.
 func (l *lab) ServerOf(end any) int {
@@ -88,7 +88,7 @@ func (l *lab) ServerOf(end any) int {
 func (l *lab) Kills() []func() {
 	var kills []func()
 	for i, s := range l.servers {
-		if lf := s.life; lf != nil {
+		if lf := s.current; lf != nil {
 			kills = append(kills, func() { l.kill(i, lf) })
 		}
 	}
@@ -99,12 +99,12 @@ func (l *lab) Kills() []func() {
 func (l *lab) Variables() []rules.Variables {
 	all := make([]rules.Variables, l.n)
 	for i, s := range l.servers {
-		if s.life == nil {
+		if s.current == nil {
 			continue
 		}
 		select {
-		case <-s.life.made:
-			all[i] = VariablesOf(tester.Inner(s.life.rf))
+		case <-s.current.made:
+			all[i] = VariablesOf(tester.Inner(s.current.rf))
 		default:
 		}
 	}
@@ -120,12 +120,11 @@ func (l *lab) AsOfRaft(f *Failure) rules.Kind { return f.Kind }
 // Report implements Subject.
 func (l *lab) Report(r *Result) {
 	if r.Failure == nil {
-		r.Trials = l.watch.Coverage()
+		r.Trials = l.observer.Coverage()
 	}
 }
 
-// note adds a student's note to the story. Its tag usually ends with the server's number: "Server
-// 2".
+// note adds a student's annotation to the timeline. Its tag usually ends with the server's number, as in "Server 2".
 func (l *lab) note(n tester.Note) {
 	words := strings.Fields(n.Tag)
 	server := -1
@@ -134,5 +133,5 @@ func (l *lab) note(n tester.Note) {
 			server, n.Tag = id, ""
 		}
 	}
-	l.watch.Note(server, strings.TrimSpace(n.Tag+" "+n.Text+" "+n.Details))
+	l.observer.Note(server, strings.TrimSpace(n.Tag+" "+n.Text+" "+n.Details))
 }

@@ -8,29 +8,29 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// loops finds a loop that never waits in a student's Raft, such as:
+// A loopFinder detects a busy loop in a student's Raft, such as:
 //
 //	for !rf.killed() {
 //		if time.Now().After(rf.deadline) { ... }
 //	}
 //
-// While virtual time stands still, it reads the stacks several times. The goroutine is in the same
-// calls each time.
-type loops struct {
-	looks int
-	seen  map[string]*loop // by goroutine
+// While virtual time is stopped, it samples the stacks several times, looking for a goroutine that is always in the
+// same calls.
+type loopFinder struct {
+	samples int
+	seen    map[string]*loop // by goroutine
 }
 
 // A loop is a goroutine that may be in an endless loop.
 type loop struct {
-	server      string
-	calls       []frame // the calls on all its stacks so far, the outermost first
-	looks, runs int     // how often it was seen, and how often it was running then
+	server        string
+	calls         []frame // the calls common to all its samples, the outermost first
+	samples, runs int     // the number of samples with this goroutine, and of those in which it was running
 }
 
-// look adds the stacks of one moment.
-func (l *loops) look(s stacks) {
-	l.looks++
+// sample adds one stack dump.
+func (l *loopFinder) sample(s stacks) {
+	l.samples++
 	if l.seen == nil {
 		l.seen = map[string]*loop{}
 	}
@@ -41,14 +41,14 @@ func (l *loops) look(s stacks) {
 		at := l.seen[g.id]
 		switch {
 		case at != nil:
-			at.calls = common(at.calls, g.calls())
-		case l.looks == 1:
+			at.calls = commonPrefix(at.calls, g.calls())
+		case l.samples == 1:
 			at = &loop{server: g.server, calls: g.calls()}
 			l.seen[g.id] = at
 		default:
 			continue
 		}
-		at.looks++
+		at.samples++
 		if g.running() {
 			at.runs++
 		}
@@ -58,7 +58,7 @@ func (l *loops) look(s stacks) {
 // calls returns the calls of the student's functions, the outermost first.
 func (g goroutine) calls() []frame {
 	var calls []frame
-	for _, f := range g.own() {
+	for _, f := range g.studentFrames() {
 		if !f.creator {
 			calls = append([]frame{f}, calls...)
 		}
@@ -66,8 +66,8 @@ func (g goroutine) calls() []frame {
 	return calls
 }
 
-// common returns the calls with which both lists begin.
-func common(a, b []frame) []frame {
+// commonPrefix returns the calls with which both lists begin.
+func commonPrefix(a, b []frame) []frame {
 	for i := range a {
 		if i == len(b) || a[i].function != b[i].function {
 			return a[:i]
@@ -76,29 +76,28 @@ func common(a, b []frame) []frame {
 	return a
 }
 
-// found returns a goroutine that was in the same calls at each look and running at most looks, or
-// nil.
-func (l *loops) found() *loop {
+// found returns a goroutine that was in the same calls in every sample and running in most of them, or nil.
+func (l *loopFinder) found() *loop {
 	var found *loop
 	for _, at := range l.seen {
-		if at.looks == l.looks && 2*at.runs > at.looks && len(at.calls) > 0 && (found == nil || at.server < found.server) {
+		if at.samples == l.samples && 2*at.runs > at.samples && len(at.calls) > 0 && (found == nil || at.server < found.server) {
 			found = at
 		}
 	}
 	return found
 }
 
-// A Loop is a loop of the student's that never waits.
+// A Loop is an endless loop in the student's code that never blocks.
 type Loop struct {
 	Server string `json:"server"`
 	// Calls are the calls in which the loop was found, the innermost first. The loop is in one of
 	// them: the innermost may be a function like rf.killed, which the loop calls.
 	Calls []rules.Code `json:"calls"`
-	// Still is how long virtual time has stood still, in seconds.
+	// Still is how long virtual time has been stopped, in real seconds.
 	Still float64 `json:"still"`
 }
 
-// Message says what to do about the loop. where says where it is.
+// Message returns advice about the loop. where describes its location.
 func (l Loop) Message(where string) string {
 	return fmt.Sprintf("server %s has been in %s for %.0f s without waiting for anything. "+
 		"If the loop there should run only once, write if in place of for. "+
@@ -106,10 +105,11 @@ func (l Loop) Message(where string) string {
 		"time passes for the others only while a server waits", l.Server, where, l.Still)
 }
 
-// loopFailure returns the failure of a run in which virtual time stood still for the given time. at
-// is the loop that caused it, or nil if it was not found.
+// loopFailure returns the failure of a run in which virtual time was stopped for the given duration. at is the loop
+// that caused it, or nil if none was found.
 func (l *Base) loopFailure(at *loop, s stacks, still time.Duration) *Failure {
-	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?", still.Round(time.Second))
+	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?",
+		still.Round(time.Second))
 	f := l.stuck(rules.Spin, true, message)
 	f.Stacks = s.runningText()
 	if at == nil {

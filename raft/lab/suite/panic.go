@@ -15,13 +15,13 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 		return
 	}
 	g, _, _ := parseGoroutine("goroutine 0 [running]:\n" + afterPanic(string(stack)))
-	if len(g.own()) == 0 {
+	if len(g.studentFrames()) == 0 {
 		l.fail(labFailed, LabPanic(fmt.Sprintf("panic in %s: %v", what, v)))
 		return
 	}
 	g.server = who
 	if server, err := strconv.Atoi(who); err == nil {
-		l.watch.Panicked(server, what)
+		l.observer.Panicked(server, what)
 	}
 	l.fail(rules.Panicked, fmt.Sprintf("%s panicked in %s: %v, at %s", g.who(), what, v, g.where()))
 	l.mu.Lock()
@@ -31,7 +31,7 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 	}
 }
 
-// labFailed is the kind of a failure that gives the verdict Untested.
+// labFailed is the kind of failure that leads to the verdict Untested.
 const labFailed rules.Kind = "the lab failed"
 
 // LabPanic returns Result.Why for a panic whose stack has no line of the student's code.
@@ -51,8 +51,8 @@ func afterPanic(stack string) string {
 	return stack
 }
 
-// A Crash is the end of a process by a panic in a student's own goroutine, which the tester cannot
-// recover, or by another fatal error of Go's runtime.
+// A Crash is the termination of a process by a panic in a goroutine that the student started, which the tester cannot
+// recover from, or by a fatal error of Go's runtime.
 type Crash struct {
 	Server  string `json:"server"` // "2", "client 1", "tester", or empty
 	Test    string `json:"test"`   // "Figure82C"
@@ -64,8 +64,8 @@ type Crash struct {
 	Code *rules.Code `json:"code,omitempty"`
 }
 
-// InLab reports whether a goroutine has panicked whose stack has no line of the student's code, or whether the program
-// has broken a restriction that only virtual time has.
+// InLab reports whether the crash is the lab's fault: a panic with no student code on its stack, or a violation of a
+// restriction that exists only in virtual time.
 func (c Crash) InLab() bool {
 	return strings.HasPrefix(c.Message, "panic: ") && c.Where == nowhere ||
 		strings.HasPrefix(c.Message, "fatal error: ") && strings.Contains(c.Message, "synctest")
@@ -88,12 +88,11 @@ func (c Crash) String() string {
 	return fmt.Sprintf("%s: %s, at %s (test %s, seed %s)\n%s", who, c.Message, c.Where, c.Test, c.Seed, c.Stack)
 }
 
-// maxCrashText is how many bytes of the standard error ExplainCrash reads. They are the last ones.
+// maxCrashText is the number of bytes at the end of the standard error that ExplainCrash reads.
 const maxCrashText = 1 << 20
 
-// ExplainCrash finds the reason why a process with the suite ended, in the text that it wrote to
-// its standard error: which server's goroutine it was, in which test, and where. It returns false
-// if the text has no panic and no fatal error.
+// ExplainCrash finds the panic or fatal error in the standard error of a test program: the server, the test and the
+// location. It returns false if there is none.
 func ExplainCrash(stderr string) (Crash, bool) {
 	if len(stderr) > maxCrashText {
 		stderr = stderr[len(stderr)-maxCrashText:]

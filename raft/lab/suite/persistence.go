@@ -10,8 +10,8 @@ import (
 
 // Part C: crashes.
 
-// persist1: commands survive crashes of all servers, of the leader, of a leader that missed a
-// command, and of a follower that missed one.
+// persist1 checks that commands survive crashes of all servers, of the leader, of a leader that missed a command, and
+// of a follower that missed one.
 func persist1(l *lab) {
 	l.agree(11, l.n, true)
 	l.restartAll()
@@ -34,7 +34,7 @@ func persist1(l *lab) {
 	l.agree(16, l.n, true)
 }
 
-// persist2: two majorities have only one server in common, and that server has crashed.
+// persist2 forms two majorities whose only common server has crashed and restarted in between.
 func persist2(l *lab) {
 	cmd := 10
 	next := func(expected int) {
@@ -55,7 +55,7 @@ func persist2(l *lab) {
 		l.disconnect(at(4))
 		l.restart(at(1))
 		l.restart(at(2))
-		l.sleep(electionTimeout)
+		l.Sleep(electionTimeout)
 
 		l.restart(at(3))
 		next(l.n - 2)
@@ -66,7 +66,7 @@ func persist2(l *lab) {
 	l.agree(1000, l.n, true)
 }
 
-// persist3: two of three servers commit a command and crash. The command is kept.
+// persist3 checks that a command survives when both servers that committed it crash.
 func persist3(l *lab) {
 	l.agree(101, l.n, true)
 	leader := l.oneLeader()
@@ -84,17 +84,16 @@ func persist3(l *lab) {
 	l.agree(104, l.n, true)
 }
 
-// storms is how many times the tests after Figure 8 try to remove the leader.
-const storms = 1000
+// figure8Rounds is the number of times that the Figure 8 tests try to remove the leader.
+const figure8Rounds = 1000
 
-// pause waits in the tests after Figure 8: mostly for less time than a commit takes, sometimes for
-// longer.
+// pause waits between the rounds of the Figure 8 tests, usually for less time than a commit takes.
 func (l *lab) pause() {
-	if l.intn(1000) < 100 {
-		l.sleep(time.Duration(l.intn(500)) * time.Millisecond)
+	if l.Intn(1000) < 100 {
+		l.Sleep(time.Duration(l.Intn(500)) * time.Millisecond)
 		return
 	}
-	l.sleep(time.Duration(l.intn(13)) * time.Millisecond)
+	l.Sleep(time.Duration(l.Intn(13)) * time.Millisecond)
 }
 
 // figure8 is the scenario of the paper's Figure 8: leaders crash just after they took a command, so
@@ -102,7 +101,7 @@ func (l *lab) pause() {
 func figure8(l *lab) {
 	l.agree(l.rand(), 1, true)
 	up := l.n
-	for range storms {
+	for range figure8Rounds {
 		leader := -1
 		for i := range l.n {
 			if l.alive(i) {
@@ -117,7 +116,7 @@ func figure8(l *lab) {
 			up--
 		}
 		if up < l.n/2+1 {
-			if i := l.intn(l.n); !l.alive(i) {
+			if i := l.Intn(l.n); !l.alive(i) {
 				l.restart(i)
 				up++
 			}
@@ -131,13 +130,12 @@ func figure8(l *lab) {
 	l.agree(l.rand(), l.n, true)
 }
 
-// unreliableAgree: servers agree on many commands at the same time over a network that loses and
-// delays messages.
+// unreliableAgree commits many commands concurrently over a network that loses and delays messages.
 func unreliableAgree(l *lab) {
 	var wg sync.WaitGroup
 	for round := 1; round < 50; round++ {
 		for j := range 4 {
-			l.goAs(&wg, func() { l.agree(100*round+j, 1, true) })
+			l.Go(&wg, func() { l.agree(100*round+j, 1, true) })
 		}
 		l.agree(round, 1, true)
 	}
@@ -152,7 +150,7 @@ func unreliableAgree(l *lab) {
 func figure8Unreliable(l *lab) {
 	l.agree(l.rand()%10000, 1, true)
 	up := l.n
-	for round := range storms {
+	for round := range figure8Rounds {
 		if round == 200 {
 			l.longReordering(true)
 		}
@@ -163,12 +161,12 @@ func figure8Unreliable(l *lab) {
 			}
 		}
 		l.pause()
-		if leader >= 0 && l.intn(1000) < 500 {
+		if leader >= 0 && l.Intn(1000) < 500 {
 			l.disconnect(leader)
 			up--
 		}
 		if up < l.n/2+1 {
-			if i := l.intn(l.n); !l.connected(i) {
+			if i := l.Intn(l.n); !l.connected(i) {
 				l.connect(i)
 				up++
 			}
@@ -182,38 +180,38 @@ func figure8Unreliable(l *lab) {
 	l.agree(l.rand()%10000, l.n, true)
 }
 
-// churn: three clients give commands while servers crash, restart, and are disconnected. Every
-// command that a client saw applied must be in the log at the end.
+// churn lets three clients submit commands while servers crash, restart and disconnect. Every command that a client saw
+// applied must be in the final log.
 func churn(l *lab) {
 	const clients = 3
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	seen := make([][]int, clients)
 	for me := range clients {
-		l.goAs(&wg, func() { seen[me] = l.churnClient(me, &stop) })
+		l.Go(&wg, func() { seen[me] = l.churnClient(me, &stop) })
 	}
 
 	for range 20 {
-		if l.intn(1000) < 200 {
-			l.disconnect(l.intn(l.n))
+		if l.Intn(1000) < 200 {
+			l.disconnect(l.Intn(l.n))
 		}
-		if l.intn(1000) < 500 {
-			if i := l.intn(l.n); l.alive(i) {
+		if l.Intn(1000) < 500 {
+			if i := l.Intn(l.n); l.alive(i) {
 				l.connect(i)
 			} else {
 				l.restart(i)
 			}
 		}
-		if l.intn(1000) < 200 {
-			if i := l.intn(l.n); l.alive(i) {
+		if l.Intn(1000) < 200 {
+			if i := l.Intn(l.n); l.alive(i) {
 				l.crash(i)
 			}
 		}
 		// Sometimes long enough for an election, sometimes not.
-		l.sleep(electionTimeout * 7 / 10)
+		l.Sleep(electionTimeout * 7 / 10)
 	}
 
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	l.reliable(true)
 	for i := range l.n {
 		if l.alive(i) {
@@ -225,7 +223,7 @@ func churn(l *lab) {
 	stop.Store(true)
 	wg.Wait()
 	l.check()
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 
 	last := l.agree(l.rand(), l.n, true)
 	really := map[any]bool{}
@@ -236,22 +234,21 @@ func churn(l *lab) {
 	for _, values := range seen {
 		for _, v := range values {
 			if !really[v] {
-				l.failf(rules.LostCommand, "command %d had been applied, and is not in the log at the end", v)
+				l.Failf(rules.LostCommand, "command %d had been applied, and is not in the log at the end", v)
 			}
 		}
 	}
 }
 
-// churnCost is the time that a client needs for a command, without waiting for it. In virtual time,
-// a client could otherwise give any number of commands. With churnCost, a good Raft commits about
-// as many commands as in real time.
+// churnCost is a client's processing time per command. Without it, a client could submit unlimited commands in virtual
+// time. With it, a good Raft commits about as many as in real time.
 const churnCost = 5 * time.Millisecond
 
-// churnClient gives commands to the leader until it is stopped, and returns the commands that it
-// saw applied. It does not repeat a command: the leader may crash with it.
+// churnClient submits commands until it is stopped, and returns those that it saw applied. It never retries, so a
+// command may be lost with its leader.
 func (l *lab) churnClient(me int, stop *atomic.Bool) (seen []int) {
 	for !stop.Load() {
-		l.sleep(churnCost)
+		l.Sleep(churnCost)
 		cmd := l.rand()
 		index := 0
 		for i := range l.n {
@@ -263,7 +260,7 @@ func (l *lab) churnClient(me int, stop *atomic.Bool) (seen []int) {
 			}
 		}
 		if index == 0 {
-			l.sleep(time.Duration(79+17*me) * time.Millisecond)
+			l.Sleep(time.Duration(79+17*me) * time.Millisecond)
 			continue
 		}
 		for _, ms := range []int{10, 20, 50, 100, 200} {
@@ -273,7 +270,7 @@ func (l *lab) churnClient(me int, stop *atomic.Bool) (seen []int) {
 				}
 				break
 			}
-			l.sleep(time.Duration(ms) * time.Millisecond)
+			l.Sleep(time.Duration(ms) * time.Millisecond)
 		}
 	}
 	return seen

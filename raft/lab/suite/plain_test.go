@@ -127,7 +127,7 @@ func TestEndlessLoop(t *testing.T) {
 func TestWaitingUntilATimeHasPassed(t *testing.T) {
 	tier.Lab(t)
 	out, err := exec.Command("go", "test", "-v", "-count=1", "./testdata/waits", "-seed", "7").CombinedOutput()
-	if err != nil || strings.Count(string(out), "once more") != 1 || strings.Count(string(out), "... Passed") != 2 {
+	if err != nil || strings.Count(string(out), "retrying") != 1 || strings.Count(string(out), "... Passed") != 2 {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

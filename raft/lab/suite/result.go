@@ -10,14 +10,14 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A Verdict says how a test ended.
+// A Verdict is the outcome of a test.
 type Verdict string
 
 const (
 	Passed  Verdict = "passed"
 	Failed  Verdict = "failed"
 	Skipped Verdict = "skipped" // the Raft lacks what the test needs, or its year did not have the test
-	// Untested is no verdict on the student's code: the lab itself has failed.
+	// Untested means that the lab itself failed, which says nothing about the student's code.
 	Untested Verdict = "untested"
 )
 
@@ -25,45 +25,44 @@ const (
 type Result struct {
 	Test  string `json:"test"` // "InitialElection2A"
 	Title string `json:"title"`
-	// Service is set for a test of a service above Raft. Then Title is the course's line before the
-	// test.
+	// Service is set for a test of a service. Title is then the whole line that the course prints before the test.
 	Service bool        `json:"service,omitempty"`
-	Seed    uint64      `json:"seed"`           // 0 if the teacher keeps it
-	Year    course.Year `json:"year,omitempty"` // gives Line its form
+	Seed    uint64      `json:"seed"`           // 0 if the teacher withholds it
+	Year    course.Year `json:"year,omitempty"` // selects the format of Line
 	Verdict Verdict     `json:"verdict"`
-	// Lines is what a course's own tester has printed. It is empty for the lab's tests.
+	// Lines is the output of a course's own tester. It is empty for the lab's tests.
 	Lines string `json:"lines,omitempty"`
-	// Why says why the test was skipped, or could not be tested.
+	// Why is the reason why the test was skipped or could not be tested.
 	Why string `json:"why,omitempty"`
-	// The numbers in the course's line: the time in seconds (virtual, unless the run was in real
-	// time), the number of servers, of RPCs, of bytes in RPCs, and of applied indexes.
+	// The statistics of the course's result line: elapsed seconds (virtual, unless the run used real time), and the
+	// numbers of servers, RPCs, bytes in RPCs and applied indexes.
 	Seconds float64 `json:"seconds"`
 	Peers   int     `json:"peers"`
 	RPCs    int     `json:"rpcs"`
 	Bytes   int64   `json:"bytes"`
 	Commits int     `json:"commits"`
-	// Agreed is how many commands the test gave until enough servers had applied them. For a service,
-	// it is how many calls of clients were answered.
+	// Agreed is the number of commands for which the test reached agreement or, for a service, the number of completed
+	// client operations.
 	Agreed int `json:"agreed"`
 
 	RealSeconds float64  `json:"realSeconds"`
 	Gauges      []Gauge  `json:"gauges,omitempty"`
 	Warnings    []string `json:"warnings,omitempty"`
 	Failure     *Failure `json:"failure,omitempty"`
-	// Course is what the course's steps alone say of a failed run: Passed if a step after them has failed, and empty if
-	// the lab ended the run before they were through. See Judge.
+	// Course is the course's verdict on a run with a failure or a finding. It is empty if the lab ended the run before
+	// the course's steps were through: see Judge.
 	Course Verdict `json:"course,omitempty"`
-	// Beyond is what the lab found in a run that passes the course's test.
+	// Beyond is the lab's finding in a run that passes the course's test.
 	Beyond *Failure `json:"beyond,omitempty"`
-	// Trials says what the run has put to the test, if it passed.
+	// Trials lists the coverage points that a passed run has exercised.
 	Trials []rules.CoveragePoint `json:"trials,omitempty"`
-	// Story has the whole run, if it passed and Options.Story was set.
+	// Story is the timeline of a passed run, if Options.Story was set.
 	Story *rules.Timeline `json:"story,omitempty"`
 	// Digest is a hash of all events of the run. Two runs with the same digest were the same.
 	Digest string `json:"digest"`
 }
 
-// A Gauge says how near a run came to a limit.
+// A Gauge shows how close a run came to a limit.
 type Gauge struct {
 	What  string  `json:"what"`
 	Unit  string  `json:"unit"`
@@ -78,10 +77,10 @@ func (g Gauge) String() string {
 	return fmt.Sprintf("%.0f of %.0f %s %s", g.Value, g.Limit, g.Unit, g.What)
 }
 
-// A Failure says why a test failed.
+// A Failure describes a failed check, of the course or of the lab.
 type Failure struct {
 	Kind    rules.Kind `json:"kind"`
-	Message string     `json:"message"` // what the test found
+	Message string     `json:"message"` // what the check observed
 	At      float64    `json:"at"`      // seconds since the test began
 	// Harm describes the violation of safety that was observed, if there was one: two leaders in a term, different
 	// commands at an index, a lost or misordered command, or a history that is not linearizable.
@@ -89,13 +88,13 @@ type Failure struct {
 	// Finding is the rule that was broken first, as far as known. Also has the other findings.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
-	// Trace is the end of the story as text, with one column for each server. Story is for the
-	// page's pictures.
+	// Trace is the end of the timeline as text, with one column per server. Story is the timeline for the page's
+	// diagram.
 	Trace string          `json:"trace,omitempty"`
 	Story *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
-	// Loop is the loop that never waits, if that was the reason.
+	// Loop is the endless loop that caused the failure, if any.
 	Loop *Loop `json:"loop,omitempty"`
 	// Stacks has the stacks of the student's code, if they matter.
 	Stacks string `json:"stacks,omitempty"`
@@ -104,7 +103,8 @@ type Failure struct {
 	Running bool `json:"running,omitempty"`
 }
 
-// Head returns the line that the lab of the year printed before a test, or all lines of a course's own tester.
+// Head returns the line that the course of that year prints before a test, or the whole output of a course's own
+// tester.
 func (r Result) Head() string {
 	c, err := Find(r.Test)
 	labs := r.Year.Labs()
@@ -127,11 +127,10 @@ func (r Result) Head() string {
 	return fmt.Sprintf("Test (3%c): %s (reliable network)...\n", c.Part, r.Title)
 }
 
-// Line returns the line that the lab of the year printed after a passed test, and the limits that
-// the run came near to. Where graders know each column of the course's line, the limits follow in a
-// line of their own.
+// Line returns the line that the course of that year prints after a passed test, and the gauges. In years whose graders
+// parse every column of that line, the gauges get a separate line.
 func (r Result) Line() string {
-	own := fmt.Sprintf("\n      seed %d", r.Seed) + r.limits("; ")
+	own := fmt.Sprintf("\n      seed %d", r.Seed) + r.gaugesText("; ")
 	form, ops := r.Year.Labs().Lines, r.Agreed
 	switch {
 	case r.Lines != "":
@@ -139,27 +138,28 @@ func (r Result) Line() string {
 	case form == course.Bare:
 		return "  ... Passed" + own
 	case form == course.Counted && r.Service:
-		return fmt.Sprintf("  ... Passed --  %4.1f  %d %5d %4d", r.Seconds, r.Peers, r.RPCs, ops) + r.limits("   ")
+		return fmt.Sprintf("  ... Passed --  %4.1f  %d %5d %4d", r.Seconds, r.Peers, r.RPCs, ops) + r.gaugesText("   ")
 	case form == course.Counted:
 		return fmt.Sprintf("  ... Passed --  %4.1f  %d %5d %8d %5d",
-			r.Seconds, r.Peers, r.RPCs, r.Bytes, r.Commits) + r.limits("   ")
+			r.Seconds, r.Peers, r.RPCs, r.Bytes, r.Commits) + r.gaugesText("   ")
 	case form == course.WordedKVs && !r.Service:
 		ops = 0
 	}
 	return fmt.Sprintf("  ... Passed --  time %4.1fs #peers %d #RPCs %5d #Ops %4d", r.Seconds, r.Peers, r.RPCs, ops) + own
 }
 
-// Stats returns the numbers of Line with their names.
+// Stats returns the statistics of Line with their units.
 func (r Result) Stats() string {
 	done, what := r.Commits, "entries applied"
 	if r.Service {
-		done, what = r.Agreed, "calls answered"
+		done, what = r.Agreed, "operations completed"
 	}
-	return fmt.Sprintf("%.1f s of virtual time, %d servers, %d RPCs, %d bytes, %d %s", r.Seconds, r.Peers, r.RPCs, r.Bytes, done, what) + r.limits("; ")
+	return fmt.Sprintf("%.1f s of virtual time, %d servers, %d RPCs, %d bytes, %d %s",
+		r.Seconds, r.Peers, r.RPCs, r.Bytes, done, what) + r.gaugesText("; ")
 }
 
-// limits returns the gauges as text, after the text before. It returns "" if there are no gauges.
-func (r Result) limits(before string) string {
+// gaugesText returns the gauges after a prefix, or "" if there are none.
+func (r Result) gaugesText(before string) string {
 	text := ""
 	for _, g := range r.Gauges {
 		text += before + g.String()
@@ -195,7 +195,7 @@ func (r Result) Text(replay string) string {
 }
 
 func (f *Failure) write(b *strings.Builder) {
-	if f.Message == "" { // package disclosure has cut it
+	if f.Message == "" { // withheld by package disclosure
 		b.WriteString("  ... FAILED\n")
 		return
 	}
@@ -207,7 +207,7 @@ func (f *Failure) write(b *strings.Builder) {
 func (f *Failure) BeyondText(replay string) string {
 	var b strings.Builder
 	b.WriteString("  Beyond the course's test, the lab found")
-	if f.Message == "" { // package disclosure has cut it
+	if f.Message == "" { // withheld by package disclosure
 		return b.String() + " a problem\n"
 	}
 	fmt.Fprintf(&b, " after %.3f s: %s\n", f.At, indent(f.Message))
@@ -236,7 +236,7 @@ func (f *Failure) explain(b *strings.Builder) {
 		fmt.Fprintf(b, "  Also:     %s\n", indent(a.Line()))
 	}
 	if f.Stacks != "" {
-		fmt.Fprintf(b, "  Where it stands:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(f.Stacks), "\n", "\n    "))
+		fmt.Fprintf(b, "  Stacks:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(f.Stacks), "\n", "\n    "))
 	}
 	if f.Trace != "" {
 		b.WriteString(f.Trace)
@@ -248,7 +248,7 @@ func indent(s string) string {
 	return strings.ReplaceAll(strings.TrimSpace(s), "\n", "\n            ")
 }
 
-// resultOf returns the result of a test that has only begun.
+// resultOf returns the initial result of a run.
 func resultOf(c Case, seed uint64) Result {
 	return Result{Test: c.ID(), Title: c.Title, Service: c.Service, Year: c.Year, Seed: seed, Peers: c.Servers,
 		Verdict: Passed}
@@ -272,12 +272,12 @@ func (l *Base) result(stuck *Failure) Result {
 		}
 	}
 	if l.opened.Load() {
-		r.Digest = l.watch.Digest()
+		r.Digest = l.observer.Digest()
 	}
 	switch {
 	case r.Failure == nil:
-		r.Story = l.whole
-		if left := l.leftover(); left != "" && !l.Service { // a service waits on its applyCh forever
+		r.Story = l.timeline
+		if left := l.leakedGoroutines(); left != "" && !l.Service { // a service waits on its applyCh forever
 			r.Warnings = append(r.Warnings, left)
 		}
 	case r.Failure.Kind == labFailed:
@@ -304,7 +304,8 @@ func (l *Base) result(stuck *Failure) Result {
 	return r.separated()
 }
 
-// explain adds what the watch and the subject know to a result: for a failure, the rule, the line and the diagram.
+// explain adds the details that the observer and the subject have to a result: for a failure, the rule, the line and
+// the diagram.
 func (l *Base) explain(r *Result) {
 	f := r.Failure
 	if f != nil {
@@ -315,7 +316,7 @@ func (l *Base) explain(r *Result) {
 	}
 	if f != nil {
 		kind := l.subject.AsOfRaft(f) // which may call ExplainWith
-		watch := cmp.Or(l.explainer.Load(), l.watch)
+		watch := cmp.Or(l.explainer.Load(), l.observer)
 		e := watch.Explain(kind)
 		if f.Finding == nil {
 			f.Finding, f.Code = e.Finding, cmp.Or(f.Code, e.Code)

@@ -12,24 +12,23 @@ import (
 )
 
 const (
-	// tick is how often tend checks the test.
+	// tick is the interval at which supervise checks the test.
 	tick = 50 * time.Millisecond
-	// dieLimit is how long goroutines may still run after Kill.
-	dieLimit = 5 * time.Second
-	// endLimit is how long a failed test may take to end. After that, its goroutines are left
-	// running.
+	// exitLimit is how long goroutines may keep running after Kill.
+	exitLimit = 5 * time.Second
+	// endLimit is how long a failed test may take to return before its goroutines are abandoned.
 	endLimit = 10 * time.Second
 )
 
 // main runs the test from start to end, in its bubble.
 func (l *Base) main() {
 	defer tester.SetNotes(nil)
-	before := labgob.SetSink(func(w labgob.Warning) { l.warnf("%v", w) })
+	before := labgob.SetSink(func(w labgob.Warning) { l.Warnf("%v", w) })
 	defer func() { labgob.SetSink(before) }()
 	l.markBubble()
 	var body sync.WaitGroup
 	over := make(chan struct{})
-	l.goAs(&body, func() {
+	l.Go(&body, func() {
 		l.setLabels()
 		l.open()
 		l.subject.Start()
@@ -40,13 +39,13 @@ func (l *Base) main() {
 		body.Wait()
 		close(over)
 	}()
-	l.tend(over)
+	l.supervise(over)
 	l.close()
 }
 
-// tend waits until the test has ended. Meanwhile it fails the test if it exceeds a limit or a call
-// into the student's code does not return.
-func (l *Base) tend(over chan struct{}) {
+// supervise waits for the test to end. It fails the test if a limit is exceeded or a call into the student's code does
+// not return.
+func (l *Base) supervise(over chan struct{}) {
 	var failedAt time.Time
 	for {
 		select {
@@ -71,8 +70,8 @@ func (l *Base) tend(over chan struct{}) {
 		case c != nil:
 			l.blocked(c)
 		case l.net.GetTotalCount() > MaxRPCs:
-			l.fail(rules.TooManyRPCs, fmt.Sprintf("more than %d RPCs in %.1f s: the test was stopped", MaxRPCs, l.now().Seconds()))
-		case l.now() > TestLimit+callLimit:
+			l.fail(rules.TooManyRPCs, fmt.Sprintf("more than %d RPCs in %.1f s: the test was stopped", MaxRPCs, l.Now().Seconds()))
+		case l.Now() > TestLimit+callLimit:
 			l.failWaiting(rules.Timeout, fmt.Sprintf("the test has taken longer than %v", TestLimit))
 		}
 	}
@@ -80,7 +79,7 @@ func (l *Base) tend(over chan struct{}) {
 
 // blocked fails the test because a call into the student's code does not return.
 func (l *Base) blocked(c *studentCall) {
-	name := nameOf(l.asServer[c.server])
+	name := nameOf(l.serverLabels[c.server])
 	message := fmt.Sprintf("%s of server %s has not returned for %v",
 		c.what, name, time.Since(c.since).Round(time.Second))
 	here := l.stacks().ofServer(name)
@@ -100,8 +99,8 @@ func (l *Base) blocked(c *studentCall) {
 	}
 }
 
-// failWaiting fails the test because something does not come. Goroutines that still wait for a lock after a
-// tick are shown.
+// failWaiting fails the test because an expected reply or event did not arrive. The report shows goroutines that are
+// still waiting for a lock one tick later.
 func (l *Base) failWaiting(kind rules.Kind, message string) {
 	why, finding, at := "", (*rules.Finding)(nil), goroutine{}
 	if first, _, _ := l.stacks().explainLock(); first != "" && l.Service {
@@ -125,7 +124,7 @@ func (l *Base) hasFailed() bool {
 	return l.failure != nil
 }
 
-// close ends the servers and the network, and gives the goroutines time to end.
+// close shuts down the servers and the network, and gives their goroutines time to exit.
 func (l *Base) close() {
 	l.mu.Lock()
 	l.ended = true
@@ -135,18 +134,18 @@ func (l *Base) close() {
 	if l.net == nil {
 		return
 	}
-	if l.tells && !l.hasFailed() {
-		l.tellAll()
+	if l.keepTimeline && !l.hasFailed() {
+		l.recordTimeline()
 	}
 	for _, kill := range kills {
-		// In separate goroutines, since a Kill may never return.
+		// Each Kill gets its own goroutine because it may never return.
 		go func() {
-			defer unlessStopped()
+			defer recoverStopped()
 			kill()
 		}()
 	}
 	l.net.Cleanup()
-	for waited := time.Duration(0); waited < dieLimit; waited += tick {
+	for waited := time.Duration(0); waited < exitLimit; waited += tick {
 		time.Sleep(tick)
 		l.ticks.Add(1)
 	}

@@ -10,25 +10,24 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// A server has the student's Raft, the state that it saved, and the service above it. The lab's
-// lock guards its fields.
+// A server holds the student's Raft, its saved state, and the service above it. The lab's lock guards its fields.
 type server struct {
 	id        int
-	life      *life // nil after a crash
+	current   *incarnation // nil after a crash
 	persister *tester.Persister
 	connected bool
-	links     []labrpc.Link // to all servers, of the present or last life
+	links     []labrpc.Link // to all servers, from the current or last incarnation
 
 	// The service's state: the commands applied since the last restart, and those in the snapshot
 	// before them.
 	log         []any // command by index; [0] is unused
 	lastApplied int
-	// kept is the longest log before a crash. A Raft in the form until 2020 may go on after it.
+	// kept is the longest log before a crash. Until 2020, a restarted Raft could continue applying after it.
 	kept []any
 }
 
-// A life is the time of a server between a start and a crash.
-type life struct {
+// An incarnation is a server from one start until its next crash.
+type incarnation struct {
 	number int
 	rf     raftapi.Raft
 	made   chan struct{} // closed when Make has returned
@@ -39,25 +38,25 @@ func newServer(id int) *server {
 	return &server{id: id, persister: tester.MakePersister(), log: []any{nil}}
 }
 
-// diskOf tells the watch what the Persister of a life saves.
-type diskOf struct {
+// A saveReporter passes the saves of an incarnation's Persister to the observer.
+type saveReporter struct {
 	l      *lab
 	server int
 	number int
 }
 
-func (d diskOf) Save(raftstate, snapshot []byte) {
-	d.l.watch.Saved(d.server, d.number, raftstate, snapshot)
+func (d saveReporter) Save(raftstate, snapshot []byte) {
+	d.l.observer.Saved(d.server, d.number, raftstate, snapshot)
 }
 
-// launch begins a life of a server that is not running: new ends, a copy of the saved state, the
-// service, and the student's Make. The server stays disconnected.
+// launch starts a new incarnation of a stopped server, with new network ends, a copy of the saved state, a service, and
+// a call of the student's Make. The server stays disconnected.
 func (l *lab) launch(i int) {
 	time.Sleep(time.Duration(l.randUint64() % uint64(startSpread)))
 	l.mu.Lock()
-	l.lives++
-	s, lf := l.servers[i], &life{number: l.lives, made: make(chan struct{})}
-	s.life = lf
+	l.incarnations++
+	s, lf := l.servers[i], &incarnation{number: l.incarnations, made: make(chan struct{})}
+	s.current = lf
 	s.links = nil
 	ends := make([]*labrpc.ClientEnd, l.n)
 	for to := range l.n {
@@ -67,16 +66,16 @@ func (l *lab) launch(i int) {
 		l.net.Connect(link, to)
 	}
 	state, snapshot := s.persister.ReadRaftState(), s.persister.ReadSnapshot()
-	s.persister = tester.NewPersister(state, snapshot, diskOf{l, i, lf.number})
+	s.persister = tester.NewPersister(state, snapshot, saveReporter{l, i, lf.number})
 	persister := s.persister
 	l.mu.Unlock()
 
-	l.watch.ServerStarted(i, lf.number, l.restore(s, snapshot))
+	l.observer.ServerStarted(i, lf.number, l.restore(s, snapshot))
 	applyCh := make(chan raftapi.ApplyMsg)
 	go l.receive(s, lf, applyCh)
-	l.call(i, "Make", func() { lf.rf = l.form.Make(ends, i, persister, applyCh) })
+	l.Call(i, "Make", func() { lf.rf = l.form.Make(ends, i, persister, applyCh) })
 	if lf.rf == nil {
-		l.failf(rules.BadState, "Make of server %d returned nil", i)
+		l.Failf(rules.BadState, "Make of server %d returned nil", i)
 	}
 	if l.startCode == 0 { // the first server
 		if m, ok := reflect.TypeOf(tester.Inner(lf.rf)).MethodByName("Start"); ok {
@@ -90,29 +89,29 @@ func (l *lab) launch(i int) {
 	l.net.AddServer(i, srv)
 }
 
-// crash ends a server's life. The saved state stays. Goroutines that still run after this cannot
-// save anything that the next life would read.
+// crash stops a server and keeps its saved state. Goroutines that outlive the crash cannot change what the next
+// incarnation reads.
 func (l *lab) crash(i int) {
 	l.link(i, false)
 	l.net.DeleteServer(i)
 	l.mu.Lock()
 	s := l.servers[i]
-	lf := s.life
-	s.life = nil
+	lf := s.current
+	s.current = nil
 	s.persister = s.persister.Copy()
 	if lf != nil {
 		lf.over = true
 	}
 	l.mu.Unlock()
 	if lf != nil {
-		l.watch.ServerCrashed(i)
+		l.observer.ServerCrashed(i)
 		l.kill(i, lf)
 	}
 }
 
-func (l *lab) kill(i int, lf *life) {
+func (l *lab) kill(i int, lf *incarnation) {
 	if k, ok := lf.rf.(raftapi.Killer); ok {
-		l.call(i, "Kill", k.Kill)
+		l.Call(i, "Kill", k.Kill)
 	}
 }
 
@@ -143,7 +142,7 @@ func (l *lab) link(i int, up bool) {
 	defer l.mu.Unlock()
 	s := l.servers[i]
 	if s.connected != up {
-		l.watch.SetConnected(i, up)
+		l.observer.SetConnected(i, up)
 	}
 	s.connected = up
 	for _, peer := range l.servers {
@@ -163,12 +162,12 @@ func (l *lab) connected(i int) bool {
 	return l.servers[i].connected
 }
 
-func (l *lab) alive(i int) bool { return l.lifeOf(i) != nil }
+func (l *lab) alive(i int) bool { return l.incarnationOf(i) != nil }
 
-func (l *lab) lifeOf(i int) *life {
+func (l *lab) incarnationOf(i int) *incarnation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.servers[i].life
+	return l.servers[i].current
 }
 
 func (l *lab) reliable(yes bool)       { l.net.Reliable(yes) }
@@ -186,25 +185,25 @@ func (l *lab) largestState() int {
 	return size
 }
 
-// start gives a command to a server, if it is running.
+// start submits a command to a server, if it is running.
 func (l *lab) start(i int, cmd any) (index, term int, ok bool) {
-	lf := l.lifeOf(i)
+	lf := l.incarnationOf(i)
 	if lf == nil {
 		return 0, 0, false
 	}
-	began := l.watch.Now()
-	took := l.call(i, "Start", func() { index, term, ok = lf.rf.Start(cmd) })
-	l.watch.StartReturned(i, lf.number, l.startCode, cmd, index, term, ok, began, took)
+	began := l.observer.Now()
+	took := l.Call(i, "Start", func() { index, term, ok = lf.rf.Start(cmd) })
+	l.observer.StartReturned(i, lf.number, l.startCode, cmd, index, term, ok, began, took)
 	return index, term, ok
 }
 
 // state asks a running server for its term and whether it is the leader.
 func (l *lab) state(i int) (term int, leads bool) {
-	lf := l.lifeOf(i)
+	lf := l.incarnationOf(i)
 	if lf == nil {
 		return 0, false
 	}
-	l.call(i, "GetState", func() { term, leads = lf.rf.GetState() })
-	l.watch.GetStateReturned(i, lf.number, term, leads)
+	l.Call(i, "GetState", func() { term, leads = lf.rf.GetState() })
+	l.observer.GetStateReturned(i, lf.number, term, leads)
 	return term, leads
 }

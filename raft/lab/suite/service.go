@@ -13,10 +13,10 @@ import (
 	"tabraft/raft/lab/raftapi"
 )
 
-// receive is the service above one life of a server. It receives from applyCh. After a crash it
-// goes on and ignores the messages, so that goroutines of the life do not wait for it for ever.
-func (l *lab) receive(s *server, lf *life, applyCh chan raftapi.ApplyMsg) {
-	defer unlessStopped()
+// receive reads applyCh for one incarnation of a server. After a crash it keeps draining the channel, so that the old
+// goroutines do not block forever.
+func (l *lab) receive(s *server, lf *incarnation, applyCh chan raftapi.ApplyMsg) {
+	defer recoverStopped()
 	for {
 		select {
 		case m, ok := <-applyCh:
@@ -24,36 +24,36 @@ func (l *lab) receive(s *server, lf *life, applyCh chan raftapi.ApplyMsg) {
 				return
 			}
 			time.Sleep(time.Duration(l.workTime.Load()))
-			l.take(s, lf, m)
+			l.handleApply(s, lf, m)
 		case <-l.stop:
 			return
 		}
 	}
 }
 
-func (l *lab) take(s *server, lf *life, m raftapi.ApplyMsg) {
+func (l *lab) handleApply(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 	switch {
 	case m.SnapshotValid:
-		l.takeSnapshot(s, lf, m)
+		l.applySnapshot(s, lf, m)
 	case m.CommandValid:
-		if l.takeCommand(s, lf, m) && l.snapshots && (m.CommandIndex+1)%snapshotEvery == 0 {
+		if l.applyCommand(s, lf, m) && l.snapshots && (m.CommandIndex+1)%snapshotEvery == 0 {
 			l.snapshot(s, lf, m.CommandIndex)
 		}
 	}
 }
 
-// takeCommand applies a command. It reports whether the command was applied.
-func (l *lab) takeCommand(s *server, lf *life, m raftapi.ApplyMsg) bool {
+// applyCommand applies a command. It reports whether the command was applied.
+func (l *lab) applyCommand(s *server, lf *incarnation, m raftapi.ApplyMsg) bool {
 	l.mu.Lock()
 	if lf.over || l.ended {
 		l.mu.Unlock()
 		return false
 	}
 	if l.form.Old && s.lastApplied == 0 && m.CommandIndex > 1 && m.CommandIndex <= len(s.kept) {
-		// The service goes on with what it had before the crash.
+		// The service continues from its state before the crash.
 		s.log, s.lastApplied = slices.Clone(s.kept[:m.CommandIndex]), m.CommandIndex-1
 	}
-	kind, wrong := s.wrong(l.watch, l.chosen, m)
+	kind, wrong := s.checkCommand(l.observer, l.chosen, m)
 	if wrong == "" {
 		if m.CommandIndex == len(l.chosen) {
 			l.chosen = append(l.chosen, m.Command)
@@ -63,30 +63,32 @@ func (l *lab) takeCommand(s *server, lf *life, m raftapi.ApplyMsg) bool {
 	}
 	before := s.lastApplied
 	l.mu.Unlock()
-	l.watch.Applied(s.id, lf.number, m.CommandIndex, m.Command)
+	l.observer.Applied(s.id, lf.number, m.CommandIndex, m.Command)
 	if wrong != "" {
 		l.fail(kind, wrong)
-		l.watch.BadApply(s.id, kind, m.CommandIndex, before)
+		l.observer.BadApply(s.id, kind, m.CommandIndex, before)
 		return false
 	}
 	return true
 }
 
-// wrong returns the error in a command that is about to be applied, or "".
-func (s *server) wrong(watch *rules.Observer, chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
+// checkCommand returns the error in a command that is about to be applied, or "".
+func (s *server) checkCommand(watch *rules.Observer, chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
 	index := m.CommandIndex
 	switch want := s.lastApplied + 1; {
 	case index < 1:
 		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d; the first index is 1", s.id, index)
 	case index > 0 && index < len(chosen) && !same(chosen[index], m.Command):
-		return rules.ApplyDiffers, fmt.Sprintf("server %d applied %v at index %d, where another server, or itself in an earlier life, applied %v",
+		return rules.ApplyDiffers, fmt.Sprintf(
+			"server %d applied %v at index %d, where another server, or itself before a restart, applied %v",
 			s.id, watch.Command(m.Command), index, watch.Command(chosen[index]))
 	case index < want:
 		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d again; the next would be %d", s.id, index, want)
 	case index > want:
 		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d, but the next would be %d", s.id, index, want)
 	case index > len(chosen):
-		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d, but nobody has applied index %d", s.id, index, len(chosen))
+		return rules.ApplyOrder, fmt.Sprintf("server %d applied index %d, but nobody has applied index %d",
+			s.id, index, len(chosen))
 	}
 	return "", ""
 }
@@ -103,21 +105,21 @@ func same(a, b any) bool {
 
 // snapshot gives Raft the service's state up to an index. The goroutine that receives from applyCh
 // calls it, as in a real service.
-func (l *lab) snapshot(s *server, lf *life, index int) {
+func (l *lab) snapshot(s *server, lf *incarnation, index int) {
 	l.mu.Lock()
 	state := encodeState(s.log[:index+1])
 	l.mu.Unlock()
-	if rf := l.raftOf(lf); rf != nil {
-		l.watch.SnapshotTaken(s.id, index)
-		l.call(s.id, "Snapshot", func() { rf.Snapshot(index, state) })
+	if rf := l.awaitRaft(lf); rf != nil {
+		l.observer.SnapshotTaken(s.id, index)
+		l.Call(s.id, "Snapshot", func() { rf.Snapshot(index, state) })
 	}
 }
 
-// takeSnapshot replaces the service's state.
-func (l *lab) takeSnapshot(s *server, lf *life, m raftapi.ApplyMsg) {
-	if ci, ok := l.raftOf(lf).(raftapi.CondInstaller); ok {
+// applySnapshot replaces the service's state.
+func (l *lab) applySnapshot(s *server, lf *incarnation, m raftapi.ApplyMsg) {
+	if ci, ok := l.awaitRaft(lf).(raftapi.CondInstaller); ok {
 		install := true
-		l.call(s.id, "CondInstallSnapshot", func() {
+		l.Call(s.id, "CondInstallSnapshot", func() {
 			install = ci.CondInstallSnapshot(m.SnapshotTerm, m.SnapshotIndex, m.Snapshot)
 		})
 		if !install {
@@ -134,25 +136,27 @@ func (l *lab) takeSnapshot(s *server, lf *life, m raftapi.ApplyMsg) {
 	kind, wrong := rules.BadSnapshot, ""
 	switch {
 	case err != nil:
-		wrong = fmt.Sprintf("server %d applied a snapshot that is not what a service gave to Snapshot: hand it on as it was given", s.id)
+		wrong = fmt.Sprintf("server %d applied a snapshot that is not what a service gave to Snapshot: "+
+			"pass it on unchanged", s.id)
 	case m.SnapshotIndex != len(log)-1:
-		wrong = fmt.Sprintf("server %d applied a snapshot with SnapshotIndex %d, but its content goes up to index %d", s.id, m.SnapshotIndex, len(log)-1)
+		wrong = fmt.Sprintf("server %d applied a snapshot with SnapshotIndex %d, but its content goes up to index %d",
+			s.id, m.SnapshotIndex, len(log)-1)
 	case m.SnapshotIndex < before:
-		kind, wrong = rules.ApplyOrder, fmt.Sprintf("server %d applied a snapshot up to index %d, but had already applied index %d", s.id, m.SnapshotIndex, before)
+		kind, wrong = rules.ApplyOrder, fmt.Sprintf("server %d applied a snapshot up to index %d, but had already applied index %d",
+			s.id, m.SnapshotIndex, before)
 	default:
 		s.log, s.lastApplied = log, m.SnapshotIndex
 	}
 	l.mu.Unlock()
-	l.watch.AppliedSnapshot(s.id, lf.number, m.SnapshotIndex)
+	l.observer.AppliedSnapshot(s.id, lf.number, m.SnapshotIndex)
 	if wrong != "" {
 		l.fail(kind, wrong)
-		l.watch.BadApply(s.id, kind, m.SnapshotIndex, before)
+		l.observer.BadApply(s.id, kind, m.SnapshotIndex, before)
 	}
 }
 
-// raftOf waits until Make has returned, and returns the life's Raft. It returns nil if the run ends
-// first.
-func (l *lab) raftOf(lf *life) raftapi.Raft {
+// awaitRaft waits until Make has returned, and returns its result. It returns nil if the run ends first.
+func (l *lab) awaitRaft(lf *incarnation) raftapi.Raft {
 	select {
 	case <-lf.made:
 		return lf.rf
@@ -161,18 +165,17 @@ func (l *lab) raftOf(lf *life) raftapi.Raft {
 	}
 }
 
-// restore sets the service of a new life to the state in the saved snapshot, and returns its last
-// index.
+// restore initializes the service of a new incarnation from the saved snapshot, and returns the snapshot's last index.
 func (l *lab) restore(s *server, snapshot []byte) int {
 	log := []any{nil}
 	if l.snapshots && len(snapshot) > 0 {
 		var err error
 		if log, err = decodeState(snapshot); err != nil && l.conditional {
-			log, err = l.wrapped(snapshot)
+			log, err = l.unwrapSnapshot(snapshot)
 		}
 		if err != nil {
-			l.failf(rules.BadSnapshot, "server %d restarts, and the saved snapshot is not what a service gave to Snapshot: "+
-				"save it as it was given, and what you need beside it with the Raft's own state", s.id)
+			l.Failf(rules.BadSnapshot, "server %d restarts, and the saved snapshot is not what a service gave to Snapshot: "+
+				"save it unchanged, and keep any other data in Raft's own state", s.id)
 		}
 	}
 	l.mu.Lock()
@@ -184,9 +187,9 @@ func (l *lab) restore(s *server, snapshot []byte) int {
 	return s.lastApplied
 }
 
-// wrapped returns the state in a snapshot that a Raft has saved together with other things. The tests of 2021 never
-// read what was saved, so this was right then.
-func (l *lab) wrapped(snapshot []byte) ([]any, error) {
+// unwrapSnapshot returns the service's state from a snapshot that the Raft saved together with its own data. The tests
+// of 2021 never read the saved snapshot, so they allowed this.
+func (l *lab) unwrapSnapshot(snapshot []byte) ([]any, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for n := len(l.chosen); n > 1; n-- {
@@ -199,8 +202,8 @@ func (l *lab) wrapped(snapshot []byte) ([]any, error) {
 
 var errState = errors.New("damaged")
 
-// encodeState encodes a service's state: the commands from index 1 on. Values that the tests have not
-// given to Start become texts.
+// encodeState encodes a service's state, which is the commands from index 1 on. Commands of types that the tests never
+// submit are encoded as strings.
 func encodeState(log []any) []byte {
 	b := binary.AppendUvarint(nil, uint64(len(log)))
 	for _, cmd := range log[1:] {

@@ -28,7 +28,7 @@ func TestSavedSnapshotInAWrapping(t *testing.T) {
 	}
 	r, err := suite.Run(suite.Options{Make: mk, Run: "SnapshotInit", Seed: 1})
 	must.Succeed(t, err)
-	if text := r.Results[0].Text(""); r.Passed() || !strings.Contains(text, "save it as it was given") {
+	if text := r.Results[0].Text(""); r.Passed() || !strings.Contains(text, "save it unchanged") {
 		t.Error(text)
 	}
 }

@@ -11,33 +11,32 @@ import (
 )
 
 const (
-	// shortRuns is the number of runs in which Shortest looks for a story.
+	// shortRuns is the maximum number of runs that Shortest makes.
 	shortRuns = 400
-	// singleRuns is how many of them change one message. The others change two.
+	// singleRuns is the number of these runs that change one message. The others change two.
 	singleRuns = 250
-	// shortStories is how many stories Shortest returns.
-	shortStories = 2
-	// near is how many messages lie at most between two that are changed together. Those of other elections, or of
-	// other entries, have little to do with one another.
-	near = 8
+	// shortResults is the maximum number of runs that Shortest returns.
+	shortResults = 2
+	// maxDistance is the maximum distance between two messages that are changed together. Messages further apart belong
+	// to other elections or entries, and rarely interact.
+	maxDistance = 8
 )
 
-// delays are how late a changed message comes: after the next election has begun, or after several. 0 stands for
-// never.
+// delays are the delays tried for a message: until the next election has begun, or until several have. 0 drops it.
 var delays = []time.Duration{400 * time.Millisecond, 1200 * time.Millisecond, 0}
 
-// A ShortRun is a short run that breaks a rule: a test, its seed, and what happens to its messages.
+// A ShortRun identifies a short run that breaks a rule: a test, a seed, and changes to its messages.
 type ShortRun struct {
 	Test    string          `json:"test"`
 	Seed    uint64          `json:"seed,string"`
 	Changes []labrpc.Change `json:"changes"`
 }
 
-// Shortest looks for short runs in which a Raft breaks a rule, those with the fewest servers and changes first. A
-// program that repeats one of them can have another run, since chance has a small part also with the same seed (see
-// Options). So there is a second one. tell is called before each run.
-func Shortest(mk any, rule rules.Rule, tell func(tried int)) []ShortRun {
-	s := &shortener{lab: Scenes(mk), rule: rule, tell: tell}
+// Shortest searches for short runs in which a Raft breaks a rule, and returns those with the fewest servers and changes
+// first. It returns a second run as a fallback, because a seed does not repeat a run perfectly (see Options). progress
+// is called before each run.
+func Shortest(mk any, rule rules.Rule, progress func(tried int)) []ShortRun {
+	s := &shortener{lab: Scenarios(mk), rule: rule, progress: progress}
 	for seed := range uint64(3) {
 		for _, c := range s.lab.Cases() {
 			s.try(ShortRun{Test: c.ID(), Seed: seed + 1}, seed == 0)
@@ -56,7 +55,7 @@ func Shortest(mk any, rule rules.Rule, tell func(tried int)) []ShortRun {
 			break
 		}
 		i := r.IntN(len(s.messages))
-		a, b := s.messages[i], s.messages[min(i+1+r.IntN(near), len(s.messages)-1)]
+		a, b := s.messages[i], s.messages[min(i+1+r.IntN(maxDistance), len(s.messages)-1)]
 		if a.test == b.test && a != b {
 			s.try(ShortRun{a.test, 1, []labrpc.Change{a.change(delays[r.IntN(3)]), b.change(delays[r.IntN(3)])}}, false)
 		}
@@ -69,13 +68,13 @@ func Shortest(mk any, rule rules.Rule, tell func(tried int)) []ShortRun {
 type shortener struct {
 	lab      Lab
 	rule     rules.Rule
-	tell     func(tried int)
+	progress func(tried int)
 	tried    int
 	messages []message
 	found    []ShortRun
 }
 
-// A message is one that may be changed.
+// A message is a candidate for a change.
 type message struct {
 	test  string
 	call  uint64
@@ -86,7 +85,7 @@ func (m message) change(late time.Duration) labrpc.Change {
 	return labrpc.Change{Call: m.call, Reply: m.reply, Late: late, Lost: late == 0}
 }
 
-func (s *shortener) done() bool { return s.tried == shortRuns || len(s.found) == shortStories }
+func (s *shortener) done() bool { return s.tried == shortRuns || len(s.found) == shortResults }
 
 // servers returns the number of servers in a run.
 func (s *shortener) servers(short ShortRun) int {
@@ -94,17 +93,17 @@ func (s *shortener) servers(short ShortRun) int {
 	return c.Servers
 }
 
-// try runs a test, and keeps it if it breaks the rule. With note set, it notes the messages that are worth a change.
-// A story with many servers is hard to read, so one of them is enough.
+// try runs a test and keeps the run if it breaks the rule. If note is set, it also collects candidate messages.
+// Timelines with many servers are hard to read, so at most one such run is kept.
 func (s *shortener) try(short ShortRun, note bool) {
 	if s.done() || len(s.found) > 0 && s.servers(short) > 3 {
 		return
 	}
-	s.tell(s.tried)
+	s.progress(s.tried)
 	s.tried++
 	o := Options{Make: s.lab, Run: "^Test" + short.Test + "$", Seed: short.Seed, Changes: short.Changes}
 	if note {
-		o.hears = s.listen(short.Test)
+		o.onRPC = s.collect(short.Test)
 	}
 	report, err := Run(o)
 	if err != nil {
@@ -115,17 +114,17 @@ func (s *shortener) try(short ShortRun, note bool) {
 	}
 }
 
-// listen returns a function that notes the messages of a run. Most heartbeats are like the one before, and say
-// nothing new. So a message counts only if its size differs from that of the last one on the same way.
-func (s *shortener) listen(test string) func(labrpc.Event) {
-	type way struct {
+// collect returns a function that collects the candidate messages of a run. Most heartbeats repeat the previous one, so
+// a message counts only if its size differs from that of the last message on the same route.
+func (s *shortener) collect(test string) func(labrpc.Event) {
+	type route struct {
 		end    any
 		method string
 		step   labrpc.Step
 	}
-	sizes := map[way]int{}
+	sizes := map[route]int{}
 	return func(e labrpc.Event) {
-		on := way{e.End, e.Method, e.Step}
+		on := route{e.End, e.Method, e.Step}
 		if (e.Step == labrpc.Sent || e.Step == labrpc.Replied) && sizes[on] != e.Bytes {
 			sizes[on] = e.Bytes
 			s.messages = append(s.messages, message{test, e.Call, e.Step == labrpc.Replied})

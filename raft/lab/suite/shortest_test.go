@@ -19,19 +19,19 @@ func TestShortest(t *testing.T) {
 	if len(found) == 0 {
 		t.Fatalf("nothing in %d runs", tried)
 	}
-	if c, _ := suite.FindIn(suite.Scenes(broken).Cases(), found[0].Test); c.Servers != 3 {
+	if c, _ := suite.FindIn(suite.Scenarios(broken).Cases(), found[0].Test); c.Servers != 3 {
 		t.Errorf("the first story is %+v with %d servers. "+
 			"There are some with three, which are easier to read.", found[0], c.Servers)
 	}
 	again := 0
 	for _, s := range found {
-		o := suite.Options{Make: suite.Scenes(broken), Run: s.Test, Seed: s.Seed, Changes: s.Changes}
+		o := suite.Options{Make: suite.Scenarios(broken), Run: s.Test, Seed: s.Seed, Changes: s.Changes}
 		report, err := suite.Run(o)
 		must.Succeed(t, err)
 		if f := report.Results[0].Failure; f != nil && f.Finding != nil && f.Finding.Rule == rules.DoubleVote {
 			again++
 		}
-		o.Make = suite.Scenes(textbook.Make)
+		o.Make = suite.Scenarios(textbook.Make)
 		if report, _ = suite.Run(o); !report.Passed() {
 			t.Errorf("%+v accuses the textbook: %s", s, report.Results[0].Text(""))
 		}

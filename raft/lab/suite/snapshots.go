@@ -7,8 +7,7 @@ import "tabraft/raft/lab/harness/rules"
 const (
 	// snapshotEvery is the number of commands between two snapshots of the service.
 	snapshotEvery = 10
-	// maxStateBytes is a limit for the size of Raft's saved state when the service takes snapshots.
-	// The size must be below it.
+	// maxStateBytes is the exclusive limit on the size of Raft's saved state when the service takes snapshots.
 	maxStateBytes = 2000
 )
 
@@ -16,9 +15,8 @@ func snapshotBasic(l *lab)        { snapshots(l, false, false) }
 func snapshotInstall(l *lab)      { snapshots(l, true, false) }
 func snapshotInstallCrash(l *lab) { snapshots(l, false, true) }
 
-// snapshots commits commands while a server is disconnected or crashed. In turn, this is a follower
-// or the last leader. When the server returns, it lacks entries that the other servers have only in
-// their snapshots.
+// snapshots commits commands while a follower or the leader is disconnected or crashed. When that server returns, it
+// lacks entries that the others have only in their snapshots.
 func snapshots(l *lab, disconnect, crash bool) {
 	l.agree(l.rand(), l.n, true)
 	leader := l.oneLeader()
@@ -40,15 +38,16 @@ func snapshots(l *lab, disconnect, crash bool) {
 			l.agree(l.rand(), here, true)
 		}
 
-		for range snapshotEvery/2 + l.intn(snapshotEvery) {
+		for range snapshotEvery/2 + l.Intn(snapshotEvery) {
 			l.start(sender, l.rand())
 		}
 		l.agree(l.rand(), here, true) // then the services have applied the commands before it
 
 		largest = max(largest, l.largestState())
 		if largest >= maxStateBytes {
-			l.gauge("bytes", float64(largest), maxStateBytes, "of saved state")
-			l.failf(rules.LogTooLarge, "a server's saved state has %d bytes although the service takes snapshots; it must stay below %d",
+			l.Gauge("bytes", float64(largest), maxStateBytes, "of saved state")
+			l.Failf(rules.LogTooLarge,
+				"a server's saved state has %d bytes although the service takes snapshots; it must stay below %d",
 				largest, maxStateBytes)
 		}
 		switch {
@@ -62,26 +61,26 @@ func snapshots(l *lab, disconnect, crash bool) {
 			leader = l.oneLeader()
 		}
 	}
-	l.gauge("bytes", float64(largest), maxStateBytes, "of saved state")
+	l.Gauge("bytes", float64(largest), maxStateBytes, "of saved state")
 }
 
-// snapshotAllCrash: all servers crash and restart with snapshots.
+// snapshotAllCrash crashes all servers and restarts them from their snapshots.
 func snapshotAllCrash(l *lab) {
 	l.agree(l.rand(), l.n, true)
 	for range 5 {
-		for range snapshotEvery/2 + l.intn(snapshotEvery) {
+		for range snapshotEvery/2 + l.Intn(snapshotEvery) {
 			l.agree(l.rand(), l.n, true)
 		}
 		before := l.agree(l.rand(), l.n, true)
 		l.restartAll()
 		if after := l.agree(l.rand(), l.n, true); after < before+1 {
-			l.failf(rules.BadState, "a command was applied at index %d after the restart, but index %d had been applied before", after, before)
+			l.Failf(rules.BadState, "a command was applied at index %d after the restart, but index %d had been applied before",
+				after, before)
 		}
 	}
 }
 
-// snapshotInit: servers restart from a snapshot, and must save all state that they need for the
-// next restart.
+// snapshotInit checks that servers which restart from a snapshot save everything that they need for the next restart.
 func snapshotInit(l *lab) {
 	l.agree(l.rand(), l.n, true)
 	for range snapshotEvery + 1 {

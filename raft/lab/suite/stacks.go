@@ -33,13 +33,13 @@ type goroutine struct {
 type frame struct {
 	function string // "tabraft/raft/lab/textbook.(*Raft).ticker"
 	place    string // "raft.go:120"
-	creator  bool   // not a call, but the place that started the goroutine
+	creator  bool   // the go statement that started the goroutine
 	tester   bool   // in a file of a course's own tester
 }
 
 type stacks []goroutine
 
-// stacks returns the goroutines that belong to this lab.
+// stacks returns the goroutines that belong to this run.
 func (l *Base) stacks() stacks {
 	buf := make([]byte, 64<<10)
 	for {
@@ -80,7 +80,8 @@ func parseGoroutine(text string) (g goroutine, lab, bubble string) {
 	if _, after, ok := strings.Cut(state, "synctest bubble "); ok {
 		bubble = firstWord(after)
 	}
-	lines := slices.DeleteFunc(strings.Split(rest, "\n"), func(line string) bool { return strings.HasPrefix(line, "...") }) // "...additional frames elided..."
+	elided := func(line string) bool { return strings.HasPrefix(line, "...") } // "...additional frames elided..."
+	lines := slices.DeleteFunc(strings.Split(rest, "\n"), elided)
 	for i := 0; i+1 < len(lines); i += 2 {
 		g.frames = append(g.frames, parseFrame(lines[i], lines[i+1]))
 	}
@@ -119,8 +120,8 @@ func parseFrame(function, place string) frame {
 	return frame{function, place[strings.LastIndexAny(place, `/\`)+1:], creator, rules.IsTesterFile(file)}
 }
 
-// own returns the frames of the student's code, the innermost first.
-func (g goroutine) own() []frame {
+// studentFrames returns the frames of the student's code, the innermost first.
+func (g goroutine) studentFrames() []frame {
 	var own []frame
 	for _, f := range g.frames {
 		if rules.IsStudentCode(f.function) && !f.tester {
@@ -143,9 +144,9 @@ func (g goroutine) locking() bool {
 	return strings.HasPrefix(g.state, "sync.Mutex") || strings.HasPrefix(g.state, "sync.RWMutex") || g.state == "semacquire"
 }
 
-// stillness describes a state in which no goroutine runs and at least one waits for a lock or for the
-// network, so that virtual time does not pass. It returns "" in other states.
-func (s stacks) stillness() string {
+// blockedState returns a fingerprint of the stacks if no goroutine is running and at least one is waiting for a lock or
+// for I/O, which stops virtual time. Otherwise it returns "".
+func (s stacks) blockedState() string {
 	var b strings.Builder
 	held := false
 	for _, g := range s {
@@ -161,12 +162,12 @@ func (s stacks) stillness() string {
 	return b.String()
 }
 
-// nowhere is the place of a goroutine that runs none of the student's code.
+// nowhere is the location of a goroutine that runs no student code.
 const nowhere = "?"
 
 // where returns the innermost call of the student's code, as text.
 func (g goroutine) where() string {
-	own := g.own()
+	own := g.studentFrames()
 	if len(own) == 0 {
 		return nowhere
 	}
@@ -175,7 +176,7 @@ func (g goroutine) where() string {
 
 // code returns the innermost call of the student's code for the page, or nil.
 func (g goroutine) code() *rules.Code {
-	own := g.own()
+	own := g.studentFrames()
 	if len(own) == 0 {
 		return nil
 	}
@@ -228,8 +229,7 @@ func (g goroutine) who() string {
 	return "server " + g.server
 }
 
-// studentsText shows the goroutines that run the student's code. It shows equal ones once, with
-// their number.
+// studentsText formats the goroutines that run the student's code. Identical stacks are shown once, with their count.
 func (s stacks) studentsText() string { return s.text(func(goroutine) bool { return true }) }
 
 // runningText shows only the running goroutines, if there are any.
@@ -244,7 +244,7 @@ func (s stacks) text(wanted func(goroutine) bool) string {
 	count := map[string]int{}
 	var order []string
 	for _, g := range s {
-		own := g.own()
+		own := g.studentFrames()
 		if len(own) == 0 || !wanted(g) {
 			continue
 		}
@@ -276,13 +276,13 @@ func (s stacks) text(wanted func(goroutine) bool) string {
 	return b.String()
 }
 
-// explainLock describes the goroutine that seems to hold the lock for which others wait, and also
-// returns this goroutine. This is a guess, since a lock does not show which goroutine holds it. It
-// returns "" if no goroutine waits for a lock.
+// explainLock returns a description of the goroutine that probably holds a lock for which others wait, with a finding
+// and the goroutine. This is a guess, because a mutex does not record its holder. The description is "" if no goroutine
+// is waiting for a lock.
 func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 	lockers := map[string]stacks{} // by server
 	for _, g := range s {
-		if g.locking() && len(g.own()) > 0 {
+		if g.locking() && len(g.studentFrames()) > 0 {
 			lockers[g.server] = append(lockers[g.server], g)
 		}
 	}
@@ -292,28 +292,33 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		text  string
 	}{
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return strings.HasSuffix(g.state, "(nil chan)") },
-			"waits for ever at a channel that does not exist: it is nil,"},
-		{rules.ApplyUnderLock, sendsWhileServiceWaits, "waits to send on a channel, applyCh as it seems"},
+			"is blocked forever on a nil channel"},
+		{rules.ApplyUnderLock, sendsWhileServiceWaits, "waits to send on a channel, probably applyCh,"},
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
-		// A handler takes the lock first. So check it before goroutines that may only wait for
-		// another goroutine that waits for the lock.
+		// A handler usually takes the lock first, so it is a likelier holder than a goroutine that waits for other
+		// goroutines.
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handles() && g.onChannel() },
-			"waits for somebody at the other end of a channel"},
-		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" }, "waits for other goroutines"},
+			"is blocked on a channel"},
+		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" },
+			"waits for other goroutines"},
 	} {
 		for _, g := range s {
 			waiting := lockers[g.server]
-			if g.locking() || len(g.own()) == 0 || len(waiting) == 0 || g.server == "tester" || !guess.holds(g, waiting) {
+			if g.locking() || len(g.studentFrames()) == 0 || len(waiting) == 0 || g.server == "tester" || !guess.holds(g, waiting) {
 				continue
 			}
-			return fmt.Sprintf("%s %s in %s, and others of its goroutines (%d) wait for a lock, the first in %s. If the first holds that lock, the server is deaf as long",
-				g.who(), guess.text, g.where(), len(waiting), waiting[0].where()), rules.NewFinding(guess.rule, g.server, g.where()), g
+			return fmt.Sprintf("%s %s in %s, while other goroutines wait for a lock (%d, the first in %s). "+
+					"If it holds that lock, the server cannot respond meanwhile",
+					g.who(), guess.text, g.where(), len(waiting), waiting[0].where()),
+				rules.NewFinding(guess.rule, g.server, g.where()), g
 		}
 	}
 	for _, g := range s {
 		if waiting := lockers[g.server]; len(waiting) > 0 {
-			return fmt.Sprintf("goroutines (%d) of %s wait for a lock that is never released, the first in %s. A return without Unlock, a second Lock "+
-					"by the same goroutine, two locks taken in different orders, or a lock held during a sleep or an RPC?", len(waiting), waiting[0].who(), waiting[0].where()),
+			return fmt.Sprintf("goroutines of %s wait for a lock that is never released (%d, the first in %s). "+
+					"Look for a return without Unlock, a second Lock by the same goroutine, "+
+					"two locks taken in different orders, or a lock held during a sleep or an RPC",
+					waiting[0].who(), len(waiting), waiting[0].where()),
 				rules.NewFinding(rules.LockNotReleased, waiting[0].server, waiting[0].where()), waiting[0]
 		}
 	}
@@ -324,23 +329,23 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 // should receive, waits for a lock in a call of Snapshot.
 func sendsWhileServiceWaits(g goroutine, lockers stacks) bool {
 	return (g.state == "chan send" || g.state == "select") && !g.has("labrpc.(*ClientEnd).Call") &&
-		slices.ContainsFunc(lockers, func(l goroutine) bool { return l.has("suite.(*lab).take") || l.has(").applierSnap") })
+		slices.ContainsFunc(lockers, func(l goroutine) bool { return l.has("suite.(*lab).handleApply") || l.has(").applierSnap") })
 }
 
-// callsWithLock reports whether g seems to make an RPC while it holds the lock. There are two
-// signs: g does more than this call, or another goroutine waits for the lock in the same function,
-// at an earlier line.
+// callsWithLock reports whether g seems to hold the lock during an RPC. There are two signs: its stack is deeper than
+// that of a goroutine started just for the call, or another goroutine is waiting for the lock at an earlier line of the
+// same function.
 func callsWithLock(g goroutine, lockers stacks) bool {
 	if !g.has("labrpc.(*ClientEnd).Call") {
 		return false
 	}
-	own := slices.DeleteFunc(g.own(), func(f frame) bool { return f.creator })
+	own := slices.DeleteFunc(g.studentFrames(), func(f frame) bool { return f.creator })
 	if len(own) > 2 {
 		return true
 	}
 	for _, f := range own {
 		for _, l := range lockers {
-			for _, at := range l.own() {
+			for _, at := range l.studentFrames() {
 				if at.function == f.function && !at.creator && at.line() < f.line() {
 					return true
 				}
@@ -365,8 +370,7 @@ func (f frame) line() int {
 	return n
 }
 
-// ofLockers returns the goroutines of servers in which a goroutine waits for a lock. Those that
-// wait for a lock come first.
+// ofLockers returns the goroutines of all servers in which a goroutine is waiting for a lock, the waiting ones first.
 func (s stacks) ofLockers() stacks {
 	var first, rest stacks
 	servers := map[string]bool{}
@@ -389,16 +393,17 @@ func (s stacks) ofServer(name string) stacks {
 	return slices.DeleteFunc(s, func(g goroutine) bool { return g.server != name })
 }
 
-// leftover lists the student's goroutines that still run after Kill.
-func (l *Base) leftover() string {
+// leakedGoroutines returns a warning that lists the student's goroutines that outlive Kill, or "".
+func (l *Base) leakedGoroutines() string {
 	var left stacks
 	for _, g := range l.stacks() {
-		if len(g.own()) > 0 {
+		if len(g.studentFrames()) > 0 {
 			left = append(left, g)
 		}
 	}
 	if len(left) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d goroutines still run %v after Kill:\n%s", len(left), time.Duration(dieLimit), left.studentsText())
+	return fmt.Sprintf("%d goroutines still run %v after Kill:\n%s",
+		len(left), time.Duration(exitLimit), left.studentsText())
 }

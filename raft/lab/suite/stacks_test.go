@@ -37,7 +37,7 @@ created by myraft.Make in goroutine 29
 	if !reflect.DeepEqual(g, want) || lab != "17" || bubble != "4" {
 		t.Errorf("%+v %q %q", g, lab, bubble)
 	}
-	if own := g.own(); len(own) != 2 || own[0].line() != 149 || g.where() != "myraft.(*Raft).apply (raft.go:149)" {
+	if own := g.studentFrames(); len(own) != 2 || own[0].line() != 149 || g.where() != "myraft.(*Raft).apply (raft.go:149)" {
 		t.Errorf("%v %s", own, g.where())
 	}
 }
@@ -59,7 +59,7 @@ myraft/kvraft.(*KVServer).apply(0x1)
 		all = append(all, g)
 	}
 	if why, finding, at := all.explainLock(); finding == nil || at.code().Line != 159 ||
-		!strings.Contains(why, "it is nil, in kvraft.(*KVServer).apply (server.go:159)") {
+		!strings.Contains(why, "on a nil channel in kvraft.(*KVServer).apply (server.go:159)") {
 		t.Errorf("%s: %+v, %+v", why, finding, at)
 	}
 }

@@ -16,17 +16,15 @@ import (
 
 // Options are the settings of Run.
 type Options struct {
-	// Make is the student's function Make, in the form of any year: see tester.Adapt. It can also be a
-	// Lab.
+	// Make is the student's function Make, in the form of any year (see tester.Adapt), or a Lab.
 	Make any
 	// Run selects tests like `go test -run`: "2B", "Figure8$", or "" for all.
 	Run string
 	// Year is the course's year, for the result lines.
 	Year course.Year
-	// Seed decides the tester's part of a run. 0 means a random seed. Each test adds its own name
-	// to it. Natively and in virtual time, three of four seeds run on one core, where the same seed
-	// mostly gives the same run. The others (OnAllCores) run on all cores, where the order of
-	// events varies.
+	// Seed determines the tester's and the network's choices; 0 selects a random seed. Each test mixes its name into
+	// it. In virtual time, a native program runs three of four seeds on one core, where runs are mostly repeatable, and
+	// the others on all cores (OnAllCores).
 	Seed uint64
 	// Count is how many times each test runs, with seeds Seed, Seed+1, ...; 0 means once.
 	Count int
@@ -34,26 +32,23 @@ type Options struct {
 	Real bool
 	// Mode says which checks end a run.
 	Mode Mode
-	// Past is how long a run goes on after a rule was broken, so that its story shows the
-	// consequences.
+	// Past is how long a run continues after a rule was broken, so that its timeline shows the consequences.
 	Past time.Duration
-	// Changes are messages that come later than with the seed alone, or never.
+	// Changes delay or drop individual messages.
 	Changes []labrpc.Change
-	// Lines makes the tests find the line of the student's code that broke a rule. Natively they
-	// always do. In WebAssembly this takes long, and a run with Lines can differ from a run of the same
-	// seed without Lines: Go draws random numbers while it looks up calls, and their count depends on how the
-	// program was linked.
+	// Lines locates the line of the student's code that broke a rule. Native programs always do this. In WebAssembly it
+	// is slow and may change the run of a seed, because Go draws random numbers while it resolves stack frames.
 	Lines bool
-	// Story makes the result of a passed run have its story.
+	// Story includes the timeline in the result of a passed run.
 	Story bool
 	// RealLimit is the longest real time of a test; 0 means the constant RealLimit.
 	RealLimit time.Duration
 	// SpinLimit is how long, in real time, a goroutine may run without letting
 	// virtual time pass; 0 means the constant SpinLimit.
 	SpinLimit time.Duration
-	// Clock, if not nil, returns the real time in a program with one thread, where package time
-	// cannot show it. Then a loop that never waits is found by package loopcheck, and After gets the
-	// result from within that loop. It has to end the program.
+	// Clock, if not nil, returns the real time in a single-threaded program, where package time has only virtual time.
+	// It enables package loopcheck to detect endless loops. After is then called from inside such a loop, and must exit
+	// the process.
 	Clock func() time.Duration
 	// Out, if not nil, gets the course's lines and reports as text.
 	Out io.Writer
@@ -65,8 +60,8 @@ type Options struct {
 	OnFinding func(Result)
 	// KeepGoing reports whether to continue after a failed test. nil means always.
 	KeepGoing func(Result) bool
-	// hears, if not nil, gets each step of each RPC.
-	hears func(labrpc.Event)
+	// onRPC, if not nil, receives each step of each RPC.
+	onRPC func(labrpc.Event)
 }
 
 // A Report is the result of Run.
@@ -74,8 +69,7 @@ type Report struct {
 	Seed    uint64   `json:"seed"`
 	Real    bool     `json:"real"`
 	Results []Result `json:"results"`
-	// Aborted is the reason why the remaining tests did not run. After a test with a goroutine that
-	// never stops running, the process should end.
+	// Aborted is the reason why the remaining tests did not run.
 	Aborted string `json:"aborted,omitempty"`
 }
 
@@ -115,7 +109,7 @@ func Run(o Options) (Report, error) {
 	report := Report{Seed: o.Seed, Real: o.Real}
 	for k := range max(o.Count, 1) {
 		for _, c := range cases {
-			r := o.one(nil, c, lab, o.Seed+uint64(k))
+			r := o.runOnce(nil, c, lab, o.Seed+uint64(k))
 			if o.Out != nil {
 				io.WriteString(o.Out, r.Head()+r.Text(""))
 			}
@@ -135,22 +129,22 @@ func Run(o Options) (Report, error) {
 // OnAllCores reports whether a run with this seed uses all cores, also in virtual time.
 func OnAllCores(seed uint64) bool { return seed%4 == 0 }
 
-// FirstAnyOrder is the first seed with which goroutines run in any order: see AnyOrder.
+// FirstAnyOrder is the lowest seed that randomizes goroutine scheduling: see AnyOrder.
 const FirstAnyOrder = 1_000_001
 
-// AnyOrder reports whether a run with this seed runs goroutines in any order, if several can run at the same virtual
-// time and the program uses one core. Go nearly keeps the order in which they were made, and that hides mistakes.
-// Lower seeds keep it, so that old links repeat their runs.
+// AnyOrder reports whether this seed randomizes the order of goroutines that are runnable at the same virtual time on
+// one core. Go's own order is close to the order of creation, which hides races. Lower seeds keep Go's order, so that
+// old links reproduce their runs.
 func AnyOrder(seed uint64) bool { return seed >= FirstAnyOrder && !OnAllCores(seed) }
 
-// one runs one test once.
-func (o *Options) one(t *testing.T, c Case, lab Lab, seed uint64) Result {
+// runOnce runs one test with one seed.
+func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	prepare()
 	if !o.Real && !OnAllCores(seed) && runtime.GOMAXPROCS(0) > 1 {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	}
-	setOrder(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1)
-	seedGlobal(fold(seed, c.Name))
+	setGODEBUG(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1)
+	seedGlobal(mixSeed(seed, c.Name))
 	if o.Before != nil {
 		o.Before(c, seed)
 	}
@@ -167,10 +161,10 @@ func (o *Options) one(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	}
 	l := newBase(c, seed, o.Real)
 	l.subject = lab.Subject(l)
-	l.changes, l.hears, l.mode, l.onFinding = o.Changes, o.hears, o.Mode, o.OnFinding
-	l.past, l.lines, l.tells = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story
+	l.changes, l.onRPC, l.mode, l.onFinding = o.Changes, o.onRPC, o.Mode, o.OnFinding
+	l.past, l.lines, l.keepTimeline = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story
 	if o.Clock != nil {
-		stop := watchTurns(l, o.Clock, func(f *Failure) { o.After(l.result(f)) })
+		stop := watchLoops(l, o.Clock, func(f *Failure) { o.After(l.result(f)) })
 		defer stop()
 	}
 	return l.run(t, cmp.Or(o.RealLimit, RealLimit), cmp.Or(o.SpinLimit, SpinLimit))

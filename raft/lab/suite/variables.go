@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// variables.go: the student's own variables at the moment when a test failed.
+// A report shows the student's own variables at the moment of the failure.
 
 const (
 	// maxVariables is the maximum number of variables shown of a server, maxValue the maximum
@@ -26,8 +26,7 @@ const (
 	maxDepth = 5
 )
 
-// VariablesOf returns the fields of a student's Raft that are data: see isData. Of a service on a Raft, it
-// leaves out the Raft.
+// VariablesOf returns the data fields (see isData) of a student's Raft or service. It omits a service's Raft.
 func VariablesOf(raft any) rules.Variables {
 	v := reflect.Indirect(reflect.ValueOf(raft))
 	if v.Kind() != reflect.Struct {
@@ -48,8 +47,8 @@ func VariablesOf(raft any) rules.Variables {
 	return vs
 }
 
-// valueText returns a value as Go would print it, but shorter. It returns false if the value is not
-// data. It never calls a method of the student's.
+// valueText formats a value as Go would, but shorter. It returns false if the value is not data. It never calls the
+// student's methods.
 func valueText(v reflect.Value, depth int) (string, bool) {
 	if depth == 0 {
 		return "…", true
@@ -122,8 +121,7 @@ func mapText(v reflect.Value, depth int) (string, bool) {
 	return "{" + strings.Join(texts, " ") + "}", true
 }
 
-// structText leaves out fields that are not data. A struct without other fields, such as a lock, is
-// not data itself.
+// structText omits fields that are not data. A struct with no data fields, such as a lock, is not data itself.
 func structText(v reflect.Value, depth int) (string, bool) {
 	if !isData(v.Type()) {
 		return "", false
@@ -153,7 +151,8 @@ func isData(t reflect.Type) bool {
 	case reflect.Chan, reflect.Func, reflect.UnsafePointer:
 		return false
 	case reflect.Struct:
-		return !slices.Contains([]string{"sync", "time", reflect.TypeFor[labrpc.ClientEnd]().PkgPath(), reflect.TypeFor[tester.Persister]().PkgPath()}, t.PkgPath())
+		network, storage := reflect.TypeFor[labrpc.ClientEnd](), reflect.TypeFor[tester.Persister]()
+		return !slices.Contains([]string{"sync", "time", network.PkgPath(), storage.PkgPath()}, t.PkgPath())
 	}
 	return true
 }

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// YearOf returns the first year whose lab had one of the 28 tests with the name of this function, or 0.
+// YearOf returns the first year that had a Raft test with this function name, or 0.
 func YearOf(function string) course.Year {
 	c, err := Find(function)
 	if err != nil || !strings.HasPrefix(function, "Test") {
@@ -24,8 +24,8 @@ func YearOf(function string) course.Year {
 	return 0
 }
 
-// SelectOf is like Select, but also returns the tests that a year did not have. These are not to be run, unless the
-// pattern has their name: "FollowerFailure" does, "3B" does not.
+// SelectOf is like Select, but returns separately the matching tests that a year did not have. A pattern that names
+// such a test selects it anyway: "FollowerFailure" does, "3B" does not.
 func SelectOf(y course.Year, pattern string) (chosen, missing []Case, err error) {
 	all, err := Select(pattern)
 	if err != nil {
@@ -41,7 +41,7 @@ func SelectOf(y course.Year, pattern string) (chosen, missing []Case, err error)
 	return chosen, missing, nil
 }
 
-// named reports whether a pattern matches the test only because of its name.
+// named reports whether a pattern matches the test by its name rather than by its part.
 func (c Case) named(pattern string) bool {
 	re, err := regexp.Compile(pattern)
 	return err == nil && slices.ContainsFunc(c.functions(), func(name string) bool {
@@ -49,7 +49,7 @@ func (c Case) named(pattern string) bool {
 	})
 }
 
-// MissingTests says which tests the lab of a year did not have. It returns "" if there are none.
+// MissingTests returns a message that lists the tests that a year did not have, or "" if there are none.
 func MissingTests(y course.Year, missing []Case) string {
 	if len(missing) == 0 {
 		return ""

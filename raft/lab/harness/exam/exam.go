@@ -73,7 +73,7 @@ const scenes = "SceneCut|SceneRestart|SceneLeaders|SceneMinority"
 // Raft gets fewer questions, and one that elects no leader gets none.
 func Make(makeRaft any, seed uint64) ([]Question, error) {
 	report, err := suite.Run(suite.Options{
-		Make: suite.Scenes(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
+		Make: suite.Scenarios(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
 	})
 	if err != nil {
 		return nil, err

@@ -152,7 +152,7 @@ func answerTo(s *rules.Timeline, q Question, method string) string {
 func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Timeline {
 	t.Helper()
 	report, err := suite.Run(suite.Options{
-		Make: suite.Scenes(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
+		Make: suite.Scenarios(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
 	})
 	must.Succeed(t, err)
 	var stories []*rules.Timeline

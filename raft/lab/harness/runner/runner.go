@@ -175,7 +175,7 @@ func (h *Host) emitResult(kind string, r suite.Result) {
 // labFor returns the value for suite.Options.Make that has a test matching the pattern: the Raft or a service.
 func labFor(makeRaft any, services []suite.Lab, pattern string) any {
 	if _, err := suite.Select(pattern); err != nil {
-		for _, s := range append(slices.Clip(services), suite.Scenes(makeRaft)) {
+		for _, s := range append(slices.Clip(services), suite.Scenarios(makeRaft)) {
 			if _, err := suite.SelectFrom(s.Cases(), pattern); err == nil {
 				return s
 			}

@@ -162,9 +162,9 @@ func addProbe(source *toolchain.Source, s probe.Settings) error {
 	if err != nil {
 		return err
 	}
-	// gotest.go would add the lab's flags to the course's test binary, and again.go serves only it.
+	// gotest.go would add the lab's flags to the course's test binary, and patched.go serves only it.
 	delete(files, "raft/lab/suite/gotest.go")
-	delete(files, "raft/lab/suite/again.go")
+	delete(files, "raft/lab/suite/patched.go")
 	for name, text := range files {
 		if err := source.Write("tabraft/"+name, text); err != nil {
 			return err

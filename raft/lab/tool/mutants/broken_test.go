@@ -193,7 +193,7 @@ func TestCorrect(t *testing.T) {
 			some = append(some, run(t, programs[v.Name], tests, seeds/2)...)
 		}
 		report, err := builder.Run(t.Context(), programs[v.Name], builder.Options{
-			Cases: suite.Scenes(textbook.Make).Cases(), Run: "Scene",
+			Cases: suite.Scenarios(textbook.Make).Cases(), Run: "Scene",
 			Seed: 1, Count: 2 * *correctFlag, Parallel: runtime.NumCPU(),
 		})
 		must.Succeed(t, err)

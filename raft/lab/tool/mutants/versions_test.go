@@ -15,8 +15,8 @@ import (
 // reports are what the lab says of five bugs, with every version of Go. Most of it comes from Go's traces.
 var reports = map[string]*regexp.Regexp{
 	"votes-for-everybody": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
-	"applies-under-lock":  regexp.MustCompile(`server \d waits to send on a channel, applyCh as it seems in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
-	"lock-taken-twice":    regexp.MustCompile(`goroutines \(\d+\) of server \d wait for a lock that is never released, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
+	"applies-under-lock":  regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
+	"lock-taken-twice":    regexp.MustCompile(`goroutines of server \d wait for a lock that is never released \(\d+, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
 	"log-begins-at-zero":  regexp.MustCompile(`server \d: panic: runtime error: index out of range \[-1\], at log-begins-at-zero\.`),
 	"busy-loop":           regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
 }

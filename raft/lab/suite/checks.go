@@ -6,12 +6,12 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// oneLeader waits until a connected server is the leader, and returns the leader of the highest
-// term. Two leaders in one term fail the test.
+// oneLeader waits until a connected server is the leader, and returns the leader of the highest term. Two leaders in
+// one term fail the test.
 func (l *lab) oneLeader() int {
-	begun := l.now()
+	begun := l.Now()
 	for range leaderPolls {
-		l.sleep(450*time.Millisecond + time.Duration(l.intn(100))*time.Millisecond)
+		l.Sleep(450*time.Millisecond + time.Duration(l.Intn(100))*time.Millisecond)
 		leaders := map[int]int{} // by term
 		highest := -1
 		for i := range l.n {
@@ -23,17 +23,17 @@ func (l *lab) oneLeader() int {
 				continue
 			}
 			if other, taken := leaders[term]; taken {
-				l.failf(rules.TwoLeaders, "servers %d and %d both lead in term %d", other, i, term)
+				l.Failf(rules.TwoLeaders, "servers %d and %d both lead in term %d", other, i, term)
 			}
 			leaders[term] = i
 			highest = max(highest, term)
 		}
 		if highest >= 0 {
-			l.gauge("s", (l.now() - begun).Seconds(), 5, "to find a leader")
+			l.Gauge("s", (l.Now() - begun).Seconds(), 5, "to find a leader")
 			return leaders[highest]
 		}
 	}
-	l.failf(rules.NoLeader, "there should be one leader, but in %.1f s there was none", (l.now() - begun).Seconds())
+	l.Failf(rules.NoLeader, "there should be one leader, but in %.1f s there was none", (l.Now() - begun).Seconds())
 	return -1
 }
 
@@ -44,7 +44,8 @@ func (l *lab) noLeader() {
 			continue
 		}
 		if term, leads := l.state(i); leads {
-			l.failf(rules.UnexpectedLeader, "server %d says it leads (term %d), but there is no majority that could have elected it", i, term)
+			l.Failf(rules.UnexpectedLeader,
+				"server %d claims to be the leader of term %d, but no majority could have elected it", i, term)
 		}
 	}
 }
@@ -60,7 +61,8 @@ func (l *lab) agreedTerm() int {
 		if agreed == -1 {
 			agreed = term
 		} else if agreed != term {
-			l.failf(rules.BadState, "servers disagree on the term: server %d is in term %d, others in term %d", i, term, agreed)
+			l.Failf(rules.BadState, "servers disagree on the term: server %d is in term %d, others in term %d",
+				i, term, agreed)
 		}
 	}
 	return agreed
@@ -78,8 +80,8 @@ func (l *lab) inTerm(term int) bool {
 	return true
 }
 
-// applied returns how many servers have applied an index, and the command. Commands that a crashed
-// server applied count until it restarts.
+// applied returns the number of servers that have applied an index, and the command. A crashed server's commands count
+// until it restarts.
 func (l *lab) applied(index int) (n int, cmd any) {
 	l.check()
 	l.mu.Lock()
@@ -96,19 +98,18 @@ func (l *lab) applied(index int) (n int, cmd any) {
 // notApplied fails the test if a server has applied an index that a majority cannot have.
 func (l *lab) notApplied(index int) {
 	if n, _ := l.applied(index); n > 0 {
-		l.failf(rules.UnexpectedCommit, "%d servers applied index %d, but a majority cannot have it", n, index)
+		l.Failf(rules.UnexpectedCommit, "%d servers applied index %d, but a majority cannot have it", n, index)
 	}
 }
 
-// agree gives a command to the leader, waits until the expected number of servers have applied it,
-// and returns its index. If this takes longer than attemptLimit and retry is set, it gives the
-// command again.
+// agree submits a command to the leader, waits until the expected number of servers have applied it, and returns its
+// index. If retry is set, it submits the command again after attemptLimit.
 func (l *lab) agree(cmd any, expected int, retry bool) int {
-	begun := l.now()
+	begun := l.Now()
 	starts := 0
-	reached := 0 // the most servers that applied it
+	reached := 0 // the largest number of servers that applied it
 	accepted := false
-	for l.now()-begun < agreementLimit {
+	for l.Now()-begun < agreementLimit {
 		index := 0
 		for range l.n {
 			starts = (starts + 1) % l.n
@@ -121,29 +122,29 @@ func (l *lab) agree(cmd any, expected int, retry bool) int {
 			}
 		}
 		if index == 0 {
-			l.sleep(50 * time.Millisecond)
+			l.Sleep(50 * time.Millisecond)
 			continue
 		}
 		accepted = true
-		for attempt := l.now(); l.now()-attempt < attemptLimit; {
+		for attempt := l.Now(); l.Now()-attempt < attemptLimit; {
 			n, got := l.applied(index)
 			if n > 0 && same(got, cmd) {
 				reached = max(reached, n)
 				if n >= expected {
-					l.gauge("s", (l.now() - begun).Seconds(), agreementLimit.Seconds(), "to agree")
-					l.countAgreement()
+					l.Gauge("s", (l.Now() - begun).Seconds(), agreementLimit.Seconds(), "to agree")
+					l.CountOperation()
 					return index
 				}
 			}
-			l.sleep(20 * time.Millisecond)
+			l.Sleep(20 * time.Millisecond)
 		}
 		if !retry {
-			l.failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v", l.watch.Command(cmd), reached, expected, attemptLimit)
+			l.Failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v", l.observer.Command(cmd), reached, expected, attemptLimit)
 		}
 	}
 	if !accepted {
-		l.failf(rules.NoAgreement, "no server took %v as leader in %v", l.watch.Command(cmd), agreementLimit)
+		l.Failf(rules.NoAgreement, "no leader accepted %v within %v", l.observer.Command(cmd), agreementLimit)
 	}
-	l.failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected, l.watch.Command(cmd), agreementLimit)
+	l.Failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected, l.observer.Command(cmd), agreementLimit)
 	return 0
 }

@@ -7,8 +7,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A External lends the suite's watchdog and its reading of stacks to a run of a test that is not the suite's: see package
-// checkout/probe.
+// An External provides the suite's watchdog and stack analysis to a run of a course's own test. See package probe.
 type External struct{ l *Base }
 
 // NewExternal prepares the process for one run. It must be called outside the run's bubble.
@@ -17,7 +16,7 @@ func NewExternal(test string, seed uint64) External {
 	return External{newBase(Case{Name: test, Service: true}, seed, false)}
 }
 
-// Begin marks the calling goroutine as the tester's, and calls each at every tick of the run's time.
+// Begin labels the calling goroutine as the tester's, and calls each at every tick.
 func (g External) Begin(each func()) {
 	g.l.markBubble()
 	g.AsTester()
@@ -30,25 +29,27 @@ func (g External) Begin(each func()) {
 	}()
 }
 
-// Server returns a function that marks the calling goroutine, and those that it starts, as a server's.
+// Server returns a function that labels the calling goroutine, and those that it starts, with a server's or client's
+// name.
 func (g External) Server(name string) (mark func()) {
 	labels := g.l.label(name)
 	return func() { pprof.SetGoroutineLabels(labels) }
 }
 
-// AsTester marks the calling goroutine as the tester's.
+// AsTester labels the calling goroutine as the tester's.
 func (g External) AsTester() { g.l.setLabels() }
 
-// Watchdog returns when virtual time stands still, or after RealLimit. It must be called outside the bubble.
+// Watchdog blocks until virtual time stops advancing or RealLimit has passed. It must be called outside the bubble.
 func (g External) Watchdog() *Failure { return g.l.watchdog(nil, RealLimit, SpinLimit) }
 
 // ProcessorTime returns how much processor time the process has used.
 func (External) ProcessorTime() time.Duration { return processorTime() }
 
-// Elapsed returns roughly how long the run has taken in its own time. It may be called outside the bubble.
+// Elapsed returns the approximate duration of the run on its own clock. It may be called outside the bubble.
 func (g External) Elapsed() time.Duration { return g.l.ticked() }
 
-// Hangs returns the failure of a test that does not end. If goroutines wait for a lock, it says who may hold it.
+// Hangs returns the failure of a test that does not end. If goroutines are waiting for a lock, it names the likely
+// holder.
 func (g External) Hangs(message string) *Failure {
 	f, s := &Failure{Kind: rules.Timeout, Message: message}, g.l.stacks()
 	if why, finding, at := s.explainLock(); why != "" {

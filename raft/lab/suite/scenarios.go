@@ -5,36 +5,36 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// Scenes returns the lab of short runs on a calm network. Most broken rules show in one of them, if one or two
-// messages come late: see Shortest. So the story of a failure can be so short that a person can follow it.
-func Scenes(mk any) Lab {
+// Scenarios returns a lab of short runs on a reliable network. Most rule violations show up in one of them if one or
+// two messages are delayed (see Shortest), which gives a timeline short enough to follow.
+func Scenarios(mk any) Lab {
 	form, err := tester.Adapt(mk)
-	return scenes{raftLab{form}, err}
+	return scenarios{raftLab{form}, err}
 }
 
-type scenes struct {
+type scenarios struct {
 	raftLab
 	err error
 }
 
 // Check implements Lab.
-func (s scenes) Check() error { return s.err }
+func (s scenarios) Check() error { return s.err }
 
 // Cases implements Lab.
-func (scenes) Cases() []Case {
+func (scenarios) Cases() []Case {
 	return []Case{
 		{Name: "SceneCalm", Part: 'C', Servers: 3, Title: "nothing fails", body: sceneCalm},
-		{Name: "SceneCut", Part: 'C', Servers: 3, Title: "the leader is cut off and comes back", body: sceneCut},
+		{Name: "SceneCut", Part: 'C', Servers: 3, Title: "the leader is partitioned and rejoins", body: sceneCut},
 		{Name: "SceneRestart", Part: 'C', Servers: 3, Title: "the leader restarts, then a follower", body: sceneRestart},
-		{Name: "SceneLeaders", Part: 'C', Servers: 3, Title: "three leaders are cut off in turn", body: sceneLeaders},
-		{Name: "SceneMinority", Part: 'C', Servers: 5, Title: "a leader keeps one follower; then the other three go on",
+		{Name: "SceneLeaders", Part: 'C', Servers: 3, Title: "three leaders are partitioned in turn", body: sceneLeaders},
+		{Name: "SceneMinority", Part: 'C', Servers: 5, Title: "a leader keeps one follower; then the other three continue",
 			body: sceneMinority},
 		{Name: "SceneSnapshot", Part: 'D', Servers: 3, Title: "a follower misses a snapshot", snapshots: true,
 			body: sceneSnapshot},
 	}
 }
 
-// commands gives a number of commands to the leader and waits until the last one is applied.
+// commands submits n commands to the leader and waits until the last one is applied.
 func (l *lab) commands(n, servers int) {
 	for range n - 1 {
 		for i := range l.n {
@@ -42,7 +42,7 @@ func (l *lab) commands(n, servers int) {
 				l.start(i, l.rand())
 			}
 		}
-		l.sleep(electionTimeout / 100)
+		l.Sleep(electionTimeout / 100)
 	}
 	l.agree(l.rand(), servers, true)
 }
@@ -50,7 +50,7 @@ func (l *lab) commands(n, servers int) {
 func sceneCalm(l *lab) {
 	l.oneLeader()
 	l.commands(3, l.n)
-	l.sleep(electionTimeout)
+	l.Sleep(electionTimeout)
 	l.commands(2, l.n)
 }
 
@@ -80,8 +80,8 @@ func sceneLeaders(l *lab) {
 		leader := l.oneLeader()
 		l.start(leader, l.rand())
 		l.disconnect(leader)
-		// Often one of the other two has the longer log. So the other's requests can keep it from winning for long.
-		l.sleep(2 * electionTimeout)
+		// One of the other two often has the shorter log, and its vote requests can delay the election for a long time.
+		l.Sleep(2 * electionTimeout)
 		l.connect(leader)
 	}
 	l.commands(2, l.n)
@@ -94,7 +94,7 @@ func sceneMinority(l *lab) {
 		l.disconnect((leader + 2 + i) % l.n)
 	}
 	index, _, _ := l.start(leader, l.rand())
-	l.sleep(electionTimeout / 2)
+	l.Sleep(electionTimeout / 2)
 	l.notApplied(index)
 	l.disconnect(leader)
 	l.disconnect((leader + 1) % l.n)
@@ -117,6 +117,6 @@ func sceneSnapshot(l *lab) {
 	l.restart(away)
 	l.commands(2, l.n)
 	if size := l.largestState(); size >= maxStateBytes {
-		l.failf(rules.LogTooLarge, "a server's saved state has %d bytes although the service takes snapshots", size)
+		l.Failf(rules.LogTooLarge, "a server's saved state has %d bytes although the service takes snapshots", size)
 	}
 }

@@ -1,0 +1,64 @@
+package suite
+
+import (
+	"slices"
+	"time"
+
+	"tabraft/raft/lab/harness/loopcheck"
+)
+
+// A loopWatchdog replaces the watchdog in a single-threaded program, where no other goroutine runs during an endless
+// loop. The loop itself calls check: see package loopcheck.
+type loopWatchdog struct {
+	lab   *Base
+	clock func() time.Duration // the real time
+	found func(*Failure)       // does not return
+
+	ticks         int64 // the lab's tick count, unchanged since the time since
+	since, looked time.Duration
+	running       loopFinder
+}
+
+// watchLoops starts detecting endless loops in a run, and returns a function that stops it.
+func watchLoops(l *Base, clock func() time.Duration, found func(*Failure)) (stop func()) {
+	w := &loopWatchdog{lab: l, clock: clock, found: found, ticks: -1}
+	loopcheck.Look = w.check
+	return func() { loopcheck.Look = nil }
+}
+
+// finalWindow is the time before SpinLimit during which check samples the stack on every call, so that it sees the
+// endless loop itself as well as the loops nested in it.
+const finalWindow = time.Second
+
+func (w *loopWatchdog) check() {
+	now := w.clock()
+	if t := w.lab.ticks.Load(); t != w.ticks {
+		w.ticks, w.since, w.running = t, now, loopFinder{}
+		return
+	}
+	still := now - w.since
+	if still < deadlockAfter || now-w.looked < watchEvery && still < SpinLimit-finalWindow {
+		return
+	}
+	w.looked = now
+	all := w.lab.stacks()
+	// All other goroutines wait for the only thread.
+	w.running.sample(slices.DeleteFunc(slices.Clone(all), func(g goroutine) bool { return g.state != "running" }))
+	w.outermost(all)
+	if still > SpinLimit {
+		w.found(w.lab.loopFailure(w.running.found(), all, still))
+	}
+}
+
+// outermost keeps the lowest line at which the loop's function was seen, because nested loops are on later lines.
+func (w *loopWatchdog) outermost(s stacks) {
+	for _, g := range s {
+		at, calls := w.running.seen[g.id], g.calls()
+		if at == nil || len(at.calls) == 0 || len(at.calls) > len(calls) {
+			continue
+		}
+		if last := len(at.calls) - 1; calls[last].line() < at.calls[last].line() {
+			at.calls[last] = calls[last]
+		}
+	}
+}
