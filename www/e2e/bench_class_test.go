@@ -91,7 +91,7 @@ func relayedBytes(t *testing.T, s *server) float64 {
 	return bytes
 }
 
-// attend is a student in the middle of the lab, who does something now and then: see www/src/class/seal.ts.
+// attend is a student in the middle of the lab, who does something now and then: see www/src/class/crypto.ts.
 func attend(t *testing.T, s *server, code string, teacher [32]byte, n int, wait time.Duration, stop <-chan struct{}) {
 	public, secret, err := box.GenerateKey(rand.Reader)
 	if err != nil {

@@ -42,8 +42,8 @@ func (b *browser) openClass(site string) (teacher *tab, link string) {
 	return teacher, link
 }
 
-// A pupil is a row of the teacher's board, as classroom.people() gives it.
-type pupil struct {
+// A boardRow is a row of the teacher's board, as classroom.people() gives it.
+type boardRow struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
 	Here    bool   `json:"here"`
@@ -51,8 +51,8 @@ type pupil struct {
 	Lessons []int  `json:"lessons"`
 }
 
-// waitPupils waits until the teacher's board is as wanted.
-func waitPupils(t *testing.T, teacher *tab, what string, limit time.Duration, wanted func([]pupil) bool) (people []pupil) {
+// waitBoard waits until the teacher's board is as wanted.
+func waitBoard(t *testing.T, teacher *tab, what string, limit time.Duration, wanted func([]boardRow) bool) (people []boardRow) {
 	t.Helper()
 	waitFor(t, what, limit, func() error {
 		people = nil
@@ -65,7 +65,7 @@ func waitPupils(t *testing.T, teacher *tab, what string, limit time.Duration, wa
 }
 
 // me returns the id and the name of a student.
-func me(t *testing.T, student *tab) (p pupil) {
+func me(t *testing.T, student *tab) (p boardRow) {
 	t.Helper()
 	waitFor(t, "a student to be in the class", loadTimeout, func() error { return student.tryEval("classroom.me()", &p) })
 	return p
@@ -79,7 +79,7 @@ const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 
 // pressInClass presses the teacher's button with this text.
 func pressInClass(t *testing.T, teacher *tab, text string) {
 	t.Helper()
-	const click = `[...document.querySelectorAll("main button")].find((b) => b.textContent === %q).click()`
+	const click = `[...document.querySelectorAll("main button")].find((b) => !b.hidden && b.textContent === %q).click()`
 	waitFor(t, "the button "+text, spreadTimeout, func() error { return teacher.tryEval(fmt.Sprintf(click, text), nil) })
 }
 
@@ -93,24 +93,24 @@ func TestClassHasTwoTests(t *testing.T) {
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
 	name := me(t, student).Name
 	teacher.front()
-	pressInClass(t, teacher, "A test of ten minutes")
-	waitText(t, projector, "main", "0 of 1 have handed in", spreadTimeout)
+	pressInClass(t, teacher, "Start a 10-minute quiz")
+	waitText(t, projector, "main", "0 of 1 submitted", spreadTimeout)
 	waitText(t, projector, ".clock", ":", spreadTimeout)
 	waitText(t, student, ".clock", "left", loadTimeout)
 	student.eval(`document.querySelector(".choices button").click(),
 		document.querySelector(".steps li:last-child button").click(),
 		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)
-	waitText(t, projector, "main", "1 of 1 have handed in", spreadTimeout)
+	waitText(t, projector, "main", "1 of 1 submitted", spreadTimeout)
 	projector.front()
 	wantReadable(t, projector, "projector, test")
 
 	teacher.front()
-	pressInClass(t, teacher, "End the test")
-	pressInClass(t, teacher, "A test of ten minutes")
-	waitText(t, teacher, ".results", "0 of 1 have handed in", spreadTimeout)
+	pressInClass(t, teacher, "End the quiz")
+	pressInClass(t, teacher, "Start a 10-minute quiz")
+	waitText(t, teacher, ".results", "0 of 1 submitted", spreadTimeout)
 	teacher.eval(`((menu) => { menu.selectedIndex = 0; menu.dispatchEvent(new Event("change")); })(
 		document.querySelector(".results select"))`, nil)
-	waitText(t, teacher, ".results", "1 of 1 have handed in", spreadTimeout)
+	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
 	waitText(t, teacher, ".results table", name, spreadTimeout)
 	wantReadable(t, teacher, "class, results")
 	teacher.view(1366, 768, "light")
@@ -132,16 +132,16 @@ func TestClass(t *testing.T) {
 		return types.tryEval(fmt.Sprintf(`(() => { document.querySelector("input").value = %q; document.querySelector("form").requestSubmit(); })()`, strings.ToLower(letters)), nil)
 	})
 	first, second := me(t, scans), me(t, types)
-	waitPupils(t, teacher, "both students", spreadTimeout, func(p []pupil) bool { return len(p) == 2 && p[0].Here && p[1].Here && p[0].Lesson == 1 })
+	waitBoard(t, teacher, "both students", spreadTimeout, func(p []boardRow) bool { return len(p) == 2 && p[0].Here && p[1].Here && p[0].Lesson == 1 })
 
 	stageHas(t, scans, "a first leader", stageLeads)
 	scans.eval(firstLesson, nil)
 	scans.eval(`classroom.rename("Zoë <b>")`, nil)
-	done := func(p []pupil) bool {
-		i := slices.IndexFunc(p, func(one pupil) bool { return one.ID == first.ID })
+	done := func(p []boardRow) bool {
+		i := slices.IndexFunc(p, func(one boardRow) bool { return one.ID == first.ID })
 		return len(p) == 2 && i >= 0 && p[i].Name == "Zoë <b>" && slices.Equal(p[i].Lessons, []int{1})
 	}
-	waitPupils(t, teacher, "the first dot", spreadTimeout, done)
+	waitBoard(t, teacher, "the first dot", spreadTimeout, done)
 
 	types.reload()
 	scans.reload()
@@ -149,14 +149,14 @@ func TestClass(t *testing.T) {
 	if again := me(t, types); again.ID != second.ID || again.Name != second.Name {
 		t.Errorf("after a reload %+v is %+v", second, again)
 	}
-	waitPupils(t, teacher, "the class after reloads", loadTimeout, func(p []pupil) bool { return done(p) && p[0].Here && p[1].Here })
+	waitBoard(t, teacher, "the class after reloads", loadTimeout, func(p []boardRow) bool { return done(p) && p[0].Here && p[1].Here })
 	teacher.eval("classroom.to(3)", nil)
 	for _, student := range []*tab{scans, types} {
 		waitText(t, student, ".which", "Lesson 3", spreadTimeout)
 	}
 
 	press := func(text string) { t.Helper(); pressInClass(t, teacher, text) }
-	press("Who has an idea?")
+	press("Start a poll")
 	waitText(t, types, ".class-ask", "I do not know", spreadTimeout)
 	wantReadable(t, types, "class, question")
 	types.click(".class-ask button")
@@ -165,14 +165,14 @@ func TestClass(t *testing.T) {
 	waitTrue(t, teacher, "the bars to be in sight", spreadTimeout,
 		`document.querySelector(".answers").getBoundingClientRect().bottom + scrollY <= innerHeight`)
 	press("Show the answer")
-	waitText(t, types, ".class-ask", "(your guess)", spreadTimeout)
+	waitText(t, types, ".class-ask", "(your answer)", spreadTimeout)
 	wantReadable(t, types, "class, answer")
-	waitText(t, teacher, ".lead", "Close the question", spreadTimeout)
+	waitText(t, teacher, ".activities", "Close the poll", spreadTimeout)
 	wantReadable(t, teacher, "class, answers")
-	press("Close the question")
+	press("Close the poll")
 	press("Pause")
-	waitText(t, scans, ".class-pause", "Look up", spreadTimeout)
-	press("Go on")
+	waitText(t, scans, ".class-pause", "Eyes up", spreadTimeout)
+	press("Resume")
 	waitTrue(t, scans, "the lesson to go on", spreadTimeout, `!document.querySelector(".class-pause").open`)
 
 	scans.eval(`classroom.rename("Alexandria Montgomery-Smythe")`, nil)
@@ -183,10 +183,10 @@ func TestClass(t *testing.T) {
 		t.Errorf("a long name hides %d pixels of the header", hidden)
 	}
 	scans.eval(`classroom.rename("Zoë <b>")`, nil)
-	waitPupils(t, teacher, "the short name", spreadTimeout, done)
+	waitBoard(t, teacher, "the short name", spreadTimeout, done)
 
 	projector := b.open(s.url + "class/projector/")
-	screen := waitText(t, projector, "main", "0 of 2 have done lesson 3", spreadTimeout)
+	screen := waitText(t, projector, "main", "0 of 2 finished lesson 3", spreadTimeout)
 	if contains(screen, "Zoë") || contains(screen, second.Name) || !contains(screen, letters) {
 		t.Errorf("the projector shows %q", screen)
 	}
@@ -204,9 +204,9 @@ func TestClassAsOneRaft(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
 	students := []*tab{b.openAs(link), b.openAs(link)}
-	waitPupils(t, teacher, "both students", loadTimeout, func(p []pupil) bool { return len(p) == 2 })
-	waitText(t, teacher, ".lead", "The class is ready for the lab", loadTimeout)
-	teacher.eval(`[...document.querySelectorAll("main button")].find((b) => b.textContent.startsWith("One Raft")).click()`, nil)
+	waitBoard(t, teacher, "both students", loadTimeout, func(p []boardRow) bool { return len(p) == 2 })
+	waitText(t, teacher, ".activities", "The class is ready for the lab", loadTimeout)
+	teacher.eval(`[...document.querySelectorAll("main button")].find((b) => b.textContent.startsWith("Form a cluster")).click()`, nil)
 	waitState(t, "the students' pages to be two of three servers", loadTimeout,
 		func(s State) bool { return len(s.Members) == 3 }, students...)
 	waitFor(t, "a student's page to lead, so that the class can close it", loadTimeout, func() error {
@@ -218,8 +218,8 @@ func TestClassAsOneRaft(t *testing.T) {
 		return errors.New("the teacher's own tab leads")
 	})
 	// The class can call out whose phone leads, since everybody has the name of the board.
-	board := waitPupils(t, teacher, "the board to say where all are", spreadTimeout, func(p []pupil) bool {
-		return !slices.ContainsFunc(p, func(one pupil) bool { return one.Lesson != 0 })
+	board := waitBoard(t, teacher, "the board to say where all are", spreadTimeout, func(p []boardRow) bool {
+		return !slices.ContainsFunc(p, func(one boardRow) bool { return one.Lesson != 0 })
 	})
 	names := []string{board[0].Name, board[1].Name, "Teacher"}
 	slices.Sort(names)
@@ -262,9 +262,9 @@ func TestClassShowsMistake(t *testing.T) {
 		t.Fatalf("the Raft broke no rule (%v)", err)
 	}
 	rule, _, _ = strings.Cut(strings.TrimSuffix(rule, "."), ":")
-	waitText(t, teacher, ".wrong", "1 person: “"+rule+"”", spreadTimeout)
+	waitText(t, teacher, ".wrong", "1 student: “"+rule+"”", spreadTimeout)
 	projector := b.open(s.url + "class/projector/")
-	waitText(t, projector, ".here", "1 is here", spreadTimeout)
+	waitText(t, projector, ".here", "1 student", spreadTimeout)
 	teacher.eval(`document.querySelector(".wrong button").click()`, nil)
 	if shown := waitText(t, projector, ".run", rule, spreadTimeout); contains(shown, who.Name) || !contains(shown, "S1") {
 		t.Errorf("the projector shows %q", shown)
@@ -297,8 +297,8 @@ func TestClassOfThirty(t *testing.T) {
 	for _, one := range students {
 		one.id = me(t, one.tab).ID
 	}
-	all := func(p []pupil) bool { return len(p) == browsers*each }
-	waitPupils(t, teacher, "everybody", loadTimeout, all)
+	all := func(p []boardRow) bool { return len(p) == browsers*each }
+	waitBoard(t, teacher, "everybody", loadTimeout, all)
 
 	// lesson notes a lesson as done, as the page of the lessons does, also if the page is reloaded meanwhile.
 	lesson := func(one *student, number int) {
@@ -336,11 +336,11 @@ func TestClassOfThirty(t *testing.T) {
 			teacher.reload()
 		}
 	}
-	people := waitPupils(t, teacher, "every dot", loadTimeout, func(p []pupil) bool {
-		return all(p) && !slices.ContainsFunc(p, func(one pupil) bool { return !one.Here || len(one.Lessons) < 6 })
+	people := waitBoard(t, teacher, "every dot", loadTimeout, func(p []boardRow) bool {
+		return all(p) && !slices.ContainsFunc(p, func(one boardRow) bool { return !one.Here || len(one.Lessons) < 6 })
 	})
 	for _, one := range students {
-		i := slices.IndexFunc(people, func(p pupil) bool { return p.ID == one.id })
+		i := slices.IndexFunc(people, func(p boardRow) bool { return p.ID == one.id })
 		if i < 0 || slices.CompareFunc(people[i].Lessons, one.want, cmp.Compare[int]) != 0 {
 			t.Errorf("%v did %v, and the board has %+v", one.tab, one.want, people)
 		}

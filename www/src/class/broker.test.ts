@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { cut, openBroker, packet, type Socket } from "./broker";
+import { splitPacket, openBroker, packet, type Socket } from "./broker";
 import type { Peer } from "./peer";
 
 /** What a page was told. */
@@ -51,7 +51,7 @@ class Line {
   }
 
   send(sent: Uint8Array): void {
-    const { first, body } = cut(sent)!;
+    const { first, body } = splitPacket(sent)!;
     if (first === 0x10) {
       const [, topic, will, user, password] = Line.fields(body.subarray(10));
       assert.deepEqual([text(user!), text(password!)], ["mia", "p@ss"]);
@@ -136,7 +136,7 @@ test("a broker introduces students to their teacher, and not to one another", as
 
 test("packets have limits", () => {
   for (const size of [0, 127, 128, 70_000])
-    assert.equal(cut(packet(0x30, Array<number>(size).fill(1)))?.body.length, size);
-  assert.equal(cut(Uint8Array.of(0x30, 5, 1)), undefined);
-  assert.throws(() => cut(Uint8Array.of(0x30, 0xff, 0xff, 0xff, 0x7f)), /too long/);
+    assert.equal(splitPacket(packet(0x30, Array<number>(size).fill(1)))?.body.length, size);
+  assert.equal(splitPacket(Uint8Array.of(0x30, 5, 1)), undefined);
+  assert.throws(() => splitPacket(Uint8Array.of(0x30, 0xff, 0xff, 0xff, 0x7f)), /too long/);
 });

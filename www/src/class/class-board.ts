@@ -1,11 +1,11 @@
-// <class-board> has a row for each person: where the person is, and a dot for each lesson, gap and test. A
-// click on a name opens a dialog to rename, merge or remove the person.
+// <class-board> shows a row per student, with the current activity and a dot for each lesson, gap and test. Clicking a
+// name opens a dialog to rename, merge or remove the student.
 
 import { button, dialog, drawOnce, h, say, set } from "../ui/dom";
-import { headline, isStuck, situation, type Person } from "./board";
+import { headline, isStuck, statusText, type Student } from "./board";
 import type { Classroom } from "./classroom";
 
-/** What can be done, in order. Lessons are given by their numbers. */
+/** The lessons (by number), gaps and tests that a student can complete, in order. */
 export interface Course {
   lessons: readonly number[];
   gaps: number;
@@ -18,7 +18,7 @@ export class ClassBoard extends HTMLElement {
   #empty = h(
     "p",
     { class: "empty" },
-    "Students scan the code, or open the address below it and type the letters. Each of them gets a row here: where the person is, and a dot for each lesson, gap and test that is done.",
+    "Open the projector, so that students can scan the code. Their progress appears here as they join.",
   );
   #rows = new Map<string, HTMLTableRowElement>();
   #body = h("tbody");
@@ -40,7 +40,7 @@ export class ClassBoard extends HTMLElement {
     this.append(this.#headline, this.#empty, this.#table, this.#removed, this.#dialog);
   }
 
-  draw(people: readonly Person[], course: Course): void {
+  draw(people: readonly Student[], course: Course): void {
     const now = Date.now();
     say(this.#headline, headline(people, now));
     this.#table.hidden = people.length === 0;
@@ -59,16 +59,16 @@ export class ClassBoard extends HTMLElement {
       "Removed: ",
       ...removed.flatMap(({ id, name }) => [
         `${name} `,
-        button("Bring back", () => this.#room.remove(id, false), { "aria-label": `Bring ${name} back` }),
+        button("Restore", () => this.#room.remove(id, false), { "aria-label": `Restore ${name}` }),
         " ",
       ]),
     ]);
   }
 
-  #drawRow(row: HTMLTableRowElement, person: Person, now: number, course: Course): void {
+  #drawRow(row: HTMLTableRowElement, person: Student, now: number, course: Course): void {
     const { name, here } = person,
       { lessons, gaps, tests } = course,
-      words = situation(person, now, lessons);
+      words = statusText(person, now, lessons);
     set(row, "data-here", here);
     set(row, "data-stuck", isStuck(person, now));
     drawOnce(row, [name, words, person.lessons, person.gaps, person.tests, course], () => [
@@ -93,14 +93,14 @@ export class ClassBoard extends HTMLElement {
     ]);
   }
 
-  /** Opens the dialog for a person. */
-  #open({ id, name }: Person): void {
+  /** Opens the dialog for a student. */
+  #open({ id, name }: Student): void {
     const field = h("input", { type: "text", maxlength: 30, value: name, "aria-label": "Name", autocomplete: "off" });
     const others = this.#room.people.filter((one) => one.id !== id),
       same = h(
         "select",
-        { "aria-label": "Is the same person as" },
-        h("option", { value: "" }, "the same person as…"),
+        { "aria-label": "Merge with" },
+        h("option", { value: "" }, "Merge with…"),
         ...others.map((one) => h("option", { value: one.id }, one.name)),
       );
     const form = h("form", { class: "actions" }, field, h("button", { type: "submit", class: "primary" }, "Rename"));
@@ -114,12 +114,12 @@ export class ClassBoard extends HTMLElement {
     });
     same.addEventListener(
       "change",
-      done(() => this.#room.unite(id, same.value)),
+      done(() => this.#room.mergeRows(id, same.value)),
     );
     this.#dialog.replaceChildren(
       h("h2", { id: "person-title" }, name),
       form,
-      h("p", {}, "Two rows can be one person with two devices:"),
+      h("p", { hidden: others.length === 0 }, "If this student joined twice, merge the two rows:"),
       same,
       h(
         "div",

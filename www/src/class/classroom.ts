@@ -1,50 +1,49 @@
-// The teacher's side of a class in a page: its register, its connection, and where it is kept. Elements
-// show it, and call it when the teacher presses something.
+// The teacher's model of a class: it connects the roster to the signaling server and to the browser's storage.
 
 import { Emitter } from "../ui/emitter";
 import { unpack } from "../learn/link";
 import type { Story } from "../pictures/story";
 import { signalAddress } from "../ui/site";
-import { nameOnBoard, peopleOf, type Person } from "./board";
-import { word } from "./facts";
-import { keepClass } from "./files";
-import { Register, type KeptClass } from "./register";
+import { nameOnBoard, studentsOf, type Student } from "./board";
+import { getValue } from "./facts";
+import { storeClass } from "./storage";
+import { Roster, type StoredClass } from "./roster";
 import { newIncarnation } from "./peer";
-import { codeOf, idOf, keysOf, Letters, roomOf, readKey, sender } from "./seal";
+import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, splitSender } from "./crypto";
 import { Signaling } from "./signaling";
 
-/** A change is kept after this many milliseconds. */
-const keepAfter = 1000;
-/** How often the next people may load the lab, in milliseconds. */
-const loadEvery = 2000;
-/** The largest run that a student may send, as text, and its most events. */
-const runMost = 2 << 20;
-const eventsMost = 20_000;
-/** So many people are asked for a run. They have this many milliseconds to answer. */
-const askedMost = 3;
-const runWithin = 5000;
+/** How long changes are batched before they are stored, in milliseconds. */
+const saveDelay = 1000;
+/** How often the next students are told to preload the lab, in milliseconds. */
+const preloadInterval = 2000;
+/** The limits on a run that a student sends: its length as JSON, and its number of events. */
+const maxRunLength = 2 << 20;
+const maxRunEvents = 20_000;
+/** How many students are asked for a run, and how many milliseconds they have to reply. */
+const maxRunRequests = 3;
+const runTimeout = 5000;
 
 export class Classroom {
   readonly code: string;
   readonly publicKey: Uint8Array;
-  /** Something has changed that the page shows. */
+  /** Fires when the page needs a redraw. */
   readonly changed = new Emitter();
   /** False while there is no connection to the signaling server. */
   connected = false;
-  /** False if the browser does not keep the class. */
-  safe = true;
-  #register: Register;
+  /** False if the browser refused to store the class. */
+  isStored = true;
+  #roster: Roster;
   #secret: Uint8Array;
   #signaling: Signaling;
-  #letters = new Map<string, { key: string; letters: Letters }>();
-  /** When this page was connected last. */
+  #ciphers = new Map<string, { key: string; letters: Cipher }>();
+  /** When this page last connected. */
   #opened = Date.now();
-  #keeping = 0;
+  #saveTimer = 0;
   #ended = false;
-  #wanted: { rule: string; show(story: Story | undefined): void } | undefined;
+  #runRequest: { rule: string; show(story: Story | undefined): void } | undefined;
 
-  constructor(kept: KeptClass) {
-    this.#register = new Register(kept);
+  constructor(kept: StoredClass) {
+    this.#roster = new Roster(kept);
     this.#secret = readKey(kept.secret)!;
     this.publicKey = keysOf(this.#secret).publicKey;
     this.code = codeOf(this.publicKey);
@@ -59,162 +58,162 @@ export class Classroom {
           this.#opened = Date.now();
           this.changed.emit();
         },
-        joined: () => undefined, // whoever comes tells everything at once
+        joined: () => undefined, // a new page sends its full state unasked
         left: (peer) => {
-          this.#register.left(peer, Date.now());
-          if (!this.#register.present.has(peer.id)) this.#letters.delete(peer.id);
+          this.#roster.left(peer, Date.now());
+          if (!this.#roster.present.has(peer.id)) this.#ciphers.delete(peer.id);
           this.#change();
         },
-        signal: ({ id, incarnation }, payload) => this.#hear(id, incarnation, payload),
+        signal: ({ id, incarnation }, payload) => this.#receive(id, incarnation, payload),
         lost: () => {
           this.connected = false;
-          this.#register.lost(Date.now());
+          this.#roster.lost(Date.now());
           this.changed.emit();
         },
       },
     );
     setInterval(() => {
-      for (const id of this.#register.nextToLoad(Date.now())) this.#write(id);
-    }, loadEvery);
-    addEventListener("pagehide", () => this.#keep());
-    this.#keep();
+      for (const id of this.#roster.nextToLoad(Date.now())) this.#sendState(id);
+    }, preloadInterval);
+    addEventListener("pagehide", () => this.#save());
+    this.#save();
   }
 
-  get kept(): KeptClass {
-    return this.#register.kept;
+  get stored(): StoredClass {
+    return this.#roster.stored;
   }
 
-  /** Ends this page's part in the class. */
+  /** Stores the class and disconnects. */
   end(): void {
-    this.#keep();
+    this.#save();
     this.#ended = true;
     this.#signaling.end();
   }
 
-  get people(): Person[] {
-    return peopleOf(this.#register, this.#register.present, Date.now(), this.#opened);
+  get people(): Student[] {
+    return studentsOf(this.#roster, this.#roster.present, Date.now(), this.#opened);
   }
-  /** The names of those who were removed, by id. */
+  /** The students whom the teacher has removed. */
   get removed(): { id: string; name: string }[] {
-    return Object.entries(this.#register.people)
-      .filter(([, facts]) => word(facts, ".out") === "yes")
-      .map(([id, facts]) => ({ id, name: word(facts, "name") }));
+    return Object.entries(this.#roster.people)
+      .filter(([, facts]) => getValue(facts, ".out") === "yes")
+      .map(([id, facts]) => ({ id, name: getValue(facts, "name") }));
   }
 
-  /** Returns what was said to everybody on a subject: see teacherSays in member.ts. */
-  said(subject: string): string {
-    return word(this.#register.said, subject);
+  /** Returns the current value of a key that is broadcast to all students: see teacherKeys in member.ts. */
+  broadcastValue(key: string): string {
+    return getValue(this.#roster.said, key);
   }
 
-  say(subject: string, what: string): void {
-    this.#register.say(subject, what, Date.now());
-    this.#tellAll();
+  broadcast(key: string, what: string): void {
+    this.#roster.broadcast(key, what, Date.now());
+    this.#sendToAll();
   }
 
   rename(id: string, name: string): void {
-    this.#register.rename(id, name, Date.now());
-    this.#tellAll(true);
+    this.#roster.rename(id, name, Date.now());
+    this.#sendToAll(true);
   }
 
-  unite(id: string, other: string): void {
-    this.#register.unite(id, other, Date.now());
-    this.#tellAll(true);
+  mergeRows(id: string, other: string): void {
+    this.#roster.mergeRows(id, other, Date.now());
+    this.#sendToAll(true);
   }
 
   remove(id: string, out: boolean): void {
-    this.#register.remove(id, out, Date.now());
-    this.#tellAll();
+    this.#roster.remove(id, out, Date.now());
+    this.#sendToAll();
   }
 
-  /** Adds what a file knows of this class. */
-  add(kept: KeptClass): void {
-    this.#register.add(kept);
-    this.#tellAll(true);
+  /** Merges a saved copy of this class into it. */
+  add(kept: StoredClass): void {
+    this.#roster.add(kept);
+    this.#sendToAll(true);
   }
 
-  /** Asks people who broke a rule for such a run. show gets undefined if nobody has one. */
-  wantRun(rule: string, show: (story: Story | undefined) => void): void {
-    const wanted = (this.#wanted = { rule, show });
+  /** Requests a run that violated a rule from the students who have one. show gets undefined if nobody replies. */
+  requestRun(rule: string, show: (story: Story | undefined) => void): void {
+    const wanted = (this.#runRequest = { rule, show });
     const present = this.people
-      .filter((one) => one.broken.includes(rule) && this.#register.present.has(one.id))
-      .slice(0, askedMost);
-    for (const { id } of present) this.#send(id, { ...this.#register.answer(id, Date.now()), want: rule }, "run");
+      .filter((one) => one.broken.includes(rule) && this.#roster.present.has(one.id))
+      .slice(0, maxRunRequests);
+    for (const { id } of present) this.#send(id, { ...this.#roster.messageFor(id, Date.now()), want: rule }, "run");
     setTimeout(
       () => {
-        if (this.#wanted !== wanted) return;
-        this.#wanted = undefined;
+        if (this.#runRequest !== wanted) return;
+        this.#runRequest = undefined;
         show(undefined);
       },
-      present.length > 0 ? runWithin : 0,
+      present.length > 0 ? runTimeout : 0,
     );
   }
 
-  #hear(id: string, incarnation: string, payload: Uint8Array): void {
+  #receive(id: string, incarnation: string, payload: Uint8Array): void {
     if (payload.length === 1) {
-      // somebody has typed the code
+      // A one-byte message is a request for the public key, from /join/.
       this.#signaling.send(id, () => this.publicKey, "key");
       return;
     }
-    const { publicKey, sealed } = sender(payload),
+    const { publicKey, ciphertext } = splitSender(payload),
       key = publicKey.join();
     if (idOf(publicKey) !== id) return;
-    let known = this.#letters.get(id);
-    if (known?.key !== key) this.#letters.set(id, (known = { key, letters: new Letters(this.#secret, publicKey) }));
-    const letter = known.letters.open(sealed);
-    const run = (letter as { run?: { rule: unknown; story: unknown } } | undefined)?.run;
+    let known = this.#ciphers.get(id);
+    if (known?.key !== key) this.#ciphers.set(id, (known = { key, letters: new Cipher(this.#secret, publicKey) }));
+    const message = known.letters.decrypt(ciphertext);
+    const run = (message as { run?: { rule: unknown; story: unknown } } | undefined)?.run;
     if (run) {
       void this.#showRun(run.rule, run.story);
       return;
     }
-    const answer = this.#register.hear({ id, incarnation }, letter, Date.now());
+    const answer = this.#roster.receive({ id, incarnation }, message, Date.now());
     if (!answer) return;
     this.#send(id, answer, "answer");
     this.#change();
   }
 
   async #showRun(rule: unknown, packed: unknown): Promise<void> {
-    const wanted = this.#wanted;
+    const wanted = this.#runRequest;
     if (!wanted || wanted.rule !== rule || typeof packed !== "string") return;
-    const story = await unpack(packed, runMost)
+    const story = await unpack(packed, maxRunLength)
       .then((text) => JSON.parse(text) as Story)
       .catch(() => undefined);
     if (
-      this.#wanted !== wanted ||
+      this.#runRequest !== wanted ||
       !Array.isArray(story?.events) ||
       !Array.isArray(story.servers) ||
-      story.events.length > eventsMost ||
+      story.events.length > maxRunEvents ||
       story.servers.length > 9
     )
       return;
-    this.#wanted = undefined;
+    this.#runRequest = undefined;
     wanted.show(story);
   }
 
-  #send(id: string, letter: object, about = ""): void {
-    const letters = this.#letters.get(id)?.letters;
+  #send(id: string, message: object, about = ""): void {
+    const letters = this.#ciphers.get(id)?.letters;
     if (!letters) return;
-    const called = () => this.said("go").startsWith("room ") && { called: nameOnBoard(this.#register, id) };
-    this.#signaling.send(id, () => letters.seal({ ...letter, ...called() }), about);
+    const called = () => this.broadcastValue("go").startsWith("room ") && { called: nameOnBoard(this.#roster, id) };
+    this.#signaling.send(id, () => letters.encrypt({ ...message, ...called() }), about);
   }
 
-  #write(id: string, whole = false): void {
-    this.#send(id, this.#register.answer(id, Date.now(), whole ? {} : undefined));
+  #sendState(id: string, whole = false): void {
+    this.#send(id, this.#roster.messageFor(id, Date.now(), whole ? {} : undefined));
   }
 
-  #tellAll(whole = false): void {
-    for (const id of this.#register.present) this.#write(id, whole);
+  #sendToAll(whole = false): void {
+    for (const id of this.#roster.present) this.#sendState(id, whole);
     this.#change();
   }
 
   #change(): void {
-    this.#keeping ||= window.setTimeout(() => this.#keep(), keepAfter);
+    this.#saveTimer ||= window.setTimeout(() => this.#save(), saveDelay);
     this.changed.emit();
   }
 
-  #keep(): void {
+  #save(): void {
     if (this.#ended) return;
-    clearTimeout(this.#keeping);
-    this.#keeping = 0;
-    this.safe = keepClass(this.kept, this.code);
+    clearTimeout(this.#saveTimer);
+    this.#saveTimer = 0;
+    this.isStored = storeClass(this.stored, this.code);
   }
 }

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import type { Progress } from "../ui/progress";
-import { peopleOf } from "./board";
-import { Member, newMembership, wordsOf, type Shelf } from "./member";
-import { Register, type KeptClass } from "./register";
+import { studentsOf } from "./board";
+import { Member, newMembership, progressValues, type MembershipStorage } from "./member";
+import { Roster, type StoredClass } from "./roster";
 
 /** A generator of random numbers from 0 to 1 that is the same in each run (mulberry32). */
 function random(seed: number): () => number {
@@ -37,7 +37,7 @@ const nothing: Progress = {
 /** A browser of a student. Its storage and its progress survive a reload. */
 interface Device {
   id: string;
-  shelf: Shelf;
+  shelf: MembershipStorage;
   done: Progress;
   page: { incarnation: string; member: Member } | undefined;
   ahead: number;
@@ -69,8 +69,8 @@ test("no row is lost or doubled, and no dot is missing", () => {
     due.splice(low, 0, { at, run });
   };
 
-  let kept: KeptClass = { secret: "s", said: {}, people: {} },
-    register: Register | undefined = new Register(kept),
+  let kept: StoredClass = { secret: "s", said: {}, people: {} },
+    register: Roster | undefined = new Roster(kept),
     opened = clock();
   const devices: Device[] = Array.from({ length: 250 }, (_, i) => {
     const id = (1 + (i % people)).toString(16).padStart(16, "0");
@@ -97,13 +97,13 @@ test("no row is lost or doubled, and no dot is missing", () => {
     const { page, id } = device,
       to = register;
     if (!page || !to) return;
-    const letter = JSON.stringify(page.member.letter());
+    const letter = JSON.stringify(page.member.message());
     travel(() => {
       if (register !== to || device.page !== page) return;
-      const answer = JSON.stringify(to.hear({ id, incarnation: page.incarnation }, JSON.parse(letter), clock()));
-      kept = to.kept;
+      const answer = JSON.stringify(to.receive({ id, incarnation: page.incarnation }, JSON.parse(letter), clock()));
+      kept = to.stored;
       travel(() => {
-        if (device.page === page) page.member.hear(JSON.parse(answer));
+        if (device.page === page) page.member.receive(JSON.parse(answer));
       });
     });
   };
@@ -114,7 +114,7 @@ test("no row is lost or doubled, and no dot is missing", () => {
   const open = (device: Device) => {
     close(device);
     device.page = { incarnation: String(++pages), member: new Member(device.shelf, () => clock() + device.ahead) };
-    device.page.member.notice(wordsOf(device.done));
+    device.page.member.recordProgress(progressValues(device.done));
     tell(device);
   };
   const work = (device: Device) => {
@@ -134,7 +134,7 @@ test("no row is lost or doubled, and no dot is missing", () => {
         broken: chance() < 0.5 ? ["double-vote"] : [],
       }),
     ])();
-    if (device.page?.member.notice(wordsOf(device.done))) tell(device); // without a page, it is noted when one opens
+    if (device.page?.member.recordProgress(progressValues(device.done))) tell(device); // without a page, it is noted when one opens
   };
 
   for (const device of devices) later(chance() * 60_000, () => open(device));
@@ -153,7 +153,7 @@ test("no row is lost or doubled, and no dot is missing", () => {
     later(chance() * (end - 60_000), () => {
       register = undefined;
       later(chance() * 30_000, () => {
-        register = new Register(kept);
+        register = new Roster(kept);
         opened = clock();
         devices.forEach(tell);
       });
@@ -166,7 +166,7 @@ test("no row is lost or doubled, and no dot is missing", () => {
     next.run();
   }
 
-  const board = peopleOf(register, register.present, clock(), opened);
+  const board = studentsOf(register, register.present, clock(), opened);
   assert.equal(board.length, people);
   for (const row of board) {
     const mine = devices.filter(({ id }) => id === row.id),

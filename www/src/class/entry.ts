@@ -1,15 +1,13 @@
-// The door of a class. Each page with a header has it. Students load the rest of the class, and others do
-// not.
+// The small part of the class that every page includes. It loads student.ts only in a browser that has joined a class.
 
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { remembered, rememberedAs } from "../client/web-storage";
 
-/** Where a browser keeps the code of its class. The membership is below it, by code. */
+/** The localStorage key of the current class code. Each Membership is stored under this key, a dot and its code. */
 export const classKey = "tabraft.class";
 
-/** What the lab needs of a browser's membership in a class: what the teacher has said of the lab, and
- * the teacher's clock minus ours. */
+/** Returns the teacher's settings for the lab, and the offset of the teacher's clock from ours. */
 export function membership(): { tells?: string; exam?: string; ahead?: number } {
   const code = remembered(classKey);
   return code ? rememberedAs(`${classKey}.${code}`, {}) : {};
@@ -24,8 +22,8 @@ function isInvited(): boolean {
   return linkFields(location.hash).has("class");
 }
 
-/** Loads the class's part of the page for a student. */
-export function openDoor(): void {
+/** Loads the class script and its style sheet, if this browser has joined a class. */
+export function loadClassScript(): void {
   addEventListener("hashchange", () => {
     if (isInvited()) location.reload();
   }); // a link that was pasted into an open page

@@ -1,4 +1,4 @@
-// How students join: a QR code, and what to type instead.
+// The panel that invites students: a QR code, and an address and a class code to type instead.
 
 import { toLink } from "../ui/bytes";
 import { copy } from "../ui/clipboard";
@@ -6,7 +6,7 @@ import { addressParts, button, h, say } from "../ui/dom";
 import { qrCode } from "../ui/qr";
 import { at, forOthers } from "../ui/site";
 import type { Classroom } from "./classroom";
-import { codeWords } from "./seal";
+import { formatCode } from "./crypto";
 
 export class Invitation {
   #code = h("div", { class: "code" });
@@ -14,7 +14,7 @@ export class Invitation {
   #unreachable = h("p", { class: "unreachable", role: "status", hidden: true });
   #addresses = h("select", { "aria-label": "Address" });
   #here: string;
-  /** The link for students, as other devices can open it. */
+  /** The join link, with an address that other devices can reach. */
   link: string;
   readonly element = h(
     "section",
@@ -23,30 +23,30 @@ export class Invitation {
     this.#typed,
     this.#unreachable,
     this.#addresses,
-    button("Copy link", () => void this.#copy()),
+    button("Copy link", () => void this.#copy(), { class: "quiet" }),
   );
 
-  /** changed is called after the link has changed, and told says what came of a click. */
+  /** changed is called when the link changes. report shows the outcome of a click. */
   constructor(
     readonly room: Classroom,
     readonly changed: () => void,
-    readonly told: (words: string) => void,
+    readonly report: (text: string) => void,
   ) {
     this.link = this.#here = at(`learn/#class=${toLink(room.publicKey)}`);
     this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
-    // This computer may come to another network later.
+    // This computer may join another network later.
     for (const event of ["online", "focus"]) addEventListener(event, () => void this.#find());
     this.#show(this.link);
     void this.#find();
   }
 
-  /** What people type who cannot scan the code. */
+  /** The address for students who cannot scan the QR code. */
   get address(): string {
     return `${new URL(this.link).host}${new URL(at("join"), this.link).pathname}`;
   }
 
   async #copy(): Promise<void> {
-    this.told((await copy(this.link)) ? "The link for students is copied." : this.link);
+    this.report((await copy(this.link)) ? "The join link was copied." : this.link);
   }
 
   #show(link: string): void {
@@ -58,12 +58,12 @@ export class Invitation {
       "or open ",
       h("a", { href, target: "_blank", translate: "no" }, ...addressParts(address)),
       " and type ",
-      h("strong", { class: "letters", translate: "no" }, codeWords(this.room.code)),
+      h("strong", { class: "letters", translate: "no" }, formatCode(this.room.code)),
     );
     this.changed();
   }
 
-  /** Finds the addresses that phones can open. */
+  /** Looks up the addresses of this computer that phones can reach. */
   async #find(): Promise<void> {
     const links = await forOthers(new URL(this.#here));
     this.#addresses.replaceChildren(...links.map((one) => h("option", { value: one }, new URL(one).host)));
@@ -71,9 +71,8 @@ export class Invitation {
     this.#unreachable.hidden = links.length > 0;
     say(
       this.#unreachable,
-      "Phones cannot open this address yet. Connect this computer to their network, and " +
-        "the right one appears here. If it does not, open this page with the computer's own address in place of " +
-        `${location.hostname}.`,
+      "Phones cannot reach this address. Connect this computer to their network, or open this page with " +
+        `the computer's IP address instead of ${location.hostname}.`,
     );
     if (!links.includes(this.link)) this.#show(links[0] ?? this.link);
     this.#addresses.value = this.link;

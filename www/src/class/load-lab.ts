@@ -1,7 +1,7 @@
-// Loads the lab's compiler into the browser's cache during the lessons, when it is this student's turn.
-// It has 11 MB. Thirty people who load it at once would stop each other's Wi-Fi for half a minute.
+// Preloads the lab's compiler (11 MB) into the browser's cache during the lessons. Students take turns, because thirty
+// simultaneous downloads would saturate the Wi-Fi for half a minute.
 
-/** Returns false on a page that does not know the files. */
+/** Returns false if this page lists no files to preload. */
 export async function loadLab(): Promise<boolean> {
   const files = [...document.querySelectorAll<HTMLMetaElement>("meta[name=ahead]")];
   for (const { content } of files) {

@@ -1,91 +1,100 @@
-// A student's side of a class: what this browser knows of the person, what it tells the teacher, and
-// what the teacher has said. It touches no page, so that its rules are tested without a browser.
+// A student's state in a class, and the messages exchanged with the teacher. It does not use the DOM, so it is tested
+// without a browser.
 
 import { linkFields } from "../ui/link";
 import type { Progress } from "../ui/progress";
-import { merge, put, readFacts, word, type Facts } from "./facts";
-import { isRude, madeUpName, tidyName } from "./names";
+import { merge, put, readFacts, getValue, type Facts } from "./facts";
+import { isRude, generatedName, normalizeName } from "./names";
 
-/** What a browser keeps of its class. */
+/** The state that a browser stores for its class. */
 export interface Membership {
   /** The teacher's public key, from the link. */
   key: string;
-  /** The person's secret key. Whoever has it is this person, and the name is only a label. */
+  /** The student's private key, which is the student's identity. The name is only a label. */
   secret: string;
   facts: Facts;
-  /** The words on each subject that came from this browser last. Another device may have newer ones. */
+  /** The last value of each key that this browser reported. Another device may have reported newer ones. */
   noted: Record<string, string>;
   /** The teacher's clock minus ours, in milliseconds, once it is known. */
   ahead?: number;
-  /** When the teacher gave the order that this browser has followed last. */
+  /** The timestamp of the last navigation command that this browser followed. */
   followed: number;
-  /** How much the lab tells, as the teacher has said: a Plan as JSON (tells.ts). It also counts without the teacher's
-   * page. */
+  /** The teacher's disclosure Plan as JSON (ui/disclosure.ts). It is stored so that it applies while the teacher is
+   * offline. */
   tells?: string;
-  /** The test of the class, a ClassTest as JSON (lab/exam/paper.ts). */
+  /** The current quiz, a ClassTest as JSON (lab/exam/paper.ts). */
   exam?: string;
-  /** The name of the room to which that order led, if all phones are one Raft there. */
+  /** The room of the class's cluster, if the last navigation command led there. */
   room?: string;
 }
 
-/** A student's letter has all that is known, each time. */
-export interface StudentLetter {
+/** A student's message always has the student's whole state. */
+export interface StudentMessage {
   told: Facts;
 }
 
-/** The teacher's answer. */
-export interface TeacherLetter {
+/** The teacher's reply, or a broadcast. */
+export interface TeacherMessage {
   /** The time by the teacher's clock. */
   at: number;
-  /** What the teacher has said to everybody: see teacherSays. */
+  /** The teacher's broadcast state: see teacherKeys. */
   said: Facts;
-  /** What the teacher knows of the person, if the letter did not have all of it. */
+  /** The teacher's facts about the student, if the student's message lacked some of them. */
   you?: Facts;
-  /** The teacher has removed the person. */
+  /** The teacher has removed the student. */
   out?: boolean;
-  /** It is this person's turn to load the lab. */
+  /** It is this student's turn to preload the lab. */
   load?: boolean;
-  /** What the board calls the person, while all phones are one Raft. */
+  /** The student's name on the board, sent while the class forms a cluster. */
   called?: string;
-  /** The teacher wants to show a run that broke this rule. */
+  /** The teacher requests a run that violated this rule. */
   want?: string;
 }
 
-/** The subjects on which students tell something. */
-export const studentTells =
+/** The keys of a student's facts. */
+export const studentKeys =
   /^(?:name|place|laptop|lab|exam|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
-/** The subjects on which a teacher speaks to everybody:
+/** The keys that the teacher broadcasts:
  *
- *   go      "lesson 3", "exam", or "room " and the end of an invitation: everybody goes there
- *   pause   "on" while everybody looks up
- *   tells   how much the lab tells: a Plan as JSON (tells.ts), or "" for everything
- *   exam    the test that the class has: a ClassTest as JSON (lab/exam/paper.ts)
- *   exams   when each of its tests began, separated by spaces: see results.ts
- *   ask     a Question as JSON, while the class answers it
- *   answer  the same Question with its answer, while the class sees it
+ *   go      a navigation command: "lesson 3", "exam", or "room " and the fragment of an invitation link
+ *   pause   "on" while the class is paused
+ *   tells   the disclosure Plan as JSON (ui/disclosure.ts), or "" to show everything
+ *   exam    the current quiz, a ClassTest as JSON (lab/exam/paper.ts)
+ *   exams   the start times of all quizzes, separated by spaces: see results.ts
+ *   ask     a Question as JSON, while the poll is open
+ *   answer  the same Question with its answer, while that is shown
  */
-export const teacherSays = /^(?:go|pause|tells|exams?|ask|answer)$/;
+export const teacherKeys = /^(?:go|pause|tells|exams?|ask|answer)$/;
 
-/** Where a person works whose page is in the Raft of all phones. */
-export const inOneRaft = "one Raft";
+/** The activity of a student whose page is a server in the class's cluster. The value is stored, so it must not
+ * change. */
+export const inClassCluster = "one Raft";
 
-/** An order is followed by those who come back within this time, in milliseconds. */
-const orderLasts = 60 * 60_000;
-/** The clocks of the pages may differ by this much without harm. */
-const day = 24 * 60 * 60_000;
+/** A navigation command also applies to students who connect within this many milliseconds. */
+const commandLifetime = 60 * 60_000;
+/** The largest tolerated clock skew between pages. */
+const maxClockSkew = 24 * 60 * 60_000;
 
-/** Where a Membership is kept. */
-export interface Shelf {
+/** The storage of a Membership. */
+export interface MembershipStorage {
   read(): string | null;
   write(text: string): void;
 }
 
 export function newMembership(key: string, secret: string, id: string): Membership {
-  return { key, secret, facts: put({}, "name", madeUpName(id), 0), noted: {}, followed: 0 };
+  return { key, secret, facts: put({}, "name", generatedName(id), 0), noted: {}, followed: 0 };
 }
 
-/** Returns what this browser has noted, by subject. */
-export function wordsOf({ lessons, guesses, gaps, passed, broken, work, exam }: Progress): Record<string, string> {
+/** Converts this browser's progress to the keys and values of facts. */
+export function progressValues({
+  lessons,
+  guesses,
+  gaps,
+  passed,
+  broken,
+  work,
+  exam,
+}: Progress): Record<string, string> {
   const all = (kind: string, which: readonly (number | string)[]) => which.map((one) => [`${kind} ${one}`, "done"]);
   return Object.fromEntries([
     ...all("lesson", lessons),
@@ -99,21 +108,22 @@ export function wordsOf({ lessons, guesses, gaps, passed, broken, work, exam }: 
 }
 
 export class Member {
-  /** What the teacher has said to everybody since this page was opened. */
+  /** The teacher's broadcast state, as received since this page loaded. */
   said: Facts = {};
-  out = false;
-  #called = "";
+  removed = false;
+  #boardName = "";
 
   /** clock returns the time of this computer. */
   constructor(
-    private readonly shelf: Shelf,
+    private readonly storage: MembershipStorage,
     private readonly clock: () => number,
   ) {}
 
-  /** Other tabs of the browser change it, too. It is undefined when the person has left the class. */
-  get kept(): Membership | undefined {
+  /** The stored Membership, or undefined after leaving the class. It is read each time, because other tabs change it
+   * too. */
+  get membership(): Membership | undefined {
     try {
-      const kept = JSON.parse(this.shelf.read() ?? "null") as Membership | null;
+      const kept = JSON.parse(this.storage.read() ?? "null") as Membership | null;
       return kept?.key && kept.secret ? kept : undefined;
     } catch {
       return undefined;
@@ -121,86 +131,88 @@ export class Member {
   }
 
   get name(): string {
-    return word(this.kept?.facts ?? {}, "name");
+    return getValue(this.membership?.facts ?? {}, "name");
   }
 
-  /** What the class calls the person. The board gives numbers to people of the same name. */
-  get called(): string {
-    return this.#called || this.name;
+  /** The student's name on the board, which has a number appended if another student has the same name. */
+  get boardName(): string {
+    return this.#boardName || this.name;
   }
 
-  /** Returns a letter with all that is known of the person. */
-  letter(): StudentLetter {
-    return { told: this.kept?.facts ?? {} };
+  /** Returns a message with the student's whole state. */
+  message(): StudentMessage {
+    return { told: this.membership?.facts ?? {} };
   }
 
-  /** Takes over what was done in this browser. Returns whether there is anything new to tell. */
-  notice(words: Record<string, string>): boolean {
+  /** Records this browser's progress. Returns whether there is anything new to send. */
+  recordProgress(words: Record<string, string>): boolean {
     return this.#change((kept) => {
-      // A rule that is no longer broken is not in the list.
-      const mended = Object.keys(kept.noted)
-        .filter((subject) => subject.startsWith("broken ") && !(subject in words))
-        .map((subject) => [subject, ""]);
-      const news = [...Object.entries(words), ...mended].filter(
-        ([subject, said]) => (kept.noted[subject!] ?? "") !== said,
-      ) as [string, string][];
+      // A rule that is no longer violated is absent from the progress, so its fact must be cleared.
+      const fixed = Object.keys(kept.noted)
+        .filter((key) => key.startsWith("broken ") && !(key in words))
+        .map((key) => [key, ""]);
+      const news = [...Object.entries(words), ...fixed].filter(([key, said]) => (kept.noted[key!] ?? "") !== said) as [
+        string,
+        string,
+      ][];
       if (news.length === 0) return kept;
       return {
         ...kept,
         noted: { ...kept.noted, ...Object.fromEntries(news) },
-        facts: news.reduce((facts, [subject, said]) => put(facts, subject, said, this.#now(kept)), kept.facts),
+        facts: news.reduce((facts, [key, said]) => put(facts, key, said, this.#now(kept)), kept.facts),
       };
     });
   }
 
-  /** Changes the name. Returns why it cannot be this one, or "". */
+  /** Changes the name. Returns the reason if the name is rejected, or else "". */
   rename(typed: string): string {
-    const name = tidyName(typed);
+    const name = normalizeName(typed);
     if (name === "") return "Type a name first.";
-    if (isRude(name)) return "Choose another name, please.";
+    if (isRude(name)) return "Please choose another name.";
     this.#change((kept) => ({ ...kept, facts: put(kept.facts, "name", name, this.#now(kept)) }));
     return "";
   }
 
-  /** Takes a letter of the teacher. Returns undefined if it is none. */
-  hear(given: unknown): TeacherLetter | undefined {
-    const letter = given as TeacherLetter | undefined,
+  /** Handles a message from the teacher. Returns undefined if it is malformed. */
+  receive(given: unknown): TeacherMessage | undefined {
+    const message = given as TeacherMessage | undefined,
       now = this.clock();
-    if (!letter?.said || !Number.isSafeInteger(letter.at)) return undefined;
-    this.said = merge(this.said, readFacts(letter.said, teacherSays, letter.at + day));
-    this.out = letter.out === true;
-    if (letter.called) this.#called = tidyName(String(letter.called)); // it stays until the next Raft
+    if (!message?.said || !Number.isSafeInteger(message.at)) return undefined;
+    this.said = merge(this.said, readFacts(message.said, teacherKeys, message.at + maxClockSkew));
+    this.removed = message.out === true;
+    if (message.called) this.#boardName = normalizeName(String(message.called)); // kept until the next cluster
     this.#change((kept) => {
-      const facts = merge(kept.facts, readFacts(letter.you, studentTells, letter.at + day)),
-        ahead = letter.at - now;
-      const tells = word(this.said, "tells"),
-        exam = word(this.said, "exam");
+      const facts = merge(kept.facts, readFacts(message.you, studentKeys, message.at + maxClockSkew)),
+        ahead = message.at - now;
+      const tells = getValue(this.said, "tells"),
+        exam = getValue(this.said, "exam");
       const same = facts === kept.facts && tells === (kept.tells ?? "") && exam === (kept.exam ?? "");
       return same && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000 ? kept : { ...kept, facts, ahead, tells, exam };
     });
-    return letter;
+    return message;
   }
 
-  /** Returns where the teacher has sent everybody. The browser's pages get each order only once. */
-  order(): string | undefined {
+  /** Returns the destination of a new navigation command. Only one of the browser's tabs gets each command. */
+  takeCommand(): string | undefined {
     const [at, where] = this.said["go"] ?? [0, ""],
-      { kept } = this;
-    if (!kept || where === "" || at <= kept.followed || this.#now(kept) - at > orderLasts) return undefined;
+      { membership: kept } = this;
+    if (!kept || where === "" || at <= kept.followed || this.#now(kept) - at > commandLifetime) return undefined;
     const room = where.startsWith("room ") ? (linkFields(where.slice(5)).get("room") ?? "") : "";
     this.#change((now) => ({ ...now, followed: at, room }));
     return where;
   }
 
-  /** The time by the teacher's clock. Until it is known, all that happened was "before". */
+  /** The time on the teacher's clock. It is 0 until the offset is known, so that earlier facts lose against all
+   * others. */
   #now(kept: Membership): number {
     return kept.ahead === undefined ? 0 : this.clock() + kept.ahead;
   }
 
   #change(change: (kept: Membership) => Membership): boolean {
-    const { kept } = this,
+    const { membership: kept } = this,
       changed = kept && change(kept);
     if (!changed || changed === kept) return false;
-    this.shelf.write(JSON.stringify(changed));
+    this.storage.write(JSON.stringify(changed));
     return true;
   }
 }

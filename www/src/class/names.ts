@@ -1,91 +1,31 @@
-// Names of people in a class. At first everybody has a made-up one.
+// Students' names. Each student starts with a generated one.
 
-const qualities = [
-  "Brave",
-  "Bright",
-  "Calm",
-  "Clever",
-  "Curious",
-  "Gentle",
-  "Happy",
-  "Honest",
-  "Jolly",
-  "Kind",
-  "Lively",
-  "Lucky",
-  "Merry",
-  "Patient",
-  "Polite",
-  "Quick",
-  "Quiet",
-  "Sunny",
-  "Swift",
-  "Tidy",
-  "Warm",
-  "Wise",
-  "Witty",
-  "Young",
-];
-const animals = [
-  "Badger",
-  "Beaver",
-  "Crane",
-  "Dolphin",
-  "Eagle",
-  "Falcon",
-  "Ferret",
-  "Fox",
-  "Gecko",
-  "Hare",
-  "Hedgehog",
-  "Heron",
-  "Koala",
-  "Lark",
-  "Lemur",
-  "Lynx",
-  "Marten",
-  "Moose",
-  "Newt",
-  "Otter",
-  "Owl",
-  "Panda",
-  "Parrot",
-  "Penguin",
-  "Puffin",
-  "Rabbit",
-  "Raven",
-  "Robin",
-  "Salmon",
-  "Seal",
-  "Sparrow",
-  "Squirrel",
-  "Swan",
-  "Tiger",
-  "Turtle",
-  "Walrus",
-  "Whale",
-  "Wolf",
-  "Wren",
-  "Zebra",
-];
+const adjectives = (
+  "Brave Bright Calm Clever Curious Gentle Happy Honest Jolly Kind Lively Lucky Merry Patient Polite Quick " +
+  "Quiet Sunny Swift Tidy Warm Wise Witty Young"
+).split(" ");
+const animals = (
+  "Badger Beaver Crane Dolphin Eagle Falcon Ferret Fox Gecko Hare Hedgehog Heron Koala Lark Lemur Lynx " +
+  "Marten Moose Newt Otter Owl Panda Parrot Penguin Puffin Rabbit Raven Robin Salmon Seal Sparrow Squirrel " +
+  "Swan Tiger Turtle Walrus Whale Wolf Wren Zebra"
+).split(" ");
 
-const nameLongest = 30;
+const maxNameLength = 30;
 
-/** Returns a made-up name. The same person's id always gives the same first name; further tries give
- * others. */
-export function madeUpName(id: string, tries = 0): string {
+/** Generates a name from a student's id. Each value of tries gives a different one. */
+export function generatedName(id: string, tries = 0): string {
   const number = Number.parseInt(id.slice(0, 8), 16) + tries * 1009;
-  return `${qualities[number % qualities.length]} ${animals[Math.floor(number / qualities.length) % animals.length]}`;
+  return `${adjectives[number % adjectives.length]} ${animals[Math.floor(number / adjectives.length) % animals.length]}`;
 }
 
-/** Rude in any word that has them. */
+/** Offensive even inside a longer word. */
 const rudeParts =
   /fuck|arsehole|asshole|bitch|nigg(?:er|a)|faggot|wichser|fotze|hurensohn|arschloch|schlampe|missgeburt|hitler|enculer?|connard|salope|mierda|pendejo/;
-/** Rude as whole words. Many people have names with these letters in them. */
+/** Offensive only as whole words, because many real names contain these letters. */
 const rudeWords =
   /^(?:shit(?:ty|head|face)?|bullshit|cunts?|cock|dickhead|penis|vagina|sluts?|whores?|wank(?:er)?|porno?|sex|rape[dr]?|nazis?|kkk|ficken?|hure|nutte|schwanz|scheisse|scheiße|puta|putain|merde|cabron|cazzo|stronzo|kurwa|blyat)$/;
 
-/** Letters that people replace to get past a filter. */
+/** Substitutions that are used to evade a filter. */
 const disguises: Record<string, string> = {
   "0": "o",
   "1": "i",
@@ -110,16 +50,16 @@ export function isRude(name: string): boolean {
   return rudeParts.test(whole) || [...words, whole].some((word) => rudeWords.test(word));
 }
 
-/** Returns a name as it is shown: in one line, not too long, without invisible characters. */
-export function tidyName(name: string): string {
+/** Normalizes a name for display: one line, of limited length, without invisible characters. */
+export function normalizeName(name: string): string {
   return [
     ...name
-      .slice(0, 10 * nameLongest)
+      .slice(0, 10 * maxNameLength)
       .normalize("NFC")
       .replace(/[\p{C}\p{Z}]+/gu, " ")
       .trim(),
   ]
-    .slice(0, nameLongest)
+    .slice(0, maxNameLength)
     .join("")
     .trim();
 }

@@ -1,4 +1,4 @@
-// The pages of a class, as they know one another.
+// The identity of a page on the signaling server.
 
 /** An open page of a person. All pages of one person have the same id. */
 export interface Peer {
@@ -7,7 +7,7 @@ export interface Peer {
   kind: "teacher" | "student";
 }
 
-/** Returns a new name for one run of a page. */
+/** Returns a random identifier for one load of a page. */
 export function newIncarnation(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(8));
   return Array.from(bytes, (byte) => (byte | 1).toString(16).padStart(2, "0")).join("");

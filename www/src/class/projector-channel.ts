@@ -1,12 +1,12 @@
-// What the teacher's page and the projector's window say to one another, in one browser.
+// The messages between the teacher's page and the projector window, over a BroadcastChannel.
 
 import type { Story } from "../pictures/story";
-import type { Picture } from "./board";
+import type { ProjectorState } from "./board";
 
 export const projectorChannel = "tabraft.projector";
 
-/** A run is shown until somebody closes it. */
-export type ToProjector = { picture: Picture } | { run: { title: string; story: Story } };
+/** The projector's new state, or a run to show until it is closed. */
+export type ToProjector = { picture: ProjectorState } | { run: { title: string; story: Story } };
 
-/** The projector has been opened, or somebody wants to see a run that broke a rule. */
+/** The projector has just opened, or it requests a run that violated a rule. */
 export type ToTeacher = { opened: true } | { show: string };

@@ -1,5 +1,5 @@
-// The projector's window: the code to join, always, and what the class has done together. It gets no
-// names: the teacher's page sends only sums.
+// The projector window: the join code, and the progress of the class. It receives only totals from the teacher's page,
+// never names.
 
 import { addressParts, button, h, say, set } from "../ui/dom";
 import { analyze } from "../lab/results/evidence";
@@ -7,7 +7,7 @@ import { Trace } from "../pictures/trace";
 import type { Story } from "../pictures/story";
 import { qrCode } from "../ui/qr";
 import { applyTheme } from "../ui/theme";
-import { mistakeWords, type Asked, type Picture, type Sum } from "./board";
+import { mistakeText, type Poll, type ProjectorState, type Total } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
 applyTheme();
@@ -54,7 +54,7 @@ function drawClock(): void {
   say(clock, `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`);
 }
 
-function draw(picture: Picture): void {
+function draw(picture: ProjectorState): void {
   waiting.hidden = true;
   document.querySelector("main")!.hidden = false;
   if (picture.link !== linked) {
@@ -64,31 +64,33 @@ function draw(picture: Picture): void {
   say(letters, picture.code);
   say(
     here,
-    picture.here === 0 ? "Scan the code to join" : picture.here === 1 ? "1 is here" : `${picture.here} are here`,
+    picture.here === 0 ? "Scan the code to join" : picture.here === 1 ? "1 student" : `${picture.here} students`,
   );
   set(document.body, "data-paused", picture.paused);
-  const { sums, mistakes, question, paused, test } = picture;
+  const { totals: sums, mistakes, question, paused, test } = picture;
   const now = JSON.stringify([sums, mistakes, question, paused, test]);
   if (now === drawn) return;
   drawn = now;
   testEnds = test?.ends ?? 0;
   drawClock();
-  if (paused) content.replaceChildren(h("h1", {}, "Look up, please"));
-  else if (test)
-    content.replaceChildren(h("h1", {}, "Test: time left"), clock, sum({ ...test, text: "have handed in" }));
+  if (paused) content.replaceChildren(h("h1", {}, "Eyes up front, please"));
+  else if (test) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...test, text: "submitted" }));
   else if (question) content.replaceChildren(...bars(question));
   else {
-    // Each further mistake takes the place of two sums.
+    // Each mistake after the first displaces two totals.
     content.replaceChildren(
       ...sums.slice(0, 4 - 2 * Math.max(0, mistakes.length - 1)).map(sum),
       ...mistakes.map((one) =>
-        button(mistakeWords(one), () => ask({ show: one.rule }), { class: "mistake", title: "Shows such a run" }),
+        button(mistakeText(one), () => ask({ show: one.rule }), {
+          class: "mistake",
+          title: "Shows a run with this mistake",
+        }),
       ),
     );
   }
 }
 
-function sum({ text, done, of }: Sum): HTMLElement {
+function sum({ text, done, of }: Total): HTMLElement {
   return h(
     "p",
     { class: "sum" },
@@ -98,9 +100,9 @@ function sum({ text, done, of }: Sum): HTMLElement {
   );
 }
 
-function bars({ about, text, choices, right, why }: Asked): HTMLElement[] {
+function bars({ about, text, choices, right, why }: Poll): HTMLElement[] {
   const most = Math.max(1, ...choices.map(({ people }) => people));
-  // The answer takes the place of what is said before the question.
+  // The explanation replaces the question's introduction.
   return [
     ...(why ? [] : [h("p", { class: "about" }, about)]),
     h("h1", {}, text),
@@ -117,7 +119,7 @@ function bars({ about, text, choices, right, why }: Asked): HTMLElement[] {
   ];
 }
 
-/** Shows what happened in a run, at the mistake. */
+/** Shows the diagram of a run, centered on the violation. */
 function openRun(title: string, story: Story): void {
   const trace = new Trace();
   run.replaceChildren(h("h1", {}, title), trace.element, button("Close", closeRun));
@@ -127,7 +129,7 @@ function openRun(title: string, story: Story): void {
     const track = analyze({ story, verdict: "failed" });
     trace.show([track], track.fault);
   } catch {
-    closeRun(); // the story came from a student's browser, and can be anything
+    closeRun(); // the timeline comes from a student's browser, and may be malformed
   }
 }
 

@@ -1,7 +1,7 @@
-// What the teacher asks the class.
+// The question of a poll.
 
-/** A question to the class. about tells what has happened before. With the answer, right is the index of the
- * right choice, and why explains it. */
+/** A poll question, with an introduction in about. Once the answer is revealed, right is the index of the correct
+ * choice, and why explains it. */
 export interface Question {
   lesson: number;
   about: string;
@@ -11,7 +11,7 @@ export interface Question {
   why?: string;
 }
 
-/** Reads what the teacher asks, or returns undefined. */
+/** Parses a Question, or returns undefined if it is malformed. */
 export function readQuestion(text: string): Question | undefined {
   try {
     const { lesson, about, text: asked, choices, right, why } = JSON.parse(text) as Question;

@@ -1,18 +1,18 @@
-// A page's connection to the signaling server, for a class: signaling/doc.go has the protocol. Rooms use
-// signaling/client, in Go. The connection is always made again, and whoever uses it then tells everything
-// again. So nothing that was not sent is kept. An MQTT broker can take the server's place: broker.ts.
+// A class page's connection to the signaling server, whose protocol is in signaling/doc.go, or to an MQTT broker
+// (broker.ts). It reconnects by itself. Unsent messages are dropped, because the caller resends its whole state after
+// each reconnect.
 
 import { fromText, toBase64 } from "../ui/bytes";
 import { openBroker, type Socket } from "./broker";
 import type { Peer } from "./peer";
 
-export interface Hearing {
-  /** The page is connected. These peers are there. */
+export interface SignalingListener {
+  /** The page has connected, and these peers are present. */
   welcome(peers: readonly Peer[]): void;
   joined(peer: Peer): void;
   left(peer: Peer): void;
   signal(from: Peer, payload: Uint8Array): void;
-  /** The connection is lost, or there is none. */
+  /** The connection was lost, or could not be established. */
   lost(): void;
 }
 
@@ -23,15 +23,15 @@ interface Message {
   payload?: string;
 }
 
-/** The server speaks at least every 11 seconds. After this many milliseconds of silence it is gone. */
-const silence = 25_000;
-/** After a change of the network, or a sleep, the server has this many milliseconds to answer. */
-const answerTime = 4000;
+/** The server sends something at least every 11 seconds, so this many milliseconds of silence mean it is gone. */
+const idleTimeout = 25_000;
+/** The timeout of a ping after a network change or a sleep, in milliseconds. */
+const pingTimeout = 4000;
 const checkEvery = 2000;
-/** The wait before another attempt is random, and at most this long, in milliseconds. */
+/** The bounds of the randomized exponential backoff, in milliseconds. */
 const firstRetry = 200;
 const longestRetry = 5000;
-/** What the server allows one connection is twice as much. */
+/** A token bucket at half of the server's rate limit for one connection. */
 const sendsPerSecond = 100;
 const sendBurst = 500;
 
@@ -40,25 +40,25 @@ export class Signaling {
   #connected = false;
   #failures = 0;
   #retry = 0;
-  /** When the server is given up, unless it speaks. */
+  /** When the connection counts as lost, unless a message arrives first. */
   #deadline = 0;
-  #waiting = new Map<string, { to: string; payload: () => Uint8Array }>();
-  #credit = sendBurst;
-  #credited = 0;
+  #queue = new Map<string, { to: string; payload: () => Uint8Array }>();
+  #tokens = sendBurst;
+  #refilled = 0;
   #pause = 0;
   #end = new AbortController();
 
-  /** address is empty if the site has no signaling server. Then there is never a connection. */
+  /** address is empty if the site has no signaling server, in which case it never connects. */
   constructor(
     readonly address: string,
     readonly token: string,
     readonly me: Peer,
-    readonly hearing: Hearing,
+    readonly listener: SignalingListener,
   ) {
     if (address === "") return;
     const { signal } = this.#end,
       check = setInterval(() => {
-        if (this.#socket && performance.now() > this.#deadline) this.#lose();
+        if (this.#socket && performance.now() > this.#deadline) this.#disconnect();
       }, checkEvery);
     signal.addEventListener("abort", () => clearInterval(check));
     for (const event of ["online", "pageshow", "focus"]) addEventListener(event, () => this.#probe(), { signal });
@@ -72,17 +72,17 @@ export class Signaling {
     this.#connect();
   }
 
-  /** Ends the connection for good. */
+  /** Disconnects permanently. */
   end(): void {
     this.#end.abort();
-    this.#lose();
+    this.#disconnect();
   }
 
-  /** Sends a payload to a person, or nothing if there is no connection. If an earlier one about the same
-   * still waits, this one replaces it. payload is called when it is sent. */
-  send(to: string, payload: () => Uint8Array, about = ""): void {
+  /** Queues a message, or drops it while disconnected. It replaces a queued message with the same recipient and topic.
+   * payload is evaluated at the time of sending. */
+  send(to: string, payload: () => Uint8Array, topic = ""): void {
     if (!this.#connected) return;
-    this.#waiting.set(`${to} ${about}`, { to, payload });
+    this.#queue.set(`${to} ${topic}`, { to, payload });
     this.#flush();
   }
 
@@ -93,64 +93,64 @@ export class Signaling {
       ? openBroker(this.address, this.token, this.me)
       : new WebSocket(this.address, `tabraft.1.${this.token}.${id}.${incarnation}.${kind}`);
     this.#socket = socket;
-    this.#deadline = performance.now() + silence;
+    this.#deadline = performance.now() + idleTimeout;
     socket.onclose = () => {
-      if (this.#socket === socket) this.#lose();
+      if (this.#socket === socket) this.#disconnect();
     };
     socket.onmessage = ({ data }) => {
       if (this.#socket !== socket || typeof data !== "string") return;
-      this.#deadline = performance.now() + silence;
-      this.#hear(JSON.parse(data) as Message);
+      this.#deadline = performance.now() + idleTimeout;
+      this.#receive(JSON.parse(data) as Message);
     };
   }
 
-  /** Ends the connection, and makes another one after a while. */
-  #lose(): void {
+  /** Closes the connection, and schedules a reconnect. */
+  #disconnect(): void {
     const socket = this.#socket;
     this.#socket = undefined;
     this.#connected = false;
-    this.#waiting.clear();
+    this.#queue.clear();
     socket?.close();
     if (this.#end.signal.aborted) return;
     this.#retry = window.setTimeout(
       () => this.#connect(),
       Math.random() * Math.min(longestRetry, firstRetry * 2 ** this.#failures++),
     );
-    this.hearing.lost();
+    this.listener.lost();
   }
 
-  /** The network may have changed: finds out at once whether there is still a connection. */
+  /** Checks the connection immediately, because the network may have changed. */
   #probe(): void {
     if (!this.#socket) this.#connect();
     else if (this.#connected) {
-      this.#deadline = Math.min(this.#deadline, performance.now() + answerTime);
+      this.#deadline = Math.min(this.#deadline, performance.now() + pingTimeout);
       this.#socket.send(JSON.stringify({ type: "ping" }));
     }
   }
 
-  #hear({ type, peer, peers, payload }: Message): void {
+  #receive({ type, peer, peers, payload }: Message): void {
     if (type === "welcome") {
       this.#connected = true;
       this.#failures = 0;
-      this.hearing.welcome(peers ?? []);
+      this.listener.welcome(peers ?? []);
     } else if (type === "ping") this.#socket!.send(JSON.stringify({ type: "pong" }));
-    else if (type === "joined" && peer) this.hearing.joined(peer);
-    else if (type === "left" && peer) this.hearing.left(peer);
-    else if (type === "signal" && peer && payload) this.hearing.signal(peer, fromText(payload));
+    else if (type === "joined" && peer) this.listener.joined(peer);
+    else if (type === "left" && peer) this.listener.left(peer);
+    else if (type === "signal" && peer && payload) this.listener.signal(peer, fromText(payload));
   }
 
   #flush(): void {
     const now = performance.now();
-    this.#credit = Math.min(sendBurst, this.#credit + ((now - this.#credited) / 1000) * sendsPerSecond);
-    this.#credited = now;
-    for (const [about, { to, payload }] of this.#waiting) {
-      if (this.#credit < 1) {
+    this.#tokens = Math.min(sendBurst, this.#tokens + ((now - this.#refilled) / 1000) * sendsPerSecond);
+    this.#refilled = now;
+    for (const [topic, { to, payload }] of this.#queue) {
+      if (this.#tokens < 1) {
         clearTimeout(this.#pause);
         this.#pause = window.setTimeout(() => this.#flush(), 100);
         return;
       }
-      this.#credit--;
-      this.#waiting.delete(about);
+      this.#tokens--;
+      this.#queue.delete(topic);
       this.#socket!.send(JSON.stringify({ type: "signal", to, payload: toBase64(payload()) }));
     }
   }

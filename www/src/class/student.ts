@@ -1,5 +1,5 @@
-// A student's page in a class. class-door.ts adds it to each page with a header. It tells the teacher what was
-// done in this browser, and does what the teacher asks for.
+// The class script of a student's page, which entry.ts loads. It reports this browser's progress to the teacher, and
+// follows the teacher's commands.
 
 import { toLink } from "../ui/bytes";
 import { classKey } from "./entry";
@@ -9,18 +9,18 @@ import { linkFields } from "../ui/link";
 import { remember, remembered } from "../client/web-storage";
 import { noted, noteLesson, noteWork, progress } from "../ui/progress";
 import { at, signalAddress } from "../ui/site";
-import { ClassLine, type Contact } from "./class-line";
-import { word } from "./facts";
+import { ClassStatus, type Connection } from "./class-status";
+import { getValue } from "./facts";
 import { loadLab } from "./load-lab";
-import { inOneRaft, Member, newMembership, wordsOf } from "./member";
+import { inClassCluster, Member, newMembership, progressValues } from "./member";
 import { newIncarnation, type Peer } from "./peer";
-import { codeOf, idOf, keysOf, Letters, roomOf, readKey, signed } from "./seal";
+import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
 import { Signaling } from "./signaling";
 
-/** The largest packed run that fits into a letter. */
-const runMost = 32_000;
+/** The maximum length of a compressed run that fits into one message. */
+const maxRunLength = 32_000;
 
-/** What the calls of the student's page give to scripts. */
+/** The result of classroom.me(), for scripts. */
 export interface Me {
   id: string;
   name: string;
@@ -33,14 +33,14 @@ declare global {
   }
 }
 
-/** Phones are too small for the lab's compiler. */
-const laptop = () => !matchMedia("(pointer: coarse)").matches;
+/** Reports whether the device can run the lab's compiler, which phones cannot. */
+const isLaptop = () => !matchMedia("(pointer: coarse)").matches;
 
-customElements.define("class-line", ClassLine);
-begin();
+customElements.define("class-status", ClassStatus);
+start();
 
-/** Enters the class that the address names. Returns the code of the browser's class. */
-function enter(): string | undefined {
+/** Joins the class named in the URL, if any. Returns the code of this browser's class. */
+function joinFromLink(): string | undefined {
   const asked = linkFields(location.hash),
     teacher = readKey(asked.get("class")),
     mine = readKey(asked.get("me"));
@@ -53,74 +53,76 @@ function enter(): string | undefined {
     history.replaceState(null, "", `${location.pathname}${location.search}${rest && `#${rest}`}`);
     if (!teacher) return undefined;
     const code = codeOf(teacher),
-      shelf = `${classKey}.${code}`;
-    if (mine || !remembered(shelf)) {
+      storageKey = `${classKey}.${code}`;
+    if (mine || !remembered(storageKey)) {
       const { publicKey, secretKey } = keysOf(mine);
-      remember(shelf, JSON.stringify(newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey))));
+      remember(storageKey, JSON.stringify(newMembership(toLink(teacher), toLink(secretKey), idOf(publicKey))));
     }
     remember(classKey, code);
   }
   return remembered(classKey) ?? undefined;
 }
 
-function begin(): void {
-  const line = document.createElement("class-line") as ClassLine,
-    code = enter(),
-    shelf = `${classKey}.${code}`;
-  document.querySelector("tabraft-header > .theme")!.before(line);
-  const member = new Member({ read: () => remembered(shelf), write: (text) => remember(shelf, text) }, () =>
+function start(): void {
+  const status = document.createElement("class-status") as ClassStatus,
+    code = joinFromLink(),
+    storageKey = `${classKey}.${code}`;
+  document.querySelector("tabraft-header > .theme")!.before(status);
+  const member = new Member({ read: () => remembered(storageKey), write: (text) => remember(storageKey, text) }, () =>
     Date.now(),
   );
-  const { kept } = member,
+  const { membership: kept } = member,
     key = readKey(kept?.key),
     secret = readKey(kept?.secret);
   if (!code || !key || !secret) {
-    line.damaged();
+    status.showDamagedLink();
     return;
   }
   const { publicKey } = keysOf(secret),
     id = idOf(publicKey),
     { token, teacher } = roomOf(code),
-    letters = new Letters(secret, key);
-  /** The teacher's pages that have proved to be his or hers. */
+    cipher = new Cipher(secret, key);
+  /** The incarnations of the teacher's page from which an authentic message has arrived. */
   const teachers = new Set<string>();
   let connected = false,
     loading = false;
 
-  const contact = (): Contact => (member.out ? "out" : !connected ? "offline" : teachers.size > 0 ? "here" : "away");
-  const send = (letter: object, about = "") =>
-    signaling.send(teacher, () => signed(publicKey, letters.seal(letter)), about);
-  const tell = () => send(member.letter());
-  const draw = () => line.draw(member, contact());
+  const contact = (): Connection =>
+    member.removed ? "out" : !connected ? "offline" : teachers.size > 0 ? "here" : "away";
+  const send = (message: object, about = "") =>
+    signaling.send(teacher, () => withSender(publicKey, cipher.encrypt(message)), about);
+  const sendState = () => send(member.message());
+  const draw = () => status.draw(member, contact());
   const isTeacher = (peer: Peer) => peer.kind === "teacher" && peer.id === teacher;
-  const notice = () => {
+  const reportProgress = () => {
     const told = {
-      ...wordsOf(progress()),
-      ...(laptop() && { laptop: "yes" }),
+      ...progressValues(progress()),
+      ...(isLaptop() && { laptop: "yes" }),
       ...("lab" in window && { lab: "ready" }),
     };
-    if (member.notice(told)) tell();
+    if (member.recordProgress(told)) sendState();
     draw();
   };
-  /** Does what the teacher has said to everybody, if somebody looks at this page. */
-  const obey = () => {
+  /** Applies the teacher's commands, if this page is visible. */
+  const applyCommands = () => {
     if (document.hidden) return;
-    line.pause(contact() === "here" && word(member.said, "pause") === "on");
-    const asked = word(member.said, "ask") || word(member.said, "answer");
-    line.ask(contact() === "here" ? asked : "", (lesson, guess) => noteLesson(lesson, { guess }));
-    const where = member.out ? undefined : member.order();
+    status.pause(contact() === "here" && getValue(member.said, "pause") === "on");
+    const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
+    status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => noteLesson(lesson, { guess }));
+    const where = member.removed ? undefined : member.takeCommand();
     if (where?.startsWith("lesson ")) location.assign(at(`learn/#lesson=${Number(where.slice(7))}`));
-    else if (where === "exam") location.assign(at(progress().tests > 0 && laptop() ? "lab/#exam" : "lab/exam/"));
+    else if (where === "exam") location.assign(at(progress().tests > 0 && isLaptop() ? "lab/#exam" : "lab/exam/"));
     else if (where?.startsWith("room ")) location.assign(at(`#${where.slice(5)}`));
   };
 
-  /** Gives the page's server the person's name while all phones are one Raft. So the class sees whose phone leads. */
+  /** Names this page's Raft server after the student in the class's cluster, so that everyone sees whose phone
+   * leads. */
   const nameServer = () => {
     const server = window.tabraft as Client | undefined,
       state = server?.state();
-    if (!state || state.room.name !== member.kept?.room) return;
-    noteWork(inOneRaft);
-    if (state.name !== member.called) server!.notify("name", { name: member.called });
+    if (!state || state.room.name !== member.membership?.room) return;
+    noteWork(inClassCluster);
+    if (state.name !== member.boardName) server!.notify("name", { name: member.boardName });
   };
 
   const signaling = new Signaling(
@@ -130,58 +132,58 @@ function begin(): void {
     {
       welcome: (peers) => {
         connected = true;
-        if (peers.some(isTeacher)) tell();
+        if (peers.some(isTeacher)) sendState();
         draw();
       },
-      // After the teacher's page came back, not everybody tells at the same moment.
+      // Jitter keeps the whole class from reporting at once when the teacher's page reconnects.
       joined: (peer) => {
-        if (isTeacher(peer)) setTimeout(tell, Math.random() * 1000);
+        if (isTeacher(peer)) setTimeout(sendState, Math.random() * 1000);
       },
       left: (peer) => {
         teachers.delete(peer.incarnation);
         draw();
-        obey();
+        applyCommands();
       },
       signal: (from, payload) => {
-        const before = member.kept?.tells,
-          letter = member.hear(letters.open(payload));
-        if (!letter) return;
-        if (member.kept?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab's page draws what is open
+        const before = member.membership?.tells,
+          message = member.receive(cipher.decrypt(payload));
+        if (!message) return;
+        if (member.membership?.tells !== before) window.dispatchEvent(new Event(noted)); // the lab redraws its results
         teachers.add(from.incarnation);
-        if (letter.want) void showRun(letter.want);
-        if (letter.load && !loading) {
+        if (message.want) void showRun(message.want);
+        if (message.load && !loading) {
           loading = true;
           void loadLab()
             .catch(() => false)
             .then((done) => {
               loading = false;
-              if (done && member.notice({ lab: "ready" })) tell();
+              if (done && member.recordProgress({ lab: "ready" })) sendState();
             });
         }
         draw();
         nameServer();
-        obey();
+        applyCommands();
       },
       lost: () => {
         connected = false;
         teachers.clear();
         draw();
-        obey();
+        applyCommands();
       },
     },
   );
 
-  /** Sends a run that broke this rule, for the projector. */
+  /** Sends the teacher a run that violated this rule, for the projector. */
   async function showRun(rule: string): Promise<void> {
     const run = window.lab?.failures().find(({ finding, story }) => finding?.rule === rule && story);
     const story = run && (await pack(JSON.stringify(run.story)));
-    if (story && story.length <= runMost) send({ run: { rule, story } }, "run");
+    if (story && story.length <= maxRunLength) send({ run: { rule, story } }, "run");
   }
 
-  line.begin({
+  status.begin({
     rename: (name) => {
       const refused = member.rename(name);
-      if (!refused) tell();
+      if (!refused) sendState();
       draw();
       return refused;
     },
@@ -192,21 +194,21 @@ function begin(): void {
       location.reload();
     },
   });
-  for (const event of [noted, "storage"]) addEventListener(event, notice);
-  document.addEventListener("visibilitychange", obey);
+  for (const event of [noted, "storage"]) addEventListener(event, reportProgress);
+  document.addEventListener("visibilitychange", applyCommands);
   const serve = () => {
     nameServer();
-    window.tabraft!.on("role", nameServer); // a new server may take the place of this one
+    window.tabraft!.on("role", nameServer); // the page may replace its server
   };
   if (window.tabraft) serve();
   else addEventListener("tabraft", serve);
-  notice();
+  reportProgress();
   window.classroom = {
     me: (): Me => ({ id, name: member.name, teacher: contact() === "here" }),
     rename: (name: string) => {
       const refused = member.rename(String(name));
       if (refused) throw new Error(refused);
-      tell();
+      sendState();
       draw();
     },
   };

@@ -1,5 +1,14 @@
-// /class/ is the teacher's page: the code to join, the board with a row for each person, and what the
-// teacher asks of everybody. Classroom and Lead are its model.
+// /class/ is the teacher's page: the join code, a board with a row per student, and activities for the whole class.
+//
+// A reading order for this folder:
+//
+//   facts.ts        the replicated data: a last-writer-wins map
+//   member.ts       a student's state, and the messages; student.ts and class-status.ts connect it to a page
+//   roster.ts       the teacher's state; storage.ts saves it, and results.ts keeps quiz results
+//   classroom.ts    the teacher's connection; signaling.ts and broker.ts are transports, and crypto.ts encrypts
+//   board.ts        derives what the teacher's page and the projector show
+//   activities.ts   lessons, polls and quizzes for the whole class; cluster.ts forms a cluster of all phones
+//   teacher.ts, projector.ts, join.ts   the pages
 
 import { button, h, say } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
@@ -10,18 +19,18 @@ import { applyTheme } from "../ui/theme";
 import { ClassBoard } from "./class-board";
 import { classMenu } from "./class-menu";
 import { Classroom } from "./classroom";
-import { keptClass, newClass, writeClass } from "./files";
+import { storedClass, newClass, writeClass } from "./storage";
 import { Invitation } from "./invitation";
-import { Lead, type Lab } from "./lead";
-import { LeadPanel } from "./lead-panel";
-import { TestPanel } from "./test-panel";
-import { openRoom } from "./phone-room";
+import { Activities, type Lab } from "./activities";
+import { ActivitiesPanel } from "./activities-panel";
+import { QuizPanel } from "./quiz-panel";
+import { formCluster } from "./cluster";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
-/** Times in words change after this many milliseconds. */
-const drawEvery = 5000;
-/** Many changes are drawn together after this many milliseconds. */
-const drawAfter = 250;
+/** The redraw interval that keeps relative times ("3 min") current, in milliseconds. */
+const redrawInterval = 5000;
+/** How long changes are batched before a redraw, in milliseconds. */
+const redrawDelay = 250;
 
 leaveFrames();
 window.name = classPage;
@@ -31,19 +40,19 @@ customElements.define("class-board", ClassBoard);
 
 const meta = (name: string) =>
   new URL(document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)!.content, location.href).href;
-const room = new Classroom(keptClass() ?? newClass()),
+const room = new Classroom(storedClass() ?? newClass()),
   channel = new BroadcastChannel(projectorChannel);
 const stage = openStage({ worker: meta("stage-worker"), exec: meta("stage-exec"), program: meta("stage-program") });
-const lead = new Lead(room, stage);
+const activities = new Activities(room, stage);
 const board = document.createElement("class-board") as ClassBoard;
 const notice = h("p", { class: "notice-line", role: "status", hidden: true });
-const trouble = h("p", { class: "notice-line", role: "alert", hidden: true });
+const warning = h("p", { class: "notice-line", role: "alert", hidden: true });
 let drawing = 0,
   sent = "";
-const invitation = new Invitation(room, drawSoon, inform);
-const panel = new LeadPanel(lead, () => void openRoom(room, inform), showRun);
-const results = new TestPanel(lead);
-const { menu, pick } = classMenu(room, inform);
+const invitation = new Invitation(room, drawSoon, showNotice);
+const panel = new ActivitiesPanel(activities, () => void formCluster(room, showNotice), showRun);
+const results = new QuizPanel(activities);
+const { menu, pick } = classMenu(room, showNotice);
 
 document.body.append(
   h(
@@ -53,10 +62,13 @@ document.body.append(
       "div",
       { class: "actions" },
       menu,
-      button("Open the projector", openProjector, { class: "primary", title: "A window without names, for the class" }),
+      button("Open the projector", openProjector, {
+        class: "primary",
+        title: "Opens a window for the big screen, without names",
+      }),
     ),
   ),
-  trouble,
+  warning,
   notice,
   h(
     "main",
@@ -68,10 +80,10 @@ document.body.append(
 );
 
 window.classroom = {
-  /** Returns what the QR code says. */
+  /** Returns the link in the QR code. */
   link: () => invitation.link,
   people: () =>
-    room.people.map(({ id, name, here, work, lessons, gaps, tests }) => ({
+    room.people.map(({ id, name, here, activity: work, lessons, gaps, tests }) => ({
       id,
       name,
       here,
@@ -80,42 +92,42 @@ window.classroom = {
       gaps,
       tests,
     })),
-  to: (number: number) => lead.to(Math.floor(Number(number)) || 1),
-  save: () => writeClass(room.kept),
+  to: (number: number) => activities.sendToLesson(Math.floor(Number(number)) || 1),
+  save: () => writeClass(room.stored),
 };
 
-/** Says what came of the teacher's last act. */
-function inform(words: string, line = notice): void {
+/** Shows the outcome of the teacher's last action, or hides the line if the text is empty. */
+function showNotice(words: string, line = notice): void {
   say(line, words);
   line.hidden = words === "";
 }
 
-/** Draws soon, and many changes together. */
+/** Schedules one redraw for a batch of changes. */
 function drawSoon(): void {
   drawing ||= window.setTimeout(() => {
     drawing = 0;
     draw();
-  }, drawAfter);
+  }, redrawDelay);
 }
 
 function draw(): void {
-  const { lessons, lab } = lead;
+  const { lessons, lab } = activities;
   const numbers = lessons.map(({ number }) => number),
     tests = lab.tests.map(({ id }) => id);
   board.draw(room.people, { lessons: numbers, gaps: lab.gaps.length, tests });
   panel.draw();
   results.draw();
-  inform(
+  showNotice(
     signalAddress() === ""
-      ? "This site has no classes, since nothing connects its pages. Start tabraft serve, and open its page /class/."
+      ? "Classes need a signaling server, and this site has none. Run tabraft serve, and open /class/ there."
       : !room.connected
-        ? "There is no connection to the server that connects the class. The students work on, and this page tries again."
-        : !room.safe
-          ? "This browser does not keep the class. Save it as a file before you leave."
+        ? "The signaling server is unreachable. Students can keep working while this page reconnects."
+        : !room.isStored
+          ? "This browser cannot store the class. Save it as a file before you leave."
           : "",
-    trouble,
+    warning,
   );
-  const picture = lead.picture(invitation.link, invitation.address),
+  const picture = activities.projectorState(invitation.link, invitation.address),
     text = JSON.stringify(picture);
   if (text !== sent) post({ picture });
   sent = text;
@@ -126,7 +138,7 @@ function post(message: ToProjector): void {
 }
 
 function showRun(rule: string): void {
-  lead.findRun(rule, (run) => post({ run }));
+  activities.findRun(rule, (run) => post({ run }));
 }
 
 function openProjector(): void {
@@ -143,15 +155,15 @@ channel.onmessage = ({ data }: MessageEvent<ToTeacher>) => {
 };
 board.begin(room);
 room.changed.on(drawSoon);
-lead.told.on(inform);
-setInterval(draw, drawEvery);
+activities.outcome.on(showNotice);
+setInterval(draw, redrawInterval);
 
 async function begin(): Promise<void> {
   const isMade = document.querySelector("meta[name=lab-about]");
-  if (isMade) lead.lab = (await (await fetch(meta("lab-about"))).json()) as Lab;
+  if (isMade) activities.lab = (await (await fetch(meta("lab-about"))).json()) as Lab;
   const { lessons, numbers } = await stage;
-  lead.lessons = lessons.map((title, i) => ({ number: numbers[i]!, title }));
+  activities.lessons = lessons.map((title, i) => ({ number: numbers[i]!, title }));
   panel.listLessons();
   draw();
 }
-void begin().catch((error: unknown) => inform(`The lessons cannot be loaded: ${String(error)}. Reload the page.`));
+void begin().catch((error: unknown) => showNotice(`The lessons cannot be loaded: ${String(error)}. Reload the page.`));

@@ -1,5 +1,5 @@
-// Shows what `tabraft lab grade` found: the grades of all people, or the tests of one person with a diagram of each
-// failure. The command writes the data into the page, so that it needs no server.
+// Renders the results of `tabraft lab grade`: the overview of all grades, or one student's tests with a diagram of each
+// failure. The command embeds the data in the page, so it needs no server.
 
 import { h } from "../../ui/dom";
 import { StoryDiagram } from "../../pictures/diagram";
@@ -11,13 +11,13 @@ import type { Finding } from "../run/program";
 interface Report {
   title: string;
   mistakes?: { rule: string; people: number }[];
-  people: Marks[];
+  people: Scorecard[];
   pages?: string[];
   rows?: { remark: string; beyond: string }[];
   closed?: string;
   students?: string;
 }
-interface Marks {
+interface Scorecard {
   name: string;
   id?: string;
   why?: string;
@@ -64,11 +64,11 @@ const data = document.getElementById("data")?.textContent;
 if (data) {
   const report = JSON.parse(data) as Report;
   document.title = report.title;
-  const parts = report.pages ? everybody(report, report.pages) : person(report.people[0]!, report);
+  const parts = report.pages ? overview(report, report.pages) : studentPage(report.people[0]!, report);
   document.querySelector("main")!.replaceChildren(...parts);
 }
 
-function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: string[]): HTMLElement[] {
+function overview({ title, mistakes = [], people, rows = [] }: Report, pages: string[]): HTMLElement[] {
   const tested = people.filter(({ tests, decide }) => tests?.length && !decide);
   const open = people.filter(({ decide }) => decide).length,
     hasBeyond = rows.some(({ beyond }) => beyond);
@@ -78,11 +78,11 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
     most = Math.max(...runs);
   const often =
     most === 1
-      ? "only once, so chance decides some grades"
+      ? "only once, so a flaky Raft may be graded by luck"
       : least === most
         ? `${most} times`
         : `${least} to ${most} times`;
-  const average = ` On average ${shown(mean)} of ${shown(people[0]?.of ?? 0)} points. Each test ran ${often}.`;
+  const average = ` On average ${formatPoints(mean)} of ${formatPoints(people[0]?.of ?? 0)} points. Each test ran ${often}.`;
   return [
     h("h1", {}, title),
     h(
@@ -90,12 +90,14 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
       { class: "sum" },
       `${count(people.length, "submission")}, ${tested.length} tested.${runs.length ? average : ""}`,
     ),
-    ...(open === 0 ? [] : [h("p", { class: "note" }, `${open} without a grade. Their notes say what decides it.`)]),
+    ...(open === 0
+      ? []
+      : [h("p", { class: "note" }, `${open} without a grade. The note column says how to resolve each.`)]),
     ...(mistakes.length === 0
       ? []
       : [
-          h("h2", {}, "What people got wrong"),
-          h("p", { class: "sum" }, "One mistake can break several rules, so a person can be in several lines."),
+          h("h2", {}, "Common mistakes"),
+          h("p", { class: "sum" }, "One bug can violate several rules, so a student may be counted in several lines."),
           h(
             "ol",
             { class: "mistakes" },
@@ -104,7 +106,7 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
             ),
           ),
         ]),
-    h("h2", {}, "Everybody"),
+    h("h2", {}, "All students"),
     h(
       "div",
       { class: "wide" },
@@ -117,11 +119,11 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
           h(
             "tr",
             {},
-            h("th", {}, "name"),
-            h("th", { class: "number" }, "points"),
-            h("th", {}, "tests"),
-            ...(hasBeyond ? [h("th", {}, "beyond the course")] : []),
-            h("th", {}, "note"),
+            h("th", {}, "Name"),
+            h("th", { class: "number" }, "Points"),
+            h("th", {}, "Tests"),
+            ...(hasBeyond ? [h("th", {}, "Beyond the course")] : []),
+            h("th", {}, "Note"),
           ),
         ),
         h(
@@ -134,10 +136,10 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
               h(
                 "td",
                 {},
-                h("a", { href: address(pages[i]!) }, one.name),
+                h("a", { href: encodePath(pages[i]!) }, one.name),
                 ...(one.id && !one.name.endsWith(one.id) ? [" ", h("small", {}, one.id)] : []),
               ),
-              h("td", { class: "number" }, one.decide ? "none" : shown(one.points)),
+              h("td", { class: "number" }, one.decide ? "none" : formatPoints(one.points)),
               h("td", {}, squares(one.tests ?? [])),
               ...(hasBeyond ? [h("td", {}, h("small", {}, rows[i]?.beyond ?? ""))] : []),
               h("td", {}, h("small", {}, rows[i]?.remark ?? "")),
@@ -149,14 +151,14 @@ function everybody({ title, mistakes = [], people, rows = [] }: Report, pages: s
   ];
 }
 
-function address(path: string): string {
+function encodePath(path: string): string {
   return path.split("/").map(encodeURIComponent).join("/");
 }
 
-/** A square for each test: all runs passed, some, or none. */
+/** Returns a square per test, colored by whether all, some or none of its runs passed. */
 function squares(tests: Test[]): HTMLElement {
   const state = ({ passed, runs }: Test) => (passed === 0 ? "none" : passed === runs ? "all" : "some");
-  const label = `${tests.filter((test) => state(test) === "all").length} of ${tests.length} tests passed always`;
+  const label = `${tests.filter((test) => state(test) === "all").length} of ${tests.length} tests passed every run`;
   return h(
     "span",
     { class: "squares", role: "img", "aria-label": label },
@@ -166,38 +168,38 @@ function squares(tests: Test[]): HTMLElement {
   );
 }
 
-function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
-  const { name, why, decide, source, note, unused, ours } = marks,
-    tests = marks.tests ?? [];
-  const onOurs = ours && `On tabraft's own Raft, this service would have ${shown(ours)} points.`;
+function studentPage(card: Scorecard, { closed, students }: Report): HTMLElement[] {
+  const { name, why, decide, source, note, unused, ours } = card,
+    tests = card.tests ?? [];
+  const onOurs = ours && `On tabraft's own Raft, this service would have ${formatPoints(ours)} points.`;
   const notes = [why, decide && `No grade yet: ${decide}`, onOurs, closed].filter((text) => text);
   const files = [source && source !== "." && `Graded: ${source}`, note, unused && `Not used: ${unused.join(", ")}`];
   const failures = reports(
-    marks,
+    card,
     tests.flatMap((test) => (test.failure?.failure ? [[test, test.failure, test.failure.failure]] : [])),
   );
   const beyond = reports(
-    marks,
+    card,
     tests.flatMap((test) => (test.beyond?.beyond ? [[test, test.beyond, test.beyond.beyond]] : [])),
   );
   ([...failures, ...beyond][0] ?? { open: false }).open = true;
   return [
     h("h1", {}, name),
-    h("p", { class: "sum" }, decide ? "No grade" : `${shown(marks.points)} of ${shown(marks.of)} points`),
+    h("p", { class: "sum" }, decide ? "No grade" : `${formatPoints(card.points)} of ${formatPoints(card.of)} points`),
     ...(students
       ? [
           h(
             "p",
             { class: "sum" },
-            "This page is yours: it has everything. ",
-            h("a", { href: address(students) }, `What ${name} gets`),
+            "This is the teacher's page, with all details. ",
+            h("a", { href: encodePath(students) }, `See ${name}'s version`),
           ),
         ]
       : []),
     ...notes.map((text) => h("p", { class: "note" }, String(text))),
     ...files.filter((text) => text).map((text) => h("p", { class: "files" }, String(text))),
-    ...(failures.length === 0 ? [] : [h("h2", {}, "Tests with a failed run"), ...failures]),
-    ...(beyond.length === 0 ? [] : [h("h2", {}, "Found beyond the course's tests"), ...beyond]),
+    ...(failures.length === 0 ? [] : [h("h2", {}, "Failed tests"), ...failures]),
+    ...(beyond.length === 0 ? [] : [h("h2", {}, "Findings beyond the course's tests"), ...beyond]),
     ...(tests.length === 0
       ? []
       : [
@@ -214,9 +216,9 @@ function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
                 h(
                   "tr",
                   {},
-                  h("th", {}, "test"),
-                  h("th", { class: "number" }, "runs that passed"),
-                  h("th", { class: "number" }, "points"),
+                  h("th", {}, "Test"),
+                  h("th", { class: "number" }, "Passed runs"),
+                  h("th", { class: "number" }, "Points"),
                 ),
               ),
               h(
@@ -228,7 +230,7 @@ function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
                     {},
                     h("td", {}, title),
                     h("td", { class: "number" }, `${passed} of ${runs}`),
-                    h("td", { class: "number" }, `${shown(points)} of ${shown(of)}`),
+                    h("td", { class: "number" }, `${formatPoints(points)} of ${formatPoints(of)}`),
                   ),
                 ),
               ),
@@ -238,8 +240,8 @@ function person(marks: Marks, { closed, students }: Report): HTMLElement[] {
   ];
 }
 
-/** Returns a report for each run. It says if an earlier one is about the same rule. */
-function reports(marks: Marks, runs: [Test, Run, Failure][]): HTMLDetailsElement[] {
+/** Returns a collapsible report for each run, noting if an earlier one violates the same rule. */
+function reports(card: Scorecard, runs: [Test, Run, Failure][]): HTMLDetailsElement[] {
   return runs.map(([test, run, failure]) => {
     const [first] = runs.find(([, , other]) => other.finding && other.finding.rule === failure.finding?.rule) ?? [test];
     const same = first === test ? "" : `; apparently for the same reason as “${first.title}”`;
@@ -247,42 +249,42 @@ function reports(marks: Marks, runs: [Test, Run, Failure][]): HTMLDetailsElement
       "details",
       {},
       h("summary", {}, `${test.title} `, h("small", {}, `${test.passed} of ${test.runs} runs passed${same}`)),
-      ...explanation(marks, failure),
+      ...explanation(card, failure),
       ...(test.blame && run === test.failure ? [h("p", {}, test.blame.text)] : []),
       h(
         "p",
         {},
-        marks.link
+        card.link
           ? h(
               "a",
               {
-                href: marks.link.replace("#", `#test=${test.test}&seed=${run.seed}&`),
+                href: card.link.replace("#", `#test=${test.test}&seed=${run.seed}&`),
                 target: "_blank",
                 rel: "noopener",
               },
-              `Run it again, with seed ${run.seed}`,
+              `Reproduce it in the lab, with seed ${run.seed}`,
             )
-          : `Seed ${run.seed} repeats this run.`,
+          : `Seed ${run.seed} reproduces this run.`,
       ),
     );
     if (failure.story) element.append(diagramIn(element, failure.story));
     if (failure.stacks) element.append(h("pre", {}, failure.stacks));
-    if (run.output) element.append(h("p", {}, "Printed by the Raft:"), h("pre", {}, run.output));
+    if (run.output) element.append(h("p", {}, "Output of the Raft:"), h("pre", {}, run.output));
     return element;
   });
 }
 
-/** The rule, what happened, the line of code and the hints, as far as the teacher has left them in. */
-function explanation({ lines }: Marks, { message, harm, finding, code }: Failure): HTMLElement[] {
+/** Returns the rule, the failure, the source line and the hints, as far as the teacher discloses them. */
+function explanation({ lines }: Scorecard, { message, harm, finding, code }: Failure): HTMLElement[] {
   const parts: HTMLElement[] = [];
   if (finding) {
     parts.push(
       h("p", { class: "rule" }, `${harm ? "Broken" : "Suspected"}: ${finding.sentence}`),
-      h("p", {}, `${finding.text}. The rule: ${finding.where}.`),
+      h("p", {}, `${finding.text}. See ${finding.where}.`),
     );
   }
   if (!finding || !message.includes(finding.text)) parts.push(h("p", {}, message));
-  if (harm && !message.includes(harm)) parts.push(h("p", {}, `The harm: ${harm}`));
+  if (harm && !message.includes(harm)) parts.push(h("p", {}, `Consequence: ${harm}`));
   if (code) {
     const text = lines?.[`${code.file}:${code.line}`];
     parts.push(
@@ -304,7 +306,7 @@ function explanation({ lines }: Marks, { message, harm, finding, code }: Failure
   return parts;
 }
 
-/** Returns a diagram that is drawn when its report opens, because a closed element has no size in which to draw. */
+/** Returns a diagram that is drawn when its report opens, because a collapsed element has no size. */
 function diagramIn(report: HTMLDetailsElement, story: Story): HTMLElement {
   const diagram = document.createElement("story-diagram");
   report.addEventListener("toggle", () => {
@@ -317,6 +319,6 @@ function diagramIn(report: HTMLDetailsElement, story: Story): HTMLElement {
   return diagram;
 }
 
-function shown(points: number): string {
+function formatPoints(points: number): string {
   return String(Math.round(points * 100) / 100);
 }

@@ -8,7 +8,7 @@
 //
 // On a phone only the primary action is visible, and the others are in a menu.
 
-import { openDoor } from "../../class/entry";
+import { loadClassScript } from "../../class/entry";
 import { button, h, onKey, set } from "../../ui/dom";
 import { applyLargeText, toggleLargeText } from "../../ui/large-text";
 import { at } from "../../ui/site";
@@ -69,7 +69,7 @@ export class PageHeader extends HTMLElement {
       this.#menu,
     );
     this.#labelThemeButton();
-    if (here !== "class") openDoor();
+    if (here !== "class") loadClassScript();
     onKey(document, (event) => {
       const target = event.composedPath()[0] as HTMLElement; // the lab's editor is in a shadow root
       if (

@@ -1,38 +1,41 @@
-// <class-line> is a student's part of the header: the name, the number of dots, and whether the teacher's
-// page is there. A click opens a card with the rest. It also covers the page while the teacher wants
-// everybody to look up, or asks the class.
+// <class-status> is a student's item in the header: the name, the number of completed steps, and the connection to the
+// teacher. Clicking it opens a card with details. It also shows the dialogs for pauses and polls.
 
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import { progress } from "../ui/progress";
 import { qrCode } from "../ui/qr";
 import { forOthers } from "../ui/site";
 import type { Member } from "./member";
-import { madeUpName } from "./names";
+import { generatedName } from "./names";
 import { readQuestion, type Question } from "./question";
 
-/** Whether the teacher's page is there, as the student's page knows it. */
-export type Contact = "here" | "away" | "offline" | "out";
+/** The state of the connection to the teacher's page. */
+export type Connection = "here" | "away" | "offline" | "out";
 
-const words: Record<Contact, string> = {
-  here: "Your teacher's page is here.",
-  away: "Your teacher's page is away. Work on: it gets everything when it is back.",
-  offline: "There is no connection to the class. Work on: everything is told when it is back.",
-  out: "Your teacher has taken you off the list. If that was a mistake, ask to be brought back.",
+const connectionText: Record<Connection, string> = {
+  here: "Connected to your teacher.",
+  away: "Your teacher is offline. Keep working: your progress is sent later.",
+  offline: "You are offline. Keep working: your progress is sent when you reconnect.",
+  out: "Your teacher has removed you from the class. If that was a mistake, ask to be restored.",
 };
 
-/** What stands in the header in place of the number of dots. */
-const short: Record<Exclude<Contact, "here">, string> = { away: "teacher away", offline: "offline", out: "not listed" };
+/** The header shows these labels instead of the progress count while there is a problem. */
+const connectionLabel: Record<Exclude<Connection, "here">, string> = {
+  away: "teacher away",
+  offline: "offline",
+  out: "removed",
+};
 
-interface Around {
+interface StatusOptions {
   id: string;
-  /** The link with which another device of this person joins. */
+  /** The link that joins the class as the same student on another device. */
   link: string;
   /** Returns why the name was refused, or "". */
   rename(name: string): string;
   leave(): void;
 }
 
-export class ClassLine extends HTMLElement {
+export class ClassStatus extends HTMLElement {
   #name = h("span", { class: "name", translate: "no" });
   #count = h("span", { class: "count" });
   #open = button("", () => this.#toggle(this.#card.hidden), { class: "quiet", "aria-expanded": "false" });
@@ -45,7 +48,7 @@ export class ClassLine extends HTMLElement {
   #cover = h(
     "dialog",
     { class: "class-pause" },
-    h("h2", {}, "Look up, please"),
+    h("h2", {}, "Eyes up front, please"),
     h("p", {}, "Your teacher has paused the class."),
   );
   #question = h("dialog", { class: "class-ask" });
@@ -53,17 +56,17 @@ export class ClassLine extends HTMLElement {
   #paused = false;
   #played = false;
 
-  begin({ id, link, rename, leave }: Around): void {
+  begin({ id, link, rename, leave }: StatusOptions): void {
     let tries = 0;
     const form = h(
       "form",
       { class: "actions" },
       this.#field,
-      h("button", { type: "submit" }, "Change"),
+      h("button", { type: "submit" }, "Rename"),
       button(
-        "Another one",
+        "Random name",
         () => {
-          this.#field.value = madeUpName(id, ++tries);
+          this.#field.value = generatedName(id, ++tries);
           say(this.#refused, rename(this.#field.value));
         },
         { class: "quiet" },
@@ -80,23 +83,18 @@ export class ClassLine extends HTMLElement {
       this.#refused,
       this.#contact,
       this.#dots,
-      h(
-        "p",
-        {},
-        "Your teacher sees this name and what you have done. The server does not. Other students see only the " +
-          "name, and only while all phones are one Raft.",
-      ),
+      h("p", {}, "Only your teacher sees your progress. Other students see your name while the class forms a cluster."),
       h(
         "div",
         { class: "actions" },
-        button("Go on with another device", () => void this.#showDevice(link)),
+        button("Continue on another device", () => void this.#showDevice(link)),
         button("Leave the class", leave, { class: "quiet" }),
       ),
       this.#device,
     );
     this.append(this.#open, this.#card);
     document.body.append(this.#cover, this.#question);
-    // The page can go on only when the teacher says so.
+    // Only the teacher can end a pause.
     this.#cover.addEventListener("cancel", (event) => event.preventDefault());
     this.#cover.addEventListener("close", () => {
       if (this.#paused) this.#cover.showModal();
@@ -111,21 +109,21 @@ export class ClassLine extends HTMLElement {
     });
   }
 
-  /** The link to the class is damaged, so the page does not know the class. */
-  damaged(): void {
+  /** Shows that the join link is malformed. */
+  showDamagedLink(): void {
     this.append(h("p", { class: "refused", role: "alert" }, "The link to the class is damaged. Scan the code again."));
   }
 
-  draw({ name, kept }: Member, contact: Contact): void {
+  draw({ name, membership: kept }: Member, contact: Connection): void {
     const { lessons: done, gaps, gapsOf, passed, testsOf } = progress();
     say(this.#name, name);
-    say(this.#count, contact === "here" ? `${done.length + gaps.length + passed.length} ✓` : short[contact]);
+    say(this.#count, contact === "here" ? `${done.length + gaps.length + passed.length} ✓` : connectionLabel[contact]);
     set(this, "data-contact", contact);
     this.#open.setAttribute(
       "aria-label",
-      `${name}, ${done.length + gaps.length + passed.length} done. ${words[contact]}`,
+      `${name}, ${done.length + gaps.length + passed.length} done. ${connectionText[contact]}`,
     );
-    say(this.#contact, words[contact]);
+    say(this.#contact, connectionText[contact]);
     if (kept && document.activeElement !== this.#field) this.#field.value = name;
     const dots = [
       ["Lessons", `${done.length} done`],
@@ -135,7 +133,7 @@ export class ClassLine extends HTMLElement {
     drawOnce(this.#dots, dots, () => dots.flatMap(([what, how]) => [h("dt", {}, what!), h("dd", {}, how!)]));
   }
 
-  /** Covers the page, or uncovers it. The stage waits meanwhile. */
+  /** Covers or uncovers the page, and pauses a lesson's simulation meanwhile. */
   pause(on: boolean): void {
     if (on === this.#paused) return;
     this.#paused = on;
@@ -150,9 +148,9 @@ export class ClassLine extends HTMLElement {
     }
   }
 
-  /** Shows a Question or its answer, or takes it away if asked is empty. Who has guessed in this lesson need not
-   * do so again. */
-  ask(asked: string, guessed: (lesson: number, choice: number) => void): void {
+  /** Shows a poll question or its answer, or closes the dialog if asked is empty. A student who has already answered
+   * this question in the lesson is not asked again. */
+  showPoll(asked: string, guessed: (lesson: number, choice: number) => void): void {
     if (asked === this.#asked) return;
     this.#asked = asked;
     this.#question.close();
@@ -160,12 +158,12 @@ export class ClassLine extends HTMLElement {
       guess = question && progress().guesses[question.lesson];
     if (!question || (question.right === undefined && guess !== undefined)) return;
     this.#question.replaceChildren(h("h2", { tabindex: -1, autofocus: true }, question.text));
-    if (question.right === undefined) this.#letGuess(question, guessed);
-    else this.#answer(question, guess);
+    if (question.right === undefined) this.#showChoices(question, guessed);
+    else this.#showAnswer(question, guess);
     this.#question.showModal();
   }
 
-  #letGuess({ lesson, about, choices }: Question, guessed: (lesson: number, choice: number) => void): void {
+  #showChoices({ lesson, about, choices }: Question, guessed: (lesson: number, choice: number) => void): void {
     this.#question.prepend(h("p", {}, about));
     this.#question.append(
       ...choices.map((choice, i) =>
@@ -178,9 +176,9 @@ export class ClassLine extends HTMLElement {
     );
   }
 
-  #answer({ choices, right, why = "" }: Question, guess: number | undefined): void {
-    const verdict = guess === undefined ? "" : guess === right ? "You guessed right. " : "Not quite. ";
-    const words = choices.map((choice, i) => (i === guess ? `${choice} (your guess)` : choice));
+  #showAnswer({ choices, right, why = "" }: Question, guess: number | undefined): void {
+    const verdict = guess === undefined ? "" : guess === right ? "Correct. " : "Not quite. ";
+    const words = choices.map((choice, i) => (i === guess ? `${choice} (your answer)` : choice));
     const items = words.map((choice, i) => h("li", { "data-right": i === right }, choice));
     const close = button("Close", () => this.#question.close());
     this.#question.append(h("ul", {}, ...items), h("p", {}, verdict + why), close);
@@ -196,7 +194,7 @@ export class ClassLine extends HTMLElement {
     const [address = link] = await forOthers(new URL(link));
     this.#device.replaceChildren(
       qrCode(address, "QR code for your other device"),
-      h("p", {}, "Scan this with your other device. Show it to nobody: whoever has it is you in this class."),
+      h("p", {}, "Scan this with your other device. Keep it private: anyone who scans it can act as you."),
     );
     this.#device.hidden = false;
     this.#device.scrollIntoView({ block: "nearest" });

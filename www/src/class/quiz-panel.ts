@@ -1,45 +1,46 @@
-// The results of the class's tests: a row for each person, and a column for each kind of question.
+// The results of the class's quizzes, with a row per student and a column per kind of question.
 
 import { drawOnce, h, say } from "../ui/dom";
+import { count } from "../ui/labels";
 import type { Result } from "../lab/exam/paper";
-import { rightOf } from "./board";
-import type { Lead } from "./lead";
-import { testTime } from "./results";
+import { countCorrect } from "./board";
+import type { Activities } from "./activities";
+import { quizTime } from "./results";
 
-export class TestPanel {
+export class QuizPanel {
   #title = h("h2", { role: "status" });
-  #which = h("select", { "aria-label": "Test" });
+  #quizMenu = h("select", { "aria-label": "Quiz" });
   #table = h("table");
   readonly element = h(
     "section",
-    { class: "results", "aria-label": "Results of the test", hidden: true },
+    { class: "results", "aria-label": "Quiz results", hidden: true },
     this.#title,
-    this.#which,
+    this.#quizMenu,
     this.#table,
   );
 
-  constructor(readonly lead: Lead) {
-    this.#which.addEventListener("change", () => this.draw());
+  constructor(readonly activities: Activities) {
+    this.#quizMenu.addEventListener("change", () => this.draw());
   }
 
   draw(): void {
-    const { tests, timeLeft, room } = this.lead;
+    const { quizzes: tests, timeLeft, room } = this.activities;
     this.element.hidden = tests.length === 0;
-    this.#which.hidden = tests.length < 2;
-    drawOnce(this.#which, tests, () =>
+    this.#quizMenu.hidden = tests.length < 2;
+    drawOnce(this.#quizMenu, tests, () =>
       tests.map((test, i) =>
-        h("option", { value: test, selected: i === tests.length - 1 }, `Test ${i + 1}, ${testTime(test)}`),
+        h("option", { value: test, selected: i === tests.length - 1 }, `Quiz ${i + 1}, ${quizTime(test)}`),
       ),
     );
-    const test = this.#which.value,
+    const test = this.#quizMenu.value,
       running = timeLeft > 0 && test === tests.at(-1);
     const taken = room.people.flatMap(({ name, results }) => (results[test] ? [{ name, result: results[test] }] : []));
     const minutes = Math.ceil(timeLeft / 60_000),
       done = taken.filter(({ result }) => result.done).length;
     say(
       this.#title,
-      `${running ? `Test: ${minutes === 1 ? "1 minute" : `${minutes} minutes`} left` : "Test"}. ` +
-        `${done} of ${room.people.length} have handed in.`,
+      `${running ? `Quiz: ${count(minutes, "minute")} left` : "Quiz"}. ` +
+        `${done} of ${room.people.length} submitted.`,
     );
     drawOnce(this.#table, [taken, running], () => (taken.length > 0 ? rows(taken, running) : []));
   }
@@ -51,7 +52,7 @@ function rows(taken: readonly { name: string; result: Result }[], running: boole
     const is = open?.includes(kind) ? undefined : right[kind];
     return h("td", { "data-right": is === undefined ? "" : String(is) }, is === undefined ? "–" : is ? "✓" : "✗");
   };
-  const count = (kind: string) => taken.filter(({ result }) => result.right[kind]).length;
+  const correct = (kind: string) => taken.filter(({ result }) => result.right[kind]).length;
   return [
     h(
       "thead",
@@ -60,7 +61,7 @@ function rows(taken: readonly { name: string; result: Result }[], running: boole
         "tr",
         {},
         h("th", { scope: "col" }, "Name"),
-        h("th", { scope: "col" }, "Right"),
+        h("th", { scope: "col" }, "Correct"),
         ...kinds.map((kind) => h("th", { scope: "col" }, kind)),
       ),
     ),
@@ -75,7 +76,7 @@ function rows(taken: readonly { name: string; result: Result }[], running: boole
           h(
             "td",
             {},
-            `${rightOf(result)} of ${Object.keys(result.right).length}${running && !result.done ? " so far" : ""}`,
+            `${countCorrect(result)} of ${Object.keys(result.right).length}${running && !result.done ? " so far" : ""}`,
           ),
           ...kinds.map((kind) => mark(result, kind)),
         ),
@@ -87,9 +88,9 @@ function rows(taken: readonly { name: string; result: Result }[], running: boole
       h(
         "tr",
         {},
-        h("th", { scope: "row" }, "Everybody"),
+        h("th", { scope: "row" }, "All students"),
         h("td", {}),
-        ...kinds.map((kind) => h("td", {}, `${count(kind)} of ${taken.length}`)),
+        ...kinds.map((kind) => h("td", {}, `${correct(kind)} of ${taken.length}`)),
       ),
     ),
   ];

@@ -1,18 +1,18 @@
-// The teacher's choice of how much the lab tells: a step for now, and a day for each later one.
+// Lets the teacher choose how much of a failed test students see now, and from which date they see more.
 
 import { h, say } from "../ui/dom";
 import { adds, stepAt, steps, type Plan, type Step } from "../ui/disclosure";
-import type { Lead } from "./lead";
+import type { Activities } from "./activities";
 
 const titles: Record<Step, string> = {
   result: "Passed or failed",
   seed: "The seed",
   diagram: "The diagram",
-  rule: "The broken rule",
+  rule: "The violated rule",
   everything: "Everything",
 };
 
-export class TellsPanel {
+export class DisclosurePanel {
   #title = h("summary");
   #now = h(
     "select",
@@ -25,17 +25,17 @@ export class TellsPanel {
   });
   readonly element = h(
     "details",
-    { class: "tells" },
+    { class: "disclosure" },
     this.#title,
     h("label", {}, "Students see now ", this.#now),
     ...this.#days.map(({ row }) => row),
-    h("p", { class: "summary" }, "Each step has all before it. Without a day, it stays closed."),
+    h("p", { class: "summary" }, "Each level includes the earlier ones. A level without a date stays hidden."),
   );
 
-  constructor(readonly lead: Lead) {
+  constructor(readonly activities: Activities) {
     this.element.addEventListener("change", () => {
-      lead.tells(this.#chosen);
-      this.#offer(this.#now.value as Step);
+      activities.setPlan(this.#chosen);
+      this.#showDateFields(this.#now.value as Step);
       this.draw();
     });
   }
@@ -49,29 +49,29 @@ export class TellsPanel {
   }
 
   draw(): void {
-    const { plan } = this.lead,
+    const { plan } = this.activities,
       now = stepAt(plan, Date.now());
     const next = plan.find(({ from }) => from && Date.parse(from) > Date.now());
-    const day = next && new Date(next.from!).toLocaleDateString("en-GB", { day: "numeric", month: "long" });
+    const day = next && new Date(next.from!).toLocaleDateString("en-US", { day: "numeric", month: "long" });
     const later = day ? `, more from ${day}` : "";
-    say(this.#title, `The lab's tests tell students: ${titles[now].toLowerCase()}${later}`);
-    // Somebody chooses.
+    say(this.#title, `Failure details: ${titles[now].toLowerCase()}${later}`);
+    // Do not overwrite a field that the teacher is editing.
     if (this.element.contains(document.activeElement) && document.activeElement !== this.#title) return;
     this.#now.value = now;
     for (const { step, day } of this.#days) {
       const from = plan.find((opening) => opening.step === step)?.from;
       day.value = from ? localDay(new Date(from)) : "";
     }
-    this.#offer(now);
+    this.#showDateFields(now);
   }
 
-  /** Offers days for the steps that are not open. */
-  #offer(now: Step): void {
+  /** Shows date fields only for the steps that are still withheld. */
+  #showDateFields(now: Step): void {
     for (const { step, row } of this.#days) row.hidden = steps.indexOf(step) <= steps.indexOf(now);
   }
 }
 
-/** Returns a day as a date field has it. */
+/** Formats a date in local time as the value of a date input. */
 function localDay(at: Date): string {
   return [at.getFullYear(), at.getMonth() + 1, at.getDate()].map((part) => String(part).padStart(2, "0")).join("-");
 }

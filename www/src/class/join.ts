@@ -1,5 +1,5 @@
-// /join/ is for students who cannot scan the QR code. They type the code of the class, and the teacher's
-// page sends its public key for it.
+// /join/ is for students who cannot scan the QR code. They type the class code, and the teacher's page replies with the
+// public key that the QR code would have contained.
 
 import { toLink } from "../ui/bytes";
 import { h, say, set } from "../ui/dom";
@@ -7,11 +7,11 @@ import { PageHeader } from "../room/elements/page-header";
 import { at, signalAddress, leaveFrames } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { newIncarnation } from "./peer";
-import { codeOf, codeWords, roomOf, readCode } from "./seal";
+import { codeOf, formatCode, roomOf, readCode } from "./crypto";
 import { Signaling } from "./signaling";
 
-/** The teacher's page has this many milliseconds to answer. */
-const patience = 5000;
+/** How long to wait for the teacher's page before showing advice, in milliseconds. */
+const replyTimeout = 5000;
 
 leaveFrames();
 applyTheme();
@@ -27,17 +27,17 @@ const field = h("input", {
   spellcheck: "false",
   autofocus: true,
 });
-const go = h("button", { type: "submit", class: "primary" }, "Join");
-const said = h("p", { role: "status" });
-const form = h("form", {}, field, go);
+const submit = h("button", { type: "submit", class: "primary" }, "Join");
+const status = h("p", { role: "status" });
+const form = h("form", {}, field, submit);
 document.body.append(
   h(
     "main",
     {},
     h("h1", {}, "Join your class"),
-    h("p", {}, "Type the code on the screen in front of the class."),
+    h("p", {}, "Type the code that is shown on the projector."),
     form,
-    said,
+    status,
   ),
 );
 
@@ -47,27 +47,28 @@ let signaling: Signaling | undefined,
 form.addEventListener("submit", (event) => {
   event.preventDefault();
   const code = readCode(field.value);
-  if (!code) say(said, "This is no code. Codes have eight consonants, such as KRMT BVGX.");
-  else if (signalAddress() === "") say(said, "This site has no classes. Open the address that stands beside the code.");
-  else look(code);
+  if (!code) say(status, "That is not a class code. A code has eight consonants, such as KRMT BVGX.");
+  else if (signalAddress() === "") say(status, "This site has no classes. Open the address shown with the code.");
+  else findClass(code);
 });
 
-/** Asks the teacher's page for its key, and goes to the first lesson. */
-function look(code: string): void {
+/** Requests the teacher's public key, and then opens the first lesson. */
+function findClass(code: string): void {
   const { token, teacher } = roomOf(code),
     me = newIncarnation();
   const ask = () => signaling!.send(teacher, () => new Uint8Array(1));
   signaling?.end();
   clearTimeout(waiting);
   set(form, "aria-busy", "true");
-  say(said, "Looking for the class…");
+  say(status, "Looking for the class…");
   waiting = window.setTimeout(() => {
     set(form, "aria-busy", false);
     say(
-      said,
-      `No class answers to ${codeWords(code)}. Compare the code with the screen. If it is right, your teacher's page is not open yet; this page goes on looking.`,
+      status,
+      `No class with the code ${formatCode(code)} was found. Check the code. ` +
+        "If it is correct, you will join as soon as your teacher's page is open.",
     );
-  }, patience);
+  }, replyTimeout);
   signaling = new Signaling(
     signalAddress(),
     token,

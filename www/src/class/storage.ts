@@ -1,0 +1,104 @@
+// Stores classes in the teacher's browser and in files.
+
+import { toLink } from "../ui/bytes";
+import { remember, remembered } from "../client/web-storage";
+import { maxFacts, merge, readFacts, type Facts } from "./facts";
+import { studentKeys, teacherKeys } from "./member";
+import { maxStudents, type StoredClass } from "./roster";
+import { maxQuizzes } from "./results";
+import { codeOf, keysOf, readKey } from "./crypto";
+
+/** The localStorage key of the last class code. Each class is stored under this key, a dot and its code. */
+const key = "tabraft.teacher";
+/** The largest file that is read, in bytes. */
+export const maxFileSize = 8 << 20;
+
+const rosterKeys = new RegExp(`${studentKeys.source}|^\\.(?:came|seen|same|out|exam \\d{1,16})$`);
+
+/** Serializes a class, including its private key. */
+export function writeClass({ secret, said, people }: StoredClass): string {
+  return JSON.stringify({ tabraft: "class", version: 1, secret, said, people });
+}
+
+/** Parses the output of writeClass. The message of a thrown Error completes "FILE cannot be opened:". */
+export function readClass(text: string): StoredClass {
+  let given: Partial<StoredClass> & { tabraft?: unknown; version?: unknown };
+  try {
+    given = JSON.parse(text.replace(/^\ufeff/, "").trim()) as typeof given;
+  } catch {
+    throw new Error("it is damaged, or is not a class file");
+  }
+  if (given?.tabraft !== "class" || !readKey(given.secret)) throw new Error("it is not a class file");
+  if (given.version !== 1) throw new Error("it was saved by a newer version of tabraft");
+  const people = Object.entries(given.people ?? {})
+    .filter(([id]) => /^[0-9a-f]{16}$/.test(id))
+    .slice(0, maxStudents);
+  return {
+    secret: given.secret!,
+    said: readFacts(given.said, teacherKeys, Number.MAX_SAFE_INTEGER),
+    people: Object.fromEntries(
+      people.map(([id, facts]) => [id, readFacts(facts, rosterKeys, Number.MAX_SAFE_INTEGER, maxFacts + maxQuizzes)]),
+    ),
+  };
+}
+
+export function newClass(): StoredClass {
+  return { secret: toLink(keysOf().secretKey), said: {}, people: {} };
+}
+
+export function codeOfClass({ secret }: Pick<StoredClass, "secret">): string {
+  return codeOf(keysOf(readKey(secret)).publicKey);
+}
+
+/** Returns the stored class with a code, by default the one used last. */
+export function storedClass(code = remembered(key)): StoredClass | undefined {
+  try {
+    return readClass(remembered(`${key}.${code}`) ?? "");
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the code and the number of students of each stored class. */
+export function storedClasses(): { code: string; people: number }[] {
+  let names: string[] = [];
+  try {
+    names = Object.keys(localStorage);
+  } catch {
+    // Storage is disabled.
+  }
+  return names
+    .filter((name) => name.startsWith(`${key}.`))
+    .map((name) => name.slice(key.length + 1))
+    .map((code) => ({ code, people: Object.keys(storedClass(code)?.people ?? {}).length }));
+}
+
+/** Stores a class, merged with any changes that another tab has stored. Returns false if the browser refuses. */
+export function storeClass(kept: StoredClass, code: string): boolean {
+  const text = writeClass(merged(kept, storedClass(code)));
+  remember(`${key}.${code}`, text);
+  remember(key, code);
+  try {
+    return localStorage.getItem(`${key}.${code}`) === text;
+  } catch {
+    return false;
+  }
+}
+
+function merged(kept: StoredClass, other: StoredClass | undefined): StoredClass {
+  if (!other) return kept;
+  const people: Record<string, Facts> = {};
+  for (const id of new Set([...Object.keys(kept.people), ...Object.keys(other.people)]))
+    people[id] = merge(kept.people[id] ?? {}, other.people[id] ?? {});
+  return { ...kept, said: merge(kept.said, other.said), people };
+}
+
+/** Deletes a class from this browser. */
+export function deleteClass(code: string): void {
+  remember(key, "");
+  try {
+    localStorage.removeItem(`${key}.${code}`);
+  } catch {
+    // Storage is disabled.
+  }
+}
