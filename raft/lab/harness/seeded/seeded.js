@@ -1,21 +1,20 @@
-// Replaces the random numbers and the clock of a Go program, so that it runs the same way each
-// time. In a Worker, load this file and wasm_exec.js, and then call
+// Replaces the random source and the clock of a Go program in JavaScript, which makes its runs deterministic. In a
+// Worker, load this file and wasm_exec.js, and then call
 //
 //   seedEverything("1234");
 //
-// Go gets random bytes and the time from its host. It uses the bytes at the start, for math/rand and
-// the order of maps and select. Here both follow from the seed. The clock advances a little each
-// time it is read, and jumps to the due time when a timer fires. So the program does not see how
-// long it computes.
+// At startup, Go seeds math/rand, map iteration and select with random bytes from its host. Here those bytes are
+// derived from the seed. The clock advances slightly on each read, and jumps to a timer's deadline when the timer
+// fires, so the program cannot observe real time.
 (() => {
   "use strict";
 
-  const READ_MS = 1 / 1024; // the clock advances by this when it is read
+  const READ_MS = 1 / 1024; // how far the clock advances on each read
 
   // Writes are synchronous. Otherwise real time would decide whether a write or a timer ends first.
   // The callback runs in a microtask: while a goroutine of a bubble (testing/synctest) calls
   // JavaScript, JavaScript must not call back into Go.
-  const writeAtOnce = (fs) => {
+  const makeWritesSynchronous = (fs) => {
     fs.write = (fd, buffer, offset, length, position, callback) => {
       let written, error = null;
       try {
@@ -27,9 +26,9 @@
     };
   };
 
-  // The program writes to fs. The default is the fs that wasm_exec.js has made.
+  // fs is the file system that the program writes to, by default the one that wasm_exec.js creates.
   globalThis.seedEverything = (seed, fs = globalThis.fs) => {
-    if (fs) writeAtOnce(fs);
+    if (fs) makeWritesSynchronous(fs);
     let state = BigInt.asUintN(64, BigInt(seed));
     const mask = (1n << 64n) - 1n;
     const next = () => { // splitmix64

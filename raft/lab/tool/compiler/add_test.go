@@ -71,11 +71,11 @@ func TestAddedProgram(t *testing.T) {
 
 func testAddedProgram(t *testing.T, node string) {
 	temp := t.TempDir()
-	changed, err := toolchain.ForRafts(t.Context(), ".", temp)
+	source, err := toolchain.ForRafts(t.Context(), ".", temp)
 	must.Succeed(t, err)
-	_, archives, err := compilePackages(changed, roots)
+	_, archives, err := compilePackages(source, roots)
 	must.Succeed(t, err)
-	_, plain, err := compilePackages(changed, []string{plainShards.Import})
+	_, plain, err := compilePackages(source, []string{referenceShards.Import})
 	must.Succeed(t, err)
 	text, err := os.ReadFile("raft/lab/tool/compiler/testdata/features/features.go")
 	must.Succeed(t, err)

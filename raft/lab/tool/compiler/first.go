@@ -19,8 +19,8 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// raftProgram is the file main.go that runs the tests of a Raft. It names runner.Main by a link: to read the
-// types in its declaration would take the page's compiler five times as long as all the rest.
+// raftProgram is the main.go that runs the tests of a Raft. It reaches runner.Main through go:linkname, because
+// importing the types in its signature would make this file six times slower to compile in the browser.
 const raftProgram = `package main
 
 import (
@@ -36,7 +36,8 @@ func run(makeRaft any, services ...any)
 func main() { run(student.Make) }
 `
 
-// baseMain calls the main function of the added program. The linker sets entry to its address.
+// baseMain is the end of the base program's main.go. The linker stores the address of the added module's main function
+// in entry.
 const baseMain = `)
 
 var entry uintptr
@@ -47,8 +48,8 @@ func main() {
 }
 `
 
-// plainShards is the plain service with shards, on the textbook's Raft.
-var plainShards = func() submission.Part {
+// referenceShards is the reference sharded service, on the textbook Raft.
+var referenceShards = func() submission.Part {
 	const folder = "tabraft/raft/lab/service/"
 	at := folder + string(course.Shards)
 	return submission.Part{Kind: course.Shards, Import: at, Below: map[string]string{
@@ -56,21 +57,20 @@ var plainShards = func() submission.Part {
 	}}
 }()
 
-// shardsProgram returns the file main.go that runs it.
+// shardsProgram returns the main.go that runs referenceShards.
 func shardsProgram() string {
-	imports, value := submission.Program([]submission.Part{plainShards}, course.Newest(true))
+	imports, value := submission.Program([]submission.Part{referenceShards}, course.Newest(true))
 	return fmt.Sprintf("package main\n\nimport (\n%s\t%q\n\t%q\n)\n\nfunc main() { runner.Main(textbook.Make, %s) }\n",
 		imports, runner, textbook, value)
 }
 
-// programs are what makePrograms makes: the base, the symbols that the linker needs to add another program, and two
-// that are added.
+// programs has the output of makePrograms: the base program, its symbol table, and two modules linked against it.
 type programs struct{ base, symbols, first, shards []byte }
 
-// makePrograms links the base, and then what the files with which students begin add to it. So they have a first
-// result while the compiler still loads. It takes the same steps as compiler.worker.ts. archives has the file of each
-// package. The plain service with shards is added in the same way, for those who only want to see it in tabs. plain
-// has the files of its packages.
+// makePrograms links the base program, and then two modules against it, with the same steps as compiler.worker.ts. One
+// is the starter Raft in files, which gives students a first result while the compiler still loads. The other is the
+// reference sharded service, for the demo. archives and plain map the packages of the base and of that service to their
+// archive files.
 func makePrograms(files []File, goVersion string, archives, plain map[string]string,
 	temp string) (made programs, err error) {
 	tools, err := goEnv("GOTOOLDIR")
@@ -123,10 +123,10 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	var names []string
 	for _, f := range files {
 		names = append(names, f.Name)
-		write(f.Name, countTurns(f.Text))
+		write(f.Name, addLoopChecks(f.Text))
 	}
 	compile("student.a", submission.Module, names...)
-	// add links a program that imports packages which the base lacks.
+	// add links a module against the base. packages are the archives of its packages that are not in the base.
 	add := func(out, program string, packages map[string]string) []byte {
 		var own strings.Builder
 		for _, path := range slices.Sorted(maps.Keys(packages)) {
@@ -146,9 +146,9 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	return made, err
 }
 
-// countTurns puts a call of loopcheck.Turn at the beginning of each loop, as the page's compiler does: see
-// patches/3-loop-check.patch. All lines keep their numbers.
-func countTurns(text string) string {
+// addLoopChecks inserts a call to package loopcheck at the start of each loop body, as patches/3-loop-check.patch does
+// in the browser. Line numbers are preserved.
+func addLoopChecks(text string) string {
 	files := token.NewFileSet()
 	parsed, err := parser.ParseFile(files, "", text, parser.SkipObjectResolution)
 	if err != nil {

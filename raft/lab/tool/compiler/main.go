@@ -1,15 +1,15 @@
-// Command compiler makes the files with which the lab's page compiles a Raft. It needs only Go.
+// Command compiler builds the files with which the browser lab compiles and runs a Raft. It needs only Go.
 //
-//	go run ./raft/lab/tool/compiler program FILE      Go's own compiler and linker, as one program for a Worker
-//	go run ./raft/lab/tool/compiler packages FOLDER   base.wasm, a program with all packages that a Raft may
-//	                                        import, packages.wasm, what the page needs to add a Raft
-//	                                        to it, first.wasm, the Raft to begin with, and lab.json:
-//	                                        see Lab
-//	go run ./raft/lab/tool/compiler bugs FILE         runs of Rafts with one bug each, for students to find
-//	go run ./raft/lab/tool/compiler exam FILE         questions about runs of a correct Raft, for those who have none
+//	compiler program FILE     Go's compiler and linker, as one WebAssembly program for a Worker
+//	compiler packages FOLDER  base.wasm, the base program with every package that a Raft may import; packages.wasm,
+//	                          their export data and symbols; first.wasm, the prebuilt starter Raft; the files for
+//	                          shards; and lab.json (see Lab)
+//	compiler bugs FILE        recorded runs of mutants, in which students find the bug
+//	compiler exam FILE        questions about runs of the textbook Raft, for students without their own
 //
-// One version of Go must make all files, since a compiler reads only packages that its own version
-// compiled.
+// All files must be built by one Go release, because a compiler reads only the export data of its own release.
+//
+// Read overlay.go and the patches for the compiler, then packages.go, first.go and shards.go for the base program.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 
 	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/toolchain"
-	right "tabraft/raft/lab/textbook"
+	reference "tabraft/raft/lab/textbook"
 	"tabraft/raft/lab/tool/mutants"
 )
 
@@ -40,7 +40,7 @@ func main() {
 	err := steps[os.Args[1]](os.Args[2])
 	if unknown := (*toolchain.UnknownError)(nil); errors.As(err, &unknown) {
 		fmt.Fprintln(os.Stderr, err)
-		err = explain(os.Args[1], os.Args[2], unknown)
+		err = writePlaceholders(os.Args[1], os.Args[2], unknown)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "compiler:", err)
@@ -48,9 +48,9 @@ func main() {
 	}
 }
 
-// explain writes the reason why a step has no result in place of its files. The lab's page will show it, and all
-// other pages can be made.
-func explain(step, out string, why error) error {
+// writePlaceholders writes an error message in place of a step's files. The lab's page shows the message, and the rest
+// of the site can still be built.
+func writePlaceholders(step, out string, why error) error {
 	files := []string{out}
 	if step == "packages" {
 		files = nil
@@ -83,15 +83,14 @@ func makeProgram(out string) error {
 	if out, err = filepath.Abs(out); err != nil {
 		return err
 	}
-	// Browsers need long to optimise large functions. They become larger with the profile of Go's authors, and with
-	// others inside them (-l).
-	_, err = forPage(source, "build", "-pgo=off", "-gcflags=cmd/...=-l", "-ldflags=-s -w -checklinkname=0",
+	// Browsers are slow to optimize large functions, so profile-guided optimization and inlining (-l) are turned off.
+	_, err = goForBrowser(source, "build", "-pgo=off", "-gcflags=cmd/...=-l", "-ldflags=-s -w -checklinkname=0",
 		"-o", out, "cmd/compile")
 	return err
 }
 
-// makeLinker compiles the same linker for this machine. It has the runtime for Rafts, since Go compiles the standard
-// library with that one anyway. Without virtual time they do the same.
+// makeLinker builds the patched linker for this computer. It uses the runtime patches for Rafts, which have no effect
+// outside virtual time, so that it shares the cached standard library with the lab's tests.
 func makeLinker(ctx context.Context, out string) error {
 	source, err := toolchain.ForRafts(ctx, ".", filepath.Dir(out))
 	if err == nil {
@@ -108,7 +107,7 @@ func makeLinker(ctx context.Context, out string) error {
 	return err
 }
 
-// makeBugs records runs of Rafts with one bug each.
+// makeBugs records runs of mutants, which are Rafts with one bug each.
 func makeBugs(out string) error {
 	temp, err := os.MkdirTemp("", "tabraft-bugs-")
 	if err != nil {
@@ -126,14 +125,14 @@ func makeBugs(out string) error {
 	return os.WriteFile(out, text, 0o644)
 }
 
-// exams is how many questions of each kind the site has.
+// exams is the number of questions of each kind on the site.
 const exams = 6
 
 // makeExam writes questions about runs of the textbook's Raft.
 func makeExam(out string) error {
 	var all []exam.Question
 	for seed := range uint64(exams) {
-		asked, err := exam.Make(right.Make, seed+1)
+		asked, err := exam.Make(reference.Make, seed+1)
 		if err != nil {
 			return err
 		}
@@ -146,9 +145,9 @@ func makeExam(out string) error {
 	return os.WriteFile(out, text, 0o644)
 }
 
-// forPage runs a go command for GOOS=js and returns its output.
-func forPage(changed *toolchain.Source, command string, args ...string) (string, error) {
-	c, err := changed.Command(context.Background(), command, args...)
+// goForBrowser runs a go command with GOOS=js and returns its output.
+func goForBrowser(source *toolchain.Source, command string, args ...string) (string, error) {
+	c, err := source.Command(context.Background(), command, args...)
 	if err != nil {
 		return "", err
 	}
@@ -157,7 +156,7 @@ func forPage(changed *toolchain.Source, command string, args ...string) (string,
 	return strings.TrimSpace(string(out)), err
 }
 
-// goEnv returns what Go says about itself.
+// goEnv returns the value of a `go env` variable.
 func goEnv(name string) (string, error) {
 	ctx := context.Background()
 	out, err := toolchain.Output(ctx, toolchain.Command(ctx, ".", "env", name))

@@ -30,22 +30,24 @@ import (
 // runner is the package that runs a student's Raft. It contains the suite.
 const runner = "tabraft/raft/lab/harness/runner"
 
-// databaseTests is the package with the tests of services. Only programs with a service contain it.
-const databaseTests = "tabraft/raft/lab/harness/kvsuite"
+// serviceTests is the package with the tests of key/value services.
+const serviceTests = "tabraft/raft/lab/harness/kvsuite"
 
-// textbook is the Raft on which the page tries a service, to find out whether the service or the student's
-// Raft is at fault.
+// textbook is the Raft on which the page repeats a service's failed test, to find out whether the service or the
+// student's Raft is at fault.
 const textbook = "tabraft/raft/lab/textbook"
 
-// more are packages that a Raft may import, besides those that the lab itself uses.
-var more = []string{"container/heap", "container/list", "container/ring", "encoding/hex", "hash/fnv", "maps", "math/bits", "testing"}
+// extraPackages are packages that a Raft may import, besides those that the lab itself uses.
+var extraPackages = []string{
+	"container/heap", "container/list", "container/ring", "encoding/hex", "hash/fnv", "maps", "math/bits", "testing",
+}
 
-// roots are the packages that the base has, with all that they import.
-var roots = append([]string{runner, databaseTests, textbook}, more...)
+// roots are the packages in the base program, which also has their dependencies.
+var roots = append([]string{runner, serviceTests, textbook}, extraPackages...)
 
-// Lab is the information that the page needs before it loads anything large.
+// Lab is the content of lab.json, which the page needs before it loads any large file.
 type Lab struct {
-	// Go is the language's version, as in go1.26.
+	// Go is the language version, such as go1.26.
 	Go string `json:"go"`
 	// Standard and Lab are the import paths of the packages in packages.wasm.
 	Standard []string `json:"standard"`
@@ -53,44 +55,44 @@ type Lab struct {
 	// Program is the file main.go that runs the tests of a Raft without a service.
 	Program string `json:"program"`
 	Tests   []Test `json:"tests"`
-	// Services has the key/value services that a student can have on the Raft, by folder.
+	// Services has the key/value services that a student can build on the Raft, by folder.
 	Services map[course.Kind]Service `json:"services"`
-	// Starts are the packages with which a student can begin.
+	// Starts are the sets of starter files that a student can choose from.
 	Starts []Start             `json:"starts"`
 	Figure []mutants.Statement `json:"figure"`
 	// Gaps are the rules that a mistake in each gap can break.
 	Gaps [][]rules.Rule `json:"gaps"`
-	// Help is for the gaps, also for those of the service. Offered has the functions that a package of the student's
-	// offers to the rows, by its folder: see gapcases.File.
+	// Help has the hints for all gaps. Offered has, by folder, the functions that the gaps' test cases call in the
+	// student's package: see gapcases.File.
 	Help    []gaps.Help         `json:"help"`
 	Offered map[string][]string `json:"offered"`
-	// Rules has the sentence of each rule.
+	// Rules has the statement of each rule.
 	Rules map[rules.Rule]string `json:"rules"`
-	// Meanings explain the compiler's errors.
+	// Meanings are hints for common compile errors.
 	Meanings []submission.ErrorHint `json:"meanings"`
 }
 
-// A Service is a key/value service with which a student can go on after the Raft.
+// A Service is a key/value service that a student can build on the Raft.
 type Service struct {
 	Start
 	// Program is the file main.go that runs the tests of the Raft and of the service.
 	Program string       `json:"program"`
 	Tests   []Test       `json:"tests"`
 	Gaps    []ServiceGap `json:"gaps"`
-	// Packages are those of shards.wasm that its programs need besides the base.
+	// Packages lists the packages in shards.wasm that the service needs in addition to the base program.
 	Packages []string `json:"packages,omitempty"`
 }
 
-// A ServiceGap has what the page shows of a gap in a service: see gaps.Gap.
+// A ServiceGap is the part of a service's gaps.Gap that the page shows.
 type ServiceGap struct {
 	Rule  string       `json:"rule"`
 	Kinds []rules.Kind `json:"kinds"`
 }
 
-// servicePart is the part of the lab in which the page has the tests of a service without shards.
+// servicePart is the part letter under which the page lists the tests of an unsharded service.
 const servicePart = "E"
 
-// A Start is a package with which a student can begin.
+// A Start is a set of starter files.
 type Start struct {
 	Title string `json:"title"`
 	Files []File `json:"files"`
@@ -125,26 +127,26 @@ func makePackages(folder string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	changed, err := toolchain.ForRafts(context.Background(), ".", temp)
+	source, err := toolchain.ForRafts(context.Background(), ".", temp)
 	if err != nil {
 		return err
 	}
-	if err := addSharded(changed, temp); err != nil {
+	if err := addSharded(source, temp); err != nil {
 		return err
 	}
-	paths, archives, err := compilePackages(changed, roots)
+	paths, archives, err := compilePackages(source, roots)
 	if err != nil {
 		return err
 	}
-	_, ofShards, err := compilePackages(changed, shardPackages)
+	_, shardArchives, err := compilePackages(source, shardPackages)
 	if err != nil {
 		return err
 	}
-	about := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
+	info := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
 		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		if !causes.OfShards(rule) { // the page has no tests of shards
-			about.Rules[rule], _ = rule.Statement()
+			info.Rules[rule], _ = rule.Statement()
 		}
 	}
 	packages := newContainer()
@@ -154,13 +156,13 @@ func makePackages(folder string) error {
 			return err
 		}
 		if strings.HasPrefix(path, "tabraft/") {
-			about.Lab = append(about.Lab, path)
+			info.Lab = append(info.Lab, path)
 		} else {
-			about.Standard = append(about.Standard, path)
+			info.Standard = append(info.Standard, path)
 		}
-		packages = packages.add(path, declarations(content))
+		packages = packages.add(path, exportData(content))
 	}
-	about.Tests = testsOf(suite.Cases())
+	info.Tests = testsOf(suite.Cases())
 	withGaps, err := serviceWithGaps()
 	if err != nil {
 		return err
@@ -169,7 +171,7 @@ func makePackages(folder string) error {
 	if err != nil {
 		return err
 	}
-	names, shards, err := shardsFile(ofShards, paths)
+	names, shards, err := shardsFile(shardArchives, paths)
 	if err != nil {
 		return err
 	}
@@ -177,24 +179,24 @@ func makePackages(folder string) error {
 	if err != nil {
 		return err
 	}
-	about.Services = map[course.Kind]Service{
+	info.Services = map[course.Kind]Service{
 		course.KVRaft: withGaps, course.KVRaft1: empty, course.Shards: sharded,
 	}
 	for _, g := range gaps.All() {
-		about.Gaps = append(about.Gaps, g.Rules)
+		info.Gaps = append(info.Gaps, g.Rules)
 	}
-	if about.Starts, err = starts(); err != nil {
+	if info.Starts, err = starts(); err != nil {
 		return err
 	}
-	_, plain, err := compilePackages(changed, []string{plainShards.Import})
+	_, plain, err := compilePackages(source, []string{referenceShards.Import})
 	if err != nil {
 		return err
 	}
-	made, err := makePrograms(about.Starts[0].Files, about.Go, archives, plain, temp)
+	made, err := makePrograms(info.Starts[0].Files, info.Go, archives, plain, temp)
 	if err != nil {
 		return err
 	}
-	description, err := json.Marshal(about)
+	description, err := json.Marshal(info)
 	if err != nil {
 		return err
 	}
@@ -207,9 +209,10 @@ func makePackages(folder string) error {
 	return nil
 }
 
-// compilePackages compiles packages with all that they import, and returns their paths, and the archive of each.
-func compilePackages(changed *toolchain.Source, roots []string) (paths []string, archives map[string]string, err error) {
-	listed, err := forPage(changed, "list", append([]string{"-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}"},
+// compilePackages compiles packages and their dependencies. It returns their import paths, and the archive file of
+// each.
+func compilePackages(source *toolchain.Source, roots []string) (paths []string, archives map[string]string, err error) {
+	listed, err := goForBrowser(source, "list", append([]string{"-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}"},
 		roots...)...)
 	if err != nil {
 		return nil, nil, err
@@ -225,10 +228,10 @@ func compilePackages(changed *toolchain.Source, roots []string) (paths []string,
 	return paths, archives, nil
 }
 
-// declarations returns the beginning of an archive, with its first file. The compiler needs no more of a package.
+// exportData truncates an archive after its first member, which is all that the compiler needs to import a package.
 //
 //	"!<arch>\n" | a header of 60 bytes, which has the size in decimal digits at 48 | content
-func declarations(archive []byte) []byte {
+func exportData(archive []byte) []byte {
 	size, _ := strconv.Atoi(strings.TrimSpace(string(archive[56:66])))
 	return archive[:68+size]
 }
@@ -241,7 +244,7 @@ func testsOf(cases []suite.Case) []Test {
 	return tests
 }
 
-// serviceWithGaps returns the service in the form of 2018 to 2024, with gaps.
+// serviceWithGaps returns the service of the 2018 to 2024 courses, with gaps.
 func serviceWithGaps() (Service, error) {
 	files, err := gaps.ServiceFiles(".")
 	if err != nil {
@@ -250,14 +253,14 @@ func serviceWithGaps() (Service, error) {
 	const folder = gaps.Plain + "/"
 	part := submission.Part{Kind: course.KVRaft, Import: submission.Module + "/" + gaps.Plain}
 	s := service(course.Newest(false), servicePart, part)
-	s.Start = Start{"a database with six gaps", inOrder(files, folder+"client.go", folder+"server.go")}
+	s.Start = Start{"a database with six gaps", sortedFiles(files, folder+"client.go", folder+"server.go")}
 	for _, g := range gaps.Service() {
 		s.Gaps = append(s.Gaps, ServiceGap{g.Rule, g.Kinds})
 	}
 	return s, nil
 }
 
-// emptyService returns the beginning of a service in the form of the newest course.
+// emptyService returns the skeleton of the newest course's service.
 func emptyService() (Service, error) {
 	const folder = string(course.KVRaft1)
 	const at = submission.Module + "/" + folder
@@ -270,7 +273,8 @@ func emptyService() (Service, error) {
 			return s, err
 		}
 		// The skeleton imports the skeleton of a Raft.
-		own := strings.NewReplacer(`"tabraft/raft/lab/skeleton/`+folder, `"`+at, `"tabraft/raft/lab/skeleton"`, `"`+submission.Module+`"`).Replace(string(text))
+		own := strings.NewReplacer(`"tabraft/raft/lab/skeleton/`+folder, `"`+at,
+			`"tabraft/raft/lab/skeleton"`, `"`+submission.Module+`"`).Replace(string(text))
 		formatted, err := format.Source([]byte(own)) // sorts the imports
 		if err != nil {
 			return s, err
@@ -280,30 +284,32 @@ func emptyService() (Service, error) {
 	return s, nil
 }
 
-// titleOfService finds the title of a test without the part and the network:
+// serviceTestTitle finds the title of a test without the part and the network:
 //
 //	Test: one client (4A many clients)
 //	Test (5A): one shard group ... (reliable network)...
-var titleOfService = regexp.MustCompile(`^(?:Test(?: \(\w+\))?: )?(.*?)(?: ?\.\.\.| \(|$)`)
+var serviceTestTitle = regexp.MustCompile(`^(?:Test(?: \(\w+\))?: )?(.*?)(?: ?\.\.\.| \(|$)`)
 
-// service returns how to test a service in the form of a year. inPage is the part of the page's lab with its tests.
-func service(year course.Year, inPage string, parts ...submission.Part) Service {
+// service describes the tests of a service for a course year. labPart is the part letter under which the page lists
+// them.
+func service(year course.Year, labPart string, parts ...submission.Part) Service {
 	imports, value := submission.Program(parts, year)
 	s := Service{
-		Program: fmt.Sprintf("package main\n\nimport (\n%s\t%q\n\tstudent %q\n)\n\nfunc main() { runner.Main(student.Make, %s) }\n", imports, runner, submission.Module, value),
-		Gaps:    []ServiceGap{},
+		Program: fmt.Sprintf("package main\n\nimport (\n%s\t%q\n\tstudent %q\n)\n\n"+
+			"func main() { runner.Main(student.Make, %s) }\n", imports, runner, submission.Module, value),
+		Gaps: []ServiceGap{},
 	}
 	for _, part := range parts {
 		for _, t := range testsOf(kvsuite.Cases(part.Kind, year)) {
-			t.Title = titleOfService.FindStringSubmatch(t.Title)[1]
-			t.Part = inPage
+			t.Title = serviceTestTitle.FindStringSubmatch(t.Title)[1]
+			t.Part = labPart
 			s.Tests = append(s.Tests, t)
 		}
 	}
 	return s
 }
 
-// starts returns the two packages with which a student can begin.
+// starts returns the two starter Rafts: the one with gaps, and the skeleton.
 func starts() ([]Start, error) {
 	open, err := gaps.Files(".")
 	if err != nil {
@@ -318,15 +324,16 @@ func starts() ([]Start, error) {
 		empty[name] = string(text)
 	}
 	return []Start{
-		{"a Raft with nine gaps", inOrder(open, "election.go", "raft.go", "leader.go", "follower.go", "log.go", "apply.go", "persist.go", "snapshot.go")},
-		{"the course's empty skeleton", inOrder(empty, "raft.go", "util.go")},
+		{"a Raft with nine gaps", sortedFiles(open, "election.go", "raft.go", "leader.go", "follower.go",
+			"log.go", "apply.go", "persist.go", "snapshot.go")},
+		{"the course's empty skeleton", sortedFiles(empty, "raft.go", "util.go")},
 	}, nil
 }
 
-// inOrder returns the files, beginning with the named ones.
-func inOrder(files map[string]string, first ...string) []File {
+// sortedFiles returns the files named in first, followed by the others in alphabetical order.
+func sortedFiles(files map[string]string, first ...string) []File {
 	names := slices.Sorted(maps.Keys(files))
-	slices.SortStableFunc(names, func(a, b string) int { return place(first, a) - place(first, b) })
+	slices.SortStableFunc(names, func(a, b string) int { return rank(first, a) - rank(first, b) })
 	var all []File
 	for _, name := range names {
 		all = append(all, File{name, files[name]})
@@ -334,14 +341,15 @@ func inOrder(files map[string]string, first ...string) []File {
 	return all
 }
 
-func place(in []string, name string) int {
+// rank returns the index of name in a list, or the length of the list if it is absent.
+func rank(in []string, name string) int {
 	if i := slices.Index(in, name); i >= 0 {
 		return i
 	}
 	return len(in)
 }
 
-// language returns the version of the language for a release: go1.26 for go1.26.8.
+// language returns the language version of a release: go1.26 for go1.26.8.
 func language(release string) string {
 	parts := strings.SplitN(release, ".", 3)
 	return strings.Join(parts[:min(2, len(parts))], ".")

@@ -14,22 +14,22 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// shards.go: the service with shards. Few come so far, so the base has nothing of it. The page loads shards.wasm when a
-// student begins this part, and links its packages with the student's own.
+// shards.go: the sharded service. Few students get this far, so it is not in the base program. The page loads
+// shards.wasm on demand, and links its packages together with the student's.
 
-// shardedTests is a second form of package kvsuite, which also has the tests of shards. The base has the first one.
+// shardedTests is a copy of package kvsuite that includes the shard tests, which the base program's kvsuite omits.
 const shardedTests = "tabraft/raft/lab/harness/sharded"
 
-// shardRows has the tables of cases for the gaps.
-const shardRows = "tabraft/raft/lab/harness/shardcases"
+// shardCases is the package with the test cases of the shard gaps.
+const shardCases = "tabraft/raft/lab/harness/shardcases"
 
-// shardPackages are what a service with shards needs besides the base.
-var shardPackages = []string{shardedTests, shardRows, "tabraft/raft/lab/service/shardkv1/shardgrp/shardrpc"}
+// shardPackages are the packages that a sharded service needs in addition to the base program.
+var shardPackages = []string{shardedTests, shardCases, "tabraft/raft/lab/service/shardkv1/shardgrp/shardrpc"}
 
-// addSharded adds the second form of package kvsuite, and of the package below it, to what the go command sees.
+// addSharded adds shardedTests to the overlay, as a copy of kvsuite and kvsuite/causes without their build constraints.
 func addSharded(source *toolchain.Source, temp string) error {
 	files, err := filepath.Glob("raft/lab/harness/kvsuite/*.go")
-	more, _ := filepath.Glob("raft/lab/harness/kvsuite/causes/*.go") // the pattern is as good
+	more, _ := filepath.Glob("raft/lab/harness/kvsuite/causes/*.go") // the pattern is valid
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func addSharded(source *toolchain.Source, temp string) error {
 			return err
 		}
 		text := strings.Replace(string(content), "//go:build !js\n", "", 1)
-		text = strings.ReplaceAll(text, `"`+databaseTests+`/`, `"`+shardedTests+`/`)
+		text = strings.ReplaceAll(text, `"`+serviceTests+`/`, `"`+shardedTests+`/`)
 		to := filepath.Join(temp, "sharded_"+strings.ReplaceAll(filepath.ToSlash(name), "/", "_"))
 		if err := os.WriteFile(to, []byte(text), 0o644); err != nil {
 			return err
@@ -56,7 +56,7 @@ func addSharded(source *toolchain.Source, temp string) error {
 	return nil
 }
 
-// shardsFile returns shards.wasm: the packages that archives has, and the base lacks.
+// shardsFile returns the content of shards.wasm: the archives of the packages that are not in base.
 func shardsFile(archives map[string]string, base []string) (names []string, content []byte, err error) {
 	file := newContainer()
 	for _, path := range slices.Sorted(maps.Keys(archives)) {
@@ -72,7 +72,7 @@ func shardsFile(archives map[string]string, base []string) (names []string, cont
 	return names, file, nil
 }
 
-// shardsWithGaps returns the service with shards, with gaps. packages are those in shards.wasm.
+// shardsWithGaps returns the sharded service with gaps. packages are the names in shards.wasm.
 func shardsWithGaps(packages []string) (Service, error) {
 	files, err := gaps.ShardFiles(".")
 	if err != nil {
@@ -86,9 +86,9 @@ func shardsWithGaps(packages []string) (Service, error) {
 	part := submission.Part{Kind: course.Shards, Import: submission.Module + "/" + gaps.Sharded, Below: below}
 	s := service(course.Newest(true), "F", part)
 	s.Title = fmt.Sprintf("shards, with %d gaps", len(gaps.Shards()))
-	s.Files = inOrder(files, folder+"shardctrler/shardctrler.go", folder+"shardgrp/server.go",
+	s.Files = sortedFiles(files, folder+"shardctrler/shardctrler.go", folder+"shardgrp/server.go",
 		folder+"shardgrp/client.go", folder+"client.go")
-	s.Program = strings.Replace(s.Program, `"`+databaseTests+`"`, `kvsuite "`+shardedTests+"\"\n\t_ \""+shardRows+`"`, 1)
+	s.Program = strings.Replace(s.Program, `"`+serviceTests+`"`, `kvsuite "`+shardedTests+"\"\n\t_ \""+shardCases+`"`, 1)
 	s.Packages = packages
 	for _, g := range gaps.Shards() {
 		s.Gaps = append(s.Gaps, ServiceGap{g.Rule, g.Kinds})

@@ -53,7 +53,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	}
 	c := &Course{Package: p, Dir: at, files: files, kind: submission.ServiceIn(files, folder)}
 	if p.IsService() && c.kind == "" {
-		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a known service, so submissions cannot be matched to it", at)
+		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a known service", at)
 	}
 	for _, name := range p.Tests() {
 		common, _ := suite.Find(name) // COS-418's names have no part

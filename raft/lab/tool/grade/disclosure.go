@@ -32,15 +32,17 @@ func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 		}
 		return &builder.Result{Result: step.Cut(r.Result), Output: r.Output}
 	}
-	if slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }) { // the reason may reveal details of a run
-		cut.Problem = "a test could not be run"
+	if slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }) {
+		cut.Problem = "a test could not be run" // the real reason may reveal details of a run
 	}
 	if !step.Has(disclosure.Rule) {
 		cut.TextbookPoints = 0
 	}
 	for _, t := range m.Tests {
 		// Fields are copied one by one, so that a new field of Test is withheld by default.
-		own := Test{ID: t.ID, Name: t.Name, Title: t.Title, Runs: t.Runs, Passed: t.Passed, Points: t.Points, MaxPoints: t.MaxPoints}
+		own := Test{
+			ID: t.ID, Name: t.Name, Title: t.Title, Runs: t.Runs, Passed: t.Passed, Points: t.Points, MaxPoints: t.MaxPoints,
+		}
 		own.Failure, own.Beyond = run(t.Failure), run(t.Beyond)
 		if step.Has(disclosure.Rule) {
 			own.Blame, own.TextbookPassed = t.Blame, t.TextbookPassed

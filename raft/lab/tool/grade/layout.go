@@ -56,7 +56,8 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 		row := t.values(i)
 		if slices.ContainsFunc(row, maxRowLabel.MatchString) {
 			maxRow = row
-		} else if countFilled(row) > 0 && !slices.Equal(row, t.head) && !(countFilled(row) == 1 && strings.HasPrefix(row[0], "# ")) {
+		} else if countFilled(row) > 0 && !slices.Equal(row, t.head) &&
+			!(countFilled(row) == 1 && strings.HasPrefix(row[0], "# ")) {
 			t.people = append(t.people, i)
 		}
 	}
@@ -196,8 +197,8 @@ var (
 		`avaliação|beoordeling|cijfer|ocena|známka|оценка|评分|成绩|成績|評定|評点)( ?[(\[/].*)?$`)
 	// These mean "grade" in Moodle, but could be a column for remarks in a teacher's own list.
 	moodleGradeName = regexp.MustCompile(`(?i)^(note|nota)$`)
-	maxColumnName   = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|out of$|` +
-		`points (available|possible)$|possible points$)`)
+	maxColumnName   = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|` +
+		`out of$|points (available|possible)$|possible points$)`)
 	personName = regexp.MustCompile(`(?i)name|^(student|first|last|given|family)$|nom\b|nombre|apellido|nome|naam|` +
 		`jméno|имя|фамилия|姓|名`)
 	firstName = regexp.MustCompile(`(?i)^(first|given|fore|vor) ?(names?)?$|^(prénom|nombre|nome|voornaam|имя|名)$`)

@@ -206,7 +206,8 @@ func Gradescope(m *Scorecard, o Options) ([]byte, error) {
 		if t.Failure != nil && m.Link != "" {
 			output += "\nReproduce it in the browser: " + m.replayLink(t)
 		}
-		results.Tests = append(results.Tests, test{t.Title, strconv.Itoa(i + 1), t.Points, t.MaxPoints, status, output, "text"})
+		results.Tests = append(results.Tests,
+			test{t.Title, strconv.Itoa(i + 1), t.Points, t.MaxPoints, status, output, "text"})
 	}
 	return json.MarshalIndent(results, "", " ")
 }
