@@ -59,7 +59,7 @@ func benchClass(t *testing.T, n int, table *table) {
 	for i := range n {
 		running.Go(func() { attend(t, s, code, [32]byte(key), i, time.Duration(i)*dotEvery/time.Duration(n), stop) })
 	}
-	waitPupils(t, teacher, "everybody", loadTimeout, func(p []pupil) bool { return len(p) == n })
+	waitBoard(t, teacher, "everybody", loadTimeout, func(p []boardRow) bool { return len(p) == n })
 	time.Sleep(classSettle)
 	relayed, before, begun := relayedBytes(t, s), processTimes(t), time.Now()
 	time.Sleep(classFor)
