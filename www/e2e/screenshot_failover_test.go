@@ -18,6 +18,18 @@ const (
 	paneGap, paneTop      = 12, 92
 )
 
+// paneStyle fits the first page into a pane: the ring above the console, which the election's summary covers unless
+// somebody types.
+const paneStyle = `
+	body > :not(main), main > :not(tabraft-ring, tabraft-console), tabraft-console :is(header, .examples),
+	body:has(input:focus) tabraft-election { display: none !important }
+	tabraft-ring, tabraft-console, tabraft-election { position: fixed !important; width: auto !important; margin: 0 !important }
+	tabraft-ring { inset: 6px 6px 142px !important }
+	tabraft-console, tabraft-election { inset: auto 6px 6px !important; height: 130px !important }
+	tabraft-console { padding-top: 8px }
+	tabraft-ring:has(tabraft-election) { z-index: 1 }
+	::placeholder { color: transparent !important }`
+
 // A recording shows tabs side by side, below a caption and their titles.
 type recording struct {
 	tabs     []*tab // nil for a closed one
@@ -36,9 +48,8 @@ func recordFailover(t *testing.T) {
 	leader := r.waitCluster(3, rec.tabs...)
 	for _, tb := range rec.tabs {
 		tb.view(paneWidth, paneHeight, "light")
-		// The panes are small, so they show only the ring and the console.
-		tb.eval(`for (const part of document.querySelectorAll("body > :not(main), main > :not(tabraft-ring, tabraft-console)"))
-			part.style.setProperty("display", "none", "important")`, nil)
+		tb.eval(fmt.Sprintf("document.adoptedStyleSheets = [new CSSStyleSheet()], document.adoptedStyleSheets[0].replaceSync(%q)",
+			paneStyle), nil)
 	}
 	followers := except(rec.tabs, leader)
 
@@ -46,6 +57,7 @@ func recordFailover(t *testing.T) {
 	rec.typeInto(followers[0], "Write in one tab.", "put color green")
 	waitTrue(t, leader, "the write", spreadTimeout, `tabraft.get("color").then(({ value }) => value === "green")`)
 	rec.record("The write is replicated and committed.", 8, 120)
+	followers[0].eval("document.activeElement.blur()", nil)
 	rec.record("Now close the leader.", 4, 80)
 	rec.tabs[slices.Index(rec.tabs, leader)] = nil
 	leader.close()
