@@ -76,10 +76,10 @@ func TestJavaScriptGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	script := `const fetch = async () => new Response("", { headers: { ETag: "7" } })
-		const print = (job, fence) => { window.fence = fence }, poll = (signal) => { window.polls = !signal.aborted }
+		const print = (job, fence) => { window.token = fence }, poll = (signal) => { window.polls = !signal.aborted }
 		` + strings.Join(doctest.Blocks(t), "")
 	tb := startBrowser(t, browserOptions{}).open(pageWith(t, func() string { return script }))
-	waitTrue(t, tb, "the lock and the poller", gatherTimeout, `window.fence > 0 && window.polls === true`)
+	waitTrue(t, tb, "the lock and the poller", gatherTimeout, `window.token > 0 && window.polls === true`)
 	for key, want := range map[string]string{"color": "green", "n": "1", "owner": "Mia", "online/mia": "Mia", "last job": "7"} {
 		if got := tb.get(key).value(); got != want {
 			t.Errorf("%s is %s, want %s", key, got, want)

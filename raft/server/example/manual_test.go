@@ -265,3 +265,12 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 		t.Errorf("no test runs %q", m.commands)
 	}
 }
+
+func TestManualShowsTheExample(t *testing.T) {
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for _, code := range doctest.Blocks(t) {
+		if !strings.Contains(words(doctest.Read(t, "raft/server/example/main.go")), words(code)) {
+			t.Errorf("main.go does not contain:\n%s", code)
+		}
+	}
+}
