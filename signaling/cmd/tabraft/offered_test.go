@@ -184,8 +184,9 @@ var (
 func pageCalls(t *testing.T) (lines []string) {
 	text, err := os.ReadFile("../../../www/src/client/api.ts")
 	must.Succeed(t, err)
+	unwrap := strings.NewReplacer("( ", "(", ", )", ")") // Prettier puts long parameter lists on several lines
 	add := func(name, text string) {
-		if text = strings.Join(strings.Fields(text), " "); text != "" {
+		if text = unwrap.Replace(strings.Join(strings.Fields(text), " ")); text != "" {
 			lines = append(lines, "page "+name+" "+text)
 		}
 	}
