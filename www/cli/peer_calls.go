@@ -53,7 +53,7 @@ func newPeerCalls() *peerCalls {
 
 // callAnswer is the answer to a successful call.
 type callAnswer struct {
-	Value *string `json:"value,omitempty"` // that a get or a delete has found
+	Value *string `json:"value,omitempty"` // found by a get or delete
 	Index uint64  `json:"index,omitempty"`
 	Term  uint64  `json:"term,omitempty"`
 	Fence uint64  `json:"fence,omitempty"` // of a lock

@@ -117,7 +117,7 @@ func open(name string, version int) (*Disk, error) {
 	}
 	select {
 	case err = <-answer:
-	case <-t.limit.C: // the browser may wait for another tab for ever
+	case <-t.limit.C: // the browser may wait for another tab forever
 		err = ErrBusy
 	}
 	if err != nil {

@@ -102,7 +102,8 @@ function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> 
   });
 }
 
-const lost = `tab.wasm has not loaded within ${loadTimeout / 60_000} minutes. Check the network, then call join() again.`;
+const lost =
+  `tab.wasm has not loaded within ${loadTimeout / 60_000} minutes. ` + "Check the network, then call join() again.";
 const late =
   `The browser's storage has not answered for ${startTimeout / 1000} s. ` +
   "Probably a debugger has stopped another tab of this site. " +
