@@ -2,9 +2,10 @@
 // failure. The command embeds the data in the page, so it needs no server.
 
 import { h } from "../../ui/dom";
-import { StoryDiagram } from "../../pictures/diagram";
-import { causeIn, type Story } from "../../pictures/story";
+import type { Story } from "../../pictures/story";
+import { Trace } from "../../pictures/trace";
 import { count } from "../../ui/labels";
+import { analyze } from "../results/evidence";
 import type { Finding } from "../run/program";
 
 /** grade.Report of raft/lab/tool/grade. */
@@ -58,8 +59,6 @@ interface Failure {
   code?: { file: string; line: number; func: string };
 }
 
-customElements.define("story-diagram", StoryDiagram);
-
 const data = document.getElementById("data")?.textContent;
 if (data) {
   const report = JSON.parse(data) as Report;
@@ -112,7 +111,7 @@ function overview({ title, mistakes = [], people, rows = [] }: Report, pages: st
       { class: "wide" },
       h(
         "table",
-        { class: "everybody" },
+        { class: "overview" },
         h(
           "thead",
           {},
@@ -267,7 +266,7 @@ function reports(card: Scorecard, runs: [Test, Run, Failure][]): HTMLDetailsElem
           : `Seed ${run.seed} reproduces this run.`,
       ),
     );
-    if (failure.story) element.append(diagramIn(element, failure.story));
+    if (failure.story) element.append(traceIn(element, failure.story, failure.finding));
     if (failure.stacks) element.append(h("pre", {}, failure.stacks));
     if (run.output) element.append(h("p", {}, "Output of the Raft:"), h("pre", {}, run.output));
     return element;
@@ -306,17 +305,15 @@ function explanation({ lines }: Scorecard, { message, harm, finding, code }: Fai
   return parts;
 }
 
-/** Returns a diagram that is drawn when its report opens, because a collapsed element has no size. */
-function diagramIn(report: HTMLDetailsElement, story: Story): HTMLElement {
-  const diagram = document.createElement("story-diagram");
-  report.addEventListener("toggle", () => {
-    if (!report.open) return;
-    const { proof, at } = causeIn(story);
-    diagram.setStory(story);
-    diagram.prove(proof);
-    diagram.show(at, true);
-  });
-  return diagram;
+/** Returns the trace of a failed run. It is drawn when its report first opens, because a page can have dozens. */
+function traceIn(report: HTMLDetailsElement, story: Story, finding?: Finding): HTMLElement {
+  const trace = new Trace();
+  const draw = () => {
+    const track = analyze({ story, verdict: "failed", ...(finding && { finding }) });
+    trace.show([track], track.fault);
+  };
+  report.addEventListener("toggle", draw, { once: true });
+  return trace.element;
 }
 
 function formatPoints(points: number): string {
