@@ -165,7 +165,7 @@ func TestJSSocketTrouble(t *testing.T) {
 			for range maxInbox + 1 {
 				fire(ws, "onmessage", map[string]any{"data": "x"})
 			}
-		}, "4096 messages wait"},
+		}, "4096 messages are waiting"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, ws := newBrowser(t).open(t)
