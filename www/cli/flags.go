@@ -52,7 +52,7 @@ func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 	case folder == nil && len(others) > 0:
 		err = fmt.Errorf("unexpected argument %q", others[0])
 	case folder != nil && len(others) != 1:
-		err = fmt.Errorf("it takes one folder, not %d", len(others))
+		err = fmt.Errorf("it takes one folder, %d were named", len(others))
 	default:
 		err = fromEnvironment(flags)
 	}
