@@ -27,7 +27,7 @@ func main() {
 	host := js.Global().Get("tabraftHost")
 	t := &tab{host: host}
 	if err := json.Unmarshal([]byte(host.Get("page").String()), &t.page); err != nil {
-		panic(err) // our own page wrote it
+		panic(err) // the JSON comes from this site's own page
 	}
 	t.failed = t.open()
 	host.Call("up", browser.Func(t.handlePage))
@@ -90,7 +90,8 @@ func (t *tab) open() error {
 		t.seat = t.page.Seat
 		t.saved, err = takeExtra(d, stored, own)
 	} else {
-		t.seat, t.saved, err = takeSeat(d, stored, t.ids, own, func() []signaling.Peer { return present(t.page.Signal, r) })
+		members := func() []signaling.Peer { return present(t.page.Signal, r) }
+		t.seat, t.saved, err = takeSeat(d, stored, t.ids, own, members)
 	}
 	if err != nil {
 		d.Close()
@@ -183,7 +184,8 @@ func (t *tab) handlePage(message js.Value) {
 	case "retry":
 		t.mesh.Retry()
 	case "offer":
-		if err := t.room.Offer(uint64(message.Index(1).Float()), browser.Bytes(message.Index(2), math.MaxInt)); err != nil {
+		packed := browser.Bytes(message.Index(2), math.MaxInt)
+		if err := t.room.Offer(uint64(message.Index(1).Float()), packed); err != nil {
 			t.notify("refused", err.Error())
 		}
 	case "cut":
@@ -212,14 +214,15 @@ func (t *tab) state() string {
 		out.View = t.room.View()
 		others := t.mesh.Status()
 		out.Signaling = others.Signaling != mesh.SignalingOffline
-		out.Beyond = slices.ContainsFunc(others.Links, func(k mesh.LinkStatus) bool { return k.Listed && k.State == "down" })
+		unreachable := func(k mesh.LinkStatus) bool { return k.Listed && k.State == "down" }
+		out.Beyond = slices.ContainsFunc(others.Links, unreachable)
 	}
 	if t.failed != nil {
 		out.Ended = t.failed.Error()
 	}
 	text, err := json.Marshal(out)
 	if err != nil {
-		panic(err) // our own types
+		panic(err) // these types always marshal
 	}
 	return string(text)
 }

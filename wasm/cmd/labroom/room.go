@@ -119,7 +119,7 @@ func (r *Room) Forward(to int, frame []byte) {
 
 // refusal returns the answer to a request that cannot be delivered.
 func refusal(f room.Frame) []byte {
-	b, _ := f.Refusal().Encode() // it is no longer than the request
+	b, _ := f.Refusal().Encode() // cannot fail: it is smaller than the request
 	return b
 }
 

@@ -217,10 +217,10 @@ func TestDisagreement(t *testing.T) {
 		change func(b *room.Digest)
 	}{
 		{"", func(*room.Digest) {}},
-		{"both lead in term 3", func(b *room.Digest) { b.Leader = true }},
-		{`at index 2 server 0 applied "y" and server 1 applied "z"`, func(b *room.Digest) { b.Recent = []room.Applied{{Index: 2, Text: "z"}} }},
+		{"both leader in term 3", func(b *room.Digest) { b.Leader = true }},
+		{`At index 2, S0 applied "y" but S1 applied "z"`, func(b *room.Digest) { b.Recent = []room.Applied{{Index: 2, Text: "z"}} }},
 		{"different commands up to index 2", func(b *room.Digest) { b.Hash = 6 }},
-		{"server 1: it broke", func(b *room.Digest) { b.Problem = "it broke" }},
+		{"S1: it broke", func(b *room.Digest) { b.Problem = "it broke" }},
 	} {
 		b := a
 		b.Leader = false

@@ -55,7 +55,7 @@ func disagreement(all []Seat) string {
 		}
 		a := seat.Digest.Raft
 		if a.Problem != "" {
-			return fmt.Sprintf("server %d: %s", n, a.Problem)
+			return fmt.Sprintf("S%d: %s", n, a.Problem)
 		}
 		for m, other := range all[:n] {
 			if other.Digest == nil || other.Digest.Raft == nil || other.Digest.Program != seat.Digest.Program {
@@ -63,20 +63,21 @@ func disagreement(all []Seat) string {
 			}
 			b := other.Digest.Raft
 			if groupOf(a, n) != groupOf(b, m) {
-				continue // they have different logs
+				continue // different groups have different logs
 			}
 			if a.Leader && b.Leader && a.Term == b.Term {
-				return fmt.Sprintf("servers %d and %d both lead in term %d", m, n, a.Term)
+				return fmt.Sprintf("S%d and S%d are both leader in term %d.", m, n, a.Term)
 			}
 			for _, x := range a.Recent {
 				for _, y := range b.Recent {
 					if x.Index == y.Index && x.Text != y.Text {
-						return fmt.Sprintf("at index %d server %d applied %q and server %d applied %q", x.Index, m, y.Text, n, x.Text)
+						return fmt.Sprintf("At index %d, S%d applied %q but S%d applied %q.",
+							x.Index, m, y.Text, n, x.Text)
 					}
 				}
 			}
 			if a.Index == b.Index && a.Hash != b.Hash {
-				return fmt.Sprintf("servers %d and %d applied different commands up to index %d", m, n, a.Index)
+				return fmt.Sprintf("S%d and S%d applied different commands up to index %d.", m, n, a.Index)
 			}
 		}
 	}
@@ -88,5 +89,6 @@ func groupOf(d *room.Digest, seat int) int {
 	if d.Database == nil || d.Database.Shards == nil {
 		return 0
 	}
-	return 1 + slices.IndexFunc(d.Database.Shards.Groups, func(group []int) bool { return slices.Contains(group, seat) })
+	hasSeat := func(group []int) bool { return slices.Contains(group, seat) }
+	return 1 + slices.IndexFunc(d.Database.Shards.Groups, hasSeat)
 }

@@ -53,7 +53,8 @@ var elections = []Table{
 				state{role: candidate, currentTerm: 4, votedFor: 2}, 7},
 			{"You are the leader of term 4. A message of term 4 arrives.", "leader, term 4, voted for S2",
 				state{role: leader, currentTerm: 4, votedFor: 2}, 4},
-			{"You are a follower in term 4 and voted for S0. An old message of term 3 arrives.", "follower, term 4, voted for S0",
+			{"You are a follower in term 4 and voted for S0. An old message of term 3 arrives.",
+				"follower, term 4, voted for S0",
 				state{currentTerm: 4, votedFor: 0}, 3},
 		},
 		run: func(p *program, given state, input any) string {
@@ -65,7 +66,8 @@ var elections = []Table{
 				}
 				name := []string{"follower", "candidate", "leader"}[role]
 				text := fmt.Sprintf("%s, term %d, %s", name, s.number("currentTerm"), voted)
-				if len(result) == 1 && result[0].Kind() == reflect.Bool && result[0].Bool() != (input.(int) > given.currentTerm) {
+				if len(result) == 1 && result[0].Kind() == reflect.Bool &&
+					result[0].Bool() != (input.(int) > given.currentTerm) {
 					return text + fmt.Sprintf(", and observeTerm returns %v", result[0].Bool())
 				}
 				return text
@@ -99,16 +101,22 @@ var elections = []Table{
 		Rows: []Row{
 			{"Your log ends with entry 3 of term 2. So does the log of S1.", "yes",
 				threeEntries, last{2, 3}},
-			{"The log of S1 ends with entry 4 of term 2, yours with entry 3 of term 2.", "yes", threeEntries, last{2, 4}},
-			{"The log of S1 ends with entry 2 of term 2, yours with entry 3 of term 2.", "no", threeEntries, last{2, 2}},
-			{"The log of S1 ends with entry 1 of term 3. Yours is longer, but ends in term 2.", "yes", threeEntries, last{3, 1}},
-			{"The log of S1 ends with entry 9 of term 1. Yours is shorter, but ends in term 2.", "no", threeEntries, last{1, 9}},
-			{"You have a snapshot of entries 1 to 5, ending in term 2. The log of S1 ends with entry 4 of term 2.", "no",
+			{"The log of S1 ends with entry 4 of term 2, yours with entry 3 of term 2.",
+				"yes", threeEntries, last{2, 4}},
+			{"The log of S1 ends with entry 2 of term 2, yours with entry 3 of term 2.",
+				"no", threeEntries, last{2, 2}},
+			{"The log of S1 ends with entry 1 of term 3. Yours is longer, but ends in term 2.",
+				"yes", threeEntries, last{3, 1}},
+			{"The log of S1 ends with entry 9 of term 1. Yours is shorter, but ends in term 2.",
+				"no", threeEntries, last{1, 9}},
+			{"You have a snapshot of entries 1 to 5, ending in term 2. The log of S1 ends with entry 4 of term 2.",
+				"no",
 				state{currentTerm: 4, votedFor: nobody, snapshotIndex: 5, log: []int{2}}, last{2, 4}},
 		},
 		run: func(p *program, given state, input any) string {
 			s := p.server(given)
-			return s.locked("upToDate", []any{input.(last).term, input.(last).index}, func(result []reflect.Value) string {
+			args := []any{input.(last).term, input.(last).index}
+			return s.locked("upToDate", args, func(result []reflect.Value) string {
 				if len(result) != 1 || result[0].Kind() != reflect.Bool {
 					panic(Missing("upToDate"))
 				}

@@ -63,8 +63,8 @@ func (p *program) start(of int, persister *tester.Persister) server {
 		panic(Missing("Make"))
 	}
 	const room = 64 // enough for everything that a case applies
-	made := mk.Call([]reflect.Value{reflect.ValueOf(ends(of, silent)), reflect.ValueOf(of - 1), reflect.ValueOf(persister),
-		reflect.MakeChan(mk.Type().In(3), room)})[0]
+	made := mk.Call([]reflect.Value{reflect.ValueOf(ends(of, silent)), reflect.ValueOf(of - 1),
+		reflect.ValueOf(persister), reflect.MakeChan(mk.Type().In(3), room)})[0]
 	return serverOf(made, persister)
 }
 
@@ -136,7 +136,8 @@ func (s server) number(name string) int { return int(s.variable(name).Int()) }
 // function returns the student's method with the given name, which must take n arguments.
 func (s server) function(name string, n int) reflect.Value {
 	for _, f := range functions {
-		if v := reflect.ValueOf(f.value); f.name == name && v.Type().NumIn() == n+1 && v.Type().In(0) == s.value.Type() {
+		v := reflect.ValueOf(f.value)
+		if f.name == name && v.Type().NumIn() == n+1 && v.Type().In(0) == s.value.Type() {
 			return v
 		}
 	}

@@ -20,12 +20,14 @@ var clients = []Table{{
 	Gap: 10,
 	Rows: []Row{
 		{"S0 does not answer. Which of the 3 servers do your retries reach?", "S0, S1, S2", state{size: 3}, 0},
-		{"S2, the last of 3 servers, does not answer. Which servers do your retries reach?", "S0, S1, S2", state{size: 3}, 2},
+		{"S2, the last of 3 servers, does not answer. Which servers do your retries reach?",
+			"S0, S1, S2", state{size: 3}, 2},
 		{"S1 does not answer. Which of the 4 servers do your retries reach?", "S0, S1, S2, S3", state{size: 4}, 1},
 		{"S3 does not answer. Which of the 5 servers do your retries reach?", "S0, S1, S2, S3, S4", state{size: 5}, 3},
 	},
 	run: func(p *program, given state, input any) string {
-		clerk := server{value: p.service("MakeClerk").Call([]reflect.Value{reflect.ValueOf(ends(given.size, silent))})[0]}
+		servers := reflect.ValueOf(ends(given.size, silent))
+		clerk := server{value: p.service("MakeClerk").Call([]reflect.Value{servers})[0]}
 		asked, leader := map[int]bool{}, clerk.variable("leader")
 		put(leader, reflect.ValueOf(input))
 		const often = 200 // enough even for a client that chooses at random
@@ -72,14 +74,15 @@ var service = []Table{
 	{
 		Gap: 11, Needs: []int{12}, randomized: true,
 		Rows: []Row{
-			{"A request waits for operation 7, a read of x=1. You apply it. Who input a result?", "request 7 input 1",
+			{"A request waits for operation 7, a read of x=1. You apply it. Who gets a result?", "request 7 gets 1",
 				state{}, waiting{[]int64{7}, read(7, 3)}},
-			{"No request waits at this server. You apply operation 7. Who input a result?", "nobody", state{}, waiting{nil, read(7, 3)}},
-			{"A request waits for operation 7. You apply operation 8. Who input a result?", "nobody",
+			{"No request waits at this server. You apply operation 7. Who gets a result?",
+				"nobody", state{}, waiting{nil, read(7, 3)}},
+			{"A request waits for operation 7. You apply operation 8. Who gets a result?", "nobody",
 				state{}, waiting{[]int64{7}, read(8, 3)}},
-			{"Requests wait for operations 7 and 8. You apply 8. Who input a result?", "request 8 input 1",
+			{"Requests wait for operations 7 and 8. You apply 8. Who gets a result?", "request 8 gets 1",
 				state{}, waiting{[]int64{7, 8}, read(8, 3)}},
-			{"A request waits for operation 7. You apply operation 8, from client 7. Who input a result?", "nobody",
+			{"A request waits for operation 7. You apply operation 8, from client 7. Who gets a result?", "nobody",
 				state{}, waiting{[]int64{7}, read(8, 7)}},
 		},
 		run: func(p *program, _ state, input any) string {
@@ -93,7 +96,7 @@ var service = []Table{
 			for _, id := range input.(waiting).ids {
 				select {
 				case value := <-requests[id]:
-					text += fmt.Sprintf(" and request %d input %s", id, value)
+					text += fmt.Sprintf(" and request %d gets %s", id, value)
 				default:
 				}
 			}
@@ -174,8 +177,10 @@ var service = []Table{
 				state{}, size{100, 300}},
 			{"maxraftstate is 100 and Raft's state has 100 bytes. Do you take a snapshot?", "yes, up to entry 3",
 				state{}, size{100, 100}},
-			{"maxraftstate is 100 and Raft's state has 99 bytes. Do you take a snapshot?", "no", state{}, size{100, 99}},
-			{"maxraftstate is -1 and Raft's state has 300 bytes. Do you take a snapshot?", "no", state{}, size{-1, 300}},
+			{"maxraftstate is 100 and Raft's state has 99 bytes. Do you take a snapshot?",
+				"no", state{}, size{100, 99}},
+			{"maxraftstate is -1 and Raft's state has 300 bytes. Do you take a snapshot?",
+				"no", state{}, size{-1, 300}},
 		},
 		run: func(p *program, _ state, input any) string {
 			kv := p.startService(input.(size).limit, silent)

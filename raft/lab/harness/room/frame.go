@@ -49,7 +49,7 @@ func (f Frame) Encode() ([]byte, error) {
 	return append(b, f.Body...), nil
 }
 
-// Decode reads a frame. Its body is a part of b.
+// Decode reads a frame. Its Body aliases b.
 func Decode(b []byte) (Frame, error) {
 	if len(b) < headSize || len(b) > MaxFrame || b[0] < Request || b[0] > Refused {
 		return Frame{}, errFrame
@@ -63,7 +63,7 @@ func Decode(b []byte) (Frame, error) {
 	return f, nil
 }
 
-// Refusal returns the frame that answers a request without a reply.
+// Refusal returns the frame that tells the caller that no reply will come.
 func (f Frame) Refusal() Frame {
 	f.Kind, f.Body = Refused, nil
 	return f

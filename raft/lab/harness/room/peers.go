@@ -28,9 +28,9 @@ const (
 
 // Count holds the call statistics of one method.
 type Count struct {
-	Sent     int `json:"sent"`     // by this server
-	Answered int `json:"answered"` // how many of them got a reply
-	Handled  int `json:"handled"`  // requests of other servers
+	Sent     int `json:"sent"`     // calls made by this server
+	Answered int `json:"answered"` // calls that got a reply
+	Handled  int `json:"handled"`  // calls received from other servers
 }
 
 // peers carries calls between this server and the others.
@@ -47,7 +47,7 @@ type peers struct {
 	calls    map[uint64]*pendingCall
 	handlers int
 	counts   map[string]*Count
-	bytes    int64 // of arguments and replies sent
+	bytes    int64 // total size of the arguments and replies sent
 	// campaignTerm is the last term in which this server requested votes, and leaderTerm the last one in which it heard
 	// from a leader.
 	campaignTerm, leaderTerm uint32
@@ -176,7 +176,7 @@ func (p *peers) receive(seat int, f Frame) {
 	}
 	w := p.take(f.Call, seat)
 	switch {
-	case w == nil: // too late
+	case w == nil: // the call has already timed out
 	case f.Kind == Reply:
 		w.reply <- f.Body
 	default:

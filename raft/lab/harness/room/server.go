@@ -62,14 +62,14 @@ type Digest struct {
 	Term    int              `json:"term"`
 	Leader  bool             `json:"leader"`
 	Blocked bool             `json:"blocked"` // GetState does not return
-	Index   int              `json:"index"`   // of the last applied command
+	Index   int              `json:"index"`   // index of the last applied command
 	Hash    uint64           `json:"hash,string"`
 	Recent  []Applied        `json:"recent"`
 	Saves   int              `json:"saves"`
 	State   int              `json:"state"`    // bytes of Raft's state
 	Snap    int              `json:"snapshot"` // bytes of the snapshot
 	RPCs    map[string]Count `json:"rpcs"`
-	Bytes   int64            `json:"bytes"` // of arguments and replies sent
+	Bytes   int64            `json:"bytes"` // total size of the arguments and replies sent
 	// Candidate is inferred from the server's messages, because GetState does not distinguish it from a follower.
 	Candidate bool `json:"candidate"`
 	// Variables are the variables of the student's Raft, by name, in the order of the type's

@@ -104,8 +104,8 @@ func (s *shards) controller(answered func(seat int)) (shardcfg.Controller, error
 	made := s.Controller(s.ends(answered))
 	c, ok := made.(shardcfg.Controller)
 	if !ok {
-		return nil, fmt.Errorf("MakeShardCtrler returns a %T, which lacks InitController, InitConfig, ChangeConfigTo or "+
-			"Query in the form of the course", made)
+		return nil, fmt.Errorf("MakeShardCtrler returns a %T, which lacks InitController, InitConfig, "+
+			"ChangeConfigTo or Query with the course's signature", made)
 	}
 	return c, nil
 }

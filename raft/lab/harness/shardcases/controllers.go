@@ -28,15 +28,16 @@ const (
 // A cluster simulates everything that a controller talks to: the configuration store, and two groups of one server
 // each.
 type cluster struct {
-	began     time.Time
-	store     map[string]entry
-	read      string                                   // the key that was read last
-	current   string                                   // the key with the current configuration
-	groups    map[string]*[shardcfg.NShards]shardState // by server
-	leave     bool                                     // group 2 leaves instead of joining
-	refuse    bool                                     // the groups reject moves, as if they knew a later configuration
-	budget    int                                      // the number of requests after which the controller crashes
-	published *int                                     // the number of shards in group 2 when the configuration was published; nil until then
+	began        time.Time
+	store        map[string]entry
+	read         string                                   // the key that was read last
+	current      string                                   // the key with the current configuration
+	groups       map[string]*[shardcfg.NShards]shardState // by server
+	leave        bool                                     // group 2 leaves instead of joining
+	refuse       bool                                     // the groups reject moves as outdated
+	budget       int                                      // the number of requests after which the controller crashes
+	published    *int                                     // group 2's shard count at publication; nil before
+	deletedEarly int                                      // shards deleted by group 1 before publication
 }
 
 // shardState is a group's state for one shard, as in the reference service.
@@ -86,7 +87,7 @@ func (e end) answer(request any) any {
 		}
 		if args.Key == e.current {
 			installed := e.count(newGroup, stored)
-			e.published = &installed
+			e.published, e.deletedEarly = &installed, shardcfg.NShards-e.count(oldGroup, stored)
 		}
 		e.store[args.Key] = entry{args.Value, args.Version + 1}
 		return rpc.PutReply{Err: rpc.OK}
@@ -146,11 +147,14 @@ func (w *cluster) serving() string {
 	return fmt.Sprintf("group 1: %d, group 2: %d", w.count(oldGroup, served), w.count(newGroup, served))
 }
 
-// installed describes how many shards group 2 had when the configuration was published.
+// installed describes how many shards group 2 had when the configuration was published. Group 1 must keep its frozen
+// copies until then, because a controller that takes over repeats the moves.
 func (w *cluster) installed() string {
 	switch {
 	case w.published == nil:
 		return "never published"
+	case w.deletedEarly > 0:
+		return fmt.Sprintf("%d, but you deleted the old copies too early", *w.published)
 	case *w.published == shardcfg.NShards/2:
 		return "all 6"
 	}
@@ -226,7 +230,8 @@ var changes = []struct {
 	cluster          cluster
 	describe         func(w *cluster) string
 }{
-	{"Group 2 joins. How many shards does each group serve afterwards?", "group 1: 6, group 2: 6", cluster{budget: never},
+	{"Group 2 joins. How many shards does each group serve afterwards?",
+		"group 1: 6, group 2: 6", cluster{budget: never},
 		(*cluster).serving},
 	{"Group 2 leaves. How many shards does each group serve afterwards?", "group 1: 12, group 2: 0",
 		cluster{budget: never, leave: true}, (*cluster).serving},
@@ -254,8 +259,9 @@ func init() {
 	// For each case, the number of requests that the first controller sends before it crashes.
 	stops := []int{0, 1, 5, shardcfg.NShards, never}
 	const done = "finish the change"
-	gapcases.Add(gapcases.Table{Gap: 20, Question: "Group 2 was joining when the last controller stopped. You take over.",
-		Needs: []int{16}, Rows: []gapcases.Row{
+	gapcases.Add(gapcases.Table{Gap: 20,
+		Question: "Group 2 was joining when the last controller stopped. You take over.",
+		Needs:    []int{16}, Rows: []gapcases.Row{
 			{Case: "It had only stored the next configuration. What do you do?", Expected: done},
 			{Case: "It had frozen the first shard. What do you do?", Expected: done},
 			{Case: "It had moved two shards and frozen a third. What do you do?", Expected: done},

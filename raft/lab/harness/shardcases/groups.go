@@ -149,10 +149,11 @@ const first, second = shardcfg.Gid1, shardcfg.Gid1 + 1
 
 func init() {
 	addGroup(17, []int{19}, []groupCase{
-		{"You serve the shard of x, and x is 1. What does Get(x) return?", "1", first, func(m *member, _ others) string {
-			m.write("1")
-			return m.read()
-		}},
+		{"You serve the shard of x, and x is 1. What does Get(x) return?",
+			"1", first, func(m *member, _ others) string {
+				m.write("1")
+				return m.read()
+			}},
 		{"You serve the shard of x. What does Put(x) return?", "OK", first,
 			func(m *member, _ others) string { return m.write("1") }},
 		{"You have frozen the shard of x, where x is 1. What does Get(x) return?", "ErrWrongGroup", first,
@@ -203,7 +204,7 @@ func init() {
 				m.install(4, other.frozenWith("4"))
 				return m.read()
 			}},
-		{"The shard left in configuration 3. A late install request for configuration 2 arrives. What does Get(x) return?",
+		{"The shard left in configuration 3. A late install for configuration 2 arrives. What does Get(x) return?",
 			"ErrWrongGroup", second, func(m *member, other others) string {
 				m.install(2, other.frozenWith("2"))
 				m.freeze(3)
@@ -212,7 +213,8 @@ func init() {
 			}},
 	})
 	addGroup(19, []int{17, 18}, []groupCase{
-		{"You serve the shard of x, and x is 1. A controller freezes it. What do you return?", "the shard with x=1", first,
+		{"You serve the shard of x, and x is 1. A controller freezes it. What do you return?",
+			"the shard with x=1", first,
 			func(m *member, other others) string {
 				m.write("1")
 				return other.receive(m, 2)
@@ -223,7 +225,8 @@ func init() {
 				m.freeze(2)
 				return other.receive(m, 2)
 			}},
-		{"You got the shard in configuration 3. A late freeze for configuration 2 arrives. What do you return?", "an error",
+		{"You got the shard in configuration 3. A late freeze for configuration 2 arrives. What do you return?",
+			"an error",
 			second, func(m *member, other others) string {
 				m.install(3, other.frozenWith("1"))
 				return other.receive(m, 2)

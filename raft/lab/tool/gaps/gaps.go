@@ -206,8 +206,9 @@ different terms), delete the existing entry and all that follow
 it.
 4. Append any new entries not already in the log.
 This code deletes too much. What if an old request arrives late?`,
-			Test:  "UnreliableAgree2C",
-			Rules: []rules.Rule{rules.OldAppendTruncates, rules.HeartbeatTruncates, rules.ConflictKept, rules.AcknowledgedLost},
+			Test: "UnreliableAgree2C",
+			Rules: []rules.Rule{rules.OldAppendTruncates, rules.HeartbeatTruncates,
+				rules.ConflictKept, rules.AcknowledgedLost},
 			Hint: "Loop over the entries: entries[i] belongs at index first+i. You already have it if that index is " +
 				"in your log and has the same term.",
 		},
@@ -248,7 +249,7 @@ func open(gaps []Gap, from, before int) []mutants.Patch {
 func (g Gap) comment(number int) string {
 	test := g.Test
 	if c, err := suite.Find(test); err == nil {
-		test = c.Name // without its part
+		test = c.Name // the name without its part, such as 2A
 	}
 	indent := g.Text[:len(g.Text)-len(strings.TrimLeft(g.Text, "\t"))]
 	text := fmt.Sprintf("%s%s%d: %s. Then run %s.\n", indent, gapcases.Mark, number, g.Title, test)

@@ -146,8 +146,10 @@ func ServiceFiles(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	patches := append(ServicePatches(0), mutants.Patch{File: "server.go", Old: textbookImport, New: "\t\"tabraft/raft/lab/labrpc\"\n"},
-		mutants.Patch{File: "server.go", Old: "\t\"time\"\n\n", New: "\t\"time\"\n\n\traft \"" + submission.Module + "\"\n"})
+	patches := append(ServicePatches(0),
+		mutants.Patch{File: "server.go", Old: textbookImport, New: "\t\"tabraft/raft/lab/labrpc\"\n"},
+		mutants.Patch{File: "server.go", Old: "\t\"time\"\n\n",
+			New: "\t\"time\"\n\n\traft \"" + submission.Module + "\"\n"})
 	files, err := mutants.Mutant{Name: "service-gaps", Patches: patches}.Patch(plain)
 	if err != nil {
 		return nil, err

@@ -37,8 +37,8 @@ func Shards() []Gap {
 	if sck.store.Put(currentKey, cfg.String(), version) == rpc.ErrVersion {
 		return // another controller has finished this change
 	}
-	// Only now, so that no client waits for an old group that does not answer. If this controller stops here, frozen
-	// copies stay behind. They do no harm.
+	// Delete last, so that an unresponsive old group cannot delay clients. A
+	// crash here only leaves frozen copies behind, which are harmless.
 	for shard, gid := range old.Shards {
 		if gid != cfg.Shards[shard] {
 			shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).DeleteShard(shardcfg.Tshid(shard), cfg.Num)
@@ -213,7 +213,8 @@ func ShardFiles(root string) (map[string]string, error) {
 	}
 	named := map[string]string{}
 	for name, text := range files {
-		text = strings.Replace(inModule(submission.Module, text), `"tabraft/raft/lab/textbook"`, `"`+submission.Module+`"`, 1)
+		text = inModule(submission.Module, text)
+		text = strings.Replace(text, `"tabraft/raft/lab/textbook"`, `"`+submission.Module+`"`, 1)
 		formatted, err := format.Source([]byte(text)) // sorts the imports
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

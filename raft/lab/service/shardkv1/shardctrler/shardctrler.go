@@ -98,8 +98,8 @@ func (sck *ShardCtrler) change(old, cfg *shardcfg.ShardConfig, version rpc.Tvers
 	if sck.store.Put(currentKey, cfg.String(), version) == rpc.ErrVersion {
 		return // another controller has finished this change
 	}
-	// Only now, so that no client waits for an old group that does not answer. If this controller stops here, frozen
-	// copies stay behind. They do no harm.
+	// Delete last, so that an unresponsive old group cannot delay clients. A
+	// crash here only leaves frozen copies behind, which are harmless.
 	for shard, gid := range old.Shards {
 		if gid != cfg.Shards[shard] {
 			shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).DeleteShard(shardcfg.Tshid(shard), cfg.Num)
