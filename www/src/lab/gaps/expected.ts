@@ -30,16 +30,23 @@ const scenes: readonly { caption: string; commands: string }[] = [
   },
   {
     caption: "S1 lacks the entry before the new one, and refuses. S0 retries from an earlier index.",
-    commands: `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1) term=2\nstored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms`,
+    commands:
+      `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1) term=2\n` +
+      "stored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms",
   },
   {
     caption: "The log of S0 is longer, but its last entry has an older term. So S1 and S2 refuse.",
-    commands: `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 1) term=2\nstored 2 terms=(1 2) term=2\nstored 3 terms=(1 2) term=2\ntick 1\nplay 25ms`,
+    commands:
+      `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 1) term=2\nstored 2 terms=(1 2) term=2\n` +
+      "stored 3 terms=(1 2) term=2\ntick 1\nplay 25ms",
   },
   {
     caption: "Three of five servers have an entry from term 2. S0 leads a later term, so it does not commit it yet.",
-    commands: `new 1 2 3 4 5 ${quiet} append=1\nstored 1 terms=(1 2) term=3\nstored 2 terms=(1 2) term=3\nstored 3 terms=(1) term=3\nstored 4 terms=(1) term=3\nstored 5 terms=(1 3) term=3
-tick 1\ndeliver type=RequestVote\ndeliver type=RequestVoteReply\ndeliver to=2\ndrop to=4\ndrop to=5\ndeliver to=3\ndeliver to=1\ndeliver to=3\ndeliver to=1`,
+    commands:
+      `new 1 2 3 4 5 ${quiet} append=1\nstored 1 terms=(1 2) term=3\nstored 2 terms=(1 2) term=3\n` +
+      "stored 3 terms=(1) term=3\nstored 4 terms=(1) term=3\nstored 5 terms=(1 3) term=3\ntick 1\n" +
+      "deliver type=RequestVote\ndeliver type=RequestVoteReply\ndeliver to=2\ndrop to=4\ndrop to=5\n" +
+      "deliver to=3\ndeliver to=1\ndeliver to=3\ndeliver to=1",
   },
   {
     caption: "S1 crashes and restarts. It still has its term, its vote and its log.",
@@ -47,12 +54,15 @@ tick 1\ndeliver type=RequestVote\ndeliver type=RequestVoteReply\ndeliver to=2\nd
   },
   {
     caption: "Two entries of S1 conflict with the leader's log and are deleted. The matching entries stay.",
-    commands: `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1 1 1 1) term=2\nstored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms`,
+    commands:
+      `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1 1 1 1) term=2\n` +
+      "stored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms",
   },
   {
     caption: "S0 crashes before it replies. The client retries at another server, and gets its answer there.",
     commands:
-      "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 15ms\ncrash 1\nplay 500ms\nask leader 1 again\nplay 80ms",
+      "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 15ms\ncrash 1\nplay 500ms\n" +
+      "ask leader 1 again\nplay 80ms",
   },
   {
     caption: "Two clients wait at S0 at the same time. Each gets the result of its own operation.",
@@ -61,22 +71,26 @@ tick 1\ndeliver type=RequestVote\ndeliver type=RequestVoteReply\ndeliver to=2\nd
   {
     caption: "Client 1 retries x=1, so the log has it twice. It is applied only once, so client 2 still reads x=2.",
     commands:
-      "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 15ms\ncrash 1\nplay 500ms\nask leader 2 x=2\nplay 80ms\nask leader 1 again\nplay 80ms\nask leader 2\nplay 80ms",
+      "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 15ms\ncrash 1\nplay 500ms\n" +
+      "ask leader 2 x=2\nplay 80ms\nask leader 1 again\nplay 80ms\nask leader 2\nplay 80ms",
   },
   {
     caption: "S0 is cut off and still has x=1, while the others have x=2. So it must not answer the read.",
     commands:
-      "new 1 2 3 checkquorum=off timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 80ms\ncut 1\nplay 500ms\nask leader 1 x=2\nplay 80ms\nask 1 2\nplay 60ms",
+      "new 1 2 3 checkquorum=off timeout=150ms\ntick 1\nplay 80ms\nask 1 1 x=1\nplay 80ms\ncut 1\n" +
+      "play 500ms\nask leader 1 x=2\nplay 80ms\nask 1 2\nplay 60ms",
   },
   {
     caption: "S0 accepts x=1 while it is cut off. A new leader overwrites that entry, so the client must retry.",
     commands:
-      "new 1 2 3 checkquorum=off timeout=150ms\ntick 1\nplay 80ms\ncut 1\nask 1 1 x=1\nplay 500ms\nask leader 2 x=2\nplay 80ms\nheal\nplay 80ms",
+      "new 1 2 3 checkquorum=off timeout=150ms\ntick 1\nplay 80ms\ncut 1\nask 1 1 x=1\nplay 500ms\n" +
+      "ask leader 2 x=2\nplay 80ms\nheal\nplay 80ms",
   },
   {
     caption: "S0 replaces its first entries with a snapshot. S2 has fallen behind, and receives the snapshot.",
     commands:
-      "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\ncut 3\nask 1 1 x=1\nplay 80ms\nask 1 1 x=2\nplay 80ms\ncompact 1\nheal\nplay 150ms",
+      "new 1 2 3 timeout=150ms\ntick 1\nplay 80ms\ncut 3\nask 1 1 x=1\nplay 80ms\nask 1 1 x=2\n" +
+      "play 80ms\ncompact 1\nheal\nplay 150ms",
   },
 ];
 

@@ -21,7 +21,7 @@ export type FromProgram =
   | ["refused", why: string] // the reason why an offer was refused
   | ["broken", why: string] // the server in this tab cannot continue
   | ["answer", number: number, text: string, failed: boolean] // the answer to start, snapshot or ask
-  | ["seen", from: number, to: number, method: string, reply: boolean, term: number, entries: number, lost: boolean] // a frame
+  | ["seen", from: number, to: number, method: string, reply: boolean, term: number, entries: number, lost: boolean]
   | ["remember", key: string, value: string] // a value to keep across a reload
   | ["again"]; // this server has lost its seat to another tab
 

@@ -96,7 +96,8 @@ export async function sendProgram(program: ArrayBuffer, room: string): Promise<v
 /** Calls fn when the editor sends a program to one of the rooms. It also marks this tab as open in the first of
  * them. */
 export function awaitProgram(rooms: () => string[], fn: (program: Packed) => void): void {
-  void navigator.locks?.request(lockOf(rooms()[0]!), { mode: "shared" }, () => new Promise(() => {})); // held until the tab closes
+  const untilTabCloses = () => new Promise(() => {});
+  void navigator.locks?.request(lockOf(rooms()[0]!), { mode: "shared" }, untilTabCloses);
   const channel = openChannel();
   channel.onmessage = async ({ data }: MessageEvent<EditorMessage>) => {
     if (!rooms().includes(data.room)) return;

@@ -36,7 +36,7 @@ export function withRoleName(raft: Raft): Record<string, string> {
 /** Explains why Start at a server has rejected a command. */
 export function refusal(network: Network, seat: number): string {
   if (raftOf(network, seat)?.leader)
-    return `Start returned false although S${seat} is the leader. Start is part B of the lab: it must append the command and return true`;
+    return `Start returned false although S${seat} is the leader. Start is part B of the lab`;
   const { leader, available } = groupOf(network);
   if (leader >= 0) return `rejected: S${leader} is the leader. Send the command in its tab`;
   return available ? "rejected: the majority has no leader yet" : "rejected: no server can reach a majority";

@@ -158,9 +158,8 @@ export class RoomModel {
     const group = request.kind === "join" ? this.sharding?.groups[Number(request.key) - 1] : undefined;
     if (group && !group.available) {
       const missing = group.majority - group.running.length;
-      throw new Error(
-        `group ${group.number} has no majority: ${missing > 0 ? `start ${missing} more of its servers` : "heal the network"} first`,
-      );
+      const remedy = missing > 0 ? `start ${missing} more of its servers` : "heal the network";
+      throw new Error(`group ${group.number} has no majority: ${remedy} first`);
     }
     return JSON.parse(await server.ask("ask", JSON.stringify(request))) as Operation;
   }

@@ -78,7 +78,7 @@ export class RoomSeat extends HTMLElement {
       !raft || !this.#details.open
         ? []
         : [
-            `Persisted ${count(raft.saves, "time")}: state ${count(raft.state, "byte")}, snapshot ${count(raft.snapshot, "byte")}`,
+            `Persisted ${count(raft.saves, "time")}: state ${raft.state} B, snapshot ${raft.snapshot} B`,
             ...Object.entries(raft.rpcs ?? {}).map(
               ([name, { sent, answered, handled }]) =>
                 `${name}: ${sent} sent, ${answered} answered, ${handled} received`,

@@ -4,7 +4,8 @@
 /** Thrown if a newer version of the page has stored the data. */
 export class NewerData extends Error {
   override message =
-    "a newer tabraft has stored this data. Use a newer tabraft: reload the page. If that does not help, ask the site's owner to update it";
+    "a newer tabraft has stored this data. Use a newer tabraft: reload the page. " +
+    "If that does not help, ask the site's owner to update it";
 }
 
 export class Database {

@@ -46,7 +46,7 @@ export class Workspace {
   #versions: Version[] = [];
   #timer = 0;
   #noticeTimer = 0;
-  /** See Work. */
+  /** See Work.replaced. */
   #replaced: Work["replaced"];
   #failed = false;
   #introduced = new Set<string>();
@@ -337,7 +337,8 @@ export class Workspace {
               "On your Raft",
               Object.entries(this.lab.services).map(([folder, { title }]) => [
                 `service ${folder}`,
-                `${this.model.files.present.includes(folder) ? "Reset" : "Add"} part ${partOf(this.lab.services, folder)}: ${title}`,
+                (this.model.files.present.includes(folder) ? "Reset" : "Add") +
+                  ` part ${partOf(this.lab.services, folder)}: ${title}`,
               ]),
             ),
           ]),
@@ -370,7 +371,7 @@ export class Workspace {
     }
   }
 
-  /** Opens files of this computer. */
+  /** Imports files that the student has picked or dropped. */
   async #openFiles(list: FileList | null | undefined): Promise<void> {
     const files = [...(list ?? [])],
       tooLarge = files.reduce((size, file) => size + file.size, 0) > maxFileSize;
