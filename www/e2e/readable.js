@@ -105,7 +105,8 @@
 	while (walker.nextNode()) {
 		const node = walker.currentNode, element = node.parentElement;
 		if (node.data.trim() === "" || element.closest("script, style, option") || !shown(element)) continue;
-		const style = getComputedStyle(element), size = parseFloat(style.fontSize);
+		const enlarged = Math.max(1, element.getScreenCTM?.()?.a ?? 1); // by the viewBox of a drawing
+		const style = getComputedStyle(element), size = parseFloat(style.fontSize) * enlarged;
 		if (size === 0) continue;
 		if (size < smallest - 0.1) say("small text", element, `${size.toFixed(1)} px`);
 		const range = document.createRange();

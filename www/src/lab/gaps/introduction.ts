@@ -14,6 +14,9 @@ function box(x: number, y: number, width: number, height: number, text: string, 
   return svg("g", attributes, svg("rect", { x, y, width, height, rx: 7 }), label(x + width / 2, y + height / 2, text));
 }
 
+const card = (x: number, y: number, width: number, height: number) =>
+  svg("rect", { class: "card", x, y, width, height, rx: 7 });
+
 function arrow(x1: number, y1: number, x2: number, y2: number): SVGElement {
   const turn = `translate(${x2} ${y2}) rotate(${(Math.atan2(y2 - y1, x2 - x1) * 180) / Math.PI})`;
   const head = svg("path", { d: "M-7 -5L0 0L-7 5", transform: turn });
@@ -22,7 +25,7 @@ function arrow(x1: number, y1: number, x2: number, y2: number): SVGElement {
 
 function databasePicture(): SVGElement[] {
   const server = (name: string, y: number) => [
-    box(1, y, 398, 46, "", { class: "card" }),
+    card(1, y, 398, 46),
     label(10, y + 23, name, { class: "name left" }),
     box(102, y + 8, 70, 30, "put x 1", { class: "code", "data-tint": 1 }),
     box(176, y + 8, 100, 30, "append x 2", { class: "code", "data-tint": 2 }),
@@ -47,7 +50,7 @@ function databasePicture(): SVGElement[] {
 
 function shardsPicture(): SVGElement[] {
   const group = (number: number, x: number, shards: number[]) => [
-    box(x, 104, 160, 146, "", { class: "card" }),
+    card(x, 104, 160, 146),
     label(x + 10, 122, `Group ${number}`, { class: "name left" }),
     ...[0, 1, 2].map((i) => svg("circle", { cx: x + 104 + 20 * i, cy: 122, r: 7, "data-tint": number })),
     ...shards.map((shard, i) =>
@@ -58,7 +61,7 @@ function shardsPicture(): SVGElement[] {
     box(1, 22, 104, 36, "Controller", { class: "name" }),
     arrow(105, 40, 194, 40),
     label(150, 26, "3. publish", { class: "note" }),
-    box(196, 1, 203, 78, "", { class: "card" }),
+    card(196, 1, 203, 78),
     label(206, 19, "Configuration 2", { class: "name left" }),
     label(206, 42, "shards 0–5: group 1", { class: "left" }),
     label(206, 63, "shards 6–11: group 2", { class: "left" }),
