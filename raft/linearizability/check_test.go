@@ -28,7 +28,7 @@ func orders(items []item, versions bool) bool {
 		failed[c] = true
 		first, all := never, true
 		for i, it := range items {
-			if c.done>>i&1 == 0 && !it.open {
+			if c.done>>i&1 == 0 && !it.indeterminate {
 				first, all = min(first, it.ret), false
 			}
 		}
@@ -52,7 +52,7 @@ func orders(items []item, versions bool) bool {
 				ok = it.Version != c.version
 			case it.Kind == Swap && it.writes:
 				ok = it.Old == c.value
-			case it.Kind == Swap, (it.Kind == Delete || it.Finds) && !it.open:
+			case it.Kind == Swap, (it.Kind == Delete || it.Finds) && !it.indeterminate:
 				ok = it.Got == c.value
 			}
 			if !ok {
@@ -142,17 +142,18 @@ func random(r *rand.Rand, kinds []Kind) []Op {
 }
 
 func TestCheckAgreesWithAllOrders(t *testing.T) {
-	for _, kinds := range [][]Kind{{Get, Put}, {Get, Get, Append}, {Get, Get, Put, Append, Append}, {Get, PutVersion}, {Get, Put, Swap, Delete}} {
+	for _, kinds := range [][]Kind{{Get, Put}, {Get, Get, Append}, {Get, Get, Put, Append, Append}, {Get, PutVersion},
+		{Get, Put, Swap, Delete}} {
 		versions := slices.Contains(kinds, PutVersion)
 		count := map[bool]int{}
 		for seed := range uint64(*histories) {
 			ops := random(rand.New(rand.NewPCG(seed, 7)), kinds)
-			k := &key{}
+			k := &keyHistory{}
 			for i, o := range ops {
 				k.add(i, o)
 			}
-			k.place()
-			want := orders(k.part(never, nil), versions)
+			k.assignPositions()
+			want := orders(k.prefix(never, nil), versions)
 			count[want]++
 			v := Check(ops)
 			fail := func(why string) { t.Fatalf("%v, seed %d: %s\n%+v\n%s", kinds, seed, why, v, listed(ops)) }
@@ -167,12 +168,12 @@ func TestCheckAgreesWithAllOrders(t *testing.T) {
 				free[i] = !slices.Contains(v.Ops, i)
 			}
 			until := k.items[v.Last].ret
-			if orders(k.part(until, free), versions) {
+			if orders(k.prefix(until, free), versions) {
 				fail("these operations have an order")
 			}
 			for _, i := range v.Ops {
 				free[i] = true
-				if !orders(k.part(until, free), versions) {
+				if !orders(k.prefix(until, free), versions) {
 					fail(fmt.Sprintf("operation %d is not needed", i))
 				}
 				free[i] = false
@@ -190,7 +191,8 @@ func TestCheckAgreesWithAllOrders(t *testing.T) {
 func listed(ops []Op) string {
 	var b strings.Builder
 	for i, o := range ops {
-		fmt.Fprintf(&b, "%d: client %d, %d to %d: %v: %q version %d, %s\n", i, o.Client, o.Call, o.Return, o, o.Got, o.GotVersion, o.Err)
+		fmt.Fprintf(&b, "%d: client %d, %d to %d: %v: %q version %d, %s\n", i, o.Client, o.Call, o.Return, o, o.Got,
+			o.GotVersion, o.Err)
 	}
 	return b.String()
 }
@@ -234,18 +236,23 @@ func TestContradictionInOneSentence(t *testing.T) {
 		play *play
 		want string
 	}{
-		{new(play).put(1, "1").get(2, "1").put(1, "2").get(2, "1"), "Client 2 read x=1 after client 1 had been told x=2."},
-		{new(play).put(1, "1").put(1, "2").get(1, "1"), "Client 1 read x=1 after it had been told x=2."},
-		{new(play).put(1, "1").get(2, ""), "Client 2 found no x after client 1 had been told x=1."},
-		{new(play).put(1, "1").get(2, "7"), "Client 2 read x=7, which nobody had written."},
-		{new(play).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read x without a after it had been told that a was appended."},
+		{new(play).put(1, "1").get(2, "1").put(1, "2").get(2, "1"), "Client 2 read x=1 after client 1 had written x=2."},
+		{new(play).put(1, "1").put(1, "2").get(1, "1"), "Client 1 read x=1 after it had written x=2."},
+		{new(play).put(1, "1").get(2, ""), "Client 2 found no key x after client 1 had written x=1."},
+		{new(play).put(1, "1").get(2, "7"), "Client 2 read x=7, which no client had written."},
+		{new(play).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read x without a after it had appended a."},
 		{new(play).append(1, "a").append(2, "b").get(3, "aab"),
-			"Client 3 read x with a twice, which client 1 had appended once."},
-		{new(play).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"), "Client 1 read x without b after client 2 had been told that b was appended."},
-		{new(play).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK), "Client 2 was told x=b in version 1 after client 1 had been told x=a in version 1."},
-		{new(play).putVersion(1, "a", 0, OK).putVersion(1, "b", 1, OK).getVersion(2, "a", 1), "Client 2 read x=a in version 1 after client 1 had been told x=b in version 2."},
-		{new(play).putVersion(1, "a", 0, NoKey), "Client 1 was told that x did not have version 0, and no order of the writes leads to this."},
-		{new(play).putVersion(1, "a", 0, OK).getVersion(2, "a", 1).putVersion(2, "c", 1, WrongVersion).getVersion(3, "a", 1), "Client 2 was told that x did not have version 1 after client 1 had been told x=a in version 1."},
+			"Client 3 read x with a twice, but client 1 had appended it only once."},
+		{new(play).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"),
+			"Client 1 read x without b after client 2 had appended b."},
+		{new(play).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK),
+			"Client 2 wrote x=b at version 1 after client 1 had written x=a at version 1."},
+		{new(play).putVersion(1, "a", 0, OK).putVersion(1, "b", 1, OK).getVersion(2, "a", 1),
+			"Client 2 read x=a at version 1 after client 1 had written x=b at version 2."},
+		{new(play).putVersion(1, "a", 0, NoKey),
+			"Client 1 was told that x did not have version 0, which no order of the writes can produce."},
+		{new(play).putVersion(1, "a", 0, OK).getVersion(2, "a", 1).putVersion(2, "c", 1, WrongVersion).getVersion(3, "a",
+			1), "Client 2 was told that x did not have version 1 after client 1 had written x=a at version 1."},
 	} {
 		if v := Check(c.play.ops); v.OK || v.Text != c.want {
 			t.Errorf("%s\ngot  %s\nwant %s", listed(c.play.ops), v.Text, c.want)
@@ -265,7 +272,7 @@ func TestOneOfManyAppendsTwice(t *testing.T) {
 		}
 	}
 	v := Check(p.get(0, value).ops)
-	if len(v.Ops) != 1 || v.Text != `Client 0 read x with "x 10 24 y" twice, which client 10 had appended once.` {
+	if len(v.Ops) != 1 || v.Text != `Client 0 read x with "x 10 24 y" twice, but client 10 had appended it only once.` {
 		t.Errorf("%d operations: %s", len(v.Ops), v.Text)
 	}
 }

@@ -1,23 +1,30 @@
-// Package linearizability says whether a key/value service answered its clients correctly.
+// Package linearizability checks whether the history of a key/value service is linearizable.
 //
-// A Recorder keeps what the clients asked and what they were answered. Check looks for an order of
-// these operations that explains every answer, as if there were one copy of the data and one operation
-// at a time. Each operation has to take its place between its call and its answer. If such an order
-// exists, the history is linearizable. If there is none, Check names the fewest operations that cannot be
-// ordered:
+// A [Recorder] collects the calls and returns of concurrent clients. [Check] searches for a linearization: a total
+// order
+// in which each operation takes effect between its call and its return, and has the result that a single copy of the
+// data would give. If there is none, Check returns a minimal counterexample and describes it:
 //
 //	client 1   |-- put x 1 --|  |-- put x 2 --|
 //	client 2                                     |-- get x: 1 --|
 //
-//	Client 2 read x=1 after client 1 had been told x=2.
+//	Client 2 read x=1 after client 1 had written x=2.
 //
-// # How it finds an order
+// # Algorithm
 //
-// Keys do not depend on one another, so each has a search of its own: search.go. The search goes through
-// the calls and answers in the order of time. It keeps every state in which the service can be, and an
-// operation takes effect as late as possible: when its own answer, or that of another one, requires it.
+// Keys are independent, so each key is checked separately. The search visits calls and returns in time order and keeps
+// every state that the service can be in. It linearizes just in time: an operation takes effect only when some return
+// requires it.
 //
-// Nothing is tried that a later answer excludes. If somebody will read "ab", the text "b" was not
-// appended first. So the order of most operations is evident, and thousands need a few milliseconds. The
-// problem is hard in general, so the search has a limit. Verdict.Undecided says that it was reached.
+// Later results prune the search. For example, if a client will read "ab", then "b" was not appended first. This fixes
+// the order of most operations, so thousands take a few milliseconds. The problem is NP-complete in general, so the
+// search has a limit, and Verdict.Undecided reports when it is reached.
+//
+// # Reading order
+//
+//	history.go    operations and their results
+//	recorder.go   recording a history
+//	search.go     the search for one key
+//	check.go      splitting a history by key, and minimizing a counterexample
+//	describe.go   a counterexample as a sentence
 package linearizability

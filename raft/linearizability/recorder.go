@@ -6,11 +6,8 @@ import (
 	"time"
 )
 
-// A Recorder records the operations of clients that run at the same time. All its methods may be
-// called from any goroutine.
-//
-// In virtual time much happens at one instant. A Recorder therefore gives no two calls or returns the
-// same time: what it is told later has the later time.
+// A Recorder records the operations of concurrent clients. Its methods may be called from any goroutine. In virtual
+// time many events happen at the same instant, so a Recorder assigns strictly increasing times.
 type Recorder struct {
 	now func() time.Duration
 
@@ -22,7 +19,7 @@ type Recorder struct {
 // NewRecorder returns a Recorder. now returns the time since the run began.
 func NewRecorder(now func() time.Duration) *Recorder { return &Recorder{now: now} }
 
-// Call records what a client asks, just before it asks. It returns the operation's number.
+// Call records an operation just before the client invokes it, and returns the operation's number.
 func (r *Recorder) Call(o Op) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -31,8 +28,7 @@ func (r *Recorder) Call(o Op) int {
 	return len(r.ops) - 1
 }
 
-// Return records what a client was answered, just after the answer. value and version are the results
-// of a Get.
+// Return records an operation's result just after it has returned. value and version are the results of a Get.
 func (r *Recorder) Return(number int, value string, version uint64, err Err) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -40,7 +36,7 @@ func (r *Recorder) Return(number int, value string, version uint64, err Err) {
 	o.Return, o.Got, o.GotVersion, o.Err = r.tick(), value, version, err
 }
 
-// AnsweredBy records which server has answered an operation, counted from 1.
+// AnsweredBy records the server that replied to an operation, counted from 1.
 func (r *Recorder) AnsweredBy(number, server int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

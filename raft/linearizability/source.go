@@ -4,5 +4,5 @@ import "embed"
 
 // Source has the files of this package, which the lab copies into a student's module.
 //
-//go:embed check.go doc.go history.go recorder.go search.go words.go
+//go:embed check.go doc.go history.go recorder.go search.go describe.go
 var Source embed.FS

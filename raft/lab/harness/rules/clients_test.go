@@ -36,7 +36,7 @@ func TestStoryOfClients(t *testing.T) {
 		7.0, "asked", "get x",
 		8.0, "server", nil,
 		9.0, "answered", "1",
-		9.0, "broken", "Client 2 read x=1 after client 1 had been told x=2. The reply came from server 0, which had been partitioned from the majority since 0.008 s.",
+		9.0, "broken", "Client 2 read x=1 after client 1 had written x=2. The reply came from server 0, which had been partitioned from the majority since 0.008 s.",
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)

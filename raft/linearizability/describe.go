@@ -1,0 +1,183 @@
+package linearizability
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// describe explains in one sentence why the operations are not linearizable. last is the one that completed the
+// violation.
+func (k *keyHistory) describe(ops []int, last int) string {
+	z := &k.items[last]
+	// The best witness is the latest operation that returned before last was called, and that disagrees with it.
+	var before, beside []*item
+	for _, i := range ops {
+		switch it := &k.items[i]; {
+		case i == last:
+		case it.ret < z.call:
+			before = append(before, it)
+		default:
+			beside = append(beside, it)
+		}
+	}
+	slices.SortFunc(before, func(a, b *item) int { return cmp.Compare(b.ret, a.ret) })
+	if text := describeAppend(z, before); text != "" {
+		return text
+	}
+	if len(ops) == 1 {
+		if y := k.duplicatedAppend(z); y != nil {
+			return describeDuplicate(z, y)
+		}
+		return fmt.Sprintf("%s, %s.", capitalize(z.clause(z, false)), z.whyImpossible(k))
+	}
+	for _, y := range before {
+		if !agree(y, z) {
+			return fmt.Sprintf("%s after %s.", capitalize(z.clause(z, false)), y.clause(z, true))
+		}
+	}
+	var others []string
+	for _, it := range append(beside, before...) {
+		others = append(others, it.clause(z, false))
+	}
+	return fmt.Sprintf("%s, which cannot be linearized with these operations: %s.", capitalize(z.clause(z, false)),
+		strings.Join(others, "; "))
+}
+
+// agree reports whether two operations imply the same state of the key.
+func agree(a, b *item) bool {
+	va, oka := a.valueAfter()
+	vb, okb := b.valueAfter()
+	return oka && okb && va == vb && a.versionAfter() == b.versionAfter()
+}
+
+// valueAfter returns the key's value right after the operation, as far as its client knows it.
+func (it *item) valueAfter() (value string, known bool) {
+	switch {
+	case it.Kind == Append, it.Kind == PutVersion && !it.writes:
+		return "", false
+	case it.writes:
+		return it.Value, true
+	}
+	return it.Got, true
+}
+
+func (it *item) versionAfter() uint64 {
+	if it.Kind == PutVersion && it.writes {
+		return it.Version + 1
+	}
+	return it.GotVersion
+}
+
+// describeAppend explains a read that lacks an earlier append or contains it twice. Otherwise it returns "".
+func describeAppend(z *item, before []*item) string {
+	if z.Kind != Get {
+		return ""
+	}
+	for _, y := range before {
+		if y.Kind != Append || y.Value == "" {
+			continue
+		}
+		switch strings.Count(z.Got, y.Value) {
+		case 0:
+			return fmt.Sprintf("%s read %s without %s after %s.",
+				capitalize(z.clientName(z)), z.Key, abbreviate(y.Value), y.clause(z, true))
+		case 1:
+		default:
+			return describeDuplicate(z, y)
+		}
+	}
+	return ""
+}
+
+// describeDuplicate says that a read contains an appended value more than once.
+func describeDuplicate(read, y *item) string {
+	return fmt.Sprintf("%s read %s with %s twice, but %s had appended it only once.",
+		capitalize(read.clientName(read)), read.Key, abbreviate(y.Value), y.clientName(read))
+}
+
+// duplicatedAppend returns the first append whose value a read contains more than once, although no other write has
+// that value.
+func (k *keyHistory) duplicatedAppend(read *item) *item {
+	for i := range k.items {
+		y := &k.items[i]
+		if y.Kind != Append || y.Value == "" || y.call > read.ret || strings.Count(read.Got, y.Value) < 2 {
+			continue
+		}
+		has := func(o item) bool { return o.Op != y.Op && o.call < read.ret && strings.Contains(o.Value, y.Value) }
+		if !slices.ContainsFunc(k.items, has) {
+			return y
+		}
+	}
+	return nil
+}
+
+// whyImpossible explains a result that is wrong regardless of the other operations' order.
+func (it *item) whyImpossible(k *keyHistory) string {
+	if it.Kind == Get && it.GotVersion > 0 {
+		for _, o := range k.items {
+			if o.Kind == PutVersion && o.call < it.ret && o.Value == it.Got && o.Version+1 != it.GotVersion {
+				return fmt.Sprintf("but %s was written as version %d", abbreviate(it.Got), o.Version+1)
+			}
+		}
+	}
+	found := func(o item) bool { return o.call < it.ret && o.Value != "" && strings.Contains(it.Got, o.Value) }
+	if it.Kind == Get && it.Got != "" && !slices.ContainsFunc(k.items, found) {
+		return "which no client had written"
+	}
+	return "which no order of the writes can produce"
+}
+
+// clientName names an operation's client, in a sentence whose subject is the operation about.
+func (it *item) clientName(about *item) string {
+	if it != about && it.Client == about.Client {
+		return "it"
+	}
+	return fmt.Sprintf("client %d", it.Client)
+}
+
+// clause describes an operation and its result, in a sentence whose subject is the operation about. earlier selects the
+// past perfect.
+func (it *item) clause(about *item, earlier bool) string {
+	who := it.clientName(about)
+	had, was, wrote := "", "was ", "wrote"
+	if earlier {
+		had, was, wrote = "had ", "had been ", "had written"
+	}
+	version := ""
+	if v := it.versionAfter(); v > 0 {
+		version = fmt.Sprintf(" at version %d", v)
+	}
+	switch {
+	case it.Kind == Get && (it.Err == NoKey || it.Got == ""):
+		return fmt.Sprintf("%s %sfound no key %s", who, had, it.Key)
+	case it.Kind == Get:
+		return fmt.Sprintf("%s %sread %s=%s%s", who, had, it.Key, abbreviate(it.Got), version)
+	case it.Kind == PutVersion && !it.writes:
+		return fmt.Sprintf("%s %stold that %s did not have version %d", who, was, it.Key, it.Version)
+	case !it.writes:
+		return fmt.Sprintf("%s %stold that %s was %s", who, was, it.Key, abbreviate(it.Got))
+	case it.Kind == Append:
+		return fmt.Sprintf("%s %sappended %s", who, had, abbreviate(it.Value))
+	case it.Kind == Delete:
+		return fmt.Sprintf("%s %sdeleted %s", who, had, it.Key)
+	}
+	return fmt.Sprintf("%s %s %s=%s%s", who, wrote, it.Key, abbreviate(it.Value), version)
+}
+
+// maxShown is the maximum number of characters of a value in a sentence.
+const maxShown = 24
+
+// abbreviate shortens a value for a sentence, and quotes it if necessary.
+func abbreviate(value string) string {
+	if r := []rune(value); len(r) > maxShown {
+		value = "…" + string(r[len(r)-maxShown:])
+	}
+	if strings.ContainsFunc(value, func(r rune) bool { return r <= ' ' || r == '.' || r == ',' }) || value == "" {
+		return fmt.Sprintf("%q", value)
+	}
+	return value
+}
+
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
