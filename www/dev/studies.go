@@ -11,7 +11,9 @@ import (
 // testMutants runs every Raft and service with a bug, the correct variants, and the wrong answers to the gaps.
 func testMutants(r *testRun) error {
 	r.verbose, r.nightly = true, true
-	for _, folder := range []string{"raft/lab/tool/mutants", "raft/lab/internal/kvmutants", "raft/lab/tool/gaps"} {
+	for _, folder := range []string{
+		"raft/lab/tool/mutants", "raft/lab/internal/variants", "raft/lab/internal/kvmutants", "raft/lab/tool/gaps",
+	} {
 		flags := []string{"-count=1", "-timeout=3h"}
 		if folder == "raft/lab/tool/mutants" {
 			flags = append(flags, strings.Fields(os.Getenv("UPDATE"))...)

@@ -11,22 +11,18 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// Textbook and Reference are the names of the correct Rafts in the program that Build makes.
-const (
-	Textbook  = "textbook"
-	Reference = "reference"
-)
+// Textbook is the name of the unpatched Raft in the program that Build makes.
+const Textbook = "textbook"
 
 const (
 	textbookFolder = "raft/lab/textbook"
-	// rafts is the folder of the broken Rafts, as the compiler sees it. It does not exist on disk.
+	// rafts is the directory of the mutants as the compiler sees it. It exists only in the overlay.
 	rafts = "raft/lab/tool/mutants/rafts"
-	// ImportPrefix is the beginning of the import paths of what Compile compiles.
+	// ImportPrefix is the prefix of the import paths of the packages that Compile builds.
 	ImportPrefix = "tabraft/" + rafts + "/"
 )
 
-// TextbookFiles returns the textbook's files by name, without tests. root is the folder of
-// the module tabraft.
+// TextbookFiles returns the textbook's files by name, without tests. root is the directory of the module tabraft.
 func TextbookFiles(root string) (map[string]string, error) {
 	names, err := filepath.Glob(filepath.Join(root, textbookFolder, "*.go"))
 	if err != nil {
@@ -54,36 +50,36 @@ func functions(text string) []string {
 	return strings.Split(strings.NewReplacer("\nfunc ", "\n\x00func ", "\n}\n", "\n}\x00\n").Replace(text), "\x00")
 }
 
-// Build compiles one program with package runner, all these Rafts and the two correct ones. It
-// returns the path of the program for each Raft, by name. The programs are in dir, which must
-// exist. root is the folder of the module tabraft.
-func Build(ctx context.Context, root, dir string, bugs []Mutant) (map[string]string, error) {
+// Build compiles one program that contains the given mutants and the textbook, and returns a link to it for each of
+// their names. The links are in dir, which must exist. root is the directory of the module tabraft.
+func Build(ctx context.Context, root, dir string, mutants []Mutant) (map[string]string, error) {
 	textbook, err := TextbookFiles(root)
 	if err != nil {
 		return nil, err
 	}
-	source := map[string]string{"main.go": program(bugs)}
-	names := []string{Textbook, Reference}
-	for _, b := range bugs {
-		names = append(names, b.Name)
-		if b.Package != "" {
+	source := map[string]string{"main.go": program(mutants)}
+	names := []string{Textbook}
+	for _, m := range mutants {
+		names = append(names, m.Name)
+		if m.Package != "" {
 			continue
 		}
-		files, err := b.Patch(textbook)
+		files, err := m.Patch(textbook)
 		if err != nil {
 			return nil, err
 		}
 		for name, text := range files {
-			source[b.Name+"/"+name] = text
+			source[m.Name+"/"+name] = text
 		}
 	}
 	return Compile(ctx, root, dir, source, names)
 }
 
-// Compile compiles a program that is not in the source tree, by an overlay. source has its files by
-// path, and its packages have import paths below Packages. The program is linked to each of the names, by
-// which it can choose what to do. Compile returns the paths of these links.
-func Compile(ctx context.Context, root, dir string, source map[string]string, names []string) (map[string]string, error) {
+// Compile uses an overlay to build a program that is not in the source tree. source has its files by path, below
+// ImportPrefix. Compile returns a hard link to the program for each name, so the program can choose what to run from
+// its own file name.
+func Compile(ctx context.Context, root, dir string, source map[string]string, names []string) (map[string]string,
+	error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
@@ -107,7 +103,7 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 		return nil, err
 	}
 	if _, err := toolchain.Output(ctx, build); err != nil {
-		return nil, fmt.Errorf("the broken programs do not compile: %w", err)
+		return nil, fmt.Errorf("the mutants do not compile: %w", err)
 	}
 	paths := map[string]string{}
 	for _, name := range names {
@@ -120,11 +116,11 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 }
 
 // program returns the source of the program.
-func program(bugs []Mutant) string {
+func program(mutants []Mutant) string {
 	var imports, makes strings.Builder
-	for i, b := range bugs {
-		fmt.Fprintf(&imports, "\tb%d %q\n", i, cmp.Or(b.Package, ImportPrefix+b.Name))
-		fmt.Fprintf(&makes, "\t%q: b%d.Make,\n", b.Name, i)
+	for i, m := range mutants {
+		fmt.Fprintf(&imports, "\tb%d %q\n", i, cmp.Or(m.Package, ImportPrefix+m.Name))
+		fmt.Fprintf(&makes, "\t%q: b%d.Make,\n", m.Name, i)
 	}
 	return fmt.Sprintf(`package main
 
@@ -134,13 +130,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/lab/internal/reference"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/textbook"
 %s)
 
 var makes = map[string]any{
-	%q: reference.Make,
 	%q: textbook.Make,
 %s}
 
@@ -152,5 +146,5 @@ func main() {
 	}
 	runner.Main(makes[name])
 }
-`, imports.String(), Reference, Textbook, makes.String())
+`, imports.String(), Textbook, makes.String())
 }

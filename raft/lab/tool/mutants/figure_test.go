@@ -38,7 +38,10 @@ func checkTrials(t *testing.T, program string) {
 			if results[trial.Test] == nil {
 				results[trial.Test] = run(t, program, only(trial.Test), sampleSeeds)
 			}
-			if !slices.ContainsFunc(results[trial.Test], func(r builder.Result) bool { return slices.Contains(r.Trials, trial.Point) }) {
+			if !slices.ContainsFunc(results[trial.Test], func(r builder.Result) bool {
+				return slices.Contains(r.Trials,
+					trial.Point)
+			}) {
 				t.Errorf("%s does not bring this about: %s", trial.Test, trial.Point)
 			}
 		}

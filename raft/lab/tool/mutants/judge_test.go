@@ -32,7 +32,7 @@ func TestCourseAndFindingsStayApart(t *testing.T) {
 		{"vote-saved-after-reply", "Persist12C", suite.Passed, "No harm was observed, so this is a suspicion."},
 		{"log-not-saved", "Persist12C", suite.Failed, "Broken:"},
 	} {
-		i := slices.IndexFunc(All(), func(b Mutant) bool { return b.Name == c.bug })
+		i := slices.IndexFunc(All(), func(m Mutant) bool { return m.Name == c.bug })
 		r := judged(t, buildThese(t, All()[i:i+1])[c.bug], c.test, 1)[0]
 		text, found := r.Text(""), r.Failure
 		if c.course == suite.Passed {
@@ -49,23 +49,23 @@ func TestCourseAndFindingsStayApart(t *testing.T) {
 func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	tier.Nightly(t)
 	programs, counts := buildThese(t, All()), map[string]int{}
-	for _, b := range All() {
+	for _, m := range All() {
 		as := ""
 		for seed := uint64(1); as == "" && seed <= DefaultSeeds; seed++ {
-			o := builder.Options{Run: only(b.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
-			report, err := builder.Run(t.Context(), programs[b.Name], o)
+			o := builder.Options{Run: only(m.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
+			report, err := builder.Run(t.Context(), programs[m.Name], o)
 			must.Succeed(t, err)
 			switch r := report.Results[0]; {
-			case r.Beyond != nil && (r.Beyond.Names(b.Rule) || b.WantText != "" && strings.Contains(r.Text(""), b.WantText)):
+			case r.Beyond != nil && (r.Beyond.Names(m.Rule) || m.WantText != "" && strings.Contains(r.Text(""), m.WantText)):
 				as = r.Beyond.Label()
-			case r.Failure != nil && r.Failure.Names(b.Rule), b.WantText != "" && strings.Contains(r.Text(""), b.WantText):
+			case r.Failure != nil && r.Failure.Names(m.Rule), m.WantText != "" && strings.Contains(r.Text(""), m.WantText):
 				as = "course " + string(r.Verdict)
 			}
 		}
 		if counts[as]++; as == "" {
-			t.Errorf("%s is not named", b.Name)
+			t.Errorf("%s is not named", m.Name)
 		}
-		t.Log(b.Name, as)
+		t.Log(m.Name, as)
 	}
 	t.Log(counts)
 }

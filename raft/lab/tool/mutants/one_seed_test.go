@@ -12,59 +12,61 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// maxUnnoticed is the maximum number of broken Rafts that pass all tests with one seed.
+// maxUnnoticed is the maximum number of mutants that pass all tests with one seed.
 const maxUnnoticed = 3
 
 // livesOn returns the same bug in a Raft whose servers go on after Kill. The course allows that. What
 // they do then must not be taken for the cause of a failure.
-func (b Mutant) livesOn() Mutant {
-	if b.Package == "" && !slices.Contains(b.Patches, emptyKill) {
-		b.Name += livesOnSuffix
-		b.Patches = append(slices.Clip(b.Patches), emptyKill)
+func (m Mutant) livesOn() Mutant {
+	if m.Package == "" && !slices.Contains(m.Patches, emptyKill) {
+		m.Name += livesOnSuffix
+		m.Patches = append(slices.Clip(m.Patches), emptyKill)
 	}
-	return b
+	return m
 }
 
 const livesOnSuffix = "-and-lives-on"
 
-// Every broken Raft runs the tests once, with an empty Kill; the long ones only if the others notice
+// Every mutant runs the tests once, with an empty Kill; the long ones only if the others notice
 // nothing. Nearly each Raft fails somewhere, and the report names the right rule or no rule. The page
 // does not say that a Raft keeps what it breaks.
 func TestOneSeed(t *testing.T) {
 	tier.Nightly(t)
-	var bugs []Mutant
-	for _, b := range All() {
-		bugs = append(bugs, b.livesOn())
+	var mutants []Mutant
+	for _, m := range All() {
+		mutants = append(mutants, m.livesOn())
 	}
-	programs := buildThese(t, bugs)
+	programs := buildThese(t, mutants)
 	unnoticed := 0
-	for _, b := range bugs {
+	for _, m := range mutants {
 		tests := "2A|2B|Persist|SnapshotBasic|SnapshotInstall2D|SnapshotInit"
-		if b.Seeds > 0 {
-			tests = only(b.Test) // each failure takes seconds of real time
+		if m.Seeds > 0 {
+			tests = only(m.Test) // each failure takes seconds of real time
 		}
-		results := run(t, programs[b.Name], tests, 1)
+		results := run(t, programs[m.Name], tests, 1)
 		if !noticed(results) {
-			results = append(results, run(t, programs[b.Name], "Figure8|Unreliable|Crash", 1)...)
+			results = append(results, run(t, programs[m.Name], "Figure8|Unreliable|Crash", 1)...)
 		}
-		b.checkCause(t, results)
-		if text := b.trusted(results); text != "" {
-			t.Errorf("%s: the page says that it keeps this: %s", b.Name, text)
+		m.checkCause(t, results)
+		if text := m.trusted(results); text != "" {
+			t.Errorf("%s: the page says that it keeps this: %s", m.Name, text)
 		}
 		if !noticed(results) {
-			t.Logf("%s passes all tests", b.Name)
+			t.Logf("%s passes all tests", m.Name)
 			unnoticed++
 		}
 	}
 	if unnoticed > maxUnnoticed {
-		t.Errorf("%d broken Rafts pass all tests with one seed", unnoticed)
+		t.Errorf("%d mutants pass all tests with one seed", unnoticed)
 	}
 }
 
 // noticed reports whether a test has found something. All tests warn of servers that live on.
 func noticed(results []builder.Result) bool {
 	return slices.ContainsFunc(results, func(r builder.Result) bool {
-		return r.Verdict == suite.Failed || slices.ContainsFunc(r.Warnings, func(text string) bool { return !strings.Contains(text, "after Kill") })
+		return r.Verdict == suite.Failed || slices.ContainsFunc(r.Warnings, func(text string) bool {
+			return !strings.Contains(text, "after Kill")
+		})
 	})
 }
 
@@ -72,37 +74,40 @@ func noticed(results []builder.Result) bool {
 var effects = []rules.Rule{rules.StateMachineSafety, rules.TwoLeadersInTerm}
 
 // checkCause checks that the reports name a rule that the bug breaks, or no cause.
-func (b Mutant) checkCause(t *testing.T, results []builder.Result) {
+func (m Mutant) checkCause(t *testing.T, results []builder.Result) {
 	t.Helper()
 	for _, r := range results {
 		if r.Verdict != suite.Failed || r.Failure.Finding == nil {
 			continue
 		}
-		if named := r.Failure.Finding.Rule; named != b.Rule && !slices.Contains(b.Also, named) && !slices.Contains(effects, named) {
+		if named := r.Failure.Finding.Rule; named != m.Rule && !slices.Contains(m.Also, named) &&
+			!slices.Contains(effects, named) {
 			t.Errorf("%s breaks the rule %q; %s with seed %d names another one:\n%s",
-				b.Name, b.Rule, r.Test, r.Seed, r.Failure.Finding.Report(false))
+				m.Name, m.Rule, r.Test, r.Seed, r.Failure.Finding.Report(false))
 		}
 	}
 }
 
 // trusted returns a statement of Figure 2 that the page would call kept after these runs, although the
 // bug breaks its rule. It returns "" if there is none.
-func (b Mutant) trusted(results []builder.Result) string {
+func (m Mutant) trusted(results []builder.Result) string {
 	seen := map[rules.CoveragePoint]bool{}
 	for _, r := range results {
 		for _, trial := range r.Trials {
 			seen[trial] = true
 		}
 	}
-	name := strings.TrimSuffix(b.Name, livesOnSuffix)
-	if name == "start-on-followers" || slices.ContainsFunc(snapshotBugs, func(s Mutant) bool { return s.Name == name }) {
+	name := strings.TrimSuffix(m.Name, livesOnSuffix)
+	if name == "start-on-followers" ||
+		slices.ContainsFunc(snapshotMutants, func(s Mutant) bool { return s.Name == name }) {
 		return "" // before Start is called, or a snapshot taken, it keeps the rule
 	}
 	for _, s := range Figure2() {
 		broken := slices.ContainsFunc(results, func(r builder.Result) bool {
 			return r.Failure != nil && r.Failure.Finding != nil && slices.Contains(s.Rules, r.Failure.Finding.Rule)
 		})
-		if !broken && slices.Contains(s.Rules, b.Rule) && !slices.ContainsFunc(s.Coverage, func(trial CoverageTest) bool { return !seen[trial.Point] }) {
+		if !broken && slices.Contains(s.Rules, m.Rule) &&
+			!slices.ContainsFunc(s.Coverage, func(trial CoverageTest) bool { return !seen[trial.Point] }) {
 			return fmt.Sprintf("%s: %s", s.Part, s.Text)
 		}
 	}

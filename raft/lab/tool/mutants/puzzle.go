@@ -14,8 +14,8 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// A Puzzle is a run of a Raft with one bug, for people who want to find it: which server made a
-// mistake, which rule did it break, and which line is wrong?
+// A Puzzle is a recorded run of a mutant. The student must find the server that made a mistake, the violated rule, and
+// the faulty line.
 type Puzzle struct {
 	// Test describes the test.
 	Test string `json:"test"`
@@ -26,18 +26,17 @@ type Puzzle struct {
 	Code    FaultyFunc      `json:"code"`
 }
 
-// FaultyFunc is a function with a bug.
+// FaultyFunc is the function that contains a bug.
 type FaultyFunc struct {
 	File  string   `json:"file"`
 	Lines []string `json:"lines"`
-	// The lines from From to before To are wrong, counted from 0. If From and To are equal, lines
-	// are missing before From. Right has the textbook's lines.
+	// Lines[From:To] are wrong, and Right has the textbook's lines instead. If From equals To, lines are missing there.
 	From  int      `json:"from"`
 	To    int      `json:"to"`
 	Right []string `json:"right"`
 }
 
-// puzzles are the bugs to find, the easy ones first, with the test that shows each of them.
+// puzzles lists the mutants for the puzzles, easiest first, each with the test that exposes it.
 var puzzles = [][2]string{
 	{"only-longer-logs-win", "InitialElection2A"},
 	{"half-is-enough", "ReElection2A"},
@@ -54,47 +53,45 @@ var puzzles = [][2]string{
 const (
 	// puzzleSeeds is the number of runs for each puzzle. The shortest is taken.
 	puzzleSeeds = 10
-	// past is how long a run goes on after the rule was broken, so that people do not find the
-	// event at the end.
+	// past is how long a run continues after the violation, so that the answer is not simply the last event.
 	past = 400 * time.Millisecond
 )
 
-// Puzzles runs the Rafts of the puzzles and returns the stories. root is the folder of the module
-// tabraft. The programs are put into dir.
+// Puzzles builds the puzzles' mutants in dir and records their runs. root is the directory of the module tabraft.
 func Puzzles(ctx context.Context, root, dir string) ([]Puzzle, error) {
 	textbook, err := TextbookFiles(root)
 	if err != nil {
 		return nil, err
 	}
-	var bugs []Mutant
+	var mutants []Mutant
 	for _, puzzle := range puzzles {
-		b, err := find(puzzle[0])
+		m, err := find(puzzle[0])
 		if err != nil {
 			return nil, err
 		}
-		bugs = append(bugs, b)
+		mutants = append(mutants, m)
 	}
-	programs, err := Build(ctx, root, dir, bugs)
+	programs, err := Build(ctx, root, dir, mutants)
 	if err != nil {
 		return nil, err
 	}
 	return record(ctx, programs, textbook)
 }
 
-// record runs the puzzles, whose programs Build has made.
+// record records the puzzles, using the programs from Build.
 func record(ctx context.Context, programs, textbook map[string]string) ([]Puzzle, error) {
 	var all []Puzzle
 	for _, puzzle := range puzzles {
-		b, err := find(puzzle[0])
+		m, err := find(puzzle[0])
 		if err != nil {
 			return nil, err
 		}
-		p, err := b.puzzle(ctx, programs[b.Name], puzzle[1])
+		p, err := m.puzzle(ctx, programs[m.Name], puzzle[1])
 		if err == nil {
-			p.Code, err = b.wrong(textbook)
+			p.Code, err = m.faultyFunc(textbook)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the puzzle %s: %w", b.Name, err)
+			return nil, fmt.Errorf("the puzzle %s: %w", m.Name, err)
 		}
 		all = append(all, p)
 	}
@@ -102,24 +99,24 @@ func record(ctx context.Context, programs, textbook map[string]string) ([]Puzzle
 }
 
 func find(name string) (Mutant, error) {
-	for _, b := range All() {
-		if b.Name == name {
-			return b, nil
+	for _, m := range All() {
+		if m.Name == name {
+			return m, nil
 		}
 	}
 	return Mutant{}, fmt.Errorf("there is no bug %s", name)
 }
 
-// puzzle returns the shortest story in which the bug's rule was broken.
-func (b Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
+// puzzle returns the shortest run in which the mutant violates its rule.
+func (m Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
 	var best Puzzle
 	request := runner.Request{Test: test, Seed: 1, Count: puzzleSeeds, Past: past}
 	err := (&builder.Process{Path: program}).Run(ctx, request, func(_ string, value []byte) error {
 		var r suite.Result
 		err := json.Unmarshal(value, &r)
-		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == b.Rule &&
+		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == m.Rule &&
 			(best.Story == nil || len(f.Story.Events) < len(best.Story.Events)) {
-			best = Puzzle{Test: r.Title, Story: f.Story, Finding: f.Finding, Belief: b.Belief}
+			best = Puzzle{Test: r.Title, Story: f.Story, Finding: f.Finding, Belief: m.Belief}
 		}
 		return err
 	})
@@ -127,18 +124,18 @@ func (b Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error
 		return Puzzle{}, err
 	}
 	if best.Story == nil {
-		return Puzzle{}, fmt.Errorf("%d runs of %s do not break the rule %s", puzzleSeeds, test, b.Rule)
+		return Puzzle{}, fmt.Errorf("%d runs of %s do not break the rule %s", puzzleSeeds, test, m.Rule)
 	}
 	return best, nil
 }
 
-// wrong returns the function with the bug.
-func (b Mutant) wrong(textbook map[string]string) (FaultyFunc, error) {
-	files, err := b.Patch(textbook)
+// faultyFunc returns the function that contains the bug.
+func (m Mutant) faultyFunc(textbook map[string]string) (FaultyFunc, error) {
+	files, err := m.Patch(textbook)
 	if err != nil {
 		return FaultyFunc{}, err
 	}
-	for _, p := range b.Patches {
+	for _, p := range m.Patches {
 		before, after := functions(textbook[p.File]), functions(files[p.File])
 		for i, text := range after {
 			if len(before) != len(after) || text == before[i] || !strings.HasPrefix(text, "func") {
@@ -149,7 +146,7 @@ func (b Mutant) wrong(textbook map[string]string) (FaultyFunc, error) {
 			for is[from] == was[from] {
 				from++
 			}
-			same := 0 // lines at the end
+			same := 0 // the number of equal lines at the end
 			for same < min(len(is), len(was))-from && is[len(is)-1-same] == was[len(was)-1-same] {
 				same++
 			}

@@ -10,7 +10,7 @@ import (
 // after is the minimum number of events after the one to find.
 const after = 10
 
-// checkPuzzles checks each puzzle: the story shows the event that broke the rule and its server,
+// checkPuzzles checks each puzzle: the timeline shows the event that broke the rule and its server,
 // the event is not at the end, and the code differs from the textbook's.
 func checkPuzzles(t *testing.T, programs, textbook map[string]string) {
 	t.Helper()

@@ -33,13 +33,13 @@ func TestOtherVersionsOfGo(t *testing.T) {
 			if _, err := toolchain.Output(t.Context(), toolchain.Command(t.Context(), ".", "version")); err != nil {
 				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
-			bugs := slices.DeleteFunc(All(), func(b Mutant) bool { return reports[b.Name] == nil })
-			programs := buildThese(t, bugs)
+			mutants := slices.DeleteFunc(All(), func(m Mutant) bool { return reports[m.Name] == nil })
+			programs := buildThese(t, mutants)
 			pass(t, Textbook, run(t, programs[Textbook], allTests(), 1))
-			for _, b := range bugs {
-				r := run(t, programs[b.Name], only(b.Test), 1)[0]
-				if text := r.Text(""); r.Verdict != suite.Failed || !reports[b.Name].MatchString(text) {
-					t.Errorf("%s: the report is not like %s:\n%s", b.Name, reports[b.Name], text)
+			for _, m := range mutants {
+				r := run(t, programs[m.Name], only(m.Test), 1)[0]
+				if text := r.Text(""); r.Verdict != suite.Failed || !reports[m.Name].MatchString(text) {
+					t.Errorf("%s: the report is not like %s:\n%s", m.Name, reports[m.Name], text)
 				}
 			}
 		})

@@ -49,7 +49,7 @@ func (rf *Raft) ticker() {
 	}
 }
 
-// sort puts new messages into the outbox. The lock is held, as for take.
+// sort puts new messages into the outbox. The caller holds the lock.
 func (rf *Raft) sort() {
 	for _, m := range rf.shell.Settle() {
 		rf.outbox[m.To] = append(rf.outbox[m.To], m)

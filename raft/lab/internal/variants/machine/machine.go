@@ -1,6 +1,5 @@
-// Package machine is a Raft as a function of its messages and of ticks, without goroutines, locks
-// or clocks. The packages beside it use it in different ways, and call the lab's RPCs in different
-// ways. They are correct Rafts that share no code with the textbook.
+// Package machine is a Raft written as a pure state machine of messages and ticks, without goroutines, locks or clocks.
+// Its sibling packages connect it to the lab's RPCs in different ways.
 package machine
 
 import "slices"

@@ -42,8 +42,8 @@ func NewShell(servers, me int, persister *tester.Persister, applyCh chan raftapi
 	return s
 }
 
-// Settle is called after each change. It saves the state, queues entries to apply, and returns the
-// messages to send.
+// Settle must be called after each change. It persists the state, queues entries to apply, and returns the messages to
+// send.
 func (s *Shell) Settle() []Message {
 	if s.Changed {
 		s.Changed = false

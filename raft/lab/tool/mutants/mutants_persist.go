@@ -17,7 +17,7 @@ const (
 )
 
 // Persistent state: "updated on stable storage before responding to RPCs".
-var persistBugs = []Mutant{
+var persistMutants = []Mutant{
 	{Name: "nothing-saved", Belief: "Parts A and B pass without it.",
 		Patches: []Patch{{"persist.go", saveNow, ``}},
 		Test:    "Persist12C", Rule: rules.VoteNotSaved},
@@ -25,10 +25,11 @@ var persistBugs = []Mutant{
 		Name:    "term-not-saved",
 		Belief:  "The term comes back with the first RPC.",
 		Patches: []Patch{{"persist.go", saved, `[]any{0, rf.votedFor, rf.snapshotIndex, rf.log} {`}},
-		Test:    "Figure8Unreliable2C", Rule: rules.TermNotSaved, Also: []rules.Rule{rules.VoteNotSaved}, // a saved vote without its term is no vote
+		// a saved vote without its term is no vote
+		Test: "Figure8Unreliable2C", Rule: rules.TermNotSaved, Also: []rules.Rule{rules.VoteNotSaved},
 	},
 	{Name: "vote-not-saved", Belief: "The vote counts only for a moment.",
-		Patches: append(restless[:1:1],
+		Patches: append(ShortTimeouts[:1:1],
 			Patch{"persist.go", saved, `[]any{rf.currentTerm, nobody, rf.snapshotIndex, rf.log} {`}),
 		Test: "Figure8Unreliable2C", Rule: rules.VoteNotSaved},
 	{Name: "requestvote-does-not-save",
@@ -41,7 +42,7 @@ var persistBugs = []Mutant{
 		Patches: []Patch{{"election.go", `rf.votedFor = rf.me
 	rf.persist()`, "rf.votedFor = rf.me"}},
 		Test: "Persist22C", Rule: rules.TermNotSaved},
-	{Name: "log-not-restored", Belief: "A restarted server has its term and vote; the leader sends the rest.",
+	{Name: "log-not-restored", Belief: "A restarted server only needs its term and vote; the leader resends the log.",
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			"rf.snapshotIndex, rf.snapshot = snapshotIndex, snapshot"}},
 		Test: "Persist22C", Rule: rules.LogNotSaved},

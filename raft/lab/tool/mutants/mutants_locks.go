@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // Locks, goroutines, and panics.
-var lockBugs = []Mutant{
+var lockMutants = []Mutant{
 	{Name: "applies-under-lock", Belief: "applyCh is read by somebody, so sending does not take long.",
 		Patches: []Patch{{"apply.go", `CommandIndex: rf.lastApplied,
 		})`, `CommandIndex: rf.lastApplied,

@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // Applying.
-var applyBugs = []Mutant{
+var applyMutants = []Mutant{
 	{Name: "applied-by-several-goroutines",
 		Belief: "Each entry gets a goroutine that applies it, so that nobody waits.",
 		Patches: []Patch{{"apply.go", `select {

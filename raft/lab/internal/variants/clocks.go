@@ -1,8 +1,8 @@
-package mutants
+package variants
 
 import "slices"
 
-// tickerLoop is how the textbook waits for the election timeout.
+// tickerLoop is the textbook's loop that waits for the election timeout.
 const tickerLoop = `	for !rf.killed() {
 		rf.mu.Lock()
 		if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
@@ -15,7 +15,7 @@ const tickerLoop = `	for !rf.killed() {
 
 // deadline makes a leader wait for a reply only until the next heartbeat.
 var deadline = []Patch{
-	{"leader.go", `ok := rf.peers[peer].Call("Raft.AppendEntries", args, reply)`,
+	patch("leader.go", `ok := rf.peers[peer].Call("Raft.AppendEntries", args, reply)`,
 		`ctx, cancel := context.WithTimeout(context.Background(), heartbeatInterval)
 	defer cancel()
 	done := make(chan *AppendEntriesReply, 1)
@@ -33,18 +33,17 @@ var deadline = []Patch{
 			reply = got
 		}
 	case <-ctx.Done():
-	}`},
-	{"leader.go", `"slices"`, `"context"
-	"slices"`},
+	}`),
+	patch("leader.go", `"slices"`, `"context"
+	"slices"`),
 }
 
-// otherClocks are correct Rafts that use time and locks in another way than the textbook. Each of
-// them works on a computer, so it has to work in virtual time.
-var otherClocks = []Mutant{
+// clockVariants use timers and locks differently. They all work in real time, so they must work in virtual time.
+var clockVariants = []Variant{
 	{Name: "looks-as-often-as-it-can", Belief: "A ticker without a pause misses nothing.",
-		Patches: []Patch{{"election.go", "		time.Sleep(tick)\n", ""}}},
+		Patches: []Patch{patch("election.go", "		time.Sleep(tick)\n", "")}},
 	{Name: "sleeps-until-its-deadline", Belief: "A Sleep ends a little late, so the deadline has passed then.",
-		Patches: []Patch{{"election.go", `if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
+		Patches: []Patch{patch("election.go", `if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
 			rf.startElection()
 		}
 		rf.mu.Unlock()
@@ -57,10 +56,10 @@ var otherClocks = []Mutant{
 			wait = tick
 		}
 		rf.mu.Unlock()
-		time.Sleep(wait)`}}},
+		time.Sleep(wait)`)}},
 	{Name: "compares-milliseconds",
 		Belief: "A deadline is a number of milliseconds, and has passed when the clock shows more.",
-		Patches: []Patch{{"election.go", `if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
+		Patches: []Patch{patch("election.go", `if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
 			rf.startElection()
 		}
 		rf.mu.Unlock()
@@ -73,11 +72,11 @@ var otherClocks = []Mutant{
 			deadline = now + 10
 		}
 		rf.mu.Unlock()
-		time.Sleep(time.Duration(deadline-now) * time.Millisecond)`}}},
+		time.Sleep(time.Duration(deadline-now) * time.Millisecond)`)}},
 	{Name: "heard-nothing-since-the-sleep-began",
 		Belief: "If the last message of a leader is older than my sleep, there is no leader.",
 		Patches: []Patch{
-			{"election.go", `rf.mu.Lock()
+			patch("election.go", `rf.mu.Lock()
 		if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
 			rf.startElection()
 		}
@@ -88,15 +87,15 @@ var otherClocks = []Mutant{
 		if rf.role != Leader && rf.electionDeadline.Before(began) {
 			rf.startElection()
 		}
-		rf.mu.Unlock()`},
-			{"election.go", `timeout := electionTimeoutMin + time.Duration(rand.Int63n(int64(electionTimeoutRange)))
+		rf.mu.Unlock()`),
+			patch("election.go", `timeout := electionTimeoutMin + time.Duration(rand.Int63n(int64(electionTimeoutRange)))
 	rf.electionDeadline = time.Now().Add(timeout)`,
-				"rf.electionDeadline = time.Now()"},
+				"rf.electionDeadline = time.Now()"),
 		}},
 	{Name: "one-timer-that-is-reset",
 		Belief: "One timer stands for the election timeout. It is reset where the paper says so.",
 		Patches: []Patch{
-			{"election.go", tickerLoop, `	for {
+			patch("election.go", tickerLoop, `	for {
 		select {
 		case <-rf.timer.C:
 		case <-rf.stop:
@@ -114,20 +113,20 @@ var otherClocks = []Mutant{
 		}
 		rf.mu.Unlock()
 	}
-`},
-			{"election.go", "rf.electionDeadline = time.Now().Add(timeout)",
+`),
+			patch("election.go", "rf.electionDeadline = time.Now().Add(timeout)",
 				`rf.electionDeadline = time.Now().Add(timeout)
 	if rf.timer == nil {
 		rf.timer = time.NewTimer(timeout)
 	} else {
 		rf.timer.Reset(timeout)
-	}`},
-			{"raft.go", "electionDeadline time.Time ", `timer *time.Timer
-	electionDeadline time.Time `},
+	}`),
+			patch("raft.go", "electionDeadline time.Time ", `timer *time.Timer
+	electionDeadline time.Time `),
 		}},
 	{Name: "elections-by-afterfunc", Belief: "The runtime calls startElection when the timeout has elapsed.",
 		Patches: []Patch{
-			{"election.go", tickerLoop, `	rf.mu.Lock()
+			patch("election.go", tickerLoop, `	rf.mu.Lock()
 	defer rf.mu.Unlock()
 	if rf.killed() {
 		return
@@ -137,56 +136,56 @@ var otherClocks = []Mutant{
 	} else {
 		rf.timer.Reset(max(0, time.Until(rf.electionDeadline)))
 	}
-`},
-			{"election.go", "rf.electionDeadline = time.Now().Add(timeout)",
+`),
+			patch("election.go", "rf.electionDeadline = time.Now().Add(timeout)",
 				`rf.electionDeadline = time.Now().Add(timeout)
 	if rf.timer != nil {
 		rf.timer.Stop()
 	}
-	rf.timer = time.AfterFunc(timeout, rf.ticker)`},
-			{"election.go", "rf.role = Leader", `rf.timer.Stop()
-	rf.role = Leader`},
-			{"raft.go", "	go rf.ticker()\n", ""},
-			{"raft.go", "rf.votedFor = nobody", `if rf.role == Leader {
+	rf.timer = time.AfterFunc(timeout, rf.ticker)`),
+			patch("election.go", "rf.role = Leader", `rf.timer.Stop()
+	rf.role = Leader`),
+			patch("raft.go", "	go rf.ticker()\n", ""),
+			patch("raft.go", "rf.votedFor = nobody", `if rf.role == Leader {
 		rf.resetElectionTimer()
 	}
-	rf.votedFor = nobody`},
-			{"raft.go", "electionDeadline time.Time ", `timer *time.Timer
-	electionDeadline time.Time `},
+	rf.votedFor = nobody`),
+			patch("raft.go", "electionDeadline time.Time ", `timer *time.Timer
+	electionDeadline time.Time `),
 		}},
 	{Name: "a-ticker-that-is-read-late", Belief: "A time.Ticker beats, whether anybody listens or not.",
 		Patches: []Patch{
-			{"election.go", "for !rf.killed() {", `beat := time.NewTicker(tick / 2)
+			patch("election.go", "for !rf.killed() {", `beat := time.NewTicker(tick / 2)
 	defer beat.Stop()
 	for !rf.killed() {
-		<-beat.C`},
-			{"election.go", "time.Sleep(tick)", `time.Sleep(tick)
+		<-beat.C`),
+			patch("election.go", "time.Sleep(tick)", `time.Sleep(tick)
 		for range 3 {
 			<-time.After(0)
-		}`},
+		}`),
 		}},
 	{Name: "rpcs-with-a-deadline", Belief: "An RPC without a reply is given up after 100 ms.", Patches: deadline},
 	{
 		Name:   "one-rpc-at-a-time-for-each-peer",
 		Test:   "Figure8Unreliable2C", // replies take up to 2.4 s there, so heartbeats come too late
 		Belief: "Requests to a follower stay in order if a lock lets one after another pass. None may take long.",
-		Patches: append(slices.Clip(deadline), Patch{"leader.go", `	ctx, cancel :=`, `	rf.sending[peer].Lock()
+		Patches: append(slices.Clip(deadline), patch("leader.go", `	ctx, cancel :=`, `	rf.sending[peer].Lock()
 	defer rf.sending[peer].Unlock()
-	ctx, cancel :=`}, Patch{"raft.go", `	stop      chan struct{} // closed by Kill
+	ctx, cancel :=`), patch("raft.go", `	stop      chan struct{} // closed by Kill
 `, `	stop      chan struct{} // closed by Kill
 	sending [7]sync.Mutex
-`}),
+`)),
 	},
 	{Name: "saving-takes-a-millisecond", Belief: "A disk needs time, and nobody may look at the state meanwhile.",
 		Patches: []Patch{
-			{"persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", `time.Sleep(time.Millisecond)
-	rf.persister.Save(buf.Bytes(), rf.snapshot)`},
-			{"persist.go", `"fmt"`, `"fmt"
-	"time"`},
+			patch("persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", `time.Sleep(time.Millisecond)
+	rf.persister.Save(buf.Bytes(), rf.snapshot)`),
+			patch("persist.go", `"fmt"`, `"fmt"
+	"time"`),
 		}},
 	{Name: "numbers-from-the-clock",
 		Belief: "The time is a number that nobody has used yet, if one waits until it has changed.",
-		Patches: []Patch{{"election.go", "rf.role = Candidate", `for now := time.Now(); time.Now() == now; {
+		Patches: []Patch{patch("election.go", "rf.role = Candidate", `for now := time.Now(); time.Now() == now; {
 	}
-	rf.role = Candidate`}}},
+	rf.role = Candidate`)}},
 }

@@ -2,16 +2,16 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// restless is a correct change: shorter timeouts, so that a run has more elections.
-var restless = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
+// ShortTimeouts is a correct change: shorter timeouts, so that a run has more elections.
+var ShortTimeouts = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 	`electionTimeoutMin   = 400 * time.Millisecond
 	electionTimeoutRange = 400 * time.Millisecond`}}
 
 // All servers: "If RPC request or response contains term T > currentTerm: set
 // currentTerm = T, convert to follower".
-var termBugs = []Mutant{
-	{Name: "vote-checked-before-term", Belief: "Who has voted refuses; the term is looked at afterwards.",
+var termMutants = []Mutant{
+	{Name: "vote-checked-before-term", Belief: "A server that has voted refuses; the term can be checked afterwards.",
 		Patches: []Patch{{"election.go", "changed := rf.observeTerm(args.Term)",
 			`if rf.votedFor != nobody && rf.votedFor != args.CandidateId {
 		reply.Term = rf.currentTerm
@@ -40,7 +40,7 @@ var termBugs = []Mutant{
 	if ok && rf.observeTerm(replyTerm) {
 		rf.persist()`}},
 		Test: "Rejoin2B", Rule: rules.StaysLeader},
-	{Name: "old-append-accepted", Belief: "AppendEntries comes from the leader, so it is obeyed.",
+	{Name: "old-append-accepted", Belief: "AppendEntries always comes from the leader, so I accept it.",
 		Patches: []Patch{{"follower.go", `	if term < rf.currentTerm {
 		return false
 	}

@@ -2,14 +2,14 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// hasty is a correct change: the servers often begin elections together.
-var hasty = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
+// narrowTimeouts is a correct change that makes split votes frequent.
+var narrowTimeouts = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 	`electionTimeoutMin   = 300 * time.Millisecond
 	electionTimeoutRange = 30 * time.Millisecond`}}
 
 // Election timers and heartbeats.
-var timerBugs = []Mutant{
+var timerMutants = []Mutant{
 	{Name: "timer-reset-by-old-append",
 		Belief: "Any AppendEntries shows that there is a leader; \"reply false\" is what an empty reply says.",
 		Patches: []Patch{{"follower.go", `if !rf.acceptLeader(args.Term) {
@@ -33,23 +33,23 @@ var timerBugs = []Mutant{
 		Test: "Persist22C", Rule: rules.TimerResetByRefused},
 	{Name: "candidate-refuses-the-leader-of-its-term",
 		Belief: "A candidate follows nobody. It waits for the votes.",
-		Patches: append(hasty[:1:1], Patch{"follower.go", "if term < rf.currentTerm {",
+		Patches: append(narrowTimeouts[:1:1], Patch{"follower.go", "if term < rf.currentTerm {",
 			"if term < rf.currentTerm || term == rf.currentTerm && rf.role == Candidate {"},
 			Patch{"election.go", "if rf.role != Leader && ", "if rf.role == Follower && "}),
 		Test: "FailNoAgree2B", Rule: rules.CandidateStays, Also: []rules.Rule{rules.NeverCampaigns}},
 	{Name: "timer-not-reset-by-append",
 		Belief:  "The timer is reset when an election begins, and when a vote is granted.",
-		Patches: append(restless[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""}),
+		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""}),
 		Test:    "InitialElection2A", Rule: rules.TimerNotReset},
 	{Name: "timer-not-reset-by-heartbeat", Belief: "The timer is reset when entries come.",
-		Patches: append(restless[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""},
+		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""},
 			Patch{"follower.go", "rf.merge(prev+1, entries)", `if len(entries) > 0 {
 		rf.resetElectionTimer()
 	}
 	rf.merge(prev+1, entries)`}),
 		Test: "InitialElection2A", Rule: rules.TimerNotReset},
 	{Name: "timer-reset-by-a-change-of-role", Belief: "A server that becomes a follower begins to wait.",
-		Patches: append(restless[:1:1], Patch{"follower.go", `rf.role = Follower
+		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", `rf.role = Follower
 	rf.resetElectionTimer()`, `if rf.role != Follower {
 		rf.role = Follower
 		rf.resetElectionTimer()

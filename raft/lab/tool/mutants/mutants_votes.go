@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // RequestVote, and counting votes.
-var voteBugs = []Mutant{
+var voteMutants = []Mutant{
 	{Name: "votes-counted-across-terms", Belief: "A yes is a yes while I am a candidate.",
 		Patches: []Patch{{"election.go", "rf.role != Candidate || rf.currentTerm != args.Term || !reply.VoteGranted",
 			"rf.role != Candidate || !reply.VoteGranted"}},
@@ -27,7 +27,7 @@ var voteBugs = []Mutant{
 		Patches: []Patch{{"election.go", "rf.role != Candidate || rf.currentTerm != args.Term || !reply.VoteGranted",
 			"rf.role != Candidate || rf.currentTerm != args.Term"}},
 		Test: "ReElection2A", Rule: rules.ElectedWithoutMajority},
-	{Name: "half-is-enough", Belief: "With n/2 votes one is elected.",
+	{Name: "half-is-enough", Belief: "n/2 votes are a majority.",
 		Patches: []Patch{{"election.go", "if votes <= len(rf.peers)/2 || rf.killed() {",
 			"if votes < len(rf.peers)/2 || rf.killed() {"}},
 		Test: "ManyElections2A", Rule: rules.ElectedWithoutMajority},
@@ -59,7 +59,7 @@ var voteBugs = []Mutant{
 		(rf.votedFor == nobody || rf.votedFor == args.CandidateId) &&`,
 			"if rf.votedFor == nobody &&"}},
 		Test: "ReElection2A", Rule: rules.OldTermVote},
-	{Name: "no-up-to-date-check", Belief: "Part A passes without looking at logs.",
+	{Name: "no-up-to-date-check", Belief: "Part A passes without comparing logs.",
 		Patches: []Patch{{"election.go", `(rf.votedFor == nobody || rf.votedFor == args.CandidateId) &&
 		rf.upToDate(args.LastLogTerm, args.LastLogIndex) {`,
 			"(rf.votedFor == nobody || rf.votedFor == args.CandidateId) {"}},
@@ -82,7 +82,7 @@ var voteBugs = []Mutant{
 		Test: "InitialElection2A", Rule: rules.VoteRefused},
 	{Name: "votes-without-taking-the-term",
 		Belief: "A vote is a vote; the term comes with the leader's first heartbeat.",
-		Patches: append(restless[:1:1],
+		Patches: append(ShortTimeouts[:1:1],
 			Patch{"election.go", "changed := rf.observeTerm(args.Term)", `changed := false
 	if args.Term > rf.currentTerm {
 		rf.role = Follower

@@ -3,7 +3,7 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // Leaders: Start, sending, and backing up.
-var leaderBugs = []Mutant{
+var leaderMutants = []Mutant{
 	{Name: "backs-up-one-by-one",
 		Belief: "\"Decrement nextIndex and retry\": with the next heartbeat, four times a second.",
 		Patches: []Patch{

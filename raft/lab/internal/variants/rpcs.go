@@ -1,13 +1,16 @@
-package mutants
+package variants
+
+import "tabraft/raft/lab/tool/mutants"
 
 // probes adds a pre-vote (section 9.6 of the Raft dissertation) before each election: the term
 // stays the same until a majority would vote for the server.
 func probes(ask, fields string) []Patch {
 	return []Patch{
-		{"election.go", `			rf.startElection()
+		patch("election.go", `			rf.startElection()
 `, `			rf.probe()
-`},
-		{"election.go", "// askForVote asks one server", `// probe asks whether an election would be won, and then begins it. The caller holds rf.mu.
+`),
+		// probe asks whether an election would be won, and then begins it. The caller holds rf.mu.
+		patch("election.go", "// askForVote asks one server", `
 func (rf *Raft) probe() {
 	rf.resetElectionTimer()
 	term, would := rf.currentTerm, 1
@@ -42,18 +45,18 @@ func (rf *Raft) wouldVote(args *RequestVoteArgs, term int, reply *RequestVoteRep
 	reply.VoteGranted = term > rf.currentTerm && rf.upToDate(args.LastLogTerm, args.LastLogIndex)
 }
 
-// askForVote asks one server`},
+// askForVote asks one server`),
 	}
 }
 
 const votesFirst = `	// Save each change before the reply is sent. Figure 2 says so above the
 `
 
-// otherRPCs are Rafts with more RPCs than the paper, or with more data in them.
-var otherRPCs = []Mutant{
+// rpcVariants have more RPCs than the paper, or more fields in them.
+var rpcVariants = []Variant{
 	{Name: "pre-vote", Belief: "A server asks first whether it would be elected.",
 		Patches: append(probes("PreVote", "Term: rf.currentTerm + 1,"),
-			Patch{"election.go", "// upToDate reports",
+			patch("election.go", "// upToDate reports",
 				`// PreVote is called by servers that want to be candidates.
 func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	rf.mu.Lock()
@@ -61,55 +64,56 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	rf.wouldVote(args, args.Term, reply)
 }
 
-// upToDate reports`})},
+// upToDate reports`))},
 	{Name: "pre-vote-under-another-name", Belief: "The first round is called a canvass.",
 		Patches: append(probes("Canvass", "Term: rf.currentTerm + 1,"),
-			Patch{"election.go", "// upToDate reports",
+			patch("election.go", "// upToDate reports",
 				`func (rf *Raft) Canvass(args *RequestVoteArgs, reply *RequestVoteReply) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
 	rf.wouldVote(args, args.Term, reply)
 }
 
-// upToDate reports`})},
+// upToDate reports`))},
 	{Name: "pre-vote-by-a-flag", Belief: "RequestVote has a field for the first round.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm + 1, Trial: true,"),
-			Patch{"election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
-	Trial bool`},
-			Patch{"election.go", votesFirst, `	if args.Trial {
+			patch("election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
+	Trial bool`),
+			patch("election.go", votesFirst, `	if args.Trial {
 		rf.wouldVote(args, args.Term, reply)
 		return
 	}
-` + votesFirst})},
+` + votesFirst))},
 	{Name: "pre-vote-from-the-second-term-on", Belief: "In the beginning nobody can be disturbed.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm + 1, Trial: true,"),
-			Patch{"election.go", "			rf.probe()\n", `			if rf.currentTerm == 0 {
+			patch("election.go", "			rf.probe()\n", `			if rf.currentTerm == 0 {
 				rf.startElection()
 			} else {
 				rf.probe()
 			}
-`},
-			Patch{"election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
-	Trial bool`},
-			Patch{"election.go", votesFirst, `	if args.Trial {
+`),
+			patch("election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
+	Trial bool`),
+			patch("election.go", votesFirst, `	if args.Trial {
 		rf.wouldVote(args, args.Term, reply)
 		return
 	}
-` + votesFirst})},
+` + votesFirst))},
 	{Name: "pre-vote-in-the-old-term", Belief: "The first round is held in the term that is.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm, Round: 1,"),
-			Patch{"election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
-	Round int`},
-			Patch{"election.go", votesFirst, `	if args.Round == 1 {
+			patch("election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
+	Round int`),
+			patch("election.go", votesFirst, `	if args.Round == 1 {
 		rf.wouldVote(args, args.Term+1, reply)
 		return
 	}
-` + votesFirst})},
+` + votesFirst))},
 	{Name: "heartbeats-of-their-own",
-		Belief: "Heartbeat has the leader's term and what is committed. A follower knows how far its log was compared in that term.",
+		Belief: "Heartbeat has the leader's term and what is committed. A follower knows how far its log was compared " +
+			"in that term.",
 		Patches: []Patch{
-			emptyHeartbeats[0],
-			{"leader.go", "// sendEntries carries out",
+			mutants.EmptyHeartbeats[0],
+			patch("leader.go", "// sendEntries carries out",
 				`type HeartbeatArgs struct{ Term, Id, CommitIndex int }
 type HeartbeatReply struct{ Term int }
 
@@ -140,26 +144,26 @@ func (rf *Raft) Heartbeat(args *HeartbeatArgs, reply *HeartbeatReply) {
 	reply.Term = rf.currentTerm
 }
 
-// sendEntries carries out`},
-			compares,
-			comparing,
+// sendEntries carries out`),
+			verifiedField,
+			recordVerified,
 		}},
 	{Name: "commits-what-was-compared",
 		Belief: "The last new entry is the last that a request of this term has ever vouched for.",
-		Patches: append(matchedHeartbeats[:2:2], compares, comparing,
-			Patch{"follower.go", "min(args.LeaderCommit, prev+len(entries))",
-				"min(args.LeaderCommit, rf.compared)"})},
+		Patches: append(mutants.MatchedHeartbeats[:2:2], verifiedField, recordVerified,
+			patch("follower.go", "min(args.LeaderCommit, prev+len(entries))",
+				"min(args.LeaderCommit, rf.compared)"))},
 	{Name: "heartbeats-of-what-matches", Belief: "A heartbeat names the last entry that is known to match.",
-		Patches: matchedHeartbeats},
+		Patches: mutants.MatchedHeartbeats},
 	{Name: "commits-are-announced", Belief: "Followers need not wait for the next heartbeat: Commit tells them.",
 		Patches: []Patch{
-			{"leader.go", "rf.commitIndex = n", `rf.commitIndex = n
+			patch("leader.go", "rf.commitIndex = n", `rf.commitIndex = n
 		for peer := range rf.peers {
 			if peer != rf.me && rf.matchIndex[peer] >= n {
 				go rf.peers[peer].Call("Raft.Commit", &CommitArgs{rf.currentTerm, n}, &struct{}{})
 			}
-		}`},
-			{"leader.go", "// advanceCommit is the last", `type CommitArgs struct{ Term, Upto int }
+		}`),
+			patch("leader.go", "// advanceCommit is the last", `type CommitArgs struct{ Term, Upto int }
 
 func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 	rf.mu.Lock()
@@ -170,46 +174,46 @@ func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 	}
 }
 
-// advanceCommit is the last`},
+// advanceCommit is the last`),
 		}},
 	{Name: "followers-tell-where-they-are",
 		Belief: "A reply has the follower's next index, and the leader goes by that. What is committed there is, too.",
 		Patches: []Patch{
-			{"follower.go", "XIndex  int", `XIndex  int
-	NextIndex, CommitIndex int`},
-			{"follower.go", "reply.Success = true", `reply.Success = true
-	reply.NextIndex, reply.CommitIndex = prev+len(entries)+1, rf.commitIndex`},
-			{"leader.go", "rf.matched(peer, args.PrevLogIndex+len(args.Entries))",
+			patch("follower.go", "XIndex  int", `XIndex  int
+	NextIndex, CommitIndex int`),
+			patch("follower.go", "reply.Success = true", `reply.Success = true
+	reply.NextIndex, reply.CommitIndex = prev+len(entries)+1, rf.commitIndex`),
+			patch("leader.go", "rf.matched(peer, args.PrevLogIndex+len(args.Entries))",
 				`rf.matched(peer, reply.NextIndex-1)
 		if reply.CommitIndex > rf.commitIndex {
 			rf.commitIndex = reply.CommitIndex
 			rf.applyCond.Broadcast()
-		}`},
+		}`),
 		}},
 	{Name: "yes-with-another-place",
 		Belief: "Success says that the leader is the leader; NextIndex says where to go on, also if the logs differ.",
 		Patches: []Patch{
-			{"follower.go", "	XIndex  int\n", `	XIndex  int
+			patch("follower.go", "	XIndex  int\n", `	XIndex  int
 	Fits    bool
-`},
-			{"follower.go", "	// Entries that our snapshot includes are committed, hence the same in every\n",
+`),
+			patch("follower.go", "	// Entries that our snapshot includes are committed, hence the same in every\n",
 				`	reply.Success = true
 	// Entries that our snapshot includes are committed, hence the same in every
-`},
-			{"follower.go", `	}
+`),
+			patch("follower.go", `	}
 	reply.Success = true
 `, `	}
 	reply.Fits = true
-`},
-			{"leader.go", "if reply.Success {", "if reply.Fits {"},
+`),
+			patch("leader.go", "if reply.Success {", "if reply.Fits {"),
 		}},
 	{Name: "sends-each-command-until-it-arrives",
 		Belief: "Each command has a goroutine for each follower. A call that fails has taken its time.",
 		Patches: []Patch{
-			{"raft.go", `if peer != rf.me && !rf.awaiting[peer] {
+			patch("raft.go", `if peer != rf.me && !rf.awaiting[peer] {
 			rf.replicate(peer)`, `if peer != rf.me {
-			go rf.deliver(peer, rf.lastIndex(), rf.currentTerm)`},
-			{"leader.go", "// matched records", `func (rf *Raft) deliver(peer, index, term int) {
+			go rf.deliver(peer, rf.lastIndex(), rf.currentTerm)`),
+			patch("leader.go", "// matched records", `func (rf *Raft) deliver(peer, index, term int) {
 	for {
 		rf.mu.Lock()
 		next := rf.nextIndex[peer]
@@ -223,23 +227,22 @@ func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 	}
 }
 
-// matched records`},
+// matched records`),
 		}},
 	{Name: "asks-itself", Belief: "All servers are asked, this one, too.",
-		Patches: []Patch{{"election.go", `votes := 1
+		Patches: []Patch{patch("election.go", `votes := 1
 	rf.becomeLeaderWith(votes)
 	for peer := range rf.peers {
 		if peer != rf.me {`, `votes := 0
 	for peer := range rf.peers {
-		{`}}},
+		{`)}},
 }
 
-// compares and comparing make a follower remember up to which index its log was compared with the
-// leader's in a term.
-var compares = Patch{"raft.go", "lastApplied int", `lastApplied int
-	compared, comparedIn int`}
-var comparing = Patch{"follower.go", "rf.merge(prev+1, entries)", `rf.merge(prev+1, entries)
+// verifiedField and recordVerified make a follower remember up to which index its log matches the current leader's.
+var verifiedField = patch("raft.go", "lastApplied int", `lastApplied int
+	compared, comparedIn int`)
+var recordVerified = patch("follower.go", "rf.merge(prev+1, entries)", `rf.merge(prev+1, entries)
 	if rf.comparedIn != args.Term {
 		rf.compared, rf.comparedIn = 0, args.Term
 	}
-	rf.compared = max(rf.compared, prev+len(entries))`}
+	rf.compared = max(rf.compared, prev+len(entries))`)

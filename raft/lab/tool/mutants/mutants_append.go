@@ -2,9 +2,8 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// emptyHeartbeats is a correct change: heartbeats have no entries, even if the follower lacks some.
-// The entries are sent after its reply.
-var emptyHeartbeats = []Patch{
+// EmptyHeartbeats is a correct change: heartbeats never carry entries. Missing entries are sent after the reply.
+var EmptyHeartbeats = []Patch{
 	{"leader.go", "			rf.replicate(peer)", "			rf.heartbeat(peer)"},
 	{"leader.go", "// sendEntries carries out", `func (rf *Raft) heartbeat(peer int) {
 	next := rf.nextIndex[peer]
@@ -24,10 +23,10 @@ var emptyHeartbeats = []Patch{
 // sendEntries carries out`},
 }
 
-// matchedHeartbeats is another correct change: a heartbeat only names the last entry that is known
-// to match. A new leader knows no such entry.
-var matchedHeartbeats = []Patch{
-	emptyHeartbeats[0],
+// MatchedHeartbeats is a correct change: a heartbeat's prevLogIndex is the follower's matchIndex, which is 0 for a new
+// leader.
+var MatchedHeartbeats = []Patch{
+	EmptyHeartbeats[0],
 	{"leader.go", "// sendEntries carries out", `func (rf *Raft) heartbeat(peer int) {
 	if rf.nextIndex[peer] <= rf.snapshotIndex {
 		rf.replicate(peer)
@@ -47,7 +46,7 @@ var matchedHeartbeats = []Patch{
 }
 
 // The follower's side of AppendEntries.
-var appendBugs = []Mutant{
+var appendMutants = []Mutant{
 	{Name: "log-not-compared", Belief: "The leader knows where its entries go.",
 		Patches: []Patch{{"follower.go", "if rf.termAt(prev) != prevTerm {", "if prevTerm < 0 {"}},
 		Test:    "Rejoin2B", Rule: rules.LogNotChecked},
@@ -78,7 +77,7 @@ var appendBugs = []Mutant{
 	for i, entry := range entries {`}},
 		Test: "Persist32C", Rule: rules.OldAppendTruncates},
 	{Name: "commit-without-min", Belief: "commitIndex is what the leader says.",
-		Patches: append(matchedHeartbeats[:2:2],
+		Patches: append(MatchedHeartbeats[:2:2],
 			Patch{"follower.go", "if commit := min(args.LeaderCommit, prev+len(entries)); commit > rf.commitIndex {",
 				"if commit := args.LeaderCommit; commit > rf.commitIndex {"},
 			Patch{"apply.go", "for rf.pending == nil && rf.lastApplied >= rf.commitIndex && !rf.killed() {",
@@ -89,7 +88,7 @@ var appendBugs = []Mutant{
 	reply.Success = true`}),
 		Test: "Rejoin2B", Rule: rules.CommitUnchecked},
 	{Name: "commit-min-of-own-log", Belief: "The last new entry is the last of the log.",
-		Patches: append(matchedHeartbeats[:2:2],
+		Patches: append(MatchedHeartbeats[:2:2],
 			Patch{"follower.go", "if commit := min(args.LeaderCommit, prev+len(entries)); commit > rf.commitIndex {",
 				"if commit := min(args.LeaderCommit, rf.lastIndex()); commit > rf.commitIndex {"}),
 		Test: "Rejoin2B", Rule: rules.CommitUnchecked},
@@ -104,7 +103,7 @@ var appendBugs = []Mutant{
 	{Name: "heartbeat-without-commit", Belief: "A heartbeat carries nothing.",
 		Patches: []Patch{{"follower.go", "> rf.commitIndex {", "> rf.commitIndex && len(entries) > 0 {"}},
 		Test:    "BasicAgree2B", Rule: rules.NothingApplied},
-	{Name: "acknowledged-before-appended", Belief: "The reply says that the request has come.",
+	{Name: "acknowledged-before-appended", Belief: "A successful reply only means that the request arrived.",
 		Patches: []Patch{{"follower.go", "reply.XIndex = rf.lastIndex() + 1", "reply.Success = true"}},
 		Test:    "FailAgree2B", Rule: rules.LogNotChecked},
 }

@@ -2,15 +2,15 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// snapshotFirst is a correct change: a new leader first sends its snapshot.
-var snapshotFirst = Patch{"election.go", "rf.nextIndex[peer] = rf.lastIndex() + 1",
+// SnapshotFirst is a correct change: a new leader first sends its snapshot.
+var SnapshotFirst = Patch{"election.go", "rf.nextIndex[peer] = rf.lastIndex() + 1",
 	"rf.nextIndex[peer] = max(1, rf.snapshotIndex)"}
 
 // Snapshots.
-var snapshotBugs = []Mutant{
+var snapshotMutants = []Mutant{
 	{Name: "snapshot-rolls-back", Belief: "A snapshot of the leader is newer than what I have.",
 		Patches: []Patch{
-			snapshotFirst,
+			SnapshotFirst,
 			{"snapshot.go", "if !accepted || args.LastIncludedIndex <= rf.commitIndex {",
 				"if !accepted {"},
 			{"snapshot.go", "rf.compactTo(index, term)", `if index >= rf.snapshotIndex {

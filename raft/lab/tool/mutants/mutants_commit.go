@@ -3,8 +3,8 @@ package mutants
 import "tabraft/raft/lab/harness/rules"
 
 // Leaders: counting replies, and committing.
-var commitBugs = []Mutant{
-	{Name: "old-term-committed-by-counting", Belief: "What a majority has is committed.",
+var commitMutants = []Mutant{
+	{Name: "old-term-committed-by-counting", Belief: "Any entry that is on a majority is committed.",
 		Patches: []Patch{{"leader.go", "if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {",
 			"if n > rf.commitIndex {"}},
 		Test: "Figure82C", Rule: rules.OldTermCommit},
@@ -12,7 +12,7 @@ var commitBugs = []Mutant{
 		Patches: []Patch{{"leader.go", "n := sorted[(len(sorted)-1)/2] // a majority has at least this",
 			"n := sorted[(len(sorted)+1)/2]"}},
 		Test: "FailNoAgree2B", Rule: rules.CommitWithoutMajority},
-	{Name: "committed-by-first-reply", Belief: "An entry that a follower has is safe.",
+	{Name: "committed-by-first-reply", Belief: "An entry is safe once one follower has it.",
 		Patches: []Patch{{"leader.go", "n := sorted[(len(sorted)-1)/2] // a majority has at least this",
 			"n := sorted[len(sorted)-2]"}},
 		Test: "FailNoAgree2B", Rule: rules.CommitWithoutMajority},

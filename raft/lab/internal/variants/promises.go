@@ -1,0 +1,240 @@
+package variants
+
+import "tabraft/raft/lab/tool/mutants"
+
+// promiseVariants vote, persist and acknowledge in ways that look like violations, but are safe because no other server
+// relies on them.
+var promiseVariants = []Variant{
+	{Name: "saves-its-snapshot-with-the-index",
+		Belief: "Only my Raft reads the snapshot that it saves, and the service gets it on applyCh. So it was in 2021.",
+		Patches: []Patch{
+			patch("persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", `var with bytes.Buffer
+	if len(rf.snapshot) > 0 {
+		labgob.NewEncoder(&with).Encode(Saved{rf.snapshotIndex, rf.snapshot})
+	}
+	rf.persister.Save(buf.Bytes(), with.Bytes())`),
+			patch("persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
+				`var with Saved
+	if len(snapshot) > 0 {
+		labgob.NewDecoder(bytes.NewReader(snapshot)).Decode(&with)
+	}
+	rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, with.Data`),
+			patch("persist.go", "// PersistBytes returns", `// Saved is a snapshot as it is saved.
+type Saved struct {
+	Index int
+	Data  []byte
+}
+
+func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { return true }
+
+// PersistBytes returns`),
+		}},
+	{Name: "restarts-timer-at-a-higher-term", Belief: "Whoever takes over a term waits anew, as etcd's raft does.",
+		Patches: []Patch{patch("raft.go", "rf.votedFor = nobody", `rf.votedFor = nobody
+	rf.resetElectionTimer()`)}},
+	{Name: "votes-do-not-reset-the-timer", Belief: "A new leader will be heard soon enough.",
+		Patches: []Patch{patch("election.go", "		rf.resetElectionTimer()\n", "")}},
+	{Name: "saves-after-the-go-calls",
+		Belief: "The lock is held until the state is saved, so no vote is counted before.",
+		Patches: []Patch{patch("election.go", `rf.votedFor = rf.me
+	rf.persist()`, `rf.votedFor = rf.me
+	defer rf.persist()`)}},
+	{Name: "saves-its-own-vote-with-the-first-answer", Belief: "Before that, nobody counts it.",
+		Patches: []Patch{
+			patch("election.go", `rf.votedFor = rf.me
+	rf.persist()`, "rf.votedFor = rf.me"),
+			patch("election.go", "*votes++", `rf.persist()
+	*votes++`),
+		}},
+	{Name: "saves-terms-only-with-promises", Belief: "A term that I have only heard of will come again.",
+		Patches: append(mutants.ShortTimeouts[:1:1], patch("follower.go", `if rf.observeTerm(term) {
+		rf.persist()
+	}`, "rf.observeTerm(term)"))},
+	{Name: "gives-its-vote-up-for-the-leader",
+		Belief: "A candidate that hears the leader of its term has lost, so its own vote is free.",
+		Patches: append(mutants.ShortTimeouts[:1:1], patch("follower.go", "rf.role = Follower", `if rf.role == Candidate {
+		rf.votedFor = nobody
+		rf.persist()
+	}
+	rf.role = Follower`))},
+	{Name: "votes-for-a-better-candidate",
+		Belief: "A candidate steps back if another one of its term has more in its log.",
+		Patches: append(mutants.ShortTimeouts[:1:1],
+			patch("election.go", "// 1. Reply false if term < currentTerm. 2. If votedFor is null or",
+				`if ours := rf.termAt(rf.lastIndex()); rf.role == Candidate && args.Term == rf.currentTerm &&
+		(args.LastLogTerm > ours || args.LastLogTerm == ours && args.LastLogIndex > rf.lastIndex()) {
+		rf.role, rf.votedFor = Follower, nobody
+	}
+	// 1. Reply false if term < currentTerm. 2. If votedFor is null or`))},
+	{Name: "always-votes-for-the-leader",
+		Belief: "votedFor is the leader that one hears of, whoever had the vote before.",
+		Patches: append(mutants.ShortTimeouts[:1:1],
+			patch("follower.go", "rf.merge(prev+1, entries)", `if rf.votedFor != args.LeaderId {
+		rf.votedFor = args.LeaderId
+		rf.persist()
+	}
+	rf.merge(prev+1, entries)`))},
+	{Name: "drops-entries-that-nobody-has-acknowledged",
+		Belief: "A leader that steps down takes back what only it can have.",
+		Patches: []Patch{
+			patch("raft.go", "rf.currentTerm = term", `if rf.role == Leader {
+		rf.matchIndex[rf.me] = 0
+		for last := rf.lastIndex(); last > max(rf.snapshotIndex, slices.Max(rf.matchIndex)) && rf.termAt(last) == rf.currentTerm; last-- {
+			rf.truncateFrom(last)
+		}
+	}
+	rf.currentTerm = term`),
+			patch("raft.go", "import (", `import (
+	"slices"`),
+		}},
+	{Name: "commits-what-everybody-has",
+		Belief: "An old entry that is on every server cannot be lost any more (5.4.2).",
+		Patches: []Patch{patch("leader.go", "if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {",
+			`if sorted[0] > rf.commitIndex && rf.termAt(n) != rf.currentTerm {
+		rf.commitIndex = sorted[0]
+		rf.applyCond.Broadcast()
+	}
+	if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {`)}},
+	{Name: "requests-have-numbers",
+		Belief: "A request that a later one has overtaken is refused, whatever it says.",
+		Patches: []Patch{
+			patch("follower.go", "type AppendEntriesArgs struct {", `type AppendEntriesArgs struct {
+	Seq          int64`),
+			patch("follower.go", `reply.Term = rf.currentTerm
+
+`, `reply.Term = rf.currentTerm
+	if args.Term == rf.seqTerm && args.Seq < rf.seq {
+		reply.XIndex = args.PrevLogIndex + 1
+		return
+	}
+	rf.seq, rf.seqTerm = args.Seq, args.Term
+
+`),
+			patch("leader.go", "go rf.sendEntries(peer, &AppendEntriesArgs{", `rf.sent++
+	go rf.sendEntries(peer, &AppendEntriesArgs{
+		Seq:          rf.sent,`),
+			patch("raft.go", "electionDeadline time.Time ", `seq, sent int64
+	seqTerm   int
+	electionDeadline time.Time `),
+		}},
+	{Name: "busy-servers-say-no", Belief: "Now and then a follower has no time. The leader tries again.",
+		Patches: []Patch{
+			patch("follower.go", `reply.Term = rf.currentTerm
+
+`, `reply.Term = rf.currentTerm
+	if time.Now().UnixMicro()%23 == 0 {
+		reply.XIndex = args.PrevLogIndex + 1
+		return
+	}
+
+`),
+			patch("follower.go", "package textbook", `package textbook
+
+import "time"`),
+		}},
+	{Name: "what-matches-needs-no-term",
+		Belief: "A follower need not compare the entry that it has acknowledged in this term.",
+		Patches: []Patch{
+			patch("leader.go", "PrevLogTerm:  rf.termAt(next - 1),",
+				"PrevLogTerm:  rf.termToSend(peer, next-1),"),
+			patch("leader.go", "// sendEntries carries out",
+				`func (rf *Raft) termToSend(peer, index int) int {
+	if index > 0 && index <= rf.matchIndex[peer] {
+		return -1
+	}
+	return rf.termAt(index)
+}
+
+// sendEntries carries out`),
+			patch("follower.go", "if rf.termAt(prev) != prevTerm {",
+				"if prevTerm >= 0 && rf.termAt(prev) != prevTerm {"),
+		}},
+}
+
+// messageVariants send messages that the lab cannot decode completely.
+var messageVariants = []Variant{
+	{Name: "answers-in-words", Belief: "\"VOTE_GRANTED\" says more than true.",
+		Patches: []Patch{
+			patch("election.go", "VoteGranted bool", "VoteGranted string"),
+			patch("election.go", "!reply.VoteGranted {", `reply.VoteGranted != "VOTE_GRANTED" {`),
+			patch("election.go", "reply.VoteGranted = true", `reply.VoteGranted = "VOTE_GRANTED"`),
+			patch("election.go", "reply.Term = rf.currentTerm", `if reply.VoteGranted == "" {
+		reply.VoteGranted = "VOTE_DENIED"
+	}
+	reply.Term = rf.currentTerm`),
+			patch("follower.go", "Success bool", "Success string"),
+			patch("follower.go", "reply.Success = true", `reply.Success = "ENTRIES_APPENDED"`),
+			patch("leader.go", "if reply.Success {", `if reply.Success != "" {`),
+		}},
+	{Name: "answers-in-numbers", Belief: "One field for the answer, and a constant for each.",
+		Patches: []Patch{
+			patch("election.go", "VoteGranted bool", "VoteGranted int"),
+			patch("election.go", "!reply.VoteGranted {", "reply.VoteGranted != 2 {"),
+			patch("election.go", "reply.VoteGranted = true", "reply.VoteGranted = 2"),
+			patch("follower.go", "Success bool", "Success int"),
+			patch("follower.go", "reply.Success = true", "reply.Success = 2"),
+			patch("leader.go", "if reply.Success {", "if reply.Success == 2 {"),
+		}},
+	{Name: "entries-are-encoded-one-by-one", Belief: "An entry travels as bytes.",
+		Patches: encodedEntries("[][]byte", `[][]byte{}
+	for _, entry := range rf.entriesFrom(next) {
+		entries = append(entries, encode(entry))
+	}`, `[]LogEntry{}
+	for _, text := range args.Entries {
+		var entry LogEntry
+		decode(text, &entry)
+		entries = append(entries, entry)
+	}`)},
+	{Name: "entries-are-encoded-together", Belief: "All entries travel as bytes.",
+		Patches: encodedEntries("[]byte", `[]byte{}
+	if list := rf.entriesFrom(next); len(list) > 0 {
+		entries = encode(list)
+	}`, `[]LogEntry{}
+	if len(args.Entries) > 0 {
+		decode(args.Entries, &entries)
+	}`)},
+	{Name: "entries-are-in-a-struct", Belief: "The part of the log that is sent is a log, too.",
+		Patches: []Patch{
+			patch("follower.go", "Entries      []LogEntry", "Part         Part"),
+			patch("follower.go", "// AppendEntriesReply has", `type Part struct{ List []LogEntry }
+
+// AppendEntriesReply has`),
+			patch("follower.go", "args.PrevLogTerm, args.Entries", "args.PrevLogTerm, args.Part.List"),
+			patch("leader.go", "Entries:      rf.entriesFrom(next),",
+				"Part:         Part{rf.entriesFrom(next)},"),
+			patch("leader.go", "args.PrevLogIndex+len(args.Entries)",
+				"args.PrevLogIndex+len(args.Part.List)"),
+		}},
+}
+
+// encodedEntries sends the entries as a value of type kind. pack and unpack are the expressions that convert them.
+func encodedEntries(kind, pack, unpack string) []Patch {
+	return []Patch{patch("follower.go", `	Entries      []LogEntry
+`, `	Entries      ` + kind + `
+	N            int
+`), patch("follower.go", `	prev, prevTerm, entries := args.PrevLogIndex, args.PrevLogTerm, args.Entries
+`, `	prev, prevTerm := args.PrevLogIndex, args.PrevLogTerm
+	entries := ` + unpack + `
+`), patch("leader.go", `	go rf.sendEntries(peer, &AppendEntriesArgs{
+`, `	entries := ` + pack + `
+	go rf.sendEntries(peer, &AppendEntriesArgs{
+		N:            len(rf.entriesFrom(next)),
+`), patch("leader.go", `		Entries:      rf.entriesFrom(next),
+`, `		Entries:      entries,
+`), patch("leader.go", `args.PrevLogIndex+len(args.Entries)`, `args.PrevLogIndex+args.N`),
+		patch("persist.go", `// PersistBytes returns`, `func encode(v any) []byte {
+	var buf bytes.Buffer
+	if err := labgob.NewEncoder(&buf).Encode(v); err != nil {
+		panic(err)
+	}
+	return buf.Bytes()
+}
+
+func decode(text []byte, v any) {
+	if err := labgob.NewDecoder(bytes.NewReader(text)).Decode(v); err != nil {
+		panic(err)
+	}
+}
+
+// PersistBytes returns`)}
+}

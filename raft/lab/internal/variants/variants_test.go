@@ -1,0 +1,93 @@
+package variants
+
+import (
+	"cmp"
+	"flag"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/textbook"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/mutants"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+var (
+	onlyFlag  = flag.String("only", "", "a pattern for the variants that TestCorrect runs")
+	inFlag    = flag.String("in", "", "a pattern for the lab's tests that TestCorrect runs")
+	seedsFlag = flag.Int("seeds", 5, "the number of seeds in TestCorrect")
+)
+
+const root = "../../../.."
+
+func TestPatchesApplyAndNamesAreUnique(t *testing.T) {
+	files, err := mutants.TextbookFiles(root)
+	must.Succeed(t, err)
+	names := map[string]bool{mutants.Textbook: true}
+	for _, v := range All() {
+		if _, err := v.Patch(files); err != nil {
+			t.Error(err)
+		}
+		if names[v.Name] || v.Belief == "" || !regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(v.Name) {
+			t.Errorf("%q is a duplicate, is not a valid name, or has no Belief", v.Name)
+		}
+		names[v.Name] = true
+	}
+	if len(All()) < 40 {
+		t.Errorf("there are only %d variants", len(All()))
+	}
+}
+
+// pass runs a variant, and reports its first failure in a test other than the one for which it is too slow.
+func pass(t *testing.T, v Variant, program string, o builder.Options) {
+	t.Helper()
+	o.Parallel = runtime.NumCPU()
+	report, err := builder.Run(t.Context(), program, o)
+	must.Succeed(t, err)
+	for _, r := range report.Results {
+		if r.Verdict == suite.Failed && r.Test != v.Test {
+			t.Errorf("false positive for %s:\n%s", v.Name, r.Text(""))
+			return
+		}
+	}
+}
+
+func TestEveryVariantPassesASample(t *testing.T) {
+	tier.Lab(t)
+	programs, err := mutants.Build(t.Context(), root, t.TempDir(), All())
+	must.Succeed(t, err)
+	const tests = "BasicAgree2B|Rejoin2B|Persist22C|SnapshotInstallUnreliable2D"
+	for _, v := range All() {
+		pass(t, Variant{Name: v.Name}, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstAnyOrder, Count: 1})
+	}
+}
+
+// Every variant and the textbook pass all tests except the slowest, and the short scenarios. With half of the seeds,
+// goroutines run in any order.
+func TestCorrect(t *testing.T) {
+	tier.Nightly(t)
+	only := regexp.MustCompile(*onlyFlag)
+	chosen := slices.DeleteFunc(All(), func(v Variant) bool { return !only.MatchString(v.Name) })
+	programs, err := mutants.Build(t.Context(), root, t.TempDir(), chosen)
+	must.Succeed(t, err)
+	var names []string
+	for _, c := range suite.Cases() {
+		if c.ID() != "ReliableChurn2C" {
+			names = append(names, "^Test"+c.ID()+"$")
+		}
+	}
+	tests, seeds := cmp.Or(*inFlag, strings.Join(names, "|")), *seedsFlag
+	for _, v := range append(chosen, Variant{Name: mutants.Textbook}) {
+		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstAnyOrder, Count: (seeds + 1) / 2})
+		if seeds > 1 {
+			pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: 1, Count: seeds / 2})
+		}
+		scenarios := suite.Scenarios(textbook.Make).Cases()
+		pass(t, v, programs[v.Name], builder.Options{Cases: scenarios, Run: "Scene", Seed: 1, Count: 2 * seeds})
+	}
+}

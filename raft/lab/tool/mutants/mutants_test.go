@@ -1,0 +1,259 @@
+package mutants
+
+import (
+	"cmp"
+	"flag"
+	"os"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+var (
+	updateFlag = flag.Bool("update", false, "let TestAll write table.md")
+	bugFlag    = flag.String("bug", "", "run these only, a pattern, and print what the reports say")
+	inFlag     = flag.String("in", "", "with -bug, a pattern for the lab's tests to run instead")
+	seedsFlag  = flag.Int("seeds", 0, "with how many seeds, instead of as many as the bug needs")
+)
+
+const (
+	// wanted is the minimum number of bugs, and wantedNamed the minimum number of them whose rule
+	// the report must name.
+	wanted, wantedNamed = 40, 30
+	// wantedOpen is the minimum number of bugs for which the page must open at the event that broke
+	// the rule.
+	wantedOpen = 97
+	// wantedLeads is the minimum number of bugs for which the report must lead to the code, and
+	// sampleLeads the same in the sample.
+	wantedLeads, sampleLeads = 55, 5
+	// sampleSeeds is the number of seeds in the short run.
+	sampleSeeds = 3
+	// slow is a test that takes too long for many seeds. No bug needs it.
+	slow = "ReliableChurn2C"
+)
+
+// sample has the bugs of the short run, without those of the puzzles: bugs of each kind that nearly
+// every seed finds quickly.
+var sample = []string{
+	"votes-counted-twice", "timer-not-reset-by-append", "log-not-compared", "never-backs-up", "log-not-saved",
+	"lastapplied-set-afterwards", "snapshot-rolls-back", "lock-taken-twice",
+	"start-not-written", "snapshot-saved-in-the-state", "handler-waits-for-ticker",
+}
+
+// buildThese compiles some mutants.
+func buildThese(t *testing.T, mutants []Mutant) map[string]string {
+	t.Helper()
+	programs, err := Build(t.Context(), "../../../..", t.TempDir(), mutants)
+	must.Succeed(t, err)
+	return programs
+}
+
+// run runs a Raft in the tests that a pattern matches.
+func run(t *testing.T, program, in string, seeds int) []builder.Result {
+	t.Helper()
+	// mutants that stand still wait in real time, so run more programs than there are cores.
+	report, err := builder.Run(t.Context(), program, builder.Options{Run: in, Seed: 1, Count: seeds,
+		Parallel: 2 * runtime.NumCPU()})
+	must.Succeed(t, err)
+	return report.Results
+}
+
+func sources(t *testing.T) map[string]string {
+	t.Helper()
+	textbook, err := TextbookFiles("../../../..")
+	must.Succeed(t, err)
+	return textbook
+}
+
+func only(test string) string { return "^Test" + test + "$" }
+
+// The table is correct, and its patches fit the textbook.
+func TestTable(t *testing.T) {
+	textbook := sources(t)
+	names, ruled := map[string]bool{Textbook: true}, 0
+	for _, m := range All() {
+		if _, err := m.Patch(textbook); err != nil {
+			t.Error(err)
+		}
+		if names[m.Name] || m.Belief == "" || !regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(m.Name) {
+			t.Errorf("%q is there twice, or is no name, or nobody believes it", m.Name)
+		}
+		names[m.Name] = true
+	}
+	for _, m := range All() {
+		if _, err := suite.Find(m.Test); err != nil || m.Test == slow {
+			t.Errorf("%s: no test for it: %s, %v", m.Name, m.Test, err)
+		}
+		if sentence, _ := m.Rule.Statement(); (m.Rule == "") == (m.WantText == "") || m.Rule != "" && sentence == "" {
+			t.Errorf("%s: rule %q, says %q", m.Name, m.Rule, m.WantText)
+		}
+		if m.Rule != "" {
+			ruled++
+		}
+	}
+	if len(All()) < wanted || ruled < wantedNamed {
+		t.Errorf("%d mutants, %d of them with a rule", len(All()), ruled)
+	}
+	for _, name := range sample {
+		if !names[name] {
+			t.Errorf("no bug is called %s", name)
+		}
+	}
+}
+
+func TestPatchesFitOnce(t *testing.T) {
+	textbook := map[string]string{"a.go": "one two two"}
+	for _, p := range []Patch{{"a.go", "two", "x"}, {"a.go", "three", "x"}, {"a.go", "one", "one"}, {"b.go", "one", "x"}} {
+		if _, err := (Mutant{Patches: []Patch{p}}).Patch(textbook); err == nil {
+			t.Errorf("%+v", p)
+		}
+	}
+	files, err := Mutant{Patches: []Patch{{"a.go", "one", "two"}, {"a.go", "two two two", "x"}}}.Patch(textbook)
+	if err != nil || files["a.go"] != "x" || textbook["a.go"] != "one two two" {
+		t.Errorf("%v %v", files, err)
+	}
+}
+
+// All mutants compile. The suite catches and names the bugs of a sample with a few seeds. With the
+// same tests and seeds, it finds nothing in the textbook.
+func TestSample(t *testing.T) {
+	tier.Lab(t)
+	mutants := All()
+	for _, m := range All() {
+		if slices.Contains(sample, m.Name) {
+			mutants = append(mutants, m.livesOn())
+		}
+	}
+	programs, textbook := buildThese(t, mutants), sources(t)
+	checkPuzzles(t, programs, textbook)
+	checkTrials(t, programs[Textbook])
+	leads := 0
+	for _, m := range All() {
+		if !slices.Contains(sample, m.Name) {
+			continue
+		}
+		seeds := sampleSeeds
+		if m.Seeds > 0 {
+			seeds = 1
+		}
+		o := m.judge(run(t, programs[m.Name], only(m.Test), seeds), textbook)
+		if o.caught == 0 || o.named == 0 || o.opens < o.named {
+			t.Errorf("%s: caught %d times of %d, named %d times, and opened %d times where it was broken: %s\n%s",
+				m.Name, o.caught, o.runs, o.named, o.opens, o.odd, o.report)
+		}
+		if o.leads > 0 {
+			leads++
+		}
+		if m.Seeds == 0 {
+			m.livesOn().checkCause(t, run(t, programs[m.livesOn().Name], only(m.Test), 1))
+		}
+		pass(t, Textbook, run(t, programs[Textbook], only(m.Test), seeds))
+	}
+	if leads < sampleLeads {
+		t.Errorf("the reports of %d bugs of the sample lead to them", leads)
+	}
+}
+
+// allTests returns a pattern for all tests except the slow one.
+func allTests() string {
+	var tests []string
+	for _, c := range suite.Cases() {
+		if c.ID() != slow {
+			tests = append(tests, only(c.ID()))
+		}
+	}
+	return strings.Join(tests, "|")
+}
+
+// pass checks that a correct Raft has passed.
+func pass(t *testing.T, name string, results []builder.Result) {
+	t.Helper()
+	for _, r := range results {
+		if r.Verdict == suite.Failed {
+			t.Errorf("%s has a false positive:\n%s", name, r.Text(""))
+			return
+		}
+	}
+}
+
+// Every mutant is caught with its seeds, as table.md says.
+func TestAll(t *testing.T) {
+	tier.Nightly(t)
+	programs, textbook := buildThese(t, All()), sources(t)
+	var rows []row
+	for _, m := range All() {
+		seeds := DefaultSeeds
+		if m.Seeds > 0 {
+			seeds = m.Seeds
+		}
+		if *seedsFlag > 0 {
+			seeds = min(seeds, *seedsFlag)
+		}
+		r := m.row(m.judge(run(t, programs[m.Name], only(m.Test), seeds), textbook))
+		t.Log(r.line(), r.odd)
+		if r.caught == 0 {
+			t.Errorf("%s is not caught by %s with %d seeds", m.Name, m.Test, seeds)
+		}
+		rows = append(rows, r)
+	}
+	got := table(rows)
+	named, open := got.count(row.isNamed), got.count(row.doesOpen)
+	t.Logf("%d mutants: the rule of %d is named, the page of %d opens where it was broken, and that of %d leads to "+
+		"the bug", len(got), named, open, got.count(row.doesLead))
+	if named < wantedNamed {
+		t.Errorf("the reports name the rule of %d bugs only", named)
+	}
+	if open < wantedOpen {
+		t.Errorf("the page opens at the right event for %d bugs only", open)
+	}
+	if leads := got.count(row.doesLead); leads < wantedLeads {
+		t.Errorf("the report leads to the bug for %d bugs only", leads)
+	}
+	if *seedsFlag > 0 && !*updateFlag {
+		return // table.md is the result of more runs
+	}
+	if *updateFlag {
+		must.Succeed(t, os.WriteFile("table.md", []byte(got.String()), 0o644))
+		return
+	}
+	text, err := os.ReadFile("table.md")
+	must.Succeed(t, err)
+	want, err := readTable(string(text))
+	must.Succeed(t, err)
+	for _, difference := range got.differences(want) {
+		t.Error(difference)
+	}
+}
+
+// TestSome prints the reports about some mutants, for work on the table.
+func TestSome(t *testing.T) {
+	tier.Manual(t, *bugFlag != "", "-bug NAME")
+	pattern, err := regexp.Compile(*bugFlag)
+	must.Succeed(t, err)
+	some := slices.DeleteFunc(All(), func(m Mutant) bool { return !pattern.MatchString(m.Name) })
+	programs, textbook := buildThese(t, some), sources(t)
+	if pattern.MatchString(Textbook) {
+		some = append(some, Mutant{Name: Textbook})
+	}
+	for _, m := range some {
+		in := *inFlag
+		if in == "" {
+			in = only(m.Test)
+		}
+		byTest := map[string][]builder.Result{}
+		for _, r := range run(t, programs[m.Name], in, cmp.Or(*seedsFlag, 5)) {
+			byTest[r.Test] = append(byTest[r.Test], r)
+		}
+		for test, results := range byTest {
+			o := m.judge(results, textbook)
+			t.Logf("%s in %s: caught %d of %d, named %d: %s", m.Name, test, o.caught, o.runs, o.named, o.report)
+		}
+	}
+}

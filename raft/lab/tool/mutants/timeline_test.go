@@ -1,0 +1,166 @@
+package mutants
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// deeds has, for each rule, a pattern for the events that break it, in the words of deed. The page
+// of a failed test must open at such an event.
+var deeds = map[rules.Rule]string{
+	rules.DoubleVote: "(answers|asks) RequestVote", rules.VoteNotSaved: "answers RequestVote",
+	rules.StaleLogVote: "answers RequestVote",
+	rules.OldTermVote:  "answers RequestVote", rules.VoteRefused: "answers RequestVote",
+	rules.TimerResetByRefused: "answers RequestVote",
+	rules.TermNotAdopted:      "(answers|asks) RequestVote|follows", rules.ElectionInOldTerm: "asks RequestVote",
+	rules.ElectedWithoutMajority: "leads|Start", rules.VotesOfOtherTerms: "leads|Start",
+	rules.VoteCountedTwice: "leads|Start", rules.StaysLeader: "leads|Start|asks AppendEntries",
+
+	rules.OldAppendAccepted:  "answers AppendEntries|takes|follows",
+	rules.LogNotChecked:      "answers AppendEntries|takes|follows",
+	rules.HeartbeatTruncates: "answers AppendEntries|asks RequestVote",
+	rules.OldAppendTruncates: "answers AppendEntries|asks RequestVote",
+	rules.TimerResetByOld:    "answers AppendEntries|takes",
+	rules.LogMisstated:       "asks",
+
+	rules.TermNotSaved: "asks|answers|takes|follows",
+	rules.LogNotSaved:  "(asks RequestVote|answers AppendEntries|applies)",
+	rules.SnapshotLost: "starts|applies", rules.LogNotCompacted: "saves",
+
+	rules.TimerNotReset: "asks RequestVote", rules.TimerNotResetByVote: "asks RequestVote",
+	rules.TimeoutTooShort: "asks RequestVote",
+	rules.SameTimeouts:    "asks RequestVote", rules.NoHeartbeats: "asks RequestVote",
+	rules.NeverCampaigns: "takes|follows|starts|answers",
+
+	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries", rules.CommitNotSent: "sends|asks AppendEntries",
+	rules.ResendsMatched: "asks",
+	rules.SlowBackup:     "hears AppendEntries", rules.NoBackup: "hears AppendEntries", rules.NotCommitted: "hears",
+
+	rules.OldTermCommit: "applies", rules.CommitWithoutMajority: "applies", rules.AppliedUncommitted: "applies",
+	rules.CommitUnchecked: "applies",
+	rules.ConflictKept:    "applies", rules.AppliedTwice: "applies", rules.AppliedGap: "applies",
+	rules.SnapshotRollback: "applies",
+	rules.SnapshotContent:  "applies", rules.AppliedNotRestored: "applies", rules.StartIndex: "applies",
+	rules.NothingApplied: "takes|answers AppendEntries|hears",
+	rules.StartUnwritten: "Start",
+}
+
+// byAnother are rules whose breach is visible at another server than the one that broke them.
+var byAnother = []rules.Rule{rules.NoHeartbeats}
+
+// opensRight returns an error text if the page of a failed run does not open at the event that
+// broke the rule, at the server that did it. Rules about locks have no event: their timeline ends when
+// everything stood still.
+func opensRight(rule rules.Rule, timeline *rules.Timeline) string {
+	if timeline == nil || len(timeline.Events) == 0 {
+		return "there is no timeline"
+	}
+	last := timeline.Events[len(timeline.Events)-1]
+	if last["kind"] != "broken" || last["rule"] != string(rule) {
+		return fmt.Sprintf("the timeline ends with %v", last)
+	}
+	proof, _ := last["proof"].([]any)
+	want, known := deeds[rule]
+	if !known && len(proof) == 0 {
+		return ""
+	}
+	if len(proof) == 0 {
+		return "nothing proves it"
+	}
+	for i, place := range proof {
+		if place := place.(float64); int(place) >= len(timeline.Events)-1 || i > 0 && place < proof[i-1].(float64) {
+			return fmt.Sprintf("the proof is %v of %d events", proof, len(timeline.Events))
+		}
+	}
+	what, server := deed(timeline, int(proof[len(proof)-1].(float64)))
+	guilty, _ := last["server"].(float64)
+	if !regexp.MustCompile("^("+want+")").MatchString(what) || server != int(guilty) && !slices.Contains(byAnother, rule) {
+		return fmt.Sprintf("it opens where server %d %s; server %v broke the rule", server, what, last["server"])
+	}
+	return ""
+}
+
+// deed describes the event at a place of a timeline, and returns its server.
+func deed(timeline *rules.Timeline, place int) (what string, server int) {
+	e := timeline.Events[place]
+	number := func(key string) int {
+		n, ok := e[key].(float64)
+		if !ok {
+			return -1
+		}
+		return int(n)
+	}
+	switch e["kind"] {
+	case "sent":
+		verb := "asks"
+		if e["reply"] == true {
+			verb = "answers"
+		}
+		return fmt.Sprint(verb, " ", e["type"]), number("from")
+	case "received":
+		for _, sent := range timeline.Events[:place] {
+			if sent["kind"] == "sent" && sent["message"] == e["message"] {
+				return fmt.Sprint("hears ", sent["type"]), int(sent["to"].(float64))
+			}
+		}
+	case "note":
+		text, _ := e["text"].(string)
+		verb, _, _ := strings.Cut(text, " ")
+		return verb, number("server")
+	case "server":
+		switch {
+		case e["up"] != nil:
+			return "starts", number("server")
+		case e["lastApplied"] != nil:
+			return "applies", number("server")
+		case e["role"] == "leader":
+			return "leads", number("server")
+		}
+		return "follows", number("server")
+	}
+	return fmt.Sprint(e["kind"]), number("server")
+}
+
+// functionName finds the name of a function or method in its text.
+var functionName = regexp.MustCompile(`^func (?:\([^)]*\) )?(\w+)`)
+
+// changes returns the names of the functions that a bug's patches change.
+func (m Mutant) changes(textbook map[string]string) []string {
+	files, _ := m.Patch(textbook) // TestTable has checked it
+	var changed []string
+	for file, text := range files {
+		before := functions(textbook[file])
+		for _, f := range functions(text) {
+			if name := functionName.FindStringSubmatch(f); name != nil && !slices.Contains(before, f) {
+				changed = append(changed, name[1])
+			}
+		}
+	}
+	return changed
+}
+
+// leadsTo reports whether a place in the code is in a function that a bug changes, or in a caller
+// of such a function.
+func (m Mutant) leadsTo(code *rules.Code, textbook map[string]string) bool {
+	if code == nil || m.Package != "" {
+		return false
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(code.Func, "(*Raft)."), ".") // without the names of closures
+	changed := m.changes(textbook)
+	if slices.Contains(changed, name) {
+		return true
+	}
+	files, _ := m.Patch(textbook)
+	for _, text := range files {
+		for _, f := range functions(text) {
+			if found := functionName.FindStringSubmatch(f); found != nil && found[1] == name {
+				return slices.ContainsFunc(changed, func(callee string) bool { return strings.Contains(f, "rf."+callee+"(") })
+			}
+		}
+	}
+	return false
+}
