@@ -7,11 +7,10 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-// older.go: services with shards until 2024.
 
 const moves = "moves.go"
 
-// ofOlder returns the broken ones.
+// ofOlder returns the mutants of the sharded service until 2024.
 func ofOlder() []Service {
 	bug := func(name, belief string, patches []mutants.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: older, Test: test, Kinds: kinds, Rule: rule}

@@ -1,10 +1,7 @@
-// Package kvmutants is a table of key/value services with one bug each, made by small patches of the plain
-// ones in raft/lab/service. The courses' tests must catch each of them, and the report must say what is
-// wrong. Variants are correct services in other styles, which must pass.
-//
-//	go test ./raft/lab/internal/kvmutants -all -v
-//
-// runs them all, and counts how many reports name the right rule. Without -all, the test runs a sample.
+// Package kvmutants is a table of key/value services with one bug each, expressed as small patches of the services in
+// raft/lab/service. The tests must detect each mutant, and the report must name the violated rule. Variants are correct
+// services in other styles, which must pass. The lab tier runs a sample; `make lab-broken` runs them all. services.go
+// builds the programs. table.go, shards.go and older.go list the mutants, and variants.go the variants.
 package kvmutants
 
 import (
@@ -25,30 +22,29 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-// A Service is a plain service after some patches.
+// A Service is a mutant or a variant: one of the lab's services after some patches.
 type Service struct {
-	// Name describes the bug in a few words with dashes between them.
+	// Name describes the bug in a few hyphenated words.
 	Name string
-	// Belief is what the student thought.
+	// Belief is the misconception behind the bug, in the student's words.
 	Belief  string
 	Patches []mutants.Patch
-	// Of is the folder of the plain service: raftkv (COS-418), kvraft and shardkv (2023), or kvsrv1, kvraft1 and
+	// Of is the directory of the unpatched service: raftkv (COS-418), kvraft and shardkv (2023), or kvsrv1, kvraft1 and
 	// shardkv1 (2025).
 	Of string
-	// Package, if not empty, is the import path of a service that is not made from the plain one. It has the
-	// same tests.
+	// Package, if set, is the import path of an independent service that replaces the one in Of.
 	Package string
-	// Raft, if not empty, is the broken Raft below it: a name in package mutants.
+	// Raft, if set, names the mutant from package mutants that the service runs on.
 	Raft string
-	// Test is the test that must catch the bug.
+	// Test is the test that must detect the bug.
 	Test string
-	// Kinds has the ways in which the test may fail. The first is the usual one.
+	// Kinds lists the ways in which the test may fail, the usual one first.
 	Kinds []rules.Kind
 	// Rule is the rule that the report must name.
 	Rule rules.Rule
 }
 
-// labs has the labs of each plain service, by its folder.
+// labs lists the course labs that each service implements, by directory.
 var labs = map[string]struct {
 	kinds []course.Kind
 	year  course.Year
@@ -61,8 +57,8 @@ var labs = map[string]struct {
 	older:     {[]course.Kind{course.ShardCtrler, course.ShardKV}, 2023},
 }
 
-// shards and older are the folders of the services with shards. They use two other services, which come along as
-// folders of them, so that patches can change them, too.
+// shards and older are the directories of the sharded services. The services that they depend on are copied along as
+// subdirectories, so that patches can change those too.
 const (
 	shards = "shardkv1"
 	older  = "shardkv"
@@ -82,7 +78,7 @@ func (s Service) Cases() []suite.Case {
 	return cases
 }
 
-// value returns the service as a kvsuite.Lab in Go's words. n tells the imports of services apart.
+// value returns Go source for the service's imports and its kvsuite.Lab. n makes the import names unique.
 func (s Service) value(n int) (imports, lab string) {
 	at := cmp.Or(s.Package, mutants.ImportPrefix+s.Name)
 	imports = fmt.Sprintf("\ts%d %q\n", n, at)
@@ -118,8 +114,7 @@ func (s Service) value(n int) (imports, lab string) {
 	return imports, lab
 }
 
-// Build compiles the services. It returns the program for each, by name. root is the
-// folder of the module tabraft.
+// Build compiles the services, and returns the program for each by name. root is the directory of the module tabraft.
 func Build(ctx context.Context, root, dir string, services []Service) (map[string]string, error) {
 	var imports, made strings.Builder
 	source := map[string]string{}
@@ -158,7 +153,7 @@ func main() { runner.Main(labs[strings.TrimPrefix(filepath.Base(os.Args[0]), "te
 	return mutants.Compile(ctx, root, dir, source, names)
 }
 
-// files returns the files of a service after its patches. Those of its parts have a folder in their name.
+// files returns the patched files of a service by relative path.
 func (s Service) files(root string) (map[string]string, error) {
 	const services = "raft/lab/service/"
 	files := map[string]string{}
@@ -194,7 +189,7 @@ func (s Service) files(root string) (map[string]string, error) {
 	return mutants.Mutant{Name: s.Name, Patches: s.Patches}.Patch(files)
 }
 
-// addRaft adds the broken Raft to the files of a service, which then import it.
+// addRaft adds the Raft mutant to a service's files, and makes them import it.
 func (s Service) addRaft(root string, files map[string]string) error {
 	textbook, err := mutants.TextbookFiles(root)
 	if err != nil {

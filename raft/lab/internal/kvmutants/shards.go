@@ -7,7 +7,6 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-// shards.go: services with shards.
 
 const (
 	group       = "shardgrp/server.go"
@@ -15,7 +14,7 @@ const (
 	controller  = "shardctrler/shardctrler.go"
 )
 
-// ofShards returns the broken services with shards.
+// ofShards returns the mutants of the sharded service since 2025.
 func ofShards() []Service {
 	bug := func(name, belief string, patches []mutants.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: shards, Test: test, Kinds: kinds, Rule: rule}
@@ -31,7 +30,7 @@ func ofShards() []Service {
 		{File: controller, Old: moveAll, New: "	sck.store.Put(currentKey, cfg.String(), version)\n" + moveAll},
 	}
 	return []Service{
-		// Who serves a shard.
+		// Shard ownership.
 		bug("frozen-shard-answers-reads", "Reading changes nothing.",
 			patch(group, "s.serves {\n			s.data.Get", "s.data != nil {\n			s.data.Get"),
 			"JoinLeave5B", broke, causes.FrozenAnswers),
@@ -71,7 +70,7 @@ func ofShards() []Service {
 				"InstallShard(shard, append(state[:0:0], kvsrv.MakeKVServer().Snapshot()...), cfg.Num)"), "JoinBasic5A", lost,
 			causes.OtherState),
 
-		// Who decides.
+		// Controllers.
 		bug("controller-takes-maybe-for-no", "Who gets no clear answer has lost.",
 			patch(controller, "next.String() != cfg.String()",
 				"next.Num > 0"), "ManyJoinLeaveUnreliable5A", config, causes.MaybeIsNo),
@@ -113,7 +112,7 @@ func ofShards() []Service {
 	}
 }
 
-// shardVariants returns correct services with shards in other styles.
+// shardVariants returns correct sharded services in other styles.
 func shardVariants() []Service {
 	return []Service{
 		{Name: "configuration-before-each-request", Belief: "What I knew a moment ago may be old.", Of: shards,

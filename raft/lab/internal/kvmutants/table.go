@@ -31,7 +31,7 @@ func bug(name, belief string, patches []mutants.Patch, of, test string, kinds ki
 	return Service{Name: name, Belief: belief, Patches: patches, Of: of, Test: test, Kinds: kinds, Rule: rule}
 }
 
-// All returns the broken services.
+// All returns every mutant.
 func All() []Service {
 	contradiction := kinds{kvsuite.Contradiction}
 	stands := kinds{kvsuite.NoAnswer, rules.Timeout, rules.Deadlock, rules.Blocked, rules.NoLeader}
@@ -54,7 +54,7 @@ func All() []Service {
 `), "kvraft", "OnePartition3A", kinds{kvsuite.Minority, kvsuite.Contradiction}, causes.ReadAlone),
 		bug("refused-read-is-empty", "No value means no key.", patch(client, answeredGet, `"KVServer.Get", &args, &reply)`), "kvraft", "Basic3A", contradiction, causes.RefusalBelieved),
 
-		// Once, and not twice.
+		// Exactly-once execution.
 		bug("every-request-counts", "The log has each request once.", patch(server, sameNumber, "op.Number > 0"), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
 		bug("number-not-remembered", "The map has it already.", patch(server, "		kv.last[op.Client] = op.Number\n", ""), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
 		bug("last-number-counts-again", "A number that is not older is new.", patch(server, sameNumber, "op.Number >= kv.last[op.Client]"), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
@@ -69,7 +69,7 @@ func All() []Service {
 		bug("one-number-for-all-clients", "The numbers rise.", patch(server, "		kv.last[op.Client] = op.Number\n", "		for id := range kv.last {\n			kv.last[id] = max(kv.last[id], op.Number)\n		}\n		kv.last[op.Client] = op.Number\n"), "kvraft", "Concurrent3A", contradiction, causes.NewLeftOut),
 		bug("all-clients-are-one", "The servers know who calls.", patch(client, "Client: rand.Int63()", "Client: 1 + 0*rand.Int63()"), "kvraft", "Concurrent3A", contradiction, causes.SameNumbers),
 
-		// What clients make of answers.
+		// How clients interpret replies.
 		bug("refused-write-is-done", "An answer is an answer.", patch(client, answeredPut, `"KVServer.PutAppend", &args, &reply)`), "kvraft", "Basic3A", contradiction, causes.RefusalBelieved),
 		bug("sent-is-done", "The network delivers what I send.", patch(client, `		if ck.servers[ck.leader].Call(`+answeredPut+` {
 			return
@@ -84,7 +84,7 @@ func All() []Service {
 		bug("server-beyond-the-last", "The next one is one more.", patch(client, "ck.leader = (ck.leader + 1) % len(ck.servers)", "ck.leader++"), "kvraft", "Unreliable3A", kinds{rules.Panicked}, causes.BeyondLast),
 		bug("never-asks-another-server", "The first server will lead again.", patch(client, "ck.leader = (ck.leader + 1) % len(ck.servers)", "ck.leader = 0"), "kvraft", "ManyPartitionsManyClients3A", stands, causes.ClientStays),
 
-		// Who waits for what.
+		// How handlers wait for results.
 		bug("started-is-done", "What is in the log is safe.", patch(server, `	for leads {
 		select {
 `, `	if leads && op.Kind != "Get" {
@@ -150,7 +150,7 @@ func All() []Service {
 		bug("never-maybe", "The version was wrong.", patch(client, "return rpc.ErrMaybe", "return rpc.ErrVersion"), "kvsrv1", "UnreliableNet", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.NotMaybe),
 		bug("new-key-with-any-version", "A key that is not there has no version.", patch(server, "!exists && args.Version > 0", "!exists && args.Version > 1<<40"), "kvsrv1", "ReliablePut", kinds{kvsuite.WrongAnswer}, causes.NewKeyVersion),
 
-		// The same since 2025.
+		// The key/value service since 2025.
 		bug("old-leader-reads", "My own map is the newest.", patch(server, `	err, result := kv.rsm.Submit(*args)
 	if err != rpc.OK {
 		reply.Err = err

@@ -7,9 +7,8 @@ import (
 	"tabraft/raft"
 )
 
-// index.go: the lab numbers commands, but the core numbers entries. Up to the commit index, the
-// commands among the entries never change. So the numbers of applied commands are kept, and other
-// commands are counted when their numbers are needed.
+// The lab numbers commands, but the core numbers entries, which include no-ops and configurations. Committed entries
+// never change, so the numbers of applied commands are stored, and later commands are counted on demand.
 
 type indexes struct {
 	first int      // the number of the last command in the snapshot
@@ -17,7 +16,7 @@ type indexes struct {
 	last  uint64   // the last entry that apply or reset has seen
 }
 
-// reset begins again after a snapshot.
+// reset restarts the numbering after a snapshot.
 func (x *indexes) reset(s *raft.Snapshot) {
 	*x = indexes{first: int(binary.BigEndian.Uint64(s.Data)), last: s.Index}
 }
@@ -35,7 +34,7 @@ func (x *indexes) apply(entry uint64) int {
 	return x.applied()
 }
 
-// ahead returns the number that a command in the log will have.
+// ahead returns the number that a command in the log will have once it is applied.
 func (x *indexes) ahead(core *raft.Core, entry uint64) int {
 	n := x.applied()
 	for _, e := range core.Entries(x.last+1, entry) {
@@ -46,7 +45,7 @@ func (x *indexes) ahead(core *raft.Core, entry uint64) int {
 	return n
 }
 
-// at returns the entry of a command that was applied after the snapshot.
+// at returns the log index of a command that was applied after the snapshot.
 func (x *indexes) at(command int) (entry uint64, ok bool) {
 	i := command - x.first - 1
 	if i < 0 || i >= len(x.where) {
@@ -55,13 +54,13 @@ func (x *indexes) at(command int) (entry uint64, ok bool) {
 	return x.where[i], true
 }
 
-// forget deletes the numbers up to a command, since a snapshot includes it.
+// forget drops the numbers of the commands that a snapshot covers.
 func (x *indexes) forget(command int) {
 	x.where = append([]uint64(nil), x.where[command-x.first:]...)
 	x.first = command
 }
 
-// withIndex puts a command's number before the service's state. The core's snapshot has both.
+// withIndex prefixes the service's state with a command number, to form the core's snapshot.
 func withIndex(command int, state []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, uint64(command)), state...)
 }

@@ -9,8 +9,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// persist.go: the Persister has the core's state as one record of package wire. The record does not
-// include the service's state, which the Persister keeps as the snapshot.
+// The Persister holds the core's state as one record of package wire, and the service's state as the snapshot.
 
 // load reads the stored state. If there is none, it makes the state of a new cluster: the first
 // entry of each log names all servers.
@@ -44,7 +43,7 @@ func load(p *tester.Persister, servers int) (raft.Stored, error) {
 	return st, nil
 }
 
-// save stores the state that the core wants to store. The lock is held.
+// save persists the state that the core has returned. The caller holds the lock.
 func (rf *Raft) save(s *raft.Save) {
 	st := &rf.stored
 	st.HardState = s.HardState

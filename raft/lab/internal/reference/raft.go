@@ -19,9 +19,8 @@ const (
 	// electionTimeout is the shortest timeout. Each timeout is a random time from one to two times
 	// as long.
 	electionTimeout = 350 * time.Millisecond
-	// inflight is how many AppendEntries are sent before the first reply arrives. The lab's network
-	// may reorder calls, and a request that arrives too early is refused. So a larger number would
-	// make the Raft slower.
+	// inflight is how many AppendEntries may be in flight to one follower. The lab's network reorders calls, and a
+	// request that arrives too early is rejected, so a larger window would be slower.
 	inflight = 2
 )
 
@@ -36,7 +35,7 @@ type Raft struct {
 	indexes   indexes
 	stored    raft.Stored // the state in the persister
 
-	wake chan struct{} // holds a token while the loop has something to do
+	wake chan struct{} // holds a token while the loop has work to do
 	stop chan struct{} // closed by Kill
 	once sync.Once
 
@@ -57,7 +56,7 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyC
 	if err := rf.restore(len(peers)); err != nil {
 		panic(fmt.Sprintf("server %d: %v", me, err))
 	}
-	rf.nudge()
+	rf.wakeLoop()
 	go rf.run()
 	go rf.apply()
 	return rf
@@ -83,8 +82,8 @@ func (rf *Raft) restore(servers int) error {
 
 func (rf *Raft) now() time.Duration { return time.Since(rf.start) }
 
-// nudge wakes the loop in run.
-func (rf *Raft) nudge() {
+// wakeLoop wakes up the loop in run.
+func (rf *Raft) wakeLoop() {
 	select {
 	case rf.wake <- struct{}{}:
 	default:
@@ -105,7 +104,7 @@ func (rf *Raft) run() {
 		if now := rf.now(); now >= rf.core.NextDeadline() {
 			rf.core.Tick(now)
 		}
-		rf.carryOut()
+		rf.handleReady()
 		timer.Reset(rf.core.NextDeadline() - rf.now())
 		rf.mu.Unlock()
 		select {
@@ -117,9 +116,9 @@ func (rf *Raft) run() {
 	}
 }
 
-// carryOut handles the core's output: it saves, then it sends requests. It returns the replies to
-// requests, which the handlers return to their callers. The lock is held.
-func (rf *Raft) carryOut() (replies []raft.Message) {
+// handleReady processes the core's output: it saves, and then sends requests. It returns the replies, which the RPC
+// handlers pass to their callers. The caller holds the lock.
+func (rf *Raft) handleReady() (replies []raft.Message) {
 	for {
 		rd, ok := rf.core.Ready()
 		if !ok {
@@ -189,7 +188,7 @@ func (rf *Raft) apply() {
 	}
 }
 
-// Start begins agreement on a command if this server is the leader.
+// Start starts agreement on a command if this server is the leader.
 func (rf *Raft) Start(command any) (index int, term int, isLeader bool) {
 	data := encode(command)
 	rf.mu.Lock()
@@ -202,7 +201,7 @@ func (rf *Raft) Start(command any) (index int, term int, isLeader bool) {
 	if err != nil {
 		return -1, int(v.Term), false
 	}
-	rf.nudge()
+	rf.wakeLoop()
 	return rf.indexes.ahead(rf.core, at), int(v.Term), true
 }
 
@@ -223,10 +222,10 @@ func (rf *Raft) Snapshot(index int, snapshot []byte) {
 		return // there is a newer snapshot
 	}
 	if err := rf.core.Compact(at, withIndex(index, snapshot)); err != nil {
-		return // the same
+		return // there is a newer snapshot
 	}
 	rf.indexes.forget(index)
-	rf.carryOut()
+	rf.handleReady()
 }
 
 // PersistBytes returns the size of the persistent state without the snapshot.

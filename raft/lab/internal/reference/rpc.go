@@ -4,7 +4,7 @@ import (
 	"tabraft/raft"
 )
 
-// rpc.go: the core's messages as RPCs, with the fields of Figures 2 and 13.
+// The core's messages are sent as RPCs with the fields of Figures 2 and 13.
 
 // RequestVoteArgs and RequestVoteReply: section 5.2. PreVote is from section 9.6 of the
 // dissertation.
@@ -55,7 +55,7 @@ type InstallSnapshotReply struct {
 	Term     int
 	// Installed is set if the whole snapshot has arrived and is stored.
 	Installed bool
-	Received  int // bytes from the beginning without a gap
+	Received  int // the number of contiguous bytes received
 	Gap       bool
 }
 
@@ -121,12 +121,12 @@ func (rf *Raft) step(m raft.Message) (answer raft.Message, ok bool) {
 	if rf.killed || rf.core.Step(rf.now(), m) != nil {
 		return answer, false
 	}
-	for _, r := range rf.carryOut() {
+	for _, r := range rf.handleReady() {
 		if r.To == m.From {
 			answer, ok = r, true
 		}
 	}
-	rf.nudge() // the deadline may have changed
+	rf.wakeLoop() // the deadline may have changed
 	return answer, ok
 }
 

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// Clerk is a client. Its requests have the time as their number.
+// Clerk is a client. It uses timestamps as sequence numbers.
 type Clerk struct {
 	mu      sync.Mutex
 	servers []*labrpc.ClientEnd

@@ -1,7 +1,6 @@
-// Package barrier is a correct key/value service in an unusual style. A read is not in the log: the leader
-// proves that it still leads by an empty command, which counts for all reads that wait for it. Each client has
-// a goroutine on each server, which carries out its writes one after another. Handlers look for results again
-// and again.
+// Package barrier is a correct key/value service in an unusual style. Reads bypass the log: the leader confirms its
+// leadership by committing a no-op, which serves all waiting reads. Each server runs one goroutine per client to
+// execute its writes in order, and handlers poll for results.
 package barrier
 
 import (
@@ -36,7 +35,7 @@ type Reply struct {
 	Value string
 }
 
-// A Mark is the empty command. Nonce tells it from those of other servers.
+// A Mark is the no-op command. Nonce distinguishes it from those of other servers.
 type Mark struct{ Nonce int64 }
 
 const patience = 400 * time.Millisecond
@@ -58,7 +57,7 @@ type KVServer struct {
 	applied map[int64]int64 // by client: its last write
 }
 
-// A proof is given once for several reads.
+// A proof is one confirmation of leadership, shared by several reads.
 type proof struct {
 	ready chan struct{}
 	err   Err
@@ -80,7 +79,7 @@ func (kv *KVServer) Kill() {
 	kv.rf.Kill()
 }
 
-// until looks again and again whether something has happened.
+// until polls a condition.
 func (kv *KVServer) until(happened func() bool) Err {
 	for begun := time.Now(); time.Since(begun) < patience && !kv.dead.Load(); time.Sleep(time.Millisecond) {
 		if happened() {
@@ -107,7 +106,7 @@ func (kv *KVServer) Read(args *ReadArgs, reply *Reply) {
 	}
 }
 
-// prove gives a proof to all reads that have arrived before its command.
+// prove confirms leadership for all reads that arrived before its no-op was proposed.
 func (kv *KVServer) prove(p *proof) {
 	kv.mark.Lock()
 	kv.next = nil
@@ -137,7 +136,7 @@ func (kv *KVServer) Write(args *WriteArgs, reply *Reply) {
 	<-written
 }
 
-// serve carries out what one client asks.
+// serve executes the requests of one client.
 func (kv *KVServer) serve(queue chan func()) {
 	for f := range queue {
 		f()

@@ -24,7 +24,7 @@ type Outcome struct {
 	Value string
 }
 
-// An order is a task with somebody who waits for it.
+// An order is a Task together with the handler that waits for it.
 type order struct {
 	task Task
 	told chan Outcome
@@ -82,7 +82,7 @@ func (kv *KVServer) Run(t *Task, o *Outcome) {
 	}
 }
 
-// collect gives all tasks of a short time to Raft.
+// collect batches the tasks that arrive within a short time into one Raft command.
 func (kv *KVServer) collect() {
 	const short = 2 * time.Millisecond
 	for {

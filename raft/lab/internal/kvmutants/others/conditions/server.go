@@ -32,7 +32,7 @@ type Result struct {
 	Text string
 }
 
-// A kept is the last result of a client.
+// A kept is the cached result of a client's last request.
 type kept struct {
 	Nth  int
 	Text string
@@ -97,7 +97,7 @@ func (s *Store) Do(q Query, r *Result) {
 	}
 }
 
-// wake lets handlers look now and then whether this server still leads.
+// wake periodically wakes the handlers, so that they notice a loss of leadership.
 func (s *Store) wake() {
 	for over := false; !over; time.Sleep(20 * time.Millisecond) {
 		s.lock.Lock()

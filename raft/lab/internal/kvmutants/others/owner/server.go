@@ -1,6 +1,6 @@
-// Package owner is a correct key/value service in an unusual style: one goroutine owns the data, and the
-// others send it functions. Who waits for an index is told if another command comes there. A server that
-// refuses names the leader that it knows of.
+// Package owner is a correct key/value service in an unusual style: one goroutine owns the data, and the others send it
+// functions. A handler that waits for an index is notified if a different command is applied there. A rejection
+// includes a hint to the leader.
 package owner
 
 import (
@@ -105,7 +105,7 @@ func (s *Server) own() {
 	}
 }
 
-// refuse tells all who wait to ask another server.
+// refuse tells all waiting handlers to redirect their clients.
 func (s *Server) refuse() {
 	for _, w := range s.waiting {
 		w.reply <- Reply{Leader: s.now.Last}
