@@ -240,11 +240,11 @@ func TestContradictionInOneSentence(t *testing.T) {
 		{new(play).put(1, "1").put(1, "2").get(1, "1"), "Client 1 read x=1 after it had written x=2."},
 		{new(play).put(1, "1").get(2, ""), "Client 2 found no key x after client 1 had written x=1."},
 		{new(play).put(1, "1").get(2, "7"), "Client 2 read x=7, which no client had written."},
-		{new(play).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read x without a after it had appended a."},
+		{new(play).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read key x without a after it had appended a."},
 		{new(play).append(1, "a").append(2, "b").get(3, "aab"),
-			"Client 3 read x with a twice, but client 1 had appended it only once."},
+			"Client 3 read key x with a twice, but client 1 had appended it only once."},
 		{new(play).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"),
-			"Client 1 read x without b after client 2 had appended b."},
+			"Client 1 read key x without b after client 2 had appended b."},
 		{new(play).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK),
 			"Client 2 wrote x=b at version 1 after client 1 had written x=a at version 1."},
 		{new(play).putVersion(1, "a", 0, OK).putVersion(1, "b", 1, OK).getVersion(2, "a", 1),
@@ -272,7 +272,7 @@ func TestOneOfManyAppendsTwice(t *testing.T) {
 		}
 	}
 	v := Check(p.get(0, value).ops)
-	if len(v.Ops) != 1 || v.Text != `Client 0 read x with "x 10 24 y" twice, but client 10 had appended it only once.` {
+	if len(v.Ops) != 1 || v.Text != `Client 0 read key x with "x 10 24 y" twice, but client 10 had appended it only once.` {
 		t.Errorf("%d operations: %s", len(v.Ops), v.Text)
 	}
 }

@@ -81,7 +81,7 @@ func describeAppend(z *item, before []*item) string {
 		}
 		switch strings.Count(z.Got, y.Value) {
 		case 0:
-			return fmt.Sprintf("%s read %s without %s after %s.",
+			return fmt.Sprintf("%s read key %s without %s after %s.",
 				capitalize(z.clientName(z)), z.Key, abbreviate(y.Value), y.clause(z, true))
 		case 1:
 		default:
@@ -93,7 +93,7 @@ func describeAppend(z *item, before []*item) string {
 
 // describeDuplicate says that a read contains an appended value more than once.
 func describeDuplicate(read, y *item) string {
-	return fmt.Sprintf("%s read %s with %s twice, but %s had appended it only once.",
+	return fmt.Sprintf("%s read key %s with %s twice, but %s had appended it only once.",
 		capitalize(read.clientName(read)), read.Key, abbreviate(y.Value), y.clientName(read))
 }
 

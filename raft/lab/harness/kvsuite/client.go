@@ -12,36 +12,35 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// A client is one client of the service. It makes one call at a time, and all its calls are in the
-// history.
+// A client wraps a student's Clerk. It makes one call at a time, and records all calls in the history.
 type client struct {
-	l    *lab
+	l    *testRun
 	id   int
-	ways []way // to the servers of the group
-	// outside leads to all groups, in a service with shards.
+	ends []clientEnd // one for each server of the group
+	// outside is the connection to all groups of a sharded service.
 	outside *connection
-	texts   textClerk
-	// Since 2025 each value has a version, and a client needs it to write.
-	versions kvtest.IKVClerk
-	known    map[string]uint64 // the version of each key, as far as this client knows
+	plain   stringClerk
+	// Since 2025, each value has a version that a client must name in order to write.
+	versioned kvtest.IKVClerk
+	known     map[string]uint64 // the last version of each key that this client has seen
 }
 
-// client makes a client that can reach some servers of the group, by default all. It may have the
-// number of an earlier one that has ended.
-func (l *lab) client(id int, some ...int) *client {
+// client creates a client that can reach the given servers of the group, or by default all. It may reuse the ID of a
+// client that has finished.
+func (l *testRun) client(id int, some ...int) *client {
 	c := &client{l: l, id: id, known: map[string]uint64{}}
-	made := l.made.Add(1)
+	made := l.clientCount.Add(1)
 	g := l.group()
 	var ends []*labrpc.ClientEnd
 	for _, s := range g.servers {
-		w := way{made, s.number}
-		c.ways = append(c.ways, w)
+		w := clientEnd{made, s.number}
+		c.ends = append(c.ends, w)
 		ends = append(ends, l.Net().MakeEnd(w))
 		l.Net().Connect(w, s.name)
 	}
 	c.reach(some...)
 	names := g.names()
-	if l.functions.Kind == course.KVRaft { // a client does not know which end leads to which server
+	if l.functions.Kind == course.KVRaft { // a client must not know which end leads to which server
 		order := l.Perm(len(ends))
 		shuffled := slices.Clone(ends)
 		for i, from := range order {
@@ -54,28 +53,28 @@ func (l *lab) client(id int, some ...int) *client {
 		if err != nil {
 			l.Failf(WrongAnswer, "%v", err)
 		}
-		c.texts, _ = made.(textClerk)
-		c.versions, _ = made.(kvtest.IKVClerk)
+		c.plain, _ = made.(stringClerk)
+		c.versioned, _ = made.(kvtest.IKVClerk)
 	})
 	return c
 }
 
 // reach sets the servers that the client can reach, by default all.
 func (c *client) reach(some ...int) {
-	for i, w := range c.ways {
+	for i, w := range c.ends {
 		c.l.Net().Enable(w, len(some) == 0 || slices.Contains(some, i))
 	}
 }
 
-// asksAgain waits until a request of the client has just arrived at a server, or for as long as a client may take
-// to come back to it. A server can also go on working at an earlier request.
-func (c *client) asksAgain(server int) {
+// awaitRetry waits until a new request from the client reaches a server. It gives up after a while, because the server
+// may still be handling an earlier request.
+func (c *client) awaitRetry(server int) {
 	const longest = 1500 * time.Millisecond
 	begun := c.l.Now()
 	arrived := func() bool {
 		c.l.mu.Lock()
 		defer c.l.mu.Unlock()
-		return c.l.waits[c.ways[server]] >= begun
+		return c.l.waits[c.ends[server]] >= begun
 	}
 	for c.l.Now()-begun < longest && !arrived() {
 		c.l.Sleep(5 * time.Millisecond)
@@ -85,13 +84,13 @@ func (c *client) asksAgain(server int) {
 // get returns a value and its version. A key that does not exist has the value "" and the version 0.
 func (c *client) get(key string) (value string, version uint64) {
 	outcome := linearizability.OK
-	n := c.begins(linearizability.Op{Client: c.id, Kind: linearizability.Get, Key: key})
+	n := c.invoke(linearizability.Op{Client: c.id, Kind: linearizability.Get, Key: key})
 	c.l.CallAsClient(c.id, "Get", func() {
-		if c.texts != nil {
-			value = c.texts.Get(key)
+		if c.plain != nil {
+			value = c.plain.Get(key)
 			return
 		}
-		v, at, err := c.versions.Get(key)
+		v, at, err := c.versioned.Get(key)
 		value, version, outcome = v, uint64(at), c.outcome("Get", err, rpc.OK, rpc.ErrNoKey)
 	})
 	c.returned(n, value, version, outcome)
@@ -99,44 +98,44 @@ func (c *client) get(key string) (value string, version uint64) {
 	return value, version
 }
 
-// put writes a value. Since 2025 it does so only if the key has the version.
+// put writes a value. Since 2025, the write succeeds only if the key has the given version.
 func (c *client) put(key, value string, version uint64) linearizability.Err {
-	c.l.writes(key)
+	c.l.markWritten(key)
 	op := linearizability.Op{Client: c.id, Kind: linearizability.Put, Key: key, Value: value}
-	if c.versions != nil {
+	if c.versioned != nil {
 		op.Kind, op.Version = linearizability.PutVersion, version
 	}
 	outcome := linearizability.OK
-	n := c.begins(op)
+	n := c.invoke(op)
 	c.l.CallAsClient(c.id, "Put", func() {
-		if c.texts != nil {
-			c.texts.Put(key, value)
+		if c.plain != nil {
+			c.plain.Put(key, value)
 			return
 		}
-		err := c.versions.Put(key, value, rpc.Tversion(version))
+		err := c.versioned.Put(key, value, rpc.Tversion(version))
 		outcome = c.outcome("Put", err, rpc.OK, rpc.ErrNoKey, rpc.ErrVersion, rpc.ErrMaybe)
 	})
 	c.returned(n, "", 0, outcome)
 	return outcome
 }
 
-// append adds a text to the end of a value. Only services until 2024 have it.
+// append appends to a value. Only the services until 2024 have this operation.
 func (c *client) append(key, value string) {
-	c.l.writes(key)
-	ck, finds := c.texts.(foundClerk)
-	n := c.begins(linearizability.Op{Client: c.id, Kind: linearizability.Append, Key: key, Value: value, Finds: finds})
+	c.l.markWritten(key)
+	ck, finds := c.plain.(kvsrvAdapter)
+	n := c.invoke(linearizability.Op{Client: c.id, Kind: linearizability.Append, Key: key, Value: value, Finds: finds})
 	before := ""
 	c.l.CallAsClient(c.id, "Append", func() {
 		if finds {
-			before = ck.answeringClerk.Append(key, value)
+			before = ck.kvsrvClerk.Append(key, value)
 		} else {
-			c.texts.Append(key, value)
+			c.plain.Append(key, value)
 		}
 	})
 	c.returned(n, before, 0, linearizability.OK)
 }
 
-// write puts a value until that has worked. No other client may write the key.
+// write retries a put until it succeeds. No other client may write the same key.
 func (c *client) write(key, value string) {
 	for {
 		err := c.put(key, value, c.known[key])
@@ -153,24 +152,24 @@ func (c *client) write(key, value string) {
 // outcome checks and converts a result of the student's Clerk.
 func (c *client) outcome(what string, err rpc.Err, allowed ...rpc.Err) linearizability.Err {
 	if !slices.Contains(allowed, err) {
-		c.l.Failf(WrongAnswer, "%s of the Clerk of client %d returns %s; it may return only %q", what, c.id, strconv.Quote(string(err)), allowed)
+		c.l.Failf(WrongAnswer, "%s of client %d returned %s; it may only return %q", what, c.id, strconv.Quote(string(err)), allowed)
 	}
 	return map[rpc.Err]linearizability.Err{rpc.OK: linearizability.OK, rpc.ErrNoKey: linearizability.NoKey, rpc.ErrVersion: linearizability.WrongVersion, rpc.ErrMaybe: linearizability.Maybe}[err]
 }
 
-// begins records that the client calls its Clerk. It returns the operation's number.
-func (c *client) begins(op linearizability.Op) int {
+// invoke records that the client calls its Clerk, and returns the operation's number.
+func (c *client) invoke(op linearizability.Op) int {
 	n := c.l.history.Call(op)
-	c.l.calls.Works(c.ways[0].client, n)
+	c.l.calls.Works(c.ends[0].client, n)
 	return n
 }
 
 func (c *client) returned(number int, value string, version uint64, outcome linearizability.Err) {
 	l := c.l
-	l.calls.Works(c.ways[0].client, -1)
+	l.calls.Works(c.ends[0].client, -1)
 	l.history.Return(number, value, version, outcome)
 	l.mu.Lock()
-	server, known := l.replied[c.ways[0].client]
+	server, known := l.replied[c.ends[0].client]
 	l.mu.Unlock()
 	if known {
 		l.history.AnsweredBy(number, server+1)
@@ -178,17 +177,17 @@ func (c *client) returned(number int, value string, version uint64, outcome line
 	l.CountOperation()
 }
 
-// writes records that a key is written, so that verify reads it.
-func (l *lab) writes(key string) {
+// markWritten records that a key has been written, so that verify reads it.
+func (l *testRun) markWritten(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.written[key] = true
 }
 
-// recorded is a client as an IKVClerk, for locks.
-type recorded struct{ *client }
+// A recordingClerk adapts a client to IKVClerk, for the lock tests.
+type recordingClerk struct{ *client }
 
-func (r recorded) Get(key string) (string, rpc.Tversion, rpc.Err) {
+func (r recordingClerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	value, version := r.get(key)
 	if version == 0 {
 		return "", 0, rpc.ErrNoKey
@@ -196,7 +195,7 @@ func (r recorded) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	return value, rpc.Tversion(version), rpc.OK
 }
 
-func (r recorded) Put(key, value string, version rpc.Tversion) rpc.Err {
+func (r recordingClerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	err := r.put(key, value, uint64(version))
 	return map[linearizability.Err]rpc.Err{linearizability.OK: rpc.OK, linearizability.NoKey: rpc.ErrNoKey, linearizability.WrongVersion: rpc.ErrVersion, linearizability.Maybe: rpc.ErrMaybe}[err]
 }

@@ -6,35 +6,35 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// A connection leads to all servers, also to those that come later.
+// A connection lets one caller reach any server by name, including servers that start later.
 type connection struct {
-	l      *lab
-	client int64
-	mu     sync.Mutex
-	may    func(server int) bool // which ones it reaches
-	ends   map[string]*labrpc.ClientEnd
-	ways   []way
+	l        *testRun
+	client   int64
+	mu       sync.Mutex
+	canReach func(server int) bool // the servers that it can currently reach
+	ends     map[string]*labrpc.ClientEnd
+	opened   []clientEnd
 }
 
-func (l *lab) connect() *connection {
-	return &connection{l: l, client: l.made.Add(1), may: everywhere, ends: map[string]*labrpc.ClientEnd{}}
+func (l *testRun) connect() *connection {
+	return &connection{l: l, client: l.clientCount.Add(1), canReach: everywhere, ends: map[string]*labrpc.ClientEnd{}}
 }
 
-// end returns the end that leads to a server. It is made when the student's code first calls the server.
+// end returns the end for a server, creating it on first use.
 func (c *connection) end(server string) *labrpc.ClientEnd {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if number := c.l.find(server); c.ends[server] == nil && number >= 0 {
-		w := way{c.client, number}
+	if number := c.l.serverNumber(server); c.ends[server] == nil && number >= 0 {
+		w := clientEnd{c.client, number}
 		c.ends[server] = c.l.Net().MakeEnd(w)
 		c.l.Net().Connect(w, server)
-		c.l.Net().Enable(w, c.may(number))
-		c.ways = append(c.ways, w)
+		c.l.Net().Enable(w, c.canReach(number))
+		c.opened = append(c.opened, w)
 	}
 	return c.ends[server]
 }
 
-// to returns the ends that lead to some servers.
+// to returns the ends for the given servers.
 func (c *connection) to(servers []string) (ends []*labrpc.ClientEnd) {
 	for _, server := range servers {
 		ends = append(ends, c.end(server))
@@ -42,8 +42,8 @@ func (c *connection) to(servers []string) (ends []*labrpc.ClientEnd) {
 	return ends
 }
 
-// find returns the number of a server that there is or was, by its name, or -1.
-func (l *lab) find(name string) int {
+// serverNumber returns the number of a current or former server with the given name, or -1.
+func (l *testRun) serverNumber(name string) int {
 	for _, g := range l.all() {
 		for _, at := range g.servers {
 			if at.name == name {
@@ -58,8 +58,8 @@ func (l *lab) find(name string) int {
 func (c *connection) reach(may func(server int) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.may = may
-	for _, w := range c.ways {
+	c.canReach = may
+	for _, w := range c.opened {
 		c.l.Net().Enable(w, may(w.server))
 	}
 }

@@ -7,31 +7,30 @@ import (
 )
 
 const (
-	// mostKeys is the largest map that contents reads.
-	mostKeys = 1000
-	// mostShards is the longest list in which it searches for several maps.
-	mostShards = 100
-	// deepest is how many structs, lists and maps within one another it searches.
-	deepest = 6
+	// maxKeys is the size of the largest map that contents reads.
+	maxKeys = 1000
+	// maxShards is the length of the longest slice or map in which it searches for nested maps.
+	maxShards = 100
+	// maxDepth is how many levels of structs, slices and maps it searches.
+	maxDepth = 6
 )
 
-// contents returns the keys and values of a student's service: those in the first map from texts to texts that it finds
-// in the service's variables, or else in the first map from texts to structs with a text, as since 2025. If a list or a
-// map has several such maps, as with shards, it returns the keys of all. It returns nil if there is no such map, or if
-// there are more than 1000 keys.
+// contents extracts the keys and values from a student's service by reflection. It uses the first map[string]string, or
+// else the first map from strings to structs with a string field, as since 2025. The maps of several shards are merged.
+// It returns nil if there is no such map, or if there are more than maxKeys keys.
 func contents(service any) map[string]string {
 	for _, direct := range []bool{true, false} {
-		found := findMaps(reflect.ValueOf(service), direct, deepest)
+		found := findMaps(reflect.ValueOf(service), direct, maxDepth)
 		if found == nil {
 			continue
 		}
 		all := map[string]string{}
 		for _, m := range found {
-			if m.Len() > mostKeys-len(all) {
+			if m.Len() > maxKeys-len(all) {
 				return nil
 			}
 			for each := m.MapRange(); each.Next(); {
-				all[each.Key().String()] = textIn(each.Value())
+				all[each.Key().String()] = stringIn(each.Value())
 			}
 		}
 		return all
@@ -39,11 +38,11 @@ func contents(service any) map[string]string {
 	return nil
 }
 
-// findMaps returns the first map from texts to texts or, if direct is false, to structs with a text. Of a list or
-// another map, it returns those in all elements. It does not search the Raft.
+// findMaps returns the first map[string]string or, unless direct is set, the first map from strings to structs with a
+// string field. For a slice or another map, it returns the matches in all elements. It skips the Raft.
 func findMaps(v reflect.Value, direct bool, depth int) (found []reflect.Value) {
 	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
-		if v.IsNil() || v.Type().Implements(reflect.TypeFor[stater]()) {
+		if v.IsNil() || v.Type().Implements(reflect.TypeFor[raftPeer]()) {
 			return nil
 		}
 		v = v.Elem()
@@ -54,14 +53,14 @@ func findMaps(v reflect.Value, direct bool, depth int) (found []reflect.Value) {
 	switch v.Kind() {
 	case reflect.Map:
 		value := v.Type().Elem()
-		if v.Type().Key().Kind() == reflect.String && (value.Kind() == reflect.String || !direct && textField(value) >= 0) {
+		if v.Type().Key().Kind() == reflect.String && (value.Kind() == reflect.String || !direct && stringField(value) >= 0) {
 			return []reflect.Value{v}
 		}
-		for each := v.MapRange(); v.Len() <= mostShards && each.Next(); {
+		for each := v.MapRange(); v.Len() <= maxShards && each.Next(); {
 			found = append(found, findMaps(each.Value(), direct, depth-1)...)
 		}
 	case reflect.Array, reflect.Slice:
-		for i := 0; i < v.Len() && v.Len() <= mostShards; i++ {
+		for i := 0; i < v.Len() && v.Len() <= maxShards; i++ {
 			found = append(found, findMaps(v.Index(i), direct, depth-1)...)
 		}
 	case reflect.Struct:
@@ -72,9 +71,8 @@ func findMaps(v reflect.Value, direct bool, depth int) (found []reflect.Value) {
 	return found
 }
 
-// textField returns the place of the first text in a struct, or in the struct that a pointer leads to. It
-// returns -1 if there is none.
-func textField(t reflect.Type) int {
+// stringField returns the index of the first string field of a struct or a pointer to one, or -1.
+func stringField(t reflect.Type) int {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -88,13 +86,13 @@ func textField(t reflect.Type) int {
 	return -1
 }
 
-// textIn returns a text, or the first text in a struct.
-func textIn(v reflect.Value) string {
+// stringIn returns a string, or the first string field of a struct.
+func stringIn(v reflect.Value) string {
 	if v.Kind() == reflect.String {
 		return v.String()
 	}
 	if v = reflect.Indirect(v); !v.IsValid() {
 		return ""
 	}
-	return v.Field(textField(v.Type())).String()
+	return v.Field(stringField(v.Type())).String()
 }

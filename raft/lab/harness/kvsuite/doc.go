@@ -1,32 +1,29 @@
-// Package kvsuite has the courses' tests of key/value services on Raft. They run on package suite:
-// virtual time, seeds, limits and reports are the same as for a Raft.
+// Package kvsuite has the lab's versions of the courses' tests for key/value services. They run on package suite, with
+// the same virtual time, seeds, limits and reports as the Raft tests.
 //
-//	service.go      a student's service of any year, behind one form
-//	lab.go          one run: its groups of servers, its clients, and the check of their history
-//	group.go        servers: starts, crashes, and a network that is split
-//	client.go       clients, whose calls are recorded
-//	tests.go        the tests of each year
-//	replicated.go   the steps of the tests of services on Raft
-//	rsm.go          those of a replicated state machine
-//	single.go       those of the service with one server, and of locks
-//	shards.go       those of the service with shards
-//	sharded.go      its groups, which come and go, and its controllers
-//	older.go        the tests of shards until 2024, and ctrler.go those of their configurations
-//	connection.go   a way to all servers, also to those that come later
-//	causes          names the rule of services that was broken, after a test has failed
-//	running.go      a service outside the tests, as one server of a room of tabs
-//	contents.go     the keys and values that it has
+// Most of the course's tests are one test with different parameters: clients write and read while messages are
+// dropped, the network is partitioned, and servers crash. The courses look for lost, duplicated and reordered writes.
+// This package checks the whole history for linearizability, which includes that. It is stricter than the course in two
+// ways: clients keep running while servers crash, and the check always terminates.
 //
-// # What is the same in all years
+// Package rules observes the student's Raft underneath the service. If it finds a certain violation, the Raft is
+// blamed instead of the service. Otherwise package causes names the violated rule of the service.
 //
-// Most of the course's tests are one test with other numbers: clients write and read while messages
-// are lost, the network is split, and all servers crash. The courses look for what is missing, there
-// twice, or out of order. Here the history of all calls is checked, which includes that: there must be
-// one order of the operations that explains every answer. Two things are stricter than in the course.
-// Clients go on while servers crash, and the check always ends.
+// # Reading order
 //
-// # The student's Raft
-//
-// It is below the service, and package rules watches it as in its own tests. A certain breach of a rule
-// fails the test, too. Then the service is not to blame.
+//	service.go          adapts a student's service of any year
+//	group.go            a group of servers: starts, crashes and partitions
+//	client.go           clients that record their history
+//	connection.go       connections to servers that start later
+//	run.go              one run of a test, and its report
+//	tests.go            the list of tests for each year
+//	tests_replicated.go the replicated key/value service
+//	tests_rsm.go        the replicated state machine
+//	tests_single.go     the single-server service, and locks
+//	sharded.go          one run of a sharded service, with its groups and controllers
+//	tests_shards.go     the sharded service since 2025
+//	tests_shardkv.go    the sharded service until 2024
+//	tests_ctrler.go     its shardctrler
+//	running.go          a service outside the tests, as a server in a room; running_shards.go adds shards
+//	contents.go         finds the keys and values in such a service
 package kvsuite

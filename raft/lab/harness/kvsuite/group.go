@@ -19,39 +19,38 @@ const startSpread = time.Millisecond
 
 // A group is a set of servers that run one Raft.
 type group struct {
-	l       *lab
+	l       *testRun
 	id      int
 	watch   *rules.Observer
 	calls   *causes.Recorder
 	servers []*server
 }
 
-// A server is a place for programs. Its saved state outlives them.
+// A server is a simulated machine. Its persisted state survives crashes.
 type server struct {
 	id     int // in its group
 	number int // among all servers of the test
 	name   string
 
-	run       atomic.Pointer[run] // nil while it is down
-	present   atomic.Int64        // the number of its run, also while it starts; 0 while it is down
-	submits   atomic.Int64        // calls of Submit that have not returned
+	current   atomic.Pointer[incarnation] // nil while it is down
+	present   atomic.Int64                // its incarnation number, set already while it starts; 0 while it is down
+	submits   atomic.Int64                // calls of Submit that have not returned
 	persister *tester.Persister
-	links     []labrpc.Link // to the servers of its group, from the present or last run
-	// side is where the network is split: servers can talk to one another if they are on the same side.
-	// alone is set if that side is no majority.
-	side  int
-	alone bool
+	links     []labrpc.Link // to the servers of its group, for the current or last incarnation
+	// side is the server's side of a network partition, and inMinority is set if that side has no majority.
+	side       int
+	inMinority bool
 }
 
-// A run is the time between a start and a crash.
-type run struct {
+// An incarnation lasts from a server's start to its crash.
+type incarnation struct {
 	number  int
 	program program
-	process chan struct{} // since 2026, closed by a crash: calls of the server end with its process
+	process chan struct{} // closed by a crash since 2026, when calls into a server end with its process
 	outside *connection   // to other groups, in a ShardKV
 }
 
-// add adds a server, which has this number among all servers of the test.
+// add adds a server. number is unique among all servers of the test.
 func (g *group) add(number int) {
 	id := len(g.servers)
 	g.servers = append(g.servers, &server{id: id, number: number, name: tester.ServerName(tester.Tgid(g.id), id), persister: tester.MakePersister()})
@@ -64,7 +63,7 @@ func (g *group) names() (names []string) {
 	return names
 }
 
-// disk tells the watch what a run saves.
+// A disk passes an incarnation's saves on to the observers.
 type disk struct {
 	g   *group
 	of  *server
@@ -82,7 +81,7 @@ func (d disk) Save(raftstate, snapshot []byte) {
 func (g *group) start(i int) {
 	l, s := g.l, g.servers[i]
 	l.Sleep(time.Duration(l.Intn(int(startSpread))))
-	r := &run{number: int(l.runs.Add(1)), process: make(chan struct{})}
+	r := &incarnation{number: int(l.startCount.Add(1)), process: make(chan struct{})}
 	s.links = nil
 	ends := make([]*labrpc.ClientEnd, len(g.servers))
 	for to, other := range g.servers {
@@ -109,8 +108,8 @@ func (g *group) start(i int) {
 		srv.AddService(labrpc.MakeService(service))
 	}
 	l.Net().AddServer(s.name, srv)
-	s.run.Store(r)
-	g.join()
+	s.current.Store(r)
+	g.updateLinks()
 }
 
 func (g *group) startAll() {
@@ -119,13 +118,12 @@ func (g *group) startAll() {
 	}
 }
 
-// crash ends a server's run. Its saved state stays. Goroutines that still run after this cannot save
-// anything that the next run would read.
+// crash stops a server and keeps its persisted state. Goroutines that keep running afterwards cannot change that state.
 func (g *group) crash(i int) {
 	l, s := g.l, g.servers[i]
-	r := s.run.Swap(nil)
+	r := s.current.Swap(nil)
 	s.present.Store(0)
-	g.join()
+	g.updateLinks()
 	l.Net().DeleteServer(s.name)
 	s.persister = s.persister.Copy()
 	if r != nil {
@@ -146,7 +144,7 @@ func (g *group) crashAll() {
 	}
 }
 
-// split puts each server on a side. The servers of different sides cannot talk to one another.
+// split partitions the network: servers can only communicate with servers on the same side.
 func (g *group) split(sides []int) {
 	size := map[int]int{}
 	for _, side := range sides {
@@ -154,16 +152,16 @@ func (g *group) split(sides []int) {
 	}
 	for i, s := range g.servers {
 		s.side = sides[i]
-		if alone := 2*size[s.side] <= len(g.servers); alone != s.alone {
-			s.alone = alone
+		if alone := 2*size[s.side] <= len(g.servers); alone != s.inMinority {
+			s.inMinority = alone
 			g.watch.SetConnected(s.id, !alone)
 			g.calls.Cut(g.l.Now(), s.id, alone)
 		}
 	}
-	g.join()
+	g.updateLinks()
 }
 
-// separate splits the group into some servers and all others.
+// separate partitions the given servers from all others.
 func (g *group) separate(some ...int) {
 	sides := make([]int, len(g.servers))
 	for _, i := range some {
@@ -172,21 +170,21 @@ func (g *group) separate(some ...int) {
 	g.split(sides)
 }
 
-// heal lets all servers talk to one another.
+// heal removes all partitions.
 func (g *group) heal() { g.separate() }
 
-// join enables the links between servers that are up and on the same side.
-func (g *group) join() {
+// updateLinks enables exactly the links between servers that are up and on the same side.
+func (g *group) updateLinks() {
 	for _, s := range g.servers {
 		for j, link := range s.links {
 			to := g.servers[j]
-			g.l.Net().Enable(link, s.side == to.side && s.run.Load() != nil && to.run.Load() != nil)
+			g.l.Net().Enable(link, s.side == to.side && s.current.Load() != nil && to.current.Load() != nil)
 		}
 	}
 }
 
-// leader returns the server that says it leads, and the others. If several do, it is the one of the
-// highest term.
+// leader waits for a leader, and returns it and the other servers. If several claim to be leader, the highest term
+// wins.
 func (g *group) leader() (leader int, others []int) {
 	const polls = 100
 	l := g.l
@@ -194,7 +192,7 @@ func (g *group) leader() (leader int, others []int) {
 	for range polls {
 		highest := 0
 		for i, s := range g.servers {
-			r := s.run.Load()
+			r := s.current.Load()
 			if r == nil || r.program.raft == nil {
 				continue
 			}
@@ -216,11 +214,11 @@ func (g *group) leader() (leader int, others []int) {
 		}
 		l.Sleep(electionTimeout / 10)
 	}
-	l.Failf(rules.NoLeader, "there should be one leader, but in %v there was none", polls*electionTimeout/10)
+	l.Failf(rules.NoLeader, "no leader was elected within %v", polls*electionTimeout/10)
 	return -1, nil
 }
 
-// largest returns the largest saved state of a Raft, and the largest snapshot, in bytes.
+// largest returns the sizes of the largest Raft state and the largest snapshot, in bytes.
 func (g *group) largest() (state, snapshot int) {
 	for _, s := range g.servers {
 		state, snapshot = max(state, s.persister.RaftStateSize()), max(snapshot, s.persister.SnapshotSize())

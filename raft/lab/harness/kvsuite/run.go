@@ -19,7 +19,7 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// The ways in which a test of a service fails, beside those of package rules.
+// The ways in which a service test can fail, in addition to those in package rules. The values appear in JSON results.
 const (
 	Contradiction            = rules.Contradiction
 	WrongAnswer   rules.Kind = "wrong answer of the service"
@@ -32,52 +32,53 @@ const (
 	Uneven        rules.Kind = "servers carried out different operations"
 )
 
-// A lab is one run of one test. Only goroutines in its bubble may use it.
-type lab struct {
+// A testRun is one run of one test. Only goroutines in its synctest bubble may use it.
+type testRun struct {
 	*suite.Base
 	test
-	functions functions
-	history   *linearizability.Recorder
-	calls     *causes.Recorder                        // of the first group
-	runs      atomic.Int64                            // how many servers were started
-	made      atomic.Int64                            // how many clients were made
-	verdict   atomic.Pointer[linearizability.Verdict] // nil before the first check
-	holders   [2]int                                  // the clients that have held a lock at the same time
+	functions   functions
+	history     *linearizability.Recorder
+	calls       *causes.Recorder                        // of the first group
+	startCount  atomic.Int64                            // the number of server starts so far
+	clientCount atomic.Int64                            // the number of clients created so far
+	verdict     atomic.Pointer[linearizability.Verdict] // nil before the first check
+	holders     [2]int                                  // the two clients that held a lock at the same time
 
 	// shards is nil for a service without shards.
-	shards explainer
+	shards shardObserver
 
 	mu      sync.Mutex
-	groups  []*group              // one, or those that have come in a service with shards
-	written map[string]bool       // keys
-	replied map[int64]int         // by way.client: the server that answered last
-	waits   map[way]time.Duration // since when a server works at a client's request
+	groups  []*group                    // all groups so far; only a sharded service has several
+	written map[string]bool             // keys
+	replied map[int64]int               // by client: the server that replied last
+	waits   map[clientEnd]time.Duration // when the request that a server is handling arrived
 }
 
-func newLab(b *suite.Base, t test, f functions) *lab {
-	return &lab{Base: b, test: t, functions: f, written: map[string]bool{}, replied: map[int64]int{}, waits: map[way]time.Duration{}}
+func newTestRun(b *suite.Base, t test, f functions) *testRun {
+	return &testRun{Base: b, test: t, functions: f, written: map[string]bool{}, replied: map[int64]int{}, waits: map[clientEnd]time.Duration{}}
 }
 
-// An explainer gets the steps of the clients' calls in place of calls, and explains failures: see sharded.go.
-type explainer interface {
-	step(way, labrpc.Event)
+// A shardObserver replaces the field calls for a sharded service: it observes client RPCs and explains failures.
+type shardObserver interface {
+	step(clientEnd, labrpc.Event)
 	asOfRaft(*suite.Failure) rules.Kind
 	explain(*suite.Failure, []linearizability.Op, linearizability.Verdict) *rules.Finding
 	served() []rules.ShardChange
 	stalled() bool
+	lastAsked(op linearizability.Op) (group int)
 }
 
-// group returns the first group of servers, and the only one of services without shards.
-func (l *lab) group() *group { return l.all()[0] }
+// group returns the first group, which is the only one unless the service is sharded.
+func (l *testRun) group() *group { return l.all()[0] }
 
-func (l *lab) all() []*group {
+func (l *testRun) all() []*group {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.groups
 }
 
-// groupOf returns the last group that was made with an id.
-func (l *lab) groupOf(id int) *group {
+// groupOf returns the most recent group with the given ID.
+func (l *testRun) groupOf(id int) *group {
 	groups := l.all()
 	last := len(groups) - 1
 	for last > 0 && groups[last].id != id {
@@ -87,7 +88,7 @@ func (l *lab) groupOf(id int) *group {
 }
 
 // Start implements suite.Subject.
-func (l *lab) Start() {
+func (l *testRun) Start() {
 	l.history, l.calls = linearizability.NewRecorder(l.Now), causes.NewRecorder(l.Servers)
 	g := &group{l: l, watch: l.Watch(), calls: l.calls}
 	for i := range l.Servers {
@@ -98,33 +99,33 @@ func (l *lab) Start() {
 }
 
 // Steps implements suite.Subject.
-func (l *lab) Steps() { l.body(l) }
+func (l *testRun) Steps() { l.body(l) }
 
-// A way is the name of an end by which a client reaches a server.
-type way struct {
+// A clientEnd names the network end through which a client reaches a server.
+type clientEnd struct {
 	client int64
 	server int
 }
 
 // Observe implements suite.Subject.
-func (l *lab) Observe(e labrpc.Event) {
+func (l *testRun) Observe(e labrpc.Event) {
 	link, byServer := e.End.(labrpc.Link)
 	g := l.groupOf(link.Group)
 	if byServer {
 		g.watch.RPC(e)
 	}
 	select {
-	case <-l.Failed(): // what happens later explains nothing
+	case <-l.Failed(): // later events explain nothing
 		g.watch.Stop()
 		return
 	default:
 	}
 	switch end := e.End.(type) {
 	case labrpc.Link:
-		if g.servers[end.From].present.Load() == int64(end.Life) { // goroutines of earlier runs may go on
+		if g.servers[end.From].present.Load() == int64(end.Life) { // goroutines of earlier incarnations may still be running
 			g.calls.ByServer(l.Now(), e)
 		}
-	case way:
+	case clientEnd:
 		if l.shards != nil {
 			l.shards.step(end, e)
 			return
@@ -145,22 +146,22 @@ func (l *lab) Observe(e labrpc.Event) {
 }
 
 // ServerOf implements suite.Subject.
-func (l *lab) ServerOf(end any) int {
+func (l *testRun) ServerOf(end any) int {
 	switch end := end.(type) {
 	case labrpc.Link:
 		return l.groupOf(end.Group).servers[end.To].number
-	case way:
+	case clientEnd:
 		return end.server
 	}
 	return -1
 }
 
 // Kills implements suite.Subject.
-func (l *lab) Kills() []func() {
+func (l *testRun) Kills() []func() {
 	var kills []func()
 	for _, g := range l.all() {
 		for _, s := range g.servers {
-			if r := s.run.Load(); r != nil {
+			if r := s.current.Load(); r != nil {
 				kills = append(kills, func() { l.Call(s.number, "Kill", r.program.kill) })
 			}
 		}
@@ -168,12 +169,12 @@ func (l *lab) Kills() []func() {
 	return kills
 }
 
-// Variables implements suite.Subject. The groups of a service with shards have more servers than the story.
-func (l *lab) Variables() []rules.Variables {
+// Variables implements suite.Subject. It covers only the first group.
+func (l *testRun) Variables() []rules.Variables {
 	all := make([]rules.Variables, l.Servers)
 	for _, g := range l.all() {
 		for _, s := range g.servers {
-			if r := s.run.Load(); r != nil && len(r.program.named) > 0 && s.number < len(all) {
+			if r := s.current.Load(); r != nil && len(r.program.named) > 0 && s.number < len(all) {
 				all[s.number] = suite.VariablesOf(r.program.named[0])
 			}
 		}
@@ -182,10 +183,10 @@ func (l *lab) Variables() []rules.Variables {
 }
 
 // Commits implements suite.Subject. A service does not show how many entries it has applied.
-func (l *lab) Commits() int { return 0 }
+func (l *testRun) Commits() int { return 0 }
 
 // AsOfRaft implements suite.Subject.
-func (l *lab) AsOfRaft(f *suite.Failure) rules.Kind {
+func (l *testRun) AsOfRaft(f *suite.Failure) rules.Kind {
 	if l.shards != nil {
 		return l.shards.asOfRaft(f)
 	}
@@ -196,9 +197,8 @@ func (l *lab) AsOfRaft(f *suite.Failure) rules.Kind {
 	return f.Kind
 }
 
-// Report implements suite.Subject. It adds the clients' operations to the story, and those that
-// contradict one another to the report.
-func (l *lab) Report(r *suite.Result) {
+// Report implements suite.Subject. It adds the clients' operations to the timeline, and explains a failure.
+func (l *testRun) Report(r *suite.Result) {
 	if r.Failure == nil && r.Story == nil {
 		return
 	}
@@ -215,19 +215,19 @@ func (l *lab) Report(r *suite.Result) {
 		return
 	}
 	if f.Kind == Contradiction && f.Finding != nil && !f.Finding.Certain {
-		f.Finding = nil // what the Raft did is only a guess, and the contradiction is certain
+		f.Finding = nil // a suspicion about the Raft is weaker than a certain violation
 	}
 	var why *rules.Finding
 	if f.Finding == nil || !f.Finding.Certain && f.Stacks == "" {
-		if why = l.why(f, ops, *verdict); why != nil {
+		if why = l.findCause(f, ops, *verdict); why != nil {
 			f.Finding = why
 		}
 	}
 	if f.Finding != nil && why == nil {
-		verdict = &linearizability.Verdict{} // the story ends with what the Raft did
+		verdict = &linearizability.Verdict{} // the timeline ends with the Raft's violation
 	}
 	if l.shards != nil && (f.Finding == nil || why != nil) {
-		l.drawGroup(f, why)
+		l.drawGroup(f, why, ops, *verdict)
 	}
 	if f.Story != nil {
 		if cause := f.Story.AddClientOps(ops, *verdict, why); cause != "" {
@@ -235,17 +235,17 @@ func (l *lab) Report(r *suite.Result) {
 		}
 	}
 	l.addShards(f.Story)
-	f.Trace = contradiction(ops, *verdict) + f.Trace
+	f.Trace = formatCounterexample(ops, *verdict) + f.Trace
 }
 
-func (l *lab) addShards(s *rules.Timeline) {
+func (l *testRun) addShards(s *rules.Timeline) {
 	if s != nil && l.shards != nil {
 		s.Shards = l.shards.served()
 	}
 }
 
-// why looks for the rule of services that explains a failure.
-func (l *lab) why(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
+// findCause returns the violated service rule that explains a failure, or nil.
+func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	if l.shards != nil {
 		return l.shards.explain(f, ops, verdict)
 	}
@@ -277,13 +277,13 @@ func (l *lab) why(f *suite.Failure, ops []linearizability.Op, verdict linearizab
 	return nil
 }
 
-// contradiction lists the operations that have no order, or returns "".
-func contradiction(ops []linearizability.Op, v linearizability.Verdict) string {
+// formatCounterexample lists the operations that are not linearizable, or returns "".
+func formatCounterexample(ops []linearizability.Op, v linearizability.Verdict) string {
 	if len(v.Ops) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString("  No order of these operations explains every answer. In seconds, from the question to the answer:\n")
+	b.WriteString("  These operations are not linearizable (call and return times in seconds):\n")
 	for _, i := range v.Ops {
 		o := ops[i]
 		answered := "never"
@@ -295,15 +295,15 @@ func contradiction(ops []linearizability.Op, v linearizability.Verdict) string {
 	return b.String()
 }
 
-// answerLimit is how long an answer may take while a majority of the servers is up and connected.
+// answerLimit is how long an operation may take while a majority of the servers is up and connected.
 const answerLimit = 30 * time.Second
 
 // stallLimit is how long clients wait for a shard that nobody is moving. They poll meanwhile, and every poll grows a
 // Raft log, so waiting for the whole answerLimit would take much real time and memory.
 const stallLimit = 3 * time.Second
 
-// await waits for clients whose present calls are their last ones.
-func (l *lab) await(clients *sync.WaitGroup) {
+// await waits for clients to finish their last calls, and fails the test if they take too long.
+func (l *testRun) await(clients *sync.WaitGroup) {
 	done := make(chan struct{})
 	go func() {
 		clients.Wait()
@@ -315,20 +315,20 @@ func (l *lab) await(clients *sync.WaitGroup) {
 		case <-l.Failed():
 		case <-time.After(time.Second):
 			if waited >= answerLimit || l.shards != nil && waited >= stallLimit && l.shards.stalled() {
-				l.FailWaiting(NoAnswer, "%s, although %s", l.open(), l.whoIsUp())
+				l.FailWaiting(NoAnswer, "%s, although %s", l.oldestPending(), l.availability())
 			}
 			continue
 		}
-		l.Sleep(0) // ends if the test has failed
+		l.Sleep(0) // exits the goroutine if the test has failed
 		return
 	}
 }
 
-// whoIsUp says which groups have a server that is down. The tests only wait for groups that can answer.
-func (l *lab) whoIsUp() string {
+// availability describes which servers are down. The tests only wait for groups that are able to reply.
+func (l *testRun) availability() string {
 	var down []int
 	for _, g := range l.all() {
-		if slices.ContainsFunc(g.servers, func(s *server) bool { return s.run.Load() == nil }) && l.groupOf(g.id) == g {
+		if slices.ContainsFunc(g.servers, func(s *server) bool { return s.current.Load() == nil }) && l.groupOf(g.id) == g {
 			down = append(down, g.id)
 		}
 	}
@@ -338,38 +338,45 @@ func (l *lab) whoIsUp() string {
 	case l.shards == nil:
 		return "a majority of the servers is up and connected"
 	}
-	return fmt.Sprintf("only servers of the groups %v are down, which it does not need", down)
+	return fmt.Sprintf("it needs none of the groups that have servers down, %v", down)
 }
 
-// groupNamed matches the first group in the text of a failure of shards.
+// groupNamed matches the first group that the text of a failure mentions.
 var groupNamed = regexp.MustCompile(`\bgroups? (\d+)`)
 
-// drawGroup replaces the diagram of the configuration's servers by that of the group that a failure names.
-func (l *lab) drawGroup(f *suite.Failure, why *rules.Finding) {
+// drawGroup replaces the diagram of the configuration store with that of the group at fault: the one that the failure
+// mentions, or else the last one that was asked for the affected key.
+func (l *testRun) drawGroup(f *suite.Failure, why *rules.Finding, ops []linearizability.Op, v linearizability.Verdict) {
 	text := f.Message
 	if why != nil {
 		text = why.Text + " " + text
 	}
-	if named := groupNamed.FindStringSubmatch(text); named != nil && !l.HasExplainer() {
-		id, _ := strconv.Atoi(named[1])
-		if g := l.groupOf(id); g.id > 0 {
-			f.Trace, f.Story = g.watch.Trace(), g.watch.Timeline(nil)
-		}
+	id, op := 0, slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return == 0 })
+	if len(v.Ops) > 0 {
+		op = v.Last
+	}
+	if named := groupNamed.FindStringSubmatch(text); named != nil {
+		id, _ = strconv.Atoi(named[1])
+	} else if op >= 0 {
+		id = l.shards.lastAsked(ops[op])
+	}
+	if g := l.groupOf(id); g.id > 0 && !l.HasExplainer() {
+		f.Trace, f.Story = g.watch.Trace(), g.watch.Timeline(nil)
 	}
 }
 
-// open describes the operation that has waited longest for its answer.
-func (l *lab) open() string {
+// oldestPending describes the operation that has been waiting longest.
+func (l *testRun) oldestPending() string {
 	for _, op := range l.history.Ops() {
 		if op.Return == 0 {
-			return fmt.Sprintf("client %d has waited %.0f s for the answer to %v", op.Client, (l.Now() - op.Call).Seconds(), op)
+			return fmt.Sprintf("client %d has waited %.0f s for the result of %v", op.Client, (l.Now() - op.Call).Seconds(), op)
 		}
 	}
-	return fmt.Sprintf("a call of your code has not returned for %v", answerLimit)
+	return fmt.Sprintf("a call into your code has not returned after %v", answerLimit)
 }
 
-// verify reads all keys, and checks that all answers so far fit together.
-func (l *lab) verify() {
+// verify reads all keys, and then checks the history.
+func (l *testRun) verify() {
 	reader := l.client(l.clients)
 	l.mu.Lock()
 	var keys []string
@@ -385,6 +392,11 @@ func (l *lab) verify() {
 		}
 	})
 	l.await(&reads)
+	l.checkHistory()
+}
+
+// checkHistory fails the test if the history so far is not linearizable.
+func (l *testRun) checkHistory() {
 	v := linearizability.Check(l.history.Ops())
 	l.verdict.Store(&v)
 	switch {

@@ -17,7 +17,7 @@ type Running struct {
 	program   program
 }
 
-// Replicated returns the first key/value service on Raft, or nil. Such a service can run across real tabs.
+// Replicated returns the first key/value service that runs on Raft, or nil. Only such a service can run across tabs.
 func (all Lab) Replicated() *Service {
 	for i, s := range all {
 		if s.Kind == course.KVRaft || s.Kind == course.KVRaft1 || s.Kind == course.Shards {
@@ -30,12 +30,9 @@ func (all Lab) Replicated() *Service {
 // CanRun reports whether Run can start a server.
 func (all Lab) CanRun() bool { return all.Replicated() != nil }
 
-// Run starts server number me of the first key/value service on Raft. ends lead to all servers. maxState
-// is the student's maxraftstate: the size of Raft's saved state, in bytes, at which the service takes a
-// snapshot, or -1. The result is a *Running or, with shards, a *RunningShards.
-//
-// It has no type of this package, so that package runner can call it without containing all tests of
-// services.
+// Run starts server me of the Replicated service. ends lead to all servers, and maxState is the student's maxraftstate.
+// The result is a *Running or a *RunningShards. The signature avoids this package's types, so that package runner can
+// call it without linking all service tests.
 func (all Lab) Run(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error) {
 	f, err := all.Replicated().adapt()
 	if err != nil {
@@ -47,7 +44,7 @@ func (all Lab) Run(ends []*labrpc.ClientEnd, me int, persister *tester.Persister
 	return &Running{f, f.run(0, ends, me, persister, maxState, nil, nil, nil)}, nil
 }
 
-// Services returns the service and its Raft: the values whose methods can be called.
+// Services returns the service and its Raft, which are the receivers of RPCs.
 func (r *Running) Services() []any { return r.program.services }
 
 // Service returns the student's service.
@@ -56,13 +53,12 @@ func (r *Running) Service() any { return r.program.named[0] }
 // Raft returns the student's Raft, or nil if it was not found in the service.
 func (r *Running) Raft() any { return r.program.raft }
 
-// Contents returns the keys and values that this server has, as far as they can be found: see contents.
-// No goroutine of the student's may run meanwhile.
+// Contents returns this server's keys and values, as far as reflection can find them. The student's goroutines must not
+// run during the call.
 func (r *Running) Contents() map[string]string { return contents(r.Service()) }
 
-// Client makes a client, the student's Clerk. The function that it returns carries out "get", "put" or
-// "append", waits for the answer, and returns the value of a get. The Clerk makes one call at a time,
-// so the function must not be called by two goroutines at once.
+// Client creates a student's Clerk. The returned function executes "get", "put" or "append", and returns the value of a
+// get. It must not be called concurrently.
 func (r *Running) Client(ends []*labrpc.ClientEnd) (func(operation, key, value string) (string, error), error) {
 	var names []string
 	for i := range ends {
@@ -73,16 +69,16 @@ func (r *Running) Client(ends []*labrpc.ClientEnd) (func(operation, key, value s
 		return nil, err
 	}
 	if ck, ok := made.(kvtest.IKVClerk); ok {
-		return asking(ck), nil
+		return versionedExecutor(ck), nil
 	}
 	return func(operation, key, value string) (string, error) {
-		return askTexts(made.(textClerk), operation, key, value)
+		return execute(made.(stringClerk), operation, key, value)
 	}, nil
 }
 
-var errOperation = errors.New("a client can get, put and append")
+var errOperation = errors.New("the operation must be get, put or append")
 
-func askTexts(ck textClerk, operation, key, value string) (string, error) {
+func execute(ck stringClerk, operation, key, value string) (string, error) {
 	switch operation {
 	case "get":
 		return ck.Get(key), nil
@@ -96,14 +92,13 @@ func askTexts(ck textClerk, operation, key, value string) (string, error) {
 	return "", nil
 }
 
-func asking(ck kvtest.IKVClerk) func(operation, key, value string) (string, error) {
-	return func(operation, key, value string) (string, error) { return askVersions(ck, operation, key, value) }
+func versionedExecutor(ck kvtest.IKVClerk) func(operation, key, value string) (string, error) {
+	return func(operation, key, value string) (string, error) { return executeVersioned(ck, operation, key, value) }
 }
 
-// askVersions carries out an operation with a Clerk whose Put needs the version of the key. If another
-// client writes first, it reads the new version and tries again. After ErrMaybe it reads whether the value
-// was written.
-func askVersions(ck kvtest.IKVClerk, operation, key, value string) (string, error) {
+// executeVersioned executes an operation with a Clerk whose Put needs the key's version. If another client writes
+// first, it reads the new version and retries. After ErrMaybe, it checks whether the value was written.
+func executeVersioned(ck kvtest.IKVClerk, operation, key, value string) (string, error) {
 	if operation != "get" && operation != "put" && operation != "append" {
 		return "", errOperation
 	}
@@ -118,7 +113,7 @@ func askVersions(ck kvtest.IKVClerk, operation, key, value string) (string, erro
 			return "", nil
 		}
 		if outcome != rpc.ErrVersion && outcome != rpc.ErrMaybe {
-			return "", fmt.Errorf("Put returns %s", outcome)
+			return "", fmt.Errorf("Put returned %s", outcome)
 		}
 		before := version
 		old, version, err = read(ck, key)
@@ -127,9 +122,9 @@ func askVersions(ck kvtest.IKVClerk, operation, key, value string) (string, erro
 		case outcome == rpc.ErrMaybe && version == before+1 && old == text:
 			return "", nil
 		case outcome == rpc.ErrMaybe && version != before:
-			return "", errors.New("Put returns ErrMaybe, and another client has written since: nobody knows whether this was written")
+			return "", errors.New("Put returned ErrMaybe, and another client has written since, so the outcome is unknown")
 		case outcome == rpc.ErrVersion && version == before:
-			return "", fmt.Errorf("Put returns ErrVersion for version %d, which Get returns", version)
+			return "", fmt.Errorf("Put returned ErrVersion for version %d, although Get returns that version", version)
 		}
 	}
 	return old, err
@@ -143,5 +138,5 @@ func read(ck kvtest.IKVClerk, key string) (string, rpc.Tversion, error) {
 	case rpc.ErrNoKey:
 		return "", 0, nil
 	}
-	return "", 0, fmt.Errorf("Get returns %s", err)
+	return "", 0, fmt.Errorf("Get returned %s", err)
 }

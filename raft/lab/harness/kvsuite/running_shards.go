@@ -10,13 +10,13 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// RunningShards is one server of a student's service with shards, outside the tests.
+// RunningShards is one server of a student's sharded service, outside the tests.
 type RunningShards struct {
 	*Running
 	groups [][]int
 }
 
-// groupsOf divides servers into groups: nine into three, and fewer into two. The first servers are group 1.
+// groupsOf divides servers into groups: nine servers into three, and fewer into two. Group 1 has the first servers.
 func groupsOf(servers int) [][]int {
 	groups := make([][]int, max(1, min(servers, 2), servers/3))
 	for server := range servers {
@@ -40,32 +40,30 @@ func (f functions) runShards(
 // Groups returns the servers of each group. The first is group 1.
 func (r *RunningShards) Groups() [][]int { return r.groups }
 
-// Store starts the store of configurations, which is the student's service with one server. Its methods can be
-// called.
+// Store starts the configuration store, which is the student's single-server service, and returns its RPC receivers.
 func (r *RunningShards) Store() []any {
 	return r.functions.run(0, []*labrpc.ClientEnd{nil}, 0, tester.MakePersister(), -1, nil, nil, nil).services
 }
 
-// Controller makes a student's ShardCtrler. end returns the end that leads to a server, by the server's name in the
-// course, or nil.
+// Controller creates a student's ShardCtrler. end maps a server's name in the course to its network end, or to nil.
 func (r *RunningShards) Controller(end func(server string) *labrpc.ClientEnd) any {
-	return outside(r.functions.controller, end)
+	return construct(r.functions.controller, end)
 }
 
-// ClientOfAll is like Client, for a client of all groups.
+// ClientOfAll is like Client, but the client can reach all groups.
 func (r *RunningShards) ClientOfAll(
 	end func(server string) *labrpc.ClientEnd,
 ) (func(operation, key, value string) (string, error), error) {
-	made := outside(r.functions.clerk, end, r.Controller(end))
+	made := construct(r.functions.clerk, end, r.Controller(end))
 	ck, ok := made.(kvtest.IKVClerk)
 	if !ok {
-		return nil, fmt.Errorf("MakeClerk returns a %T, which lacks Get and Put in the form of the course", made)
+		return nil, fmt.Errorf("MakeClerk returned a %T, which lacks Get and Put with the course's signatures", made)
 	}
-	return asking(ck), nil
+	return versionedExecutor(ck), nil
 }
 
-// outside calls a function that makes a client of any kind. It must take what clerkArguments has.
-func outside(by function, end makeEnd, more ...any) any {
+// construct calls the constructor of a client or a controller with values of the types in clerkArguments.
+func construct(by function, end makeEnd, more ...any) any {
 	var none *labrpc.ClientEnd
 	return by.call(append([]any{[]*labrpc.ClientEnd{}, tester.ClntTo(end), "", []string{}, none, end}, more...)...)
 }

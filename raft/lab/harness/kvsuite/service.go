@@ -15,12 +15,12 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// A Service is a student's service: the functions that the course's tests call, in the form of their
+// A Service holds the functions of a student's service that the course's tests call. Their signatures depend on the
 // year.
 type Service struct {
 	Kind course.Kind
 	Year course.Year
-	// Start is StartKVServer. Of an RSM it is MakeRSM.
+	// Start is StartKVServer, or MakeRSM for an RSM.
 	Start any
 	// Clerk is MakeClerk. An RSM has no clients.
 	Clerk any
@@ -28,13 +28,13 @@ type Service struct {
 	Lock any
 	// Op is a value of the type Op of an RSM. The course's tests register it with labgob.
 	Op any
-	// With shards, Start is for the store of configurations. Controller is MakeShardCtrler, or the MakeClerk of a
-	// ShardCtrler. Group is StartServerShardGrp, or the StartServer of a ShardKV. GroupClerk is the MakeClerk of the
-	// same package, since 2025.
+	// In a sharded service, Start starts the configuration store. Controller is MakeShardCtrler, or the shardctrler's
+	// MakeClerk until 2024. Group is StartServerShardGrp, or shardkv's StartServer until 2024. GroupClerk is shardgrp's
+	// MakeClerk, since 2025.
 	Controller, Group, GroupClerk any
 }
 
-// A Lab has the tests of some services. It is a suite.Lab:
+// A Lab is a list of services to test. It implements suite.Lab:
 //
 //	suite.Test(t, kvsuite.Lab{{Kind: course.KVRaft, Year: 2023, Start: StartKVServer, Clerk: MakeClerk}})
 type Lab []Service
@@ -68,16 +68,16 @@ func (all Lab) Subject(b *suite.Base) suite.Subject {
 			if t.course.Name == b.Name {
 				functions, err := s.adapt()
 				if err != nil {
-					panic(err) // Check has found it
+					panic(err) // Check would have reported it
 				}
-				return newLab(b, t, functions)
+				return newTestRun(b, t, functions)
 			}
 		}
 	}
 	panic("there is no test " + b.Name)
 }
 
-// functions are a service's functions, ready to be called.
+// functions holds a service's functions, adapted for calling by reflection.
 type functions struct {
 	Service
 	start, clerk, lock, controller, group, groupClerk function
@@ -121,16 +121,16 @@ func (s Service) adapt() (f functions, err error) {
 	return f, nil
 }
 
-// The types of what the tests give to each function.
+// The types of the arguments that the tests can supply to each function.
 var (
 	startArguments = typesOf([]*labrpc.ClientEnd(nil), tester.GRP0, 0, &tester.Persister{}, 0, &counter{},
 		&tester.TesterClnt{}, 0, []*labrpc.ClientEnd(nil), makeEnd(nil))
 	clerkArguments = typesOf([]*labrpc.ClientEnd(nil), &tester.Clnt{}, "", []string(nil), &labrpc.ClientEnd{},
 		makeEnd(nil))
-	lockArguments = typesOf(recorded{}, "")
+	lockArguments = typesOf(recordingClerk{}, "")
 )
 
-// makeEnd returns the end that leads to a server.
+// A makeEnd returns the network end for a server's name.
 type makeEnd = func(server string) *labrpc.ClientEnd
 
 func typesOf(values ...any) (types []reflect.Type) {
@@ -140,11 +140,11 @@ func typesOf(values ...any) (types []reflect.Type) {
 	return types
 }
 
-// A function is a function of the student's. The order of its arguments differs by year, so each gets
-// the first value that has its type and was not given yet.
+// A function is one of the student's constructors. The order of its parameters differs by year, so each parameter gets
+// the first unused argument of a matching type.
 type function struct {
 	fn    reflect.Value
-	takes []int // by argument: the place of its value
+	takes []int // for each parameter, the index of its argument
 }
 
 func adapt(name string, fn any, given []reflect.Type) (function, error) {
@@ -164,12 +164,12 @@ func adapt(name string, fn any, given []reflect.Type) (function, error) {
 			}
 		}
 		if place < 0 {
-			return f, fmt.Errorf("the lab has nothing of type %v for argument %d of %s, %v: does it import the lab's packages instead of the course's?", t.In(i), i+1, name, t)
+			return f, fmt.Errorf("the lab has no value of type %v for argument %d of %s, %v; does the code import the lab's packages instead of the course's?", t.In(i), i+1, name, t)
 		}
 		f.takes = append(f.takes, place)
 	}
 	if t.NumOut() != 1 {
-		return f, fmt.Errorf("%s must have one result, and is %v", name, t)
+		return f, fmt.Errorf("%s must have one result, but its type is %v", name, t)
 	}
 	return f, nil
 }
@@ -185,16 +185,16 @@ func (f function) call(given ...any) any {
 	return f.fn.Call(args)[0].Interface()
 }
 
-// A program is what runs on a server between a start and a crash.
+// A program is the student's code that runs on a server during one incarnation.
 type program struct {
-	services []any     // their methods can be called
-	named    []any     // those that the student has named, which the tests kill
-	raft     stater    // nil if there is no Raft, or if it was not found
-	submit   submitter // of an RSM
-	counter  *counter  // the service on an RSM
+	services []any     // the receivers of RPCs
+	named    []any     // the values that the student's function returned, which the tests kill
+	raft     raftPeer  // nil if there is no Raft, or if it was not found
+	submit   submitter // only for an RSM
+	counter  *counter  // the state machine of an RSM
 }
 
-type stater interface {
+type raftPeer interface {
 	GetState() (term int, isLeader bool)
 }
 
@@ -214,7 +214,7 @@ func rsmOf(rsm any) (submitter, any) {
 	}, raft.Call(nil)[0].Interface()
 }
 
-// run starts a program on a server of a group. ctrlers and end lead out of the group: see connection.
+// run starts a program on a server of a group. ctrlers and end let it reach servers outside the group.
 func (f functions) run(group int, ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int,
 	c *counter, ctrlers []*labrpc.ClientEnd, end makeEnd) program {
 	if f.Op != nil {
@@ -242,7 +242,7 @@ func (f functions) run(group int, ends []*labrpc.ClientEnd, me int, persister *t
 	}
 	p.services = append(p.services, p.named...)
 	for _, s := range p.services {
-		if rf, ok := s.(stater); ok {
+		if rf, ok := s.(raftPeer); ok {
 			p.raft = rf
 		}
 	}
@@ -258,7 +258,7 @@ func raftIn(service any) any {
 	}
 	for i := range v.NumField() {
 		f := v.Field(i)
-		if !f.Type().Implements(reflect.TypeFor[stater]()) {
+		if !f.Type().Implements(reflect.TypeFor[raftPeer]()) {
 			continue
 		}
 		if rf := reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem(); !rf.IsNil() {
@@ -268,8 +268,8 @@ func raftIn(service any) any {
 	return nil
 }
 
-// kill ends a program. Since 2026 a service has no Kill, since its process ends. Here its goroutines go
-// on, but what they send or save goes nowhere.
+// kill stops a program. Since 2026, a service has no Kill because its process exits. Here its goroutines keep running,
+// but their RPCs and saves have no effect.
 func (p program) kill() {
 	for _, s := range p.named {
 		if k, ok := s.(raftapi.Killer); ok {
@@ -278,26 +278,26 @@ func (p program) kill() {
 	}
 }
 
-// textClerk is a student's client until 2024.
-type textClerk interface {
+// A stringClerk is a student's Clerk until 2024, whose values have no versions.
+type stringClerk interface {
 	Get(key string) string
 	Put(key, value string)
 	Append(key, value string)
 }
 
-// An answeringClerk is that of 2024's service with one server: Append returns the value before.
-type answeringClerk interface {
+// A kvsrvClerk is the Clerk of the single-server lab of 2024, whose Append returns the previous value.
+type kvsrvClerk interface {
 	Get(key string) string
 	Put(key, value string)
 	Append(key, value string) string
 }
 
-// A foundClerk makes it a textClerk.
-type foundClerk struct{ answeringClerk }
+// A kvsrvAdapter turns a kvsrvClerk into a stringClerk.
+type kvsrvAdapter struct{ kvsrvClerk }
 
-func (ck foundClerk) Append(key, value string) { ck.answeringClerk.Append(key, value) }
+func (ck kvsrvAdapter) Append(key, value string) { ck.kvsrvClerk.Append(key, value) }
 
-// newClerk makes a student's client, which is a textClerk or an IKVClerk.
+// newClerk creates a student's Clerk, which is a stringClerk or an IKVClerk.
 func (f functions) newClerk(ends []*labrpc.ClientEnd, names []string) (any, error) {
 	byName := map[string]*labrpc.ClientEnd{}
 	for i, name := range names {
@@ -308,10 +308,10 @@ func (f functions) newClerk(ends []*labrpc.ClientEnd, names []string) (any, erro
 
 func asClerk(ck any) (any, error) {
 	switch ck := ck.(type) {
-	case textClerk, kvtest.IKVClerk:
+	case stringClerk, kvtest.IKVClerk:
 		return ck, nil
-	case answeringClerk:
-		return foundClerk{ck}, nil
+	case kvsrvClerk:
+		return kvsrvAdapter{ck}, nil
 	}
-	return nil, fmt.Errorf("MakeClerk returns a %T, which lacks Get and Put in the form of the course", ck)
+	return nil, fmt.Errorf("MakeClerk returned a %T, which lacks Get and Put with the course's signatures", ck)
 }

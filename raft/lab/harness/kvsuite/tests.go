@@ -8,21 +8,21 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// A test is a test of a service. Most tests are the generic one with other numbers.
+// A test is one test of a service. Most are the generic test with different parameters.
 type test struct {
 	course     suite.Case
 	clients    int
 	restarts   bool // all servers crash and start again
-	partitions bool // the network is split again and again
+	partitions bool // the network is partitioned repeatedly
 	randomKeys bool // clients write the same keys
 	maxState   int  // -1 if the service takes no snapshots
-	body       func(*lab)
+	body       func(*testRun)
 }
 
-// maxState is the size of Raft's saved state, in bytes, at which the tests ask for a snapshot.
+// maxState is the maxraftstate of the tests with snapshots, in bytes.
 const maxState = 1000
 
-// Cases returns the tests that the course of a year has for a service.
+// Cases returns a year's tests for a kind of service.
 func Cases(kind course.Kind, year course.Year) []suite.Case {
 	var cases []suite.Case
 	for _, t := range tests(kind, year) {
@@ -31,8 +31,8 @@ func Cases(kind course.Kind, year course.Year) []suite.Case {
 	return cases
 }
 
-// YearOf returns the year of a service by the functions of the tests beside it: the one that has most of them and
-// fewest others, and the last of several. It returns 0 if no year has any.
+// YearOf guesses a service's year from the names of its test functions. It chooses the year with the most matching
+// tests, then the fewest other tests, then the latest. It returns 0 if no test matches.
 func YearOf(kind course.Kind, functions map[string]bool) (year course.Year) {
 	most, others := 0, 0
 	for _, l := range course.Years() {
@@ -56,7 +56,7 @@ func tests(kind course.Kind, year course.Year) []test {
 	case course.Lock:
 		return lockTests(year)
 	case course.KVSrv:
-		return olderSingleTests(year)
+		return kvsrvTests(year)
 	case course.RSM:
 		return rsmTests(year)
 	case course.Shards, course.ShardCtrler, course.ShardKV:
@@ -68,10 +68,10 @@ func tests(kind course.Kind, year course.Year) []test {
 	return replicatedTests(year)
 }
 
-// shardTests has the tests of services with shards: see shards.go. The lab's page does not have them.
+// shardTests lists the tests of sharded services. It is empty in the page's base program, which leaves them out.
 var shardTests map[course.Kind]func(course.Year) []test
 
-// A row is a test of the replicated service. The other fields of the test follow from it.
+// A row describes a test of the replicated service.
 type row struct {
 	name string
 	part byte // 'A', or 'B' with snapshots
@@ -79,12 +79,12 @@ type row struct {
 	clients, servers                             int
 	unreliable, restarts, partitions, randomKeys bool
 
-	body  func(*lab) // nil for the generic test
-	title string     // "" for the generic test's
-	old   string     // the title in COS-418
+	body  func(*testRun) // nil for the generic test
+	title string         // "" for the generic test's
+	old   string         // the title in COS-418
 }
 
-// rows has the course's tests of its replicated key/value service, in its order.
+// rows lists the course's tests of its replicated key/value service, in the course's order.
 var rows = []row{
 	{name: "Basic", part: 'A', clients: 1, servers: 5, old: "One client"},
 	{name: "Speed", part: 'A', clients: 1, servers: 3, body: speed, title: "ops complete fast enough"},
@@ -138,7 +138,7 @@ func replicatedTests(year course.Year) []test {
 	return all
 }
 
-// suffix returns what the course of a year has added to the names of tests: "3A".
+// suffix returns a year's suffix for test names, such as "3A".
 func (r row) suffix(year course.Year) string {
 	labs, part := year.Labs(), r.part
 	if labs.Service == 0 {
@@ -150,7 +150,7 @@ func (r row) suffix(year course.Year) string {
 	return fmt.Sprintf("%d%c", labs.Service, part)
 }
 
-// line returns the line that the course of a year prints before the test.
+// line returns the line that a year's tester prints before the test.
 func (r row) line(year course.Year) string {
 	if year.Labs().Service == 0 {
 		return "Test: " + r.old
@@ -166,7 +166,7 @@ func (r row) line(year course.Year) string {
 	return title
 }
 
-// network returns the end of the lines since 2025.
+// network returns the suffix of a test's title since 2025.
 func network(unreliable bool) string {
 	if unreliable {
 		return " (unreliable network)"

@@ -16,19 +16,19 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// ctrler.go: the tests of the shardctrler until 2024. No group runs: only the configurations count.
+// This file has the tests of the shardctrler until 2024. They check only configurations, and start no groups.
 
-func testsOfCtrler(year course.Year) (tests []test) {
+func ctrlerTests(year course.Year) (tests []test) {
 	for _, c := range []struct {
 		name, title string
-		steps       func(*sharded)
+		steps       func(*shardRun)
 	}{
 		{"Basic", "Basic leave/join", ctrlerBasic},
 		{"MinimalAgain", "minimal movement again", minimalAgain},
 		{"Multi", "Multi-group join/leave", ctrlerMulti},
 	} {
-		if hasOlder(year) && year.Has(c.name) {
-			tests = append(tests, test{maxState: -1, body: func(l *lab) { c.steps(newOlder(l, 0, 0)) }, course: suite.Case{
+		if hasShardKV(year) && year.Has(c.name) {
+			tests = append(tests, test{maxState: -1, body: func(l *testRun) { c.steps(newShardKV(l, 0, 0)) }, course: suite.Case{
 				Name: c.name, Part: 'A', Service: true, Year: year, Servers: perGroup, Title: "Test: " + c.title,
 			}})
 		}
@@ -36,8 +36,8 @@ func testsOfCtrler(year course.Year) (tests []test) {
 	return tests
 }
 
-// named returns groups with the names of some servers that do not run.
-func named(gids ...int) map[int][]string {
+// fakeGroups returns groups with made-up server names.
+func fakeGroups(gids ...int) map[int][]string {
 	groups := map[int][]string{}
 	for _, gid := range gids {
 		groups[gid] = []string{fmt.Sprintf("%da", gid), fmt.Sprintf("%db", gid), fmt.Sprintf("%dc", gid)}
@@ -45,65 +45,64 @@ func named(gids ...int) map[int][]string {
 	return groups
 }
 
-// joins and leaves change the groups, and hasGroups checks the newest configuration. It returns it.
-func (s *sharded) joins(gids ...int) {
-	s.change("Join", func(c olderCtrler) { c.changes.Join(named(gids...)) })
+// joins and leaves change the set of groups. hasGroups checks the latest configuration and returns it.
+func (s *shardRun) joins(gids ...int) {
+	s.change("Join", func(c ctrlerClerk) { c.changes.Join(fakeGroups(gids...)) })
 }
 
-func (s *sharded) leaves(gids ...int) {
-	s.change("Leave", func(c olderCtrler) { c.changes.Leave(gids) })
+func (s *shardRun) leaves(gids ...int) {
+	s.change("Leave", func(c ctrlerClerk) { c.changes.Leave(gids) })
 }
 
-func (s *sharded) hasGroups(gids ...int) *shardcfg.ShardConfig {
+func (s *shardRun) hasGroups(gids ...int) *shardcfg.ShardConfig {
 	cfg := s.sck.query()
 	if len(cfg.Groups) != len(gids) {
 		s.Failf(WrongConfig, "configuration %d has %d groups, want %v", cfg.Num, len(cfg.Groups), gids)
 	}
-	least, most := olderShards, 0
+	least, most := shardKVShards, 0
 	for _, gid := range gids {
-		if !slices.Equal(cfg.Groups[tester.Tgid(gid)], named(gid)[gid]) {
+		if !slices.Equal(cfg.Groups[tester.Tgid(gid)], fakeGroups(gid)[gid]) {
 			s.Failf(WrongConfig, "configuration %d has servers %v in group %d, want %v",
-				cfg.Num, cfg.Groups[tester.Tgid(gid)], gid, named(gid)[gid])
+				cfg.Num, cfg.Groups[tester.Tgid(gid)], gid, fakeGroups(gid)[gid])
 		}
 		has := len(shardsOf(cfg, tester.Tgid(gid)))
 		least, most = min(least, has), max(most, has)
 	}
-	for shard, gid := range cfg.Shards[:olderShards] {
+	for shard, gid := range cfg.Shards[:shardKVShards] {
 		if cfg.Groups[gid] == nil && len(gids) > 0 {
-			s.Failf(WrongConfig, "configuration %d gives shard %d to group %d, which is not there", cfg.Num, shard, gid)
+			s.Failf(WrongConfig, "configuration %d assigns shard %d to group %d, which is not a member", cfg.Num, shard, gid)
 		}
 	}
 	if len(gids) > 0 && most > least+1 {
-		s.Failf(WrongConfig, "in configuration %d a group has %d shards, and another one has %d: they may differ by 1",
+		s.Failf(WrongConfig, "configuration %d is unbalanced; one group has %d shards and another has %d, but they may differ by at most 1",
 			cfg.Num, most, least)
 	}
 	return cfg
 }
 
-// stay checks that a change has moved no shard but those from or to some groups.
-func (s *sharded) stay(before, after *shardcfg.ShardConfig, unless ...int) {
+// checkMinimalMoves checks that a change has only moved shards from or to the given groups.
+func (s *shardRun) checkMinimalMoves(before, after *shardcfg.ShardConfig, unless ...int) {
 	for shard, gid := range before.Shards {
 		now := after.Shards[shard]
 		if now != gid && !slices.Contains(unless, int(gid)) && !slices.Contains(unless, int(now)) {
-			s.Failf(WrongConfig, "between configurations %d and %d shard %d moves from group %d to group %d. That is not "+
-				"necessary, and as few as possible shall move",
+			s.Failf(WrongConfig, "between configurations %d and %d, shard %d moved from group %d to group %d; a change must move as few shards as possible",
 				before.Num, after.Num, shard, gid, now)
 		}
 	}
 }
 
-// same checks that configurations have not changed, whichever server answers. Raft has the same log everywhere.
-func (s *sharded) same(before []*shardcfg.ShardConfig, down int) {
+// checkUnchanged checks that earlier configurations are the same on whichever server answers.
+func (s *shardRun) checkUnchanged(before []*shardcfg.ShardConfig, down int) {
 	for _, was := range before {
 		var is *shardcfg.ShardConfig
-		s.sck.call("Query", func(c ctrler) { is = c.(olderCtrler).at(int(was.Num)) })
+		s.sck.call("Query", func(c ctrler) { is = c.(ctrlerClerk).at(int(was.Num)) })
 		if is.String() == was.String() {
 			continue
 		}
-		differs := fmt.Sprintf("has groups %v, and had %v before", is.Groups, was.Groups)
+		differs := fmt.Sprintf("has groups %v instead of %v", is.Groups, was.Groups)
 		for shard, gid := range was.Shards {
 			if is.Shards[shard] != gid {
-				differs = fmt.Sprintf("has shard %d in group %d, and had it in group %d before", shard, is.Shards[shard], gid)
+				differs = fmt.Sprintf("has shard %d in group %d instead of group %d", shard, is.Shards[shard], gid)
 			}
 		}
 		s.broken.Store(causes.Differ(s.Now(),
@@ -112,16 +111,16 @@ func (s *sharded) same(before []*shardcfg.ShardConfig, down int) {
 	}
 }
 
-// eachDown crashes one server after another, and looks at the configurations meanwhile.
-func (s *sharded) eachDown(configs []*shardcfg.ShardConfig) {
+// checkWithEachServerDown crashes the servers one at a time, and queries the configurations meanwhile.
+func (s *shardRun) checkWithEachServerDown(configs []*shardcfg.ShardConfig) {
 	for i := range s.group().servers {
 		s.group().crash(i)
-		s.same(configs, i)
+		s.checkUnchanged(configs, i)
 		s.group().start(i)
 	}
 }
 
-func ctrlerBasic(s *sharded) {
+func ctrlerBasic(s *shardRun) {
 	configs := []*shardcfg.ShardConfig{s.hasGroups()}
 	s.joins(1)
 	configs = append(configs, s.hasGroups(1))
@@ -130,11 +129,11 @@ func ctrlerBasic(s *sharded) {
 	s.leaves(1)
 	configs = append(configs, s.hasGroups(2))
 	s.leaves(2)
-	s.eachDown(append(configs, s.sck.query()))
+	s.checkWithEachServerDown(append(configs, s.sck.query()))
 	s.move()
-	s.atOnce(func(c olderCtrler, gid int) {
-		c.changes.Join(named(gid + 1000))
-		c.changes.Join(named(gid))
+	s.changeConcurrently(func(c ctrlerClerk, gid int) {
+		c.changes.Join(fakeGroups(gid + 1000))
+		c.changes.Join(fakeGroups(gid))
 		c.changes.Leave([]int{gid + 1000})
 	})
 	before := s.sck.query()
@@ -143,50 +142,50 @@ func ctrlerBasic(s *sharded) {
 		s.joins(gid)
 	}
 	more := s.sck.query()
-	s.stay(before, more, few...)
+	s.checkMinimalMoves(before, more, few...)
 	for _, gid := range few {
 		s.leaves(gid)
 	}
-	s.stay(more, s.sck.query(), few...)
+	s.checkMinimalMoves(more, s.sck.query(), few...)
 }
 
-// move gives shards to groups by hand.
-func (s *sharded) move() {
+// move assigns shards to groups with Move.
+func (s *shardRun) move() {
 	const first, second = 503, 504
 	s.joins(first)
 	s.joins(second)
-	for shard := range olderShards {
-		gid := first + 2*shard/olderShards
+	for shard := range shardKVShards {
+		gid := first + 2*shard/shardKVShards
 		before := s.sck.query()
-		s.change("Move", func(c olderCtrler) { c.changes.Move(shard, gid) })
+		s.change("Move", func(c ctrlerClerk) { c.changes.Move(shard, gid) })
 		if after := s.sck.query(); before.Shards[shard] != tester.Tgid(gid) && after.Num <= before.Num {
-			s.Failf(WrongConfig, "Move of shard %d to group %d makes no new configuration", shard, gid)
+			s.Failf(WrongConfig, "Move of shard %d to group %d did not create a new configuration", shard, gid)
 		}
 	}
-	for shard, gid := range s.sck.query().Shards[:olderShards] {
-		if want := tester.Tgid(first + 2*shard/olderShards); gid != want {
-			s.Failf(WrongConfig, "shard %d was moved to group %d, and is in group %d", shard, want, gid)
+	for shard, gid := range s.sck.query().Shards[:shardKVShards] {
+		if want := tester.Tgid(first + 2*shard/shardKVShards); gid != want {
+			s.Failf(WrongConfig, "shard %d was moved to group %d, but is in group %d", shard, want, gid)
 		}
 	}
 	s.leaves(first)
 	s.leaves(second)
 }
 
-// atOnce lets ten controllers change the configuration at the same time. Each leaves one group.
-func (s *sharded) atOnce(changes func(c olderCtrler, gid int)) {
+// changeConcurrently has ten controllers change the configuration at the same time. Each must add exactly one group.
+func (s *shardRun) changeConcurrently(changes func(c ctrlerClerk, gid int)) {
 	const controllers = 10
 	var all sync.WaitGroup
 	var gids []int
 	for i := range controllers {
 		c, gid := s.controller(), 100+10*i
 		gids = append(gids, gid)
-		s.Go(&all, func() { c.wait("Join or Leave", func(c ctrler) { changes(c.(olderCtrler), gid) }) })
+		s.Go(&all, func() { c.wait("Join or Leave", func(c ctrler) { changes(c.(ctrlerClerk), gid) }) })
 	}
 	s.await(&all)
 	s.hasGroups(gids...)
 }
 
-func ctrlerMulti(s *sharded) {
+func ctrlerMulti(s *shardRun) {
 	configs := []*shardcfg.ShardConfig{s.hasGroups()}
 	s.joins(1, 2)
 	configs = append(configs, s.hasGroups(1, 2))
@@ -195,24 +194,24 @@ func ctrlerMulti(s *sharded) {
 	s.leaves(1, 3)
 	configs = append(configs, s.hasGroups(2))
 	s.leaves(2)
-	s.atOnce(func(c olderCtrler, gid int) {
-		c.changes.Join(named(gid, gid+1000, gid+2000))
+	s.changeConcurrently(func(c ctrlerClerk, gid int) {
+		c.changes.Join(fakeGroups(gid, gid+1000, gid+2000))
 		c.changes.Leave([]int{gid + 1000, gid + 2000})
 	})
 	before := s.sck.query()
 	few := []int{11, 12, 13, 14, 15}
 	s.joins(few...)
 	more := s.sck.query()
-	s.stay(before, more, few...)
+	s.checkMinimalMoves(before, more, few...)
 	s.leaves(few...)
 	after := s.sck.query()
-	s.stay(more, after, few...)
+	s.checkMinimalMoves(more, after, few...)
 	s.Sleep(time.Second)
-	s.eachDown(append(configs, before, more, after))
+	s.checkWithEachServerDown(append(configs, before, more, after))
 }
 
-// minimalAgain: a third of the shards moves.
-func minimalAgain(s *sharded) {
+// minimalAgain checks that only about a third of the shards move when a third group joins or leaves.
+func minimalAgain(s *shardRun) {
 	s.joins(1)
 	s.joins(2)
 	two := s.sck.query()
@@ -223,15 +222,15 @@ func minimalAgain(s *sharded) {
 		before, after *shardcfg.ShardConfig
 		gid           int
 	}{{two, three, 3}, {three, s.sck.query(), 1}} {
-		s.stay(c.before, c.after, c.gid)
+		s.checkMinimalMoves(c.before, c.after, c.gid)
 		moved := 0
-		for shard := range olderShards {
+		for shard := range shardKVShards {
 			if c.before.Shards[shard] != c.after.Shards[shard] {
 				moved++
 			}
 		}
-		if most := olderShards/3 + 1; moved > most {
-			s.Failf(WrongConfig, "between configurations %d and %d %d shards move, and %d are enough",
+		if most := shardKVShards/3 + 1; moved > most {
+			s.Failf(WrongConfig, "between configurations %d and %d, %d shards moved, but %d would be enough",
 				c.before.Num, c.after.Num, moved, most)
 		}
 	}

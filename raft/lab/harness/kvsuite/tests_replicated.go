@@ -14,14 +14,13 @@ import (
 const (
 	// rounds is how often the generic test repeats its steps.
 	rounds = 3
-	// calm is how long clients work before something fails.
+	// calm is how long clients run before the first fault.
 	calm = time.Second
 	// down is how long crashed servers stay down.
 	down = time.Second
-	// Clients make burst calls one after another, then all wait for the next common beat. So their calls
-	// overlap, and together they make about perSecond of them. In virtual time a client could otherwise
-	// make any number of calls, and a Raft without snapshots saves its whole log each time. Without a
-	// Raft they make aloneFactor times as many.
+	// Each client makes burst calls and then waits for a common tick, so that calls overlap and total about perSecond.
+	// In virtual time, clients could otherwise make any number of calls, and a Raft without snapshots persists its
+	// whole log for each. Without a Raft, the rate is aloneFactor times higher.
 	burst       = 6
 	perSecond   = 50
 	aloneFactor = 20
@@ -29,9 +28,9 @@ const (
 	stateFactor = 8
 )
 
-// generic is the course's test of most of the service: clients write and read at the same time, while
-// messages are lost, the network is split, and all servers crash.
-func generic(l *lab) {
+// generic is the template of most of the course's tests: clients write and read concurrently while messages are
+// dropped, the network is partitioned, and all servers crash.
+func generic(l *testRun) {
 	for range rounds {
 		var clients sync.WaitGroup
 		var over atomic.Bool
@@ -41,7 +40,7 @@ func generic(l *lab) {
 		}
 		l.Sleep(calm)
 		if l.partitions {
-			l.splitAgainAndAgain()
+			l.partitionRepeatedly()
 		} else if !l.functions.Year.Labs().Versions {
 			l.Sleep(4 * calm)
 		}
@@ -55,11 +54,11 @@ func generic(l *lab) {
 		l.verify()
 		l.checkSizes(stateFactor * maxState)
 	}
-	l.checkCertainty()
+	l.checkVersionCounts()
 }
 
-// splitAgainAndAgain splits the network at random, and heals it in the end.
-func (l *lab) splitAgainAndAgain() {
+// partitionRepeatedly partitions the network at random several times, and then heals it.
+func (l *testRun) partitionRepeatedly() {
 	splits := 2
 	if !l.functions.Year.Labs().Versions {
 		splits = 4
@@ -76,9 +75,9 @@ func (l *lab) splitAgainAndAgain() {
 	l.Sleep(electionTimeout)
 }
 
-// work is what a client of the generic test does until it is over.
+// work runs a client of the generic test until over is set.
 func (c *client) work(over *atomic.Bool) {
-	if c.versions != nil {
+	if c.versioned != nil {
 		c.race(over)
 		return
 	}
@@ -87,24 +86,24 @@ func (c *client) work(over *atomic.Bool) {
 		c.put(key(c.id), "", 0)
 	}
 	for n := 0; !over.Load(); n++ {
-		where, text := key(c.id), fmt.Sprintf("x %d %d y", c.id, n)
+		k, text := key(c.id), fmt.Sprintf("x %d %d y", c.id, n)
 		if l.randomKeys {
-			where = key(l.Intn(l.clients))
+			k = key(l.Intn(l.clients))
 		}
 		switch choice := l.Intn(100); {
 		case choice < 50:
-			c.append(where, text)
+			c.append(k, text)
 		case choice < 55 && l.randomKeys:
-			c.put(where, text, 0)
+			c.put(k, text, 0)
 		default:
-			c.get(where)
+			c.get(k)
 		}
 		l.pace(n)
 	}
 }
 
-// pace is called by a client after its call n, counted from 0.
-func (l *lab) pace(n int) {
+// pace limits the rate of a client. It is called after each call; n counts from 0.
+func (l *testRun) pace(n int) {
 	if n%burst == burst-1 {
 		beat := time.Duration(l.clients*burst) * time.Second / perSecond
 		if l.Servers == 1 {
@@ -114,25 +113,24 @@ func (l *lab) pace(n int) {
 	}
 }
 
-// keys is the number of keys that clients with versions write if keys are random.
-const keys = 100
+// randomKeyCount is the number of keys from which versioned clients choose.
+const randomKeyCount = 100
 
-// race writes the same keys as the other clients. After each attempt the client learns the version.
+// race writes the same keys as the other clients, and reads the current version after each attempt.
 func (c *client) race(over *atomic.Bool) {
 	for n := 1; !over.Load(); n += 2 {
-		where := "k"
+		k := "k"
 		if c.l.randomKeys {
-			where += key(c.l.Intn(keys))
+			k += key(c.l.Intn(randomKeyCount))
 		}
-		c.put(where, fmt.Sprintf("%d of client %d", n, c.id), c.known[where])
-		c.get(where)
+		c.put(k, fmt.Sprintf("%d of client %d", n, c.id), c.known[k])
+		c.get(k)
 		c.l.pace(n)
 	}
 }
 
-// checkCertainty checks that no Put was answered with ErrMaybe and carried out although nothing had
-// failed: then each version comes from a Put that was answered with OK.
-func (l *lab) checkCertainty() {
+// checkVersionCounts checks that, without faults, each version comes from a Put that returned OK.
+func (l *testRun) checkVersionCounts() {
 	if !l.functions.Year.Labs().Versions || l.Unreliable || l.partitions || l.restarts {
 		return
 	}
@@ -143,16 +141,16 @@ func (l *lab) checkCertainty() {
 		}
 		latest[op.Key] = max(latest[op.Key], op.GotVersion)
 	}
-	for where, version := range latest {
-		if version != puts[where] {
-			l.Failf(WrongAnswer, "key %s has version %d, but %d Puts were answered with OK; nothing had failed, so no other Put can have been carried out", where, version, puts[where])
+	for k, version := range latest {
+		if version != puts[k] {
+			l.Failf(WrongAnswer, "key %s has version %d, but %d Puts returned OK; there were no faults, so no other Put can have been executed", k, version, puts[k])
 		}
 	}
 }
 
-// largest returns the largest saved state of a Raft with a limit, and the largest snapshot, in bytes. The servers that
-// keep the configurations of shards have none.
-func (l *lab) largest() (state, snapshot int) {
+// largest returns the sizes of the largest Raft state and the largest snapshot. It skips the configuration servers of a
+// sharded service, which have no size limit.
+func (l *testRun) largest() (state, snapshot int) {
 	all := l.all()
 	for _, g := range all[min(1, len(all)-1):] {
 		ofRaft, ofService := g.largest()
@@ -161,33 +159,32 @@ func (l *lab) largest() (state, snapshot int) {
 	return state, snapshot
 }
 
-// checkSizes checks that Raft's log is cut after snapshots, and that there are none if the service
-// must not take them.
-func (l *lab) checkSizes(limit int) {
+// checkSizes checks that Raft's log is compacted or, if snapshots are disabled, that there are none.
+func (l *testRun) checkSizes(limit int) {
 	state, snapshot := l.largest()
 	for begun := l.Now(); l.maxState >= 0 && state > limit && l.Now()-begun < time.Second; state, snapshot = l.largest() {
-		l.Sleep(50 * time.Millisecond) // some services look at the size now and then
+		l.Sleep(50 * time.Millisecond) // some services check the size only periodically
 	}
 	if l.maxState < 0 {
 		if snapshot > 0 {
-			l.Failf(TooLarge, "a server has a snapshot of %d bytes, but maxraftstate is %d: then the service must not take any", snapshot, l.maxState)
+			l.Failf(TooLarge, "a server has a snapshot of %d bytes; with maxraftstate %d, the service must not take snapshots", snapshot, l.maxState)
 		}
 		return
 	}
 	l.Gauge("bytes", float64(state), float64(limit), "of saved state")
 	if state > limit {
-		l.Failf(rules.LogTooLarge, "a server's saved state has %d bytes, and at most %d are allowed: take a snapshot when it has about maxraftstate (%d) bytes", state, limit, l.maxState)
+		l.Failf(rules.LogTooLarge, "a server's Raft state has %d bytes, but the limit is %d; take a snapshot when it approaches maxraftstate (%d bytes)", state, limit, l.maxState)
 	}
 }
 
-// speed: a client needs little time for each of many writes.
-func speed(l *lab) {
+// speed checks the latency of sequential writes.
+func speed(l *testRun) {
 	const writes, beat, each = 1000, 100 * time.Millisecond, 3
 	c := l.client(0)
-	c.get("x") // now there is a leader
+	c.get("x") // waits for a leader
 	begun := l.Now()
 	for i := range writes {
-		if c.texts != nil {
+		if c.plain != nil {
 			c.append("x", fmt.Sprintf("x 0 %d y", i))
 		} else {
 			c.write("x", key(i))
@@ -196,13 +193,13 @@ func speed(l *lab) {
 	took := (l.Now() - begun) / writes
 	l.Gauge("ms", float64(took)/float64(time.Millisecond), float64(beat/each)/float64(time.Millisecond), "for each write")
 	if took > beat/each {
-		l.Failf(TooSlow, "each write of a client takes %.1f ms, and may take %.1f ms", took.Seconds()*1000, (beat/each).Seconds()*1000)
+		l.Failf(TooSlow, "each write takes %.1f ms, but the limit is %.1f ms", took.Seconds()*1000, (beat/each).Seconds()*1000)
 	}
 	l.verify()
 }
 
-// oneKey: clients append to the same key, and nothing is missing or there twice.
-func oneKey(l *lab) {
+// oneKey checks that concurrent appends to one key are neither lost nor duplicated.
+func oneKey(l *testRun) {
 	var clients sync.WaitGroup
 	l.client(l.clients).put("k", "", 0)
 	for id := range l.clients {
@@ -217,9 +214,9 @@ func oneKey(l *lab) {
 	l.verify()
 }
 
-// onePartition: a majority goes on, the old leader and another server cannot, and their clients get
-// their answers when the network is whole again.
-func onePartition(l *lab) {
+// onePartition checks that a majority makes progress, that a minority with the old leader does not, and that the
+// minority's clients finish after the partition heals.
+func onePartition(l *testRun) {
 	const healed = 3 * time.Second // after electionTimeout
 	l.client(0).write("1", "13")
 	leader, others := l.group().leader()
@@ -235,21 +232,21 @@ func onePartition(l *lab) {
 	version := inside.known["1"]
 	l.Go(&wrote, func() { writer.put("1", "15", version) })
 	l.Go(&read, func() { reader.get("1") })
-	// The majority puts other commands at the index of this one, and nobody else writes its key. So the end of the
-	// test shows whether its client is told the truth.
+	// The majority will overwrite this command's log entry, and no other client writes its key. So the final check
+	// shows whether its client was told the truth.
 	l.Go(&wroteToo, func() { other.write("2", "17") })
 	what := []string{"Put", "Get", "Put"}
 	if done := l.within(time.Second, &wrote, &read, &wroteToo); done >= 0 {
-		l.Failf(Minority, "a %s was answered by two of five servers that could reach no other: without a majority nothing may be committed", what[done])
+		l.Failf(Minority, "a %s completed in a minority of two out of five servers; nothing may be committed without a majority", what[done])
 	}
 	inside.get("1")
 	inside.write("1", "16")
 	for range 30 { // so that the majority's log is longer
 		inside.get("1")
 	}
-	// Some services ask the client to try again after a while. The old leader's log is replaced while it works at a
-	// request.
-	other.asksAgain(leader)
+	// Some services tell the client to retry after a timeout. Make sure that the old leader is handling a request when
+	// its log is overwritten.
+	other.awaitRetry(leader)
 
 	l.group().heal()
 	writer.reach()
@@ -258,23 +255,23 @@ func onePartition(l *lab) {
 	l.Sleep(electionTimeout)
 	for i, waits := range []*sync.WaitGroup{&wrote, &read, &wroteToo} {
 		if l.within(healed, waits) < 0 {
-			l.FailWaiting(NoAnswer, "a %s that began in the minority has no answer %v after all servers are connected again", what[i], electionTimeout+healed)
+			l.FailWaiting(NoAnswer, "a %s that started in the minority has not returned %v after the partition healed", what[i], electionTimeout+healed)
 		}
 	}
 	l.verify()
-	if writer.versions != nil {
-		refusedAndDone(l)
+	if writer.versioned != nil {
+		rejectedButExecuted(l)
 	}
 }
 
-// refusedAndDone: a leader loses its office while a Put is in its log, and refuses it. The next leader carries it out.
-// So a client that was refused once cannot be certain.
-func refusedAndDone(l *lab) {
+// rejectedButExecuted deposes a leader that has a Put in its log. The leader rejects the Put, but the next leader
+// executes it, so a client cannot treat a rejection as proof of failure.
+func rejectedButExecuted(l *testRun) {
 	g := l.group()
 	c, other := l.client(1), l.client(2)
 	c.write("3", "18")
 	leader, others := g.leader()
-	split := func(next, two int) { // next gets the Put, and nobody else. The leader is on side 0.
+	split := func(next, two int) { // the leader is on side 0, and only next receives the Put
 		sides := make([]int, l.Servers)
 		sides[others[0]], sides[others[1]], sides[others[2]], sides[others[3]] = next, two, two, 2
 		g.split(sides)
@@ -289,16 +286,15 @@ func refusedAndDone(l *lab) {
 	}
 	split(0, 0)
 	if l.within(time.Second, &wrote) < 0 {
-		other.write("4", "20") // some services refuse nothing, and wait for what becomes of the Put
+		other.write("4", "20") // some services never reject, and wait for the Put's fate
 	}
 	g.heal()
 	l.await(&wrote)
 	l.verify()
 }
 
-// within waits until one of some groups of goroutines has ended, and returns its place, or -1 if the
-// time has passed.
-func (l *lab) within(limit time.Duration, all ...*sync.WaitGroup) int {
+// within waits for the first of the wait groups to finish and returns its index, or -1 if the limit passes.
+func (l *testRun) within(limit time.Duration, all ...*sync.WaitGroup) int {
 	ended := make(chan int, len(all))
 	for i, some := range all {
 		go func() {
@@ -312,12 +308,12 @@ func (l *lab) within(limit time.Duration, all ...*sync.WaitGroup) int {
 	case <-l.Failed():
 	case <-time.After(limit):
 	}
-	l.Sleep(0) // ends if the test has failed
+	l.Sleep(0) // exits the goroutine if the test has failed
 	return -1
 }
 
-// snapshotRPC: a server that was away needs a snapshot, since the others have cut their logs.
-func snapshotRPC(l *lab) {
+// snapshotRPC checks that a lagging server catches up from a snapshot after the others have compacted their logs.
+func snapshotRPC(l *testRun) {
 	g, limit := l.group(), stateFactor*maxState
 	c := l.client(0)
 	c.write("a", "A")
@@ -337,14 +333,14 @@ func snapshotRPC(l *lab) {
 	without1.write("c", "C")
 	without1.write("d", "D")
 	some := []string{"a", "b", "1", "49"}
-	for _, where := range some {
-		without1.get(where)
+	for _, k := range some {
+		without1.get(k)
 	}
 
-	g.separate(0) // now only server 2 can lead: server 1 lacks what was written last
+	g.separate(0) // now only server 2 can become leader, because server 1 lacks the last writes
 	without0 := l.client(3, 1, 2)
-	for _, where := range append(some, "c", "d") {
-		without0.get(where)
+	for _, k := range append(some, "c", "d") {
+		without0.get(k)
 	}
 
 	g.heal()
@@ -352,8 +348,8 @@ func snapshotRPC(l *lab) {
 	l.verify()
 }
 
-// snapshotSize: a snapshot has the data, not all that ever happened to it.
-func snapshotSize(l *lab) {
+// snapshotSize checks that a snapshot contains the current data, not its history.
+func snapshotSize(l *testRun) {
 	const most = 500
 	c := l.client(0)
 	for range 200 {
@@ -367,8 +363,8 @@ func snapshotSize(l *lab) {
 	_, snapshot := l.group().largest()
 	l.Gauge("bytes", float64(snapshot), most, "of snapshot")
 	if snapshot > most {
-		l.Failf(TooLarge, "a snapshot of one key with one letter has %d bytes, and at most %d are allowed: what is in it beside the data?", snapshot, most)
+		l.Failf(TooLarge, "a snapshot of one key with a one-byte value has %d bytes, but the limit is %d; what else is in it?", snapshot, most)
 	}
 }
 
-var _ suite.Subject = (*lab)(nil)
+var _ suite.Subject = (*testRun)(nil)

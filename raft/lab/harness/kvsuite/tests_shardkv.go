@@ -18,33 +18,33 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// older.go: the tests of a service with shards until 2024. Its groups ask the servers of the shardctrler themselves,
-// and send one another the shards that move.
+// This file has the tests of the sharded service until 2024, whose groups poll the shardctrler and migrate shards among
+// themselves.
 
-// olderShards is the number of shards. A key's shard follows from its first letter.
-const olderShards = 10
+// shardKVShards is the number of shards. A key's first byte determines its shard.
+const shardKVShards = 10
 
-func olderShard(key string) int { return int(key[0]) % olderShards }
+func shardKVShard(key string) int { return int(key[0]) % shardKVShards }
 
-// An older is what a sharded has more for these services.
-type older struct {
+// A shardKV holds the additional state of a run of these tests.
+type shardKV struct {
 	*causes.Older
-	s   *sharded
-	old []*client // by key: clients with an old configuration
+	s            *shardRun
+	staleClients []*client // by key: clients with a stale configuration
 }
 
-// newOlder makes the three groups of the tests. Unlike in later years, they run before they join.
-func newOlder(l *lab, groups, keys int) *sharded {
-	s := newSharded(l, groups)
+// newShardKV starts the test's groups. Unlike in later years, they are running before they join.
+func newShardKV(l *testRun, groups, keys int) *shardRun {
+	s := newShardRun(l, groups)
 	s.keys = nil
 	for n := range keys {
 		s.keys = append(s.keys, key(n))
 	}
 	l.calls = causes.NewRecorder(l.Servers + groups*perGroup)
-	s.older = &older{s: s, Older: &causes.Older{Recorder: l.calls, Shard: olderShard, Restarts: map[int]time.Duration{},
+	s.shardKV = &shardKV{s: s, Older: &causes.Older{Recorder: l.calls, Shard: shardKVShard, Restarts: map[int]time.Duration{},
 		Group: func(server int) int { group, _ := s.groupIn(server); return group }}}
 	s.sck = s.controller()
-	s.learn()
+	s.readNewConfigs()
 	for range groups {
 		s.startGroup(tester.Tgid(s.newest.Load()))
 		s.newest.Add(1)
@@ -52,8 +52,8 @@ func newOlder(l *lab, groups, keys int) *sharded {
 	return s
 }
 
-// An olderCtrler is a student's Clerk of the shardctrler. The methods of later years are missing.
-type olderCtrler struct {
+// A ctrlerClerk adapts a student's shardctrler Clerk. Of the methods of later years, it only has Query.
+type ctrlerClerk struct {
 	ctrler
 	changes interface {
 		Join(servers map[int][]string)
@@ -62,7 +62,7 @@ type olderCtrler struct {
 	}
 }
 
-func olderCtrlerOf(made any) (c olderCtrler, ok bool) {
+func ctrlerClerkOf(made any) (c ctrlerClerk, ok bool) {
 	query := reflect.ValueOf(made).MethodByName("Query")
 	if !query.IsValid() || query.Type().NumIn() != 1 || query.Type().In(0).Kind() != reflect.Int ||
 		query.Type().NumOut() != 1 || query.Type().Out(0).Kind() != reflect.Struct {
@@ -81,15 +81,15 @@ func olderCtrlerOf(made any) (c olderCtrler, ok bool) {
 	return c, ok
 }
 
-// Query returns the newest configuration, and at the one with a number. They have the form of later years.
-func (c olderCtrler) Query() *shardcfg.ShardConfig { return c.at(-1) }
+// Query returns the latest configuration, and at returns the one with the given number, both in the format of 2025.
+func (c ctrlerClerk) Query() *shardcfg.ShardConfig { return c.at(-1) }
 
-func (c olderCtrler) at(num int) *shardcfg.ShardConfig {
+func (c ctrlerClerk) at(num int) *shardcfg.ShardConfig {
 	query := reflect.ValueOf(c.changes).MethodByName("Query")
 	is := query.Call([]reflect.Value{reflect.ValueOf(num)})[0]
 	cfg := shardcfg.MakeShardConfig()
 	cfg.Num = shardcfg.Tnum(is.FieldByName("Num").Int())
-	for shard := range min(olderShards, is.FieldByName("Shards").Len()) {
+	for shard := range min(shardKVShards, is.FieldByName("Shards").Len()) {
 		cfg.Shards[shard] = tester.Tgid(is.FieldByName("Shards").Index(shard).Int())
 	}
 	groups, _ := is.FieldByName("Groups").Interface().(map[int][]string)
@@ -99,36 +99,36 @@ func (c olderCtrler) at(num int) *shardcfg.ShardConfig {
 	return cfg
 }
 
-// change lets the test's own controller change the configuration.
-func (s *sharded) change(what string, how func(olderCtrler)) {
-	s.sck.call(what, func(c ctrler) { how(c.(olderCtrler)) })
-	s.learn()
+// change changes the configuration through the test's own controller.
+func (s *shardRun) change(what string, how func(ctrlerClerk)) {
+	s.sck.call(what, func(c ctrler) { how(c.(ctrlerClerk)) })
+	s.readNewConfigs()
 }
 
-// learn reads the configurations that are new.
-func (s *sharded) learn() {
+// readNewConfigs records the configurations that have been created since the last call.
+func (s *shardRun) readNewConfigs() {
 	newest := int(s.sck.query().Num)
-	for num := len(s.older.Owners); num <= newest; num++ {
-		owners := make([]int, olderShards)
+	for num := len(s.shardKV.Owners); num <= newest; num++ {
+		owners := make([]int, shardKVShards)
 		s.sck.call("Query", func(c ctrler) {
-			for shard, gid := range c.(olderCtrler).at(num).Shards[:olderShards] {
+			for shard, gid := range c.(ctrlerClerk).at(num).Shards[:shardKVShards] {
 				owners[shard] = int(gid)
 			}
 		})
-		s.older.Owners, s.older.Since = append(s.older.Owners, owners), append(s.older.Since, s.Now())
+		s.shardKV.Owners, s.shardKV.Since = append(s.shardKV.Owners, owners), append(s.shardKV.Since, s.Now())
 	}
 }
 
-// judge fails the test if a group has served a shard that was another's.
-func (o *older) judge(ops []linearizability.Op) {
+// checkOwnership fails the test if a group has served a shard that it did not own.
+func (o *shardKV) checkOwnership(ops []linearizability.Op) {
 	if f := o.Served(ops); f != nil {
 		o.s.broken.Store(f)
 		o.s.Violation(f.Text)
-		o.s.Sleep(0) // ends if the test has failed
+		o.s.Sleep(0) // exits the goroutine if the test has failed
 	}
 }
 
-func (o *older) explain(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
+func (o *shardKV) explain(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	switch f.Kind {
 	case Contradiction:
 		return o.Contradiction(ops, verdict)
@@ -138,13 +138,13 @@ func (o *older) explain(f *suite.Failure, ops []linearizability.Op, verdict line
 	return nil
 }
 
-// An olderRow is a test of the service. Its steps are those of do.
-type olderRow struct {
+// A shardKVRow describes a test as a script for runScript.
+type shardKVRow struct {
 	name, title string
 	part        byte
 	unreliable  bool
 	maxState    int
-	// Clients work during the second steps, if there are any.
+	// Clients run concurrently with the script during, if there is one.
 	before, during string
 }
 
@@ -156,7 +156,7 @@ const (
 	restartsAndMoves = "join 3; join 2; pause; " + everybodyRestarts + "; pause; leave 2; leave 3; pause; "
 )
 
-var olderRows = []olderRow{
+var shardKVRows = []shardKVRow{
 	{name: "StaticShards", title: "static shards", part: 'A', maxState: -1,
 		before: "join 1; join 2; write; read; without 2; read"},
 	{name: "Rejection", title: "rejection", part: 'A', maxState: -1,
@@ -198,13 +198,13 @@ var olderRows = []olderRow{
 		before: "join 1 2 3; wait 1000; write; own 3; down 1; leave 1 3; wait 1000; append"},
 }
 
-// hasOlder reports whether the labs of a year had shards in this form.
-func hasOlder(year course.Year) bool { return year.Labs().Service > 0 && !year.Labs().Versions }
+// hasShardKV reports whether a year had the sharded service in this form.
+func hasShardKV(year course.Year) bool { return year.Labs().Service > 0 && !year.Labs().Versions }
 
-func testsOfOlder(year course.Year) (tests []test) {
+func shardKVTests(year course.Year) (tests []test) {
 	const few, many = 10, 30
-	for _, r := range olderRows {
-		if !hasOlder(year) || !year.Has(r.name) {
+	for _, r := range shardKVRows {
+		if !hasShardKV(year) || !year.Has(r.name) {
 			continue
 		}
 		part, keys, clients := max(r.part, 'B'), few, 10
@@ -214,13 +214,13 @@ func testsOfOlder(year course.Year) (tests []test) {
 		if r.name == "Snapshot" || r.name == "Challenge1Delete" {
 			keys = many
 		}
-		body := func(l *lab) {
-			s := newOlder(l, 3, keys)
+		body := func(l *testRun) {
+			s := newShardKV(l, 3, keys)
 			s.first = s.client(0)
-			s.do(r.before)
+			s.runScript(r.before)
 			if r.during != "" {
-				s.whileWorking(func() { s.do(r.during) })
-				s.do("read")
+				s.withClients(func() { s.runScript(r.during) })
+				s.runScript("read")
 			}
 		}
 		tests = append(tests, test{
@@ -234,8 +234,8 @@ func testsOfOlder(year course.Year) (tests []test) {
 	return tests
 }
 
-// suffix returns what the course of a year has added to the names of tests: 5B, or _5B after a number.
-func (r olderRow) suffix(year course.Year, part byte) string {
+// suffix returns a year's suffix for test names: "5B", or "_5B" after a digit.
+func (r shardKVRow) suffix(year course.Year, part byte) string {
 	labs := year.Labs()
 	if labs.Shards == 0 || r.part == 'C' {
 		return ""
@@ -247,115 +247,115 @@ func (r olderRow) suffix(year course.Year, part byte) string {
 	return fmt.Sprintf("%s%d%c", before, labs.Shards, part)
 }
 
-// line returns the line that the course of a year prints before the test.
-func (r olderRow) line(year course.Year, part byte) string {
+// line returns the line that a year's tester prints before the test.
+func (r shardKVRow) line(year course.Year, part byte) string {
 	if labs := year.Labs(); labs.Shards > 0 && r.part != 'C' {
 		return fmt.Sprintf("Test (%d%c): %s", labs.Shards, part, r.title)
 	}
 	return "Test: " + r.title
 }
 
-// do carries out steps, which are separated by semicolons. Groups have the numbers 1, 2 and 3.
+// runScript executes steps that are separated by semicolons. The groups are numbered 1, 2 and 3.
 //
 //	join 2, leave 2           change the configuration
 //	down 2, up 2              crash all servers of a group, and start them again
 //	crash 0, start 0          the same for server 0 of each group
-//	without 2                 crash a group, see that only its keys wait, and start it again
-//	write, append, read       ask for all keys; read 3 asks for the first 3, and write 1000 writes long values
-//	own 2                     from now on only the keys of this group count
-//	old, refused              make clients that know this configuration, and see that groups refuse what they ask later
-//	sizes, small              look at the size of what is saved
-//	wait 500, pause           let some milliseconds pass, or a random time
-func (s *sharded) do(steps string) {
+//	without 2                 crash a group, check that only its keys block, and start it again
+//	write, append, read       access all keys; read 3 reads the first 3, and write 1000 writes long values
+//	own 2                     use only the keys of this group from now on
+//	old, refused              create clients with the current configuration; check that they are rejected once it is stale
+//	sizes, small              check the size of the persisted state
+//	wait 500, pause           sleep for some milliseconds, or for a random time
+func (s *shardRun) runScript(steps string) {
 	for step := range strings.SplitSeq(steps, ";") {
 		verb, rest, _ := strings.Cut(strings.TrimSpace(step), " ")
 		var numbers []int
 		for word := range strings.FieldsSeq(rest) {
 			n, err := strconv.Atoi(word)
 			if err != nil {
-				panic(err) // the steps are ours
+				panic(err) // the scripts are constants
 			}
 			numbers = append(numbers, n)
 		}
-		olderSteps[verb](s, numbers)
+		scriptSteps[verb](s, numbers)
 	}
 }
 
-func (s *sharded) groupsOf(numbers []int) (groups []*group) {
+func (s *shardRun) groupsOf(numbers []int) (groups []*group) {
 	for _, n := range numbers {
 		groups = append(groups, s.groupOf(n))
 	}
 	return groups
 }
 
-var olderSteps = map[string]func(s *sharded, n []int){
-	"": func(*sharded, []int) {},
-	"join": func(s *sharded, n []int) {
+var scriptSteps = map[string]func(s *shardRun, n []int){
+	"": func(*shardRun, []int) {},
+	"join": func(s *shardRun, n []int) {
 		servers := map[int][]string{}
 		for _, g := range s.groupsOf(n) {
 			servers[g.id] = g.names()
 		}
-		s.change("Join", func(c olderCtrler) { c.changes.Join(servers) })
+		s.change("Join", func(c ctrlerClerk) { c.changes.Join(servers) })
 	},
-	"leave": func(s *sharded, n []int) { s.change("Leave", func(c olderCtrler) { c.changes.Leave(n) }) },
-	"down": func(s *sharded, n []int) {
+	"leave": func(s *shardRun, n []int) { s.change("Leave", func(c ctrlerClerk) { c.changes.Leave(n) }) },
+	"down": func(s *shardRun, n []int) {
 		for _, g := range s.groupsOf(n) {
 			g.crashAll()
 		}
 	},
-	"up": func(s *sharded, n []int) {
+	"up": func(s *shardRun, n []int) {
 		for _, gid := range n {
 			s.restart(tester.Tgid(gid))
 		}
 	},
-	"crash": func(s *sharded, n []int) {
+	"crash": func(s *shardRun, n []int) {
 		for _, g := range s.all()[1:] {
 			g.crash(n[0])
 		}
 	},
-	"start": func(s *sharded, n []int) {
+	"start": func(s *shardRun, n []int) {
 		for _, g := range s.all()[1:] {
 			g.start(n[0])
 		}
 	},
-	"without": func(s *sharded, n []int) { s.without(tester.Tgid(n[0])) },
-	"write":   func(s *sharded, n []int) { s.fill(first(n, 0)) },
-	"append": func(s *sharded, _ []int) {
+	"without": func(s *shardRun, n []int) { s.without(tester.Tgid(n[0])) },
+	"write":   func(s *shardRun, n []int) { s.fill(firstOr(n, 0)) },
+	"append": func(s *shardRun, _ []int) {
 		s.inTime(func() {
-			for i, where := range s.keys {
-				s.first.get(where)
-				s.first.append(where, fmt.Sprintf("(%d at %v)", i, s.Now()))
+			for i, k := range s.keys {
+				s.first.get(k)
+				s.first.append(k, fmt.Sprintf("(%d at %v)", i, s.Now()))
 			}
 		})
-		s.judge()
+		s.checkShards()
 	},
-	"read": func(s *sharded, n []int) {
+	"read": func(s *shardRun, n []int) {
 		all := s.keys
-		s.keys = all[:first(n, len(all))]
+		s.keys = all[:firstOr(n, len(all))]
 		s.check()
 		s.keys = all
 	},
-	"own": func(s *sharded, n []int) {
+	"own": func(s *shardRun, n []int) {
 		cfg, all := s.sck.query(), s.keys
 		s.keys = nil
-		for _, where := range all {
-			if cfg.Shards[olderShard(where)] == tester.Tgid(n[0]) {
-				s.keys = append(s.keys, where)
+		for _, k := range all {
+			if cfg.Shards[shardKVShard(k)] == tester.Tgid(n[0]) {
+				s.keys = append(s.keys, k)
 			}
 		}
 	},
-	"old": func(s *sharded, _ []int) {
-		s.older.old = s.readers()
+	"old": func(s *shardRun, _ []int) {
+		s.shardKV.staleClients = s.readers()
 		s.inTime(func() {
-			for i, where := range s.keys {
-				s.older.old[i].get(where)
+			for i, k := range s.keys {
+				s.shardKV.staleClients[i].get(k)
 			}
 		})
 	},
-	"refused": (*sharded).refused,
-	"sizes":   func(s *sharded, _ []int) { s.checkSizes(stateFactor * s.maxState) },
-	"small": func(s *sharded, _ []int) {
-		// 27 values are there once, and 3 also in what groups know of finished requests. The rest is for the logs.
+	"refused": (*shardRun).checkRejected,
+	"sizes":   func(s *shardRun, _ []int) { s.checkSizes(stateFactor * s.maxState) },
+	"small": func(s *shardRun, _ []int) {
+		// 27 values are stored once, and 3 also in the deduplication tables. The rest allows for the logs.
 		const most = perGroup * (27_000 + 2*3000 + 6000)
 		total := 0
 		for _, g := range s.all()[1:] {
@@ -366,48 +366,47 @@ var olderSteps = map[string]func(s *sharded, n []int){
 		s.Gauge("bytes", float64(total), most, "saved by all groups")
 		if total > most {
 			s.Failf(StaysLarge,
-				"all servers have saved %d bytes together, and at most %d are allowed for 30 values with 1000 bytes: "+
-					"a group that has given a shard away may delete it", total, most)
+				"the servers have persisted %d bytes in total, but the limit is %d for 30 values of 1000 bytes; a group must delete the shards that it has given away", total, most)
 		}
 	},
-	"wait":  func(s *sharded, n []int) { s.Sleep(time.Duration(n[0]) * time.Millisecond) },
-	"pause": func(s *sharded, _ []int) { s.Sleep(time.Duration(s.Intn(900)) * time.Millisecond) },
+	"wait":  func(s *shardRun, n []int) { s.Sleep(time.Duration(n[0]) * time.Millisecond) },
+	"pause": func(s *shardRun, _ []int) { s.Sleep(time.Duration(s.Intn(900)) * time.Millisecond) },
 }
 
-// refused lets clients with an old configuration ask. They cannot read the new one. So those whose shard has moved must
-// wait.
-func (s *sharded) refused([]int) {
-	for _, c := range s.older.old {
+// checkRejected sends reads from clients that have a stale configuration and cannot fetch the new one. Reads of shards
+// that have moved must block.
+func (s *shardRun) checkRejected([]int) {
+	for _, c := range s.shardKV.staleClients {
 		c.outside.reach(func(server int) bool { return server >= s.Servers })
 	}
-	answered, reads := s.tryAll(s.older.old)
-	s.judge()
+	answered, reads := s.tryAll(s.shardKV.staleClients)
+	s.checkShards()
 	cfg := s.sck.query()
-	for _, where := range s.keys {
-		if gid := cfg.Shards[olderShard(where)]; answered[where] && gid != shardcfg.Gid1 {
-			s.Failf(NotSharded, "group %d answers for shard %d, which group %d has since configuration %d", shardcfg.Gid1,
-				olderShard(where), gid, cfg.Num)
+	for _, k := range s.keys {
+		if gid := cfg.Shards[shardKVShard(k)]; answered[k] && gid != shardcfg.Gid1 {
+			s.Failf(NotSharded, "group %d served shard %d, which group %d has owned since configuration %d", shardcfg.Gid1,
+				shardKVShard(k), gid, cfg.Num)
 		}
 	}
-	for _, c := range s.older.old {
+	for _, c := range s.shardKV.staleClients {
 		c.outside.reach(everywhere)
 	}
 	s.await(reads)
-	s.judge()
+	s.checkShards()
 }
 
-// othersAnswer fails the test if a group is down, and keys of others cannot be read.
-func (o *older) othersAnswer(gid tester.Tgid, answered map[string]bool) {
+// checkOthersAvailable fails the test if keys of other groups cannot be read while one group is down.
+func (o *shardKV) checkOthersAvailable(gid tester.Tgid, answered map[string]bool) {
 	cfg := o.s.sck.query()
-	for _, where := range o.s.keys {
-		if other := cfg.Shards[olderShard(where)]; other != gid && !answered[where] {
-			o.s.FailWaiting(NoAnswer, "key %s of group %d cannot be read, although only group %d is down", where, other, gid)
+	for _, k := range o.s.keys {
+		if other := cfg.Shards[shardKVShard(k)]; other != gid && !answered[k] {
+			o.s.FailWaiting(NoAnswer, "key %s of group %d cannot be read, although only group %d is down", k, other, gid)
 		}
 	}
 }
 
-// first returns the first number, or another one if there is none.
-func first(numbers []int, other int) int {
+// firstOr returns the first number, or other if there is none.
+func firstOr(numbers []int, other int) int {
 	if len(numbers) == 0 {
 		return other
 	}

@@ -17,16 +17,16 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// shards.go: the tests of a service with shards.
+// This file has the tests of the sharded service since 2025.
 
 func init() {
 	shardTests = map[course.Kind]func(course.Year) []test{
-		course.Shards: testsOfShards, course.ShardCtrler: testsOfCtrler, course.ShardKV: testsOfOlder,
+		course.Shards: shardedTests, course.ShardCtrler: ctrlerTests, course.ShardKV: shardKVTests,
 	}
 }
 
-func testsOfShards(year course.Year) []test {
-	one := func(name, title string, unreliable bool, clients int, steps func(*sharded)) test {
+func shardedTests(year course.Year) []test {
+	one := func(name, title string, unreliable bool, clients int, steps func(*shardRun)) test {
 		return test{clients: clients, maxState: -1, body: withShards(steps), course: suite.Case{
 			Name: name, Part: name[len(name)-1], Service: true, Year: year, Servers: 1, Unreliable: unreliable,
 			Title: fmt.Sprintf("Test (%s): %s", name[len(name)-2:], title) + network(unreliable),
@@ -51,7 +51,7 @@ func testsOfShards(year course.Year) []test {
 		one("RecoverCtrler5B", "recover controller ...", false, 0, replaced(5, false)),
 		one("ConcurrentReliable5C", "Concurrent ctrlers ...", false, 1, rivalControllers),
 		one("AcquireLockConcurrentUnreliable5C", "Concurrent ctrlers ...", true, 1, rivalControllers),
-		one("PartitionControllerJoin5C", "partition controller in join...", false, 1, cutOffInJoin),
+		one("PartitionControllerJoin5C", "partition controller in join...", false, 1, partitionDuringJoin),
 		one("PartitionRecoveryReliableNoClerk5C", "controllers with leased leadership ...", false, 0, replaced(5, true)),
 		one("PartitionRecoveryUnreliableNoClerk5C", "controllers with leased leadership ...", true, 0, replaced(3, true)),
 		one("PartitionRecoveryReliableClerks5C", "controllers with leased leadership ...", false, 5, replaced(5, true)),
@@ -62,7 +62,7 @@ func testsOfShards(year course.Year) []test {
 	return tests
 }
 
-// keysOfShards has five keys of each shard. The first ones have one of each.
+// keysOfShards returns five keys per shard. The first NShards keys cover each shard once.
 var keysOfShards = sync.OnceValue(func() (keys []string) {
 	const each = 5
 	of := [shardcfg.NShards]int{}
@@ -77,75 +77,74 @@ var keysOfShards = sync.OnceValue(func() (keys []string) {
 	return keys
 })
 
-// initQuery: the store keeps the first configuration.
-func initQuery(l *lab) {
-	s := newSharded(l, maxGroups)
+// initQuery checks that Query returns the initial configuration.
+func initQuery(l *testRun) {
+	s := newShardRun(l, maxGroups)
 	sck := s.controller()
 	cfg := shardcfg.MakeShardConfig()
 	cfg.JoinBalance(map[tester.Tgid][]string{shardcfg.Gid1: {"xxx"}})
 	sck.call("InitConfig", func(c ctrler) { c.InitConfig(cfg) })
 	if got := sck.query(); got.String() != cfg.String() {
-		s.Failf(WrongConfig, "Query returns %s after InitConfig(%s)", got, cfg)
+		s.Failf(WrongConfig, "Query returned %s after InitConfig(%s)", got, cfg)
 	}
 }
 
-// fill writes all keys, each with a text of this size.
-func (s *sharded) fill(size int) {
+// fill writes every key, with a value that is padded by size bytes.
+func (s *shardRun) fill(size int) {
 	s.inTime(func() {
-		for _, where := range s.keys {
-			s.first.write(where, where+strings.Repeat(".", size))
+		for _, k := range s.keys {
+			s.first.write(k, k+strings.Repeat(".", size))
 		}
 	})
 }
 
-// inTime runs f, which asks the service, and must end while all groups are up.
-func (s *sharded) inTime(f func()) {
+// inTime runs the client calls in f, and fails the test if they take too long. All groups must be up.
+func (s *shardRun) inTime(f func()) {
 	var asks sync.WaitGroup
 	s.Go(&asks, f)
 	s.await(&asks)
 }
 
-// check reads all keys.
-func (s *sharded) check() {
+// check reads all keys, and then checks the history.
+func (s *shardRun) check() {
 	s.inTime(func() {
-		for _, where := range s.keys {
-			s.first.get(where)
+		for _, k := range s.keys {
+			s.first.get(k)
 		}
 	})
-	s.judge()
+	s.checkShards()
 }
 
-// join and leave change the configuration by one group. They report whether that has worked: another controller may
-// have been faster.
-func (s *sharded) join(c *controller, gid tester.Tgid) bool {
+// join and leave add or remove one group. They report whether that succeeded, because another controller may win.
+func (s *shardRun) join(c *controller, gid tester.Tgid) bool {
 	cfg := c.query().Copy()
 	if !cfg.JoinBalance(map[tester.Tgid][]string{gid: s.of(gid).names()}) {
-		s.Failf(WrongConfig, "Query of %s returns configuration %d with group %d, which is about to join", c.name(), cfg.Num,
+		s.Failf(WrongConfig, "Query of %s returned configuration %d, which already has the new group %d", c.name(), cfg.Num,
 			gid)
 	}
 	c.wait("ChangeConfigTo", func(sck ctrler) { sck.ChangeConfigTo(cfg) })
 	return c.query().IsMember(gid)
 }
 
-func (s *sharded) leave(c *controller, gid tester.Tgid) bool {
+func (s *shardRun) leave(c *controller, gid tester.Tgid) bool {
 	cfg := c.query().Copy()
 	if !cfg.LeaveBalance([]tester.Tgid{gid}) {
-		s.Failf(WrongConfig, "Query of %s returns configuration %d without group %d, which is about to leave", c.name(),
+		s.Failf(WrongConfig, "Query of %s returned configuration %d, which lacks group %d before it has left", c.name(),
 			cfg.Num, gid)
 	}
 	c.wait("ChangeConfigTo", func(sck ctrler) { sck.ChangeConfigTo(cfg) })
 	return !c.query().IsMember(gid)
 }
 
-// joinNew starts a group that joins, and leaveAndEnd ends a group that leaves.
-func (s *sharded) joinNew(c *controller, gid tester.Tgid) bool {
+// joinNew starts a group and adds it. leaveAndEnd removes a group and shuts it down.
+func (s *shardRun) joinNew(c *controller, gid tester.Tgid) bool {
 	s.startGroup(gid)
 	joined := s.join(c, gid)
 	s.Sleep(pause)
 	return joined
 }
 
-func (s *sharded) leaveAndEnd(c *controller, gid tester.Tgid) bool {
+func (s *shardRun) leaveAndEnd(c *controller, gid tester.Tgid) bool {
 	if !s.leave(c, gid) {
 		return false
 	}
@@ -154,26 +153,25 @@ func (s *sharded) leaveAndEnd(c *controller, gid tester.Tgid) bool {
 	return true
 }
 
-// must runs a change of the configuration that nothing can prevent. All groups that it needs are up.
-func (s *sharded) must(change func(*controller, tester.Tgid) bool, groups ...tester.Tgid) {
+// must makes configuration changes that have to succeed, because all groups involved are up and there is no rival.
+func (s *shardRun) must(change func(*controller, tester.Tgid) bool, groups ...tester.Tgid) {
 	for _, gid := range groups {
 		var done sync.WaitGroup
 		changed := false
 		s.Go(&done, func() { changed = change(s.sck, gid) })
 		if s.within(answerLimit, &done) < 0 {
-			s.FailWaiting(NoAnswer, "a change of the configuration with group %d has not ended after %v, although %s", gid,
-				answerLimit, s.whoIsUp())
+			s.FailWaiting(NoAnswer, "a configuration change for group %d has not finished after %v, although %s", gid,
+				answerLimit, s.availability())
 		}
 		if !changed {
 			cfg := s.sck.query()
-			s.Failf(WrongConfig, "no other controller was there, and ChangeConfigTo has changed nothing: configuration %d "+
-				"still has shards %v in group %d", cfg.Num, shardsOf(cfg, gid), gid)
+			s.Failf(WrongConfig, "ChangeConfigTo had no effect; no other controller was running, but configuration %d still has shards %v in group %d", cfg.Num, shardsOf(cfg, gid), gid)
 		}
 	}
 }
 
-// joinSome lets new groups join.
-func (s *sharded) joinSome(n int) (groups []tester.Tgid) {
+// joinSome starts and adds n new groups.
+func (s *shardRun) joinSome(n int) (groups []tester.Tgid) {
 	for range n {
 		groups = append(groups, s.newGid())
 	}
@@ -181,52 +179,52 @@ func (s *sharded) joinSome(n int) (groups []tester.Tgid) {
 	return groups
 }
 
-// readers makes a client for each key.
-func (s *sharded) readers() (readers []*client) {
+// readers creates one client per key.
+func (s *shardRun) readers() (readers []*client) {
 	for i := range s.keys {
 		readers = append(readers, s.client(1+i))
 	}
 	return readers
 }
 
-// tryAll lets each client read its key. It returns those that were answered after a while, and the reads, which go on.
-func (s *sharded) tryAll(readers []*client) (answered map[string]bool, reads *sync.WaitGroup) {
+// tryAll has each client read its key. After a while it returns which reads have finished; the others keep running.
+func (s *shardRun) tryAll(readers []*client) (answered map[string]bool, reads *sync.WaitGroup) {
 	const patience = 2 * time.Second
 	reads = &sync.WaitGroup{}
 	ended := make([]atomic.Bool, len(s.keys))
-	for i, where := range s.keys {
+	for i, k := range s.keys {
 		s.Go(reads, func() {
-			readers[i].get(where)
+			readers[i].get(k)
 			ended[i].Store(true)
 		})
 	}
 	s.Sleep(patience)
 	answered = map[string]bool{}
-	for i, where := range s.keys {
-		answered[where] = ended[i].Load()
+	for i, k := range s.keys {
+		answered[k] = ended[i].Load()
 	}
 	return answered, reads
 }
 
-// without shuts a group down and reads all keys. Those of its shards must wait for it.
-func (s *sharded) without(gid tester.Tgid) {
+// without shuts a group down and reads all keys. Reads of its shards must block until it restarts.
+func (s *shardRun) without(gid tester.Tgid) {
 	s.of(gid).crashAll()
 	answered, reads := s.tryAll(s.readers())
 	if !slices.Contains(slices.Collect(maps.Values(answered)), false) {
-		s.judge()
-		s.Failf(NotSharded, "group %d is down, and yet all keys can be read, also those of its shards %v", gid,
+		s.checkShards()
+		s.Failf(NotSharded, "group %d is down, but all keys can still be read, including those in its shards %v", gid,
 			shardsOf(s.sck.query(), gid))
 	}
-	if s.older != nil {
-		s.older.othersAnswer(gid, answered)
+	if s.shardKV != nil {
+		s.shardKV.checkOthersAvailable(gid, answered)
 	}
 	s.restart(gid)
 	s.await(reads)
-	s.judge()
+	s.checkShards()
 }
 
-// staticOneGroup: one group works without its leader.
-func staticOneGroup(s *sharded) {
+// staticOneGroup checks that a single group survives the crash of its leader.
+func staticOneGroup(s *shardRun) {
 	s.fill(0)
 	s.check()
 	g := s.of(shardcfg.Gid1)
@@ -235,23 +233,23 @@ func staticOneGroup(s *sharded) {
 	s.check()
 }
 
-// joinBasic: a group that joins gets half of the shards.
-func joinBasic(s *sharded) {
+// joinBasic checks that a joining group gets half of the shards.
+func joinBasic(s *shardRun) {
 	s.fill(0)
 	before := s.sck.query().Num
 	second := s.joinSome(1)[0]
 	if now := s.sck.query().Num; now != before+1 {
-		s.Failf(WrongConfig, "a group has joined, and configuration %d was followed by %d", before, now)
+		s.Failf(WrongConfig, "after one group joined, the configuration number went from %d to %d", before, now)
 	}
 	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} {
 		s.without(gid)
 		s.check()
 	}
-	s.strangers(shardcfg.Gid1, second)
+	s.probeWrongGroups(shardcfg.Gid1, second)
 }
 
-// deleteBasic: a group forgets what it has given away.
-func deleteBasic(s *sharded) {
+// deleteBasic checks that a group deletes the shards that it has given away.
+func deleteBasic(s *shardRun) {
 	const size, more, rounds = 1000, 10_000, 10
 	s.fill(size)
 	largest := func(gid tester.Tgid) int {
@@ -267,20 +265,19 @@ func deleteBasic(s *sharded) {
 			break
 		}
 		if round == rounds-1 {
-			s.Failf(StaysLarge, "the snapshots of groups %d and %d have %d bytes together; before half of the shards moved, "+
-				"one had %d, and %d more are allowed", shardcfg.Gid1, second, now, before, more)
+			s.Failf(StaysLarge, "the snapshots of groups %d and %d total %d bytes; before half of the shards moved, the total was %d, and it may grow by at most %d", shardcfg.Gid1, second, now, before, more)
 		}
 	}
-	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} { // they begin with a snapshot
+	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} { // they restart from a snapshot
 		s.of(gid).crashAll()
 		s.restart(gid)
 	}
-	s.strangers(shardcfg.Gid1, second)
+	s.probeWrongGroups(shardcfg.Gid1, second)
 	s.check()
 }
 
-// joinLeaveBasic: the first group leaves, and comes back.
-func joinLeaveBasic(s *sharded) {
+// joinLeaveBasic has the first group leave and rejoin.
+func joinLeaveBasic(s *shardRun) {
 	s.fill(0)
 	second := s.joinSome(1)[0]
 	s.without(shardcfg.Gid1)
@@ -294,10 +291,10 @@ func joinLeaveBasic(s *sharded) {
 	s.without(second)
 }
 
-// manyGroups is how many groups join and leave in the tests of many.
+// manyGroups is the number of groups that join and leave in the larger tests.
 const manyGroups = 8
 
-func manyJoinLeave(s *sharded) {
+func manyJoinLeave(s *shardRun) {
 	s.fill(0)
 	groups := s.joinSome(manyGroups)
 	s.without(groups[0])
@@ -306,8 +303,8 @@ func manyJoinLeave(s *sharded) {
 	s.check()
 }
 
-// shutdown: all groups restart.
-func shutdown(s *sharded) {
+// shutdown restarts all groups.
+func shutdown(s *shardRun) {
 	s.fill(0)
 	groups := append(s.joinSome(2), shardcfg.Gid1)
 	s.without(groups[0])
@@ -321,8 +318,8 @@ func shutdown(s *sharded) {
 	s.check()
 }
 
-// progressShutdown: two groups are down, and the others go on.
-func progressShutdown(s *sharded) {
+// progressShutdown checks that the other groups make progress while two are down.
+func progressShutdown(s *shardRun) {
 	const limit = 2 * time.Second
 	s.fill(0)
 	groups := s.joinSome(4)
@@ -332,20 +329,20 @@ func progressShutdown(s *sharded) {
 	cfg := s.sck.query()
 	var reads sync.WaitGroup
 	s.Go(&reads, func() {
-		for _, where := range s.keys {
-			if gid := cfg.Shards[shardcfg.Key2Shard(where)]; gid == groups[2] || gid == groups[3] {
-				s.first.get(where)
+		for _, k := range s.keys {
+			if gid := cfg.Shards[shardcfg.Key2Shard(k)]; gid == groups[2] || gid == groups[3] {
+				s.first.get(k)
 			}
 		}
 	})
 	if s.within(limit, &reads) < 0 {
-		s.FailWaiting(NoAnswer, "%s, although only groups %v are down", s.open(), groups[:2])
+		s.FailWaiting(NoAnswer, "%s, although only groups %v are down", s.oldestPending(), groups[:2])
 	}
-	s.judge()
+	s.checkShards()
 }
 
-// progressJoin: shards that do not move are served while others do.
-func progressJoin(s *sharded) {
+// progressJoin checks that shards which stay in place are served while others move.
+func progressJoin(s *shardRun) {
 	const lasts, least, rest = 4 * time.Second, 100, 5 * time.Millisecond
 	s.fill(0)
 	s.joinSome(4)
@@ -369,9 +366,9 @@ func progressJoin(s *sharded) {
 	n := 0
 	s.Go(&reads, func() {
 		for begun := s.Now(); s.Now()-begun < lasts; {
-			for _, where := range s.keys {
-				if shard := shardcfg.Key2Shard(where); with.Shards[shard] == without.Shards[shard] && busy[with.Shards[shard]] {
-					s.first.get(where)
+			for _, k := range s.keys {
+				if shard := shardcfg.Key2Shard(k); with.Shards[shard] == without.Shards[shard] && busy[with.Shards[shard]] {
+					s.first.get(k)
 					n++
 					s.Sleep(rest)
 				}
@@ -379,35 +376,34 @@ func progressJoin(s *sharded) {
 		}
 	})
 	if s.within(2*lasts, &reads) < 0 || n < least {
-		s.FailWaiting(TooSlow, "while a group joins and leaves, %d reads of shards that stay were answered in %v, and at "+
-			"least %d are needed", n, lasts, least)
+		s.FailWaiting(TooSlow, "while a group was joining and leaving, only %d reads of unaffected shards completed in %v; at least %d are required", n, lasts, least)
 	}
 	over.Store(true)
 	s.await(&changes)
-	s.judge()
+	s.checkShards()
 }
 
-// work is what a client does while groups change: it writes and reads one key of each shard.
-func (s *sharded) work(c *client, over *atomic.Bool) {
+// work runs a client that writes and reads one key per shard until over is set.
+func (s *shardRun) work(c *client, over *atomic.Bool) {
 	keys := s.keys[:min(len(s.keys), shardcfg.NShards)]
 	for n := 0; !over.Load(); n++ {
-		where := keys[s.Intn(len(keys))]
-		if c.texts != nil {
+		k := keys[s.Intn(len(keys))]
+		if c.plain != nil {
 			if !s.randomKeys {
-				where = keys[c.id%len(keys)]
+				k = keys[c.id%len(keys)]
 			}
-			c.append(where, fmt.Sprintf("x %d %d y", c.id, n))
+			c.append(k, fmt.Sprintf("x %d %d y", c.id, n))
 			s.Sleep(time.Duration(s.Intn(s.clients*10)) * time.Millisecond)
 			continue
 		}
-		c.put(where, fmt.Sprintf("%d of client %d", n, c.id), c.known[where])
-		c.get(where)
+		c.put(k, fmt.Sprintf("%d of client %d", n, c.id), c.known[k])
+		c.get(k)
 		s.Sleep(time.Duration(s.Intn(s.clients*40)) * time.Millisecond)
 	}
 }
 
-// whileWorking runs steps while clients work, and checks all answers.
-func (s *sharded) whileWorking(steps func()) {
+// withClients runs steps while clients are active, and then checks the history.
+func (s *shardRun) withClients(steps func()) {
 	var clients sync.WaitGroup
 	var over atomic.Bool
 	for id := range s.clients {
@@ -417,18 +413,18 @@ func (s *sharded) whileWorking(steps func()) {
 	steps()
 	over.Store(true)
 	s.await(&clients)
-	s.judge()
+	s.checkShards()
 }
 
-func whileGroupsChange(s *sharded) {
-	s.whileWorking(func() {
+func whileGroupsChange(s *shardRun) {
+	s.withClients(func() {
 		groups := s.joinSome(manyGroups)
 		s.must(s.leaveAndEnd, groups...)
 	})
 }
 
-// changeWhileDown: a change needs the group that has the shards. It waits until the group is back.
-func changeWhileDown(s *sharded) {
+// changeWhileDown checks that a configuration change waits for a group that it needs to come back up.
+func changeWhileDown(s *shardRun) {
 	const down, limit = 2 * time.Second, 5 * time.Second
 	s.fill(0)
 	second := s.newGid()
@@ -446,31 +442,31 @@ func changeWhileDown(s *sharded) {
 		changed := false
 		s.Go(&change, func() { changed = c.change() })
 		s.Sleep(down / 2)
-		for i, where := range s.keys[:shardcfg.NShards] { // a shard that waits for its new group must not be read
+		for i, k := range s.keys[:shardcfg.NShards] { // a shard in transit must not be served
 			reader := s.client(1 + i)
-			s.Go(&reads, func() { reader.get(where) })
+			s.Go(&reads, func() { reader.get(k) })
 		}
 		if s.within(down/2, &change) >= 0 {
-			s.Failf(WrongConfig, "%s has ended while group %d, which takes part in it, is down", c.what, c.down)
+			s.Failf(WrongConfig, "%s finished while group %d, which it involves, was down", c.what, c.down)
 		}
 		s.restart(c.down)
 		if s.within(limit, &change) < 0 {
-			s.FailWaiting(NoAnswer, "%s has not ended %v after the start of group %d, for which it had to wait", c.what, limit,
+			s.FailWaiting(NoAnswer, "%s has not finished %v after group %d, which it was waiting for, restarted", c.what, limit,
 				c.down)
 		}
 		if !changed {
-			s.Failf(WrongConfig, "%s has ended, and has changed nothing", c.what)
+			s.Failf(WrongConfig, "%s finished without changing the configuration", c.what)
 		}
 		s.await(&reads)
 	}
 	if now := s.sck.query().Num; now != before+2 {
-		s.Failf(WrongConfig, "the configuration was changed twice, and %d was followed by %d", before, now)
+		s.Failf(WrongConfig, "after two changes, the configuration number went from %d to %d", before, now)
 	}
 	s.check()
 }
 
-// rivalControllers: several controllers change the configuration at the same time.
-func rivalControllers(s *sharded) {
+// rivalControllers has several controllers change the configuration concurrently.
+func rivalControllers(s *shardRun) {
 	const lasts, rivals, beat = 2 * time.Second, 4, 100 * time.Millisecond
 	s.fill(0)
 	var all sync.WaitGroup
@@ -489,22 +485,22 @@ func rivalControllers(s *sharded) {
 			}
 		})
 	}
-	s.whileWorking(func() { s.Sleep(lasts) })
+	s.withClients(func() { s.Sleep(lasts) })
 	over.Store(true)
 	s.await(&all)
 	s.check()
 	var up []tester.Tgid
 	for gid := shardcfg.Gid1; gid <= tester.Tgid(s.newest.Load()); gid++ {
-		if g := s.of(gid); g.servers[0].run.Load() != nil {
+		if g := s.of(gid); g.servers[0].current.Load() != nil {
 			up = append(up, gid)
 		}
 	}
-	s.strangers(up...)
+	s.probeWrongGroups(up...)
 }
 
-// cutOffInJoin: a controller is cut off while it waits for a group. The next one finishes the join. When the old one is
-// back, it must change nothing.
-func cutOffInJoin(s *sharded) {
+// partitionDuringJoin partitions a controller while it waits for a group. The next controller must finish the join, and
+// the old one must change nothing when it returns.
+func partitionDuringJoin(s *shardRun) {
 	s.fill(0)
 	old, gid := s.controller(), s.newGid()
 	old.call("InitController", ctrler.InitController)
@@ -519,8 +515,7 @@ func cutOffInJoin(s *sharded) {
 	next := s.controller()
 	next.call("InitController", ctrler.InitController)
 	if cfg := next.query(); !cfg.IsMember(gid) {
-		s.Failf(WrongConfig, "a controller was cut off while group %d joined. The next one has not finished that: "+
-			"configuration %d has no shard in group %d", gid, cfg.Num, gid)
+		s.Failf(WrongConfig, "a controller was partitioned while group %d joined, and the next one did not finish the change; configuration %d has no shard in group %d", gid, cfg.Num, gid)
 	}
 	old.reach(everywhere)
 	s.await(&join)
@@ -528,14 +523,14 @@ func cutOffInJoin(s *sharded) {
 	s.check()
 }
 
-// replaced returns a test in which controllers are cut off in the middle of a change, again and again. If they return,
-// each comes back after the next one has finished its change.
-func replaced(times int, returns bool) func(*sharded) {
-	return func(s *sharded) {
+// replaced returns a test that repeatedly partitions a controller in the middle of a change. If returns is set, each
+// controller is reconnected after its successor has finished the change.
+func replaced(times int, returns bool) func(*shardRun) {
+	return func(s *shardRun) {
 		if s.clients == 0 {
 			s.fill(0)
 		}
-		s.whileWorking(func() {
+		s.withClients(func() {
 			for range times {
 				s.replace(returns)
 				if s.clients == 0 {
@@ -546,14 +541,14 @@ func replaced(times int, returns bool) func(*sharded) {
 	}
 }
 
-// A change is what a controller is doing.
+// A change is a controller's current configuration change.
 type change struct {
 	gid   tester.Tgid
 	joins bool
 	since time.Duration
 }
 
-func (s *sharded) replace(returns bool) {
+func (s *shardRun) replace(returns bool) {
 	const works, surely = time.Second, time.Second
 	old := s.controller()
 	old.call("InitController", ctrler.InitController)
@@ -583,7 +578,7 @@ func (s *sharded) replace(returns bool) {
 	})
 	s.Sleep(works + time.Duration(s.Intn(400))*time.Millisecond)
 	s.of(shardcfg.Gid1).crashAll()
-	// Every change needs this group, so the controller is soon in the middle of one.
+	// Every change needs this group, so the controller soon blocks in the middle of one.
 	was := present.Load()
 	for ; was == nil || s.Now()-was.since < surely; was = present.Load() {
 		s.Sleep(10 * time.Millisecond)
@@ -600,14 +595,13 @@ func (s *sharded) replace(returns bool) {
 	cfg := next.query()
 	what := map[bool]string{true: "joined", false: "left"}[was.joins]
 	if cfg.Num <= before || cfg.IsMember(was.gid) != was.joins {
-		s.Failf(WrongConfig, "a controller was cut off while group %d %s. The next one has not finished that: "+
-			"configuration %d has shards %v in this group", was.gid, what, cfg.Num, shardsOf(cfg, was.gid))
+		s.Failf(WrongConfig, "a controller was partitioned while group %d %s, and the next one did not finish the change; configuration %d has shards %v in that group", was.gid, what, cfg.Num, shardsOf(cfg, was.gid))
 	}
 	if was.joins && !s.leave(next, was.gid) {
-		s.Failf(WrongConfig, "group %d cannot leave, although no other controller is there", was.gid)
+		s.Failf(WrongConfig, "group %d cannot leave, although no other controller is running", was.gid)
 	}
 	if returns {
-		s.Sleep(pause) // clients write to what has moved
+		s.Sleep(pause) // let clients write to the shards that have moved
 		old.reach(everywhere)
 		s.await(&changes)
 	}

@@ -13,10 +13,10 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// single.go: the tests of the service with one server, and of the locks on it.
+// This file has the tests of the single-server service, and of locks on top of it.
 
 func singleTests(year course.Year) []test {
-	one := func(name, title string, unreliable bool, body func(*lab)) test {
+	one := func(name, title string, unreliable bool, body func(*testRun)) test {
 		return test{clients: 10, maxState: -1, body: body, course: suite.Case{
 			Name: name, Part: 'A', Service: true, Year: year, Servers: 1, Unreliable: unreliable,
 			Title: title + network(unreliable),
@@ -30,27 +30,27 @@ func singleTests(year course.Year) []test {
 	}
 }
 
-// reliablePut: the answers to a few calls are known.
-func reliablePut(l *lab) {
+// reliablePut checks the results of a fixed sequence of calls.
+func reliablePut(l *testRun) {
 	c := l.client(0)
 	put := func(key string, version uint64, want linearizability.Err, why string) {
 		if got := c.put(key, "6.5840", version); got != want {
-			l.Failf(WrongAnswer, "Put of %q with version %d is answered with %q, want %q: %s", key, version, got, want, why)
+			l.Failf(WrongAnswer, "Put of %q with version %d returned %q, want %q: %s", key, version, got, want, why)
 		}
 	}
-	put("k", 0, linearizability.OK, "the key does not exist, which is version 0")
+	put("k", 0, linearizability.OK, "a key that does not exist has version 0")
 	if value, version := c.get("k"); value != "6.5840" || version != 1 {
-		l.Failf(WrongAnswer, "Get returns %q with version %d, want %q with version 1", value, version, "6.5840")
+		l.Failf(WrongAnswer, "Get returned %q with version %d, want %q with version 1", value, version, "6.5840")
 	}
 	put("k", 0, linearizability.WrongVersion, "the key has version 1 now")
 	put("y", 1, linearizability.NoKey, "the key does not exist")
 	if _, version := c.get("y"); version != 0 {
-		l.Failf(WrongAnswer, "Get of a key that was never written returns version %d, want ErrNoKey", version)
+		l.Failf(WrongAnswer, "Get of a key that was never written returned version %d, want ErrNoKey", version)
 	}
 }
 
-// putConcurrent: of several clients that put with the same version, one succeeds.
-func putConcurrent(l *lab) {
+// putConcurrent checks that only one of several Puts with the same version succeeds.
+func putConcurrent(l *testRun) {
 	var clients sync.WaitGroup
 	var over atomic.Bool
 	for id := range l.clients {
@@ -61,30 +61,30 @@ func putConcurrent(l *lab) {
 	over.Store(true)
 	l.await(&clients)
 	l.verify()
-	l.checkCertainty()
+	l.checkVersionCounts()
 }
 
-// memPut: the server keeps nothing for each client that has written.
-func memPut(l *lab) {
+// memPut checks that the server keeps no state per client.
+func memPut(l *testRun) {
 	const clients, each, size = 20_000, 200, 1000
 	value := l.Text(size)
 	all := make([]*client, clients)
 	for i := range all {
 		all[i] = l.client(i)
-		if err := all[i].versions.Put("k", "", 1); err != rpc.ErrNoKey { // so that all memory for its calls is there
-			l.Failf(WrongAnswer, "Put of a key that does not exist, with version 1, returns %q", err)
+		if err := all[i].versioned.Put("k", "", 1); err != rpc.ErrNoKey { // allocates the memory that its calls need
+			l.Failf(WrongAnswer, "Put of a missing key with version 1 returned %q", err)
 		}
 	}
 	before := heap()
 	for i, c := range all {
-		if err := c.versions.Put("k", value, rpc.Tversion(i)); err != rpc.OK {
-			l.Failf(WrongAnswer, "Put with the version that the key has, %d, returns %q", i, err)
+		if err := c.versioned.Put("k", value, rpc.Tversion(i)); err != rpc.OK {
+			l.Failf(WrongAnswer, "Put with the key's current version %d returned %q", i, err)
 		}
 	}
 	l.checkMemory(all, before, each)
 }
 
-// heap returns the size of all data in memory, in bytes.
+// heap returns the size of the live heap in bytes.
 func heap() float64 {
 	runtime.GC()
 	runtime.GC()
@@ -93,14 +93,14 @@ func heap() float64 {
 	return float64(m.HeapAlloc)
 }
 
-// unreliableNet: replies are lost, and the client knows what it cannot know.
-func unreliableNet(l *lab) {
+// unreliableNet checks that a client returns ErrMaybe when a lost reply makes the outcome unknown.
+func unreliableNet(l *testRun) {
 	const enough, most = 100, 1000
 	c := l.client(0)
 	maybe := 0
 	for version := uint64(0); version < enough || maybe == 0; version++ {
 		if version == most {
-			l.Failf(WrongAnswer, "Put never returned ErrMaybe, although one reply in ten was lost: after a lost reply a client cannot know who has changed the version")
+			l.Failf(WrongAnswer, "Put never returned ErrMaybe, although one reply in ten was lost; after a lost reply, a client cannot know who changed the version")
 		}
 		if c.put("k", fmt.Sprint(version), version) == linearizability.Maybe {
 			maybe++
@@ -109,7 +109,7 @@ func unreliableNet(l *lab) {
 				again = c.put("k", fmt.Sprint(version), version)
 			}
 			if again != linearizability.WrongVersion {
-				l.Failf(WrongAnswer, "Put returns ErrMaybe and then, for the same version, %q: there is only one client, so the version was changed by the first Put", again)
+				l.Failf(WrongAnswer, "Put returned ErrMaybe and then %q for the same version; there is only one client, so the first Put must have changed the version", again)
 			}
 		}
 		if _, now := c.get("k"); now != version+1 {
@@ -119,15 +119,14 @@ func unreliableNet(l *lab) {
 	l.verify()
 }
 
-// mib is a large value of the tests of 2024, in bytes.
 const mib = 1 << 20
 
-// olderSingleTests returns the tests of 2024's service with one server.
-func olderSingleTests(year course.Year) []test {
+// kvsrvTests returns the tests of the single-server service of 2024.
+func kvsrvTests(year course.Year) []test {
 	if year.Labs().Shards == 0 || year.Labs().Versions {
 		return nil
 	}
-	one := func(name, title string, clients int, unreliable bool, body func(*lab)) test {
+	one := func(name, title string, clients int, unreliable bool, body func(*testRun)) test {
 		return test{clients: clients, maxState: -1, body: body, course: suite.Case{
 			Name: name, Part: 'A', Service: true, Year: year, Servers: 1, Unreliable: unreliable, Title: "Test: " + title,
 		}}
@@ -137,39 +136,39 @@ func olderSingleTests(year course.Year) []test {
 		one("Concurrent2", "many clients", 5, false, generic),
 		one("Unreliable2", "unreliable net, many clients", 5, true, generic),
 		one("UnreliableOneKey2", "concurrent append to same key, unreliable", 5, true, oneKey),
-		one("MemGet2", "memory use get", 0, true, func(l *lab) {
-			l.keeps(10, func(a, b textClerk) {
+		one("MemGet2", "memory use get", 0, true, func(l *testRun) {
+			l.checkRetained(10, func(a, b stringClerk) {
 				a.Put("k", l.Text(10*mib))
-				for _, ck := range []textClerk{a, b} {
+				for _, ck := range []stringClerk{a, b} {
 					if got := len(ck.Get("k")); got != 10*mib {
-						l.Failf(WrongAnswer, "Get returns %d bytes, and %d were written", got, 10*mib)
+						l.Failf(WrongAnswer, "Get returned %d bytes, but %d were written", got, 10*mib)
 					}
 				}
 				a.Put("k", "0")
 			})
 		}),
-		one("MemPut2", "memory use put", 0, false, func(l *lab) {
-			l.keeps(10, func(a, b textClerk) {
+		one("MemPut2", "memory use put", 0, false, func(l *testRun) {
+			l.checkRetained(10, func(a, b stringClerk) {
 				a.Put("k", l.Text(10*mib))
 				b.Put("k", "")
 			})
 		}),
-		one("MemAppend2", "memory use append", 0, false, func(l *lab) {
-			l.keeps(31, func(a, b textClerk) {
+		one("MemAppend2", "memory use append", 0, false, func(l *testRun) {
+			l.checkRetained(31, func(a, b stringClerk) {
 				a.Append("k", l.Text(10*mib))
 				b.Append("k", l.Text(10*mib))
 			})
 		}),
-		one("MemPutManyClients", "memory use many put clients", 0, false, func(l *lab) {
+		one("MemPutManyClients", "memory use many put clients", 0, false, func(l *testRun) {
 			value := l.Text(1000)
-			l.keepsForEach(200, func(ck textClerk) { ck.Put("k", value) })
+			l.checkRetainedPerClient(200, func(ck stringClerk) { ck.Put("k", value) })
 		}),
-		one("MemGetManyClients", "memory use many get client", 0, false, func(l *lab) {
-			l.keepsForEach(10, func(ck textClerk) { ck.Get("0") })
+		one("MemGetManyClients", "memory use many get client", 0, false, func(l *testRun) {
+			l.checkRetainedPerClient(10, func(ck stringClerk) { ck.Get("0") })
 		}),
-		one("MemManyAppends", "memory use many appends", 0, false, func(l *lab) {
+		one("MemManyAppends", "memory use many appends", 0, false, func(l *testRun) {
 			value := l.Text(1000)
-			l.keeps(3, func(a, _ textClerk) {
+			l.checkRetained(3, func(a, _ stringClerk) {
 				for range 1000 {
 					a.Append("k", value)
 				}
@@ -178,57 +177,56 @@ func olderSingleTests(year course.Year) []test {
 	}
 }
 
-// keeps checks that the server keeps less than so many MiB after the calls of two clients.
-func (l *lab) keeps(most int, calls func(a, b textClerk)) {
+// checkRetained checks that the server retains less than most MiB after the calls of two clients.
+func (l *testRun) checkRetained(most int, calls func(a, b stringClerk)) {
 	a, b := l.client(0), l.client(1)
 	before := heap()
-	calls(a.texts, b.texts)
+	calls(a.plain, b.plain)
 	used := (heap() - before) / mib
 	runtime.KeepAlive([]*client{a, b})
 	l.Gauge("MiB", max(used, 0), float64(most), "in memory")
 	if used >= float64(most) {
 		l.Failf(TooMuchMemory,
-			"the server keeps %.1f MiB, and less than %d are allowed: forget what nobody will ask for again", used, most)
+			"the server retains %.1f MiB, but must retain less than %d; free the results that no client will ask for again", used, most)
 	}
 }
 
-// keepsForEach checks that the server keeps at most so many bytes for each of many clients.
-func (l *lab) keepsForEach(most float64, call func(textClerk)) {
+// checkRetainedPerClient checks that the server retains at most the given number of bytes for each of many clients.
+func (l *testRun) checkRetainedPerClient(most float64, call func(stringClerk)) {
 	const clients = 20_000
 	all := make([]*client, clients)
 	for i := range all {
 		all[i] = l.client(i)
-		all[i].texts.Get("0") // so that all memory for its calls is there
+		all[i].plain.Get("0") // allocates the memory that its calls need
 	}
 	before := heap()
 	for _, c := range all {
-		call(c.texts)
+		call(c.plain)
 	}
 	l.checkMemory(all, before, most)
 }
 
-// checkMemory checks how much the server has kept for each client since a time.
-func (l *lab) checkMemory(all []*client, before, most float64) {
+// checkMemory checks how much the heap has grown per client since it had the size before.
+func (l *testRun) checkMemory(all []*client, before, most float64) {
 	used := (heap() - before) / float64(len(all))
 	runtime.KeepAlive(all)
 	l.Gauge("bytes", max(used, 0), most, "for each client")
 	if used > most {
 		l.Failf(TooMuchMemory,
-			"the server keeps %.0f bytes for each client that has written once, and may keep %.0f: "+
-				"forget what nobody will ask for again", used, most)
+			"the server retains %.0f bytes per client, but the limit is %.0f; free the results that no client will ask for again", used, most)
 	}
 }
 
 func lockTests(year course.Year) []test {
-	locks := func(name, title string, clients int, unreliable bool, body func(*lab)) test {
+	locks := func(name, title string, clients int, unreliable bool, body func(*testRun)) test {
 		return test{clients: clients, maxState: -1, body: body, course: suite.Case{
 			Name: name, Part: 'B', Service: true, Year: year, Servers: 1, Unreliable: unreliable,
 			Title: "Test: " + title + network(unreliable),
 		}}
 	}
 	tests := []test{
-		locks("ReliableBasic", "a single Acquire and Release", 1, false, func(l *lab) { l.takeInTurn("1+", "1-") }),
-		locks("ReliableNested", "one client, two locks", 1, false, func(l *lab) {
+		locks("ReliableBasic", "a single Acquire and Release", 1, false, func(l *testRun) { l.takeInTurn("1+", "1-") }),
+		locks("ReliableNested", "one client, two locks", 1, false, func(l *testRun) {
 			l.takeInTurn("1+", "2+", "2-", "1-", "2+", "1+", "1-", "1+", "2-", "1-")
 		}),
 		locks("OneClientReliable", "1 lock clients", 1, false, locking),
@@ -248,18 +246,17 @@ type mutex interface {
 	Release()
 }
 
-// lock returns a client's access to a lock.
+// lock returns a client's handle to the lock with the given name.
 func (c *client) lock(name string) mutex {
-	lk, ok := c.l.functions.lock.call(recorded{c}, name).(mutex)
+	lk, ok := c.l.functions.lock.call(recordingClerk{c}, name).(mutex)
 	if !ok {
-		c.l.Failf(WrongAnswer, "what MakeLock returns lacks Acquire or Release")
+		c.l.Failf(WrongAnswer, "the result of MakeLock lacks Acquire or Release")
 	}
 	return lk
 }
 
-// takeInTurn acquires (+) and releases (-) the locks with these names. Locks with different names do
-// not know of each other.
-func (l *lab) takeInTurn(steps ...string) {
+// takeInTurn acquires (+) and releases (-) the named locks in order. Different locks must be independent.
+func (l *testRun) takeInTurn(steps ...string) {
 	var clients sync.WaitGroup
 	c := l.client(0)
 	locks := map[string]mutex{"1": c.lock("lock1"), "2": c.lock("lock2")}
@@ -276,8 +273,8 @@ func (l *lab) takeInTurn(steps ...string) {
 	l.verify()
 }
 
-// locking: clients take a lock again and again, and never two at the same time.
-func locking(l *lab) {
+// locking has clients acquire a lock repeatedly, and checks mutual exclusion.
+func locking(l *testRun) {
 	const lasts, holds = 2 * time.Second, 10 * time.Millisecond
 	var clients sync.WaitGroup
 	var over atomic.Bool
@@ -290,7 +287,7 @@ func locking(l *lab) {
 				lk.Acquire()
 				if other := holder.Swap(int64(id) + 1); other != 0 {
 					l.holders = [2]int{int(other) - 1, id}
-					l.Failf(TwoHolders, "client %d gets the lock while client %d holds it", id, other-1)
+					l.Failf(TwoHolders, "client %d acquired the lock while client %d was holding it", id, other-1)
 				}
 				l.Sleep(holds)
 				holder.Store(0)

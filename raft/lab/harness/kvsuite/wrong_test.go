@@ -56,7 +56,7 @@ func TestWrongClients(t *testing.T) {
 		if f == nil || f.Kind != c.kind || !strings.Contains(f.Message, c.text) || !slices.ContainsFunc(f.Story.Events, asked) {
 			t.Errorf("%s: %+v", c.name, f)
 		}
-		if contradicts := strings.Contains(report.Results[0].Text(""), "No order of these operations"); contradicts != (c.kind == kvsuite.Contradiction) {
+		if contradicts := strings.Contains(report.Results[0].Text(""), "These operations are not linearizable"); contradicts != (c.kind == kvsuite.Contradiction) {
 			t.Errorf("%s:\n%s", c.name, report.Results[0].Text(""))
 		}
 	}

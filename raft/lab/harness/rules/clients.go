@@ -68,8 +68,18 @@ type mergedEvent struct {
 
 // clientEvents returns the calls and returns of the operations, for a timeline that starts at the given time.
 func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, start float64) (events []mergedEvent) {
+	evidence := slices.Clone(verdict.Ops)
+	for i, op := range ops { // the counterexample for a duplicated append is only the read, so add the append
+		if last := ops[verdict.Last]; len(verdict.Ops) > 0 && op.Kind == linearizability.Append && op.Key == last.Key &&
+			op.Value != "" && strings.Count(last.Got, op.Value) > 1 {
+			evidence = append(evidence, i)
+		}
+	}
 	for i, op := range ops {
-		isEvidence := slices.Contains(verdict.Ops, i)
+		isEvidence, start := slices.Contains(evidence, i), start
+		if isEvidence {
+			start = 0 // evidence keeps its real times, even if the servers' events from then are no longer shown
+		}
 		unrelated := len(verdict.Ops) > 0 && (op.Key != ops[verdict.Last].Key || op.Call > ops[verdict.Last].Return)
 		if !isEvidence && (unrelated || op.Return > 0 && milliseconds(op.Return) < start) {
 			continue

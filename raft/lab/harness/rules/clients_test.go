@@ -30,8 +30,9 @@ func TestStoryOfClients(t *testing.T) {
 		got = append(got, e["at"], e["kind"], e["text"])
 	}
 	want := []any{
+		1.0, "asked", "put x 1", // evidence keeps its time, although the timeline starts later
 		2.0, "note", "first",
-		2.0, "asked", "put x 1", 2.0, "answered", "ok", // the story begins later
+		2.0, "answered", "ok",
 		3.0, "asked", "put x 2", 5.0, "answered", "ok",
 		7.0, "asked", "get x",
 		8.0, "server", nil,
@@ -41,7 +42,7 @@ func TestStoryOfClients(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
-	if proof := s.Events[len(s.Events)-1]["proof"]; !reflect.DeepEqual(proof, []int{1, 3, 5, 6, 7}) {
+	if proof := s.Events[len(s.Events)-1]["proof"]; !reflect.DeepEqual(proof, []int{0, 3, 5, 6, 7}) {
 		t.Errorf("the proof is %v", proof)
 	}
 }
@@ -79,5 +80,18 @@ func TestBrokenRuleOfServiceIsInStory(t *testing.T) {
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
+	}
+}
+
+func TestDuplicatedAppendIsEvidence(t *testing.T) {
+	const ms = time.Millisecond
+	ops := []linearizability.Op{
+		{Call: ms, Return: 2 * ms, Kind: linearizability.Append, Key: "x", Value: "a", Err: linearizability.OK},
+		{Call: 3 * ms, Return: 4 * ms, Kind: linearizability.Get, Key: "x", Got: "aa", Err: linearizability.OK},
+	}
+	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 9.0, "kind": "note"}}}
+	s.AddClientOps(ops, linearizability.Check(ops), nil)
+	if first := s.Events[s.Events[len(s.Events)-1]["proof"].([]int)[0]]; first["text"] != "append x a" || first.at() != 1 {
+		t.Errorf("the evidence starts with %v", first)
 	}
 }

@@ -61,5 +61,5 @@
 //	explain.go               chooses the finding to show for a failed test
 //
 // To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
-// mutants. That package also checks that correct Rafts (internal/variants) cause no findings.
+// mutants. Package internal/variants checks that correct Rafts cause no findings.
 package rules

@@ -11,20 +11,20 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// A look is all that is known after a test has failed.
-type look struct {
+// An analysis indexes the recorded run after a test has failed.
+type analysis struct {
 	*Recorder
-	ops []linearizability.Op
-	of  map[int][]*call // by operation, in the order in which they were made
-	log []*entry        // what is committed
-	// leaves has the numbers and texts of the commands.
-	leaves map[place][]leaf
+	ops     []linearizability.Op
+	callsOf map[int][]*call // by operation, in the order they were sent
+	log     []*entry        // the committed entries
+	// leaves holds the scalar fields of each entry's command.
+	leaves map[entryID][]leaf
 }
 
-func (r *Recorder) look(ops []linearizability.Op) *look {
-	l := &look{Recorder: r, ops: ops, of: map[int][]*call{}, log: r.committed(), leaves: map[place][]leaf{}}
+func (r *Recorder) analyze(ops []linearizability.Op) *analysis {
+	l := &analysis{Recorder: r, ops: ops, callsOf: map[int][]*call{}, log: r.committed(), leaves: map[entryID][]leaf{}}
 	for _, c := range r.calls {
-		l.of[c.op] = append(l.of[c.op], c)
+		l.callsOf[c.op] = append(l.callsOf[c.op], c)
 	}
 	for p, e := range r.entries {
 		l.leaves[p] = leaves(e.command)
@@ -32,34 +32,34 @@ func (r *Recorder) look(ops []linearizability.Op) *look {
 	return l
 }
 
-// answer returns the call whose reply the client has taken for the answer to an operation, or nil.
-func (l *look) answer(op int) *call {
-	for _, c := range slices.Backward(l.of[op]) {
-		if c.ended > 0 && c.why == 0 && read(c.reply) != refused && c.ended <= l.ops[op].Return {
+// answer returns the call whose reply the client took as the result of an operation, or nil.
+func (l *analysis) answer(op int) *call {
+	for _, c := range slices.Backward(l.callsOf[op]) {
+		if c.ended > 0 && c.why == 0 && outcomeOf(c.reply) != refused && c.ended <= l.ops[op].Return {
 			return c
 		}
 	}
 	return nil
 }
 
-// delivered returns the calls of an operation that have reached a server.
-func (l *look) delivered(op int) []*call {
-	return slices.DeleteFunc(slices.Clone(l.of[op]), func(c *call) bool { return c.delivered == 0 })
+// delivered returns the calls of an operation that reached a server.
+func (l *analysis) delivered(op int) []*call {
+	return slices.DeleteFunc(slices.Clone(l.callsOf[op]), func(c *call) bool { return c.delivered == 0 })
 }
 
-// isOf reports whether an entry is a request of an operation. Clients may use a text again in a later round.
-func (l *look) isOf(e *entry, op int) bool {
+// belongsTo reports whether a log entry holds a request of an operation. Clients may reuse a value in a later round.
+func (l *analysis) belongsTo(e *entry, op int) bool {
 	o := &l.ops[op]
-	if e.sent < o.Call || !has(l.leaves[e.place], o) {
+	if e.sent < o.Call || !isCommandOf(l.leaves[e.entryID], o) {
 		return false
 	}
-	if o.Kind == linearizability.Get { // its key is not enough
-		if len(l.of[op]) == 0 {
+	if o.Kind == linearizability.Get { // the key alone does not identify a read
+		if len(l.callsOf[op]) == 0 {
 			return false
 		}
-		name := identity(l.of[op][0].args, o)
+		name := identity(l.callsOf[op][0].args, o)
 		return len(name) > 0 && !slices.ContainsFunc(name, func(part leaf) bool {
-			return !slices.ContainsFunc(l.leaves[e.place], func(l leaf) bool { return l.text == part.text })
+			return !slices.ContainsFunc(l.leaves[e.entryID], func(l leaf) bool { return l.text == part.text })
 		})
 	}
 	for i := op + 1; i < len(l.ops); i++ {
@@ -73,12 +73,12 @@ func (l *look) isOf(e *entry, op int) bool {
 }
 
 // committedOf returns the committed entries of an operation.
-func (l *look) committedOf(op int) []*entry {
-	return slices.DeleteFunc(slices.Clone(l.log), func(e *entry) bool { return !l.isOf(e, op) })
+func (l *analysis) committedOf(op int) []*entry {
+	return slices.DeleteFunc(slices.Clone(l.log), func(e *entry) bool { return !l.belongsTo(e, op) })
 }
 
-// readable reports whether the log shows which requests are in it.
-func (l *look) readable() bool {
+// logIsReadable reports whether the clients' requests can be recognized in the log.
+func (l *analysis) logIsReadable() bool {
 	const tried = 50 // the first writes may be lost
 	n := 0
 	for op := range l.ops {
@@ -95,8 +95,8 @@ func (l *look) readable() bool {
 	return false
 }
 
-// found returns a finding. Without a proof it is not certain. server is -1 if a client has broken the rule.
-func found(rule rules.Rule, at time.Duration, server int, proof, format string, args ...any) *rules.Finding {
+// newFinding returns a finding, which is certain only if it has a proof. server is -1 if no single server is at fault.
+func newFinding(rule rules.Rule, at time.Duration, server int, proof, format string, args ...any) *rules.Finding {
 	f := rules.NewFinding(rule, strconv.Itoa(server), fmt.Sprintf(format, args...))
 	f.At, f.Certain, f.Proof = at, proof != "", proof
 	return f
@@ -105,9 +105,9 @@ func found(rule rules.Rule, at time.Duration, server int, proof, format string, 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
 // client returns the name of the client of an operation.
-func (l *look) client(op int) string { return fmt.Sprintf("client %d", l.ops[op].Client) }
+func (l *analysis) client(op int) string { return fmt.Sprintf("client %d", l.ops[op].Client) }
 
-// indexes returns the places of entries in words: index 3, or indexes 3 and 5.
+// indexes formats the indexes of entries as "index 3" or "indexes 3 and 5".
 func indexes(entries []*entry) string {
 	var words []string
 	for _, e := range entries {

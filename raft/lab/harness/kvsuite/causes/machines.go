@@ -7,12 +7,12 @@ import (
 )
 
 var OnceForEachEntry = rules.Define("operation-without-entry",
-	"Each server carries out each command of the log once, and nothing else.",
+	"Each server executes every command in the log exactly once, and nothing else.",
 	"section 2 of the paper: replicated state machines",
-	"Who calls DoOp, beside the loop over applyCh?",
-	"Submit only waits for the result that this loop gets from DoOp.")
+	"Does anything call DoOp besides the loop that reads applyCh?",
+	"Submit should only wait for the result that this loop gets from DoOp.")
 
-// A Machine is what is known of the service on a replicated state machine since its server's start.
+// A Machine describes a replicated state machine since its server last started.
 type Machine struct {
 	Server   int
 	Done     int  // calls of DoOp
@@ -20,28 +20,28 @@ type Machine struct {
 	Waiting  int  // calls of Submit that have not returned
 }
 
-// Machines explains why replicated state machines differ, or do not answer.
+// Machines explains why replicated state machines diverge or do not respond.
 func (r *Recorder) Machines(all []Machine, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, m := range all {
-		if s := r.servers[m.Server]; len(s.first) > 0 && !m.Restored {
-			return found(SnapshotNotRead, s.began, m.Server, "", "server %d has started with a snapshot, and Restore was not called", m.Server)
+		if s := r.servers[m.Server]; len(s.initialSnapshot) > 0 && !m.Restored {
+			return newFinding(SnapshotNotRead, s.startedAt, m.Server, "", "server %d restarted with a snapshot, but did not call Restore", m.Server)
 		}
 	}
-	last := 0 // in any log
+	last := 0 // the highest index in any log
 	for p := range r.entries {
 		last = max(last, p.index)
 	}
 	for _, m := range all {
 		if last > 0 && m.Done > last {
-			return found(OnceForEachEntry, now, m.Server, "", "server %d has called DoOp %d times since its start, and the log has %d commands", m.Server, m.Done, last)
+			return newFinding(OnceForEachEntry, now, m.Server, "", "server %d has called DoOp %d times since it started; the log has only %d commands", m.Server, m.Done, last)
 		}
 	}
-	leads := r.leads(now)
+	leads := r.leaderAt(now)
 	for _, m := range all {
 		if m.Waiting > 0 && leads != nil && leads.server != m.Server {
-			return found(WaitsForEver, leads.since, m.Server, "", "server %d still has %d calls of Submit that wait; server %d leads since %s", m.Server, m.Waiting, leads.server, seconds(leads.since))
+			return newFinding(WaitsForEver, leads.since, m.Server, "", "server %d still has calls waiting in Submit (%d); server %d has been leader since %s", m.Server, m.Waiting, leads.server, seconds(leads.since))
 		}
 	}
 	return nil

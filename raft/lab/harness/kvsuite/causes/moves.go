@@ -15,79 +15,79 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// moves.go: why a test of shards has failed, if no request has shown it at once.
+// This file explains failures of a sharded service that no single request revealed.
 
 var StoreDiffers = define("store-of-configurations",
-	"The store of configurations answers like one map with versions.",
-	"Controllers trust the store. What has it told them?",
+	"The configuration store behaves like a single versioned map.",
+	"Controllers rely on the store. What did it return to them?",
 	"Run the tests of your kvsrv1 again: `tabraft lab run` with its folder.")
 
 var TwoPlans = define("one-number-for-two-configurations",
-	"Of several controllers, one decides what the next configuration is.",
-	"Two controllers have read the same configuration, and both want to change it. Who of them may go on?",
-	"Write the next configuration with the version that you have read. After ErrMaybe, see whose is there.")
+	"Only one controller decides what the next configuration is.",
+	"Two controllers have read the same configuration, and both want to change it. Which one may proceed?",
+	"Write the next configuration with the version that you read. After ErrMaybe, check whose write succeeded.")
 
 var FreezeAgain = define("second-freeze-returns-less",
-	"FreezeShard returns the shard's state each time that it is asked for the same configuration.",
-	"The first reply was lost, or its controller was cut off. What does the next one install?",
-	"What does DoOp return for a shard that is frozen already, and for one that was deleted?")
+	"FreezeShard is idempotent: a retry for the same configuration returns the same state.",
+	"The first reply was lost, or its controller was partitioned. What does the next attempt install?",
+	"What does DoOp return for a shard that is already frozen, and for one that was deleted?")
 
 var OtherState = define("installs-other-state",
-	"A controller installs the state that FreezeShard has returned, and nothing if the group has refused.",
+	"A controller installs exactly the state that FreezeShard returned, and nothing if the group rejected the request.",
 	"What does your controller do when FreezeShard returns ErrWrongGroup?",
-	"Follow the slice of bytes from FreezeShard to InstallShard.")
+	"Follow the shard's bytes from FreezeShard to InstallShard.")
 
 var InstallAgain = define("second-install-carried-out",
-	"InstallShard has an effect once for each configuration: clients may have written since then.",
+	"InstallShard takes effect only once per configuration, because clients may have written since the first call.",
 	"Another controller finishes the change and installs the same shard again. What happens to the new values?",
 	"Compare args.Num with the number of the shard's last move.")
 
 var OldMove = define("old-configuration-carried-out",
-	"A group refuses moves for an older configuration than its newest one for this shard.",
-	"A controller was cut off, and comes back late. What may it still change?",
-	"Each group remembers the highest Num. Is it also in the snapshot?")
+	"A group rejects a move whose configuration is older than the newest one it has seen for that shard.",
+	"A controller was partitioned and comes back late. What is it still allowed to change?",
+	"Each group must remember the highest Num. Is it also in the snapshot?")
 
 var AsksGone = define("asks-group-that-has-left",
-	"A client that gets no answer from a group reads the configuration again.",
-	"The group has left and was shut down. When does your client notice?",
-	"How does the loop of the group's client end if no server answers?")
+	"A client that gets no reply from a group reads the configuration again.",
+	"The group has left and has been shut down. When does your client notice?",
+	"Does the group client's retry loop ever end if no server replies?")
 
 var NotRead = define("configuration-not-read-again",
-	"After ErrWrongGroup a client reads the configuration again.",
-	"The shard has moved. Who tells the client where it is?",
-	"Does the group's client return ErrWrongGroup to the client around it?")
+	"After ErrWrongGroup, a client reads the configuration again.",
+	"The shard has moved. How does the client find out where it is?",
+	"Does the group client pass ErrWrongGroup on to the client that calls it?")
 
 var Nowhere = define("change-not-finished",
-	"A change that has begun is finished, by its own controller or by the next one.",
-	"A shard is frozen, and its controller has stopped. Who knows where the shard should go?",
-	"Store the next configuration before the first shard moves, and let InitController look for it.")
+	"Every configuration change is completed, either by its own controller or by the next one.",
+	"A shard is frozen, and its controller has stopped. How does the next one know where the shard should go?",
+	"Store the next configuration before the first shard moves, and have InitController check for it.")
 
 var Unpublished = define("configuration-published-too-late",
-	"Clients learn of a new configuration as soon as all shards are installed.",
-	"The new group has the shard. What does your controller still wait for?",
+	"A new configuration is published as soon as all of its shards are installed.",
+	"The new group has the shard. What is your controller still waiting for?",
 	"Does DeleteShard come before or after the new configuration is stored?")
 
 var PublishedEarly = define("configuration-published-too-early",
 	"A new configuration is published only after all of its shards have been installed.",
 	"Clients already use the new configuration. Does the new group have the shard yet?",
-	"sck.move gives up when the configuration is already current. Move all shards first, then store it.")
+	"Move all shards first, and only then store the configuration as the current one.")
 
 var MoveRefused = define("move-refused",
-	"A group carries out FreezeShard, InstallShard and DeleteShard for the newest configuration, in this order.",
-	"All three requests of a move have the same Num. Which comparison refuses the last one?",
-	"Only a lower Num than the shard's own is too old.")
+	"A group executes FreezeShard, InstallShard and DeleteShard for the newest configuration, in that order.",
+	"All three requests of a move have the same Num. Which comparison rejects the last one?",
+	"A request is stale only if its Num is lower than the shard's.")
 
 var MaybeIsNo = define("maybe-taken-for-no",
-	"After ErrMaybe a controller reads whose configuration the store has.",
-	"Put has returned ErrMaybe. Is your configuration in the store?",
+	"After ErrMaybe, a controller checks whose configuration is in the store.",
+	"Put returned ErrMaybe. Is your configuration in the store or not?",
 	"Look at every place where the controller writes to the store.")
 
 var NotDeleted = define("moved-shard-not-deleted",
-	"A group deletes the data of a shard that another group has got.",
-	"The other group has the shard now. Who tells the old one that it may forget the data?",
+	"A group deletes a shard's data after the shard has moved to another group.",
+	"The new group has the shard now. Who tells the old group to delete its copy?",
 	"Look at what DoOp does for DeleteShard, and at what is in the snapshot afterwards.")
 
-// Store explains a failure by wrong answers of the store of configurations.
+// CheckStore reports if the history of the configuration store is not linearizable.
 func (r *Shards) Store() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,9 +97,9 @@ func (r *Shards) Store() *rules.Finding {
 		if q.group > 0 || q.done == 0 || errs[q.err] == "" {
 			continue
 		}
-		op := linearizability.Op{Call: q.given, Return: q.done, Kind: linearizability.Get, Key: q.key, Got: q.got, GotVersion: q.gotVersion,
+		op := linearizability.Op{Call: q.delivered, Return: q.done, Kind: linearizability.Get, Key: q.key, Got: q.got, GotVersion: q.gotVersion,
 			Err: errs[q.err]}
-		if q.asks == put {
+		if q.method == put {
 			op.Kind, op.Value, op.Version, op.Got, op.GotVersion = linearizability.PutVersion, q.value, q.version, "", 0
 		}
 		ops = append(ops, op)
@@ -109,32 +109,31 @@ func (r *Shards) Store() *rules.Finding {
 		return nil
 	}
 	last := ops[v.Last]
-	return found(StoreDiffers, last.Return, -1, "It is a single server, and nothing else changes its data.",
-		"the store of configurations answers %.60s with %.60s, which fits no order of its requests",
+	return newFinding(StoreDiffers, last.Return, -1, "The store is a single server, so nothing else can change its data.",
+		"the configuration store is not linearizable; %.60s returned %.60s",
 		last.String(), last.Answer())
 }
 
-// Plans looks for a shard that went to two groups for the same configuration.
+// ConflictingConfigs finds a shard that was installed in two groups for the same configuration number.
 func (r *Shards) Plans() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, shard := range r.shards() {
-		if f := r.plans(shard, ""); f != nil {
+		if f := r.conflictingConfigs(shard, ""); f != nil {
 			return f
 		}
 	}
 	return nil
 }
 
-func (r *Shards) plans(shard int, proof string) *rules.Finding {
+func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 	first := map[int]*request{}
 	for _, i := range r.moves[shard] {
-		if i.asks != install || !i.ok() {
+		if i.method != install || !i.ok() {
 			continue
 		}
 		if f := first[i.num]; f != nil && f.group != i.group {
-			return found(TwoPlans, i.done, -1, proof, "%s gives shard %d to group %d for configuration %d; %s has given it "+
-				"to group %d for the same one",
+			return newFinding(TwoPlans, i.done, -1, proof, "%s installed shard %d in group %d for configuration %d; %s had installed it in group %d for the same number",
 				r.names[i.clerk], shard, i.group, i.num, r.names[f.clerk], f.group)
 		}
 		first[i.num] = i
@@ -153,7 +152,7 @@ func (r *Shards) shards() []int {
 	return all
 }
 
-// Contradiction explains answers about a key that have no order.
+// Contradiction explains a history that is not linearizable.
 func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -163,25 +162,24 @@ func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability
 	last := ops[verdict.Last]
 	shard := int(shardcfg.Key2Shard(last.Key))
 	moves := slices.DeleteFunc(slices.Clone(r.moves[shard]),
-		func(q *request) bool { return !q.ok() || q.given > last.Return })
-	return cmp.Or(r.frozenAgain(moves), r.installedAgain(moves), r.notMaybe(ops, verdict))
+		func(q *request) bool { return !q.ok() || q.delivered > last.Return })
+	return cmp.Or(r.lostStateInMove(moves), r.staleInstall(moves), r.missingMaybe(ops, verdict))
 }
 
-// frozenAgain looks for a freeze that has returned less than the one before, and for what was made of it.
-func (r *Shards) frozenAgain(moves []*request) *rules.Finding {
+// lostStateInMove finds a repeated freeze that returned less state than the first, or an install with less state than
+// was frozen.
+func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 	for i, q := range moves {
 		for _, before := range slices.Backward(moves[:i]) {
-			if before.asks != freeze || before.num != q.num || before.done > q.given {
+			if before.method != freeze || before.num != q.num || before.done > q.delivered {
 				continue
 			}
-			if q.asks == freeze && q.group == before.group && q.size < before.size {
-				return found(FreezeAgain, q.done, -1, "", "group %d returns %d bytes when it freezes shard %d for configuration "+
-					"%d; it had returned %d before",
+			if q.method == freeze && q.group == before.group && q.size < before.size {
+				return newFinding(FreezeAgain, q.done, -1, "", "group %d returned only %d bytes when it froze shard %d again for configuration %d; the first freeze returned %d",
 					q.group, q.size, q.shard, q.num, before.size)
 			}
-			if q.asks == install && q.size < before.size {
-				return found(OtherState, q.done, -1, "", "%s installs shard %d in group %d with %d bytes; FreezeShard of group "+
-					"%d had returned %d",
+			if q.method == install && q.size < before.size {
+				return newFinding(OtherState, q.done, -1, "", "%s installed shard %d in group %d with only %d bytes; FreezeShard in group %d had returned %d",
 					r.names[q.clerk], q.shard, q.group, q.size, before.group, before.size)
 			}
 			break
@@ -190,24 +188,22 @@ func (r *Shards) frozenAgain(moves []*request) *rules.Finding {
 	return nil
 }
 
-// installedAgain looks for a second install that can have replaced what clients had written, and for one that came too
-// late.
-func (r *Shards) installedAgain(moves []*request) *rules.Finding {
+// staleInstall finds an install that repeats an earlier one after clients have written, or that arrives after a newer
+// move.
+func (r *Shards) staleInstall(moves []*request) *rules.Finding {
 	for i, q := range moves {
-		if q.asks != install {
+		if q.method != install {
 			continue
 		}
 		for _, before := range moves[:i] {
-			if before.group != q.group || before.done > q.given || before.given < r.began[q.group] {
+			if before.group != q.group || before.done > q.delivered || before.delivered < r.began[q.group] {
 				continue
 			}
 			if before.num > q.num {
-				return found(OldMove, q.done, -1, "", "group %d installs shard %d for configuration %d, after a move for "+
-					"configuration %d", q.group, q.shard, q.num, before.num)
+				return newFinding(OldMove, q.done, -1, "", "group %d installed shard %d for the stale configuration %d; it had already seen configuration %d", q.group, q.shard, q.num, before.num)
 			}
-			if before.asks == install && before.num == q.num && r.written(before, q) {
-				return found(InstallAgain, q.done, -1, "", "group %d installs shard %d for configuration %d a second time; "+
-					"clients have written to it in between", q.group, q.shard, q.num)
+			if before.method == install && before.num == q.num && r.written(before, q) {
+				return newFinding(InstallAgain, q.done, -1, "", "group %d installed shard %d for configuration %d a second time; clients had written to it in between", q.group, q.shard, q.num)
 			}
 		}
 	}
@@ -217,23 +213,22 @@ func (r *Shards) installedAgain(moves []*request) *rules.Finding {
 // written reports whether a client has written to a shard between two moves.
 func (r *Shards) written(from, to *request) bool {
 	return slices.ContainsFunc(r.requests, func(p *request) bool {
-		return p.asks == put && p.ok() && p.group == from.group && p.shard == from.shard &&
-			p.done > from.given && p.given < to.done
+		return p.method == put && p.ok() && p.group == from.group && p.shard == from.shard &&
+			p.done > from.delivered && p.delivered < to.done
 	})
 }
 
-// notMaybe looks for a client that was told that its Put had not happened, although one of its requests was carried
-// out.
-func (r *Shards) notMaybe(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
+// missingMaybe finds a Put that returned ErrVersion although one of its attempts was executed.
+func (r *Shards) missingMaybe(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	for _, i := range verdict.Ops {
 		o := &ops[i]
 		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion {
 			continue
 		}
 		for _, q := range r.requests {
-			if q.asks == put && q.ok() && q.key == o.Key && q.value == o.Value && q.group > 0 {
-				return found(NotMaybe, o.Return, -1, "The group had said OK to it.",
-					"%s says that %v had the wrong version, but group %d had carried it out, and the reply was lost",
+			if q.method == put && q.ok() && q.key == o.Key && q.value == o.Value && q.group > 0 {
+				return newFinding(NotMaybe, o.Return, -1, "The group had replied OK to it.",
+					"%s returned ErrVersion for %v; group %d had executed it, but the reply was lost",
 					r.names[q.clerk], o, q.group)
 			}
 		}
@@ -241,38 +236,35 @@ func (r *Shards) notMaybe(ops []linearizability.Op, verdict linearizability.Verd
 	return nil
 }
 
-// long is how long nothing must come of requests before they explain a failure.
-const long = time.Second
-
-// Waits returns a group whose server has had a request for long, or 0.
+// BlockedGroup returns a group with a server that has been handling one request for a long time, or 0.
 func (r *Shards) Waits(now time.Duration) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, q := range slices.Backward(r.requests) {
-		if q.group > 0 && q.given > 0 && q.done == 0 && q.ended == 0 && now-q.given > long {
+		if q.group > 0 && q.delivered > 0 && q.done == 0 && q.ended == 0 && now-q.delivered > longWait {
 			return q.group
 		}
 	}
 	return 0
 }
 
-// Unanswered explains why clients or controllers wait.
+// Unanswered explains why clients or controllers are still waiting.
 func (r *Shards) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, o := range ops {
-		if o.Return == 0 && now-o.Call > long {
-			if f := r.lost(fmt.Sprintf("client %d", o.Client), int(shardcfg.Key2Shard(o.Key)), o.Call, now); f != nil {
+		if o.Return == 0 && now-o.Call > longWait {
+			if f := r.shardNotFound(fmt.Sprintf("client %d", o.Client), int(shardcfg.Key2Shard(o.Key)), o.Call, now); f != nil {
 				return f
 			}
 		}
 	}
-	return r.refusedMove(now)
+	return r.rejectedMove(now)
 }
 
-// lost explains why a client looks for a shard in vain.
-func (r *Shards) lost(client string, shard int, since, now time.Duration) *rules.Finding {
-	read := since // when the client has last read the configuration
+// shardNotFound explains why a client cannot find a shard.
+func (r *Shards) shardNotFound(client string, shard int, since, now time.Duration) *rules.Finding {
+	read := since // when the client last read the configuration
 	var asked []*request
 	for _, q := range r.requests {
 		if r.names[q.clerk] != client || q.sent < since {
@@ -284,23 +276,33 @@ func (r *Shards) lost(client string, shard int, since, now time.Duration) *rules
 			asked = append(asked, q)
 		}
 	}
-	if len(asked) > 2 && now-read > long {
+	if len(asked) > 2 && now-read > longWait {
 		last := asked[len(asked)-1]
 		for _, q := range slices.Backward(asked) {
 			if q.err == "ErrWrongGroup" {
-				return found(NotRead, q.done, -1, "", "%s was told by group %d that it does not have shard %d, and has not read "+
-					"the configuration since; it has asked %d times", client, q.group, shard, len(asked))
+				return newFinding(NotRead, q.done, -1, "", "%s got ErrWrongGroup from group %d for shard %d, but has not read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
 			}
 		}
-		return found(AsksGone, last.sent, -1, "", "%s has asked group %d about shard %d since %s, %d times without an "+
-			"answer, and has not read the configuration meanwhile",
+		return newFinding(AsksGone, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the configuration; since %s, %d requests have gone unanswered",
 			client, last.group, shard, seconds(read), len(asked))
 	}
 	if q := r.lastRefusal(client, shard); q != nil && q.sent >= since && r.neverArrived(shard, q.group) {
-		return found(PublishedEarly, q.done, -1, "", "%s waits for shard %d, which never arrived in group %d; the "+
+		return newFinding(PublishedEarly, q.done, -1, "", "%s waits for shard %d, which never arrived in group %d; the "+
 			"configuration that sends clients there was published before the shard had moved", client, shard, q.group)
 	}
-	return r.nowhere(shard, now)
+	return r.shardUnavailable(shard, now)
+}
+
+// LastAsked returns the group that received the last request of an operation, or 0.
+func (r *Shards) LastAsked(op linearizability.Op) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, q := range slices.Backward(r.requests) {
+		if q.group > 0 && q.key == op.Key && (op.Return == 0 || q.sent <= op.Return) {
+			return q.group
+		}
+	}
+	return 0
 }
 
 // lastRefusal returns the client's last request for a shard that was answered with ErrWrongGroup, or nil.
@@ -317,12 +319,12 @@ func (r *Shards) lastRefusal(client string, shard int) *request {
 func (r *Shards) neverArrived(shard, group int) bool {
 	owner, num := int(shardcfg.Gid1), 0
 	for _, q := range r.moves[shard] {
-		if q.asks == install && q.ok() && q.num >= num {
+		if q.method == install && q.ok() && q.num >= num {
 			owner, num = q.group, q.num
 		}
 	}
 	return group != owner && !slices.ContainsFunc(r.moves[shard], func(q *request) bool {
-		return q.asks == freeze && q.ok() && q.group == group && q.num >= num
+		return q.method == freeze && q.ok() && q.group == group && q.num >= num
 	})
 }
 
@@ -342,8 +344,8 @@ func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) boo
 		}
 		client := fmt.Sprintf("client %d", o.Client)
 		refusal := r.lastRefusal(client, int(shardcfg.Key2Shard(o.Key)))
-		return refusal != nil && now-refusal.done < long && slices.ContainsFunc(r.requests, func(q *request) bool {
-			return q.group == 0 && r.names[q.clerk] == client && q.ok() && now-q.sent < 2*long && q.ended > 0 &&
+		return refusal != nil && now-refusal.done < longWait && slices.ContainsFunc(r.requests, func(q *request) bool {
+			return q.group == 0 && r.names[q.clerk] == client && q.ok() && now-q.sent < 2*longWait && q.ended > 0 &&
 				q.ended <= refusal.sent
 		})
 	})
@@ -356,7 +358,7 @@ func (r *Shards) Leaderless(now time.Duration, servers int) int {
 	defer r.mu.Unlock()
 	for _, q := range r.requests {
 		switch {
-		case q.group == 0 || q.done == 0 || now-q.done > 5*long:
+		case q.group == 0 || q.done == 0 || now-q.done > 5*longWait:
 		case q.err != "ErrWrongLeader":
 			led[q.group] = true
 		case refusing[q.group] == nil:
@@ -373,16 +375,16 @@ func (r *Shards) Leaderless(now time.Duration, servers int) int {
 	return 0
 }
 
-// nowhere explains why no group that clients know of serves a shard.
-func (r *Shards) nowhere(shard int, now time.Duration) *rules.Finding {
+// shardUnavailable explains why the group to which clients are sent does not serve a shard.
+func (r *Shards) shardUnavailable(shard int, now time.Duration) *rules.Finding {
 	var frozen, installed, deletes *request
 	for _, q := range r.moves[shard] {
 		switch {
-		case q.asks == freeze && q.ok() && (frozen == nil || q.num > frozen.num):
+		case q.method == freeze && q.ok() && (frozen == nil || q.num > frozen.num):
 			frozen, installed, deletes = q, nil, nil
-		case frozen != nil && q.num == frozen.num && q.asks == install && q.ok():
+		case frozen != nil && q.num == frozen.num && q.method == install && q.ok():
 			installed = q
-		case frozen != nil && q.num == frozen.num && q.asks == remove:
+		case frozen != nil && q.num == frozen.num && q.method == remove:
 			deletes = q
 		}
 	}
@@ -390,110 +392,102 @@ func (r *Shards) nowhere(shard int, now time.Duration) *rules.Finding {
 	case len(r.moves[shard]) == 0 && slices.ContainsFunc(r.requests, func(q *request) bool {
 		return q.group == int(shardcfg.Gid1) && q.shard == shard && q.err == "ErrWrongGroup"
 	}):
-		return found(NeverGiven, now, -1, "", "shard %d has never moved, and group %d refuses it, which begins with all "+
-			"shards", shard, shardcfg.Gid1)
+		return newFinding(NeverGiven, now, -1, "", "shard %d has never moved, but group %d rejects it; the first group must start with all shards", shard, shardcfg.Gid1)
 	case frozen == nil:
 		return nil
 	case installed == nil:
-		return found(Nowhere, frozen.done, -1, "", "shard %d is in no group: group %d has frozen it for configuration %d, "+
-			"and no group has installed it since", shard, frozen.group, frozen.num)
-	case deletes != nil && !deletes.ok() && now-installed.done > long:
-		return found(Unpublished, installed.done, -1, "",
-			"group %d has had shard %d since %s, and %s still waits for DeleteShard of group %d", installed.group, shard,
+		return newFinding(Nowhere, frozen.done, -1, "", "shard %d is in no group; group %d froze it for configuration %d, and no group has installed it", shard, frozen.group, frozen.num)
+	case deletes != nil && !deletes.ok() && now-installed.done > longWait:
+		return newFinding(Unpublished, installed.done, -1, "",
+			"group %d has had shard %d since %s, but clients do not know; %s is still waiting for DeleteShard in group %d", installed.group, shard,
 			seconds(installed.done), r.names[deletes.clerk], deletes.group)
 	}
-	return found(Nowhere, installed.done, -1, "", "group %d has had shard %d since %s, and clients do not find it there",
+	return newFinding(Nowhere, installed.done, -1, "", "group %d has had shard %d since %s, but clients do not look for it there",
 		installed.group, shard, seconds(installed.done))
 }
 
-// refusedMove looks for a controller that asks for the same move again and again.
-func (r *Shards) refusedMove(now time.Duration) *rules.Finding {
+// rejectedMove finds a controller that keeps retrying a move that a group rejects.
+func (r *Shards) rejectedMove(now time.Duration) *rules.Finding {
 	const often = 5
 	refused := map[request]int{}
 	for _, q := range slices.Backward(r.requests) {
-		if now-q.sent > 5*long {
+		if now-q.sent > 5*longWait {
 			break
 		}
-		if q.group == 0 || q.asks == get || q.asks == put || !q.refused() {
+		if q.group == 0 || q.method == get || q.method == put || !q.refused() {
 			continue
 		}
-		what := request{clerk: q.clerk, group: q.group, asks: q.asks, shard: q.shard, num: q.num}
+		what := request{clerk: q.clerk, group: q.group, method: q.method, shard: q.shard, num: q.num}
 		if refused[what]++; refused[what] == often {
-			return found(MoveRefused, q.done, -1, "", "group %d refuses %s of shard %d for configuration %d, and %s asks "+
-				"again and again", q.group, q.asks, q.shard, q.num, r.names[q.clerk])
+			return newFinding(MoveRefused, q.done, -1, "", "group %d rejects %s of shard %d for configuration %d; %s keeps retrying it", q.group, q.method, q.shard, q.num, r.names[q.clerk])
 		}
 	}
 	return nil
 }
 
-// Unchanged explains why a configuration has not become what a controller wanted.
+// Unchanged explains why a configuration change did not take effect.
 func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, q := range r.requests {
-		if q.group > 0 || q.asks != put || !q.ok() || !q.lost || !strings.HasPrefix(r.names[q.clerk], "controller") {
+		if q.group > 0 || q.method != put || !q.ok() || !q.lost || !strings.HasPrefix(r.names[q.clerk], "controller") {
 			continue
 		}
 		for _, next := range r.requests[i+1:] {
-			if next.clerk == q.clerk && next.group == 0 && next.asks == put &&
+			if next.clerk == q.clerk && next.group == 0 && next.method == put &&
 				next.err == "ErrVersion" && next.value == q.value && !r.movesAfter(next) {
-				return found(MaybeIsNo, next.done, -1, "", "%s has written its configuration to the store, and the reply was "+
-					"lost. The second attempt was answered with ErrVersion, and it has moved no shard since", r.names[q.clerk])
+				return newFinding(MaybeIsNo, next.done, -1, "", "%s gave up although its configuration was stored; the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
 			}
 		}
 	}
 	for _, shard := range r.shards() {
-		if f := r.nowhere(shard, now); f != nil && f.Rule == Nowhere && strings.Contains(f.Text, "is in no group") {
+		if f := r.shardUnavailable(shard, now); f != nil && f.Rule == Nowhere && strings.Contains(f.Text, "is in no group") {
 			return f
 		}
 	}
 	for _, q := range r.requests {
-		if (q.asks == freeze || q.asks == install) && !q.ok() && !r.carriedOut(q) {
-			return found(Nowhere, q.sent, -1, "", "%s has asked group %d for %s of shard %d for configuration %d, and nobody "+
-				"has seen to it that this happens", r.names[q.clerk], q.group, q.asks, q.shard, q.num)
+		if (q.method == freeze || q.method == install) && !q.ok() && !r.wasCompleted(q) {
+			return newFinding(Nowhere, q.sent, -1, "", "%s sent group %d %s of shard %d for configuration %d, but no controller has completed that move", r.names[q.clerk], q.group, q.method, q.shard, q.num)
 		}
 	}
-	return r.refusedMove(now)
+	return r.rejectedMove(now)
 }
 
-// carriedOut reports whether somebody has done what a request was to do, or has gone on to a later configuration.
-func (r *Shards) carriedOut(q *request) bool {
+// wasCompleted reports whether any controller has completed this move, or one for a later configuration.
+func (r *Shards) wasCompleted(q *request) bool {
 	return slices.ContainsFunc(r.moves[q.shard], func(p *request) bool {
-		return p.ok() && p.asks == q.asks && p.num >= q.num
+		return p.ok() && p.method == q.method && p.num >= q.num
 	})
 }
 
-// movesAfter reports whether the caller of a request has moved shards after it.
+// movesAfter reports whether the sender of a request moved any shard afterwards.
 func (r *Shards) movesAfter(q *request) bool {
 	return slices.ContainsFunc(r.requests, func(p *request) bool {
-		return p.clerk == q.clerk && p.sent >= q.done && (p.asks == freeze || p.asks == install)
+		return p.clerk == q.clerk && p.sent >= q.done && (p.method == freeze || p.method == install)
 	})
 }
 
-// Undeleted explains why data stays in a group that has given its shards away.
+// Undeleted explains why a group still has the data of shards that have moved away.
 func (r *Shards) Undeleted() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, shard := range r.shards() {
 		var frozen, deleted *request
 		for _, q := range r.moves[shard] {
-			if q.asks == freeze && q.ok() {
+			if q.method == freeze && q.ok() {
 				frozen, deleted = q, nil
-			} else if q.asks == remove && q.done > 0 {
+			} else if q.method == remove && q.done > 0 {
 				deleted = q
 			}
 		}
 		switch {
 		case frozen == nil:
 		case deleted == nil:
-			return found(NotDeleted, frozen.done, -1, "", "group %d has frozen shard %d for configuration %d, and nobody has "+
-				"asked it to delete the data", frozen.group, shard, frozen.num)
+			return newFinding(NotDeleted, frozen.done, -1, "", "group %d froze shard %d for configuration %d, but never received DeleteShard for it", frozen.group, shard, frozen.num)
 		case deleted.ok():
-			return found(NotDeleted, deleted.done, -1, "", "group %d says OK to DeleteShard of shard %d for configuration "+
-				"%d, and still has its data", deleted.group, shard, deleted.num)
+			return newFinding(NotDeleted, deleted.done, -1, "", "group %d replied OK to DeleteShard of shard %d for configuration %d, but still has the data", deleted.group, shard, deleted.num)
 		default:
-			return found(NotDeleted, deleted.done, -1, "", "group %d refuses DeleteShard of shard %d for configuration %d "+
-				"(%s), for which it had frozen it", deleted.group, shard, deleted.num, deleted.err)
+			return newFinding(NotDeleted, deleted.done, -1, "", "group %d rejected DeleteShard of shard %d for configuration %d (%s); it had frozen the shard for that configuration", deleted.group, shard, deleted.num, deleted.err)
 		}
 	}
 	return nil

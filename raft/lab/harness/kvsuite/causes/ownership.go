@@ -11,20 +11,19 @@ import (
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 )
 
-// served.go: who served each shard, for the band above the diagram.
-
-// Served says which groups served each shard from when on. A group serves a shard from its install to its freeze, and
-// also if it answers for it at another time, until it refuses: then two groups can serve it.
+// Ownership returns which groups served each shard over time, for the band above the diagram. A group serves a shard
+// from its install to its freeze. A buggy group that answers at another time also counts until it rejects a request, so
+// a shard can have two groups.
 func (r *Shards) Served() (all []rules.ShardChange) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.moved {
-		return nil // perhaps shards move in another way
+		return nil // the service may move shards with other RPCs
 	}
 	answered := slices.Clone(r.requests)
 	slices.SortStableFunc(answered, func(a, b *request) int { return cmp.Compare(a.done, b.done) })
 	var groups [shardcfg.NShards][]int
-	var since [shardcfg.NShards]map[int]time.Duration // by group: when it has begun or ended to serve the shard
+	var since [shardcfg.NShards]map[int]time.Duration // by group: when it last started or stopped serving the shard
 	change := func(at time.Duration, shard int, now []int) {
 		groups[shard] = now
 		all = append(all, rules.ShardChange{At: float64(at) / float64(time.Millisecond), Shard: shard, Groups: now})
@@ -38,12 +37,12 @@ func (r *Shards) Served() (all []rules.ShardChange) {
 			continue
 		}
 		now := slices.Clone(groups[q.shard])
-		has, late := slices.Contains(now, q.group), q.given <= since[q.shard][q.group]
-		refuses := (q.asks == get || q.asks == put) && q.err == "ErrWrongGroup" && !late
+		has, late := slices.Contains(now, q.group), q.delivered <= since[q.shard][q.group]
+		refuses := (q.method == get || q.method == put) && q.err == "ErrWrongGroup" && !late
 		switch {
-		case has && ((q.asks == freeze || q.asks == remove) && q.ok() || refuses):
+		case has && ((q.method == freeze || q.method == remove) && q.ok() || refuses):
 			now = slices.DeleteFunc(now, func(g int) bool { return g == q.group })
-		case !has && (q.asks == install && q.ok() || q.serves() && !late):
+		case !has && (q.method == install && q.ok() || q.wasServed() && !late):
 			now = append(now, q.group)
 			slices.Sort(now)
 		default:

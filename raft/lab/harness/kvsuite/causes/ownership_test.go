@@ -9,8 +9,8 @@ import (
 // A shard travels from its freeze to its install. A group that answers for a frozen shard serves it all the same.
 func TestServedShowsTravelAndTwoGroups(t *testing.T) {
 	at := func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
-	step := func(ms, group int, what asks, err string) *request {
-		return &request{asks: what, shard: 3, group: group, given: at(ms - 1), done: at(ms), err: err}
+	step := func(ms, group int, what method, err string) *request {
+		return &request{method: what, shard: 3, group: group, delivered: at(ms - 1), done: at(ms), err: err}
 	}
 	r := NewShards()
 	r.moved = true

@@ -8,24 +8,24 @@ import (
 )
 
 var NotRegistered = rules.Define("type-not-registered",
-	"The type of a command is registered with labgob before Raft starts.",
-	"the lab's rule: Raft keeps commands as any, and gob must know what can be in it",
-	"How can gob know which type to make when it decodes an any?",
-	"Call labgob.Register with a value of each type that you give to Start.")
+	"The type of every command is registered with labgob before Raft starts.",
+	"the lab's requirements: Raft stores commands as any, so gob must know their types",
+	"How can gob know which type to create when it decodes an any?",
+	"Call labgob.Register with a value of each type that you pass to Start.")
 
 var BeyondLast = rules.Define("server-beyond-the-last",
-	"After the last server the client asks the first one again.",
+	"After the last server, a client wraps around to the first.",
 	"section 8 of the paper: clients try again until they find the leader",
-	"How many servers are there, and which number does the last one have?",
-	"Take the number modulo the number of servers.")
+	"How many servers are there, and what is the index of the last one?",
+	"Take the index modulo the number of servers.")
 
 var ClosedChannel = rules.Define("answer-on-closed-channel",
-	"A handler that stops waiting leaves its channel open: the answer may still come.",
-	"the lab's advice: give the channel room for one answer, and never close it",
-	"The handler has given up waiting. What does the loop over applyCh still know of it?",
+	"A handler that stops waiting leaves its channel open, because the result may still arrive.",
+	"the lab's advice: use a channel with a buffer of one, and never close it",
+	"The handler has timed out. Does the loop that reads applyCh still have its channel?",
 	"Delete the channel from your map under the lock, and do not close it.")
 
-// Panicked explains a panic by its message.
+// Panicked explains a panic from its message.
 func Panicked(message string) *rules.Finding {
 	first, _, _ := strings.Cut(message, "\n")
 	first, _, _ = strings.Cut(first, ", at ")
@@ -37,12 +37,12 @@ func Panicked(message string) *rules.Finding {
 		who, says, text string
 		rule            rules.Rule
 	}{
-		{"", "type not registered for interface: ", "nobody has registered the type %s", NotRegistered},
-		{"client ", "index out of range ", who + " asks a server that does not exist: %s", BeyondLast},
-		{"", "send on closed channel", "an answer is sent on a channel that was closed%s", ClosedChannel},
+		{"", "type not registered for interface: ", "the type %s is not registered", NotRegistered},
+		{"client ", "index out of range ", who + " used a server index that does not exist: %s", BeyondLast},
+		{"", "send on closed channel", "a result was sent on a closed channel%s", ClosedChannel},
 	} {
 		if _, rest, ok := strings.Cut(cmp.Or(what, first), p.says); ok && strings.HasPrefix(who, p.who) {
-			return found(p.rule, 0, -1, "", p.text, rest)
+			return newFinding(p.rule, 0, -1, "", p.text, rest)
 		}
 	}
 	return nil

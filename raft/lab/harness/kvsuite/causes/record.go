@@ -13,19 +13,19 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// A Recorder records a run. Its methods may be called from any goroutine. Times are counted from the begin
-// of the test.
+// A Recorder records the RPCs, restarts and snapshots of one group. Its methods may be called from any goroutine. Times
+// are relative to the start of the test.
 type Recorder struct {
-	mu      sync.Mutex
-	servers []*server
-	works   map[int64]int    // by Clerk: the operation that it carries out now
-	open    map[uint64]*call // by the number of the RPC
-	calls   []*call          // in the order in which they were made
+	mu        sync.Mutex
+	servers   []*server
+	currentOp map[int64]int    // by Clerk: its current operation
+	open      map[uint64]*call // by RPC number
+	calls     []*call          // in the order they were sent
 
-	entries map[place]*entry
-	sending map[uint64][]place // by the number of an AppendEntries: its entries
-	commit  place              // the last entry that is known to be committed
-	leaders []leader           // in the order of their terms
+	entries map[entryID]*entry
+	sending map[uint64][]entryID // by RPC number: the entries of an AppendEntries
+	commit  entryID              // the last entry that is known to be committed
+	leaders []leader             // in the order of their terms
 }
 
 // A call is an RPC of a client.
@@ -34,25 +34,25 @@ type call struct {
 	op          int // the operation for which the client made it
 	server      int
 	args, reply any // copies
-	// Times, or 0 if the call did not get so far. It ends with a reply, or is lost.
+	// The time of each step, or 0 if the call did not get that far. A call ends with a reply or a loss.
 	sent, delivered, handled, ended time.Duration
 	why                             labrpc.Reason // 0 if the reply arrived
-	heard                           int           // from how many other servers the server has heard until it answered
+	heard                           int           // how many other servers the server heard from while handling it
 }
 
-// A place is that of an entry: index and term determine its command (Figure 3, Log Matching).
-type place struct{ index, term int }
+// An entryID identifies an entry, because index and term determine its command (Figure 3, Log Matching).
+type entryID struct{ index, term int }
 
 // An entry is an entry of Raft's log.
 type entry struct {
-	place
-	before  place // the entry in front of it
-	command any
-	from    int             // the server that sent it first
-	sent    time.Duration   // when it did
-	got     []time.Duration // by server: when it arrived there first, or 0
-	agreed  time.Duration   // when a majority had answered the first leader that sent it, or 0
-	has     uint64          // the servers that have answered, by bit
+	entryID
+	before       entryID // the preceding entry
+	command      any
+	from         int             // the server that sent it first
+	sent         time.Duration   // when it did
+	got          []time.Duration // by server: when it first arrived, or 0
+	replicatedAt time.Duration   // when a majority had replied to the first leader that sent it, or 0
+	has          uint64          // a bit set of the servers that have replied
 }
 
 type leader struct {
@@ -60,76 +60,76 @@ type leader struct {
 	since        time.Duration
 }
 
-// A server is what is known of a server since its last start.
+// A server is the observed state of a server's current incarnation.
 type server struct {
-	heard []time.Duration // by server: when a message of it arrived last
-	cut   time.Duration   // since when it has been without a majority, or 0
-	began time.Duration
-	// The snapshot with which it began, and the last one that a leader has sent and its Raft has saved.
-	first, leaders []byte
-	last           []byte          // the last one that was saved
-	dropped        time.Duration   // when its Raft first saved its state without the snapshot that it had, or 0. A restart keeps this
-	installs       map[uint64]bool // the calls of InstallSnapshot that it works at
+	heard         []time.Duration // by peer: when its last message arrived
+	partitionedAt time.Duration   // since when it has been partitioned from the majority, or 0
+	startedAt     time.Duration
+	// The snapshot from which it started, and the last one that it installed from a leader.
+	initialSnapshot, installedSnapshot []byte
+	lastSnapshot                       []byte          // the last snapshot saved
+	snapshotDroppedAt                  time.Duration   // when a save first omitted the snapshot, or 0; survives restarts
+	installs                           map[uint64]bool // the InstallSnapshot RPCs that it is handling
 }
 
 // NewRecorder returns a Recorder for a number of servers.
 func NewRecorder(servers int) *Recorder {
-	r := &Recorder{works: map[int64]int{}, open: map[uint64]*call{}, entries: map[place]*entry{}, sending: map[uint64][]place{}}
+	r := &Recorder{currentOp: map[int64]int{}, open: map[uint64]*call{}, entries: map[entryID]*entry{}, sending: map[uint64][]entryID{}}
 	for range servers {
 		r.servers = append(r.servers, &server{heard: make([]time.Duration, servers)})
 	}
 	return r
 }
 
-// Works records that a Clerk begins an operation, counted from 0. After -1 its calls are not recorded.
+// SetOperation records that a Clerk starts the operation with the given number. After -1, its calls are not recorded.
 func (r *Recorder) Works(clerk int64, op int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.works[clerk] = op; op < 0 {
-		delete(r.works, clerk)
+	if r.currentOp[clerk] = op; op < 0 {
+		delete(r.currentOp, clerk)
 	}
 }
 
-// Starts records that a server starts with a snapshot.
+// ServerStarted records that a server starts from the given snapshot, which may be empty.
 func (r *Recorder) Starts(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
-	*s = server{heard: s.heard, cut: s.cut, began: now, first: snapshot, last: snapshot, dropped: s.dropped, installs: map[uint64]bool{}}
+	*s = server{heard: s.heard, partitionedAt: s.partitionedAt, startedAt: now, initialSnapshot: snapshot, lastSnapshot: snapshot, snapshotDroppedAt: s.snapshotDroppedAt, installs: map[uint64]bool{}}
 }
 
-// Cut records that a server has no majority any more, or has one again.
+// SetPartitioned records whether a server is partitioned from the majority.
 func (r *Recorder) Cut(now time.Duration, id int, cut bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.servers[id].cut = 0; cut {
-		r.servers[id].cut = now
+	if r.servers[id].partitionedAt = 0; cut {
+		r.servers[id].partitionedAt = now
 	}
 }
 
-// Saves records a snapshot that a server's Raft saves.
+// SnapshotSaved records the snapshot that a server's Raft passes to Save.
 func (r *Recorder) Saves(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
-	if len(snapshot) == 0 && len(s.last) > 0 && s.dropped == 0 {
-		s.dropped = now
+	if len(snapshot) == 0 && len(s.lastSnapshot) > 0 && s.snapshotDroppedAt == 0 {
+		s.snapshotDroppedAt = now
 	}
-	if len(snapshot) == 0 || bytes.Equal(s.last, snapshot) {
+	if len(snapshot) == 0 || bytes.Equal(s.lastSnapshot, snapshot) {
 		return
 	}
-	s.last = bytes.Clone(snapshot)
+	s.lastSnapshot = bytes.Clone(snapshot)
 	if len(s.installs) > 0 {
-		s.leaders = s.last
+		s.installedSnapshot = s.lastSnapshot
 	}
 }
 
-// ByClient records a step of a client's call.
+// ClientRPC records a step of a client's RPC.
 func (r *Recorder) ByClient(now time.Duration, clerk int64, to int, e labrpc.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if e.Step == labrpc.Sent {
-		if op, works := r.works[clerk]; works {
+		if op, works := r.currentOp[clerk]; works {
 			c := &call{clerk: clerk, op: op, server: to, args: copied(e.Args), sent: now}
 			r.open[e.Call] = c
 			r.calls = append(r.calls, c)
@@ -153,12 +153,12 @@ func (r *Recorder) ByClient(now time.Duration, clerk int64, to int, e labrpc.Eve
 	case labrpc.Replied, labrpc.Lost:
 		c.ended, c.why = now, e.Why
 		if c.handled > 0 || c.delivered == 0 {
-			delete(r.open, e.Call) // otherwise the method still runs
+			delete(r.open, e.Call) // otherwise the handler is still running
 		}
 	}
 }
 
-// ByServer records a step of an RPC between servers.
+// ServerRPC records a step of an RPC between servers.
 func (r *Recorder) ByServer(now time.Duration, e labrpc.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -166,7 +166,7 @@ func (r *Recorder) ByServer(now time.Duration, e labrpc.Event) {
 	switch to := r.servers[e.To]; e.Step {
 	case labrpc.Sent:
 		if sent, ok := rules.ReadEntries(e.Method, e.Args); ok {
-			r.sends(now, e, sent)
+			r.recordEntries(now, e, sent)
 		}
 	case labrpc.Delivered:
 		to.heard[e.From] = now
@@ -185,10 +185,10 @@ func (r *Recorder) ByServer(now time.Duration, e labrpc.Event) {
 	case labrpc.Replied:
 		r.servers[e.From].heard[e.To] = now
 		for _, p := range r.sending[e.Call] {
-			if at := r.entries[p]; at.from == e.From && at.agreed == 0 {
+			if at := r.entries[p]; at.from == e.From && at.replicatedAt == 0 {
 				at.has |= 1<<e.To | 1<<e.From
 				if r.majority(bits.OnesCount64(at.has)) {
-					at.agreed = now
+					at.replicatedAt = now
 				}
 			}
 		}
@@ -200,18 +200,18 @@ func (r *Recorder) ByServer(now time.Duration, e labrpc.Event) {
 
 func (r *Recorder) majority(n int) bool { return 2*n > len(r.servers) }
 
-// sends records the entries of an AppendEntries, and what it says of the commit index.
-func (r *Recorder) sends(now time.Duration, e labrpc.Event, sent rules.Entries) {
+// recordEntries records the entries and the commit index of an AppendEntries.
+func (r *Recorder) recordEntries(now time.Duration, e labrpc.Event, sent rules.Entries) {
 	if n := len(r.leaders); n == 0 || r.leaders[n-1].term < sent.Term {
 		r.leaders = append(r.leaders, leader{sent.Term, e.From, now})
 	}
-	tip := place{sent.PrevIndex, sent.PrevTerm}
-	var places []place
+	tip := entryID{sent.PrevIndex, sent.PrevTerm}
+	var places []entryID
 	for i, term := range sent.Terms {
 		before := tip
-		tip = place{before.index + 1, term}
+		tip = entryID{before.index + 1, term}
 		if r.entries[tip] == nil {
-			r.entries[tip] = &entry{place: tip, before: before, command: copied(sent.Commands[i]), from: e.From, sent: now, got: make([]time.Duration, len(r.servers))}
+			r.entries[tip] = &entry{entryID: tip, before: before, command: copied(sent.Commands[i]), from: e.From, sent: now, got: make([]time.Duration, len(r.servers))}
 		}
 		places = append(places, tip)
 	}
@@ -231,7 +231,7 @@ func (r *Recorder) sends(now time.Duration, e labrpc.Event, sent rules.Entries) 
 	r.commit = tip
 }
 
-// committed returns the committed entries that were seen, in their order.
+// committed returns the observed committed entries in log order.
 func (r *Recorder) committed() []*entry {
 	var log []*entry
 	for at := r.entries[r.commit]; at != nil; at = r.entries[at.before] {
@@ -241,8 +241,8 @@ func (r *Recorder) committed() []*entry {
 	return log
 }
 
-// leads returns the leader of the latest term at a time, or nil.
-func (r *Recorder) leads(at time.Duration) *leader {
+// leaderAt returns the leader of the highest term at the given time, or nil.
+func (r *Recorder) leaderAt(at time.Duration) *leader {
 	for i := range slices.Backward(r.leaders) {
 		if r.leaders[i].since <= at {
 			return &r.leaders[i]
@@ -251,7 +251,7 @@ func (r *Recorder) leads(at time.Duration) *leader {
 	return nil
 }
 
-// copied returns the struct that v points to, so that later changes of its fields do not matter.
+// copied returns a shallow copy of the struct that v points to, so that later changes to it have no effect.
 func copied(v any) any {
 	rv := reflect.ValueOf(v)
 	for rv.Kind() == reflect.Pointer && !rv.IsNil() {

@@ -9,32 +9,32 @@ import (
 )
 
 var RefusalBelieved = rules.Define("refusal-taken-for-answer",
-	"A refusal is no answer: the client asks another server.",
-	"section 8 of the paper: a server that does not lead rejects a client's request",
-	"What does your client do with a reply that says that this server does not lead?",
+	"A rejection is not a result: the client retries with another server.",
+	"section 8 of the paper: a server that is not leader rejects client requests",
+	"What does your client do when a server replies that it is not the leader?",
 	"Look at the condition under which Get, Put or Append returns.")
 
 var SilenceBelieved = rules.Define("silence-taken-for-answer",
-	"A request without a reply is sent again.",
+	"A client retries a request that gets no reply.",
 	"section 8 of the paper: if a client's request times out, it tries again",
-	"Call returns false if no reply has come. Has the request been carried out then?",
+	"Call returns false if no reply arrives. Has the request been executed in that case?",
 	"Look at the condition under which Get, Put or Append returns.")
 
 var NobodyAsked = rules.Define("answer-without-asking",
-	"A client keeps no values: others can change them at any time.",
+	"A client does not cache values, because other clients can change them at any time.",
 	"section 8 of the paper: linearizable semantics",
-	"Where does your client have this answer from?",
-	"Every call of Get, Put or Append has to ask the servers.")
+	"Where did your client get this result?",
+	"Every call to Get, Put or Append must contact the servers.")
 
-// believed looks for a client that was not answered, and returned nevertheless.
-func (l *look) believed(op int) *rules.Finding {
+// returnedWithoutResult finds a client that returned from an operation although no server had executed it.
+func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 	o := &l.ops[op]
 	if o.Return == 0 || o.Err == linearizability.Maybe || l.answer(op) != nil {
 		return nil
 	}
-	calls := l.of[op]
+	calls := l.callsOf[op]
 	if len(calls) == 0 {
-		return found(NobodyAsked, o.Return, -1, "No server was asked.", "%s ends %v without asking any server", l.client(op), o)
+		return newFinding(NobodyAsked, o.Return, -1, "The client sent no RPC.", "%s returned from %v without contacting any server", l.client(op), o)
 	}
 	why := ""
 	for _, c := range slices.Backward(calls) {
@@ -42,35 +42,35 @@ func (l *look) believed(op int) *rules.Finding {
 			continue
 		}
 		if c.why == 0 {
-			return found(RefusalBelieved, o.Return, -1, "No server has answered this request in another way.",
-				"%s takes a refusal of server %d (%s) for the answer to %v", l.client(op), c.server, refusal(c), o)
+			return newFinding(RefusalBelieved, o.Return, -1, "No server sent any other reply to this request.",
+				"%s treated a rejection by server %d (%s) as the result of %v", l.client(op), c.server, rejectionText(c), o)
 		}
 		why = fmt.Sprintf(" (%v)", c.why)
 		break
 	}
-	return found(SilenceBelieved, o.Return, -1, "No server has answered this request.",
-		"%s ends %v although no reply to it has come%s", l.client(op), o, why)
+	return newFinding(SilenceBelieved, o.Return, -1, "No server replied to this request.",
+		"%s returned from %v without receiving a reply%s", l.client(op), o, why)
 }
 
-// refusal returns the words with which a server refused a call.
-func refusal(c *call) string {
+// rejectionText returns the error with which a server rejected a call.
+func rejectionText(c *call) string {
 	for _, l := range leaves(c.reply) {
-		if read(struct{ Err string }{l.text}) == refused {
+		if outcomeOf(struct{ Err string }{l.text}) == refused {
 			return l.text
 		}
 	}
-	return "it does not lead"
+	return "wrong leader"
 }
 
-// anyBelieved looks at these operations first, and then at all.
-func (l *look) anyBelieved(first []int) *rules.Finding {
+// anyReturnedWithoutResult checks the given operations first, and then all others.
+func (l *analysis) anyReturnedWithoutResult(first []int) *rules.Finding {
 	for _, op := range first {
-		if f := l.believed(op); f != nil {
+		if f := l.returnedWithoutResult(op); f != nil {
 			return f
 		}
 	}
 	for op := range l.ops {
-		if f := l.believed(op); f != nil {
+		if f := l.returnedWithoutResult(op); f != nil {
 			return f
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// A leaf is a number or a text somewhere in a value of the student's.
+// A leaf is a scalar field, at any depth, of a student's request, reply or command.
 type leaf struct {
 	name, text string
 	number     bool
@@ -23,8 +23,8 @@ const (
 	maxBytes  = 1000 // of a slice or an array
 )
 
-// leaves returns the numbers and texts in a value. It looks into structs, also behind pointers and interfaces,
-// and not into maps and slices, apart from those of bytes.
+// leaves returns the scalar fields of a value. It follows structs, pointers and interfaces, but skips maps and slices
+// other than []byte.
 func leaves(v any) []leaf {
 	var all []leaf
 	var add func(name string, v reflect.Value, depth int)
@@ -62,8 +62,8 @@ func leaves(v any) []leaf {
 	return all
 }
 
-// has reports whether a command is that of an operation: whether it has its key and its value.
-func has(command []leaf, op *linearizability.Op) bool {
+// isCommandOf reports whether a command contains the key and the value of an operation.
+func isCommandOf(command []leaf, op *linearizability.Op) bool {
 	texts := func(want string) bool {
 		return slices.ContainsFunc(command, func(l leaf) bool {
 			return l.text == want || len(l.text) > len(want) && strings.Contains(l.text, strconv.Quote(want)) // as JSON
@@ -72,8 +72,8 @@ func has(command []leaf, op *linearizability.Op) bool {
 	return texts(op.Key) && (op.Kind == linearizability.Get || op.Value != "" && texts(op.Value))
 }
 
-// identity returns the parts of a request that tell it from others: all but the data. A number is never data,
-// also if it looks like the key.
+// identity returns the fields that identify a request, which are all except the key, the value and the operation name.
+// A number is always kept, even if it equals the key.
 func identity(args any, op *linearizability.Op) []leaf {
 	parts := slices.DeleteFunc(leaves(args), func(l leaf) bool {
 		return !l.number && slices.Contains([]string{"", "true", "false", "put", "append", "get"}, strings.ToLower(l.text))
@@ -91,7 +91,7 @@ func common(a, b []leaf) []leaf {
 	return slices.DeleteFunc(slices.Clone(a), func(l leaf) bool { return !slices.Contains(b, l) })
 }
 
-// describe returns leaves as text: Client 7, Number 3.
+// describe formats leaves as "Client 7, Number 3".
 func describe(all []leaf) string {
 	var words []string
 	for _, l := range all {
@@ -100,27 +100,27 @@ func describe(all []leaf) string {
 	return strings.Join(words, ", ")
 }
 
-// An answer is what a reply says, as far as its fields show it.
-type answer int
+// An outcome classifies a reply by its fields.
+type outcome int
 
 const (
-	unclear answer = iota // it may be an answer
+	unclear outcome = iota // it may be a result
 	done
 	refused
 )
 
-// refusals are parts of the texts with which servers refuse a request. "Stale" or "duplicate" can also stand for a
-// request that was carried out before.
-var refusals = []string{"leader", "timeout", "timedout", "time_out", "retry", "again", "shutdown", "killed", "closed", "lost", "group", "busy"}
+// rejectionWords occur in the errors with which servers reject a request. "Stale" and "duplicate" are missing because
+// they can also mean that the request was already executed.
+var rejectionWords = []string{"leader", "timeout", "timedout", "time_out", "retry", "again", "shutdown", "killed", "closed", "lost", "group", "busy"}
 
-// read returns what a reply says.
-func read(reply any) answer {
+// outcomeOf classifies a reply.
+func outcomeOf(reply any) outcome {
 	said := unclear
 	for _, l := range leaves(reply) {
 		name, text := strings.ToLower(l.name), strings.ToLower(l.text)
 		wrongLeader := strings.Contains(name, "leader") && (strings.Contains(name, "wrong") || strings.Contains(name, "not"))
 		switch {
-		case wrongLeader && text == "true", strings.Contains(name, "err") && slices.ContainsFunc(refusals, func(part string) bool { return strings.Contains(text, part) }):
+		case wrongLeader && text == "true", strings.Contains(name, "err") && slices.ContainsFunc(rejectionWords, func(part string) bool { return strings.Contains(text, part) }):
 			return refused
 		case wrongLeader && text == "false", text == "ok" && name != "value":
 			said = done

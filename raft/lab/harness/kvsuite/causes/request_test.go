@@ -44,7 +44,7 @@ func TestRead(t *testing.T) {
 	type status int
 	for _, c := range []struct {
 		reply any
-		want  answer
+		want  outcome
 	}{
 		{struct{ Err, Value string }{"ErrWrongLeader", ""}, refused},
 		{struct{ Err, Value string }{"OK", "the leader"}, done},
@@ -57,7 +57,7 @@ func TestRead(t *testing.T) {
 		{struct{ Code status }{2}, unclear},
 		{nil, unclear},
 	} {
-		if got := read(c.reply); got != c.want {
+		if got := outcomeOf(c.reply); got != c.want {
 			t.Errorf("%+v: %d, want %d", c.reply, got, c.want)
 		}
 	}

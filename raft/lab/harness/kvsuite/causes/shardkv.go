@@ -13,70 +13,68 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// older.go: services with shards until 2024. Students design there how shards move, so only the requests of clients and
-// the configurations say what went wrong.
+// This file covers the sharded service until 2024. Students design the shard migration themselves, so only the clients'
+// requests and the configurations can be analyzed.
 
 var WithoutData = define("shard-without-its-data",
-	"A group serves a shard when it has got the data from the group that had it before.",
-	"Where does this group have the shard's data from, and does it wait for it?",
-	"Take the next configuration only when no shard of the present one travels any more. "+
-		"Then it is clear who has the data.")
+	"A group serves a shard only after it has received the data from the previous owner.",
+	"Where does this group get the shard's data, and does it wait for it?",
+	"Move to the next configuration only when no shard of the current one is still in transit.")
 
 var FinishedStay = define("finished-requests-stay-behind",
-	"The list of finished requests moves with the shard.",
-	"The reply of the first group was lost, and the shard has moved. How can the next group know what is done?",
-	"Send the numbers of the clients' last requests together with the data.")
+	"The deduplication table moves with the shard.",
+	"The old group's reply was lost, and the shard has moved. How can the new group recognize the retry?",
+	"Send each client's last sequence number along with the data.")
 
 var RefusedIsDone = define("refused-request-noted-as-finished",
-	"A request that was refused is not finished.",
-	"The group has refused this request, since it did not have the shard. What does it say when the client asks again?",
-	"Note the number of a request where you change the data, not before.")
+	"A rejected request is not recorded as executed.",
+	"The group rejected this request because it did not have the shard. What does it reply to the retry?",
+	"Record a request's sequence number where you change the data, not before.")
 
 var DataAgain = define("older-data-comes-again",
-	"When a shard arrives a second time, the group keeps the data that it has.",
-	"The group has had this write, and lost it without a move. What has replaced the data?",
-	"A reply can be lost, and the log is read again after a restart. So each arrival must be recognized: "+
-		"by the number of its configuration, and by whether the group still waits for the shard.")
+	"If a shard arrives a second time, the group keeps the data that it already has.",
+	"The group had this write, and lost it although the shard did not move. What replaced the data?",
+	"Replies get lost, and the log is replayed after a restart. Recognize a duplicate by its configuration number, and by whether the group is still waiting for the shard.")
 
 var MoveForgotten = define("move-forgotten",
-	"All that a configuration begins is finished, also by the next leader.",
-	"The group waits for a shard. Who sends or fetches it, and what if that server has crashed?",
-	"Keep in the replicated state which shards travel, and let every leader look for them again and again. "+
-		"Its first entry must be of its own term, and the next configuration waits until no shard travels.")
+	"Every shard migration is completed, if necessary by the next leader.",
+	"The group is waiting for a shard. Which server sends or fetches it, and what if that server has crashed?",
+	"Record in the replicated state which shards are in transit, and have every leader retry them periodically. A new leader must first commit an entry of its own term.")
 
 var ServersDiffer = define("servers-with-different-configurations",
-	"All servers make the same configuration of the same requests.",
-	"Two servers have carried out the same log. What else does the result depend on?",
-	"Go visits the keys of a map in another order each time. Sort them first.")
+	"All servers compute the same configuration from the same requests.",
+	"Two servers have applied the same log. What else does the result depend on?",
+	"Go iterates over a map in random order. Sort the keys first.")
 
-// An Older records what clients ask of groups. Servers have the numbers that Group knows.
+// A ShardKV records the client requests of the sharded service until 2024. Group maps a server to its group, and Shard
+// maps a key to its shard.
 type Older struct {
 	*Recorder
 	Group func(server int) int
 	Shard func(key string) int
-	// Owners has the group of each shard, by the number of the configuration. Since has the times.
+	// Owners has the group of each shard, by configuration number. Since has the time of each configuration.
 	Owners [][]int
 	Since  []time.Duration
-	// Restarts has the last start with a snapshot, by group.
+	// Restarts has the time of each group's last restart from a snapshot.
 	Restarts map[int]time.Duration
 }
 
-// A served is a request that a group has carried out.
+// A served is a request that a group has executed.
 type served struct {
 	*call
 	shard, group int
-	num          int // the first configuration in which it can have been
+	num          int // the earliest configuration under which that was possible
 }
 
-// Served looks for a shard that two groups have served, or a group to which no configuration gives it.
+// CheckOwnership finds a shard that two groups have served at once, or that a group has served without owning it.
 func (r *Older) Served(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := r.look(ops)
+	l := r.analyze(ops)
 	var all []served
 	for op := range ops {
-		// A group may know the answer to a request that comes again, although the shard has moved.
-		if calls := l.delivered(op); len(calls) > 0 && carriedOut(calls[0].reply) {
+		// Only the first attempt counts, because a group may answer a retry from its cache after the shard has moved.
+		if calls := l.delivered(op); len(calls) > 0 && wasExecuted(calls[0].reply) {
 			all = append(all, served{calls[0], r.Shard(ops[op].Key), r.Group(calls[0].server), 0})
 		}
 	}
@@ -97,67 +95,66 @@ func (r *Older) Served(ops []linearizability.Op) *rules.Finding {
 		switch {
 		case q.num < len(r.Owners):
 		case before == nil || !slices.ContainsFunc(r.Owners, func(owners []int) bool { return owners[q.shard] == q.group }):
-			return found(NeverGiven, q.handled, -1, "",
-				"group %d answers for shard %d (%v), which no configuration gives to it",
+			return newFinding(NeverGiven, q.handled, -1, "",
+				"group %d served shard %d (%v), which no configuration assigns to it",
 				q.group, q.shard, ops[q.op])
 		default:
-			return found(TwoGroups, q.handled, -1, "",
-				"shard %d was served by groups %d and %d: group %d answers %v, and "+
-					"group %d has had the shard since configuration %d",
+			return newFinding(TwoGroups, q.handled, -1, "",
+				"shard %d was served by groups %d and %d; group %d executed %v, but group %d has owned the shard since configuration %d",
 				q.shard, min(q.group, before.group), max(q.group, before.group), q.group, ops[q.op], before.group, before.num)
 		}
 	}
 	return nil
 }
 
-// carriedOut reports whether a reply says that the request was carried out.
-func carriedOut(reply any) bool {
+// wasExecuted reports whether a reply says that the request was executed.
+func wasExecuted(reply any) bool {
 	return slices.ContainsFunc(leaves(reply), func(l leaf) bool {
 		return strings.Contains(strings.ToLower(l.name), "err") && (l.text == "OK" || l.text == "ErrNoKey")
 	})
 }
 
-// Contradiction explains answers about a key that have no order.
+// Contradiction explains a history that is not linearizable.
 func (r *Older) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l, last := r.look(ops), verdict.Last
-	if f := l.anyBelieved(verdict.Ops); f != nil || ops[last].Kind != linearizability.Get {
+	l, last := r.analyze(ops), verdict.Last
+	if f := l.anyReturnedWithoutResult(verdict.Ops); f != nil || ops[last].Kind != linearizability.Get {
 		return f
 	}
 	for op := range ops {
 		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == linearizability.Append && o.Value != "" &&
-			o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.times(op) {
-			return r.doubled(l, op, last)
+			o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.appendCount(op) {
+			return r.executedTwice(l, op, last)
 		}
 	}
-	if f := l.misplaced(last); f != nil {
+	if f := l.misplacedAppend(last); f != nil {
 		return f
 	}
 	for _, op := range slices.Backward(verdict.Ops) {
 		if op != last && l.misses(last, op) {
-			return r.missing(l, op, last)
+			return r.lostWrite(l, op, last)
 		}
 	}
 	return nil
 }
 
-// doubled explains why an Append has happened twice.
-func (r *Older) doubled(l *look, write, read int) *rules.Finding {
+// executedTwice explains why an Append took effect twice.
+func (r *Older) executedTwice(l *analysis, write, read int) *rules.Finding {
 	calls := l.delivered(write)
 	if len(calls) > 1 {
-		if f := l.unrecognizable(write, calls); f != nil {
+		if f := l.retryWithoutID(write, calls); f != nil {
 			return f
 		}
 	}
 	first, last := r.groupsOf(calls)
 	if first != last {
-		return found(FinishedStay, calls[len(calls)-1].delivered, -1, "",
-			"%s has asked group %d to %v, and then group %d, which carries it out again",
+		return newFinding(FinishedStay, calls[len(calls)-1].delivered, -1, "",
+			"%s sent group %d %v, and retried it with group %d, which executed it again",
 			l.client(write), first, &l.ops[write], last)
 	}
-	return found(RepetitionCounts, l.ops[read].Return, -1, "",
-		"group %d has carried out %v twice; %s had sent it %d times",
+	return newFinding(RepetitionCounts, l.ops[read].Return, -1, "",
+		"group %d executed %v twice; %s sent it %d times",
 		first, &l.ops[write], l.client(write), len(calls))
 }
 
@@ -169,33 +166,33 @@ func (r *Older) groupsOf(calls []*call) (first, last int) {
 	return r.Group(calls[0].server), r.Group(calls[len(calls)-1].server)
 }
 
-// missing explains why an answer lacks a write that a client was told of.
-func (r *Older) missing(l *look, write, read int) *rules.Finding {
+// lostWrite explains why a read lacks an acknowledged write.
+func (r *Older) lostWrite(l *analysis, write, read int) *rules.Finding {
 	o, told, got := &l.ops[write], l.answer(write), l.answer(read)
 	if told == nil || got == nil {
 		return nil
 	}
 	shard, from, to := r.Shard(o.Key), r.Group(told.server), r.Group(got.server)
-	num, since := r.owns(shard, to)
+	num, since := r.ownedSince(shard, to)
 	if restart := r.Restarts[to]; from == to && restart > told.handled && restart > since {
-		return found(FrozenForgotten, restart, -1, "",
-			"group %d has restarted with a snapshot at %s, and lacks %v, which it had carried out",
+		return newFinding(FrozenForgotten, restart, -1, "",
+			"group %d restarted from a snapshot at %s and lost %v, which it had executed",
 			to, seconds(restart), o)
 	}
 	if num > 0 && since > told.delivered || from != to {
-		return found(WithoutData, got.handled, -1, "",
-			"group %d has shard %d since configuration %d (%s), and lacks %v, which group %d had carried out",
+		return newFinding(WithoutData, got.handled, -1, "",
+			"group %d has owned shard %d since configuration %d (%s), but lacks %v, which group %d executed",
 			to, shard, num, seconds(since), o, from)
 	}
 	for _, c := range l.delivered(write) {
 		if c != told && c.handled > 0 && c.handled < told.handled && refusedShard(c.reply) {
-			return found(RefusedIsDone, told.handled, -1, "",
-				"group %d has refused %v, and group %d says later that it is done; it was not carried out",
+			return newFinding(RefusedIsDone, told.handled, -1, "",
+				"group %d rejected %v, and group %d later acknowledged it without executing it",
 				r.Group(c.server), o, from)
 		}
 	}
-	return found(DataAgain, got.handled, -1, "",
-		"group %d had carried out %v and lacks it now, and shard %d has not moved meanwhile",
+	return newFinding(DataAgain, got.handled, -1, "",
+		"group %d executed %v but has lost it; shard %d has not moved since",
 		to, o, shard)
 }
 
@@ -206,8 +203,8 @@ func refusedShard(reply any) bool {
 	})
 }
 
-// owns returns the newest configuration that has given a shard to a group which has it now, or 0.
-func (r *Older) owns(shard, group int) (num int, since time.Duration) {
+// ownedSince returns the configuration in which a group last gained a shard that it still owns, or 0.
+func (r *Older) ownedSince(shard, group int) (num int, since time.Duration) {
 	for num = len(r.Owners) - 1; num > 0 && r.Owners[num][shard] == group; num-- {
 		if r.Owners[num-1][shard] != group {
 			return num, r.Since[num]
@@ -216,51 +213,50 @@ func (r *Older) owns(shard, group int) (num int, since time.Duration) {
 	return 0, 0
 }
 
-// Unanswered explains why a client waits.
+// Unanswered explains why a client is still waiting.
 func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := r.look(ops)
+	l := r.analyze(ops)
 	for op := range ops {
-		o, calls := &ops[op], l.of[op]
-		if o.Return > 0 || now-o.Call < long || len(calls) < 3 || len(r.Owners) == 0 {
+		o, calls := &ops[op], l.callsOf[op]
+		if o.Return > 0 || now-o.Call < longWait || len(calls) < 3 || len(r.Owners) == 0 {
 			continue
 		}
 		shard, last := r.Shard(o.Key), calls[len(calls)-1]
 		owner := r.Owners[len(r.Owners)-1][shard]
-		num, since := r.owns(shard, owner)
+		num, since := r.ownedSince(shard, owner)
 		asked := slices.DeleteFunc(slices.Clone(calls), func(c *call) bool {
 			return r.Group(c.server) != owner || c.sent < since
 		})
 		switch {
 		case last.delivered > 0 && last.handled == 0:
-			return nil // perhaps it waits for its Raft
-		case len(asked) == 0 && now-since > long && last.delivered == 0:
-			return found(AsksGone, last.sent, -1, "", "%s gets no answer from group %d, and keeps asking it for shard %d, "+
-				"which group %d has since configuration %d (%s)", l.client(op), r.Group(last.server), shard, owner, num,
+			return nil // the server may be waiting for its Raft
+		case len(asked) == 0 && now-since > longWait && last.delivered == 0:
+			return newFinding(AsksGone, last.sent, -1, "", "%s gets no reply from group %d, but keeps asking it for shard %d; group %d has owned that shard since configuration %d (%s)", l.client(op), r.Group(last.server), shard, owner, num,
 				seconds(since))
-		case len(asked) == 0 && now-since > long:
-			return found(NotRead, last.sent, -1, "",
-				"%s asks group %d for shard %d, which group %d has since configuration %d (%s)",
+		case len(asked) == 0 && now-since > longWait:
+			return newFinding(NotRead, last.sent, -1, "",
+				"%s keeps asking group %d for shard %d; group %d has owned that shard since configuration %d (%s)",
 				l.client(op), r.Group(last.server), shard, owner, num, seconds(since))
 		case len(asked) == 0 || !slices.ContainsFunc(asked, func(c *call) bool { return c.why == 0 && c.ended > 0 }):
 			continue
 		}
-		what := fmt.Sprintf("group %d has shard %d since configuration %d (%s), and still refuses it", owner, shard, num,
+		what := fmt.Sprintf("group %d has owned shard %d since configuration %d (%s), but still rejects it", owner, shard, num,
 			seconds(since))
 		if restart := r.Restarts[owner]; restart > since && slices.ContainsFunc(l.calls, func(c *call) bool {
 			return r.Group(c.server) == owner && c.handled > since && c.handled < restart && r.Shard(ops[c.op].Key) == shard &&
-				carriedOut(c.reply)
+				wasExecuted(c.reply)
 		}) {
-			return found(FrozenForgotten, restart, -1, "", "%s. It had served it until it restarted with a snapshot at %s", what,
+			return newFinding(FrozenForgotten, restart, -1, "", "%s; it served the shard until it restarted from a snapshot at %s", what,
 				seconds(restart))
 		}
-		return found(MoveForgotten, since, -1, "", "%s", what)
+		return newFinding(MoveForgotten, since, -1, "", "%s", what)
 	}
 	return nil
 }
 
-// Differ returns the finding that servers have made different configurations.
+// ConfigsDiffer returns the finding that servers have computed different configurations.
 func Differ(now time.Duration, text string) *rules.Finding {
-	return found(ServersDiffer, now, -1, "", "%s", text)
+	return newFinding(ServersDiffer, now, -1, "", "%s", text)
 }

@@ -17,79 +17,78 @@ import (
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 )
 
-var ofShards = map[rules.Rule]bool{}
+var shardRules = map[rules.Rule]bool{}
 
-// define adds a rule of services with shards.
+// define adds a rule for sharded services.
 func define(name rules.Rule, sentence, question, look string) rules.Rule {
-	ofShards[name] = true
-	return rules.Define(name, sentence, "the lab's rule for shards", question, look)
+	shardRules[name] = true
+	return rules.Define(name, sentence, "the lab's requirements for shards", question, look)
 }
 
-// OfShards reports whether only services with shards can break a rule.
-func OfShards(rule rules.Rule) bool { return ofShards[rule] }
+// IsShardRule reports whether a rule applies only to sharded services.
+func OfShards(rule rules.Rule) bool { return shardRules[rule] }
 
 var TwoGroups = define("shard-in-two-groups",
-	"At any time, one group serves a shard.",
-	"Two groups answer for the same keys. Since when should the first one refuse?",
-	"The old group freezes a shard before the new one gets it, and stays so until it gets the shard again.")
+	"At most one group serves a shard at any time.",
+	"Two groups serve the same keys. From when on should the old group have rejected them?",
+	"The old group freezes a shard before the new group installs it, and keeps it frozen until the shard comes back.")
 
 var FrozenAnswers = define("shard-answers-although-frozen",
-	"A group that has frozen a shard refuses all requests for it, also reads.",
-	"FreezeShard has returned the state of the shard. What can a client still be told by this group?",
-	"Look at every case of DoOp that looks into the shard's data.")
+	"A group that has frozen a shard rejects all requests for it, including reads.",
+	"FreezeShard has already returned the shard's state. Can a client still get a result from this group?",
+	"Look at every case in DoOp that accesses the shard's data.")
 
 var FrozenForgotten = define("shard-state-not-in-snapshot",
-	"A snapshot has all of the service's state: also which shards are served, frozen or gone, and the numbers of their "+
-		"configurations.",
-	"A server begins with a snapshot. How does it know which shards it has given away?",
-	"Compare the fields of your server with what Snapshot encodes. Restore needs empty maps: gob adds to what is there.")
+	"A snapshot contains all of the service's state, including each shard's status and configuration number.",
+	"A server starts from a snapshot. How does it know which shards it has given away?",
+	"Compare your server's fields with what Snapshot encodes. Restore must decode into empty maps, because gob merges into existing ones.")
 
 var NeverGiven = define("shard-that-nobody-gave",
-	"A group refuses requests for shards that it was never given. Only the first group begins with shards.",
-	"A client with an old configuration asks a new group. What should the client be told?",
-	"Which shards does a server serve right after its start?")
+	"A group rejects requests for shards that it never received. Only the first group starts with shards.",
+	"A client with a stale configuration contacts a new group. What should the reply be?",
+	"Which shards does a server serve right after it starts?")
 
-// A Shards records what is asked of the groups of a service with shards, and of its store of configurations. Like a
-// Recorder, any goroutine may call it.
+// A Shards records the requests to the groups and to the configuration store of the sharded service since 2025. Its
+// methods may be called from any goroutine.
 type Shards struct {
 	mu       sync.Mutex
-	names    map[int64]string // by Clerk: who calls
+	names    map[int64]string // by Clerk: its name in reports
 	open     map[uint64]*request
-	requests []*request         // in the order in which they were made
+	requests []*request         // in the order they were sent
 	moved    bool               // a shard was installed
-	moves    map[int][]*request // by shard: those of controllers
-	served   map[int][]*request // by shard and group: the last one that was answered
+	moves    map[int][]*request // by shard: the controllers' requests
+	served   map[int][]*request // by shard and group: the last client request served
 	began    map[int]time.Duration
-	restarts map[int]time.Duration // by group: when a server of it last started with a snapshot
+	restarts map[int]time.Duration // by group: when one of its servers last restarted from a snapshot
 }
 
-// What a request asks for.
-type asks string
+// A method is the kind of a request.
+type method string
 
 const (
-	get     asks = "get"
-	put     asks = "put"
-	freeze  asks = "FreezeShard"
-	install asks = "InstallShard"
-	remove  asks = "DeleteShard"
+	get     method = "get"
+	put     method = "put"
+	freeze  method = "FreezeShard"
+	install method = "InstallShard"
+	remove  method = "DeleteShard"
 )
 
 // A request is an RPC of a client or of a controller.
 type request struct {
-	clerk             int64
-	group, server     int // group 0 is the store of configurations
-	asks              asks
-	shard             int
-	num               int // of the configuration
-	key, value        string
-	version           uint64
-	err               string // in the reply, or "" if the method has not returned
-	got               string
-	gotVersion        uint64
-	size              int           // of the shard's state
-	sent, given, done time.Duration // given to the method, which is done
-	ended             time.Duration
-	lost              bool
+	clerk                 int64
+	group, server         int // group 0 is the configuration store
+	method                method
+	shard                 int
+	num                   int // of the configuration
+	key, value            string
+	version               uint64
+	err                   string // the reply's error, or "" until the handler returns
+	got                   string
+	gotVersion            uint64
+	size                  int           // of the shard's state
+	sent, delivered, done time.Duration // when it was sent, delivered and handled
+	ended                 time.Duration
+	lost                  bool
 }
 
 func (q *request) ok() bool { return q.err == "OK" }
@@ -97,9 +96,9 @@ func (q *request) refused() bool {
 	return slices.Contains([]string{"ErrWrongGroup", "ErrWrongLeader"}, q.err)
 }
 
-// serves reports whether the group has answered for the shard of a key.
-func (q *request) serves() bool {
-	return (q.asks == get || q.asks == put) && slices.Contains([]string{"OK", "ErrNoKey", "ErrVersion"}, q.err)
+// wasServed reports whether the group executed a client's request instead of rejecting it.
+func (q *request) wasServed() bool {
+	return (q.method == get || q.method == put) && slices.Contains([]string{"OK", "ErrNoKey", "ErrVersion"}, q.err)
 }
 
 func NewShards() *Shards {
@@ -109,14 +108,14 @@ func NewShards() *Shards {
 	}
 }
 
-// Is records who has a Clerk.
+// NameClerk sets the name by which reports call a Clerk.
 func (r *Shards) Is(clerk int64, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.names[clerk] = name
 }
 
-// Begins records that a group begins with nothing, and Restarts that one of its servers begins with a snapshot.
+// GroupStarted records that a group starts with no state. GroupRestored records a restart from a snapshot.
 func (r *Shards) Begins(now time.Duration, group int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -134,7 +133,7 @@ func (r *Shards) Restarts(now time.Duration, group int) {
 	r.restarts[group] = now
 }
 
-// Step records a step of a request. It returns a breach of a rule that no correct service can cause, or nil.
+// ClientRPC records a step of a request. It returns a finding if no correct service could have replied like this.
 func (r *Shards) Step(now time.Duration, clerk int64, group, server int, e labrpc.Event) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -143,7 +142,7 @@ func (r *Shards) Step(now time.Duration, clerk int64, group, server int, e labrp
 		q.readArgs(e.Method, e.Args)
 		r.open[e.Call] = q
 		r.requests = append(r.requests, q)
-		if q.asks != get && q.asks != put {
+		if q.method != get && q.method != put {
 			r.moves[q.shard] = append(r.moves[q.shard], q)
 		}
 		return nil
@@ -154,30 +153,30 @@ func (r *Shards) Step(now time.Duration, clerk int64, group, server int, e labrp
 	}
 	switch e.Step {
 	case labrpc.Delivered:
-		q.given = now
+		q.delivered = now
 	case labrpc.Handled:
 		q.done = now
 		q.readReply(e.Reply)
-		r.moved = r.moved || q.asks == install && q.ok()
-		if group > 0 && q.serves() {
-			return r.mayServe(q)
+		r.moved = r.moved || q.method == install && q.ok()
+		if group > 0 && q.wasServed() {
+			return r.checkServed(q)
 		}
 	case labrpc.Replied, labrpc.Lost:
 		q.ended, q.lost = now, e.Step == labrpc.Lost
-		if q.done > 0 || q.given == 0 {
+		if q.done > 0 || q.delivered == 0 {
 			delete(r.open, e.Call)
 		}
 	}
 	return nil
 }
 
-// readArgs reads what a request asks for. Students may add fields.
+// readArgs decodes a request by field names, because students may add fields.
 func (q *request) readArgs(method string, args any) {
 	q.shard = -1
 	name := strings.ToLower(strings.TrimPrefix(path.Ext(method), "."))
-	for _, known := range []asks{get, put, freeze, install, remove} {
+	for _, known := range []method{get, put, freeze, install, remove} {
 		if strings.HasPrefix(name, strings.ToLower(strings.TrimSuffix(string(known), "Shard"))) {
-			q.asks = known
+			q.method = known
 		}
 	}
 	for _, l := range leaves(args) {
@@ -210,12 +209,12 @@ func (q *request) readReply(reply any) {
 			q.gotVersion = uint64(n)
 		}
 	}
-	if q.asks == freeze {
+	if q.method == freeze {
 		q.size = bytesIn(reply)
 	}
 }
 
-// bytesIn returns the length of the first slice of bytes in a struct.
+// bytesIn returns the length of the first []byte field of a struct.
 func bytesIn(v any) int {
 	rv := reflect.Indirect(reflect.ValueOf(v))
 	for i := 0; rv.Kind() == reflect.Struct && i < rv.NumField(); i++ {
@@ -226,62 +225,61 @@ func bytesIn(v any) int {
 	return 0
 }
 
-// mayServe looks whether a group was allowed to answer for a shard.
-func (r *Shards) mayServe(q *request) *rules.Finding {
+// checkServed checks that a group was allowed to serve a client's request.
+func (r *Shards) checkServed(q *request) *rules.Finding {
 	if !r.moved {
-		return nil // perhaps shards move in another way
+		return nil // the service may move shards with other RPCs
 	}
 	var frozen *request
 	installs := r.installs(q)
 	for _, f := range r.moves[q.shard] {
 		later := func(i *request) bool { return i.num >= f.num }
-		if f.asks == freeze && f.group == q.group && f.ok() && f.given >= r.began[f.group] &&
-			f.done < q.given && !slices.ContainsFunc(installs, later) {
+		if f.method == freeze && f.group == q.group && f.ok() && f.delivered >= r.began[f.group] &&
+			f.done < q.delivered && !slices.ContainsFunc(installs, later) {
 			frozen = f
 		}
 	}
 	other := 0
 	for group := range len(r.served[q.shard]) {
 		s := r.served[q.shard][group]
-		later := func(i *request) bool { return !i.ok() || i.done > s.given }
-		if s != nil && group != q.group && s.done < q.given && !slices.ContainsFunc(installs, later) {
+		later := func(i *request) bool { return !i.ok() || i.done > s.delivered }
+		if s != nil && group != q.group && s.done < q.delivered && !slices.ContainsFunc(installs, later) {
 			other = group
 		}
 	}
 	r.served[q.shard] = append(r.served[q.shard], make([]*request, max(0, q.group+1-len(r.served[q.shard])))...)
 	r.served[q.shard][q.group] = q
-	const proof = "Since then, nobody has given the shard to this group again."
+	const proof = "The shard has not been installed in this group since then."
 	switch {
 	case len(installs) == 0 && q.group != int(shardcfg.Gid1):
-		return found(NeverGiven, q.done, -1, "No InstallShard for it has reached the group.",
-			"group %d answers for shard %d (%s %s: %s), which nobody has given to it", q.group, q.shard, q.asks, q.key, q.err)
+		return newFinding(NeverGiven, q.done, -1, "No InstallShard for this shard has reached the group.",
+			"group %d served shard %d (%s %s: %s), which it never received", q.group, q.shard, q.method, q.key, q.err)
 	case frozen != nil && r.restarts[q.group] > frozen.done:
-		return found(FrozenForgotten, q.done, -1, proof,
-			"shard %d is served by group %d, which had frozen it for configuration %d "+
-				"and then restarted with a snapshot", q.shard, q.group, frozen.num)
-	case other > 0 && r.plans(q.shard, "") != nil:
-		return r.plans(q.shard, fmt.Sprintf("Groups %d and %d both answer for it.", min(other, q.group), max(other, q.group)))
+		return newFinding(FrozenForgotten, q.done, -1, proof,
+			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d", q.shard, q.group, frozen.num)
+	case other > 0 && r.conflictingConfigs(q.shard, "") != nil:
+		return r.conflictingConfigs(q.shard, fmt.Sprintf("Groups %d and %d both serve it.", min(other, q.group), max(other, q.group)))
 	case other > 0:
-		return found(TwoGroups, q.done, -1, proof, "shard %d was served by groups %d and %d%s", q.shard, min(other, q.group),
-			max(other, q.group), since(frozen))
+		return newFinding(TwoGroups, q.done, -1, proof, "shard %d was served by groups %d and %d%s", q.shard, min(other, q.group),
+			max(other, q.group), frozenSince(frozen))
 	case frozen != nil:
-		return found(FrozenAnswers, q.done, -1, proof, "group %d answers for shard %d (%s %s: %s)%s", q.group, q.shard,
-			q.asks, q.key, q.err, since(frozen))
+		return newFinding(FrozenAnswers, q.done, -1, proof, "group %d served shard %d (%s %s: %s)%s", q.group, q.shard,
+			q.method, q.key, q.err, frozenSince(frozen))
 	}
 	return nil
 }
 
-// installs returns the requests that may have given the shard of q to its group, until q was answered.
+// installs returns the requests so far that may have installed q's shard in q's group.
 func (r *Shards) installs(q *request) (all []*request) {
 	for _, i := range r.moves[q.shard] {
-		if i.asks == install && i.group == q.group && i.given > 0 && i.given >= r.began[q.group] && !i.refused() {
+		if i.method == install && i.group == q.group && i.delivered > 0 && i.delivered >= r.began[q.group] && !i.refused() {
 			all = append(all, i)
 		}
 	}
 	return all
 }
 
-func since(frozen *request) string {
+func frozenSince(frozen *request) string {
 	if frozen == nil {
 		return ""
 	}

@@ -10,52 +10,55 @@ import (
 )
 
 var ClientStays = rules.Define("client-stays-at-server",
-	"A client that gets no answer asks the other servers, too.",
+	"A client that gets no result tries the other servers.",
 	"section 8 of the paper: if the leader crashes, clients try again with randomly chosen servers",
-	"Which servers does your client ask, one after another?",
-	"The server that led before may never lead again.")
+	"In which order does your client try the servers?",
+	"The previous leader may never become leader again.")
 
 var WaitsForEver = rules.Define("waits-after-losing-leadership",
-	"A server that no longer leads tells the clients that wait to ask another server.",
+	"A server that loses its leadership tells its waiting clients to try another server.",
 	"section 5.3 of the paper: a new leader can replace entries that were not committed",
-	"This server leads no more. What becomes of the commands that it gave to Start?",
-	"While you wait, look now and then whether this server still leads in the same term.")
+	"This server is no longer leader. What happens to the commands that it passed to Start?",
+	"While you wait, periodically check that this server is still leader of the same term.")
 
 var AnswerIgnored = rules.Define("answer-ignored",
-	"A client that was answered returns.",
-	"the lab's rule",
-	"A server has answered. Why does your client go on asking?",
+	"A client returns once it has a result.",
+	"the lab's requirements",
+	"A server has returned a result. Why does your client keep retrying?",
 	"Look at the condition under which Get, Put or Append returns.")
 
 var SlowAnswer = rules.Define("answer-not-at-once",
-	"A client is answered as soon as its command was applied.",
-	"the course's test of speed",
-	"The command was committed long before the answer. What did the handler wait for?",
-	"Let the loop over applyCh wake the handler, by a channel or a condition variable.")
+	"A server replies as soon as the client's command has been applied.",
+	"the course's speed test",
+	"The command was committed long before the reply. What was the handler waiting for?",
+	"Have the loop that reads applyCh wake the handler through a channel or a condition variable.")
 
 var LeaderForgotten = rules.Define("leader-not-remembered",
-	"A client begins with the server that has answered last.",
+	"A client first tries the server that answered its last request.",
 	"the course's hint: remember which server turned out to be the leader",
-	"Which server does your client ask first?",
-	"See whether the variable for the leader is still set when the next call begins.")
+	"Which server does your client try first?",
+	"Check that the client still remembers the leader when the next call starts.")
 
 var EntriesWait = rules.Define("entries-wait-for-heartbeat",
-	"A leader sends new entries at once, not with the next heartbeat.",
-	"the course's test of speed; section 5.3 of the paper",
-	"When does your Raft send the entry that Start has added?",
-	"Let Start wake the goroutines that send AppendEntries.")
+	"A leader sends new entries immediately, not with the next heartbeat.",
+	"the course's speed test; section 5.3 of the paper",
+	"When does your Raft send the entry that Start has appended?",
+	"Have Start wake the goroutines that send AppendEntries.")
 
 var NoSnapshot = rules.Define("no-snapshot",
-	"When Raft's saved state has about maxraftstate bytes, the service gives Raft a snapshot.",
-	"section 7 of the paper, and the lab's rule",
-	"Who compares the size of Raft's saved state with maxraftstate, and how often?",
-	"After each command that you apply, look at the size, and call Snapshot with its index.")
+	"When Raft's persisted state approaches maxraftstate bytes, the service takes a snapshot.",
+	"section 7 of the paper, and the lab's requirements",
+	"Where do you compare the size of Raft's persisted state with maxraftstate, and how often?",
+	"Check the size after each applied command, and call Snapshot with that command's index.")
 
-// Unanswered explains why an operation has no answer.
+// longWait is how long requests must go without progress before they can explain a failure.
+const longWait = time.Second
+
+// Unanswered explains why an operation has not returned.
 func (r *Recorder) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := r.look(ops)
+	l := r.analyze(ops)
 	for op := range ops {
 		if o := &ops[op]; o.Return == 0 && now-o.Call >= time.Second {
 			return l.unanswered(op, now)
@@ -64,79 +67,78 @@ func (r *Recorder) Unanswered(ops []linearizability.Op, now time.Duration) *rule
 	return nil
 }
 
-// StandsStill reports whether a leader has had the command of a client that waits for long, and does not get it
-// committed. Then it is the Raft that stands still, not the service.
+// RaftStalled reports whether the leader has been replicating a waiting client's command for a long time without
+// committing it. In that case the Raft is at fault, not the service.
 func (r *Recorder) StandsStill(ops []linearizability.Op, now time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l, leads := r.look(ops), r.leads(now)
+	l, leads := r.analyze(ops), r.leaderAt(now)
 	if leads == nil {
 		return false
 	}
 	for op := range ops {
-		if ops[op].Return == 0 && len(l.committedOf(op)) == 0 && l.sentBy(leads, op, now) {
+		if ops[op].Return == 0 && len(l.committedOf(op)) == 0 && l.replicatedBy(leads, op, now) {
 			return true
 		}
 	}
 	return false
 }
 
-// sentBy reports whether a leader has sent others the command of an operation, more than a second ago.
-func (l *look) sentBy(leads *leader, op int, now time.Duration) bool {
+// replicatedBy reports whether a leader sent an operation's command to its followers more than a second ago.
+func (l *analysis) replicatedBy(leads *leader, op int, now time.Duration) bool {
 	for _, e := range l.entries {
-		if e.from == leads.server && now-e.sent >= time.Second && l.isOf(e, op) {
+		if e.from == leads.server && now-e.sent >= time.Second && l.belongsTo(e, op) {
 			return true
 		}
 	}
 	return false
 }
 
-// commits reports whether a majority has got an entry from a server since a time.
-func (l *look) commits(server int, since time.Duration) bool {
-	return slices.ContainsFunc(l.log, func(e *entry) bool { return e.from == server && e.agreed > since })
+// commitsSince reports whether an entry from the given server has reached a majority since the given time.
+func (l *analysis) commitsSince(server int, since time.Duration) bool {
+	return slices.ContainsFunc(l.log, func(e *entry) bool { return e.from == server && e.replicatedAt > since })
 }
 
-func (l *look) unanswered(op int, now time.Duration) *rules.Finding {
-	const long = time.Second
-	o, calls := &l.ops[op], l.of[op]
+func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
+	o, calls := &l.ops[op], l.callsOf[op]
 	if len(calls) == 0 {
 		return nil
 	}
-	asked, since := map[int]int{}, calls[len(calls)-1].sent // by server: how often, since when
+	asked, since := map[int]int{}, calls[len(calls)-1].sent // the most recent requests to a single server, and their start
 	for i := len(calls) - 1; i >= 0 && (len(asked) == 0 || asked[calls[i].server] > 0); i-- {
 		asked[calls[i].server]++
 		since = calls[i].sent
 	}
 	last := calls[len(calls)-1]
-	leads := l.leads(now)
+	leads := l.leaderAt(now)
 	switch {
-	case last.delivered > 0 && last.handled == 0 && now-last.delivered >= long:
+	case last.delivered > 0 && last.handled == 0 && now-last.delivered >= longWait:
 		why := ""
 		if leads != nil && leads.server == last.server {
-			if !l.commits(last.server, last.delivered) {
-				return nil // perhaps it waits for its Raft
+			if !l.commitsSince(last.server, last.delivered) {
+				return nil // the server may be waiting for its Raft
 			}
-			return found(SlowAnswer, last.delivered, last.server, "",
-				"server %d leads, and its Raft commits, but it was asked by %s to %v at %s and has not answered",
+			return newFinding(SlowAnswer, last.delivered, last.server, "",
+				"server %d has not replied to %s, which sent %v at %s; it is leader, and its Raft is committing",
 				last.server, l.client(op), o, seconds(last.delivered))
 		}
 		if leads != nil && leads.server != last.server {
-			why = fmt.Sprintf("; server %d leads since %s", leads.server, seconds(leads.since))
+			why = fmt.Sprintf("; server %d has been leader since %s", leads.server, seconds(leads.since))
 		}
-		return found(WaitsForEver, last.delivered, last.server, "", "server %d was asked by %s to %v at %s, and has not answered%s",
+		return newFinding(WaitsForEver, last.delivered, last.server, "", "server %d has not replied to %s, which sent %v at %s%s",
 			last.server, l.client(op), o, seconds(last.delivered), why)
-	case last.ended > 0 && last.why == 0 && read(last.reply) != refused:
-		return found(AnswerIgnored, last.ended, -1, "", "%s still waits for an answer to %v, although server %d has answered", l.client(op), o, last.server)
-	case len(asked) == 1 && len(l.servers) > 1 && now-since >= 5*long && asked[last.server] > 2:
+	case last.ended > 0 && last.why == 0 && outcomeOf(last.reply) != refused:
+		return newFinding(AnswerIgnored, last.ended, -1, "", "%s has not returned from %v; server %d has already replied", l.client(op), o, last.server)
+	case len(asked) == 1 && len(l.servers) > 1 && now-since >= 5*longWait && asked[last.server] > 2:
 		why, proof := "", ""
-		if now-since >= 20*long && asked[last.server] >= 20 {
+		if now-since >= 20*longWait && asked[last.server] >= 20 {
 			proof = "All servers are up and connected."
 		}
 		if leads != nil && leads.server != last.server {
-			why = fmt.Sprintf("; server %d leads", leads.server)
+			why = fmt.Sprintf("; the leader is server %d", leads.server)
 		}
-		return found(ClientStays, last.sent, -1, proof, "%s has asked server %d alone since %s, %d times%s", l.client(op), last.server, seconds(since), asked[last.server], why)
-	case leads != nil && now-leads.since >= 5*long:
+		return newFinding(ClientStays, last.sent, -1, proof, "%s has tried only server %d since %s (%d requests)%s", l.client(op), last.server, seconds(since), asked[last.server], why)
+	case leads != nil && now-leads.since >= 5*longWait:
 		others := 0
 		for _, c := range calls {
 			if c.sent >= leads.since && c.server == leads.server {
@@ -146,7 +148,7 @@ func (l *look) unanswered(op int, now time.Duration) *rules.Finding {
 			}
 		}
 		if others >= 2*len(l.servers) {
-			return found(ClientStays, last.sent, -1, "", "server %d leads since %s, and %s has not asked it since then; it has asked others %d times", leads.server, seconds(leads.since), l.client(op), others)
+			return newFinding(ClientStays, last.sent, -1, "", "server %d has been leader since %s, but %s has never tried it; it sent %d requests to other servers", leads.server, seconds(leads.since), l.client(op), others)
 		}
 	}
 	return nil
@@ -156,7 +158,7 @@ func (l *look) unanswered(op int, now time.Duration) *rules.Finding {
 func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := r.look(ops)
+	l := r.analyze(ops)
 	var total, toSend, toAnswer time.Duration
 	n, more := 0, 0
 	for op := range ops {
@@ -166,13 +168,13 @@ func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 			continue
 		}
 		n++
-		more += len(l.of[op]) - 1
+		more += len(l.callsOf[op]) - 1
 		total += o.Return - o.Call
 		for _, e := range l.log {
-			if e.sent >= c.delivered && e.sent <= c.handled { // one client writes, so this is its entry
+			if e.sent >= c.delivered && e.sent <= c.handled { // there is only one writer, so this is its entry
 				toSend += e.sent - c.delivered
-				if e.agreed > 0 && e.agreed < c.handled {
-					toAnswer += c.handled - e.agreed
+				if e.replicatedAt > 0 && e.replicatedAt < c.handled {
+					toAnswer += c.handled - e.replicatedAt
 				}
 				break
 			}
@@ -181,27 +183,26 @@ func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 	if n == 0 {
 		return nil
 	}
-	each := func(d time.Duration) string { return short(d / time.Duration(n)) }
+	each := func(d time.Duration) string { return millis(d / time.Duration(n)) }
 	switch {
 	case more > n/2:
-		return found(LeaderForgotten, 0, -1, "", "a client asks %.1f servers in vain before each answer", float64(more)/float64(n))
+		return newFinding(LeaderForgotten, 0, -1, "", "the client tries %.1f wrong servers per request", float64(more)/float64(n))
 	case toAnswer > total/2:
-		return found(SlowAnswer, 0, -1, "", "of %s for each write, %s pass between the moment when a majority has the entry and the answer", each(total), each(toAnswer))
+		return newFinding(SlowAnswer, 0, -1, "", "each write takes %s; of that, %s pass after a majority already has the entry", each(total), each(toAnswer))
 	case toSend > total/2:
-		return found(EntriesWait, 0, -1, "", "of %s for each write, %s pass before the leader sends the entry to any other server", each(total), each(toSend))
+		return newFinding(EntriesWait, 0, -1, "", "each write takes %s; of that, %s pass before the leader sends the entry to any follower", each(total), each(toSend))
 	}
 	return nil
 }
 
-// Uncut explains why Raft's saved state is too large: no server has ever saved a snapshot. Otherwise it
-// returns nil.
+// MissingSnapshot explains an oversized Raft state if no server has ever saved a snapshot. Otherwise it returns nil.
 func (r *Recorder) Uncut() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range r.servers {
-		if len(s.last) > 0 {
+		if len(s.lastSnapshot) > 0 {
 			return nil
 		}
 	}
-	return found(NoSnapshot, 0, -1, "", "no server has saved a snapshot until now")
+	return newFinding(NoSnapshot, 0, -1, "", "no server has ever saved a snapshot")
 }
