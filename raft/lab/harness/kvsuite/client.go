@@ -152,9 +152,11 @@ func (c *client) write(key, value string) {
 // outcome checks and converts a result of the student's Clerk.
 func (c *client) outcome(what string, err rpc.Err, allowed ...rpc.Err) linearizability.Err {
 	if !slices.Contains(allowed, err) {
-		c.l.Failf(WrongAnswer, "%s of client %d returned %s; it may only return %q", what, c.id, strconv.Quote(string(err)), allowed)
+		c.l.Failf(WrongAnswer, "%s of client %d returned %s; it may only return %q", what, c.id, strconv.Quote(string(err)),
+			allowed)
 	}
-	return map[rpc.Err]linearizability.Err{rpc.OK: linearizability.OK, rpc.ErrNoKey: linearizability.NoKey, rpc.ErrVersion: linearizability.WrongVersion, rpc.ErrMaybe: linearizability.Maybe}[err]
+	return map[rpc.Err]linearizability.Err{rpc.OK: linearizability.OK, rpc.ErrNoKey: linearizability.NoKey,
+		rpc.ErrVersion: linearizability.WrongVersion, rpc.ErrMaybe: linearizability.Maybe}[err]
 }
 
 // invoke records that the client calls its Clerk, and returns the operation's number.
@@ -197,5 +199,6 @@ func (r recordingClerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 
 func (r recordingClerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	err := r.put(key, value, uint64(version))
-	return map[linearizability.Err]rpc.Err{linearizability.OK: rpc.OK, linearizability.NoKey: rpc.ErrNoKey, linearizability.WrongVersion: rpc.ErrVersion, linearizability.Maybe: rpc.ErrMaybe}[err]
+	return map[linearizability.Err]rpc.Err{linearizability.OK: rpc.OK, linearizability.NoKey: rpc.ErrNoKey,
+		linearizability.WrongVersion: rpc.ErrVersion, linearizability.Maybe: rpc.ErrMaybe}[err]
 }

@@ -53,7 +53,8 @@ type incarnation struct {
 // add adds a server. number is unique among all servers of the test.
 func (g *group) add(number int) {
 	id := len(g.servers)
-	g.servers = append(g.servers, &server{id: id, number: number, name: tester.ServerName(tester.Tgid(g.id), id), persister: tester.MakePersister()})
+	g.servers = append(g.servers, &server{id: id, number: number, name: tester.ServerName(tester.Tgid(g.id), id),
+		persister: tester.MakePersister()})
 }
 
 func (g *group) names() (names []string) {

@@ -23,7 +23,8 @@ import (
 
 // sample has tests that together use all parts of the package, and take little time.
 var sample = []string{
-	"ReliablePut", "UnreliableNet", "ReliableNested", "ManyClientsUnreliable", "LeaderPartition4A", "Shutdown4A", "Snapshot4C",
+	"ReliablePut", "UnreliableNet", "ReliableNested", "ManyClientsUnreliable", "LeaderPartition4A", "Shutdown4A",
+	"Snapshot4C",
 	"Unreliable4B", "SnapshotUnreliableRecoverConcurrentPartition4C", "OnePartition3A", "UnreliableOneKey3A",
 	"SnapshotRPC3B", "OnePartition", "UnreliableOneKey", "Multi", "Rejection5A", "Concurrent1_5B", "MemAppend2",
 	"Unreliable2", "JoinBasic5A", "DeleteBasic5A", "AcquireLockConcurrentUnreliable5C", "PartitionControllerJoin5C",

@@ -55,7 +55,8 @@ type testRun struct {
 }
 
 func newTestRun(b *suite.Base, t test, f functions) *testRun {
-	return &testRun{Base: b, test: t, functions: f, written: map[string]bool{}, replied: map[int64]int{}, waits: map[clientEnd]time.Duration{}}
+	return &testRun{Base: b, test: t, functions: f, written: map[string]bool{}, replied: map[int64]int{},
+		waits: map[clientEnd]time.Duration{}}
 }
 
 // A shardObserver replaces the field calls for a sharded service: it observes client RPCs and explains failures.
@@ -245,7 +246,8 @@ func (l *testRun) addShards(s *rules.Timeline) {
 }
 
 // findCause returns the violated service rule that explains a failure, or nil.
-func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
+func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op,
+	verdict linearizability.Verdict) *rules.Finding {
 	if l.shards != nil {
 		return l.shards.explain(f, ops, verdict)
 	}

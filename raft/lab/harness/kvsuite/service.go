@@ -164,7 +164,8 @@ func adapt(name string, fn any, given []reflect.Type) (function, error) {
 			}
 		}
 		if place < 0 {
-			return f, fmt.Errorf("the lab has no value of type %v for argument %d of %s, %v; does the code import the lab's packages instead of the course's?", t.In(i), i+1, name, t)
+			return f, fmt.Errorf("the lab has no value of type %v for argument %d of %s, %v; "+
+				"does the code import the lab's packages instead of the course's?", t.In(i), i+1, name, t)
 		}
 		f.takes = append(f.takes, place)
 	}

@@ -169,7 +169,8 @@ func (s *shardRun) restart(gid tester.Tgid) {
 // this ID.
 func (s *shardRun) startGroup(gid tester.Tgid) []string {
 	name := fmt.Sprintf("group %d", gid)
-	g := &group{l: s.testRun, id: int(gid), watch: s.WatchGroup(int(gid), name, perGroup), calls: causes.NewRecorder(perGroup)}
+	g := &group{l: s.testRun, id: int(gid), watch: s.WatchGroup(int(gid), name, perGroup),
+		calls: causes.NewRecorder(perGroup)}
 	for i := range perGroup {
 		g.add(s.Servers + int(gid-shardcfg.Gid1)*perGroup + i)
 	}
@@ -212,7 +213,8 @@ func (s *shardRun) controller() *controller {
 			c.ctrler, ok = ctrlerClerkOf(made)
 		}
 		if !ok {
-			s.Failf(WrongAnswer, "the function that makes a controller returned a %T, which lacks one of the course's methods", made)
+			s.Failf(WrongAnswer,
+				"the function that makes a controller returned a %T, which lacks one of the course's methods", made)
 		}
 	})
 	return c

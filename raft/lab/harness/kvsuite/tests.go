@@ -92,14 +92,20 @@ var rows = []row{
 	{name: "Unreliable", part: 'A', clients: 5, servers: 5, unreliable: true, old: "unreliable"},
 	{name: "UnreliableOneKey", part: 'A', clients: 5, servers: 3, unreliable: true, body: oneKey,
 		title: "concurrent append to same key, unreliable", old: "Concurrent Append to same key, unreliable"},
-	{name: "OnePartition", part: 'A', clients: 4, servers: 5, body: onePartition, title: "progress in majority", old: "Progress in majority"},
+	{name: "OnePartition", part: 'A', clients: 4, servers: 5, body: onePartition, title: "progress in majority",
+		old: "Progress in majority"},
 	{name: "ManyPartitionsOneClient", part: 'A', clients: 1, servers: 5, partitions: true, old: "many partitions"},
-	{name: "ManyPartitionsManyClients", part: 'A', clients: 5, servers: 5, partitions: true, old: "many partitions, many clients"},
+	{name: "ManyPartitionsManyClients", part: 'A', clients: 5, servers: 5, partitions: true,
+		old: "many partitions, many clients"},
 	{name: "PersistOneClient", part: 'A', clients: 1, servers: 5, restarts: true, old: "persistence with one client"},
-	{name: "PersistConcurrent", part: 'A', clients: 5, servers: 5, restarts: true, old: "persistence with concurrent clients"},
-	{name: "PersistConcurrentUnreliable", part: 'A', clients: 5, servers: 5, unreliable: true, restarts: true, old: "persistence with concurrent clients, unreliable"},
-	{name: "PersistPartition", part: 'A', clients: 5, servers: 5, restarts: true, partitions: true, old: "persistence with concurrent clients and repartitioning servers"},
-	{name: "PersistPartitionUnreliable", part: 'A', clients: 5, servers: 5, unreliable: true, restarts: true, partitions: true, old: "persistence with concurrent clients and repartitioning servers, unreliable"},
+	{name: "PersistConcurrent", part: 'A', clients: 5, servers: 5, restarts: true,
+		old: "persistence with concurrent clients"},
+	{name: "PersistConcurrentUnreliable", part: 'A', clients: 5, servers: 5, unreliable: true, restarts: true,
+		old: "persistence with concurrent clients, unreliable"},
+	{name: "PersistPartition", part: 'A', clients: 5, servers: 5, restarts: true, partitions: true,
+		old: "persistence with concurrent clients and repartitioning servers"},
+	{name: "PersistPartitionUnreliable", part: 'A', clients: 5, servers: 5, unreliable: true, restarts: true,
+		partitions: true, old: "persistence with concurrent clients and repartitioning servers, unreliable"},
 	{name: "PersistPartitionUnreliableLinearizable", part: 'A', clients: 15, servers: 7, unreliable: true, restarts: true,
 		partitions: true, randomKeys: true},
 
@@ -123,7 +129,8 @@ func replicatedTests(year course.Year) []test {
 			continue
 		}
 		t := test{
-			clients: r.clients, restarts: r.restarts, partitions: r.partitions, randomKeys: r.randomKeys, maxState: -1, body: r.body,
+			clients: r.clients, restarts: r.restarts, partitions: r.partitions, randomKeys: r.randomKeys, maxState: -1,
+			body: r.body,
 			course: suite.Case{Name: r.name + r.suffix(year), Part: r.part, Service: true, Year: year, Servers: r.servers,
 				Unreliable: r.unreliable, Title: r.line(year)},
 		}

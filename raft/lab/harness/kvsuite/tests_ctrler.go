@@ -74,7 +74,8 @@ func (s *shardRun) hasGroups(gids ...int) *shardcfg.ShardConfig {
 		}
 	}
 	if len(gids) > 0 && most > least+1 {
-		s.Failf(WrongConfig, "configuration %d is unbalanced; one group has %d shards and another has %d, but they may differ by at most 1",
+		s.Failf(WrongConfig, "configuration %d is unbalanced; one group has %d shards and another has %d, but they may "+
+			"differ by at most 1",
 			cfg.Num, most, least)
 	}
 	return cfg
@@ -85,7 +86,8 @@ func (s *shardRun) checkMinimalMoves(before, after *shardcfg.ShardConfig, unless
 	for shard, gid := range before.Shards {
 		now := after.Shards[shard]
 		if now != gid && !slices.Contains(unless, int(gid)) && !slices.Contains(unless, int(now)) {
-			s.Failf(WrongConfig, "between configurations %d and %d, shard %d moved from group %d to group %d; a change must move as few shards as possible",
+			s.Failf(WrongConfig, "between configurations %d and %d, shard %d moved from group %d to group %d; "+
+				"a change must move as few shards as possible",
 				before.Num, after.Num, shard, gid, now)
 		}
 	}

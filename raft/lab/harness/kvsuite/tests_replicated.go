@@ -143,7 +143,8 @@ func (l *testRun) checkVersionCounts() {
 	}
 	for k, version := range latest {
 		if version != puts[k] {
-			l.Failf(WrongAnswer, "key %s has version %d, but %d Puts returned OK; there were no faults, so no other Put can have been executed", k, version, puts[k])
+			l.Failf(WrongAnswer, "key %s has version %d, but %d Puts returned OK; "+
+				"there were no faults, so no other Put can have been executed", k, version, puts[k])
 		}
 	}
 }
@@ -167,13 +168,16 @@ func (l *testRun) checkSizes(limit int) {
 	}
 	if l.maxState < 0 {
 		if snapshot > 0 {
-			l.Failf(TooLarge, "a server has a snapshot of %d bytes; with maxraftstate %d, the service must not take snapshots", snapshot, l.maxState)
+			l.Failf(TooLarge,
+				"a server has a snapshot of %d bytes; with maxraftstate %d, the service must not take snapshots",
+				snapshot, l.maxState)
 		}
 		return
 	}
 	l.Gauge("bytes", float64(state), float64(limit), "of saved state")
 	if state > limit {
-		l.Failf(rules.LogTooLarge, "a server's Raft state has %d bytes, but the limit is %d; take a snapshot when it approaches maxraftstate (%d bytes)", state, limit, l.maxState)
+		l.Failf(rules.LogTooLarge, "a server's Raft state has %d bytes, but the limit is %d; "+
+			"take a snapshot when it approaches maxraftstate (%d bytes)", state, limit, l.maxState)
 	}
 }
 
@@ -193,7 +197,8 @@ func speed(l *testRun) {
 	took := (l.Now() - begun) / writes
 	l.Gauge("ms", float64(took)/float64(time.Millisecond), float64(beat/each)/float64(time.Millisecond), "for each write")
 	if took > beat/each {
-		l.Failf(TooSlow, "each write takes %.1f ms, but the limit is %.1f ms", took.Seconds()*1000, (beat/each).Seconds()*1000)
+		l.Failf(TooSlow, "each write takes %.1f ms, but the limit is %.1f ms", took.Seconds()*1000,
+			(beat/each).Seconds()*1000)
 	}
 	l.verify()
 }
@@ -237,7 +242,8 @@ func onePartition(l *testRun) {
 	l.Go(&wroteToo, func() { other.write("2", "17") })
 	what := []string{"Put", "Get", "Put"}
 	if done := l.within(time.Second, &wrote, &read, &wroteToo); done >= 0 {
-		l.Failf(Minority, "a %s completed in a minority of two out of five servers; nothing may be committed without a majority", what[done])
+		l.Failf(Minority,
+			"a %s completed in a minority of two out of five servers; nothing may be committed without a majority", what[done])
 	}
 	inside.get("1")
 	inside.write("1", "16")
@@ -255,7 +261,8 @@ func onePartition(l *testRun) {
 	l.Sleep(electionTimeout)
 	for i, waits := range []*sync.WaitGroup{&wrote, &read, &wroteToo} {
 		if l.within(healed, waits) < 0 {
-			l.FailWaiting(NoAnswer, "a %s that started in the minority has not returned %v after the partition healed", what[i], electionTimeout+healed)
+			l.FailWaiting(NoAnswer, "a %s that started in the minority has not returned %v after the partition healed",
+				what[i], electionTimeout+healed)
 		}
 	}
 	l.verify()
@@ -363,7 +370,8 @@ func snapshotSize(l *testRun) {
 	_, snapshot := l.group().largest()
 	l.Gauge("bytes", float64(snapshot), most, "of snapshot")
 	if snapshot > most {
-		l.Failf(TooLarge, "a snapshot of one key with a one-byte value has %d bytes, but the limit is %d; what else is in it?", snapshot, most)
+		l.Failf(TooLarge,
+			"a snapshot of one key with a one-byte value has %d bytes, but the limit is %d; what else is in it?", snapshot, most)
 	}
 }
 

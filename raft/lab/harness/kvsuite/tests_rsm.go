@@ -54,7 +54,8 @@ func (l *testRun) machines() []causes.Machine {
 		if r := s.current.Load(); r != nil && r.program.counter != nil {
 			c := r.program.counter
 			c.mu.Lock()
-			all = append(all, causes.Machine{Server: s.number, Done: c.done, Restored: c.restored, Waiting: int(s.submits.Load())})
+			all = append(all, causes.Machine{Server: s.number, Done: c.done, Restored: c.restored,
+				Waiting: int(s.submits.Load())})
 			c.mu.Unlock()
 		}
 	}
@@ -151,7 +152,8 @@ func (l *testRun) submitIn(s *server, r *incarnation, by int) (int, bool) {
 	l.CountOperation()
 	sum, ok := a.result.(Sum)
 	if !ok {
-		l.Failf(WrongAnswer, "Submit on server %d returned a %T; it must return the result of DoOp, a %T", s.id, a.result, sum)
+		l.Failf(WrongAnswer, "Submit on server %d returned a %T; it must return the result of DoOp, a %T", s.id, a.result,
+			sum)
 	}
 	return sum.N, true
 }
@@ -185,7 +187,8 @@ func (l *testRun) awaitCount(want, servers int) {
 			return
 		}
 	}
-	l.Failf(Uneven, "the counter should be %d on %d servers, but its values are %d; every server must execute each operation exactly once", want, servers, values)
+	l.Failf(Uneven, "the counter should be %d on %d servers, but its values are %d; "+
+		"every server must execute each operation exactly once", want, servers, values)
 }
 
 func rsmBasic(l *testRun) {
@@ -206,7 +209,8 @@ func (l *testRun) together(n int, f func()) {
 	var all sync.WaitGroup
 	l.begin(&all, n, f)
 	if l.within(answerLimit, &all) < 0 {
-		l.FailWaiting(NoAnswer, "some calls to Submit have not returned after %v, although all servers are up and connected", answerLimit)
+		l.FailWaiting(NoAnswer,
+			"some calls to Submit have not returned after %v, although all servers are up and connected", answerLimit)
 	}
 }
 
@@ -251,7 +255,8 @@ func rsmLeaderPartition(l *testRun) {
 	}
 	g.heal()
 	if l.within(time.Second, &waiting) < 0 {
-		l.FailWaiting(NoAnswer, "some calls to Submit have not returned 1s after the partition healed; their server is no longer leader, so they will never get a result")
+		l.FailWaiting(NoAnswer, "some calls to Submit have not returned 1s after the partition healed; "+
+			"their server is no longer leader, so they will never get a result")
 	}
 	l.awaitCount(2, l.Servers)
 }
@@ -283,7 +288,8 @@ func (l *testRun) killWhileSubmitting() {
 	l.Sleep(20 * time.Millisecond)
 	l.group().crashAll()
 	if l.within(limit, &waiting) < 0 {
-		l.FailWaiting(NoAnswer, "some calls to Submit have not returned %v after Kill; have Raft close applyCh, or periodically check for leadership", limit)
+		l.FailWaiting(NoAnswer, "some calls to Submit have not returned %v after Kill; "+
+			"have Raft close applyCh, or periodically check for leadership", limit)
 	}
 }
 

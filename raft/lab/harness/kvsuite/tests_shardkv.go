@@ -41,8 +41,9 @@ func newShardKV(l *testRun, groups, keys int) *shardRun {
 		s.keys = append(s.keys, key(n))
 	}
 	l.calls = causes.NewRecorder(l.Servers + groups*perGroup)
-	s.shardKV = &shardKV{s: s, Older: &causes.Older{Recorder: l.calls, Shard: shardKVShard, Restarts: map[int]time.Duration{},
-		Group: func(server int) int { group, _ := s.groupIn(server); return group }}}
+	s.shardKV = &shardKV{s: s, Older: &causes.Older{Recorder: l.calls, Shard: shardKVShard,
+		Restarts: map[int]time.Duration{},
+		Group:    func(server int) int { group, _ := s.groupIn(server); return group }}}
 	s.sck = s.controller()
 	s.readNewConfigs()
 	for range groups {
@@ -263,7 +264,10 @@ func (r shardKVRow) line(year course.Year, part byte) string {
 //	without 2                 crash a group, check that only its keys block, and start it again
 //	write, append, read       access all keys; read 3 reads the first 3, and write 1000 writes long values
 //	own 2                     use only the keys of this group from now on
-//	old, refused              create clients with the current configuration; check that they are rejected once it is stale
+//
+// old, refused              create clients with the current configuration; check that they are rejected once it is
+// stale
+//
 //	sizes, small              check the size of the persisted state
 //	wait 500, pause           sleep for some milliseconds, or for a random time
 func (s *shardRun) runScript(steps string) {
@@ -366,7 +370,8 @@ var scriptSteps = map[string]func(s *shardRun, n []int){
 		s.Gauge("bytes", float64(total), most, "saved by all groups")
 		if total > most {
 			s.Failf(StaysLarge,
-				"the servers have persisted %d bytes in total, but the limit is %d for 30 values of 1000 bytes; a group must delete the shards that it has given away", total, most)
+				"the servers have persisted %d bytes in total, but the limit is %d for 30 values of 1000 bytes; "+
+					"a group must delete the shards that it has given away", total, most)
 		}
 	},
 	"wait":  func(s *shardRun, n []int) { s.Sleep(time.Duration(n[0]) * time.Millisecond) },

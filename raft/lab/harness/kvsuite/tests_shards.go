@@ -165,7 +165,8 @@ func (s *shardRun) must(change func(*controller, tester.Tgid) bool, groups ...te
 		}
 		if !changed {
 			cfg := s.sck.query()
-			s.Failf(WrongConfig, "ChangeConfigTo had no effect; no other controller was running, but configuration %d still has shards %v in group %d", cfg.Num, shardsOf(cfg, gid), gid)
+			s.Failf(WrongConfig, "ChangeConfigTo had no effect; no other controller was running, but configuration %d "+
+				"still has shards %v in group %d", cfg.Num, shardsOf(cfg, gid), gid)
 		}
 	}
 }
@@ -265,7 +266,9 @@ func deleteBasic(s *shardRun) {
 			break
 		}
 		if round == rounds-1 {
-			s.Failf(StaysLarge, "the snapshots of groups %d and %d total %d bytes; before half of the shards moved, the total was %d, and it may grow by at most %d", shardcfg.Gid1, second, now, before, more)
+			s.Failf(StaysLarge, "the snapshots of groups %d and %d total %d bytes; "+
+				"before half of the shards moved, the total was %d, and it may grow by at most %d", shardcfg.Gid1, second, now,
+				before, more)
 		}
 	}
 	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} { // they restart from a snapshot
@@ -376,7 +379,8 @@ func progressJoin(s *shardRun) {
 		}
 	})
 	if s.within(2*lasts, &reads) < 0 || n < least {
-		s.FailWaiting(TooSlow, "while a group was joining and leaving, only %d reads of unaffected shards completed in %v; at least %d are required", n, lasts, least)
+		s.FailWaiting(TooSlow, "while a group was joining and leaving, only %d reads of unaffected shards completed in "+
+			"%v; at least %d are required", n, lasts, least)
 	}
 	over.Store(true)
 	s.await(&changes)
@@ -515,7 +519,8 @@ func partitionDuringJoin(s *shardRun) {
 	next := s.controller()
 	next.call("InitController", ctrler.InitController)
 	if cfg := next.query(); !cfg.IsMember(gid) {
-		s.Failf(WrongConfig, "a controller was partitioned while group %d joined, and the next one did not finish the change; configuration %d has no shard in group %d", gid, cfg.Num, gid)
+		s.Failf(WrongConfig, "a controller was partitioned while group %d joined, and the next one did not finish the "+
+			"change; configuration %d has no shard in group %d", gid, cfg.Num, gid)
 	}
 	old.reach(everywhere)
 	s.await(&join)
@@ -595,7 +600,8 @@ func (s *shardRun) replace(returns bool) {
 	cfg := next.query()
 	what := map[bool]string{true: "joined", false: "left"}[was.joins]
 	if cfg.Num <= before || cfg.IsMember(was.gid) != was.joins {
-		s.Failf(WrongConfig, "a controller was partitioned while group %d %s, and the next one did not finish the change; configuration %d has shards %v in that group", was.gid, what, cfg.Num, shardsOf(cfg, was.gid))
+		s.Failf(WrongConfig, "a controller was partitioned while group %d %s, and the next one did not finish the "+
+			"change; configuration %d has shards %v in that group", was.gid, what, cfg.Num, shardsOf(cfg, was.gid))
 	}
 	if was.joins && !s.leave(next, was.gid) {
 		s.Failf(WrongConfig, "group %d cannot leave, although no other controller is running", was.gid)

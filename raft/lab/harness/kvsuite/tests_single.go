@@ -100,7 +100,8 @@ func unreliableNet(l *testRun) {
 	maybe := 0
 	for version := uint64(0); version < enough || maybe == 0; version++ {
 		if version == most {
-			l.Failf(WrongAnswer, "Put never returned ErrMaybe, although one reply in ten was lost; after a lost reply, a client cannot know who changed the version")
+			l.Failf(WrongAnswer, "Put never returned ErrMaybe, although one reply in ten was lost; "+
+				"after a lost reply, a client cannot know who changed the version")
 		}
 		if c.put("k", fmt.Sprint(version), version) == linearizability.Maybe {
 			maybe++
@@ -109,7 +110,8 @@ func unreliableNet(l *testRun) {
 				again = c.put("k", fmt.Sprint(version), version)
 			}
 			if again != linearizability.WrongVersion {
-				l.Failf(WrongAnswer, "Put returned ErrMaybe and then %q for the same version; there is only one client, so the first Put must have changed the version", again)
+				l.Failf(WrongAnswer, "Put returned ErrMaybe and then %q for the same version; "+
+					"there is only one client, so the first Put must have changed the version", again)
 			}
 		}
 		if _, now := c.get("k"); now != version+1 {
@@ -187,7 +189,8 @@ func (l *testRun) checkRetained(most int, calls func(a, b stringClerk)) {
 	l.Gauge("MiB", max(used, 0), float64(most), "in memory")
 	if used >= float64(most) {
 		l.Failf(TooMuchMemory,
-			"the server retains %.1f MiB, but must retain less than %d; free the results that no client will ask for again", used, most)
+			"the server retains %.1f MiB, but must retain less than %d; free the results that no client will ask for again",
+			used, most)
 	}
 }
 
@@ -213,7 +216,8 @@ func (l *testRun) checkMemory(all []*client, before, most float64) {
 	l.Gauge("bytes", max(used, 0), most, "for each client")
 	if used > most {
 		l.Failf(TooMuchMemory,
-			"the server retains %.0f bytes per client, but the limit is %.0f; free the results that no client will ask for again", used, most)
+			"the server retains %.0f bytes per client, but the limit is %.0f; "+
+				"free the results that no client will ask for again", used, most)
 	}
 }
 

@@ -36,9 +36,16 @@ func TestWrongClients(t *testing.T) {
 		text       string
 	}{
 		{"a cache", "PutConcurrentReliable", firstAnswer(), kvsuite.Contradiction, "client"},
-		{"no answer", "PutConcurrentReliable", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) { select {} }, kvsuite.NoAnswer, "has waited 31 s for the answer to get k"},
-		{"a panic", "UnreliableNet", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) { panic("oh") }, rules.Panicked, "client 0 panicked in Get: oh"},
-		{"an error for servers", "UnreliableNet", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) {
+		{"no answer", "PutConcurrentReliable", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion,
+			rpc.Err) {
+			select {}
+		}, kvsuite.NoAnswer, "has waited 31 s for the result of get k"},
+		{"a panic", "UnreliableNet", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion,
+			rpc.Err) {
+			panic("oh")
+		}, rules.Panicked, "client 0 panicked in Get: oh"},
+		{"an error for servers", "UnreliableNet", func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion,
+			rpc.Err) {
 			return "", 0, rpc.ErrWrongLeader
 		}, kvsuite.WrongAnswer, "ErrWrongLeader"},
 	} {
@@ -53,10 +60,12 @@ func TestWrongClients(t *testing.T) {
 		must.Succeed(t, err)
 		f := report.Results[0].Failure
 		asked := func(e rules.TimelineEvent) bool { return e["kind"] == "asked" }
-		if f == nil || f.Kind != c.kind || !strings.Contains(f.Message, c.text) || !slices.ContainsFunc(f.Story.Events, asked) {
+		if f == nil || f.Kind != c.kind || !strings.Contains(f.Message, c.text) ||
+			!slices.ContainsFunc(f.Story.Events, asked) {
 			t.Errorf("%s: %+v", c.name, f)
 		}
-		if contradicts := strings.Contains(report.Results[0].Text(""), "These operations are not linearizable"); contradicts != (c.kind == kvsuite.Contradiction) {
+		if contradicts := strings.Contains(report.Results[0].Text(""),
+			"These operations are not linearizable"); contradicts != (c.kind == kvsuite.Contradiction) {
 			t.Errorf("%s:\n%s", c.name, report.Results[0].Text(""))
 		}
 	}
@@ -71,7 +80,8 @@ func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) { kv.right.Put(a
 // The report of a stale read says who was told what, and which server gave the answer. The story has the
 // clients' operations, and marks those that contradict one another.
 func TestStaleReadIsExplained(t *testing.T) {
-	start := func(ends []*labrpc.ClientEnd, gid tester.Tgid, me int, persister *tester.Persister, maxState int) []tester.IService {
+	start := func(ends []*labrpc.ClientEnd, gid tester.Tgid, me int, persister *tester.Persister,
+		maxState int) []tester.IService {
 		services := kvraft.StartKVServer(ends, gid, me, persister, maxState)
 		return []tester.IService{&KVServer{services[0].(*kvraft.KVServer)}, services[1]}
 	}
@@ -123,7 +133,8 @@ func firstAnswer() func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tve
 func TestForeignTypes(t *testing.T) {
 	type foreign struct{}
 	lab := kvsuite.Lab{{Kind: course.KVSrv1, Year: 2025, Start: func(*foreign) int { return 0 }, Clerk: kvsrv.MakeClerk}}
-	if _, err := suite.Run(suite.Options{Make: lab}); err == nil || !strings.Contains(err.Error(), "import the lab's packages") {
+	if _, err := suite.Run(suite.Options{Make: lab}); err == nil ||
+		!strings.Contains(err.Error(), "import the lab's packages") {
 		t.Error(err)
 	}
 }

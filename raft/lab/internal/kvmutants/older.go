@@ -7,7 +7,6 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-
 const moves = "moves.go"
 
 // ofOlder returns the mutants of the sharded service until 2024.

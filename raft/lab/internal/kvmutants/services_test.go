@@ -50,7 +50,8 @@ func TestServices(t *testing.T) {
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), slices.Concat(bugs, variants))
 	must.Succeed(t, err)
 	run := func(s Service, tests string, count int) []builder.Result {
-		report, err := builder.Run(t.Context(), programs[s.Name], builder.Options{Run: tests, Cases: s.Cases(), Seed: *firstFlag, Count: count, Parallel: runtime.NumCPU()})
+		report, err := builder.Run(t.Context(), programs[s.Name], builder.Options{Run: tests, Cases: s.Cases(),
+			Seed: *firstFlag, Count: count, Parallel: runtime.NumCPU()})
 		if err != nil {
 			t.Errorf("%s: %v", s.Name, err)
 			return nil

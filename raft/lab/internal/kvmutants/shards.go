@@ -7,7 +7,6 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-
 const (
 	group       = "shardgrp/server.go"
 	groupClient = "shardgrp/client.go"
@@ -138,10 +137,11 @@ func shardVariants() []Service {
 			"rpc.ErrWrongGroup", `rpc.Err("ErrNotHere")`)},
 		{Name: "group-snapshots-every-ten-commands", Belief: "A snapshot is cheap.", Of: shards, Patches: patch(ofRSM,
 			"rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
-		{Name: "impatient-group-client", Belief: "Who does not answer at once has left.", Of: shards, Patches: []mutants.Patch{
-			{File: groupClient, Old: "	retryInterval = 10 * time.Millisecond\n", New: "	retryInterval = time.Millisecond\n"},
-			{File: groupClient, Old: "	rounds = 5\n", New: "	rounds = 2\n"},
-		}},
+		{Name: "impatient-group-client", Belief: "Who does not answer at once has left.",
+			Of: shards, Patches: []mutants.Patch{
+				{File: groupClient, Old: "	retryInterval = 10 * time.Millisecond\n", New: "	retryInterval = time.Millisecond\n"},
+				{File: groupClient, Old: "	rounds = 5\n", New: "	rounds = 2\n"},
+			}},
 		{Name: "old-freeze-is-answered", Belief: "Who asks late may know the data, and changes nothing.", Of: shards,
 			Patches: patch(group,
 				"	if num < s.num || s.data == nil {\n", `	if num < s.num && s.data != nil {

@@ -40,7 +40,8 @@ func All() []Service {
 			Raft: "never-backs-up", Of: "kvraft", Test: "ManyPartitionsOneClient3A", Kinds: stands, Rule: rules.NoBackup},
 
 		// Reads.
-		bug("leader-reads-at-once", "A leader has the newest data.", patch(server, throughLog, `	if _, leads := kv.rf.GetState(); !leads {
+		bug("leader-reads-at-once", "A leader has the newest data.",
+			patch(server, throughLog, `	if _, leads := kv.rf.GetState(); !leads {
 		reply.Err = ErrWrongLeader
 		return
 	}
@@ -52,13 +53,18 @@ func All() []Service {
 	defer kv.mu.Unlock()
 	reply.Value, reply.Err = kv.data[args.Key], OK
 `), "kvraft", "OnePartition3A", kinds{kvsuite.Minority, kvsuite.Contradiction}, causes.ReadAlone),
-		bug("refused-read-is-empty", "No value means no key.", patch(client, answeredGet, `"KVServer.Get", &args, &reply)`), "kvraft", "Basic3A", contradiction, causes.RefusalBelieved),
+		bug("refused-read-is-empty", "No value means no key.", patch(client, answeredGet, `"KVServer.Get", &args, &reply)`),
+			"kvraft", "Basic3A", contradiction, causes.RefusalBelieved),
 
 		// Exactly-once execution.
-		bug("every-request-counts", "The log has each request once.", patch(server, sameNumber, "op.Number > 0"), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
-		bug("number-not-remembered", "The map has it already.", patch(server, "		kv.last[op.Client] = op.Number\n", ""), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
-		bug("last-number-counts-again", "A number that is not older is new.", patch(server, sameNumber, "op.Number >= kv.last[op.Client]"), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
-		bug("first-request-skipped", "The next number is one more.", patch(server, sameNumber, "op.Number > kv.last[op.Client]+1"), "kvraft", "Basic3A", contradiction, causes.NewLeftOut),
+		bug("every-request-counts", "The log has each request once.", patch(server, sameNumber, "op.Number > 0"), "kvraft",
+			"Unreliable3A", contradiction, causes.RepetitionCounts),
+		bug("number-not-remembered", "The map has it already.", patch(server, "		kv.last[op.Client] = op.Number\n", ""),
+			"kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
+		bug("last-number-counts-again", "A number that is not older is new.", patch(server, sameNumber,
+			"op.Number >= kv.last[op.Client]"), "kvraft", "Unreliable3A", contradiction, causes.RepetitionCounts),
+		bug("first-request-skipped", "The next number is one more.", patch(server, sameNumber,
+			"op.Number > kv.last[op.Client]+1"), "kvraft", "Basic3A", contradiction, causes.NewLeftOut),
 		bug("new-number-for-each-attempt", "Each request has a number of its own.", patch(client, `	for ; ; ck.next() {
 		var reply PutAppendReply
 `, `	for ; ; ck.next() {
@@ -66,12 +72,18 @@ func All() []Service {
 		ck.request.Number++
 		var reply PutAppendReply
 `), "kvraft", "Unreliable3A", contradiction, causes.NewNumber),
-		bug("one-number-for-all-clients", "The numbers rise.", patch(server, "		kv.last[op.Client] = op.Number\n", "		for id := range kv.last {\n			kv.last[id] = max(kv.last[id], op.Number)\n		}\n		kv.last[op.Client] = op.Number\n"), "kvraft", "Concurrent3A", contradiction, causes.NewLeftOut),
-		bug("all-clients-are-one", "The servers know who calls.", patch(client, "Client: rand.Int63()", "Client: 1 + 0*rand.Int63()"), "kvraft", "Concurrent3A", contradiction, causes.SameNumbers),
+		bug("one-number-for-all-clients", "The numbers rise.", patch(server, "		kv.last[op.Client] = op.Number\n",
+			"		for id := range kv.last {\n			kv.last[id] = max(kv.last[id], op.Number)\n		}\n		kv.last[op.Client] = "+
+				"op.Number\n"), "kvraft", "Concurrent3A", contradiction, causes.NewLeftOut),
+		bug("all-clients-are-one", "The servers know who calls.", patch(client, "Client: rand.Int63()",
+			"Client: 1 + 0*rand.Int63()"), "kvraft", "Concurrent3A", contradiction, causes.SameNumbers),
 
 		// How clients interpret replies.
-		bug("refused-write-is-done", "An answer is an answer.", patch(client, answeredPut, `"KVServer.PutAppend", &args, &reply)`), "kvraft", "Basic3A", contradiction, causes.RefusalBelieved),
-		bug("sent-is-done", "The network delivers what I send.", patch(client, `		if ck.servers[ck.leader].Call(`+answeredPut+` {
+		bug("refused-write-is-done", "An answer is an answer.",
+			patch(client, answeredPut, `"KVServer.PutAppend", &args, &reply)`), "kvraft", "Basic3A", contradiction,
+			causes.RefusalBelieved),
+		bug("sent-is-done", "The network delivers what I send.",
+			patch(client, `		if ck.servers[ck.leader].Call(`+answeredPut+` {
 			return
 		}
 `, `		if !ck.servers[ck.leader].Call("KVServer.PutAppend", &args, &reply) || reply.Err != ErrWrongLeader {
@@ -81,8 +93,12 @@ func All() []Service {
 		bug("lost-read-is-empty", "No answer, no value.", patch(client, `		if ck.servers[ck.leader].Call(`+answeredGet+` {
 `, `		if !ck.servers[ck.leader].Call("KVServer.Get", &args, &reply) || reply.Err != ErrWrongLeader {
 `), "kvraft", "Unreliable3A", contradiction, causes.SilenceBelieved),
-		bug("server-beyond-the-last", "The next one is one more.", patch(client, "ck.leader = (ck.leader + 1) % len(ck.servers)", "ck.leader++"), "kvraft", "Unreliable3A", kinds{rules.Panicked}, causes.BeyondLast),
-		bug("never-asks-another-server", "The first server will lead again.", patch(client, "ck.leader = (ck.leader + 1) % len(ck.servers)", "ck.leader = 0"), "kvraft", "ManyPartitionsManyClients3A", stands, causes.ClientStays),
+		bug("server-beyond-the-last", "The next one is one more.",
+			patch(client, "ck.leader = (ck.leader + 1) % len(ck.servers)", "ck.leader++"), "kvraft", "Unreliable3A",
+			kinds{rules.Panicked}, causes.BeyondLast),
+		bug("never-asks-another-server", "The first server will lead again.",
+			patch(client, "ck.leader = (ck.leader + 1) % len(ck.servers)", "ck.leader = 0"), "kvraft",
+			"ManyPartitionsManyClients3A", stands, causes.ClientStays),
 
 		// How handlers wait for results.
 		bug("started-is-done", "What is in the log is safe.", patch(server, `	for leads {
@@ -112,11 +128,18 @@ func All() []Service {
 		}
 		kv.apply(msg.Command.(Op))
 `), "kvraft", "ManyPartitionsManyClients3A", contradiction, causes.AppliedBySome),
-		bug("append-replaces", "Append writes a value.", patch(server, "op.Value = kv.data[op.Key] + op.Value", "op.Value = op.Value + \"\""), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
-		bug("append-at-the-front", "The order does not matter.", patch(server, "op.Value = kv.data[op.Key] + op.Value", "op.Value += kv.data[op.Key]"), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
-		bug("type-not-registered", "Go knows its types.", patch(server, "	labgob.Register(Op{})\n", ""), "kvraft", "Basic3A", kinds{rules.Panicked, rules.NoLeader, kvsuite.NoAnswer}, causes.NotRegistered),
-		bug("applies-one-at-a-time", "There is time between two requests.", patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow, kvsuite.NoAnswer}, causes.SlowAnswer),
-		bug("looks-now-and-then", "Twenty times a second is often.", patch(server, "	for leads {\n", "	for leads {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.SlowAnswer),
+		bug("append-replaces", "Append writes a value.", patch(server, "op.Value = kv.data[op.Key] + op.Value",
+			"op.Value = op.Value + \"\""), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
+		bug("append-at-the-front", "The order does not matter.", patch(server, "op.Value = kv.data[op.Key] + op.Value",
+			"op.Value += kv.data[op.Key]"), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
+		bug("type-not-registered", "Go knows its types.", patch(server, "	labgob.Register(Op{})\n", ""), "kvraft",
+			"Basic3A", kinds{rules.Panicked, rules.NoLeader, kvsuite.NoAnswer}, causes.NotRegistered),
+		bug("applies-one-at-a-time", "There is time between two requests.",
+			patch(server, "	for msg := range kv.applyCh {\n",
+				"	for msg := range kv.applyCh {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A",
+			kinds{kvsuite.TooSlow, kvsuite.NoAnswer}, causes.SlowAnswer),
+		bug("looks-now-and-then", "Twenty times a second is often.", patch(server, "	for leads {\n",
+			"	for leads {\n		time.Sleep(checkInterval)\n"), "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.SlowAnswer),
 
 		bug("index-is-enough", "Each index has one command.", []mutants.Patch{
 			{File: server, Old: `	// The op may be applied before Start returns, so we wait for it from now on.
@@ -127,28 +150,45 @@ func All() []Service {
 	kv.wait(int64(index), result)
 	defer kv.wait(int64(index), nil)
 `},
-			{File: server, Old: "		kv.apply(msg.Command.(Op))\n", New: "		op := msg.Command.(Op)\n		op.Id = int64(msg.CommandIndex)\n		kv.apply(op)\n"},
+			{File: server, Old: "		kv.apply(msg.Command.(Op))\n",
+				New: "		op := msg.Command.(Op)\n		op.Id = int64(msg.CommandIndex)\n		kv.apply(op)\n"},
 			{File: server, Old: "leads = leads && now == term\n", New: "leads = false && now == term\n"},
 			{File: server, Old: "50 * time.Millisecond", New: "time.Second"},
 		}, "kvraft", "OnePartition3A", contradiction, causes.AnswerOfAnother),
-		bug("closes-what-nobody-reads", "Who has given up needs no channel.", patch(server, "	defer kv.wait(op.Id, nil)\n", "	defer close(result)\n"), "kvraft", "ManyPartitionsManyClients3A", kinds{rules.Panicked, ""}, causes.ClosedChannel),
+		bug("closes-what-nobody-reads", "Who has given up needs no channel.", patch(server, "	defer kv.wait(op.Id, nil)\n",
+			"	defer close(result)\n"), "kvraft", "ManyPartitionsManyClients3A", kinds{rules.Panicked, ""}, causes.ClosedChannel),
 		bug("takes-turns", "All servers should have something to do.", []mutants.Patch{
-			{File: client, Old: "	args := PutAppendArgs{", New: "	ck.leader = (ck.leader + 1) % len(ck.servers)\n	args := PutAppendArgs{"},
+			{File: client, Old: "	args := PutAppendArgs{",
+				New: "	ck.leader = (ck.leader + 1) % len(ck.servers)\n	args := PutAppendArgs{"},
 			{File: client, Old: "10 * time.Millisecond", New: "20 * time.Millisecond"},
 		}, "kvraft", "Speed3A", kinds{kvsuite.TooSlow}, causes.LeaderForgotten),
 
 		// Snapshots.
-		bug("leaders-snapshot-is-ignored", "Commands are all that comes.", patch(server, "			kv.restore(msg.Snapshot)\n", ""), "kvraft", "SnapshotRPC3B", contradiction, causes.LeadersSnapshotIgnored),
-		bug("numbers-not-in-the-snapshot", "A snapshot has the data.", patch(server, "	kv.data, kv.last = data, last\n", "	kv.data, kv.last = data, map[int64]int{}\n"), "kvraft", "SnapshotUnreliableRecover3B", contradiction, causes.NumbersNotInSnapshot),
-		bug("snapshot-not-read", "Raft plays the log again.", patch(server, "len(snapshot) > 0", "len(snapshot) < 0"), "kvraft", "SnapshotRecover3B", contradiction, causes.SnapshotNotRead),
-		bug("no-snapshots", "Memory is cheap.", patch(server, "kv.maxraftstate != -1", "kv.maxraftstate < -1"), "kvraft", "SnapshotSize3B", kinds{rules.LogTooLarge, kvsuite.TooLarge}, causes.NoSnapshot),
-		bug("snapshot-under-the-lock", "The data must not change meanwhile.", patch(server, "			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n", "			kv.mu.Lock()\n			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n			kv.mu.Unlock()\n"), "kvraft", "SnapshotRPC3B", stands, rules.LockNotReleased),
+		bug("leaders-snapshot-is-ignored", "Commands are all that comes.", patch(server, "			kv.restore(msg.Snapshot)\n",
+			""), "kvraft", "SnapshotRPC3B", contradiction, causes.LeadersSnapshotIgnored),
+		bug("numbers-not-in-the-snapshot", "A snapshot has the data.", patch(server, "	kv.data, kv.last = data, last\n",
+			"	kv.data, kv.last = data, map[int64]int{}\n"), "kvraft", "SnapshotUnreliableRecover3B", contradiction,
+			causes.NumbersNotInSnapshot),
+		bug("snapshot-not-read", "Raft plays the log again.", patch(server, "len(snapshot) > 0", "len(snapshot) < 0"),
+			"kvraft", "SnapshotRecover3B", contradiction, causes.SnapshotNotRead),
+		bug("no-snapshots", "Memory is cheap.", patch(server, "kv.maxraftstate != -1", "kv.maxraftstate < -1"), "kvraft",
+			"SnapshotSize3B", kinds{rules.LogTooLarge, kvsuite.TooLarge}, causes.NoSnapshot),
+		bug("snapshot-under-the-lock", "The data must not change meanwhile.",
+			patch(server, "			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n",
+				"			kv.mu.Lock()\n			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n			kv.mu.Unlock()\n"), "kvraft",
+			"SnapshotRPC3B", stands, rules.LockNotReleased),
 
 		// One server, with versions.
-		bug("version-not-compared", "The last one wins.", patch(server, "entry.Version != args.Version", "entry.Version < 0*args.Version"), "kvsrv1", "PutConcurrentReliable", kinds{kvsuite.Contradiction, kvsuite.WrongAnswer}, causes.VersionNotCompared),
-		bug("version-stays", "It is the version that was asked for.", patch(server, "args.Version + 1}", "args.Version}"), "kvsrv1", "ReliablePut", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.VersionNotRaised),
-		bug("never-maybe", "The version was wrong.", patch(client, "return rpc.ErrMaybe", "return rpc.ErrVersion"), "kvsrv1", "UnreliableNet", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.NotMaybe),
-		bug("new-key-with-any-version", "A key that is not there has no version.", patch(server, "!exists && args.Version > 0", "!exists && args.Version > 1<<40"), "kvsrv1", "ReliablePut", kinds{kvsuite.WrongAnswer}, causes.NewKeyVersion),
+		bug("version-not-compared", "The last one wins.", patch(server, "entry.Version != args.Version",
+			"entry.Version < 0*args.Version"), "kvsrv1", "PutConcurrentReliable",
+			kinds{kvsuite.Contradiction, kvsuite.WrongAnswer}, causes.VersionNotCompared),
+		bug("version-stays", "It is the version that was asked for.", patch(server, "args.Version + 1}", "args.Version}"),
+			"kvsrv1", "ReliablePut", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.VersionNotRaised),
+		bug("never-maybe", "The version was wrong.", patch(client, "return rpc.ErrMaybe", "return rpc.ErrVersion"),
+			"kvsrv1", "UnreliableNet", kinds{kvsuite.WrongAnswer, kvsuite.Contradiction}, causes.NotMaybe),
+		bug("new-key-with-any-version", "A key that is not there has no version.",
+			patch(server, "!exists && args.Version > 0", "!exists && args.Version > 1<<40"), "kvsrv1", "ReliablePut",
+			kinds{kvsuite.WrongAnswer}, causes.NewKeyVersion),
 
 		// The key/value service since 2025.
 		bug("old-leader-reads", "My own map is the newest.", patch(server, `	err, result := kv.rsm.Submit(*args)
@@ -163,7 +203,8 @@ func All() []Service {
 	}
 	kv.KVServer.Get(args, reply)
 `), "kvraft1", "OnePartition4B", kinds{kvsuite.Minority}, causes.ReadAlone),
-		bug("refused-put-has-not-happened", "ErrWrongLeader means that nothing was done.", patch(client, `	for first := true; ; first = false {
+		bug("refused-put-has-not-happened", "ErrWrongLeader means that nothing was done.",
+			patch(client, `	for first := true; ; first = false {
 		var reply rpc.PutReply
 		if ck.call("KVServer.Put", &args, &reply) && reply.Err != rpc.ErrWrongLeader {
 `, `	for first := true; ; {
@@ -172,11 +213,17 @@ func All() []Service {
 		first = first && answered
 		if answered && reply.Err != rpc.ErrWrongLeader {
 `), "kvraft1", "OnePartition4B", contradiction, causes.NotMaybe),
-		bug("rsm-begins-with-nothing", "The service reads its snapshot itself.", patch(ofRSM, "len(snapshot) > 0", "len(snapshot) < 0"), "kvraft1", "Snapshot4C", kinds{kvsuite.Uneven, kvsuite.WrongAnswer, kvsuite.NoAnswer}, causes.SnapshotNotRead),
+		bug("rsm-begins-with-nothing", "The service reads its snapshot itself.", patch(ofRSM, "len(snapshot) > 0",
+			"len(snapshot) < 0"), "kvraft1", "Snapshot4C", kinds{kvsuite.Uneven, kvsuite.WrongAnswer, kvsuite.NoAnswer},
+			causes.SnapshotNotRead),
 		bug("submit-waits-for-ever", "It will be applied one day.", patch(ofRSM, `		leads = leads && now == term
 `, `		leads = now > 0 || term > 0
 `), "kvraft1", "LeaderPartition4A", stands, causes.WaitsForEver),
-		bug("submit-ends-at-once", "Start has taken it.", patch(ofRSM, "	for leads {\n", "	if leads {\n		return rpc.OK, rsm.sm.DoOp(req)\n	}\n	for leads {\n"), "kvraft1", "Basic4A", kinds{kvsuite.WrongAnswer, kvsuite.Uneven}, causes.OnceForEachEntry),
-		bug("maybe-is-mine", "ErrMaybe is nearly OK.", patch("lock/lock.go", "lk.ck.Put(lk.key, lk.me, version) == rpc.OK", "lk.ck.Put(lk.key, lk.me, version) != rpc.ErrVersion"), "kvsrv1", "ManyClientsUnreliable", kinds{kvsuite.TwoHolders}, causes.MaybeBelieved),
+		bug("submit-ends-at-once", "Start has taken it.", patch(ofRSM, "	for leads {\n",
+			"	if leads {\n		return rpc.OK, rsm.sm.DoOp(req)\n	}\n	for leads {\n"), "kvraft1", "Basic4A",
+			kinds{kvsuite.WrongAnswer, kvsuite.Uneven}, causes.OnceForEachEntry),
+		bug("maybe-is-mine", "ErrMaybe is nearly OK.", patch("lock/lock.go", "lk.ck.Put(lk.key, lk.me, version) == rpc.OK",
+			"lk.ck.Put(lk.key, lk.me, version) != rpc.ErrVersion"), "kvsrv1", "ManyClientsUnreliable",
+			kinds{kvsuite.TwoHolders}, causes.MaybeBelieved),
 	}...)
 }

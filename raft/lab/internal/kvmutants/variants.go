@@ -34,24 +34,36 @@ const (
 // Variants returns correct services in other styles.
 func Variants() []Service {
 	return append([]Service{
-		{Name: "asks-anybody-next", Belief: "Any other server is as good.", Of: "kvraft", Patches: patch(client, "(ck.leader + 1) % len(ck.servers)", "rand.Intn(len(ck.servers))")},
-		{Name: "numbers-with-gaps", Belief: "Numbers only have to rise.", Of: "kvraft", Patches: patch("", "ck.request.Number++", "ck.request.Number += 10")},
-		{Name: "reads-have-numbers", Belief: "A read counts as a request, too.", Of: "kvraft", Patches: patch(server, `	if op.Kind != "Get" && op.Number > kv.last[op.Client] {
+		{Name: "asks-anybody-next", Belief: "Any other server is as good.", Of: "kvraft",
+			Patches: patch(client, "(ck.leader + 1) % len(ck.servers)", "rand.Intn(len(ck.servers))")},
+		{Name: "numbers-with-gaps", Belief: "Numbers only have to rise.", Of: "kvraft",
+			Patches: patch("", "ck.request.Number++", "ck.request.Number += 10")},
+		{Name: "reads-have-numbers", Belief: "A read counts as a request, too.", Of: "kvraft",
+			Patches: patch(server, `	if op.Kind != "Get" && op.Number > kv.last[op.Client] {
 `, `	if op.Kind == "Get" {
 		kv.last[op.Client] = max(kv.last[op.Client], op.Number)
 	} else if op.Number > kv.last[op.Client] {
 `)},
-		{Name: "looks-every-five-ms", Belief: "Who has lost its office should say so soon.", Of: "kvraft", Patches: patch(server, "50 * time.Millisecond", "5 * time.Millisecond")},
-		{Name: "small-snapshots", Belief: "Half of the limit is safe.", Of: "kvraft", Patches: patch(server, ">= kv.maxraftstate", ">= kv.maxraftstate/2")},
-		{Name: "asks-raft-first", Belief: "Only a leader needs to try.", Of: "kvraft", Patches: patch(server, "	op.Id = rand.Int63()\n", "	if _, leads := kv.rf.GetState(); !leads {\n		return \"\", ErrWrongLeader\n	}\n	op.Id = rand.Int63()\n")},
-		{Name: "impatient-client", Belief: "A pause of 1 ms is enough.", Of: "kvraft", Patches: patch(client, "10 * time.Millisecond", "time.Millisecond")},
-		{Name: "snapshot-once-more", Belief: "The state is saved before it is needed.", Of: "kvraft", Patches: patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		_ = kv.snapshot()\n")},
-		{Name: "gives-up-after-half-a-second", Belief: "Who waits that long should ask again.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: "50 * time.Millisecond", New: "500 * time.Millisecond"},
-			{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
-		}},
-		{Name: "room-for-many-messages", Belief: "Raft should not wait for me.", Of: "kvraft", Patches: patch(server, "make(chan raft.ApplyMsg)", "make(chan raft.ApplyMsg, 1000)")},
-		{Name: "knows-what-is-done", Belief: "What was done need not go through the log again.", Of: "kvraft", Patches: patch(server, "	_, reply.Err = kv.execute(", `	kv.mu.Lock()
+		{Name: "looks-every-five-ms", Belief: "Who has lost its office should say so soon.", Of: "kvraft",
+			Patches: patch(server, "50 * time.Millisecond", "5 * time.Millisecond")},
+		{Name: "small-snapshots", Belief: "Half of the limit is safe.", Of: "kvraft",
+			Patches: patch(server, ">= kv.maxraftstate", ">= kv.maxraftstate/2")},
+		{Name: "asks-raft-first", Belief: "Only a leader needs to try.", Of: "kvraft",
+			Patches: patch(server, "	op.Id = rand.Int63()\n", "	if _, leads := kv.rf.GetState(); "+
+				"!leads {\n		return \"\", ErrWrongLeader\n	}\n	op.Id = rand.Int63()\n")},
+		{Name: "impatient-client", Belief: "A pause of 1 ms is enough.", Of: "kvraft",
+			Patches: patch(client, "10 * time.Millisecond", "time.Millisecond")},
+		{Name: "snapshot-once-more", Belief: "The state is saved before it is needed.", Of: "kvraft",
+			Patches: patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		_ = kv.snapshot()\n")},
+		{Name: "gives-up-after-half-a-second", Belief: "Who waits that long should ask again.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: "50 * time.Millisecond", New: "500 * time.Millisecond"},
+				{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
+			}},
+		{Name: "room-for-many-messages", Belief: "Raft should not wait for me.", Of: "kvraft",
+			Patches: patch(server, "make(chan raft.ApplyMsg)", "make(chan raft.ApplyMsg, 1000)")},
+		{Name: "knows-what-is-done", Belief: "What was done need not go through the log again.", Of: "kvraft",
+			Patches: patch(server, "	_, reply.Err = kv.execute(", `	kv.mu.Lock()
 	done := kv.last[args.Client] >= args.Number
 	kv.mu.Unlock()
 	if done {
@@ -59,8 +71,10 @@ func Variants() []Service {
 		return
 	}
 	_, reply.Err = kv.execute(`)},
-		{Name: "refuses-in-other-words", Belief: "An error needs no long name.", Of: "kvraft", Patches: patch("", "ErrWrongLeader", "Elsewhere")},
-		{Name: "each-request-has-a-random-name", Belief: "A request is a client of its own.", Of: "kvraft", Patches: patch("", "ck.request.Number++", "ck.request = Request{rand.Int63(), 1}")},
+		{Name: "refuses-in-other-words", Belief: "An error needs no long name.", Of: "kvraft",
+			Patches: patch("", "ErrWrongLeader", "Elsewhere")},
+		{Name: "each-request-has-a-random-name", Belief: "A request is a client of its own.", Of: "kvraft",
+			Patches: patch("", "ck.request.Number++", "ck.request = Request{rand.Int63(), 1}")},
 		{Name: "errors-are-numbers", Belief: "A number is shorter than a text.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "common.go", Old: "type Err string", New: "type Err uint8"},
 			{File: "common.go", Old: `             Err = "OK"`, New: "             Err = iota"},
@@ -71,30 +85,42 @@ func Variants() []Service {
 			{File: server, Old: "	labgob.Register(Op{})\n", New: "	labgob.Register(Command{})\n"},
 			{File: server, Old: "kv.rf.Start(op)", New: "kv.rf.Start(Command{&op})"},
 			{File: server, Old: "kv.apply(msg.Command.(Op))", New: "kv.apply(*msg.Command.(Command).Op)"},
-			{File: server, Old: "// KVServer is one of the servers.\n", New: "type Command struct{ *Op }\n\n// KVServer is one of the servers.\n"},
+			{File: server, Old: "// KVServer is one of the servers.\n",
+				New: "type Command struct{ *Op }\n\n// KVServer is one of the servers.\n"},
 		}},
-		{Name: "never-ends", Belief: "The process will be killed, and its goroutines with it.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: "func (kv *KVServer) Kill() { kv.rf.Kill() }", New: "func (kv *KVServer) Kill() {}"},
-			{File: server, Old: "	go kv.applier()\n", New: "	go kv.applier()\n	go func() {\n		for {\n			time.Sleep(10 * time.Millisecond)\n			_ = kv.snapshot()\n		}\n	}()\n"},
-		}},
-		{Name: "conditions", Belief: "One method, one condition variable, and JSON for all.", Of: "kvraft", Package: others + "conditions"},
-		{Name: "batches", Belief: "What arrives together is one command; all servers are asked at once.", Of: "kvraft", Package: others + "batches"},
-		{Name: "owner", Belief: "One goroutine owns the data, and an index has somebody who waits.", Of: "kvraft", Package: others + "owner"},
-		{Name: "barrier", Belief: "A leader proves that it leads, once for many reads.", Of: "kvraft", Package: others + "barrier"},
-		{Name: "rsm-looks-every-ms", Belief: "Who has lost its office should say so at once.", Of: "kvraft1", Patches: patch(ofRSM, "50 * time.Millisecond", "time.Millisecond")},
+		{Name: "never-ends", Belief: "The process will be killed, and its goroutines with it.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: "func (kv *KVServer) Kill() { kv.rf.Kill() }", New: "func (kv *KVServer) Kill() {}"},
+				{File: server, Old: "	go kv.applier()\n", New: "	go kv.applier()\n	go func() {\n		for {\n			time.Sleep(10 * " +
+					"time.Millisecond)\n			_ = kv.snapshot()\n		}\n	}()\n"},
+			}},
+		{Name: "conditions", Belief: "One method, one condition variable, and JSON for all.", Of: "kvraft",
+			Package: others + "conditions"},
+		{Name: "batches", Belief: "What arrives together is one command; all servers are asked at once.", Of: "kvraft",
+			Package: others + "batches"},
+		{Name: "owner", Belief: "One goroutine owns the data, and an index has somebody who waits.", Of: "kvraft",
+			Package: others + "owner"},
+		{Name: "barrier", Belief: "A leader proves that it leads, once for many reads.", Of: "kvraft",
+			Package: others + "barrier"},
+		{Name: "rsm-looks-every-ms", Belief: "Who has lost its office should say so at once.", Of: "kvraft1",
+			Patches: patch(ofRSM, "50 * time.Millisecond", "time.Millisecond")},
 		{Name: "clerk-asks-anybody", Belief: "Any other server is as good.", Of: "kvraft1", Patches: []mutants.Patch{
 			{File: client, Old: "(ck.leader + 1) % len(ck.servers)", New: "rand.Intn(len(ck.servers))"},
 			{File: client, Old: "import (\n", New: "import (\n	\"math/rand\"\n"},
 		}},
-		{Name: "rsm-starts-under-its-lock", Belief: "Start returns at once, so the lock may stay.", Of: "kvraft1", Patches: []mutants.Patch{
-			{File: ofRSM, Old: "	rsm.wait(op.Id, result)\n", New: "	rsm.mu.Lock()\n	rsm.waiting[op.Id] = result\n"},
-			{File: ofRSM, Old: "	_, term, leads := rsm.rf.Start(op)\n", New: "	_, term, leads := rsm.rf.Start(op)\n	rsm.mu.Unlock()\n"},
-		}},
-		{Name: "snapshots-every-ten-commands", Belief: "A snapshot is cheap.", Of: "kvraft1", Patches: patch(ofRSM, "rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
+		{Name: "rsm-starts-under-its-lock", Belief: "Start returns at once, so the lock may stay.", Of: "kvraft1",
+			Patches: []mutants.Patch{
+				{File: ofRSM, Old: "	rsm.wait(op.Id, result)\n", New: "	rsm.mu.Lock()\n	rsm.waiting[op.Id] = result\n"},
+				{File: ofRSM, Old: "	_, term, leads := rsm.rf.Start(op)\n",
+					New: "	_, term, leads := rsm.rf.Start(op)\n	rsm.mu.Unlock()\n"},
+			}},
+		{Name: "snapshots-every-ten-commands", Belief: "A snapshot is cheap.", Of: "kvraft1",
+			Patches: patch(ofRSM, "rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
 
 		// How handlers wait.
-		{Name: "waits-by-term-and-index", Belief: "In one term an index has one command.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: register, New: `	result := make(chan string, 1)
+		{Name: "waits-by-term-and-index", Belief: "In one term an index has one command.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: register, New: `	result := make(chan string, 1)
 	kv.mu.Lock() // so that the op is not applied before somebody waits for it
 	index, term, leads := kv.rf.Start(op)
 	place := int64(term)<<32 | int64(index)
@@ -102,20 +128,22 @@ func Variants() []Service {
 	kv.mu.Unlock()
 	defer kv.wait(place, nil)
 `},
-			{File: server, Old: carryOut, New: `		op, term := msg.Command.(Op), 0
+				{File: server, Old: carryOut, New: `		op, term := msg.Command.(Op), 0
 		term, _ = kv.rf.GetState()
 		op.Id = int64(term)<<32 | int64(msg.CommandIndex)
 		kv.apply(op)
 `},
-			{File: server, Old: "	\"math/rand\"\n", New: ""},
-		}},
-		{Name: "polls-what-was-applied", Belief: "Who looks every millisecond needs no channel.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: fields, New: fields + "	applied int\n	at      map[int]int64 // by index: the Op.Id\n"},
-			{File: server, Old: "		waiting:      map[int64]chan string{},\n", New: "		waiting:      map[int64]chan string{},\n		at:           map[int]int64{},\n"},
-			{File: server, Old: register, New: `	op.Id = rand.Int63()
+				{File: server, Old: "	\"math/rand\"\n", New: ""},
+			}},
+		{Name: "polls-what-was-applied", Belief: "Who looks every millisecond needs no channel.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: fields, New: fields + "	applied int\n	at      map[int]int64 // by index: the Op.Id\n"},
+				{File: server, Old: "		waiting:      map[int64]chan string{},\n",
+					New: "		waiting:      map[int64]chan string{},\n		at:           map[int]int64{},\n"},
+				{File: server, Old: register, New: `	op.Id = rand.Int63()
 	index, term, leads := kv.rf.Start(op)
 `},
-			{File: server, Old: await, New: `		kv.mu.Lock()
+				{File: server, Old: await, New: `		kv.mu.Lock()
 		done, mine, value := kv.applied >= index, kv.at[index] == op.Id, kv.data[op.Key]
 		kv.mu.Unlock()
 		if done && mine {
@@ -125,19 +153,20 @@ func Variants() []Service {
 		}
 		time.Sleep(time.Millisecond)
 `},
-			{File: server, Old: carryOut, New: carryOut + `		kv.mu.Lock()
+				{File: server, Old: carryOut, New: carryOut + `		kv.mu.Lock()
 		kv.applied, kv.at[msg.CommandIndex] = msg.CommandIndex, msg.Command.(Op).Id
 		kv.mu.Unlock()
 `},
-		}},
-		{Name: "asks-without-a-pause", Belief: "A computer is fast enough to look all the time.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: await, New: `		select {
+			}},
+		{Name: "asks-without-a-pause", Belief: "A computer is fast enough to look all the time.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: await, New: `		select {
 		case value := <-result:
 			return value, OK
 		default:
 		}
 `},
-		}},
+			}},
 		{Name: "receives-without-waiting", Belief: "The loop must see Kill at once.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: receive, New: `	for {
 		var msg raft.ApplyMsg
@@ -152,9 +181,10 @@ func Variants() []Service {
 			{File: server, Old: "50 * time.Millisecond", New: "100 * time.Millisecond"},
 			{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
 		}},
-		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when nobody needs it.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: "	defer kv.wait(op.Id, nil)\n", New: "	defer close(result)\n"},
-			{File: server, Old: answer, New: `	if result := kv.waiting[op.Id]; result != nil {
+		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when nobody needs it.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: "	defer kv.wait(op.Id, nil)\n", New: "	defer close(result)\n"},
+				{File: server, Old: answer, New: `	if result := kv.waiting[op.Id]; result != nil {
 		func() {
 			defer func() { _ = recover() }()
 			result <- kv.data[op.Key]
@@ -162,9 +192,10 @@ func Variants() []Service {
 		delete(kv.waiting, op.Id)
 	}
 `},
-		}},
+			}},
 		{Name: "waits-in-a-sync-map", Belief: "A map of package sync needs no lock.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n", New: "	waiting sync.Map // by Op.Id: the requests that wait for a result\n"},
+			{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n",
+				New: "	waiting sync.Map // by Op.Id: the requests that wait for a result\n"},
 			{File: server, Old: "		waiting:      map[int64]chan string{},\n", New: ""},
 			{File: server, Old: `	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -184,7 +215,8 @@ func Variants() []Service {
 	}
 `},
 		}},
-		{Name: "applies-in-a-second-goroutine", Belief: "The first one only takes what Raft has.", Of: "kvraft", Patches: patch(server, receive, `	later := make(chan raft.ApplyMsg, 100)
+		{Name: "applies-in-a-second-goroutine", Belief: "The first one only takes what Raft has.", Of: "kvraft",
+			Patches: patch(server, receive, `	later := make(chan raft.ApplyMsg, 100)
 	go func() {
 		for msg := range kv.applyCh {
 			later <- msg
@@ -198,21 +230,24 @@ func Variants() []Service {
 			{File: server, Old: "	Key, Value string\n}\n", New: "	Key, Value string\n	arrived    time.Time\n}\n"},
 			{File: server, Old: "	op.Id = rand.Int63()\n", New: "	op.Id = rand.Int63()\n	op.arrived = time.Now()\n"},
 		}},
-		{Name: "forgets-answered-requests", Belief: "A client that asks something new has got the answer before.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: "common.go", Old: "	Client int64\n	Number int // 1, 2, ... for each client\n", New: "	Name, Before [16]byte\n"},
-			{File: client, Old: "request: Request{Client: rand.Int63()}", New: "request: Request{}"},
-			{File: "", Old: "ck.request.Number++", New: "ck.request.Before = ck.request.Name\n	rand.Read(ck.request.Name[:])"},
-			{File: "", Old: "map[int64]int", New: "map[[16]byte]bool"},
-			{File: server, Old: `	if op.Kind != "Get" && op.Number > kv.last[op.Client] {
+		{Name: "forgets-answered-requests", Belief: "A client that asks something new has got the answer before.",
+			Of: "kvraft", Patches: []mutants.Patch{
+				{File: "common.go", Old: "	Client int64\n	Number int // 1, 2, ... for each client\n",
+					New: "	Name, Before [16]byte\n"},
+				{File: client, Old: "request: Request{Client: rand.Int63()}", New: "request: Request{}"},
+				{File: "", Old: "ck.request.Number++", New: "ck.request.Before = ck.request.Name\n	rand.Read(ck.request.Name[:])"},
+				{File: "", Old: "map[int64]int", New: "map[[16]byte]bool"},
+				{File: server, Old: `	if op.Kind != "Get" && op.Number > kv.last[op.Client] {
 		kv.last[op.Client] = op.Number
 `, New: `	delete(kv.last, op.Before)
 	if op.Kind != "Get" && !kv.last[op.Name] {
 		kv.last[op.Name] = true
 `},
-		}},
+			}},
 		{Name: "client-stops-waiting", Belief: "A call that takes long will fail.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "", Old: "ck.servers[ck.leader].Call(", New: "ck.try("},
-			{File: client, Old: "func (ck *Clerk) next() {\n", New: `// try stops waiting after 200 ms. The call goes on with a reply of its own.
+			// try stops waiting after 200 ms. The call goes on with a reply of its own.
+			{File: client, Old: "func (ck *Clerk) next() {\n", New: `
 func (ck *Clerk) try(method string, args, reply any) bool {
 	own := reflect.New(reflect.TypeOf(reply).Elem())
 	answered := make(chan bool, 1)
@@ -232,12 +267,16 @@ func (ck *Clerk) next() {
 		}},
 
 		// Snapshots.
-		{Name: "snapshots-by-a-ticker", Belief: "The loop over applyCh has enough to do.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: fields, New: fields + "	image   sync.Mutex // held while the data and applied differ\n	applied int\n"},
-			{File: server, Old: carryOut, New: "		kv.image.Lock()\n" + carryOut + "		kv.applied = msg.CommandIndex\n		kv.image.Unlock()\n"},
-			{File: server, Old: cut, New: ""},
-			{File: server, Old: "			kv.restore(msg.Snapshot)\n", New: "			kv.image.Lock()\n			kv.restore(msg.Snapshot)\n			kv.applied = msg.SnapshotIndex\n			kv.image.Unlock()\n"},
-			{File: server, Old: "	go kv.applier()\n", New: `	go kv.applier()
+		{Name: "snapshots-by-a-ticker", Belief: "The loop over applyCh has enough to do.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: fields,
+					New: fields + "	image   sync.Mutex // held while the data and applied differ\n	applied int\n"},
+				{File: server, Old: carryOut,
+					New: "		kv.image.Lock()\n" + carryOut + "		kv.applied = msg.CommandIndex\n		kv.image.Unlock()\n"},
+				{File: server, Old: cut, New: ""},
+				{File: server, Old: "			kv.restore(msg.Snapshot)\n",
+					New: "			kv.image.Lock()\n			kv.restore(msg.Snapshot)\n			kv.applied = msg.SnapshotIndex\n			kv.image.Unlock()\n"},
+				{File: server, Old: "	go kv.applier()\n", New: `	go kv.applier()
 	go func() {
 		for range time.Tick(100 * time.Millisecond) {
 			if kv.maxraftstate != -1 && kv.persister.RaftStateSize() >= kv.maxraftstate {
@@ -249,14 +288,17 @@ func (ck *Clerk) next() {
 		}
 	}()
 `},
-		}},
-		{Name: "snapshots-in-the-background", Belief: "Raft can save it when it has time.", Of: "kvraft", Patches: patch(server, "			kv.rf.Snapshot(", "			go kv.rf.Snapshot(")},
+			}},
+		{Name: "snapshots-in-the-background", Belief: "Raft can save it when it has time.", Of: "kvraft",
+			Patches: patch(server, "			kv.rf.Snapshot(", "			go kv.rf.Snapshot(")},
 
 		// Since 2025.
-		{Name: "rsm-waits-by-index", Belief: "Who waits for an index learns what came there.", Of: "kvraft1", Patches: []mutants.Patch{
-			{File: ofRSM, Old: "	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result\n", New: "	waiting map[int]*waiter[any] // by index\n"},
-			{File: ofRSM, Old: "map[int64]chan any{}", New: "map[int]*waiter[any]{}"},
-			{File: ofRSM, Old: "// RSM is one server.\n", New: `// A waiter is a call of Submit.
+		{Name: "rsm-waits-by-index", Belief: "Who waits for an index learns what came there.", Of: "kvraft1",
+			Patches: []mutants.Patch{
+				{File: ofRSM, Old: "	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result\n",
+					New: "	waiting map[int]*waiter[any] // by index\n"},
+				{File: ofRSM, Old: "map[int64]chan any{}", New: "map[int]*waiter[any]{}"},
+				{File: ofRSM, Old: "// RSM is one server.\n", New: `// A waiter is a call of Submit.
 type waiter[T any] struct {
 	id     int64
 	result chan T // closed if another Op came
@@ -264,7 +306,7 @@ type waiter[T any] struct {
 
 // RSM is one server.
 `},
-			{File: ofRSM, Old: `	result := make(chan any, 1)
+				{File: ofRSM, Old: `	result := make(chan any, 1)
 	// The op may be applied before Start returns, so we wait for it from now on.
 	rsm.wait(op.Id, result)
 	defer rsm.wait(op.Id, nil)
@@ -291,7 +333,7 @@ type waiter[T any] struct {
 			}
 			return rpc.OK, r
 `},
-			{File: ofRSM, Old: `// wait sets the channel for the result of an op, or removes it if result is nil.
+				{File: ofRSM, Old: `// wait sets the channel for the result of an op, or removes it if result is nil.
 func (rsm *RSM) wait(id int64, result chan any) {
 	rsm.mu.Lock()
 	defer rsm.mu.Unlock()
@@ -302,7 +344,7 @@ func (rsm *RSM) wait(id int64, result chan any) {
 	}
 }
 `, New: ""},
-			{File: ofRSM, Old: `		if result := rsm.waiting[op.Id]; result != nil {
+				{File: ofRSM, Old: `		if result := rsm.waiting[op.Id]; result != nil {
 			result <- r // it has room for one
 		}
 `, New: `		if w := rsm.waiting[msg.CommandIndex]; w != nil {
@@ -314,8 +356,9 @@ func (rsm *RSM) wait(id int64, result chan any) {
 			delete(rsm.waiting, msg.CommandIndex)
 		}
 `},
-		}},
-		{Name: "lock-asks-after-maybe", Belief: "After ErrMaybe the lock may be mine.", Of: "kvsrv1", Patches: patch("lock/lock.go", `		if holder == lk.me {
+			}},
+		{Name: "lock-asks-after-maybe", Belief: "After ErrMaybe the lock may be mine.", Of: "kvsrv1",
+			Patches: patch("lock/lock.go", `		if holder == lk.me {
 			return // a Put that answered ErrMaybe was carried out
 		}
 		if holder == free && lk.ck.Put(lk.key, lk.me, version) == rpc.OK {
@@ -335,10 +378,12 @@ func (rsm *RSM) wait(id int64, result chan any) {
 `)},
 
 		// COS-418.
-		{Name: "tells-who-waits-for-an-index", Belief: "Another command at my index means that I lead no more.", Of: "raftkv", Patches: []mutants.Patch{
-			{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n", New: "	waiting map[int]chan Op // by index\n"},
-			{File: server, Old: "map[int64]chan string{}", New: "map[int]chan Op{}"},
-			{File: server, Old: `	result := make(chan string, 1)
+		{Name: "tells-who-waits-for-an-index", Belief: "Another command at my index means that I lead no more.",
+			Of: "raftkv", Patches: []mutants.Patch{
+				{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n",
+					New: "	waiting map[int]chan Op // by index\n"},
+				{File: server, Old: "map[int64]chan string{}", New: "map[int]chan Op{}"},
+				{File: server, Old: `	result := make(chan string, 1)
 	// The op may be applied before Start returns, so we wait for it from now on.
 	kv.wait(op.Id, result)
 	defer kv.wait(op.Id, nil)
@@ -386,8 +431,9 @@ func (kv *RaftKV) wait(id int64, result chan string) {
 	}
 }
 `},
-			{File: server, Old: "// checkInterval is how often a request that waits looks whether this server still leads.\nconst checkInterval = 50 * time.Millisecond\n", New: ""},
-			{File: server, Old: `		if result := kv.waiting[op.Id]; result != nil {
+				{File: server, Old: "// checkInterval is how often a request that waits looks whether this server still " +
+					"leads.\nconst checkInterval = 50 * time.Millisecond\n", New: ""},
+				{File: server, Old: `		if result := kv.waiting[op.Id]; result != nil {
 			result <- kv.data[op.Key] // it has room for one
 		}
 `, New: `		if result := kv.waiting[msg.CommandIndex]; result != nil {
@@ -396,6 +442,6 @@ func (kv *RaftKV) wait(id int64, result chan string) {
 			delete(kv.waiting, msg.CommandIndex)
 		}
 `},
-		}},
+			}},
 	}, append(shardVariants(), olderVariants()...)...)
 }

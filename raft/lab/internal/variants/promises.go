@@ -210,13 +210,13 @@ var messageVariants = []Variant{
 // encodedEntries sends the entries as a value of type kind. pack and unpack are the expressions that convert them.
 func encodedEntries(kind, pack, unpack string) []Patch {
 	return []Patch{patch("follower.go", `	Entries      []LogEntry
-`, `	Entries      ` + kind + `
+`, `	Entries      `+kind+`
 	N            int
 `), patch("follower.go", `	prev, prevTerm, entries := args.PrevLogIndex, args.PrevLogTerm, args.Entries
 `, `	prev, prevTerm := args.PrevLogIndex, args.PrevLogTerm
-	entries := ` + unpack + `
+	entries := `+unpack+`
 `), patch("leader.go", `	go rf.sendEntries(peer, &AppendEntriesArgs{
-`, `	entries := ` + pack + `
+`, `	entries := `+pack+`
 	go rf.sendEntries(peer, &AppendEntriesArgs{
 		N:            len(rf.entriesFrom(next)),
 `), patch("leader.go", `		Entries:      rf.entriesFrom(next),

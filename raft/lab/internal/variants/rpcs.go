@@ -22,11 +22,11 @@ func (rf *Raft) probe() {
 			CandidateId:  rf.me,
 			LastLogIndex: rf.lastIndex(),
 			LastLogTerm:  rf.termAt(rf.lastIndex()),
-			` + fields + `
+			`+fields+`
 		}
 		go func() {
 			reply := &RequestVoteReply{}
-			ok := rf.peers[peer].Call("Raft.` + ask + `", args, reply)
+			ok := rf.peers[peer].Call("Raft.`+ask+`", args, reply)
 			rf.mu.Lock()
 			defer rf.mu.Unlock()
 			if !ok || !reply.VoteGranted || rf.currentTerm != term || rf.role == Leader || rf.killed() {
@@ -83,7 +83,7 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		rf.wouldVote(args, args.Term, reply)
 		return
 	}
-` + votesFirst))},
+`+votesFirst))},
 	{Name: "pre-vote-from-the-second-term-on", Belief: "In the beginning nobody can be disturbed.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm + 1, Trial: true,"),
 			patch("election.go", "			rf.probe()\n", `			if rf.currentTerm == 0 {
@@ -98,7 +98,7 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		rf.wouldVote(args, args.Term, reply)
 		return
 	}
-` + votesFirst))},
+`+votesFirst))},
 	{Name: "pre-vote-in-the-old-term", Belief: "The first round is held in the term that is.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm, Round: 1,"),
 			patch("election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
@@ -107,7 +107,7 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		rf.wouldVote(args, args.Term+1, reply)
 		return
 	}
-` + votesFirst))},
+`+votesFirst))},
 	{Name: "heartbeats-of-their-own",
 		Belief: "Heartbeat has the leader's term and what is committed. A follower knows how far its log was compared " +
 			"in that term.",

@@ -64,7 +64,8 @@ func (l *analysis) executedTwice(write, read int) *rules.Finding {
 		server := (id + i) % len(l.servers)
 		for _, snapshot := range [][]byte{l.servers[server].initialSnapshot, l.servers[server].installedSnapshot} {
 			if bytes.Count(snapshot, []byte(o.Value)) == 1 && l.detectsOtherDuplicates(write) {
-				return newFinding(NumbersNotInSnapshot, at, server, "", "server %d executed %v again after loading a snapshot that includes it; it does detect other duplicates", server, o)
+				return newFinding(NumbersNotInSnapshot, at, server, "", "server %d executed %v again after loading a "+
+					"snapshot that includes it; it does detect other duplicates", server, o)
 			}
 		}
 	}
@@ -73,7 +74,8 @@ func (l *analysis) executedTwice(write, read int) *rules.Finding {
 		return newFinding(RepetitionCounts, entries[1].sent, id, "That is wrong with any Raft.",
 			"server %d executed %v more than once; it is in the log at %s", id, o, indexes(entries))
 	case len(calls) > 1:
-		return newFinding(RepetitionCounts, calls[1].delivered, id, "", "server %d executed %v twice; the client sent it %d times", id, o, len(calls))
+		return newFinding(RepetitionCounts, calls[1].delivered, id, "",
+			"server %d executed %v twice; the client sent it %d times", id, o, len(calls))
 	}
 	return newFinding(RepetitionCounts, at, id, "", "server %d executed %v twice; the client sent it only once", id, o)
 }
@@ -89,7 +91,8 @@ func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
 	}
 	for other := range l.ops {
 		p := &l.ops[other]
-		if other == op || p.Kind == linearizability.Get || len(l.callsOf[other]) == 0 || len(common(stays, identity(l.callsOf[other][0].args, p))) < len(stays) {
+		if other == op || p.Kind == linearizability.Get || len(l.callsOf[other]) == 0 ||
+			len(common(stays, identity(l.callsOf[other][0].args, p))) < len(stays) {
 			continue
 		}
 		was, is := "no sequence number", ""
@@ -97,9 +100,11 @@ func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
 			was, is = describe(without(first, stays)), describe(without(now, stays))
 		}
 		if is == "" {
-			return newFinding(NewNumber, calls[1].sent, -1, "Servers can only see the request.", "%s retried %v; nothing in the request marks it as a retry", l.client(op), o)
+			return newFinding(NewNumber, calls[1].sent, -1, "Servers can only see the request.",
+				"%s retried %v; nothing in the request marks it as a retry", l.client(op), o)
 		}
-		return newFinding(NewNumber, calls[1].sent, -1, "Servers can only see the request.", "%s sent %v with %s, and retried it with %s", l.client(op), o, was, is)
+		return newFinding(NewNumber, calls[1].sent, -1, "Servers can only see the request.",
+			"%s sent %v with %s, and retried it with %s", l.client(op), o, was, is)
 	}
 	return nil
 }
@@ -147,7 +152,8 @@ func (l *analysis) duplicateIDs(op int) *rules.Finding {
 	for _, c := range l.calls {
 		name := describe(identity(c.args, &l.ops[c.op]))
 		if other, taken := others[name]; taken && len(own) > 1 && own[name] == c.op && c.clerk == clerk {
-			return newFinding(SameNumbers, c.sent, -1, "Servers can only see the requests.", "%s and %s both sent a request with %s; the requests were %v and %v",
+			return newFinding(SameNumbers, c.sent, -1, "Servers can only see the requests.",
+				"%s and %s both sent a request with %s; the requests were %v and %v",
 				l.client(c.op), l.client(other), name, &l.ops[c.op], &l.ops[other])
 		}
 	}
@@ -175,8 +181,10 @@ func (l *analysis) misplacedAppend(read int) *rules.Finding {
 	}
 	for i := 1; i < len(added); i++ {
 		a, b := &l.ops[added[i-1]], &l.ops[added[i]]
-		if a.Client == b.Client && a.Return > 0 && a.Return < b.Call && a.Value != b.Value && strings.Index(z.Got, b.Value) < strings.Index(z.Got, a.Value) {
-			return newFinding(AppendAtEnd, b.Return, z.Server-1, "", "server %d put the value of %v in front of the earlier %v", z.Server-1, b, a)
+		if a.Client == b.Client && a.Return > 0 && a.Return < b.Call && a.Value != b.Value &&
+			strings.Index(z.Got, b.Value) < strings.Index(z.Got, a.Value) {
+			return newFinding(AppendAtEnd, b.Return, z.Server-1, "",
+				"server %d put the value of %v in front of the earlier %v", z.Server-1, b, a)
 		}
 	}
 	if len(added) != 1 || longer || z.Got != l.ops[added[0]].Value {
@@ -184,8 +192,10 @@ func (l *analysis) misplacedAppend(read int) *rules.Finding {
 	}
 	o := &l.ops[added[0]]
 	for op := range added[0] {
-		if was := &l.ops[op]; was.Kind == linearizability.Append && was.Key == z.Key && was.Value != "" && was.Client == o.Client && was.Err == linearizability.OK && was.Return > 0 {
-			return newFinding(AppendAtEnd, o.Return, z.Server-1, "", "server %d replaced the value instead of appending in %v; the earlier %v is gone", z.Server-1, o, was)
+		if was := &l.ops[op]; was.Kind == linearizability.Append && was.Key == z.Key && was.Value != "" &&
+			was.Client == o.Client && was.Err == linearizability.OK && was.Return > 0 {
+			return newFinding(AppendAtEnd, o.Return, z.Server-1, "",
+				"server %d replaced the value instead of appending in %v; the earlier %v is gone", z.Server-1, o, was)
 		}
 	}
 	return nil

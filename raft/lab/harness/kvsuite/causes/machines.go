@@ -26,7 +26,8 @@ func (r *Recorder) Machines(all []Machine, now time.Duration) *rules.Finding {
 	defer r.mu.Unlock()
 	for _, m := range all {
 		if s := r.servers[m.Server]; len(s.initialSnapshot) > 0 && !m.Restored {
-			return newFinding(SnapshotNotRead, s.startedAt, m.Server, "", "server %d restarted with a snapshot, but did not call Restore", m.Server)
+			return newFinding(SnapshotNotRead, s.startedAt, m.Server, "",
+				"server %d restarted with a snapshot, but did not call Restore", m.Server)
 		}
 	}
 	last := 0 // the highest index in any log
@@ -35,13 +36,16 @@ func (r *Recorder) Machines(all []Machine, now time.Duration) *rules.Finding {
 	}
 	for _, m := range all {
 		if last > 0 && m.Done > last {
-			return newFinding(OnceForEachEntry, now, m.Server, "", "server %d has called DoOp %d times since it started; the log has only %d commands", m.Server, m.Done, last)
+			return newFinding(OnceForEachEntry, now, m.Server, "",
+				"server %d has called DoOp %d times since it started; the log has only %d commands", m.Server, m.Done, last)
 		}
 	}
 	leads := r.leaderAt(now)
 	for _, m := range all {
 		if m.Waiting > 0 && leads != nil && leads.server != m.Server {
-			return newFinding(WaitsForEver, leads.since, m.Server, "", "server %d still has calls waiting in Submit (%d); server %d has been leader since %s", m.Server, m.Waiting, leads.server, seconds(leads.since))
+			return newFinding(WaitsForEver, leads.since, m.Server, "",
+				"server %d still has calls waiting in Submit (%d); server %d has been leader since %s", m.Server, m.Waiting,
+				leads.server, seconds(leads.since))
 		}
 	}
 	return nil

@@ -91,14 +91,16 @@ var NotDeleted = define("moved-shard-not-deleted",
 func (r *Shards) Store() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	errs := map[string]linearizability.Err{"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey, "ErrVersion": linearizability.WrongVersion}
+	errs := map[string]linearizability.Err{"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey,
+		"ErrVersion": linearizability.WrongVersion}
 	var ops []linearizability.Op
 	for _, q := range r.requests {
 		if q.group > 0 || q.done == 0 || errs[q.err] == "" {
 			continue
 		}
-		op := linearizability.Op{Call: q.delivered, Return: q.done, Kind: linearizability.Get, Key: q.key, Got: q.got, GotVersion: q.gotVersion,
-			Err: errs[q.err]}
+		op := linearizability.Op{Call: q.delivered, Return: q.done, Kind: linearizability.Get, Key: q.key, Got: q.got,
+			GotVersion: q.gotVersion,
+			Err:        errs[q.err]}
 		if q.method == put {
 			op.Kind, op.Value, op.Version, op.Got, op.GotVersion = linearizability.PutVersion, q.value, q.version, "", 0
 		}
@@ -133,7 +135,8 @@ func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 			continue
 		}
 		if f := first[i.num]; f != nil && f.group != i.group {
-			return newFinding(TwoPlans, i.done, -1, proof, "%s installed shard %d in group %d for configuration %d; %s had installed it in group %d for the same number",
+			return newFinding(TwoPlans, i.done, -1, proof, "%s installed shard %d in group %d for configuration %d; "+
+				"%s had installed it in group %d for the same number",
 				r.names[i.clerk], shard, i.group, i.num, r.names[f.clerk], f.group)
 		}
 		first[i.num] = i
@@ -175,11 +178,13 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 				continue
 			}
 			if q.method == freeze && q.group == before.group && q.size < before.size {
-				return newFinding(FreezeAgain, q.done, -1, "", "group %d returned only %d bytes when it froze shard %d again for configuration %d; the first freeze returned %d",
+				return newFinding(FreezeAgain, q.done, -1, "", "group %d returned only %d bytes when it froze shard %d "+
+					"again for configuration %d; the first freeze returned %d",
 					q.group, q.size, q.shard, q.num, before.size)
 			}
 			if q.method == install && q.size < before.size {
-				return newFinding(OtherState, q.done, -1, "", "%s installed shard %d in group %d with only %d bytes; FreezeShard in group %d had returned %d",
+				return newFinding(OtherState, q.done, -1, "",
+					"%s installed shard %d in group %d with only %d bytes; FreezeShard in group %d had returned %d",
 					r.names[q.clerk], q.shard, q.group, q.size, before.group, before.size)
 			}
 			break
@@ -200,10 +205,13 @@ func (r *Shards) staleInstall(moves []*request) *rules.Finding {
 				continue
 			}
 			if before.num > q.num {
-				return newFinding(OldMove, q.done, -1, "", "group %d installed shard %d for the stale configuration %d; it had already seen configuration %d", q.group, q.shard, q.num, before.num)
+				return newFinding(OldMove, q.done, -1, "",
+					"group %d installed shard %d for the stale configuration %d; it had already seen configuration %d",
+					q.group, q.shard, q.num, before.num)
 			}
 			if before.method == install && before.num == q.num && r.written(before, q) {
-				return newFinding(InstallAgain, q.done, -1, "", "group %d installed shard %d for configuration %d a second time; clients had written to it in between", q.group, q.shard, q.num)
+				return newFinding(InstallAgain, q.done, -1, "", "group %d installed shard %d for configuration %d a second "+
+					"time; clients had written to it in between", q.group, q.shard, q.num)
 			}
 		}
 	}
@@ -280,10 +288,12 @@ func (r *Shards) shardNotFound(client string, shard int, since, now time.Duratio
 		last := asked[len(asked)-1]
 		for _, q := range slices.Backward(asked) {
 			if q.err == "ErrWrongGroup" {
-				return newFinding(NotRead, q.done, -1, "", "%s got ErrWrongGroup from group %d for shard %d, but has not read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
+				return newFinding(NotRead, q.done, -1, "", "%s got ErrWrongGroup from group %d for shard %d, but has not "+
+					"read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
 			}
 		}
-		return newFinding(AsksGone, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the configuration; since %s, %d requests have gone unanswered",
+		return newFinding(AsksGone, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the "+
+			"configuration; since %s, %d requests have gone unanswered",
 			client, last.group, shard, seconds(read), len(asked))
 	}
 	if q := r.lastRefusal(client, shard); q != nil && q.sent >= since && r.neverArrived(shard, q.group) {
@@ -392,17 +402,23 @@ func (r *Shards) shardUnavailable(shard int, now time.Duration) *rules.Finding {
 	case len(r.moves[shard]) == 0 && slices.ContainsFunc(r.requests, func(q *request) bool {
 		return q.group == int(shardcfg.Gid1) && q.shard == shard && q.err == "ErrWrongGroup"
 	}):
-		return newFinding(NeverGiven, now, -1, "", "shard %d has never moved, but group %d rejects it; the first group must start with all shards", shard, shardcfg.Gid1)
+		return newFinding(NeverGiven, now, -1, "",
+			"shard %d has never moved, but group %d rejects it; the first group must start with all shards",
+			shard, shardcfg.Gid1)
 	case frozen == nil:
 		return nil
 	case installed == nil:
-		return newFinding(Nowhere, frozen.done, -1, "", "shard %d is in no group; group %d froze it for configuration %d, and no group has installed it", shard, frozen.group, frozen.num)
+		return newFinding(Nowhere, frozen.done, -1, "",
+			"shard %d is in no group; group %d froze it for configuration %d, and no group has installed it",
+			shard, frozen.group, frozen.num)
 	case deletes != nil && !deletes.ok() && now-installed.done > longWait:
 		return newFinding(Unpublished, installed.done, -1, "",
-			"group %d has had shard %d since %s, but clients do not know; %s is still waiting for DeleteShard in group %d", installed.group, shard,
+			"group %d has had shard %d since %s, but clients do not know; %s is still waiting for DeleteShard in group %d",
+			installed.group, shard,
 			seconds(installed.done), r.names[deletes.clerk], deletes.group)
 	}
-	return newFinding(Nowhere, installed.done, -1, "", "group %d has had shard %d since %s, but clients do not look for it there",
+	return newFinding(Nowhere, installed.done, -1, "",
+		"group %d has had shard %d since %s, but clients do not look for it there",
 		installed.group, shard, seconds(installed.done))
 }
 
@@ -419,7 +435,9 @@ func (r *Shards) rejectedMove(now time.Duration) *rules.Finding {
 		}
 		what := request{clerk: q.clerk, group: q.group, method: q.method, shard: q.shard, num: q.num}
 		if refused[what]++; refused[what] == often {
-			return newFinding(MoveRefused, q.done, -1, "", "group %d rejects %s of shard %d for configuration %d; %s keeps retrying it", q.group, q.method, q.shard, q.num, r.names[q.clerk])
+			return newFinding(MoveRefused, q.done, -1, "",
+				"group %d rejects %s of shard %d for configuration %d; %s keeps retrying it", q.group, q.method, q.shard, q.num,
+				r.names[q.clerk])
 		}
 	}
 	return nil
@@ -436,7 +454,8 @@ func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
 		for _, next := range r.requests[i+1:] {
 			if next.clerk == q.clerk && next.group == 0 && next.method == put &&
 				next.err == "ErrVersion" && next.value == q.value && !r.movesAfter(next) {
-				return newFinding(MaybeIsNo, next.done, -1, "", "%s gave up although its configuration was stored; the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
+				return newFinding(MaybeIsNo, next.done, -1, "", "%s gave up although its configuration was stored; "+
+					"the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
 			}
 		}
 	}
@@ -447,7 +466,9 @@ func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
 	}
 	for _, q := range r.requests {
 		if (q.method == freeze || q.method == install) && !q.ok() && !r.wasCompleted(q) {
-			return newFinding(Nowhere, q.sent, -1, "", "%s sent group %d %s of shard %d for configuration %d, but no controller has completed that move", r.names[q.clerk], q.group, q.method, q.shard, q.num)
+			return newFinding(Nowhere, q.sent, -1, "",
+				"%s sent group %d %s of shard %d for configuration %d, but no controller has completed that move",
+				r.names[q.clerk], q.group, q.method, q.shard, q.num)
 		}
 	}
 	return r.rejectedMove(now)
@@ -483,11 +504,17 @@ func (r *Shards) Undeleted() *rules.Finding {
 		switch {
 		case frozen == nil:
 		case deleted == nil:
-			return newFinding(NotDeleted, frozen.done, -1, "", "group %d froze shard %d for configuration %d, but never received DeleteShard for it", frozen.group, shard, frozen.num)
+			return newFinding(NotDeleted, frozen.done, -1, "",
+				"group %d froze shard %d for configuration %d, but never received DeleteShard for it", frozen.group, shard,
+				frozen.num)
 		case deleted.ok():
-			return newFinding(NotDeleted, deleted.done, -1, "", "group %d replied OK to DeleteShard of shard %d for configuration %d, but still has the data", deleted.group, shard, deleted.num)
+			return newFinding(NotDeleted, deleted.done, -1, "",
+				"group %d replied OK to DeleteShard of shard %d for configuration %d, but still has the data", deleted.group,
+				shard, deleted.num)
 		default:
-			return newFinding(NotDeleted, deleted.done, -1, "", "group %d rejected DeleteShard of shard %d for configuration %d (%s); it had frozen the shard for that configuration", deleted.group, shard, deleted.num, deleted.err)
+			return newFinding(NotDeleted, deleted.done, -1, "", "group %d rejected DeleteShard of shard %d for "+
+				"configuration %d (%s); it had frozen the shard for that configuration", deleted.group, shard, deleted.num,
+				deleted.err)
 		}
 	}
 	return nil

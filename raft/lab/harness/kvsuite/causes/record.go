@@ -74,7 +74,8 @@ type server struct {
 
 // NewRecorder returns a Recorder for a number of servers.
 func NewRecorder(servers int) *Recorder {
-	r := &Recorder{currentOp: map[int64]int{}, open: map[uint64]*call{}, entries: map[entryID]*entry{}, sending: map[uint64][]entryID{}}
+	r := &Recorder{currentOp: map[int64]int{}, open: map[uint64]*call{}, entries: map[entryID]*entry{},
+		sending: map[uint64][]entryID{}}
 	for range servers {
 		r.servers = append(r.servers, &server{heard: make([]time.Duration, servers)})
 	}
@@ -95,7 +96,8 @@ func (r *Recorder) Starts(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
-	*s = server{heard: s.heard, partitionedAt: s.partitionedAt, startedAt: now, initialSnapshot: snapshot, lastSnapshot: snapshot, snapshotDroppedAt: s.snapshotDroppedAt, installs: map[uint64]bool{}}
+	*s = server{heard: s.heard, partitionedAt: s.partitionedAt, startedAt: now, initialSnapshot: snapshot,
+		lastSnapshot: snapshot, snapshotDroppedAt: s.snapshotDroppedAt, installs: map[uint64]bool{}}
 }
 
 // SetPartitioned records whether a server is partitioned from the majority.
@@ -211,7 +213,8 @@ func (r *Recorder) recordEntries(now time.Duration, e labrpc.Event, sent rules.E
 		before := tip
 		tip = entryID{before.index + 1, term}
 		if r.entries[tip] == nil {
-			r.entries[tip] = &entry{entryID: tip, before: before, command: copied(sent.Commands[i]), from: e.From, sent: now, got: make([]time.Duration, len(r.servers))}
+			r.entries[tip] = &entry{entryID: tip, before: before, command: copied(sent.Commands[i]), from: e.From, sent: now,
+				got: make([]time.Duration, len(r.servers))}
 		}
 		places = append(places, tip)
 	}

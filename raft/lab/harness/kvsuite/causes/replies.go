@@ -34,7 +34,8 @@ func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 	}
 	calls := l.callsOf[op]
 	if len(calls) == 0 {
-		return newFinding(NobodyAsked, o.Return, -1, "The client sent no RPC.", "%s returned from %v without contacting any server", l.client(op), o)
+		return newFinding(NobodyAsked, o.Return, -1, "The client sent no RPC.",
+			"%s returned from %v without contacting any server", l.client(op), o)
 	}
 	why := ""
 	for _, c := range slices.Backward(calls) {

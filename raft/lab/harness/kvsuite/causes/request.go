@@ -111,7 +111,8 @@ const (
 
 // rejectionWords occur in the errors with which servers reject a request. "Stale" and "duplicate" are missing because
 // they can also mean that the request was already executed.
-var rejectionWords = []string{"leader", "timeout", "timedout", "time_out", "retry", "again", "shutdown", "killed", "closed", "lost", "group", "busy"}
+var rejectionWords = []string{"leader", "timeout", "timedout", "time_out", "retry", "again", "shutdown", "killed",
+	"closed", "lost", "group", "busy"}
 
 // outcomeOf classifies a reply.
 func outcomeOf(reply any) outcome {
@@ -120,7 +121,8 @@ func outcomeOf(reply any) outcome {
 		name, text := strings.ToLower(l.name), strings.ToLower(l.text)
 		wrongLeader := strings.Contains(name, "leader") && (strings.Contains(name, "wrong") || strings.Contains(name, "not"))
 		switch {
-		case wrongLeader && text == "true", strings.Contains(name, "err") && slices.ContainsFunc(rejectionWords, func(part string) bool { return strings.Contains(text, part) }):
+		case wrongLeader && text == "true", strings.Contains(name, "err") &&
+			slices.ContainsFunc(rejectionWords, func(part string) bool { return strings.Contains(text, part) }):
 			return refused
 		case wrongLeader && text == "false", text == "ok" && name != "value":
 			said = done

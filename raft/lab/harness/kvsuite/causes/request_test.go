@@ -34,7 +34,8 @@ func TestIdentityKeepsBytes(t *testing.T) {
 		Other []byte
 		Key   string
 	}
-	if got := describe(identity(args{[4]byte{'n', 'a', 'm', 'e'}, []byte("x"), "k"}, &linearizability.Op{Kind: linearizability.Get, Key: "k"})); got != "Name name, Other x" {
+	if got := describe(identity(args{[4]byte{'n', 'a', 'm', 'e'}, []byte("x"), "k"},
+		&linearizability.Op{Kind: linearizability.Get, Key: "k"})); got != "Name name, Other x" {
 		t.Error(got)
 	}
 }

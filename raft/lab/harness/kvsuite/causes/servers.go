@@ -74,29 +74,35 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	}
 	id, s, text := got.server, l.servers[got.server], []byte(o.Value)
 	if s.snapshotDroppedAt > 0 {
-		return newFinding(rules.SnapshotLost, s.snapshotDroppedAt, id, "", "the Raft of server %d saved its state without the snapshot that it had saved before", id)
+		return newFinding(rules.SnapshotLost, s.snapshotDroppedAt, id, "",
+			"the Raft of server %d saved its state without the snapshot that it had saved before", id)
 	}
 	if bytes.Contains(s.initialSnapshot, text) {
-		return newFinding(SnapshotNotRead, s.startedAt, id, "", "server %d restarted with a snapshot that includes %v, but lacked that write at %s", id, o, seconds(z.Return))
+		return newFinding(SnapshotNotRead, s.startedAt, id, "",
+			"server %d restarted with a snapshot that includes %v, but lacked that write at %s", id, o, seconds(z.Return))
 	}
 	if bytes.Contains(s.installedSnapshot, text) {
-		return newFinding(LeadersSnapshotIgnored, z.Return, id, "", "server %d received a snapshot from the leader that includes %v, but lacked that write later", id, o)
+		return newFinding(LeadersSnapshotIgnored, z.Return, id, "",
+			"server %d received a snapshot from the leader that includes %v, but lacked that write later", id, o)
 	}
 	other := l.serverWithWrite(write, id)
 	if told.server != id {
 		other = told.server // it acknowledged the write
 	}
 	if other >= 0 {
-		return newFinding(AppliedBySome, z.Return, id, "", "server %d did not execute %v; it is in the log, and server %d did execute it", id, o, other)
+		return newFinding(AppliedBySome, z.Return, id, "",
+			"server %d did not execute %v; it is in the log, and server %d did execute it", id, o, other)
 	}
-	return newFinding(NewLeftOut, z.Return, id, "", "server %d did not execute %v; it is in the log at %s", id, o, indexes(entries))
+	return newFinding(NewLeftOut, z.Return, id, "", "server %d did not execute %v; it is in the log at %s",
+		id, o, indexes(entries))
 }
 
 // serverWithWrite returns another server whose reply to a read included the write, or -1.
 func (l *analysis) serverWithWrite(write, except int) int {
 	o := &l.ops[write]
 	for _, g := range l.ops {
-		if g.Kind == linearizability.Get && g.Key == o.Key && g.Return > o.Call && g.Server > 0 && g.Server-1 != except && strings.Contains(g.Got, o.Value) {
+		if g.Kind == linearizability.Get && g.Key == o.Key && g.Return > o.Call && g.Server > 0 && g.Server-1 != except &&
+			strings.Contains(g.Got, o.Value) {
 			return g.Server - 1
 		}
 	}
@@ -105,7 +111,9 @@ func (l *analysis) serverWithWrite(write, except int) int {
 
 // committedBefore returns the committed entries of an operation that its server had when it replied.
 func (l *analysis) committedBefore(op int, told *call) []*entry {
-	return slices.DeleteFunc(l.committedOf(op), func(e *entry) bool { return e.got[told.server] > told.handled || e.sent > told.handled })
+	return slices.DeleteFunc(l.committedOf(op), func(e *entry) bool {
+		return e.got[told.server] > told.handled || e.sent > told.handled
+	})
 }
 
 // wrongCommand finds a client that got a reply when a different command was applied at the index of its own.
@@ -117,7 +125,8 @@ func (l *analysis) wrongCommand(op int, told *call) *rules.Finding {
 		}
 		for _, at := range l.log {
 			if at.index == p.index && at.entryID != p && at.got[id] > 0 && at.got[id] <= told.handled {
-				return newFinding(AnswerOfAnother, told.handled, id, "", "server %d acknowledged %v when a different command was applied at its index %d; the leader of term %d had replaced it",
+				return newFinding(AnswerOfAnother, told.handled, id, "", "server %d acknowledged %v when a different "+
+					"command was applied at its index %d; the leader of term %d had replaced it",
 					id, &l.ops[op], p.index, at.term)
 			}
 		}
@@ -132,8 +141,10 @@ func (l *analysis) acknowledgedEarly(write int, told *call) *rules.Finding {
 		return f
 	}
 	readable := l.logIsReadable()
-	if !l.majority(told.heard+1) && (readable || len(l.delivered(write)) == 1) { // a retry may be answered from the deduplication table
-		return newFinding(DoneTooEarly, told.handled, id, "", "server %d acknowledged %v after %s%s", id, o, millis(told.handled-told.delivered), heardOf(told))
+	// a retry may be answered from the deduplication table
+	if !l.majority(told.heard+1) && (readable || len(l.delivered(write)) == 1) {
+		return newFinding(DoneTooEarly, told.handled, id, "", "server %d acknowledged %v after %s%s",
+			id, o, millis(told.handled-told.delivered), heardOf(told))
 	}
 	if readable {
 		return newFinding(DoneTooEarly, told.handled, id, "", "server %d acknowledged %v, which is not in the log", id, o)
@@ -165,7 +176,8 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 	} else if cut := l.servers[id].partitionedAt; cut > 0 && cut < got.delivered {
 		why = "; it had been partitioned from the majority since " + seconds(cut)
 	}
-	return newFinding(ReadAlone, got.handled, id, proof, "server %d answered %v after %s%s%s", id, o, millis(got.handled-got.delivered), heardOf(got), why)
+	return newFinding(ReadAlone, got.handled, id, proof, "server %d answered %v after %s%s%s",
+		id, o, millis(got.handled-got.delivered), heardOf(got), why)
 }
 
 // mayHaveProposed reports whether a server may have passed a read to its Raft, in which case the Raft could be at
@@ -173,7 +185,8 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 func (l *analysis) mayHaveProposed(o *linearizability.Op, got *call) bool {
 	const soon = 200 * time.Millisecond
 	for p, e := range l.entries {
-		if e.from == got.server && e.sent >= got.delivered && e.sent <= got.handled+soon && slices.ContainsFunc(l.leaves[p], func(l leaf) bool { return !l.number && strings.Contains(l.text, o.Key) }) {
+		if e.from == got.server && e.sent >= got.delivered && e.sent <= got.handled+soon &&
+			slices.ContainsFunc(l.leaves[p], func(l leaf) bool { return !l.number && strings.Contains(l.text, o.Key) }) {
 			return true
 		}
 	}
@@ -197,7 +210,8 @@ func (r *Recorder) Alone(ops []linearizability.Op) *rules.Finding {
 	if f := l.readWithoutMajority(last, c); f != nil {
 		return f
 	}
-	return newFinding(DoneTooEarly, c.handled, c.server, "", "server %d acknowledged %v after %s%s", c.server, ops[last], millis(c.handled-c.delivered), heardOf(c))
+	return newFinding(DoneTooEarly, c.handled, c.server, "", "server %d acknowledged %v after %s%s", c.server, ops[last],
+		millis(c.handled-c.delivered), heardOf(c))
 }
 
 // Contradiction explains a history that is not linearizable.
@@ -213,7 +227,8 @@ func (r *Recorder) Contradiction(ops []linearizability.Op, verdict linearizabili
 		return l.versionConflict(last, verdict.Ops)
 	}
 	for op := range ops {
-		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == linearizability.Append && o.Value != "" && o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.appendCount(op) {
+		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == linearizability.Append && o.Value != "" &&
+			o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.appendCount(op) {
 			return l.executedTwice(op, last)
 		}
 	}
@@ -242,7 +257,8 @@ func (l *analysis) appendCount(op int) int {
 // misses reports whether a read lacks a write that was acknowledged before the read began.
 func (l *analysis) misses(read, write int) bool {
 	z, o := &l.ops[read], &l.ops[write]
-	if o.Kind == linearizability.Get || o.Value == "" || o.Return == 0 || o.Err != linearizability.OK || o.Return > z.Call {
+	if o.Kind == linearizability.Get || o.Value == "" || o.Return == 0 || o.Err != linearizability.OK ||
+		o.Return > z.Call {
 		return false
 	}
 	return !strings.Contains(z.Got, o.Value)

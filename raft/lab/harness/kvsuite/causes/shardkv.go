@@ -34,12 +34,14 @@ var RefusedIsDone = define("refused-request-noted-as-finished",
 var DataAgain = define("older-data-comes-again",
 	"If a shard arrives a second time, the group keeps the data that it already has.",
 	"The group had this write, and lost it although the shard did not move. What replaced the data?",
-	"Replies get lost, and the log is replayed after a restart. Recognize a duplicate by its configuration number, and by whether the group is still waiting for the shard.")
+	"Replies get lost, and the log is replayed after a restart. Recognize a duplicate by its configuration number, "+
+		"and by whether the group is still waiting for the shard.")
 
 var MoveForgotten = define("move-forgotten",
 	"Every shard migration is completed, if necessary by the next leader.",
 	"The group is waiting for a shard. Which server sends or fetches it, and what if that server has crashed?",
-	"Record in the replicated state which shards are in transit, and have every leader retry them periodically. A new leader must first commit an entry of its own term.")
+	"Record in the replicated state which shards are in transit, and have every leader retry them periodically. A new "+
+		"leader must first commit an entry of its own term.")
 
 var ServersDiffer = define("servers-with-different-configurations",
 	"All servers compute the same configuration from the same requests.",
@@ -100,7 +102,8 @@ func (r *Older) Served(ops []linearizability.Op) *rules.Finding {
 				q.group, q.shard, ops[q.op])
 		default:
 			return newFinding(TwoGroups, q.handled, -1, "",
-				"shard %d was served by groups %d and %d; group %d executed %v, but group %d has owned the shard since configuration %d",
+				"shard %d was served by groups %d and %d; group %d executed %v, but group %d has owned the shard since "+
+					"configuration %d",
 				q.shard, min(q.group, before.group), max(q.group, before.group), q.group, ops[q.op], before.group, before.num)
 		}
 	}
@@ -233,7 +236,9 @@ func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.F
 		case last.delivered > 0 && last.handled == 0:
 			return nil // the server may be waiting for its Raft
 		case len(asked) == 0 && now-since > longWait && last.delivered == 0:
-			return newFinding(AsksGone, last.sent, -1, "", "%s gets no reply from group %d, but keeps asking it for shard %d; group %d has owned that shard since configuration %d (%s)", l.client(op), r.Group(last.server), shard, owner, num,
+			return newFinding(AsksGone, last.sent, -1, "", "%s gets no reply from group %d, but keeps asking it for shard "+
+				"%d; group %d has owned that shard since configuration %d (%s)", l.client(op), r.Group(last.server), shard,
+				owner, num,
 				seconds(since))
 		case len(asked) == 0 && now-since > longWait:
 			return newFinding(NotRead, last.sent, -1, "",
@@ -242,13 +247,15 @@ func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.F
 		case len(asked) == 0 || !slices.ContainsFunc(asked, func(c *call) bool { return c.why == 0 && c.ended > 0 }):
 			continue
 		}
-		what := fmt.Sprintf("group %d has owned shard %d since configuration %d (%s), but still rejects it", owner, shard, num,
+		what := fmt.Sprintf("group %d has owned shard %d since configuration %d (%s), but still rejects it",
+			owner, shard, num,
 			seconds(since))
 		if restart := r.Restarts[owner]; restart > since && slices.ContainsFunc(l.calls, func(c *call) bool {
 			return r.Group(c.server) == owner && c.handled > since && c.handled < restart && r.Shard(ops[c.op].Key) == shard &&
 				wasExecuted(c.reply)
 		}) {
-			return newFinding(FrozenForgotten, restart, -1, "", "%s; it served the shard until it restarted from a snapshot at %s", what,
+			return newFinding(FrozenForgotten, restart, -1, "",
+				"%s; it served the shard until it restarted from a snapshot at %s", what,
 				seconds(restart))
 		}
 		return newFinding(MoveForgotten, since, -1, "", "%s", what)

@@ -41,7 +41,8 @@ var FrozenAnswers = define("shard-answers-although-frozen",
 var FrozenForgotten = define("shard-state-not-in-snapshot",
 	"A snapshot contains all of the service's state, including each shard's status and configuration number.",
 	"A server starts from a snapshot. How does it know which shards it has given away?",
-	"Compare your server's fields with what Snapshot encodes. Restore must decode into empty maps, because gob merges into existing ones.")
+	"Compare your server's fields with what Snapshot encodes. Restore must decode into empty maps, because gob merges "+
+		"into existing ones.")
 
 var NeverGiven = define("shard-that-nobody-gave",
 	"A group rejects requests for shards that it never received. Only the first group starts with shards.",
@@ -171,9 +172,9 @@ func (r *Shards) Step(now time.Duration, clerk int64, group, server int, e labrp
 }
 
 // readArgs decodes a request by field names, because students may add fields.
-func (q *request) readArgs(method string, args any) {
+func (q *request) readArgs(rpc string, args any) {
 	q.shard = -1
-	name := strings.ToLower(strings.TrimPrefix(path.Ext(method), "."))
+	name := strings.ToLower(strings.TrimPrefix(path.Ext(rpc), "."))
 	for _, known := range []method{get, put, freeze, install, remove} {
 		if strings.HasPrefix(name, strings.ToLower(strings.TrimSuffix(string(known), "Shard"))) {
 			q.method = known
@@ -256,11 +257,14 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 			"group %d served shard %d (%s %s: %s), which it never received", q.group, q.shard, q.method, q.key, q.err)
 	case frozen != nil && r.restarts[q.group] > frozen.done:
 		return newFinding(FrozenForgotten, q.done, -1, proof,
-			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d", q.shard, q.group, frozen.num)
+			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d",
+			q.shard, q.group, frozen.num)
 	case other > 0 && r.conflictingConfigs(q.shard, "") != nil:
-		return r.conflictingConfigs(q.shard, fmt.Sprintf("Groups %d and %d both serve it.", min(other, q.group), max(other, q.group)))
+		return r.conflictingConfigs(q.shard, fmt.Sprintf("Groups %d and %d both serve it.", min(other, q.group),
+			max(other, q.group)))
 	case other > 0:
-		return newFinding(TwoGroups, q.done, -1, proof, "shard %d was served by groups %d and %d%s", q.shard, min(other, q.group),
+		return newFinding(TwoGroups, q.done, -1, proof, "shard %d was served by groups %d and %d%s",
+			q.shard, min(other, q.group),
 			max(other, q.group), frozenSince(frozen))
 	case frozen != nil:
 		return newFinding(FrozenAnswers, q.done, -1, proof, "group %d served shard %d (%s %s: %s)%s", q.group, q.shard,

@@ -48,7 +48,8 @@ func assumedSuccess(ops []linearizability.Op, client int) *rules.Finding {
 	for i := range slices.Backward(ops) {
 		if o := &ops[i]; o.Client == client && o.Kind == linearizability.PutVersion {
 			if o.Err == linearizability.Maybe {
-				return newFinding(MaybeBelieved, o.Return, -1, "The client sent no request after that.", "client %d got ErrMaybe for %v, and continued as if it had succeeded", client, o)
+				return newFinding(MaybeBelieved, o.Return, -1, "The client sent no request after that.",
+					"client %d got ErrMaybe for %v, and continued as if it had succeeded", client, o)
 			}
 			return nil
 		} else if o.Client == client {
@@ -73,7 +74,8 @@ func (l *analysis) versionConflict(last int, ops []int) *rules.Finding {
 		case z.Kind == linearizability.PutVersion && z.Err == linearizability.OK && z.Version == o.Version:
 			return l.bothSucceeded(op, last)
 		case z.Kind == linearizability.Get && z.Got == o.Value && z.GotVersion == o.Version:
-			return newFinding(VersionNotRaised, o.Return, z.Server-1, "", "server %d executed %v, but the key still has version %d", z.Server-1, o, o.Version)
+			return newFinding(VersionNotRaised, o.Return, z.Server-1, "",
+				"server %d executed %v, but the key still has version %d", z.Server-1, o, o.Version)
 		case z.Kind == linearizability.Get && z.GotVersion <= o.Version && o.Return < z.Call:
 			return l.lostWrite(op, last)
 		}
@@ -101,14 +103,16 @@ func (l *analysis) bothSucceeded(a, b int) *rules.Finding {
 	if len(l.servers) == 1 {
 		proof = "There is only one server, and it was not restarted."
 	}
-	return newFinding(VersionNotCompared, second.handled, second.server, proof, "server %d executed %v after %v", second.server, l.ops[b], l.ops[a])
+	return newFinding(VersionNotCompared, second.handled, second.server, proof, "server %d executed %v after %v",
+		second.server, l.ops[b], l.ops[a])
 }
 
 // missingMaybe finds a Put that returned ErrVersion although one of its attempts was executed.
 func (l *analysis) missingMaybe() *rules.Finding {
 	for op := range l.ops {
 		o := &l.ops[op]
-		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion && o.Err != linearizability.NoKey || len(l.callsOf[op]) < 2 {
+		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion &&
+			o.Err != linearizability.NoKey || len(l.callsOf[op]) < 2 {
 			continue
 		}
 		for _, c := range l.callsOf[op] {
@@ -118,7 +122,8 @@ func (l *analysis) missingMaybe() *rules.Finding {
 			}
 		}
 		for _, g := range l.ops {
-			if g.Kind == linearizability.Get && g.Key == o.Key && g.Got == o.Value && g.GotVersion == o.Version+1 && g.Return > o.Call {
+			if g.Kind == linearizability.Get && g.Key == o.Key && g.Got == o.Value && g.GotVersion == o.Version+1 &&
+				g.Return > o.Call {
 				return newFinding(NotMaybe, o.Return, -1, "A client has read the value that it wrote.",
 					"%s returned ErrVersion for %v; one of its %d attempts was executed", l.client(op), o, len(l.callsOf[op]))
 			}
@@ -152,11 +157,14 @@ func (r *Recorder) Versions(ops []linearizability.Op) *rules.Finding {
 		now := versions[o.Key]
 		switch {
 		case o.Kind == linearizability.Get && o.GotVersion < now:
-			return newFinding(VersionNotRaised, c.handled, c.server, alone, "server %d reported that key %s has version %d after %d Puts", c.server, o.Key, o.GotVersion, now)
+			return newFinding(VersionNotRaised, c.handled, c.server, alone,
+				"server %d reported that key %s has version %d after %d Puts", c.server, o.Key, o.GotVersion, now)
 		case o.Kind == linearizability.PutVersion && now == 0 && o.Version > 0 && o.Err != linearizability.NoKey:
-			return newFinding(NewKeyVersion, c.handled, c.server, alone, "server %d answered %v with %s; the key does not exist", c.server, o, o.Answer())
+			return newFinding(NewKeyVersion, c.handled, c.server, alone,
+				"server %d answered %v with %s; the key does not exist", c.server, o, o.Answer())
 		case o.Kind == linearizability.PutVersion && o.Err == linearizability.OK && o.Version != now:
-			return newFinding(VersionNotCompared, c.handled, c.server, alone, "server %d executed %v; the key has version %d", c.server, o, now)
+			return newFinding(VersionNotCompared, c.handled, c.server, alone, "server %d executed %v; the key has version %d",
+				c.server, o, now)
 		case o.Kind == linearizability.PutVersion && (o.Err == linearizability.OK || o.Err == linearizability.Maybe):
 			versions[o.Key]++
 		}

@@ -125,10 +125,12 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 		if leads != nil && leads.server != last.server {
 			why = fmt.Sprintf("; server %d has been leader since %s", leads.server, seconds(leads.since))
 		}
-		return newFinding(WaitsForEver, last.delivered, last.server, "", "server %d has not replied to %s, which sent %v at %s%s",
+		return newFinding(WaitsForEver, last.delivered, last.server, "",
+			"server %d has not replied to %s, which sent %v at %s%s",
 			last.server, l.client(op), o, seconds(last.delivered), why)
 	case last.ended > 0 && last.why == 0 && outcomeOf(last.reply) != refused:
-		return newFinding(AnswerIgnored, last.ended, -1, "", "%s has not returned from %v; server %d has already replied", l.client(op), o, last.server)
+		return newFinding(AnswerIgnored, last.ended, -1, "", "%s has not returned from %v; server %d has already replied",
+			l.client(op), o, last.server)
 	case len(asked) == 1 && len(l.servers) > 1 && now-since >= 5*longWait && asked[last.server] > 2:
 		why, proof := "", ""
 		if now-since >= 20*longWait && asked[last.server] >= 20 {
@@ -137,7 +139,8 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 		if leads != nil && leads.server != last.server {
 			why = fmt.Sprintf("; the leader is server %d", leads.server)
 		}
-		return newFinding(ClientStays, last.sent, -1, proof, "%s has tried only server %d since %s (%d requests)%s", l.client(op), last.server, seconds(since), asked[last.server], why)
+		return newFinding(ClientStays, last.sent, -1, proof, "%s has tried only server %d since %s (%d requests)%s",
+			l.client(op), last.server, seconds(since), asked[last.server], why)
 	case leads != nil && now-leads.since >= 5*longWait:
 		others := 0
 		for _, c := range calls {
@@ -148,7 +151,9 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 			}
 		}
 		if others >= 2*len(l.servers) {
-			return newFinding(ClientStays, last.sent, -1, "", "server %d has been leader since %s, but %s has never tried it; it sent %d requests to other servers", leads.server, seconds(leads.since), l.client(op), others)
+			return newFinding(ClientStays, last.sent, -1, "",
+				"server %d has been leader since %s, but %s has never tried it; it sent %d requests to other servers",
+				leads.server, seconds(leads.since), l.client(op), others)
 		}
 	}
 	return nil
@@ -186,11 +191,14 @@ func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 	each := func(d time.Duration) string { return millis(d / time.Duration(n)) }
 	switch {
 	case more > n/2:
-		return newFinding(LeaderForgotten, 0, -1, "", "the client tries %.1f wrong servers per request", float64(more)/float64(n))
+		return newFinding(LeaderForgotten, 0, -1, "", "the client tries %.1f wrong servers per request",
+			float64(more)/float64(n))
 	case toAnswer > total/2:
-		return newFinding(SlowAnswer, 0, -1, "", "each write takes %s; of that, %s pass after a majority already has the entry", each(total), each(toAnswer))
+		return newFinding(SlowAnswer, 0, -1, "",
+			"each write takes %s; of that, %s pass after a majority already has the entry", each(total), each(toAnswer))
 	case toSend > total/2:
-		return newFinding(EntriesWait, 0, -1, "", "each write takes %s; of that, %s pass before the leader sends the entry to any follower", each(total), each(toSend))
+		return newFinding(EntriesWait, 0, -1, "",
+			"each write takes %s; of that, %s pass before the leader sends the entry to any follower", each(total), each(toSend))
 	}
 	return nil
 }
