@@ -162,13 +162,13 @@ func (c *client) outcome(what string, err rpc.Err, allowed ...rpc.Err) lineariza
 // invoke records that the client calls its Clerk, and returns the operation's number.
 func (c *client) invoke(op linearizability.Op) int {
 	n := c.l.history.Call(op)
-	c.l.calls.Works(c.ends[0].client, n)
+	c.l.calls.SetOperation(c.ends[0].client, n)
 	return n
 }
 
 func (c *client) returned(number int, value string, version uint64, outcome linearizability.Err) {
 	l := c.l
-	l.calls.Works(c.ends[0].client, -1)
+	l.calls.SetOperation(c.ends[0].client, -1)
 	l.history.Return(number, value, version, outcome)
 	l.mu.Lock()
 	server, known := l.replied[c.ends[0].client]

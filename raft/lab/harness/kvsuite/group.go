@@ -74,7 +74,7 @@ type disk struct {
 func (d disk) Save(raftstate, snapshot []byte) {
 	d.g.watch.Saved(d.of.id, d.run, raftstate, snapshot)
 	if int64(d.run) == d.of.present.Load() {
-		d.g.calls.Saves(d.g.l.Now(), d.of.id, snapshot)
+		d.g.calls.SnapshotSaved(d.g.l.Now(), d.of.id, snapshot)
 	}
 }
 
@@ -94,7 +94,7 @@ func (g *group) start(i int) {
 	s.persister = tester.NewPersister(s.persister.ReadRaftState(), s.persister.ReadSnapshot(), disk{g, s, r.number})
 	s.present.Store(int64(r.number))
 	g.watch.ServerStarted(s.id, r.number, 0)
-	g.calls.Starts(l.Now(), s.id, s.persister.ReadSnapshot())
+	g.calls.ServerStarted(l.Now(), s.id, s.persister.ReadSnapshot())
 	var ctrlers []*labrpc.ClientEnd
 	var end makeEnd
 	if l.functions.Kind == course.ShardKV && g.id > 0 {
@@ -156,7 +156,7 @@ func (g *group) split(sides []int) {
 		if alone := 2*size[s.side] <= len(g.servers); alone != s.inMinority {
 			s.inMinority = alone
 			g.watch.SetConnected(s.id, !alone)
-			g.calls.Cut(g.l.Now(), s.id, alone)
+			g.calls.SetPartitioned(g.l.Now(), s.id, alone)
 		}
 	}
 	g.updateLinks()

@@ -124,14 +124,14 @@ func (l *testRun) Observe(e labrpc.Event) {
 	switch end := e.End.(type) {
 	case labrpc.Link:
 		if g.servers[end.From].present.Load() == int64(end.Life) { // goroutines of earlier incarnations may still be running
-			g.calls.ByServer(l.Now(), e)
+			g.calls.ServerRPC(l.Now(), e)
 		}
 	case clientEnd:
 		if l.shards != nil {
 			l.shards.step(end, e)
 			return
 		}
-		l.calls.ByClient(l.Now(), end.client, end.server, e)
+		l.calls.ClientRPC(l.Now(), end.client, end.server, e)
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		switch e.Step {
@@ -192,7 +192,7 @@ func (l *testRun) AsOfRaft(f *suite.Failure) rules.Kind {
 		return l.shards.asOfRaft(f)
 	}
 	waits := f.Kind == NoAnswer || f.Kind == rules.Timeout
-	if waits && l.calls.StandsStill(l.history.Ops(), time.Duration(f.At*float64(time.Second))) {
+	if waits && l.calls.RaftStalled(l.history.Ops(), time.Duration(f.At*float64(time.Second))) {
 		return rules.Stalled
 	}
 	return f.Kind
@@ -264,7 +264,7 @@ func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op,
 	case WrongAnswer:
 		return l.calls.Versions(ops)
 	case Minority:
-		return l.calls.Alone(ops)
+		return l.calls.WithoutMajority(ops)
 	case NoAnswer, rules.Timeout:
 		return cmp.Or(l.calls.Unanswered(ops, time.Duration(f.At*float64(time.Second))), l.calls.Slow(ops))
 	case TwoHolders:
@@ -272,7 +272,7 @@ func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op,
 	case TooSlow:
 		return l.calls.Slow(ops)
 	case rules.LogTooLarge:
-		return l.calls.Uncut()
+		return l.calls.MissingSnapshot()
 	case rules.Panicked:
 		return causes.Panicked(f.Message)
 	}

@@ -77,10 +77,10 @@ func withShards(steps func(*shardRun)) func(*testRun) {
 // step implements shardObserver. It fails the test if two groups serve a shard.
 func (s *shardRun) step(w clientEnd, e labrpc.Event) {
 	group, server := s.groupIn(w.server)
-	f := s.requests.Step(s.Now(), w.client, group, server, e)
+	f := s.requests.ClientRPC(s.Now(), w.client, group, server, e)
 	switch {
 	case s.shardKV != nil && group > 0:
-		s.shardKV.ByClient(s.Now(), w.client, w.server, e)
+		s.shardKV.ClientRPC(s.Now(), w.client, w.server, e)
 	case s.shardKV == nil && f != nil && s.broken.CompareAndSwap(nil, f):
 		s.Violation(f.Text)
 	}
@@ -104,7 +104,7 @@ func (s *shardRun) asOfRaft(f *suite.Failure) rules.Kind {
 		s.ExplainWith(s.groupOf(group).watch)
 		return rules.NoLeader
 	}
-	if group := s.requests.Waits(now); group > 0 {
+	if group := s.requests.BlockedGroup(now); group > 0 {
 		s.ExplainWith(s.groupOf(group).watch)
 		return rules.Stalled
 	}
@@ -125,7 +125,7 @@ func (s *shardRun) explain(f *suite.Failure, ops []linearizability.Op, verdict l
 	if s.shardKV != nil {
 		return s.shardKV.explain(f, ops, verdict)
 	}
-	if why := cmp.Or(s.requests.Store(), s.requests.Plans()); why != nil {
+	if why := cmp.Or(s.requests.CheckStore(), s.requests.ConflictingConfigs()); why != nil {
 		return why
 	}
 	now := time.Duration(f.At * float64(time.Second))
@@ -151,13 +151,13 @@ func (s *shardRun) stalled() bool {
 func (s *shardRun) lastAsked(op linearizability.Op) int { return s.requests.LastAsked(op) }
 
 // served implements shardObserver.
-func (s *shardRun) served() []rules.ShardChange { return s.requests.Served() }
+func (s *shardRun) served() []rules.ShardChange { return s.requests.Ownership() }
 
 // restart starts the servers of a group that is down.
 func (s *shardRun) restart(gid tester.Tgid) {
 	g := s.of(gid)
 	if _, snapshot := g.largest(); snapshot > 0 {
-		s.requests.Restarts(s.Now(), g.id)
+		s.requests.GroupRestored(s.Now(), g.id)
 		if s.shardKV != nil {
 			s.shardKV.Restarts[g.id] = s.Now()
 		}
@@ -174,7 +174,7 @@ func (s *shardRun) startGroup(gid tester.Tgid) []string {
 	for i := range perGroup {
 		g.add(s.Servers + int(gid-shardcfg.Gid1)*perGroup + i)
 	}
-	s.requests.Begins(s.Now(), int(gid))
+	s.requests.GroupStarted(s.Now(), int(gid))
 	s.mu.Lock()
 	s.groups = append(slices.Clone(s.groups), g)
 	s.mu.Unlock()
@@ -205,7 +205,7 @@ type controller struct {
 
 func (s *shardRun) controller() *controller {
 	c := &controller{connection: s.connect(), id: s.controllers.Add(1)}
-	s.requests.Is(c.client, c.name())
+	s.requests.NameClerk(c.client, c.name())
 	s.CallAs(c.name(), "the function that makes a controller", func() {
 		made := c.construct(s.functions.controller)
 		var ok bool
@@ -256,7 +256,7 @@ func (c *controller) query() (cfg *shardcfg.ShardConfig) {
 func (s *shardRun) client(id int) *client {
 	sck, to := s.controller(), s.connect()
 	for _, clerk := range []int64{sck.client, to.client} {
-		s.requests.Is(clerk, fmt.Sprintf("client %d", id))
+		s.requests.NameClerk(clerk, fmt.Sprintf("client %d", id))
 	}
 	c := &client{l: s.testRun, id: id, ends: []clientEnd{{to.client, 0}}, outside: to, known: map[string]uint64{}}
 	s.CallAsClient(c.id, "MakeClerk", func() {
@@ -288,7 +288,7 @@ func (s *shardRun) sendMisdirectedReads(groups []tester.Tgid) {
 	cfg := s.sck.query()
 	for _, gid := range groups {
 		c := s.connect()
-		s.requests.Is(c.client, "a client with a stale configuration")
+		s.requests.NameClerk(c.client, "a client with a stale configuration")
 		ck, ok := s.functions.groupClerk.call([]*labrpc.ClientEnd(nil), tester.ClntTo(c.end), "",
 			s.of(gid).names(), &labrpc.ClientEnd{}, c.end).(interface {
 			Get(key string) (string, rpc.Tversion, rpc.Err)

@@ -107,7 +107,7 @@ func (s *shardRun) checkUnchanged(before []*shardcfg.ShardConfig, down int) {
 				differs = fmt.Sprintf("has shard %d in group %d instead of group %d", shard, is.Shards[shard], gid)
 			}
 		}
-		s.broken.Store(causes.Differ(s.Now(),
+		s.broken.Store(causes.ConfigsDiffer(s.Now(),
 			fmt.Sprintf("while server %d is down, configuration %d %s", down, was.Num, differs)))
 		s.Failf(rules.RuleBroken, "%s", s.broken.Load().Text)
 	}

@@ -28,7 +28,7 @@ func shardKVShard(key string) int { return int(key[0]) % shardKVShards }
 
 // A shardKV holds the additional state of a run of these tests.
 type shardKV struct {
-	*causes.Older
+	*causes.ShardKV
 	s            *shardRun
 	staleClients []*client // by key: clients with a stale configuration
 }
@@ -41,7 +41,7 @@ func newShardKV(l *testRun, groups, keys int) *shardRun {
 		s.keys = append(s.keys, key(n))
 	}
 	l.calls = causes.NewRecorder(l.Servers + groups*perGroup)
-	s.shardKV = &shardKV{s: s, Older: &causes.Older{Recorder: l.calls, Shard: shardKVShard,
+	s.shardKV = &shardKV{s: s, ShardKV: &causes.ShardKV{Recorder: l.calls, Shard: shardKVShard,
 		Restarts: map[int]time.Duration{},
 		Group:    func(server int) int { group, _ := s.groupIn(server); return group }}}
 	s.sck = s.controller()
@@ -122,7 +122,7 @@ func (s *shardRun) readNewConfigs() {
 
 // checkOwnership fails the test if a group has served a shard that it did not own.
 func (o *shardKV) checkOwnership(ops []linearizability.Op) {
-	if f := o.Served(ops); f != nil {
+	if f := o.CheckOwnership(ops); f != nil {
 		o.s.broken.Store(f)
 		o.s.Violation(f.Text)
 		o.s.Sleep(0) // exits the goroutine if the test has failed

@@ -162,7 +162,7 @@ func (c *Call) step(e labrpc.Event) {
 	}
 	g := c.link.from.group
 	if g.watch.RPC(e); g.recordsLog() && running(c.link.from) != nil {
-		g.service.calls.ByServer(now(), e)
+		g.service.calls.ServerRPC(now(), e)
 	}
 }
 

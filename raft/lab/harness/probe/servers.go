@@ -137,7 +137,7 @@ func Make(args ...any) (made func(raft any)) {
 		l.group.watch.SetConnected(me, true)
 	}
 	if g := l.group; g.recordsLog() {
-		g.service.calls.Starts(now(), me, snapshot)
+		g.service.calls.ServerStarted(now(), me, snapshot)
 	}
 	s.mark()
 	return func(raft any) {
@@ -259,7 +259,7 @@ func Saved(persister any, state, snapshot []byte) {
 		l.group.servers[l.id].saved = len(state) > 0
 		run.mu.Unlock()
 		if l.group.watch.Saved(l.id, l.number, state, snapshot); l.group.recordsLog() {
-			l.group.service.calls.Saves(now(), l.id, snapshot)
+			l.group.service.calls.SnapshotSaved(now(), l.id, snapshot)
 		}
 	}
 }

@@ -21,7 +21,7 @@ type service struct {
 	history *linearizability.Recorder
 	calls   *causes.Recorder
 	moves   *causes.Shards  // the requests to groups since 2025
-	older   causes.Older    // the configurations of shards until 2024
+	older   causes.ShardKV  // the configurations of shards until 2024
 	clients map[any]*client // by Clerk, and by the labels of the client's goroutines
 	servers []*group        // the group of each server, by the server's number in calls
 	groupOf map[int]*group  // by operation: the group that it was last sent to
@@ -62,7 +62,7 @@ func (c *cluster) addGroup(g *group) *service {
 	for range g.servers {
 		s.servers = append(s.servers, g)
 	}
-	s.moves.Begins(now(), g.id)
+	s.moves.GroupStarted(now(), g.id)
 	return s
 }
 
@@ -81,18 +81,18 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	if c == nil {
 		c = &client{id: len(s.clients) / 2}
 		c.label = run.guest.Server(fmt.Sprint("client ", c.id))
-		s.moves.Is(int64(c.id), fmt.Sprint("client ", c.id))
+		s.moves.NameClerk(int64(c.id), fmt.Sprint("client ", c.id))
 	}
 	c.label()
 	s.clients[key], s.clients[goroutineLabels()], op.Client = c, c, c.id
 	c.op = s.history.Call(op)
-	s.calls.Works(int64(c.id), c.op)
+	s.calls.SetOperation(int64(c.id), c.op)
 	return func(results ...any) {
 		run.guest.AsTester()
 		run.mu.Lock()
 		defer run.mu.Unlock()
 		value, version, err := readResults(results)
-		s.calls.Works(int64(c.id), -1)
+		s.calls.SetOperation(int64(c.id), -1)
 		s.history.Return(c.op, value, version, err)
 		c.op = -1
 	}
@@ -176,7 +176,7 @@ func (c clientCall) step(e labrpc.Event) {
 	}
 	if c.isForData() {
 		group = c.to.id
-		c.calls.ByClient(now(), id, c.to.first+c.server, e)
+		c.calls.ClientRPC(now(), id, c.to.first+c.server, e)
 		if e.Step == labrpc.Replied && c.op >= 0 {
 			c.history.AnsweredBy(c.op, c.server+1) // the last reply counts
 		}
@@ -184,7 +184,7 @@ func (c clientCall) step(e labrpc.Event) {
 		c.readConfiguration(e.Reply)
 	}
 	if run.Shards {
-		c.moves.Step(now(), id, group, c.server, e)
+		c.moves.ClientRPC(now(), id, group, c.server, e)
 	}
 }
 
@@ -249,11 +249,11 @@ func (s *service) explain(f *suite.Failure) (*rules.Finding, *group) {
 			}
 		}
 	case single && f.Kind == rules.LogTooLarge:
-		return s.calls.Uncut(), nil
+		return s.calls.MissingSnapshot(), nil
 	case single && strings.Contains(f.Message, "too slowly"):
 		return s.calls.Slow(ops), nil
 	case single && strings.Contains(f.Message, "in minority"):
-		return s.calls.Alone(ops), nil
+		return s.calls.WithoutMajority(ops), nil
 	}
 	return nil, nil
 }

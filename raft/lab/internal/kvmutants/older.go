@@ -19,7 +19,7 @@ func ofOlder() []Service {
 	return []Service{
 		bug("finished-requests-stay", "The next group has clients of its own.",
 			patch(server, "Last: maps.Clone(args.State.Last)}", "Last: map[int64]int{}}"),
-			"Unreliable2", lost, causes.FinishedStay),
+			"Unreliable2", lost, causes.DedupTableNotMoved),
 		bug("refused-request-counts", "Who has asked need not ask again.", []mutants.Patch{
 			{File: server, Old: "	if s.Phase != Serving {\n		return Reply{Err: ErrWrongGroup} // and",
 				New: `	if s.Phase == Arriving {
@@ -37,14 +37,14 @@ func ofOlder() []Service {
 		maps.Copy(last, s.Last)
 		*s = Shard{Phase: Serving, Data: maps.Clone(args.State.Data), Last: last}
 `},
-		}, "Concurrent1", lost, causes.RefusedIsDone),
+		}, "Concurrent1", lost, causes.RejectedMarkedDone),
 		bug("each-attempt-is-new", "Each request has a number of its own.",
 			patch(client, "			var reply Reply\n", `			var reply Reply
 			if w, ok := args.(*PutAppendArgs); ok {
 				ck.number++
 				w.Number = ck.number
 			}
-`), "Unreliable2", lost, causes.NewNumber),
+`), "Unreliable2", lost, causes.RetryWithNewID),
 		bug("next-configuration-at-once", "The newest configuration counts.", []mutants.Patch{
 			{File: server, Old: " || kv.travels()", New: ""},
 			{File: moves, Old: "		if !travels {\n", New: "		if travels || !travels {\n"},

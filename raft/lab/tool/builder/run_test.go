@@ -137,7 +137,7 @@ func TestServiceExpectsItsSnapshot(t *testing.T) {
 	result := func(verdict suite.Verdict, rule rules.Rule) Result {
 		return Result{Result: suite.Result{Verdict: verdict, Failure: &suite.Failure{Finding: &rules.Finding{Rule: rule}}}}
 	}
-	unread, other, passed := result(suite.Failed, causes.SnapshotNotRead), result(suite.Failed, causes.NewLeftOut), result(suite.Passed, "")
+	unread, other, passed := result(suite.Failed, causes.SnapshotNotRead), result(suite.Failed, causes.NewRequestSkipped), result(suite.Passed, "")
 	for _, c := range []struct {
 		results []Result
 		want    bool

@@ -105,7 +105,7 @@ func TestFailureOfAServiceGetsItsRule(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "").Replace(t, "op.Number > kv.last[op.Client]", "op.Number > 2",
 		`ck.Append("key", "x")`, `ck.Append("key", fmt.Sprintf("<%d>", len(want)))`)
-	want(t, build(t, files, "kvraft")("BusyClient"), suite.Failed, "appends\n", "Harm:", string(causes.NewLeftOut))
+	want(t, build(t, files, "kvraft")("BusyClient"), suite.Failed, "appends\n", "Harm:", string(causes.NewRequestSkipped))
 }
 
 func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {

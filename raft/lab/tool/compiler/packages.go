@@ -145,7 +145,7 @@ func makePackages(folder string) error {
 	info := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
 		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
-		if !causes.OfShards(rule) { // the page has no tests of shards
+		if !causes.IsShardRule(rule) { // the page has no tests of shards
 			info.Rules[rule], _ = rule.Statement()
 		}
 	}

@@ -143,10 +143,10 @@ var mergeAnswers = []answer{
 // tests have them.
 var serviceAnswers = [][]answer{
 	{ // Find the leader
-		{"next-without-end", "The next one is one more.", "(ck.leader + 1) % len(ck.servers)", "ck.leader + 1", "Basic3A", broke(causes.BeyondLast)},
-		{"next-is-before", "Backwards is as good.", "(ck.leader + 1) %", "(ck.leader - 1) %", "Basic3A", broke(causes.BeyondLast)},
-		{"next-is-the-same", "It will answer one day.", "(ck.leader + 1) %", "ck.leader %", "ManyPartitionsManyClients3A", broke(causes.ClientStays)},
-		{"last-one-never-asked", "The last one has the number len-1.", "% len(ck.servers)", "% (len(ck.servers) - 1)", "ManyPartitionsManyClients3A", broke(causes.ClientStays)},
+		{"next-without-end", "The next one is one more.", "(ck.leader + 1) % len(ck.servers)", "ck.leader + 1", "Basic3A", broke(causes.ServerIndexOutOfRange)},
+		{"next-is-before", "Backwards is as good.", "(ck.leader + 1) %", "(ck.leader - 1) %", "Basic3A", broke(causes.ServerIndexOutOfRange)},
+		{"next-is-the-same", "It will answer one day.", "(ck.leader + 1) %", "ck.leader %", "ManyPartitionsManyClients3A", broke(causes.ClientSticksToServer)},
+		{"last-one-never-asked", "The last one has the number len-1.", "% len(ck.servers)", "% (len(ck.servers) - 1)", "ManyPartitionsManyClients3A", broke(causes.ClientSticksToServer)},
 		{"next-but-one", "With 3, 5 or 7 servers everybody gets a turn.", "ck.leader + 1", "ck.leader + 2", "", nil},
 	},
 	{ // Who waits for an op
@@ -159,11 +159,11 @@ var serviceAnswers = [][]answer{
 			broke(causes.SlowAnswer, rules.WaitUnderLock)},
 	},
 	{ // Once, not twice
-		{"number-not-compared", "A Put is a Put.", " && op.Number > kv.last[op.Client]", "", "Unreliable3A", broke(causes.RepetitionCounts)},
-		{"same-number-counts", "A number that is not older is new.", "op.Number > kv", "op.Number >= kv", "Unreliable3A", broke(causes.RepetitionCounts)},
-		{"lower-number-counts", "What came later has been done.", "op.Number > kv", "op.Number < kv", "Basic3A", broke(causes.NewLeftOut)},
-		{"next-number-left-out", "The next number is one more.", "kv.last[op.Client] {", "kv.last[op.Client]+1 {", "Basic3A", broke(causes.NewLeftOut)},
-		{"number-not-kept", "The map has it already.", "		kv.last[op.Client] = op.Number\n", "", "Unreliable3A", broke(causes.RepetitionCounts)},
+		{"number-not-compared", "A Put is a Put.", " && op.Number > kv.last[op.Client]", "", "Unreliable3A", broke(causes.DuplicateExecuted)},
+		{"same-number-counts", "A number that is not older is new.", "op.Number > kv", "op.Number >= kv", "Unreliable3A", broke(causes.DuplicateExecuted)},
+		{"lower-number-counts", "What came later has been done.", "op.Number > kv", "op.Number < kv", "Basic3A", broke(causes.NewRequestSkipped)},
+		{"next-number-left-out", "The next number is one more.", "kv.last[op.Client] {", "kv.last[op.Client]+1 {", "Basic3A", broke(causes.NewRequestSkipped)},
+		{"number-not-kept", "The map has it already.", "		kv.last[op.Client] = op.Number\n", "", "Unreliable3A", broke(causes.DuplicateExecuted)},
 		{"reads-are-written", "Every op is new once.", "op.Kind != \"Get\" && ", "", "Basic3A", broke(rules.Rule(""))},
 		{"new-or-no-read", "One of them is enough.", "\"Get\" && ", "\"Get\" || ", "Basic3A", broke(rules.Rule(""))},
 		{"other-number-counts", "A client asks one thing after another.", "op.Number > kv", "op.Number != kv", "", nil},
@@ -174,8 +174,8 @@ var serviceAnswers = [][]answer{
 		{"read-without-a-number", "A read may happen twice.", "Request: args.Request, ", "", "", nil},
 	},
 	{ // No longer the leader
-		{"waits-in-later-terms", "A later term is as good.", "leads && now == term", "now >= term", "OnePartition3A", broke(causes.WaitsForEver)},
-		{"always-leads", "It was the leader.", "leads && now == term", "now > 0 || term > 0", "OnePartition3A", broke(causes.WaitsForEver)},
+		{"waits-in-later-terms", "A later term is as good.", "leads && now == term", "now >= term", "OnePartition3A", broke(causes.WaitsAfterDeposed)},
+		{"always-leads", "It was the leader.", "leads && now == term", "now > 0 || term > 0", "OnePartition3A", broke(causes.WaitsAfterDeposed)},
 		{"same-term-is-enough", "Who leads in a term leads until it ends.", "leads && now == term", "now == term", "", nil},
 		{"gives-up-at-once", "Who waits that long should ask again.", "now == term", "now != term", "", nil},
 	},

@@ -11,31 +11,31 @@ import (
 
 const serialNumbers = "section 8 of the paper: clients assign unique serial numbers to every command"
 
-var NewNumber = rules.Define("retry-with-new-number",
+var RetryWithNewID = rules.Define("retry-with-new-number",
 	"A retry has the same sequence number as the original request.",
 	serialNumbers,
 	"The client sends the same request a second time. How can a server recognize that?",
 	"Choose the sequence number once per call to Put or Append, before the retry loop.")
 
-var SameNumbers = rules.Define("clients-with-same-numbers",
+var DuplicateClientIDs = rules.Define("clients-with-same-numbers",
 	"No two clients use the same request IDs.",
 	serialNumbers,
 	"Servers cannot see who is calling. What distinguishes the requests of two clients?",
 	"Each client needs its own ID, such as a large random number.")
 
-var RepetitionCounts = rules.Define("repetition-carried-out",
+var DuplicateExecuted = rules.Define("repetition-carried-out",
 	"A request that is in the log twice is executed only once.",
 	"section 8 of the paper: a command whose serial number has already been executed is not executed again",
 	"The client retried, so this request is in the log twice. Where do you detect the duplicate?",
 	"Compare with the client's last sequence number when you apply a command, not when it arrives.")
 
-var NewLeftOut = rules.Define("new-request-left-out",
+var NewRequestSkipped = rules.Define("new-request-left-out",
 	"Every new request is executed.",
 	"section 8 of the paper: only duplicates are skipped",
 	"This request is in the log, but its effect is missing. Which condition skipped it?",
 	"Sequence numbers of different clients are unrelated, and they may have gaps.")
 
-var NumbersNotInSnapshot = rules.Define("numbers-not-in-snapshot",
+var DedupTableNotInSnapshot = rules.Define("numbers-not-in-snapshot",
 	"A snapshot contains all of the service's state, including the deduplication table.",
 	"section 8 of the paper: the state machine tracks the latest serial number for each client",
 	"A server starts from a snapshot. How does it know which requests the snapshot already includes?",
@@ -64,20 +64,20 @@ func (l *analysis) executedTwice(write, read int) *rules.Finding {
 		server := (id + i) % len(l.servers)
 		for _, snapshot := range [][]byte{l.servers[server].initialSnapshot, l.servers[server].installedSnapshot} {
 			if bytes.Count(snapshot, []byte(o.Value)) == 1 && l.detectsOtherDuplicates(write) {
-				return newFinding(NumbersNotInSnapshot, at, server, "", "server %d executed %v again after loading a "+
+				return newFinding(DedupTableNotInSnapshot, at, server, "", "server %d executed %v again after loading a "+
 					"snapshot that includes it; it does detect other duplicates", server, o)
 			}
 		}
 	}
 	switch {
 	case len(entries) > 1:
-		return newFinding(RepetitionCounts, entries[1].sent, id, "That is wrong with any Raft.",
+		return newFinding(DuplicateExecuted, entries[1].sent, id, "That is wrong with any Raft.",
 			"server %d executed %v more than once; it is in the log at %s", id, o, indexes(entries))
 	case len(calls) > 1:
-		return newFinding(RepetitionCounts, calls[1].delivered, id, "",
+		return newFinding(DuplicateExecuted, calls[1].delivered, id, "",
 			"server %d executed %v twice; the client sent it %d times", id, o, len(calls))
 	}
-	return newFinding(RepetitionCounts, at, id, "", "server %d executed %v twice; the client sent it only once", id, o)
+	return newFinding(DuplicateExecuted, at, id, "", "server %d executed %v twice; the client sent it only once", id, o)
 }
 
 // retryWithoutID finds a retry that servers cannot recognize: no field is both the same in all attempts and different
@@ -100,10 +100,10 @@ func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
 			was, is = describe(without(first, stays)), describe(without(now, stays))
 		}
 		if is == "" {
-			return newFinding(NewNumber, calls[1].sent, -1, "Servers can only see the request.",
+			return newFinding(RetryWithNewID, calls[1].sent, -1, "Servers can only see the request.",
 				"%s retried %v; nothing in the request marks it as a retry", l.client(op), o)
 		}
-		return newFinding(NewNumber, calls[1].sent, -1, "Servers can only see the request.",
+		return newFinding(RetryWithNewID, calls[1].sent, -1, "Servers can only see the request.",
 			"%s sent %v with %s, and retried it with %s", l.client(op), o, was, is)
 	}
 	return nil
@@ -152,7 +152,7 @@ func (l *analysis) duplicateIDs(op int) *rules.Finding {
 	for _, c := range l.calls {
 		name := describe(identity(c.args, &l.ops[c.op]))
 		if other, taken := others[name]; taken && len(own) > 1 && own[name] == c.op && c.clerk == clerk {
-			return newFinding(SameNumbers, c.sent, -1, "Servers can only see the requests.",
+			return newFinding(DuplicateClientIDs, c.sent, -1, "Servers can only see the requests.",
 				"%s and %s both sent a request with %s; the requests were %v and %v",
 				l.client(c.op), l.client(other), name, &l.ops[c.op], &l.ops[other])
 		}

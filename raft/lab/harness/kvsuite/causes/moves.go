@@ -22,7 +22,7 @@ var StoreDiffers = define("store-of-configurations",
 	"Controllers rely on the store. What did it return to them?",
 	"Run the tests of your kvsrv1 again: `tabraft lab run` with its folder.")
 
-var TwoPlans = define("one-number-for-two-configurations",
+var TwoConfigs = define("one-number-for-two-configurations",
 	"Only one controller decides what the next configuration is.",
 	"Two controllers have read the same configuration, and both want to change it. Which one may proceed?",
 	"Write the next configuration with the version that you read. After ErrMaybe, check whose write succeeded.")
@@ -32,7 +32,7 @@ var FreezeAgain = define("second-freeze-returns-less",
 	"The first reply was lost, or its controller was partitioned. What does the next attempt install?",
 	"What does DoOp return for a shard that is already frozen, and for one that was deleted?")
 
-var OtherState = define("installs-other-state",
+var WrongStateInstalled = define("installs-other-state",
 	"A controller installs exactly the state that FreezeShard returned, and nothing if the group rejected the request.",
 	"What does your controller do when FreezeShard returns ErrWrongGroup?",
 	"Follow the shard's bytes from FreezeShard to InstallShard.")
@@ -47,22 +47,22 @@ var OldMove = define("old-configuration-carried-out",
 	"A controller was partitioned and comes back late. What is it still allowed to change?",
 	"Each group must remember the highest Num. Is it also in the snapshot?")
 
-var AsksGone = define("asks-group-that-has-left",
+var AsksDepartedGroup = define("asks-group-that-has-left",
 	"A client that gets no reply from a group reads the configuration again.",
 	"The group has left and has been shut down. When does your client notice?",
 	"Does the group client's retry loop ever end if no server replies?")
 
-var NotRead = define("configuration-not-read-again",
+var ConfigNotReread = define("configuration-not-read-again",
 	"After ErrWrongGroup, a client reads the configuration again.",
 	"The shard has moved. How does the client find out where it is?",
 	"Does the group client pass ErrWrongGroup on to the client that calls it?")
 
-var Nowhere = define("change-not-finished",
+var ChangeUnfinished = define("change-not-finished",
 	"Every configuration change is completed, either by its own controller or by the next one.",
 	"A shard is frozen, and its controller has stopped. How does the next one know where the shard should go?",
 	"Store the next configuration before the first shard moves, and have InitController check for it.")
 
-var Unpublished = define("configuration-published-too-late",
+var PublishedLate = define("configuration-published-too-late",
 	"A new configuration is published as soon as all of its shards are installed.",
 	"The new group has the shard. What is your controller still waiting for?",
 	"Does DeleteShard come before or after the new configuration is stored?")
@@ -77,7 +77,7 @@ var MoveRefused = define("move-refused",
 	"All three requests of a move have the same Num. Which comparison rejects the last one?",
 	"A request is stale only if its Num is lower than the shard's.")
 
-var MaybeIsNo = define("maybe-taken-for-no",
+var MaybeTreatedAsFailure = define("maybe-taken-for-no",
 	"After ErrMaybe, a controller checks whose configuration is in the store.",
 	"Put returned ErrMaybe. Is your configuration in the store or not?",
 	"Look at every place where the controller writes to the store.")
@@ -88,7 +88,7 @@ var NotDeleted = define("moved-shard-not-deleted",
 	"Look at what DoOp does for DeleteShard, and at what is in the snapshot afterwards.")
 
 // CheckStore reports if the history of the configuration store is not linearizable.
-func (r *Shards) Store() *rules.Finding {
+func (r *Shards) CheckStore() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	errs := map[string]linearizability.Err{"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey,
@@ -117,7 +117,7 @@ func (r *Shards) Store() *rules.Finding {
 }
 
 // ConflictingConfigs finds a shard that was installed in two groups for the same configuration number.
-func (r *Shards) Plans() *rules.Finding {
+func (r *Shards) ConflictingConfigs() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, shard := range r.shards() {
@@ -135,7 +135,7 @@ func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 			continue
 		}
 		if f := first[i.num]; f != nil && f.group != i.group {
-			return newFinding(TwoPlans, i.done, -1, proof, "%s installed shard %d in group %d for configuration %d; "+
+			return newFinding(TwoConfigs, i.done, -1, proof, "%s installed shard %d in group %d for configuration %d; "+
 				"%s had installed it in group %d for the same number",
 				r.names[i.clerk], shard, i.group, i.num, r.names[f.clerk], f.group)
 		}
@@ -183,7 +183,7 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 					q.group, q.size, q.shard, q.num, before.size)
 			}
 			if q.method == install && q.size < before.size {
-				return newFinding(OtherState, q.done, -1, "",
+				return newFinding(WrongStateInstalled, q.done, -1, "",
 					"%s installed shard %d in group %d with only %d bytes; FreezeShard in group %d had returned %d",
 					r.names[q.clerk], q.shard, q.group, q.size, before.group, before.size)
 			}
@@ -235,7 +235,7 @@ func (r *Shards) missingMaybe(ops []linearizability.Op, verdict linearizability.
 		}
 		for _, q := range r.requests {
 			if q.method == put && q.ok() && q.key == o.Key && q.value == o.Value && q.group > 0 {
-				return newFinding(NotMaybe, o.Return, -1, "The group had replied OK to it.",
+				return newFinding(MaybeNotReturned, o.Return, -1, "The group had replied OK to it.",
 					"%s returned ErrVersion for %v; group %d had executed it, but the reply was lost",
 					r.names[q.clerk], o, q.group)
 			}
@@ -245,7 +245,7 @@ func (r *Shards) missingMaybe(ops []linearizability.Op, verdict linearizability.
 }
 
 // BlockedGroup returns a group with a server that has been handling one request for a long time, or 0.
-func (r *Shards) Waits(now time.Duration) int {
+func (r *Shards) BlockedGroup(now time.Duration) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, q := range slices.Backward(r.requests) {
@@ -288,11 +288,11 @@ func (r *Shards) shardNotFound(client string, shard int, since, now time.Duratio
 		last := asked[len(asked)-1]
 		for _, q := range slices.Backward(asked) {
 			if q.err == "ErrWrongGroup" {
-				return newFinding(NotRead, q.done, -1, "", "%s got ErrWrongGroup from group %d for shard %d, but has not "+
+				return newFinding(ConfigNotReread, q.done, -1, "", "%s got ErrWrongGroup from group %d for shard %d, but has not "+
 					"read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
 			}
 		}
-		return newFinding(AsksGone, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the "+
+		return newFinding(AsksDepartedGroup, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the "+
 			"configuration; since %s, %d requests have gone unanswered",
 			client, last.group, shard, seconds(read), len(asked))
 	}
@@ -402,22 +402,22 @@ func (r *Shards) shardUnavailable(shard int, now time.Duration) *rules.Finding {
 	case len(r.moves[shard]) == 0 && slices.ContainsFunc(r.requests, func(q *request) bool {
 		return q.group == int(shardcfg.Gid1) && q.shard == shard && q.err == "ErrWrongGroup"
 	}):
-		return newFinding(NeverGiven, now, -1, "",
+		return newFinding(UnassignedShardServed, now, -1, "",
 			"shard %d has never moved, but group %d rejects it; the first group must start with all shards",
 			shard, shardcfg.Gid1)
 	case frozen == nil:
 		return nil
 	case installed == nil:
-		return newFinding(Nowhere, frozen.done, -1, "",
+		return newFinding(ChangeUnfinished, frozen.done, -1, "",
 			"shard %d is in no group; group %d froze it for configuration %d, and no group has installed it",
 			shard, frozen.group, frozen.num)
 	case deletes != nil && !deletes.ok() && now-installed.done > longWait:
-		return newFinding(Unpublished, installed.done, -1, "",
+		return newFinding(PublishedLate, installed.done, -1, "",
 			"group %d has had shard %d since %s, but clients do not know; %s is still waiting for DeleteShard in group %d",
 			installed.group, shard,
 			seconds(installed.done), r.names[deletes.clerk], deletes.group)
 	}
-	return newFinding(Nowhere, installed.done, -1, "",
+	return newFinding(ChangeUnfinished, installed.done, -1, "",
 		"group %d has had shard %d since %s, but clients do not look for it there",
 		installed.group, shard, seconds(installed.done))
 }
@@ -454,19 +454,20 @@ func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
 		for _, next := range r.requests[i+1:] {
 			if next.clerk == q.clerk && next.group == 0 && next.method == put &&
 				next.err == "ErrVersion" && next.value == q.value && !r.movesAfter(next) {
-				return newFinding(MaybeIsNo, next.done, -1, "", "%s gave up although its configuration was stored; "+
+				return newFinding(MaybeTreatedAsFailure, next.done, -1, "", "%s gave up although its configuration was stored; "+
 					"the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
 			}
 		}
 	}
 	for _, shard := range r.shards() {
-		if f := r.shardUnavailable(shard, now); f != nil && f.Rule == Nowhere && strings.Contains(f.Text, "is in no group") {
+		if f := r.shardUnavailable(shard, now); f != nil && f.Rule == ChangeUnfinished &&
+			strings.Contains(f.Text, "is in no group") {
 			return f
 		}
 	}
 	for _, q := range r.requests {
 		if (q.method == freeze || q.method == install) && !q.ok() && !r.wasCompleted(q) {
-			return newFinding(Nowhere, q.sent, -1, "",
+			return newFinding(ChangeUnfinished, q.sent, -1, "",
 				"%s sent group %d %s of shard %d for configuration %d, but no controller has completed that move",
 				r.names[q.clerk], q.group, q.method, q.shard, q.num)
 		}

@@ -14,7 +14,7 @@ import (
 // Ownership returns which groups served each shard over time, for the band above the diagram. A group serves a shard
 // from its install to its freeze. A buggy group that answers at another time also counts until it rejects a request, so
 // a shard can have two groups.
-func (r *Shards) Served() (all []rules.ShardChange) {
+func (r *Shards) Ownership() (all []rules.ShardChange) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.moved {

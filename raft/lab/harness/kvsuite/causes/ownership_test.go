@@ -20,7 +20,7 @@ func TestServedShowsTravelAndTwoGroups(t *testing.T) {
 		step(50, 1, get, "ErrWrongGroup"),
 	}
 	var of3 string
-	for _, c := range r.Served() {
+	for _, c := range r.Ownership() {
 		if c.Shard == 3 {
 			of3 += fmt.Sprint(c.At, c.Groups, " ")
 		}

@@ -13,7 +13,7 @@ var NotRegistered = rules.Define("type-not-registered",
 	"How can gob know which type to create when it decodes an any?",
 	"Call labgob.Register with a value of each type that you pass to Start.")
 
-var BeyondLast = rules.Define("server-beyond-the-last",
+var ServerIndexOutOfRange = rules.Define("server-beyond-the-last",
 	"After the last server, a client wraps around to the first.",
 	"section 8 of the paper: clients try again until they find the leader",
 	"How many servers are there, and what is the index of the last one?",
@@ -38,7 +38,7 @@ func Panicked(message string) *rules.Finding {
 		rule            rules.Rule
 	}{
 		{"", "type not registered for interface: ", "the type %s is not registered", NotRegistered},
-		{"client ", "index out of range ", who + " used a server index that does not exist: %s", BeyondLast},
+		{"client ", "index out of range ", who + " used a server index that does not exist: %s", ServerIndexOutOfRange},
 		{"", "send on closed channel", "a result was sent on a closed channel%s", ClosedChannel},
 	} {
 		if _, rest, ok := strings.Cut(cmp.Or(what, first), p.says); ok && strings.HasPrefix(who, p.who) {

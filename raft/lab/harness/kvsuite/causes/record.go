@@ -83,7 +83,7 @@ func NewRecorder(servers int) *Recorder {
 }
 
 // SetOperation records that a Clerk starts the operation with the given number. After -1, its calls are not recorded.
-func (r *Recorder) Works(clerk int64, op int) {
+func (r *Recorder) SetOperation(clerk int64, op int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.currentOp[clerk] = op; op < 0 {
@@ -92,7 +92,7 @@ func (r *Recorder) Works(clerk int64, op int) {
 }
 
 // ServerStarted records that a server starts from the given snapshot, which may be empty.
-func (r *Recorder) Starts(now time.Duration, id int, snapshot []byte) {
+func (r *Recorder) ServerStarted(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
@@ -101,7 +101,7 @@ func (r *Recorder) Starts(now time.Duration, id int, snapshot []byte) {
 }
 
 // SetPartitioned records whether a server is partitioned from the majority.
-func (r *Recorder) Cut(now time.Duration, id int, cut bool) {
+func (r *Recorder) SetPartitioned(now time.Duration, id int, cut bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.servers[id].partitionedAt = 0; cut {
@@ -110,7 +110,7 @@ func (r *Recorder) Cut(now time.Duration, id int, cut bool) {
 }
 
 // SnapshotSaved records the snapshot that a server's Raft passes to Save.
-func (r *Recorder) Saves(now time.Duration, id int, snapshot []byte) {
+func (r *Recorder) SnapshotSaved(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
@@ -127,7 +127,7 @@ func (r *Recorder) Saves(now time.Duration, id int, snapshot []byte) {
 }
 
 // ClientRPC records a step of a client's RPC.
-func (r *Recorder) ByClient(now time.Duration, clerk int64, to int, e labrpc.Event) {
+func (r *Recorder) ClientRPC(now time.Duration, clerk int64, to int, e labrpc.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if e.Step == labrpc.Sent {
@@ -161,7 +161,7 @@ func (r *Recorder) ByClient(now time.Duration, clerk int64, to int, e labrpc.Eve
 }
 
 // ServerRPC records a step of an RPC between servers.
-func (r *Recorder) ByServer(now time.Duration, e labrpc.Event) {
+func (r *Recorder) ServerRPC(now time.Duration, e labrpc.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	installs := strings.Contains(strings.ToLower(e.Method), "snapshot")

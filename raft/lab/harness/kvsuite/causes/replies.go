@@ -8,19 +8,19 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-var RefusalBelieved = rules.Define("refusal-taken-for-answer",
+var RejectionTreatedAsResult = rules.Define("refusal-taken-for-answer",
 	"A rejection is not a result: the client retries with another server.",
 	"section 8 of the paper: a server that is not leader rejects client requests",
 	"What does your client do when a server replies that it is not the leader?",
 	"Look at the condition under which Get, Put or Append returns.")
 
-var SilenceBelieved = rules.Define("silence-taken-for-answer",
+var TimeoutTreatedAsResult = rules.Define("silence-taken-for-answer",
 	"A client retries a request that gets no reply.",
 	"section 8 of the paper: if a client's request times out, it tries again",
 	"Call returns false if no reply arrives. Has the request been executed in that case?",
 	"Look at the condition under which Get, Put or Append returns.")
 
-var NobodyAsked = rules.Define("answer-without-asking",
+var ClientCaches = rules.Define("answer-without-asking",
 	"A client does not cache values, because other clients can change them at any time.",
 	"section 8 of the paper: linearizable semantics",
 	"Where did your client get this result?",
@@ -34,7 +34,7 @@ func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 	}
 	calls := l.callsOf[op]
 	if len(calls) == 0 {
-		return newFinding(NobodyAsked, o.Return, -1, "The client sent no RPC.",
+		return newFinding(ClientCaches, o.Return, -1, "The client sent no RPC.",
 			"%s returned from %v without contacting any server", l.client(op), o)
 	}
 	why := ""
@@ -43,13 +43,13 @@ func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 			continue
 		}
 		if c.why == 0 {
-			return newFinding(RefusalBelieved, o.Return, -1, "No server sent any other reply to this request.",
+			return newFinding(RejectionTreatedAsResult, o.Return, -1, "No server sent any other reply to this request.",
 				"%s treated a rejection by server %d (%s) as the result of %v", l.client(op), c.server, rejectionText(c), o)
 		}
 		why = fmt.Sprintf(" (%v)", c.why)
 		break
 	}
-	return newFinding(SilenceBelieved, o.Return, -1, "No server replied to this request.",
+	return newFinding(TimeoutTreatedAsResult, o.Return, -1, "No server replied to this request.",
 		"%s returned from %v without receiving a reply%s", l.client(op), o, why)
 }
 

@@ -11,19 +11,19 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-var ReadAlone = rules.Define("read-without-majority",
+var ReadWithoutMajority = rules.Define("read-without-majority",
 	"A read also needs a majority: either it goes through the log, or the leader first confirms its leadership.",
 	"section 8 of the paper: a leader must check whether it has been deposed before it processes a read-only request",
 	"How can this server know that no other server is leader by now?",
 	"The simplest solution is to pass each Get to Start, like a Put.")
 
-var DoneTooEarly = rules.Define("answered-before-commit",
+var RepliedBeforeCommit = rules.Define("answered-before-commit",
 	"A server acknowledges a request only after it has been applied.",
 	"Figure 2, Leaders: respond after the entry was applied to the state machine (5.3)",
 	"Start returns before anything is committed. What can still happen to the command?",
 	"Reply when the command arrives on applyCh, or tell the client to try another server.")
 
-var AnswerOfAnother = rules.Define("answer-of-another-command",
+var WrongCommandResult = rules.Define("answer-of-another-command",
 	"A server replies to a client only if the client's own command was applied at that index.",
 	"section 5.3 of the paper: a leader's entries can replace others at the same index",
 	"A different command was first proposed at this index. Which handler was waiting for it?",
@@ -93,7 +93,7 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 		return newFinding(AppliedBySome, z.Return, id, "",
 			"server %d did not execute %v; it is in the log, and server %d did execute it", id, o, other)
 	}
-	return newFinding(NewLeftOut, z.Return, id, "", "server %d did not execute %v; it is in the log at %s",
+	return newFinding(NewRequestSkipped, z.Return, id, "", "server %d did not execute %v; it is in the log at %s",
 		id, o, indexes(entries))
 }
 
@@ -125,7 +125,7 @@ func (l *analysis) wrongCommand(op int, told *call) *rules.Finding {
 		}
 		for _, at := range l.log {
 			if at.index == p.index && at.entryID != p && at.got[id] > 0 && at.got[id] <= told.handled {
-				return newFinding(AnswerOfAnother, told.handled, id, "", "server %d acknowledged %v when a different "+
+				return newFinding(WrongCommandResult, told.handled, id, "", "server %d acknowledged %v when a different "+
 					"command was applied at its index %d; the leader of term %d had replaced it",
 					id, &l.ops[op], p.index, at.term)
 			}
@@ -143,11 +143,12 @@ func (l *analysis) acknowledgedEarly(write int, told *call) *rules.Finding {
 	readable := l.logIsReadable()
 	// a retry may be answered from the deduplication table
 	if !l.majority(told.heard+1) && (readable || len(l.delivered(write)) == 1) {
-		return newFinding(DoneTooEarly, told.handled, id, "", "server %d acknowledged %v after %s%s",
+		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v after %s%s",
 			id, o, millis(told.handled-told.delivered), heardOf(told))
 	}
 	if readable {
-		return newFinding(DoneTooEarly, told.handled, id, "", "server %d acknowledged %v, which is not in the log", id, o)
+		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v, which is not in the log",
+			id, o)
 	}
 	return nil
 }
@@ -176,7 +177,7 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 	} else if cut := l.servers[id].partitionedAt; cut > 0 && cut < got.delivered {
 		why = "; it had been partitioned from the majority since " + seconds(cut)
 	}
-	return newFinding(ReadAlone, got.handled, id, proof, "server %d answered %v after %s%s%s",
+	return newFinding(ReadWithoutMajority, got.handled, id, proof, "server %d answered %v after %s%s%s",
 		id, o, millis(got.handled-got.delivered), heardOf(got), why)
 }
 
@@ -194,7 +195,7 @@ func (l *analysis) mayHaveProposed(o *linearizability.Op, got *call) bool {
 }
 
 // WithoutMajority explains the last operation that a server answered without hearing from a majority.
-func (r *Recorder) Alone(ops []linearizability.Op) *rules.Finding {
+func (r *Recorder) WithoutMajority(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l, last := r.analyze(ops), -1
@@ -210,7 +211,8 @@ func (r *Recorder) Alone(ops []linearizability.Op) *rules.Finding {
 	if f := l.readWithoutMajority(last, c); f != nil {
 		return f
 	}
-	return newFinding(DoneTooEarly, c.handled, c.server, "", "server %d acknowledged %v after %s%s", c.server, ops[last],
+	return newFinding(RepliedBeforeCommit, c.handled, c.server, "", "server %d acknowledged %v after %s%s",
+		c.server, ops[last],
 		millis(c.handled-c.delivered), heardOf(c))
 }
 

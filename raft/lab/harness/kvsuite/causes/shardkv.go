@@ -21,17 +21,17 @@ var WithoutData = define("shard-without-its-data",
 	"Where does this group get the shard's data, and does it wait for it?",
 	"Move to the next configuration only when no shard of the current one is still in transit.")
 
-var FinishedStay = define("finished-requests-stay-behind",
+var DedupTableNotMoved = define("finished-requests-stay-behind",
 	"The deduplication table moves with the shard.",
 	"The old group's reply was lost, and the shard has moved. How can the new group recognize the retry?",
 	"Send each client's last sequence number along with the data.")
 
-var RefusedIsDone = define("refused-request-noted-as-finished",
+var RejectedMarkedDone = define("refused-request-noted-as-finished",
 	"A rejected request is not recorded as executed.",
 	"The group rejected this request because it did not have the shard. What does it reply to the retry?",
 	"Record a request's sequence number where you change the data, not before.")
 
-var DataAgain = define("older-data-comes-again",
+var ShardOverwritten = define("older-data-comes-again",
 	"If a shard arrives a second time, the group keeps the data that it already has.",
 	"The group had this write, and lost it although the shard did not move. What replaced the data?",
 	"Replies get lost, and the log is replayed after a restart. Recognize a duplicate by its configuration number, "+
@@ -50,7 +50,7 @@ var ServersDiffer = define("servers-with-different-configurations",
 
 // A ShardKV records the client requests of the sharded service until 2024. Group maps a server to its group, and Shard
 // maps a key to its shard.
-type Older struct {
+type ShardKV struct {
 	*Recorder
 	Group func(server int) int
 	Shard func(key string) int
@@ -69,7 +69,7 @@ type served struct {
 }
 
 // CheckOwnership finds a shard that two groups have served at once, or that a group has served without owning it.
-func (r *Older) Served(ops []linearizability.Op) *rules.Finding {
+func (r *ShardKV) CheckOwnership(ops []linearizability.Op) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.analyze(ops)
@@ -97,7 +97,7 @@ func (r *Older) Served(ops []linearizability.Op) *rules.Finding {
 		switch {
 		case q.num < len(r.Owners):
 		case before == nil || !slices.ContainsFunc(r.Owners, func(owners []int) bool { return owners[q.shard] == q.group }):
-			return newFinding(NeverGiven, q.handled, -1, "",
+			return newFinding(UnassignedShardServed, q.handled, -1, "",
 				"group %d served shard %d (%v), which no configuration assigns to it",
 				q.group, q.shard, ops[q.op])
 		default:
@@ -118,7 +118,7 @@ func wasExecuted(reply any) bool {
 }
 
 // Contradiction explains a history that is not linearizable.
-func (r *Older) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
+func (r *ShardKV) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l, last := r.analyze(ops), verdict.Last
@@ -143,7 +143,7 @@ func (r *Older) Contradiction(ops []linearizability.Op, verdict linearizability.
 }
 
 // executedTwice explains why an Append took effect twice.
-func (r *Older) executedTwice(l *analysis, write, read int) *rules.Finding {
+func (r *ShardKV) executedTwice(l *analysis, write, read int) *rules.Finding {
 	calls := l.delivered(write)
 	if len(calls) > 1 {
 		if f := l.retryWithoutID(write, calls); f != nil {
@@ -152,17 +152,17 @@ func (r *Older) executedTwice(l *analysis, write, read int) *rules.Finding {
 	}
 	first, last := r.groupsOf(calls)
 	if first != last {
-		return newFinding(FinishedStay, calls[len(calls)-1].delivered, -1, "",
+		return newFinding(DedupTableNotMoved, calls[len(calls)-1].delivered, -1, "",
 			"%s sent group %d %v, and retried it with group %d, which executed it again",
 			l.client(write), first, &l.ops[write], last)
 	}
-	return newFinding(RepetitionCounts, l.ops[read].Return, -1, "",
+	return newFinding(DuplicateExecuted, l.ops[read].Return, -1, "",
 		"group %d executed %v twice; %s sent it %d times",
 		first, &l.ops[write], l.client(write), len(calls))
 }
 
 // groupsOf returns the groups of the first and the last of some calls.
-func (r *Older) groupsOf(calls []*call) (first, last int) {
+func (r *ShardKV) groupsOf(calls []*call) (first, last int) {
 	if len(calls) == 0 {
 		return 0, 0
 	}
@@ -170,7 +170,7 @@ func (r *Older) groupsOf(calls []*call) (first, last int) {
 }
 
 // lostWrite explains why a read lacks an acknowledged write.
-func (r *Older) lostWrite(l *analysis, write, read int) *rules.Finding {
+func (r *ShardKV) lostWrite(l *analysis, write, read int) *rules.Finding {
 	o, told, got := &l.ops[write], l.answer(write), l.answer(read)
 	if told == nil || got == nil {
 		return nil
@@ -178,7 +178,7 @@ func (r *Older) lostWrite(l *analysis, write, read int) *rules.Finding {
 	shard, from, to := r.Shard(o.Key), r.Group(told.server), r.Group(got.server)
 	num, since := r.ownedSince(shard, to)
 	if restart := r.Restarts[to]; from == to && restart > told.handled && restart > since {
-		return newFinding(FrozenForgotten, restart, -1, "",
+		return newFinding(ShardStateNotInSnapshot, restart, -1, "",
 			"group %d restarted from a snapshot at %s and lost %v, which it had executed",
 			to, seconds(restart), o)
 	}
@@ -189,12 +189,12 @@ func (r *Older) lostWrite(l *analysis, write, read int) *rules.Finding {
 	}
 	for _, c := range l.delivered(write) {
 		if c != told && c.handled > 0 && c.handled < told.handled && refusedShard(c.reply) {
-			return newFinding(RefusedIsDone, told.handled, -1, "",
+			return newFinding(RejectedMarkedDone, told.handled, -1, "",
 				"group %d rejected %v, and group %d later acknowledged it without executing it",
 				r.Group(c.server), o, from)
 		}
 	}
-	return newFinding(DataAgain, got.handled, -1, "",
+	return newFinding(ShardOverwritten, got.handled, -1, "",
 		"group %d executed %v but has lost it; shard %d has not moved since",
 		to, o, shard)
 }
@@ -207,7 +207,7 @@ func refusedShard(reply any) bool {
 }
 
 // ownedSince returns the configuration in which a group last gained a shard that it still owns, or 0.
-func (r *Older) ownedSince(shard, group int) (num int, since time.Duration) {
+func (r *ShardKV) ownedSince(shard, group int) (num int, since time.Duration) {
 	for num = len(r.Owners) - 1; num > 0 && r.Owners[num][shard] == group; num-- {
 		if r.Owners[num-1][shard] != group {
 			return num, r.Since[num]
@@ -217,7 +217,7 @@ func (r *Older) ownedSince(shard, group int) (num int, since time.Duration) {
 }
 
 // Unanswered explains why a client is still waiting.
-func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
+func (r *ShardKV) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.analyze(ops)
@@ -236,12 +236,13 @@ func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.F
 		case last.delivered > 0 && last.handled == 0:
 			return nil // the server may be waiting for its Raft
 		case len(asked) == 0 && now-since > longWait && last.delivered == 0:
-			return newFinding(AsksGone, last.sent, -1, "", "%s gets no reply from group %d, but keeps asking it for shard "+
-				"%d; group %d has owned that shard since configuration %d (%s)", l.client(op), r.Group(last.server), shard,
+			return newFinding(AsksDepartedGroup, last.sent, -1, "",
+				"%s gets no reply from group %d, but keeps asking it for shard "+
+					"%d; group %d has owned that shard since configuration %d (%s)", l.client(op), r.Group(last.server), shard,
 				owner, num,
 				seconds(since))
 		case len(asked) == 0 && now-since > longWait:
-			return newFinding(NotRead, last.sent, -1, "",
+			return newFinding(ConfigNotReread, last.sent, -1, "",
 				"%s keeps asking group %d for shard %d; group %d has owned that shard since configuration %d (%s)",
 				l.client(op), r.Group(last.server), shard, owner, num, seconds(since))
 		case len(asked) == 0 || !slices.ContainsFunc(asked, func(c *call) bool { return c.why == 0 && c.ended > 0 }):
@@ -254,7 +255,7 @@ func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.F
 			return r.Group(c.server) == owner && c.handled > since && c.handled < restart && r.Shard(ops[c.op].Key) == shard &&
 				wasExecuted(c.reply)
 		}) {
-			return newFinding(FrozenForgotten, restart, -1, "",
+			return newFinding(ShardStateNotInSnapshot, restart, -1, "",
 				"%s; it served the shard until it restarted from a snapshot at %s", what,
 				seconds(restart))
 		}
@@ -264,6 +265,6 @@ func (r *Older) Unanswered(ops []linearizability.Op, now time.Duration) *rules.F
 }
 
 // ConfigsDiffer returns the finding that servers have computed different configurations.
-func Differ(now time.Duration, text string) *rules.Finding {
+func ConfigsDiffer(now time.Duration, text string) *rules.Finding {
 	return newFinding(ServersDiffer, now, -1, "", "%s", text)
 }

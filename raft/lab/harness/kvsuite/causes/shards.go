@@ -26,7 +26,7 @@ func define(name rules.Rule, sentence, question, look string) rules.Rule {
 }
 
 // IsShardRule reports whether a rule applies only to sharded services.
-func OfShards(rule rules.Rule) bool { return shardRules[rule] }
+func IsShardRule(rule rules.Rule) bool { return shardRules[rule] }
 
 var TwoGroups = define("shard-in-two-groups",
 	"At most one group serves a shard at any time.",
@@ -38,13 +38,13 @@ var FrozenAnswers = define("shard-answers-although-frozen",
 	"FreezeShard has already returned the shard's state. Can a client still get a result from this group?",
 	"Look at every case in DoOp that accesses the shard's data.")
 
-var FrozenForgotten = define("shard-state-not-in-snapshot",
+var ShardStateNotInSnapshot = define("shard-state-not-in-snapshot",
 	"A snapshot contains all of the service's state, including each shard's status and configuration number.",
 	"A server starts from a snapshot. How does it know which shards it has given away?",
 	"Compare your server's fields with what Snapshot encodes. Restore must decode into empty maps, because gob merges "+
 		"into existing ones.")
 
-var NeverGiven = define("shard-that-nobody-gave",
+var UnassignedShardServed = define("shard-that-nobody-gave",
 	"A group rejects requests for shards that it never received. Only the first group starts with shards.",
 	"A client with a stale configuration contacts a new group. What should the reply be?",
 	"Which shards does a server serve right after it starts?")
@@ -110,14 +110,14 @@ func NewShards() *Shards {
 }
 
 // NameClerk sets the name by which reports call a Clerk.
-func (r *Shards) Is(clerk int64, name string) {
+func (r *Shards) NameClerk(clerk int64, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.names[clerk] = name
 }
 
 // GroupStarted records that a group starts with no state. GroupRestored records a restart from a snapshot.
-func (r *Shards) Begins(now time.Duration, group int) {
+func (r *Shards) GroupStarted(now time.Duration, group int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.began[group] = now
@@ -128,14 +128,14 @@ func (r *Shards) Begins(now time.Duration, group int) {
 	}
 }
 
-func (r *Shards) Restarts(now time.Duration, group int) {
+func (r *Shards) GroupRestored(now time.Duration, group int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.restarts[group] = now
 }
 
 // ClientRPC records a step of a request. It returns a finding if no correct service could have replied like this.
-func (r *Shards) Step(now time.Duration, clerk int64, group, server int, e labrpc.Event) *rules.Finding {
+func (r *Shards) ClientRPC(now time.Duration, clerk int64, group, server int, e labrpc.Event) *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if e.Step == labrpc.Sent {
@@ -253,10 +253,10 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 	const proof = "The shard has not been installed in this group since then."
 	switch {
 	case len(installs) == 0 && q.group != int(shardcfg.Gid1):
-		return newFinding(NeverGiven, q.done, -1, "No InstallShard for this shard has reached the group.",
+		return newFinding(UnassignedShardServed, q.done, -1, "No InstallShard for this shard has reached the group.",
 			"group %d served shard %d (%s %s: %s), which it never received", q.group, q.shard, q.method, q.key, q.err)
 	case frozen != nil && r.restarts[q.group] > frozen.done:
-		return newFinding(FrozenForgotten, q.done, -1, proof,
+		return newFinding(ShardStateNotInSnapshot, q.done, -1, proof,
 			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d",
 			q.shard, q.group, frozen.num)
 	case other > 0 && r.conflictingConfigs(q.shard, "") != nil:

@@ -20,7 +20,7 @@ var VersionNotRaised = rules.Define("version-not-raised",
 	"Which version does the key have after this Put?",
 	"Look at the line that writes the key.")
 
-var NotMaybe = rules.Define("maybe-not-told",
+var MaybeNotReturned = rules.Define("maybe-not-told",
 	"If a retry gets ErrVersion, Put returns ErrMaybe, because an earlier attempt may have changed the version.",
 	"the lab's requirements for Put, since 2025",
 	"The first reply was lost, or the first server lost its leadership. What may have happened to the Put?",
@@ -32,7 +32,7 @@ var NewKeyVersion = rules.Define("new-key-with-version",
 	"The key does not exist. Which version does it have?",
 	"Check whether the key exists before you compare versions.")
 
-var MaybeBelieved = rules.Define("maybe-taken-for-success",
+var MaybeTreatedAsSuccess = rules.Define("maybe-taken-for-success",
 	"After ErrMaybe, a client checks whether its Put was executed.",
 	"the lab's requirements for Put, since 2025",
 	"Put returned ErrMaybe. Who holds the lock?",
@@ -48,7 +48,7 @@ func assumedSuccess(ops []linearizability.Op, client int) *rules.Finding {
 	for i := range slices.Backward(ops) {
 		if o := &ops[i]; o.Client == client && o.Kind == linearizability.PutVersion {
 			if o.Err == linearizability.Maybe {
-				return newFinding(MaybeBelieved, o.Return, -1, "The client sent no request after that.",
+				return newFinding(MaybeTreatedAsSuccess, o.Return, -1, "The client sent no request after that.",
 					"client %d got ErrMaybe for %v, and continued as if it had succeeded", client, o)
 			}
 			return nil
@@ -117,14 +117,14 @@ func (l *analysis) missingMaybe() *rules.Finding {
 		}
 		for _, c := range l.callsOf[op] {
 			if c.handled > 0 && c.why != 0 && outcomeOf(c.reply) == done {
-				return newFinding(NotMaybe, o.Return, -1, "The server had replied OK to it.",
+				return newFinding(MaybeNotReturned, o.Return, -1, "The server had replied OK to it.",
 					"%s returned ErrVersion for %v; server %d had executed it, but the reply was lost", l.client(op), o, c.server)
 			}
 		}
 		for _, g := range l.ops {
 			if g.Kind == linearizability.Get && g.Key == o.Key && g.Got == o.Value && g.GotVersion == o.Version+1 &&
 				g.Return > o.Call {
-				return newFinding(NotMaybe, o.Return, -1, "A client has read the value that it wrote.",
+				return newFinding(MaybeNotReturned, o.Return, -1, "A client has read the value that it wrote.",
 					"%s returned ErrVersion for %v; one of its %d attempts was executed", l.client(op), o, len(l.callsOf[op]))
 			}
 		}

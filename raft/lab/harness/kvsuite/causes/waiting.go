@@ -9,13 +9,13 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-var ClientStays = rules.Define("client-stays-at-server",
+var ClientSticksToServer = rules.Define("client-stays-at-server",
 	"A client that gets no result tries the other servers.",
 	"section 8 of the paper: if the leader crashes, clients try again with randomly chosen servers",
 	"In which order does your client try the servers?",
 	"The previous leader may never become leader again.")
 
-var WaitsForEver = rules.Define("waits-after-losing-leadership",
+var WaitsAfterDeposed = rules.Define("waits-after-losing-leadership",
 	"A server that loses its leadership tells its waiting clients to try another server.",
 	"section 5.3 of the paper: a new leader can replace entries that were not committed",
 	"This server is no longer leader. What happens to the commands that it passed to Start?",
@@ -69,7 +69,7 @@ func (r *Recorder) Unanswered(ops []linearizability.Op, now time.Duration) *rule
 
 // RaftStalled reports whether the leader has been replicating a waiting client's command for a long time without
 // committing it. In that case the Raft is at fault, not the service.
-func (r *Recorder) StandsStill(ops []linearizability.Op, now time.Duration) bool {
+func (r *Recorder) RaftStalled(ops []linearizability.Op, now time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l, leads := r.analyze(ops), r.leaderAt(now)
@@ -125,7 +125,7 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 		if leads != nil && leads.server != last.server {
 			why = fmt.Sprintf("; server %d has been leader since %s", leads.server, seconds(leads.since))
 		}
-		return newFinding(WaitsForEver, last.delivered, last.server, "",
+		return newFinding(WaitsAfterDeposed, last.delivered, last.server, "",
 			"server %d has not replied to %s, which sent %v at %s%s",
 			last.server, l.client(op), o, seconds(last.delivered), why)
 	case last.ended > 0 && last.why == 0 && outcomeOf(last.reply) != refused:
@@ -139,7 +139,7 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 		if leads != nil && leads.server != last.server {
 			why = fmt.Sprintf("; the leader is server %d", leads.server)
 		}
-		return newFinding(ClientStays, last.sent, -1, proof, "%s has tried only server %d since %s (%d requests)%s",
+		return newFinding(ClientSticksToServer, last.sent, -1, proof, "%s has tried only server %d since %s (%d requests)%s",
 			l.client(op), last.server, seconds(since), asked[last.server], why)
 	case leads != nil && now-leads.since >= 5*longWait:
 		others := 0
@@ -151,7 +151,7 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 			}
 		}
 		if others >= 2*len(l.servers) {
-			return newFinding(ClientStays, last.sent, -1, "",
+			return newFinding(ClientSticksToServer, last.sent, -1, "",
 				"server %d has been leader since %s, but %s has never tried it; it sent %d requests to other servers",
 				leads.server, seconds(leads.since), l.client(op), others)
 		}
@@ -204,7 +204,7 @@ func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 }
 
 // MissingSnapshot explains an oversized Raft state if no server has ever saved a snapshot. Otherwise it returns nil.
-func (r *Recorder) Uncut() *rules.Finding {
+func (r *Recorder) MissingSnapshot() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range r.servers {
