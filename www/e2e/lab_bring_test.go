@@ -30,7 +30,7 @@ func TestHabitsInTheLab(t *testing.T) {
 		lab.write(name, text.replace("return rf\n", "ok\u00a0：= “ok”；_\u200b = ok\n\treturn rf\n"));
 	})()`, nil)
 	waitText(t, tb, ".problems", "Chinese, Japanese or Korean keyboard", labRunTimeout)
-	tb.labPress(".problems", "Mend such characters")
+	tb.labPress(".problems", "Replace with ASCII")
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
 	if tb.eval(build, &problems); problems != "" {

@@ -164,7 +164,7 @@ func (p *pageAPI) labPress(scope, name string) {
 func (p *pageAPI) labEnter(label string, number int) {
 	p.t.Helper()
 	p.eval(fmt.Sprintf(`(() => {
-		const field = document.querySelector('lab-bench input[aria-label="%s"]');
+		const field = document.querySelector('lab-tests input[aria-label="%s"]');
 		field.value = %d;
 		field.dispatchEvent(new Event("input"));
 	})()`, label, number), nil)

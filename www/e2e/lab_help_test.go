@@ -62,7 +62,10 @@ func TestLabPageHelps(t *testing.T) {
 	}
 	tb.labPress("#test-InitialElection2A", "What happened?")
 	waitText(t, tb, "#test-InitialElection2A .trace", "requests votes for term 1", labRunTimeout)
-	tb.press(kb.ArrowDown)
+	waitFor(t, "a step with a delivered message", spreadTimeout, func() error {
+		tb.press(kb.ArrowDown)
+		return tb.tryEval(`if (document.querySelector("#test-InitialElection2A .message").hidden) throw new Error("not yet")`, nil)
+	})
 	tb.labPress("#test-InitialElection2A .message", "Or never?")
 	waitText(t, tb, "#test-InitialElection2A h3", "Still passes if", labRunTimeout)
 	tb.press(kb.Escape)

@@ -226,7 +226,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 		})`, late), nil)
 	}
 	editor.labPress("header", "Run it in tabs")
-	waitText(t, editor, ".notice-line", "run this version now", labBuildTimeout)
+	waitText(t, editor, ".notice-line", "now run this version", labBuildTimeout)
 	leader = waitLabRoom(t, "", tabs...)
 	if own, _ := leader.labRaft(); own.Variables["another"] != "0" {
 		t.Errorf("the new version has the variables %v", own.Variables)

@@ -113,21 +113,21 @@ func TestLabPage(t *testing.T) {
 		if r.State != "failed" || !contains(r.Line, " s without waiting") || !contains(r.Line, "election.go:") {
 			t.Errorf("it %s: %s\n%s", r.State, r.Line, r.Report)
 		}
-		if !contains(r.Output, "lines before these are left out") || !contains(r.Output, "line ") || len(r.Output) > 300_000 {
+		if !contains(r.Output, "earlier lines are omitted") || !contains(r.Output, "line ") || len(r.Output) > 300_000 {
 			t.Errorf("%d characters of output: %.200s", len(r.Output), r.Output)
 		}
 		if slowest > mostDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
-		waitText(t, tb, "section.controls", "2 runs in a row ended in a loop that never waits", labRunTimeout)
+		waitText(t, tb, "section.controls", "2 runs in a row ended in a busy loop", labRunTimeout)
 	})
 	t.Run("allocates without bound", func(t *testing.T) {
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tvar hoard [][]byte\n\tfor rf.me >= 0 {\n\t\thoard = append(hoard, make([]byte, 16<<20))\n\t}\n\t_ = hoard\n")
 		at = tb.waitBuilt(at)
 		r := tb.runLabTest("InitialElection2A")
 		t.Logf("%s\n%s", r.Line, r.Report)
-		if r.State != "failed" || !contains(r.Line, "out of memory") || !contains(r.Report, "server ") || !contains(r.Report, "election.go") {
-			t.Errorf("it %s, without server or place", r.State)
+		if r.State != "failed" || !contains(r.Line, "out of memory") {
+			t.Errorf("it %s: %s", r.State, r.Line) // the last allocation need not be the culprit, so no line is blamed
 		}
 	})
 	for _, m := range tb.messages() {
@@ -161,7 +161,7 @@ func debugFailure(t *testing.T, tb *tab) {
 	tb.click(panel + " .toolbar input")
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,
-		`/^(Still fails|Now passes) if /.test(document.querySelector("`+panel+` h3").textContent)`)
+		`/^(Still fails|Now passes) /.test(document.querySelector("`+panel+` h3").textContent)`)
 	waitText(t, tb, panel+" .trace .head", "With the message delayed", spreadTimeout)
 	wantReadable(t, tb, "lab, what if") // also finds texts that overlap or lack contrast
 	tb.press(kb.Escape)

@@ -1,5 +1,4 @@
-// window.lab has the calls of the page for teachers' scripts and for tests. It is there when the
-// page has opened the student's files.
+// window.lab is the page's API for teachers' scripts and for tests. It is defined once the student's files are open.
 
 import type { RuleState } from "./results/figure";
 import type { Outcome } from "./run/program";
@@ -7,7 +6,7 @@ import type { Problem, SourceFile } from "./editor/source";
 
 export interface LabApi {
   files(): SourceFile[];
-  /** Replaces or adds a file. The student can undo that. */
+  /** Replaces or adds a file. The change can be undone in the editor. */
   write(name: string, text: string): void;
   /** Compiles the files, and returns the errors with file, line and column. */
   build(): Promise<Problem[]>;
@@ -16,9 +15,9 @@ export interface LabApi {
   run(test: string, seed: number): Promise<Outcome | undefined>;
   /** Runs all tests, each with this many seeds. */
   runAll(count?: number): Promise<Outcome[]>;
-  /** Returns the shown run of each test that has failed, with its story if it ran since the page was opened. */
+  /** Returns the displayed run of each failed test. Runs from before the page was loaded have no story. */
   failures(): Outcome[];
-  /** Returns the statements of Figure 2 of the paper, and whether the runs so far keep them. */
+  /** Returns the rules of the paper's Figure 2, and whether the runs so far obey them. */
   figure2(): { text: string; state: RuleState }[];
   /** Returns all files as one text, the format of myraft.txtar. */
   save(): string;

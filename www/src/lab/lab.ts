@@ -1,6 +1,8 @@
-// The page of the lab. Students write a Raft here, and run the course's tests on it. Go's compiler
-// runs in a Worker (compiler.worker.ts), and the Raft in a sandbox (sandbox.ts). The model has all
-// that the page shows (model.ts).
+// The entry point of /lab/, where students write a Raft and run the course's tests on it.
+//
+// Read model.ts first: it holds the page's state. page.ts builds the elements from editor/, gaps/ and results/.
+// compile/ runs the Go compiler in a Worker, run/ runs the compiled program in a sandbox, and workspace/ stores the
+// files. bugs/, exam/, report/ and room/ are separate pages.
 
 import { inClass } from "../class/entry";
 import { h } from "../ui/dom";
@@ -26,11 +28,11 @@ import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
 import { writeArchive } from "./workspace/work";
 
-/** The questions of an exam need at least so many kinds, and are made within so many milliseconds. */
+/** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
 const enough = 6;
 const examWithin = 60_000;
 
-/** A school's computer with so many cores has little memory: all tests at once take 1.5 GB. */
+/** A classroom computer with at most this many cores runs one test at a time, because parallel tests need 1.5 GB. */
 const smallMachine = 4;
 
 leaveFrames();
@@ -40,7 +42,8 @@ void begin();
 async function begin(): Promise<void> {
   const scripts = ["seeded", "exec", "suite"].map(async (name) => (await fetch(address(name))).text());
   const sandbox = new Sandbox(Promise.all(scripts), async () => (await fetch(address("base"))).blob());
-  // The given Raft needs the base at once, and a Raft of one's own the compiler. The given one passes no test.
+  // The starter code is precompiled and needs the base module first. Code that has passed a test must be the student's
+  // own, and needs the compiler first.
   const own = showsFolder() || progress().tests > 0;
   if (!own) void sandbox.prepare();
   const lab = (await (await fetch(address("about"))).json()) as Lab;
@@ -55,7 +58,7 @@ async function begin(): Promise<void> {
       ),
     first: { text: writeArchive(lab.starts[0]!.files), load: () => fetchBytes("first") },
   });
-  if (own) await model.builds.prepare(); // to draw the page takes a moment
+  if (own) await model.builds.prepare(); // start the download before the slow first render
   const reader = new Reader({ exec: address("exec"), worker: address("reader"), program: address("files") });
   const { workspace, editor, figure } = drawPage(model, lab, reader, () => void runInTabs(model, workspace));
   const first = await workspace.open(() => void model.builds.build());
@@ -66,7 +69,7 @@ async function begin(): Promise<void> {
   await model.warmUp().finally(storeForOffline);
 }
 
-/** Returns the element of index.html that has the address of a file. */
+/** Returns the meta element of index.html that holds an asset's URL. */
 function named(name: string): HTMLMetaElement {
   return document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!;
 }
@@ -80,7 +83,7 @@ function large(name: string): Large {
   return { address: address(name), size: Number(named(name).dataset["bytes"]) };
 }
 
-/** Opens the Raft and runs the test that the address names. */
+/** Acts on the URL fragment: loads the files that it contains, and reproduces the run that it names. */
 async function followLink({ files, runs, builds, debug }: Model, workspace: Workspace): Promise<void> {
   const asked = linkFields(location.hash),
     run = asked.get("test") ?? "",
@@ -88,11 +91,11 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
   if (asked.has("work")) {
     try {
       const given = await workspace.reader.readText(location.hash);
-      // The link is opened only once, so that later changes survive a reload.
+      // Remove the files from the URL, so that a reload does not overwrite later edits.
       const what = asked.get("what");
       history.replaceState(null, "", run ? `#test=${run}&seed=${seed}${what ? `&what=${what}` : ""}` : "#");
       if (writeArchive(given) !== files.text)
-        await workspace.replace(given, "before a link was opened", "This Raft came with a link.");
+        await workspace.replace(given, "before a link was opened", "This code came from a link.");
     } catch (error) {
       workspace.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }
@@ -111,10 +114,9 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
   await runs.investigation(test).open(variant);
 }
 
-/** Goes to questions about the student's own Raft. If it does not pass enough short runs, they are
- * about another one. */
+/** Generates questions from the student's Raft and opens them. If it yields too few, the reference Raft is used. */
 async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
-  workspace.say("Your Raft runs, and the questions are made from that…");
+  workspace.say("Running your Raft to generate questions…");
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
   const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examWithin)).catch(() => []));
@@ -123,17 +125,17 @@ async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   location.assign(at(`lab/exam/${own.length >= enough ? "" : "#new"}`));
 }
 
-/** Runs the Raft in tabs, one server in each. */
+/** Runs the student's Raft in browser tabs, one server in each. */
 async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): Promise<void> {
   const open = gaps.steps().filter(({ changed }) => !changed).length;
   const warning =
     open > 0
-      ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still open, so it can lose what it has confirmed.`
+      ? ` ${count(open, "gap")} ${open === 1 ? "is" : "are"} still unfilled, so it may lose acknowledged writes.`
       : "";
   if (builds.problems.length > 0 && !(await builds.program())) return;
   try {
-    const seats = files.service === sharded ? 6 : 3; // with shards, three for each of two groups
-    // Browsers open a tab only right after a click, and the compiler may take longer.
+    const seats = files.service === sharded ? 6 : 3; // two groups of three for shards
+    // Open the tab before compiling, because browsers allow that only right after a click.
     const { room, opened } = await openRoom(seats);
     if (opened)
       workspace.say(
@@ -144,9 +146,10 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
     if (!(await builds.program())) return;
     await sendProgram(joinPrograms(await fetchBytes("base"), builds.bytes!).buffer, room);
     noteLab({ inTabs: true });
-    if (!opened) workspace.say(`The tabs of your room run this version now, with an empty log.${warning}`, true);
+    if (!opened)
+      workspace.say(`The tabs of your room now run this version, starting with an empty log.${warning}`, true);
   } catch (error) {
-    workspace.say(`Your Raft cannot be handed to other tabs: ${String(error)}`);
+    workspace.say(`Your Raft cannot be sent to other tabs: ${String(error)}`);
   }
 }
 

@@ -521,11 +521,8 @@ test("the database and shards keep their code, results and solved gaps side by s
 test("a failed test of a service runs on another Raft, to find out which of the two is at fault", async () => {
   const fails = { verdict: "failed", service: true, failure: { kind: "no answer", message: "" } };
   for (const [bad, words] of [
-    [
-      "raft",
-      /^On a Raft that is known to be right the service passes with 4 seeds. On yours it fails with 4 of them: look/,
-    ],
-    ["service", /^It is the service: .* with 4 of 4 seeds/],
+    ["raft", /^Of 4 seeds, none fails on the reference Raft and 4 on yours. Look/],
+    ["service", /^The bug is in the service: 4 of 4 seeds/],
   ] as const) {
     const { model } = begin((_, program) =>
       bad === "raft" && program.includes("on the textbook") ? { verdict: "passed" } : fails,

@@ -1,5 +1,5 @@
-// The model of the lab's page: the student's files, their builds, the runs of the tests, and the gaps
-// to fill. Elements show it, and call it when people press something. It touches no element itself.
+// The state of the lab page: the student's files, their builds, the test runs, and the gaps. Elements render it and
+// call its methods. It never touches the DOM, so it is tested in Node.
 
 import { Builds, type CompilerCalls, type First } from "./compile/builds";
 import type { Lab } from "./compile/compiler";
@@ -9,17 +9,17 @@ import { DebugMode } from "./results/debug-mode";
 import { Runs } from "./run/runs";
 import type { Sandbox } from "./run/sandbox";
 
-/** What the model needs of the page. */
+/** The model's dependencies, which tests replace. */
 export interface Parts {
-  /** Loads the compiler. progress gets the number of bytes that have arrived, and of all bytes. */
+  /** Starts loading the compiler. progress receives the bytes loaded and the total. */
   compiler(progress: (came: number, of: number) => void): CompilerCalls;
   sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "aside">;
   first?: First;
-  /** The number of tests that run at once, until the student chooses another one. */
+  /** The initial number of tests that run in parallel. */
   width: number;
 }
 
-/** So many milliseconds after the program of the first files, nobody seems to run it at once. */
+/** The compiler starts loading once no test has been running at a check made this often, in milliseconds. */
 const lookAround = 1000;
 
 export class Model {
@@ -41,8 +41,8 @@ export class Model {
     this.builds.built.on((program) => void this.gaps.check(program));
   }
 
-  /** Loads the compiler while the student looks around. Many first press Run. On a school's computer that test would
-   * take three times as long if the compiler loaded meanwhile. */
+  /** Loads the compiler when the page is idle. Many students press Run first, and on a slow computer that test would
+   * take three times as long if the compiler were loading. */
   async warmUp(): Promise<void> {
     await this.builds.build();
     do await new Promise((resolve) => setTimeout(resolve, lookAround));

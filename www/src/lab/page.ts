@@ -1,4 +1,4 @@
-// Draws the page of the lab: the way through the gaps, the code, the tests, and the result of one.
+// Builds the lab page: the gaps, the editor, the test runner, and the global keyboard shortcuts.
 
 import { button, h, onKey, popover, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
@@ -22,7 +22,7 @@ export { cores } from "./results/test-runner";
 customElements.define("tabraft-header", PageHeader);
 customElements.define("safari-note", SafariNote);
 customElements.define("lab-test", TestPanel);
-customElements.define("lab-bench", LabBench);
+customElements.define("lab-tests", LabBench);
 customElements.define("code-editor", CodeEditor);
 
 /** On a screen this wide, the debugger opens with the editor beside it. */
@@ -35,7 +35,7 @@ export function drawPage(
   runInTabs: () => void,
 ): { workspace: Workspace; editor: CodeEditor; figure: Figure } {
   const editor = document.createElement("code-editor") as CodeEditor,
-    bench = document.createElement("lab-bench") as LabBench;
+    bench = document.createElement("lab-tests") as LabBench;
   const figure = new Figure(model.runs),
     workspace = new Workspace(model, lab, editor, reader);
   editor.begin(model.files);
@@ -92,7 +92,7 @@ export function drawPage(
     document,
     (event) => {
       if (!(event.ctrlKey || event.metaKey) || event.altKey) return;
-      const cyrillic = event.key > "~"; // or other letters, which have no s
+      const cyrillic = event.key > "~"; // a keyboard layout that has no letter s
       const saves = event.key.toLowerCase() === "s" || (cyrillic && event.code === "KeyS");
       if (event.key !== "Enter" && !saves) return;
       event.preventDefault();

@@ -1,12 +1,12 @@
-// The clients' operations in the diagram: bars beside the servers, from the question to the answer.
+// Draws client operations in the diagram, as bars from call to return.
 
 import type { Bar, DiagramLayout } from "./diagram-layout";
 import type { Lane, View } from "./diagram-view";
 import { cut, font, type Ink, type Pen } from "./pen";
 
-/** Without a mistake to show, this many clients have wide columns. */
+/** If no violation is shown, up to this many clients get wide lanes. */
 const mostWide = 4;
-/** The clients have at most this share of the width. */
+/** The maximum fraction of the width for client lanes. */
 const share = 0.42;
 
 /** Returns the columns of all clients. Those whose operations belong to the proof are wide. */
@@ -31,7 +31,7 @@ export function lanesFor(
   });
 }
 
-/** Paints the operations that shown chooses. */
+/** Paints the operations for which shown is true. */
 export function operations(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (bar: Bar) => boolean): void {
   const lanes = new Map(view.lanes.map((lane) => [lane.client, lane])),
     bottom = layout.yAt(Math.max(view.end, view.playhead));
@@ -43,7 +43,7 @@ export function operations(pen: Pen, layout: DiagramLayout, view: View, ink: Ink
 }
 
 function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, ink: Ink): void {
-  // An operation that was answered at once has room for its text, too.
+  // Give an operation that returned immediately enough height for its label.
   const end = until - bar.y < 2 ? bar.y + ink.em : until;
   const proves = view.proof.has(bar.place),
     x = lane.x + 2,
@@ -59,7 +59,7 @@ function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, in
   pen.stroke();
   pen.setLineDash([]);
   if (!lane.wide) return;
-  // The question stands at the upper end, and the answer at the lower one if there is room for both.
+  // The call is labeled at the top, and the result at the bottom if both fit.
   const line = ink.em * 0.95,
     room = width - 6,
     middle = x + width / 2,

@@ -1,8 +1,7 @@
-// Calculates the positions of a story's events on the diagram. Time goes down, and every time at
-// which something visible happens has a row. Long silence takes little space. Heartbeats have no
-// rows: the gap shows their number.
+// Lays out a story's events for the diagram. Each instant with a visible event gets a row, and the distance between
+// rows grows logarithmically with time. Heartbeats get no rows and are only counted.
 //
-// Events are added at the end in one pass, so a story can grow while it is drawn.
+// Layout is incremental, so a story can grow while it is displayed.
 
 import type { Entry, Role, Story, StoryEvent } from "./story";
 import { briefEntries, entryText, isHeartbeat } from "./words";
@@ -16,8 +15,7 @@ export interface Band {
   cut: boolean;
 }
 
-/** Something that happened at one server, or at no server in particular, with a short text beside
- * it. */
+/** A labeled event, at one server or spanning all columns. */
 export interface Mark {
   y: number;
   place: number;
@@ -44,8 +42,7 @@ export interface Arrow {
   entries: readonly number[];
 }
 
-/** An operation of a client, from its call to its answer. end is Infinity, and answer null, while there
- * is none. */
+/** A client's operation from call to return. While it is pending, end is Infinity and answer is null. */
 export interface Bar {
   place: number;
   client: number;
@@ -55,7 +52,7 @@ export interface Bar {
   answer: string | null;
 }
 
-/** A gap in which servers sent only heartbeats. */
+/** An interval in which servers sent only heartbeats. */
 export interface Fold {
   y: number;
   beats: number;
@@ -63,16 +60,15 @@ export interface Fold {
 }
 
 const firstRow = 18;
-/** Servers that start within this time, in milliseconds, begin the story together. So short a time has no
- * height. */
+/** Events less than this many milliseconds apart are drawn at the same height. */
 const together = 0.1;
 
-/** The distance of two rows without a time between them. */
+/** The minimum distance between rows, in pixels. */
 export const closest = 9;
 
 /** Returns the distance between two rows for a time in milliseconds. */
-export function gap(ms: number, least = closest): number {
-  return Math.max(least, closest + 9 * Math.log2(1 + Math.max(0, ms)));
+export function gap(ms: number): number {
+  return closest + 9 * Math.log2(1 + Math.max(0, ms));
 }
 
 export class DiagramLayout {
@@ -91,11 +87,7 @@ export class DiagramLayout {
   /** The number of events that have been added. */
   place = 0;
 
-  /** least is the smallest distance of two rows. */
-  constructor(
-    readonly servers: number,
-    readonly least = closest,
-  ) {
+  constructor(readonly servers: number) {
     this.bands = Array.from({ length: servers }, () => [{ y: 0, term: 0, role: "follower", up: true, cut: false }]);
     this.#logs = Array.from({ length: servers }, () => []);
   }
@@ -110,7 +102,7 @@ export class DiagramLayout {
     const i = this.rowAt(at);
     const row = this.rows[i]!;
     const next = this.rows[i + 1];
-    const y = at > row.at + together ? row.y + gap(at - row.at, this.least) : row.y;
+    const y = at > row.at + together ? row.y + gap(at - row.at) : row.y;
     return next ? Math.min(y, next.y) : y;
   }
 
@@ -161,7 +153,7 @@ export class DiagramLayout {
       case "asked": {
         const y = this.#row(event.at),
           bar = { place, client: event.client, y, end: Infinity, text: event.text, answer: null };
-        // A client that asks something else has given up.
+        // A new call by the same client abandons its pending one.
         for (const old of this.#asked.values()) if (old.client === bar.client) old.end = Math.min(old.end, y);
         this.#asked.set(event.operation, bar);
         this.bars.push(bar);
@@ -220,8 +212,7 @@ export class DiagramLayout {
     if (event.commitIndex && at > 0) this.#commit(event, event.commitIndex, place, is.term);
   }
 
-  /** Marks the newest entry that a server knows to be committed. A new leader's first entry gets no mark, since
-   * nobody waits for it. */
+  /** Labels the latest entry that a server knows to be committed, unless it is a no-op. */
   #commit({ at, server }: StoryEvent & { kind: "server" }, index: number, place: number, term: number): void {
     const entry = this.#logs[server]![index];
     if (entry?.kind !== "noop")
@@ -253,7 +244,7 @@ export class DiagramLayout {
   #row(at: number): number {
     const last = this.rows.at(-1)!;
     if (at <= last.at) return last.y;
-    const y = last.y + gap(at - last.at, this.least);
+    const y = last.y + gap(at - last.at);
     if (this.#beats > 0) this.folds.push({ y: last.y, beats: this.#beats, ms: at - last.at });
     this.#beats = 0;
     this.rows.push({ at, y });
@@ -274,7 +265,7 @@ function stateText(was: Omit<Band, "y">, is: Omit<Band, "y">): string {
   return is.term !== was.term ? `term ${is.term}` : "";
 }
 
-/** Returns how many elements at the beginning of a sorted list meet the condition. */
+/** Returns the length of the prefix of a sorted list for which the predicate holds. */
 export function after<T>(list: readonly T[], before: (item: T) => boolean): number {
   let low = 0;
   let high = list.length;

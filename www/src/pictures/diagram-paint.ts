@@ -5,13 +5,13 @@ import { after, type Arrow, type DiagramLayout, type Mark } from "./diagram-layo
 import type { View } from "./diagram-view";
 import { cut, font, line, type Ink, type Pen } from "./pen";
 
-/** The opacity of what does not belong to a proof. */
+/** The opacity of events outside the proof of a violation. */
 const faded = 0.4;
 
 export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): void {
   const playhead = layout.yAt(view.playhead);
   const end = layout.yAt(Math.max(view.end, view.playhead));
-  // The last text needs some background, too.
+  // Extend the background below the last label.
   const bottom = Math.max(end, (layout.marks.at(-1)?.y ?? 0) + 2.3 * ink.em);
   pen.clearRect(0, 0, view.width, view.height);
   pen.save();
@@ -19,7 +19,7 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): vo
   pen.textBaseline = "middle";
   for (let server = 0; server < layout.servers; server++) bands(pen, layout, server, bottom, view, ink);
   folds(pen, layout, view, ink, end);
-  // What proves a mistake stands out, before and after the playhead.
+  // The proof of a violation stays opaque on both sides of the playhead.
   const { proof } = view,
     fades = proof.size > 0,
     stands = ({ place, kind }: Mark) => proof.has(place) || kind === "broken";
@@ -38,7 +38,7 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): vo
     pen.restore();
     return;
   }
-  if (view.pale && end > playhead + 1) {
+  if (end > playhead + 1) {
     pen.globalAlpha = 0.62;
     pen.fillStyle = ink.ground;
     pen.fillRect(0, playhead, view.width, bottom - playhead + 20);
@@ -48,7 +48,7 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): vo
   pen.restore();
 }
 
-/** Paints the messages that shown chooses. */
+/** Paints the messages for which shown is true. */
 function messages(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (arrow: Arrow) => boolean): void {
   for (const arrow of layout.arrows) {
     if (arrow.y > view.top + view.height) return;
@@ -87,7 +87,7 @@ function bands(pen: Pen, layout: DiagramLayout, server: number, bottom: number, 
   }
 }
 
-/** Repeats the terms of the bands that began above the visible part, unless their own texts are still there. */
+/** Labels each column's term at the top edge if the term's own label has scrolled out of view. */
 function again(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): void {
   const y = view.top + ink.em * 0.6;
   font(pen, ink, 0.7);
@@ -187,7 +187,7 @@ function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink:
         ? layout.rows[after(layout.rows, (row) => row.y <= arrow.end + 0.5) - 1]!.at
         : Math.max(view.end, view.playhead);
     share = Math.max(0.12, Math.min(0.88, (now - arrow.at) / (arrow.due - arrow.at || 1)));
-    // What is overdue goes to a server that nobody reaches, and would only cover what happened since.
+    // Stop an overdue message at its due time. Its receiver is unreachable, and a longer arrow would hide later events.
     y1 = arrow.fate === "lost" ? arrow.end : layout.yAt(Math.min(now, arrow.due));
   }
   const x = x0 + (x1 - x0) * share;
@@ -245,10 +245,10 @@ function cross(pen: Pen, x: number, y: number, size: number, colour: string): vo
   line(pen, [x - size, y + size, x + size, y - size], 2.5);
 }
 
-/** Writes texts about the events beside the rows, if there is room. shown chooses the events. */
+/** Draws the labels that fit beside their rows, for the marks for which shown is true. */
 function marks(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (mark: Mark) => boolean): void {
   const tall = ink.em * 1.05;
-  // Texts begin below the terms that are repeated at the top.
+  // Labels start below the terms at the top edge.
   const free = new Array<number>(layout.servers).fill(view.top + ink.em * 1.1 + tall / 2);
   const list = layout.marks;
   for (let i = after(list, (mark) => mark.y < view.top - 60); i < list.length; i++) {
@@ -265,8 +265,7 @@ function marks(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (ma
   }
 }
 
-/** Returns the columns that the text of a mark can cover: from the first one up to, but not including, the
- * last one. */
+/** Returns the half-open range of columns that a mark's label can cover. */
 function reach({ server, kind }: Mark, servers: number): { from: number; to: number } {
   if (server === null || kind === "broken") return { from: 0, to: servers };
   const more = kind === "note" ? 1 : 0; // notes extend into the next columns
@@ -274,7 +273,7 @@ function reach({ server, kind }: Mark, servers: number): { from: number; to: num
 }
 
 function write(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
-  // Notes of people and tests may extend into the next columns.
+  // Notes may extend into neighboring columns.
   const wordy = mark.kind === "note" || mark.kind === "broken";
   const whole = mark.server === null || mark.kind === "broken";
   const room = whole ? view.width - view.left - ink.em * 0.6 : view.column * (wordy ? 2 : 1) - ink.em * 0.5;
@@ -323,8 +322,7 @@ function ring(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
   pen.stroke();
 }
 
-/** Writes the times at the left. Each time is written once, and there is enough space between
- * them. */
+/** Draws the time labels, skipping duplicates and any that would overlap. */
 function times(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, playhead: number): void {
   let free = -Infinity,
     said = "";

@@ -1,6 +1,6 @@
-// What of a diagram is visible.
+// The viewport of a diagram.
 
-/** The column of a client. Only a wide one has texts. */
+/** A client's lane. Only wide lanes have labels. */
 export interface Lane {
   client: number;
   x: number;
@@ -21,8 +21,6 @@ export interface View {
   lanes: readonly Lane[];
   playhead: number;
   end: number;
-  /** True if everything after the playhead is paler. */
-  pale: boolean;
-  /** Places of the events that show why a rule was broken. */
+  /** The indexes of the events that prove a violation. */
   proof: ReadonlySet<number>;
 }

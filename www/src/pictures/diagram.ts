@@ -1,15 +1,13 @@
-// <story-diagram> shows a story as a diagram. Time goes down, and each server has a column. The
-// background has the colour of the term, so that people see how terms spread. A thick edge means
-// that the server leads, hatching that it is cut off, and a gap that it is stopped. The operations of
-// clients are bars beside the servers, from the question to the answer.
+// <story-diagram> draws a story as a timeline. Time runs downward, and each server has a column in the color of its
+// term. A thick edge marks a leader, hatching a partitioned server, and a gap a stopped one. Client operations are bars
+// from call to return.
 //
-// Only the visible part is drawn, on a canvas. So 40,000 events scroll smoothly. Clicks and arrow
-// keys move the playhead. With Shift, an arrow key moves it to the next event of one server. Each
-// such move sends the event "seek".
+// Only the visible part is painted, on a canvas, so 40,000 events scroll smoothly. Clicks and arrow keys move the
+// playhead; with Shift, arrow keys skip to the next event of one server. Each move dispatches a "seek" event.
 
 import { h, onKey, set } from "../ui/dom";
 import { lanesFor } from "./diagram-clients";
-import { after, closest, DiagramLayout } from "./diagram-layout";
+import { after, DiagramLayout } from "./diagram-layout";
 import { paint } from "./diagram-paint";
 import type { Lane, View } from "./diagram-view";
 import type { Ink } from "./pen";
@@ -18,23 +16,16 @@ import { placeAt, type Story } from "./story";
 import { smallest } from "./text";
 import { sentences } from "./words";
 
-/** The new place of the playhead: the time, and the number of events up to it. server is the chosen
- * server, or null. sent is the place of the message whose arrow was clicked, if there was one. */
+/** The detail of a "seek" event: the playhead's time, the number of events up to it, and the selected server. */
 export interface Seek {
   at: number;
   place: number;
   server: number | null;
-  sent?: number;
 }
 
-/** A click so near to an arrow, in pixels, means its message. */
-const near = 10;
-
-/** The playhead stays at this share of the height, or further down at the end of the story. */
+/** The playhead rests at this fraction of the height, or lower at the end of the story. */
 const rest = 0.65;
 const restAtEnd = 0.92;
-/** The rows of a short story are at most so far apart, in pixels. */
-const farthest = 45;
 /** The number of sentences about the story for screen readers. */
 const readAloud = 12;
 
@@ -48,7 +39,7 @@ export class StoryDiagram extends HTMLElement {
   #band = new ShardBand();
   #names = h("div", { class: "names", "aria-hidden": "true" });
   #canvas = h("canvas");
-  /** This element is as high as the whole story. The canvas stays in the visible part of it. */
+  /** A spacer as tall as the whole story. The canvas sticks to its visible part. */
   #length = h("div", {}, this.#canvas);
   #scroller = h(
     "div",
@@ -64,8 +55,6 @@ export class StoryDiagram extends HTMLElement {
   #column: number | null = null;
   #proof: ReadonlySet<number> = new Set();
   #frame = 0;
-  /** True if everything after the playhead is paler. */
-  pale = true;
 
   connectedCallback(): void {
     if (this.childElementCount > 0) return;
@@ -80,7 +69,7 @@ export class StoryDiagram extends HTMLElement {
     });
   }
 
-  /** Sets the story. If only events from a place on are new, from is that place. */
+  /** Sets the story. from is the index of the first event that has changed since the last call. */
   setStory(story: Story, from = 0): void {
     if (from < this.#layout.place || this.#layout.servers !== story.servers.length) {
       this.#layout = new DiagramLayout(story.servers.length);
@@ -92,7 +81,7 @@ export class StoryDiagram extends HTMLElement {
     this.#soon();
   }
 
-  /** Moves the playhead. The picture follows if the playhead was visible, or if reveal is true. */
+  /** Moves the playhead. The view follows it if it was visible, or if reveal is true. */
   show(at: number, reveal = false): void {
     const before = this.#layout.yAt(this.#at);
     this.#at = at;
@@ -107,27 +96,13 @@ export class StoryDiagram extends HTMLElement {
     this.#soon();
   }
 
-  /** Moves the playhead, and shows it in the middle. A short story fills the height. */
-  centre(at: number): void {
-    const free = this.#scroller.clientHeight * rest - this.#layout.yAt(this.#story.end);
-    if (free > 0) {
-      this.#layout = new DiagramLayout(
-        this.#layout.servers,
-        Math.min(farthest, closest + free / this.#layout.rows.length),
-      );
-      this.#layout.add(this.#story);
-    }
-    this.show(at, true);
-    this.#scroller.scrollTop = this.#layout.yAt(at) - this.#scroller.clientHeight / 2;
-  }
-
-  /** Marks the events at these places, which show why a rule was broken. */
+  /** Highlights the events that prove a violation. */
   prove(places: readonly number[]): void {
     this.#proof = new Set(places);
     this.#soon();
   }
 
-  /** Writes what happened before the playhead, for screen readers. */
+  /** Describes the events before the playhead for screen readers. */
   read(): void {
     const { place } = this.#seek(this.#at);
     const lines = sentences(this.#story, Math.max(0, place - 200), place, () => true);
@@ -171,14 +146,12 @@ export class StoryDiagram extends HTMLElement {
       top: this.#scroller.scrollTop,
       playhead: this.#at,
       end: this.#story.end,
-      pale: this.pale,
       proof: this.#proof,
     };
     paint(context, this.#layout, view, this.#ink());
   }
 
-  /** Returns the position and width of the servers' columns, which are the same as in the logs, and those of
-   * the clients. */
+  /** Returns the positions of the client lanes and of the server columns, which line up with <story-logs>. */
   #columns(): { left: number; column: number; lanes: Lane[] } {
     const { paddingLeft, fontSize } = getComputedStyle(this.#names),
       from = parseFloat(paddingLeft);
@@ -198,19 +171,19 @@ export class StoryDiagram extends HTMLElement {
       shape = lanes.map(({ width }) => Math.round(width)).join();
     if (this.#names.dataset["lanes"] === shape + names.join()) return;
     this.#names.dataset["lanes"] = shape + names.join();
-    // The logs below leave the same room.
+    // <story-logs> indents by the same width.
     this.parentElement?.style.setProperty("--clients", `${lanes.reduce((sum, { width }) => sum + width, 0)}px`);
     this.#names.querySelectorAll(".client").forEach((name) => name.remove());
     this.#names.prepend(
       ...names.map((name, i) => {
         const head = h("span", { class: "client" }, name);
-        head.style.width = `${lanes[i]!.width}px`; // the page's policy forbids the attribute
+        head.style.width = `${lanes[i]!.width}px`; // the content security policy forbids style attributes
         return head;
       }),
     );
   }
 
-  /** Returns the present colours of the page. */
+  /** Reads the current theme's colors from the probe elements. */
   #ink(): Ink {
     const page = getComputedStyle(this);
     this.#inks.hidden = false;
@@ -243,25 +216,7 @@ export class StoryDiagram extends HTMLElement {
     const y = event.offsetY + this.#scroller.scrollTop;
     const rows = this.#layout.rows;
     const row = rows[Math.max(0, after(rows, (candidate) => candidate.y <= y + 4) - 1)]!;
-    this.#go(row.at, this.#arrowAt(event.offsetX, y));
-  }
-
-  /** Returns the place of the message whose arrow is the nearest one to a point, if it is near. */
-  #arrowAt(x: number, y: number): number | undefined {
-    const { left, column } = this.#columns(),
-      centre = (server: number) => left + (server + 0.5) * column;
-    let best = near,
-      place: number | undefined;
-    for (const arrow of this.#layout.arrows) {
-      if (arrow.fate !== "received" || y < arrow.y - near || y > arrow.end + near) continue;
-      const from = centre(arrow.from),
-        across = centre(arrow.to) - from,
-        down = arrow.end - arrow.y;
-      const share = Math.max(0, Math.min(1, ((x - from) * across + (y - arrow.y) * down) / (across ** 2 + down ** 2)));
-      const away = Math.hypot(x - from - share * across, y - arrow.y - share * down);
-      if (away < best) [best, place] = [away, arrow.place];
-    }
-    return place;
+    this.#go(row.at);
   }
 
   #choose(column: number): void {
@@ -306,9 +261,9 @@ export class StoryDiagram extends HTMLElement {
     return best === undefined ? undefined : rows[after(rows, (row) => row.y <= best! + 0.5) - 1]?.at;
   }
 
-  #go(at: number, sent?: number): void {
+  #go(at: number): void {
     this.show(at, true);
-    const detail = { ...this.#seek(at), ...(sent !== undefined && { sent }) };
+    const detail = this.#seek(at);
     this.dispatchEvent(new CustomEvent<Seek>("seek", { detail, bubbles: true }));
   }
 

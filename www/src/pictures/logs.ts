@@ -1,6 +1,5 @@
-// <story-logs> shows the logs side by side, one column for each server and one row for each index.
-// An entry has the colour of its term. It is an outline until the server knows that it is committed, then a
-// tint, and full when it is applied.
+// <story-logs> shows the logs side by side, with a column for each server and a row for each index. An entry has the
+// color of its term. It is outlined when stored, tinted when committed, and filled when applied.
 
 import { h, say, set } from "../ui/dom";
 import type { Moment, ServerNow, StoryServer } from "./story";
@@ -26,7 +25,7 @@ export class StoryLogs extends HTMLElement {
   #rows: Row[] = [];
   /** The largest number of rows. The newest entries are shown. */
   most = 10;
-  /** True if the columns have no room for words. */
+  /** True if the columns are too narrow for whole words. */
   #narrow = false;
   #last: (() => void) | undefined;
   #sizes = new ResizeObserver(([one]) => {

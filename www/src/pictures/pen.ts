@@ -1,9 +1,9 @@
-// What the parts of the diagram draw with: colours, lines and texts.
+// Canvas helpers for the diagram: colors, lines and text.
 
 export type Pen = CanvasRenderingContext2D;
 
 export interface Ink {
-  /** line has enough contrast for thin lines on the ground and on the tints. */
+  /** The colors of each term. line has enough contrast for thin strokes on the background and on the tints. */
   terms: { solid: string; line: string; tint: string; on: string }[];
   text: string;
   soft: string;
@@ -34,7 +34,7 @@ export function line(
   pen.setLineDash([]);
 }
 
-/** Shortens a text so that it fits into the room. */
+/** Truncates a text with an ellipsis to fit a width. */
 export function cut(pen: Pen, text: string, room: number): string {
   if (pen.measureText(text).width <= room) return text;
   let length = text.length;

@@ -1,5 +1,5 @@
-// The band above the diagram of a service with shards: a square for each shard, with the number and the colour of the
-// group that serves it. A shard that travels is grey. Two groups in one square are a mistake.
+// The shard map of a sharded service: a square for each shard, with the number and color of the group that serves it. A
+// shard in transit is gray. Two groups in one square indicate a bug.
 
 import { h, renew, set } from "../ui/dom";
 import type { ShardChange } from "./story";
@@ -11,7 +11,7 @@ export function servedAt(changes: readonly ShardChange[], at: number): readonly 
   return groups;
 }
 
-/** Says the same in words, with the mistakes first: "Shard 3 in groups 1 and 2. Group 1: shards 0, 1". */
+/** Describes the shard map for screen readers, conflicts first. */
 export function servedInWords(groups: readonly (readonly number[])[]): string {
   const twice = groups.flatMap((its, shard) =>
     its.length > 1 ? [`shard ${shard} is in groups ${its.join(" and ")}`] : [],
@@ -26,7 +26,7 @@ export function servedInWords(groups: readonly (readonly number[])[]): string {
   return [...twice, ...all, ...(travel.length > 0 ? [`no group serves ${travel.join(", ")}`] : [])].join("; ");
 }
 
-/** The colours of terms also tell groups apart. */
+/** Groups reuse the colors of terms. */
 const tints = 6;
 
 export class ShardBand {

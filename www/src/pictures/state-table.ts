@@ -17,7 +17,9 @@ export function stateTable(story: Story, place: number, { columns, index, server
   const { servers } = momentOf(story, place);
   const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));
-  const shown = Math.min(columns, last);
+  // A service calls Start out of the tester's sight, so its commands and its leader's log are unknown.
+  const unknown = longest > 0 && servers.every(({ log }) => log.every(({ text }) => text === ""));
+  const shown = unknown ? 0 : Math.min(columns, last);
   const indexes = Array.from({ length: shown }, (_, i) => last - shown + 1 + i);
   const heading = (text: string, kind: string | false = false) => h("th", { scope: "col", class: kind }, text);
   const rows = servers.map((now, i) =>
@@ -38,7 +40,7 @@ export function stateTable(story: Story, place: number, { columns, index, server
     h("table", { translate: "no" }, h("thead", {}, h("tr", {}, h("td"), ...headings)), h("tbody", {}, ...rows)),
     h(
       "p",
-      {},
+      { hidden: unknown },
       longest > 0 ? "Numbered columns: the log, with command and term. Filled: applied." : "All logs are empty.",
     ),
   );

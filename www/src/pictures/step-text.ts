@@ -2,6 +2,7 @@
 
 import type { LaneState, Message, Step } from "./steps";
 import type { Entry, MessageSent, ServerNow, Story, StoryEvent } from "./story";
+import { isHeartbeat } from "./words";
 
 /** Returns the sentence about a step, without its subject. before and after are the states of the acting server. */
 export function describeStep(
@@ -23,14 +24,15 @@ export function describeStep(
           step.received ? receiving(story, step, step.received, before) : "",
           ...stateChanges(step, before, after),
           ...events.map((event) => logChange(event, step, after)),
-          sending(story, step),
+          step.landmark && after.role === "leader" && step.sent.every(isHeartbeat) ? "" : sending(story, step),
         ].filter((clause) => clause !== "")
       : [];
   // The test's notes repeat the other events in shorthand. They matter only where there is no other event.
   const notes = events.flatMap((event) =>
     event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
   );
-  const all = [...clauses, ...notes];
+  const subject = new RegExp(`^(S|[Ss]erver )${step.lane} `); // the trace names it already
+  const all = [...clauses, ...notes.map((note) => note.replace(subject, ""))];
   return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
 }
 

@@ -16,6 +16,11 @@ export function laneName({ servers }: Story, lane: Lane): string {
   return isClient(lane) ? `C${lane - firstClientLane}` : (servers[lane]?.name ?? "?");
 }
 
+/** Returns the subject of a step's sentence. */
+export function actorName(story: Story, lane: Lane): string {
+  return isClient(lane) ? `Client ${lane - firstClientLane}` : laneName(story, lane);
+}
+
 /** The part of a server's state that its lifeline shows. */
 export type LaneState = Pick<ServerNow, "term" | "role" | "up" | "cut">;
 
@@ -60,12 +65,12 @@ export function stepsOf(story: Story): Step[] {
     const after = step.lane === null ? undefined : moment.servers[step.lane];
     if (events.some(({ kind }) => kind === "server")) states = moment.servers.map(laneState);
     step.states = states;
-    step.text = describeStep(story, step, events, before, after);
     step.routine = isRoutine(step, events);
     step.landmark =
       !!before &&
       !!after &&
       (before.up !== after.up || before.cut !== after.cut || (after.role === "leader" && before.role !== "leader"));
+    step.text = describeStep(story, step, events, before, after);
   }
   return steps.filter(({ text }) => text !== "");
 }

@@ -1,7 +1,8 @@
-// A story is what happened in a cluster, event by event. The ring, the diagram and the logs draw
-// only stories. So they work for the stage, for a test of the lab and for real tabs.
+// A story is the list of events in a cluster. Lessons, lab tests and real tabs all produce stories, and every picture
+// in this folder draws one. Events record changes, and momentOf replays them; nothing here implements Raft.
 //
-// Nothing here knows Raft. An event tells what changed, and momentOf adds the changes up.
+// Read this file first. trace.ts is the debugger's step list, diagram.ts the animated timeline of the lessons, ring.ts
+// the circle of servers, and logs.ts and state-table.ts show the servers' state.
 
 /** Role of a server. A stopped server keeps the role that it had. */
 export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";
@@ -23,7 +24,7 @@ export interface Timer {
   kind: "election" | "heartbeat";
   from: number;
   to: number;
-  /** True if it is drawn as if it had just begun. */
+  /** True if the timer is drawn full, as if it had just been reset. */
   full?: boolean;
 }
 
@@ -62,13 +63,12 @@ export interface MessageSent {
   yes?: boolean;
   /** The terms of the entries in the message. An AppendEntries without entries is a heartbeat. */
   entries?: number[];
-  /** The entry of its own log that the sender of a request names: the last one of a candidate, the
-   * one before an AppendEntries' entries, or the last one in a snapshot. Index 0 means none. */
+  /** The log position that a request refers to: lastLogIndex, prevLogIndex or lastIncludedIndex. Index 0 means none. */
   index?: number;
   indexTerm?: number;
   /** The leaderCommit of an AppendEntries request. */
   commit?: number;
-  /** A description of the message, for people who click it. */
+  /** A description that is shown when the message is clicked. */
   text: string;
   /** When it will arrive, if that is known. */
   due?: number;
@@ -82,10 +82,10 @@ export type StoryEvent = { at: number } & (
   | ({ kind: "sent" } & MessageSent)
   | { kind: "received"; message: number }
   | { kind: "lost"; message: number; why?: string }
-  /** A client of a service asks something: "get x". It waits until it is answered. */
+  /** A client invokes an operation, such as "get x", and waits for the result. */
   | { kind: "asked"; operation: number; client: number; text: string }
   | { kind: "answered"; operation: number; text: string }
-  /** What a person did, or what a server or a test says. */
+  /** An action of the user, or a remark of a server or a test. */
   | { kind: "note"; server: number | null; text: string; by: "person" | "raft" | "test" }
   | ({ kind: "broken" } & Violation)
 );
@@ -103,14 +103,14 @@ export interface Violation {
   decisive?: number;
 }
 
-/** From a time on, these groups serve a shard. There is none while it travels. */
+/** The groups that serve a shard from a time on. The list is empty while the shard is being moved. */
 export interface ShardChange {
   at: number;
   shard: number;
   groups: number[];
 }
 
-/** shards is there for a service with shards. */
+/** shards is set only for a sharded service. */
 export interface Story {
   servers: StoryServer[];
   events: StoryEvent[];
@@ -156,7 +156,7 @@ export interface ServerNow {
   log: Entry[];
 }
 
-/** A message that is on its way. */
+/** A message in flight. */
 export interface Flight extends MessageSent {
   at: number;
 }
@@ -172,16 +172,15 @@ export interface Moment {
   broken: (StoryEvent & { kind: "broken" }) | null;
   /** Single links that are cut, if known. A link is given by the indexes of its two servers. */
   cuts?: readonly (readonly [number, number])[];
-  /** True for real servers. Times are those of performance.now(), which nobody stops, and each message has its
-   * time of arrival. */
+  /** True for real servers. Times then come from performance.now(), and every message has an arrival time. */
   live?: boolean;
 }
 
 /** How many lost messages a Moment keeps. */
 const mostLost = 12;
 
-/** Returns the cluster after the first `place` events. If earlier is a moment of the same story,
- * and not a later one, it is changed and returned. So playing a story handles each event once. */
+/** Returns the cluster after the first `place` events. If earlier is an earlier moment of the same story, it is
+ * advanced in place and returned, so playing a story processes each event once. */
 export function momentOf(story: Story, place: number, earlier?: Moment): Moment {
   const moment =
     earlier && earlier.place <= place && earlier.servers.length === story.servers.length

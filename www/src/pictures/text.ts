@@ -1,15 +1,13 @@
-// Fits text into its room.
+// Fits text into a given width.
 
-/** Returns the smallest size of text, in pixels. The last row of a hall has to read it, too: there it grows with
- * the window, like all text (style/hall.css). */
+/** Returns the minimum font size in pixels. In projector mode it scales with the window, like all other text. */
 export function smallest(): number {
   return document.documentElement.hasAttribute("data-hall") ? Math.max(17, (28 / 1920) * innerWidth) : 12;
 }
 
 const context = document.createElement("canvas").getContext("2d");
 
-/** Returns the first of the texts that fits into the room, in pixels, in the font of the element.
- * If no text fits, it returns the last text, shortened. */
+/** Returns the first text that fits a width in the element's font. If none fits, it returns the last one, truncated. */
 export function fit(texts: readonly string[], room: number, element: Element): string {
   const text = texts.at(-1) ?? "";
   if (text === "" || !context) return text;

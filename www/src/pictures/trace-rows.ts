@@ -8,6 +8,8 @@ import type { Story } from "./story";
 export interface Tag {
   kind: "fault" | "evidence" | "changed" | "passed";
   text: string;
+  /** A second line below the step's sentence. */
+  detail?: string;
 }
 
 /** One run in a trace. */
@@ -81,7 +83,7 @@ export function unfold(tracks: readonly Track[], { slots }: Row, isLast: boolean
   return revealed;
 }
 
-export function isRoutine(slot: Slot): boolean {
+function isRoutine(slot: Slot): boolean {
   return slot.every((step) => !step || step.routine);
 }
 

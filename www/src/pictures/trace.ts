@@ -6,10 +6,11 @@
 
 import { h, onKey, set, svg } from "../ui/dom";
 import { count } from "../ui/labels";
-import { laneName, type Lane, type Step } from "./steps";
+import { actorName, laneName, type Lane, type Step } from "./steps";
 import { seconds } from "./story";
 import { drawTrack } from "./trace-graph";
-import { isRoutine, lanesOf, rowsOf, unfold, type Row, type Track } from "./trace-rows";
+import { lanesOf, rowsOf, unfold, type Row, type Track } from "./trace-rows";
+import { isHeartbeat } from "./words";
 
 /** Returns a line that explains the diagram. */
 export function legend(): HTMLElement {
@@ -90,10 +91,9 @@ export class Trace {
     const element = h("div", { role: "option", id: `${this.#id}-${index}`, "aria-selected": "false" });
     element.addEventListener("click", () => (folded ? this.#unfold(index) : this.#moveTo(index)));
     if (folded) {
-      const what = slots.every(isRoutine) ? "routine step" : "more step";
+      const heartbeats = slots.flat().every((step) => !step || (step.routine && step.sent.every(isHeartbeat)));
       element.className = "fold";
-      element.title = slots.every(isRoutine) ? "Heartbeats and lost retries" : "";
-      element.append(h("span", { class: "text" }, count(slots.length, what)));
+      element.append(h("span", { class: "text" }, count(slots.length, heartbeats ? "heartbeat step" : "more step")));
       return element;
     }
     const slot = slots[0]!;
@@ -104,8 +104,8 @@ export class Trace {
       const text = h("span", { class: "text", "data-tag": tag?.kind ?? false });
       if (step && title) text.append(h("span", { class: "offscreen" }, `${title}: `));
       if (tag) text.append(h("mark", {}, tag.text), " ");
-      if (step && step.lane !== null) text.append(h("b", {}, laneName(story, step.lane)), " ");
-      text.append(step?.text ?? "");
+      if (step && step.lane !== null) text.append(h("b", {}, actorName(story, step.lane)), " ");
+      text.append(step?.text ?? "", tag?.detail ? h("code", {}, tag.detail) : "");
       element.append(h("span", { "data-tag": tag?.kind ?? false }), text);
     });
     return element;

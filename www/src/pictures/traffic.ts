@@ -1,46 +1,44 @@
-// Shows the messages between real tabs on a ring. The browser moves them (ring-flights.ts), so the ring is
-// drawn only when something begins or ends.
+// Decides which messages between real tabs appear on the ring. The browser animates them (ring-flights.ts), so the ring
+// is redrawn only when an animation starts or ends.
 
 import type { Flight, Moment, Timer } from "./story";
 import { isHeartbeat } from "./words";
 
-/** How long a message is visible on its way, in milliseconds, and the largest number of visible
- * messages. */
+/** The duration of a message's animation in milliseconds, and the maximum number of messages shown. */
 const travel = 400;
 const most = 28;
-/** If more than so many messages come on a way while one is shown there, nobody can follow them. Then the next one is
- * shown after floodGap, in milliseconds, and the commands have the processor. */
+/** A link is flooded if more than this many messages arrive during one animation. Its next message is then shown only
+ * after floodGap milliseconds, which leaves the processor to Raft. */
 const flood = 10;
 const floodGap = 2000;
-/** Heartbeats are drawn once every pulseEvery milliseconds, all those of one moment together. */
+/** One round of heartbeats is drawn every pulseEvery milliseconds. A round lasts pulseWindow milliseconds. */
 const pulseEvery = 5000;
 const moment = 60;
-/** Election timeouts below this time, in milliseconds, have a full arc until this share of them is left. With
- * each message of the leader they begin again, and nobody can see the difference. */
+/** An election timeout shorter than shortTimeout is drawn full until only calmShare of it remains. Heartbeats reset it
+ * so often that the arc would only flicker. */
 const shortTimeout = 1500;
 const calmShare = 0.4;
-/** The ring is drawn so many milliseconds after a message has arrived, together with the end of others. */
+/** Redraws wait this many milliseconds after an arrival, so that nearby arrivals share one redraw. */
 const together = 50;
-/** The time between two pictures of an arc that becomes empty: at least so many milliseconds, and this share of
- * its timeout. */
+/** A draining timer arc is redrawn every arcStep of its timeout, but at most every arcEvery milliseconds. */
 const arcEvery = 60;
 const arcStep = 0.015;
 
 export class Traffic {
-  /** What the ring draws. The owner of this object sets the servers. */
+  /** The state that the ring draws. The caller fills in the servers. */
   readonly moment: Moment = { place: 0, servers: [], flights: new Map(), lost: [], broken: null, live: true };
   #message = 0;
   /** Numbers of the messages that will not arrive. */
   #lost = new Set<number>();
   #pulse = -pulseEvery;
-  /** When a message was last shown on each way, and how many came while it was shown. */
+  /** For each link: when a message was last shown, and how many arrived during its animation. */
   #ways = new Map<string, { shown: number; during: number }>();
-  /** True if nothing moves: the tab is hidden, or the user prefers reduced motion. It is noted here, since each
-   * question would make the browser calculate the styles of all that moves. */
+  /** True if the tab is hidden or the user prefers reduced motion. It is cached, because querying it forces a style
+   * recalculation. */
   #still = false;
   #timer = 0;
   #drawnAt = 0;
-  /** True if a message was sent since the last picture. */
+  /** True if a message was added since the last redraw. */
   #isNew = false;
 
   constructor(readonly draw: (at: number) => void) {
@@ -56,9 +54,8 @@ export class Traffic {
     changed();
   }
 
-  /** Shows a message that travels. Votes are rare, so all of them are shown. On each way, only one other
-   * message is shown at a time, and fewer while many come: drawing slows the commits of a busy leader. Of the
-   * heartbeats only a sample is shown. */
+  /** Animates a message. Votes are rare and are always shown. Other messages are limited to one for each link at a
+   * time, because drawing slows a busy leader. Heartbeats are sampled. */
   send(message: Omit<Flight, "message" | "at" | "due" | "text">, { lost = false, travelMs = 0 } = {}): void {
     const { flights } = this.moment;
     if (this.#still || flights.size >= most) return;
@@ -81,7 +78,7 @@ export class Traffic {
     this.#wait();
   }
 
-  /** Starts the election timer of a server again, since it has heard the leader. */
+  /** Resets a server's election timer after a message from the leader. */
   leaderHeard(index: number): void {
     const server = this.moment.servers[index];
     if (!server?.timer) return;
@@ -89,8 +86,7 @@ export class Traffic {
     server.timer = { ...server.timer, from, to: from + server.timer.to - server.timer.from };
   }
 
-  /** Draws now, and then when a message begins or ends its way, or an arc becomes empty. Nothing moves in a hidden
-   * tab, or if the user prefers reduced motion. */
+  /** Draws now, and schedules a redraw for the next change. */
   show(): void {
     const at = (this.#drawnAt = performance.now());
     this.#isNew = false;
@@ -107,12 +103,12 @@ export class Traffic {
     this.#wait();
   }
 
-  /** Returns when a message arrives. A lost one travels half way. */
+  /** Returns the time at which a message's animation ends. A lost message stops halfway. */
   #endOf({ message, at, due }: Flight): number {
     return this.#lost.has(message) ? (at + due!) / 2 : due!;
   }
 
-  /** Returns when the ring changes by itself. */
+  /** Returns the time of the next change to the ring. */
   #next(): number {
     const { flights, lost, servers } = this.moment;
     return Math.min(
@@ -133,17 +129,17 @@ export class Traffic {
     if (next === Infinity || this.#still) return;
     this.#timer = window.setTimeout(() => {
       if (this.#next() <= performance.now()) this.show();
-      else this.#wait(); // the leader was heard
+      else this.#wait(); // the timer was reset meanwhile
     }, next - performance.now());
   }
 }
 
-/** Returns when the cross of a lost message ends. */
+/** Returns the time at which the cross of a lost message disappears. */
 function crossEnd({ flight, at }: Moment["lost"][number]): number {
   return at + flight.due! - flight.at;
 }
 
-/** Returns from when on the arc of a timer is not full. */
+/** Returns the time at which a timer's arc starts to drain. */
 function emptyFrom({ from, to }: Timer): number {
   return to - from < shortTimeout ? to - calmShare * (to - from) : from;
 }

@@ -1,4 +1,4 @@
-// Tells a story in sentences, for the line below the pictures and for screen readers.
+// Describes a story's events in sentences, for captions and screen readers.
 
 import type { Entry, MessageSent, ServerChange, ServerNow, Story, StoryEvent } from "./story";
 
@@ -10,7 +10,7 @@ const roles = {
   learner: "learner",
 };
 
-/** Returns what a server is doing, and then shorter forms for less room. */
+/** Returns a server's status, followed by shorter alternatives. */
 export function standing(server: ServerNow, index: number, name: (index: number) => string): string[] {
   if (!server.up) return ["stopped"];
   const voted =
@@ -28,14 +28,12 @@ function votes(n: number): string {
   return n === 1 ? "1 vote" : `${n} votes`;
 }
 
-/** Reports whether a message is an AppendEntries without entries, or its successful reply. Such
- * messages only show that the leader is there. */
+/** Reports whether a message is an AppendEntries without entries, or a successful reply to one. */
 export function isHeartbeat(message: MessageSent): boolean {
   return message.type === "AppendEntries" && !message.entries?.length && (!message.reply || message.yes !== false);
 }
 
-/** Returns what happened from one place of a story to another, as sentences without full stops.
- * worth chooses the events. */
+/** Returns a sentence, without a period, for each event in a range that include accepts. */
 export function sentences(story: Story, from: number, to: number, worth: (event: StoryEvent) => boolean): string[] {
   const flights = new Map(
     story.events
@@ -50,8 +48,7 @@ export function sentences(story: Story, from: number, to: number, worth: (event:
     .map((line) => line.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()));
 }
 
-/** Returns the last sentence before a place of a story; empty if there is none. worth chooses the
- * events. Some of them, such as heartbeats, have no sentence. */
+/** Returns the last sentence before an event index, or "". Heartbeats and events that include rejects have none. */
 export function lastSentence(story: Story, place: number, worth: (event: StoryEvent) => boolean): string {
   for (; place > 0; place--) {
     const event = story.events[place - 1]!;
@@ -61,7 +58,7 @@ export function lastSentence(story: Story, place: number, worth: (event: StoryEv
   return "";
 }
 
-/** Returns a sentence about an event, without a full stop; empty if the event is not worth one. */
+/** Returns the sentence about an event, without a period, or "" if it has none. */
 function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, MessageSent>): string {
   const name = (index: number) => story.servers[index]?.name ?? "?";
   switch (event.kind) {
@@ -103,15 +100,14 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
   }
 }
 
-/** Returns an entry as the logs show it. A new leader begins with an entry of its own. */
+/** Returns the label of a log entry. */
 export function entryText(entry: Entry): string {
   if (entry.kind === "noop") return "no-op";
   if (entry.kind === "configuration") return "members";
   return entry.text;
 }
 
-/** Returns a shorter text for entries in a narrow column. An entry that Raft itself writes becomes "t4", as
- * Figure 7 of the paper has only the terms. */
+/** Returns a short label for entries. An entry that Raft adds itself is labeled with its term: "t4". */
 export function briefEntries(entries: readonly Entry[]): string {
   const [first] = entries;
   if (entries.length !== 1) return count(entries.length);
@@ -120,7 +116,7 @@ export function briefEntries(entries: readonly Entry[]): string {
 
 function change(is: ServerChange, who: string, name: (index: number) => string): string {
   const said: string[] = [],
-    asks = is.role === "candidate"; // then it has voted for itself
+    asks = is.role === "candidate"; // implies a vote for itself
   if (is.up !== undefined) return is.up ? `${who} is back` : `${who} stops`;
   if (is.cut !== undefined) said.push(is.cut ? "is cut off" : "is connected again");
   if (is.role === "leader") said.push("leads");
@@ -151,7 +147,7 @@ function count(entries: number): string {
   return entries === 1 ? "an entry" : `${entries} entries`;
 }
 
-/** Returns what a message is for somebody who has not read the paper. */
+/** Returns a plain noun for a message. */
 function plainly({ reply, entries, type }: MessageSent): string {
   return reply ? "answer" : entries?.length ? "message" : type.includes("Vote") ? "request" : type;
 }

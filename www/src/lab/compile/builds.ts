@@ -1,4 +1,4 @@
-// Builds the student's files, and checks their types while they are written.
+// Compiles the student's files on demand, and type-checks them after each edit.
 
 import { Emitter } from "../../ui/emitter";
 import { count } from "../../ui/labels";
@@ -9,25 +9,25 @@ import { type Outcome, Program } from "../run/program";
 import type { Sandbox } from "../run/sandbox";
 import type { Problem, SourceFile } from "../editor/source";
 
-/** What is used of the compiler. */
+/** The methods of Compiler that Builds uses. */
 export interface CompilerCalls {
-  /** Resolves when the compiler has begun to load, or cannot. */
+  /** Resolves when the download has started or failed. */
   readonly begun: Promise<void>;
   /** Resolves when the compiler is loaded. */
   readonly loaded: Promise<unknown>;
-  /** A task may come soon. */
+  /** Restarts the compiler's Worker ahead of a likely compilation. */
   wake(): void;
-  /** See Task. */
+  /** See Task in compiler.ts. */
   compile(files: readonly SourceFile[], link: boolean, textbook?: boolean): Promise<Result>;
 }
 
-/** A program that was built before the page opened, and the text of its files. */
+/** The precompiled program of the starter code, and the text of its files. */
 export interface First {
   text: string;
   load(): Promise<ArrayBuffer>;
 }
 
-/** If a check takes longer than this many milliseconds, the page says so. */
+/** A type check that takes longer than this many milliseconds is shown in the status line. */
 const checkSlow = 1000;
 
 /** The latest build: the text of its files and, if they compiled, the program. */
@@ -39,12 +39,12 @@ interface Build {
 }
 
 export class Builds {
-  /** What Go does not accept. */
+  /** The current compile errors. */
   problems: readonly Problem[] = [];
-  /** What the compiler does, in one line for people. */
+  /** The status line below the editor. */
   status = "";
   failed = false;
-  /** The part of the compiler that has arrived, from 0 to 1. */
+  /** The downloaded fraction of the compiler, from 0 to 1. */
   arrived = 0;
   loaded = false;
   /** The number of programs that were built. */
@@ -52,17 +52,17 @@ export class Builds {
   readonly changed = new Emitter();
   /** A program was built. */
   readonly built = new Emitter<Program>();
-  /** The next build takes the place of the program. */
+  /** The current program is about to be replaced. */
   readonly ended = new Emitter();
   #loading: CompilerCalls | undefined;
   #built: Build | undefined;
   #building: Promise<unknown> = Promise.resolve();
   #compiling = false;
   #checking = false;
-  /** The files that a run did not get, and the reason. */
+  /** The text of the files that last could not be run, and the reason. */
   #refused = { text: "", why: "" };
 
-  /** load begins to load the compiler. first is a program that needs none. */
+  /** load starts loading the compiler. The precompiled program runs without it. */
   constructor(
     readonly files: Files,
     readonly sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "aside">,
@@ -73,12 +73,12 @@ export class Builds {
     files.rested.on(() => void this.check());
   }
 
-  /** The compiler, which loads when it is needed first. */
+  /** The compiler, loaded on first use. */
   get #compiler(): CompilerCalls {
     return (this.#loading ??= this.load((came, of) => {
       this.arrived = came / of;
       this.#say(
-        `Loading Go's compiler: ${Math.round((100 * came) / of)} %. You can write meanwhile; next time it is there at once.`,
+        `Downloading the Go compiler (first visit only): ${Math.round((100 * came) / of)}%. You can edit meanwhile.`,
       );
     }));
   }
@@ -88,26 +88,26 @@ export class Builds {
     return this.#compiler.begun;
   }
 
-  /** The program as it is sent to other tabs. */
+  /** The compiled program, for sending to other tabs. */
   get bytes(): ArrayBuffer | undefined {
     return this.#built?.bytes;
   }
 
-  /** The reason why the present files did not run; "" if there is none. */
+  /** The reason why the current files could not be run, or "". */
   get refused(): string {
     return this.#refused.text === this.files.active.text ? this.#refused.why : "";
   }
 
-  /** Builds the present files, unless this was done already. */
+  /** Compiles the current files, unless they are already compiled. */
   build(): Promise<Problem[]> {
-    // There is one build at a time. Later changes belong to the next build.
+    // Builds run one at a time. Edits made during a build go into the next one.
     const build = this.#building.then(() => this.#build());
     this.#building = build;
     return build;
   }
 
-  /** Loads the compiler and runs it once, also if the program of the present files needs none. The browser
-   * optimises the compiler while it runs. So this makes the student's own builds faster. */
+  /** Loads the compiler and runs it once, even if the files are precompiled. The browser optimizes the compiler as it
+   * runs, which speeds up the student's first real build. */
   async warmUp(): Promise<void> {
     await this.build();
     try {
@@ -115,7 +115,7 @@ export class Builds {
       await this.build(); // the files may have changed meanwhile
       if (this.loaded) return;
       this.loaded = true;
-      this.#say("Go's compiler is there.");
+      this.#say("The Go compiler is ready.");
       const { list, text } = this.files.active,
         { problems } = await this.#compiler.compile(list, true);
       if (this.files.active.text === text) this.#found(problems);
@@ -124,18 +124,18 @@ export class Builds {
     }
   }
 
-  /** Returns the program of the present files, if Go accepts them. The cursor stays where the student writes. */
+  /** Returns the program of the current files, or undefined if they do not compile. */
   async program(): Promise<Program | undefined> {
     const [first] = await this.build();
     let why = "";
-    if (!this.#built) why = "Go's compiler is not there.";
+    if (!this.#built) why = "the Go compiler is not available.";
     else if (first) why = `compile error${first.file ? ` at ${first.file}:${first.line}` : ""}.`;
     this.#refused = { text: this.files.active.text, why };
     return this.#built?.program;
   }
 
-  /** Runs a test of the service on the textbook's Raft, once with each seed. Returns no outcomes if the
-   * service does not compile with it. */
+  /** Runs a service's test on the reference Raft, once for each seed. Returns no outcomes if the service does not
+   * compile against that Raft. */
   async onTextbook(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
     const own = this.bytes,
       { list, text } = this.files.active;
@@ -161,10 +161,9 @@ export class Builds {
       if (this.#built?.text !== this.files.active.text) {
         await this.#compiler.loaded;
         this.loaded = true;
-        void this.sandbox.prepare(); // while the compiler works
+        void this.sandbox.prepare(); // in parallel with the compilation
       }
-      // The files are read only now, so that changes made while the compiler was loading need no
-      // further build.
+      // Read the files after the wait, so that this build includes edits made while the compiler was loading.
       const { list, text, raft } = this.files.active;
       if (this.#built?.text === text) return this.#built.problems;
       this.#compiling = true;
@@ -187,12 +186,12 @@ export class Builds {
     }
   }
 
-  /** Takes the program that was built before the page opened, if it is that of the present files. */
+  /** Uses the precompiled program if the files are still the starter code. */
   async #takeFirst(): Promise<void> {
     const { first } = this,
       { text, raft } = this.files.active;
     if (text !== first?.text || text === this.#built?.text) return;
-    const program = await first.load().catch(() => undefined); // the compiler can build it, too
+    const program = await first.load().catch(() => undefined); // on failure, compile it instead
     if (!program) return;
     this.ended.emit();
     await this.#take(program, text, raft);
@@ -208,17 +207,14 @@ export class Builds {
   }
 
   #fail(error: unknown): void {
-    this.#say(
-      `Go's compiler could not be loaded or has ended: ${String(error)}. Reload the page to try again; your work is safe.`,
-      true,
-    );
+    this.#say(`The Go compiler failed: ${String(error)}. Reload the page to try again; your work is saved.`, true);
   }
 
-  /** Checks the types in the present files. */
+  /** Type-checks the current files. */
   async check(): Promise<void> {
     if (this.#checking) return;
     this.#checking = true;
-    await this.#building; // it may be of these files, and finds the same
+    await this.#building; // a build of the same files makes the check unnecessary
     const { list, text } = this.files.active;
     if (this.#built?.text === text) {
       this.#checking = false;
@@ -226,7 +222,7 @@ export class Builds {
       return;
     }
     const slow = setTimeout(() => {
-      if (!this.#compiling && this.loaded) this.#say("Checking what you typed…");
+      if (!this.#compiling && this.loaded) this.#say("Checking types…");
     }, checkSlow);
     try {
       const { problems } = await this.#compiler.compile(list, false);
@@ -240,11 +236,10 @@ export class Builds {
     if (this.files.active.text !== text) void this.check(); // the text has changed meanwhile
   }
 
-  /** Shows the problems that a check has found. While a build runs, the page reports only on the
-   * build. */
+  /** Shows the result of a type check. A running build keeps the status line. */
   #found(problems: readonly Problem[]): void {
     this.#show(problems);
-    if (problems.length === 0 && !this.#compiling) this.#say("No compile errors.");
+    if (problems.length === 0 && !this.#compiling) this.#say("No compile errors. Ctrl-Enter runs the tests.");
   }
 
   #show(problems: readonly Problem[]): void {

@@ -20,7 +20,7 @@ test("a known compiler error gets an explanation", () => {
   assert.equal(readProblems("raft.go:1:1: declared and not used: x", meanings)[0]!.plain, "Use x.");
   assert.match(
     readProblems("raft.go:1:1: could not import net/http (open : no such file)", meanings)[0]!.plain,
-    /^net\/http is not there in the page/,
+    /^Package net\/http is not available/,
   );
 });
 

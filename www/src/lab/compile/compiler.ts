@@ -7,7 +7,7 @@ import { joinImports, packagesByName } from "../editor/imports";
 import { explainNames } from "../editor/suggest-receiver";
 import type { Problem, SourceFile } from "../editor/source";
 
-/** The page's data about the lab: lab.json, made by raft/lab/tool/compiler. */
+/** The contents of lab.json, which raft/lab/tool/compiler generates. */
 export interface Lab {
   go: string;
   standard: string[];
@@ -15,23 +15,22 @@ export interface Lab {
   /** The file main.go that runs the tests of a Raft without a service. */
   program: string;
   tests: Test[];
-  /** The key/value services with which students can go on after the Raft, by folder. */
+  /** The key/value services that students can build on their Raft, by folder. */
   services: Record<string, Service>;
-  /** The files that students can begin with. New students get the first ones. */
+  /** The sets of starter files. The first is the default. */
   starts: { title: string; files: SourceFile[] }[];
   figure: Statement[];
   /** The rules that a mistake in each gap can break, in the order of the gaps. */
   gaps: string[][];
-  /** For the gaps, also for those of the services. */
+  /** Help for every gap, including those of the services. */
   help: Help[];
-  /** The functions that a package of the student's offers to the rows, by its folder: see packages.ts. */
+  /** The student's functions that the gap cases call, by package folder; see packages.ts. */
   offered: Record<string, string[]>;
   meanings: Meaning[];
 }
 
-/** gaps.Help of raft/lab/tool/gaps: the cases that show whether the answer to a gap is right, a hint, and a right answer.
- * rule is its task, and question heads its cases. A mistake in one of the gaps needs can also fail the
- * cases. */
+/** The JSON of gaps.Help in raft/lab/tool/gaps. rule is the gap's task, and question is the heading of its cases. needs
+ * lists other gaps whose bugs can also fail these cases. */
 export interface Help {
   gap: number;
   rule: string;
@@ -42,28 +41,28 @@ export interface Help {
   answer: string;
 }
 
-/** A case in a sentence, and what must follow. */
+/** A test case of a gap, and its expected result. */
 export interface Row {
   case: string;
   paper: string;
 }
 
-/** A service on the student's Raft, with the files to begin with. */
+/** A service built on the student's Raft, with its starter files. */
 export interface Service {
   title: string;
   files: SourceFile[];
   /** The file main.go that runs the tests of the Raft and of the service. */
   program: string;
   tests: Test[];
-  /** Its gaps, whose numbers follow those of the Raft. kinds are the ways in which tests fail because of a
-   * mistake in the gap. */
+  /** The service's gaps, numbered after those of the Raft. kinds lists the kinds of failure that a bug in the gap can
+   * cause. */
   gaps: { rule: string; kinds: string[] }[];
   /** The packages of shards.wasm that its programs need. */
   packages?: string[];
 }
 
-/** A statement of Figure 2: see raft/lab/tool/mutants. A breach is reported as one of the rules. trials has
- * the situations that show whether a Raft keeps it, each with a test that brings it about. */
+/** A statement of Figure 2. A violation is reported as one of its rules. trials lists the situations that exercise the
+ * statement, each with a test that produces it. */
 export interface Statement {
   part: string;
   text: string;
@@ -92,8 +91,8 @@ export interface Large {
   size: number;
 }
 
-/** modules has both files after another Worker has compiled them. shards is the address of shards.wasm, which the
- * Worker loads for the first service that needs it. */
+/** Asks the Worker to load the compiler. modules is set if an earlier Worker has already compiled the WebAssembly.
+ * shards is the URL of shards.wasm, which is loaded on demand. */
 export interface Load {
   kind: "load";
   number: number;
@@ -104,8 +103,8 @@ export interface Load {
   modules?: WebAssembly.Module[];
 }
 
-/** Without link, the compiler only checks types. With textbook, the service gets the textbook's Raft in place
- * of the student's. */
+/** Asks the Worker to compile files. Without link, it only type-checks them. With textbook, the service is linked with
+ * the reference Raft in place of the student's. */
 export interface Task {
   kind: "task";
   number: number;
@@ -151,7 +150,7 @@ export function readProblems(said: string, meanings: readonly Meaning[]): Proble
   return problems;
 }
 
-// Other users of the lab have these packages, so the list of meanings does not have them.
+// These imports fail only in the browser, so the shared list of explanations does not cover them.
 const notHere = /^could not import (\S+)/;
 
 function explain(message: string, meanings: readonly Meaning[]): string {
@@ -161,15 +160,15 @@ function explain(message: string, meanings: readonly Meaning[]): string {
   }
   const missing = notHere.exec(message)?.[1];
   return missing
-    ? `${missing} is not there in the page, which has what a Raft needs: no files, no network. With your own Go it works: tabraft lab run.`
+    ? `Package ${missing} is not available in the browser. To use it, run the tests locally: tabraft lab run.`
     : "";
 }
 
-/** The compiler's Worker ends when it had nothing to do for this many milliseconds. */
+/** The Worker is terminated after this many idle milliseconds. */
 const restAfter = 10_000;
 
-/** The page's end of the compiler's Worker. The Worker needs 0.3 GB, so it ends while the student rests. The page
- * keeps the compiled modules, and with them all that the browser has optimised. */
+/** The page's handle on the compiler's Worker. The Worker needs 0.3 GB, so it is terminated when idle. The page keeps
+ * the compiled WebAssembly modules, and so the browser's optimizations, for the next Worker. */
 export class Compiler {
   #questions = new Requests<Result>();
   #packages: ReadonlyMap<string, string>;
@@ -181,12 +180,12 @@ export class Compiler {
   /** Resolves when the compiler is loaded. */
   readonly loaded: Promise<unknown>;
   #begin = () => {};
-  /** Resolves when the Worker has begun to load the compiler, or cannot. */
+  /** Resolves when the download has started or failed. */
   readonly begun = new Promise<void>((resolve) => {
     this.#begin = resolve;
   });
 
-  /** scripts are those of the Worker. progress gets the number of bytes that have arrived, and of all bytes. */
+  /** scripts are the URLs of the Worker's scripts. progress receives the bytes loaded and the total. */
   constructor(
     scripts: string[],
     readonly load: Omit<Load, "kind" | "number">,
@@ -201,13 +200,13 @@ export class Compiler {
     this.loaded.catch(this.#begin);
   }
 
-  /** Starts the Worker again, if it has ended. Call this when a task may come soon. */
+  /** Restarts the Worker if it was terminated. Call it ahead of a likely compilation. */
   wake(): void {
     this.#worker ??= this.#start();
     this.#restLater();
   }
 
-  /** Compiles the files: see Task. To check types takes a tenth of the time. */
+  /** Compiles the files; see Task. A type check takes a tenth of the time of a build. */
   async compile(files: readonly SourceFile[], link: boolean, textbook = false): Promise<Result> {
     this.wake();
     const result = await this.#ask(await this.#worker!, { kind: "task", link, textbook, files: files.filter(isUsed) });

@@ -1,5 +1,5 @@
-// Compiles a Raft with Go's own compiler and linker. It also compiles code of strangers, but never
-// runs it. Only sandbox.ts does that. In the Worker's script, wasm_exec.js comes before this file.
+// The Worker that runs Go's compiler and linker. It compiles untrusted code but never runs it; only run/sandbox.ts
+// does. wasm_exec.js is prepended to this script.
 
 import { MemoryFiles, taskFile } from "./memory-files";
 import { type Answer, type Lab, type Load, readProblems, type Task } from "./compiler";
@@ -9,19 +9,19 @@ import { Tool } from "./tool";
 import { loadProgram } from "../../client/program";
 
 const folder = "/work";
-/** The folder of the student's compiled packages. built has the sources of each file there, as text. */
+/** The folder of the student's compiled packages. built maps each archive to the sources that it was built from. */
 const archives = "/built",
   built = new Map<string, string>();
-/** A compiler that loads in fewer milliseconds shows no progress. */
+/** Progress is shown only if loading takes longer than this many milliseconds. */
 const patience = 1000;
 /** The linker's result. */
 const program = `${archives}/program.wasm`;
-/** Where the compiler and the linker find the lab's packages. The linker only adds to a program that has them. */
+/** The importcfg lines for the compiler and for the linker. The linker treats the base module as a shared library. */
 let config = "",
   linked = "";
-/** The Raft that Task.textbook puts below a service. */
+/** The reference Raft, for Task.textbook. */
 const textbook = "tabraft/raft/lab/textbook";
-/** This file has an error in its types. So the compiler stops after checking types. */
+/** A file with a deliberate type error, which stops the compiler after type checking. */
 const stopFile = "zz_stop.go";
 
 const files = new MemoryFiles(folder);
@@ -41,7 +41,7 @@ onmessage = ({ data }: MessageEvent<Load | Task>) => {
     .catch((error: unknown) => tell({ kind: "failed", number: data.number, why: String(error) }))
     .then(() => {
       for (const tool of [compiler, linker]) tool?.reset();
-    }); // while the page goes on
+    }); // after replying, so that the page does not wait for it
 };
 
 async function load(order: Load): Promise<void> {
@@ -65,7 +65,7 @@ async function load(order: Load): Promise<void> {
   ({ lab, shards } = order);
 
   const came = (bytes: number) => tell({ kind: "came", bytes });
-  if (!order.modules) came(0); // the page waits until the compiler begins to load
+  if (!order.modules) came(0); // tells the page that the download has started
   const modules =
     order.modules ??
     (await Promise.all(
@@ -103,8 +103,8 @@ async function load(order: Load): Promise<void> {
   tell({ kind: "done", number: order.number, problems: [], took: 0, modules });
 }
 
-/** Adds the packages of a service that the base lacks, unless they are there. Its programs link them like those of the
- * student. */
+/** Loads the packages that a service needs and the base module lacks. They are linked statically, like the
+ * student's. */
 async function addPackages(names: readonly string[]): Promise<void> {
   const missing = names.filter((name) => !files.get(archiveOf(name)));
   if (missing.length === 0) return;
@@ -159,8 +159,8 @@ async function work(task: Task): Promise<void> {
   tell({ kind: "done", number: task.number, problems: [], program: bytes, took: performance.now() - begun }, [bytes]);
 }
 
-/** Compiles a package together with what it offers to the rows of the gaps. Where the student has changed that so much
- * that it does not fit, there are no rows. */
+/** Compiles a package with a generated file that registers its functions for the gap cases. If that file does not
+ * compile because the student has changed the functions, the package is compiled without it. */
 async function compilePackage(out: string, each: Package): Promise<Problem[]> {
   const names = each.sources.map(({ name }) => name),
     offered = offer(each, lab.offered);
@@ -172,7 +172,7 @@ async function compilePackage(out: string, each: Package): Promise<Problem[]> {
   return readProblems(await compile(out, each.path, names), lab.meanings);
 }
 
-/** Compiles a package until its types are checked. */
+/** Type-checks a package without generating code. */
 async function checkTypes({ path, sources }: Package): Promise<Problem[]> {
   const name = /^\s*package\s+(\w+)/m.exec(sources[0]?.text ?? "")?.[1] ?? "raft";
   files.put(`${folder}/${stopFile}`, `package ${name}\n\nconst _ int = ""\n`);
@@ -180,7 +180,7 @@ async function checkTypes({ path, sources }: Package): Promise<Problem[]> {
   return readProblems(said, lab.meanings).filter((problem) => problem.file !== stopFile);
 }
 
-/** Compiles a package. -N and -l switch Go's optimiser off: it takes longer than it saves, since a Raft computes little. */
+/** Compiles a package. -N and -l disable optimization, which costs more time than it saves for a Raft. */
 function compile(out: string, path: string, sources: readonly string[]): Promise<string> {
   files.put(
     taskFile,

@@ -1,11 +1,10 @@
-// Reads the lines of a Go file that say when Go uses it, such as "//go:build ignore" above an attempt
-// that was put aside.
+// Evaluates build constraints, such as "//go:build ignore" on an abandoned attempt.
 
 import type { SourceFile } from "../editor/source";
 
-/** All that stands before the package clause: empty lines and comments. */
+/** The blank lines and comments before the package clause. */
 const beginning = /^(?:\s|\/\/.*|\/\*[^]*?\*\/)*/;
-/** Words that are true for the program that the page makes. */
+/** The build tags that are set in the page. */
 const holds = /^(?:true|js|wasm|gc|go1(?:\.\d+)?)$/;
 const inner = /\(([^()]*)\)/;
 
@@ -15,7 +14,7 @@ export function isUsed({ name, text }: SourceFile): boolean {
   const before = beginning.exec(text)![0];
   const condition = /^\/\/go:build (.*)$/m.exec(before);
   if (condition) return isTrue(condition[1]!);
-  // The form until 2021: a space means "or", a comma "and". An empty line follows.
+  // The legacy +build syntax: a space means "or", a comma means "and", and a blank line must follow.
   return [...before.slice(0, before.lastIndexOf("\n\n") + 1).matchAll(/^\/\/\s*\+build (.*)$/gm)].every(([, line]) =>
     isTrue(line!.trim().replaceAll(",", "&&").replaceAll(/\s+/g, "||")),
   );

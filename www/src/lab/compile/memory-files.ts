@@ -1,5 +1,5 @@
-// A file system in memory, for the compiler and the linker. It has the functions of Node's module
-// fs that a Go program calls. Callbacks are called at once.
+// An in-memory file system for the compiler and the linker. It implements the part of Node's fs module that Go programs
+// use. Callbacks run synchronously.
 
 type Callback = (error: Error | null, result?: unknown) => void;
 
@@ -13,13 +13,13 @@ interface Opened {
 const flags = { O_WRONLY: 1, O_RDWR: 2, O_CREAT: 64, O_EXCL: 128, O_TRUNC: 512, O_APPEND: 1024, O_DIRECTORY: 65536 };
 const fileMode = 0o100644,
   folderMode = 0o040755;
-/** A file that grows gets room for at least this many bytes. */
+/** The minimum capacity of a growing file, in bytes. */
 const growth = 1 << 20;
-/** A program waits when it opens a file with such a name, and gets taskFile: see tool.ts. */
+/** Opening a file with such a name suspends the program. On resuming, it reads taskFile instead; see tool.ts. */
 const waits = /^\/(task|exit)\//;
 export const taskFile = "/task";
 
-/** A file. bytes is longer than length, so that the file is not copied each time that it grows. */
+/** A file's content. bytes has spare capacity beyond length, so that appending does not always copy. */
 interface Content {
   bytes: Uint8Array;
   length: number;
@@ -32,7 +32,7 @@ export class MemoryFiles {
   /** The standard output and the standard error of the programs. */
   said = "";
   #decoder = new TextDecoder();
-  /** The file that a program has opened to wait. goOn returns when the program waits again, or has ended. */
+  /** The open calls that have suspended a program. resume returns when the program suspends again or exits. */
   readonly waiting: { name: string; goOn(): void }[] = [];
 
   readonly constants = flags;
@@ -161,7 +161,7 @@ export class MemoryFiles {
     done(null, [...new Set(names)]);
   }
 
-  // These do nothing. A folder exists if a file is in it, and /tmp always exists.
+  // These are no-ops. A folder exists if it contains a file, and /tmp always exists.
   mkdir(_path: string, _mode: number, done: Callback): void {
     done(null);
   }

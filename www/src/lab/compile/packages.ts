@@ -5,14 +5,14 @@ import type { SourceFile } from "../editor/source";
 /** The import path of the student's Raft. The package of kvraft/server.go is myraft/kvraft. */
 export const student = "myraft";
 
-/** Returns the folder of the student's key/value service, or "". It has the same name as in the course,
- * which says what form the service has. That with shards uses an earlier one, so the last folder counts. */
+/** Returns the folder of the student's key/value service, or "". The folder's name is the course's, and identifies the
+ * service's interface. The sharded service depends on an earlier one, so the last matching folder wins. */
 export function serviceIn(files: readonly SourceFile[], folders: readonly string[]): string {
   return [...folders].reverse().find((folder) => files.some(({ name }) => name.startsWith(`${folder}/`))) ?? "";
 }
 
-/** Returns the program of a service with the places where a student has its packages. In the course kvsrv1 is beside
- * shardkv1, and not in it. */
+/** Rewrites the imports of a service's main.go to the student's actual package paths. For example, the course puts
+ * kvsrv1 next to shardkv1 rather than inside it. */
 export function importPackages(program: string, packages: readonly Package[]): string {
   return program.replace(/"(myraft\/[^"]+)"/g, (all, path: string) => {
     const found =
@@ -25,8 +25,8 @@ export function importPackages(program: string, packages: readonly Package[]): s
 /** The name of the file that the lab adds to a student's package. */
 export const offerFile = "zz_tabraft_rows.go";
 
-/** Returns the file that offers the functions of a package to the rows of the gaps, or undefined if it has none of
- * them. rows.File of raft/lab/harness/gapcases does the same. */
+/** Generates the file that registers a package's functions for the gap cases, or returns undefined if the package
+ * declares none of them. raft/lab/harness/gapcases generates the same file for native builds. */
 export function offer(
   { path, sources }: Package,
   offered: Readonly<Record<string, readonly string[]>>,
@@ -47,8 +47,7 @@ export interface Package {
   sources: SourceFile[];
 }
 
-/** Returns the packages of the files. Packages that others import come first, and the service comes
- * last. */
+/** Groups the files into packages in dependency order. The service comes last. */
 export function inOrder(all: readonly SourceFile[], service: string): Package[] {
   const packages = new Map<string, SourceFile[]>([[student, []]]);
   for (const file of all) {

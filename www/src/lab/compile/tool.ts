@@ -12,12 +12,11 @@
 import type { GoRuntime } from "../../client/go";
 import type { MemoryFiles } from "./memory-files";
 
-/** What the compiler or the linker needs for a Raft, in pages of 64 KiB. Its memory gets all of them at once. A
- * WebKit that has many programs in memory copies all of it at each of many small steps, and a task then takes three
- * times as long. A browser uses only the pages that are written to. */
+/** The memory for compiling or linking a Raft, in 64 KiB pages. It is reserved at once, because WebKit copies the whole
+ * memory at each growth step, which triples the time of a task. Untouched pages cost nothing. */
 const pages = 1024;
 
-/** Go's runtime, with the values of JavaScript to which a program's memory refers. */
+/** Go's runtime, with its table of the JavaScript values that the program refers to. */
 type Runtime = GoRuntime & {
   argv: string[];
   env: Record<string, string>;
@@ -26,7 +25,7 @@ type Runtime = GoRuntime & {
   _goRefCounts: number[];
 };
 
-/** A program that waits for its task, and the memory that it had when it began to wait. */
+/** A program that is suspended before its task, with a snapshot of its memory. */
 interface Ready {
   go: Runtime;
   memory: WebAssembly.Memory;
@@ -46,7 +45,7 @@ export class Tool {
     readonly argv: string[],
   ) {}
 
-  /** Runs a task, which the program finds in the files. Returns the exit status. */
+  /** Runs the task in the task file, and returns the exit status. */
   async run(): Promise<number> {
     this.reset();
     await this.start();
@@ -60,7 +59,7 @@ export class Tool {
     return this.#waitFor(goOn)?.number ?? status;
   }
 
-  /** Makes the program ready for the next task. This takes a moment, so do it when nobody waits. */
+  /** Restores the memory snapshot for the next task. It is slow enough to be worth calling ahead of time. */
   reset(): void {
     if (!this.#ready || !this.#used) return;
     const { go, memory, end, begun, values } = this.#ready,
@@ -73,20 +72,20 @@ export class Tool {
     go._scheduledTimeouts.clear();
   }
 
-  /** Starts the program, unless it is ready. */
+  /** Starts the program and takes the snapshot, unless that is already done. */
   async start(): Promise<void> {
     if (this.#ready) return;
     const { Go } = globalThis as unknown as { Go: new () => Runtime },
       go = new Go();
     go.argv = this.argv;
-    // A task takes a second or less. That is too short for garbage collection to pay.
+    // A task takes at most a second, too little for garbage collection to pay off.
     go.env = { GOOS: "js", GOARCH: "wasm", GOGC: "off", GOROOT: "/go", TMPDIR: "/tmp" };
     const instance = await WebAssembly.instantiate(this.program, go.importObject),
       memory = instance.exports["mem"] as WebAssembly.Memory;
     memory.grow(pages - memory.buffer.byteLength / 2 ** 16);
     const waits = this.#waitFor(() => void go.run(instance));
     if (!waits) throw new Error(this.files.said);
-    // Without garbage collection, the program does not say that it no longer needs what it has read.
+    // With the GC off, finalizers never run, so the buffers that the program has read would leak.
     for (const [id, value] of go._values.entries()) {
       if (!(value instanceof Uint8Array)) continue;
       go._values[id] = null;
@@ -97,8 +96,8 @@ export class Tool {
     this.#ready = { go, memory, end, begun, values: go._values.length, goOn };
   }
 
-  /** Lets the program go on until it waits again, and returns the number that it then says. Returns undefined
-   * if it has ended. */
+  /** Resumes the program until it suspends again, and returns the number in the file name that it opened. Returns
+   * undefined if the program exits. */
   #waitFor(goOn: () => void): { number: number; goOn(): void } | undefined {
     const { waiting } = this.files;
     waiting.length = 0;
@@ -107,7 +106,7 @@ export class Tool {
   }
 }
 
-/** Returns the length of the part of its memory that a program uses. */
+/** Returns the number of bytes of memory that the program uses. */
 function usedOf(memory: WebAssembly.Memory, end: number): number {
   return new DataView(memory.buffer).getUint32(end, true);
 }

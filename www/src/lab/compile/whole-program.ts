@@ -1,5 +1,5 @@
-// Makes one program of a base and what the page's linker has added to it (raft/lab/tool/compiler/linker). Rooms run
-// such programs, also in browsers that have another version of the page.
+// Merges the base module and the output of the page's linker (raft/lab/tool/compiler/linker) into one WebAssembly
+// module. Rooms need a self-contained program, because other tabs may run another version of the page.
 
 import { joined } from "../../ui/bytes";
 
@@ -9,8 +9,7 @@ const imports = 2,
   functions = 3,
   elements = 9;
 
-/** Joins two modules, whose functions call one another by a table. The types and the memory of the base are
- * those of both. */
+/** Merges two modules whose functions call each other through a table. They share the base's types and memory. */
 export function joinPrograms(base: ArrayBuffer, added: ArrayBuffer): Uint8Array<ArrayBuffer> {
   const more = new Map(sections(new Uint8Array(added))),
     all: Uint8Array[] = [new Uint8Array(base, 0, header)];

@@ -1,5 +1,5 @@
-// <code-editor> shows the student's files in CodeMirror, one at a time. CodeMirror is in a shadow
-// root, since only there the page's content policy allows its styles.
+// <code-editor> shows the student's files in CodeMirror, one at a time. CodeMirror lives in a shadow root, the only
+// place where the page's content security policy allows its styles.
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { button, h, set } from "../../ui/dom";
@@ -9,7 +9,7 @@ import type { Problem } from "./source";
 /** The description of the editor for screen readers. */
 const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 
-/** On a phone people only read and run code, since the phone's keyboard leaves no room for it. */
+/** On a phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
 const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
 const fields = { history: cm.historyField };
@@ -31,8 +31,7 @@ const look = cm.EditorView.theme({
   },
   "&.cm-focused": { outline: "none" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
-  // The list of problems covers the end of the code. The padding leaves room to scroll it into
-  // view.
+  // The padding lets the last lines scroll above the list of compile errors.
   ".cm-content": { caretColor: "var(--ink)", padding: "0.4rem 0 10rem" },
   ".cm-cursor": { borderLeftColor: "var(--ink)", borderLeftWidth: "2px" },
   ".cm-gutters": { background: "var(--sunken)", color: "var(--soft)", border: "none" },
@@ -51,14 +50,14 @@ const look = cm.EditorView.theme({
 
 export class CodeEditor extends HTMLElement {
   #files!: Files;
-  /** The editor's state of each file, with its text. */
+  /** Each file's editor state and text, by name. */
   #states = new Map<string, { state: cm.EditorState; text: string }>();
   #view!: cm.EditorView;
   #open = "";
   #covered = 0;
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
-  /** Shows these files from now on. */
+  /** Connects the editor to the files. */
   begin(files: Files): void {
     this.#files = files;
     const box = h("div", { class: "code" });
@@ -86,13 +85,13 @@ export class CodeEditor extends HTMLElement {
     return this.#files.readOnly || onPhone.matches;
   }
 
-  /** The files to be stored, with their cursors and the changes that can be undone. */
+  /** The files to store, with their cursors and undo histories. */
   get edited(): EditedFile[] {
     this.#remember();
     return [...this.#states].map(([name, { state, text }]) => ({ name, text, editor: state.toJSON(fields) }));
   }
 
-  /** Draws the changes that were not typed here. */
+  /** Applies changes to the files that were made outside the editor. */
   #draw(): void {
     this.#remember();
     for (const { name, text } of this.#files.list) {
@@ -128,8 +127,8 @@ export class CodeEditor extends HTMLElement {
     this.#view.focus();
   }
 
-  /** Scrolls to a place, on a phone also the page. The editor only estimates the height of lines that it never drew,
-   * which is wrong on a narrow screen. So it scrolls again when it has drawn them. */
+  /** Scrolls to an offset. CodeMirror only estimates the height of lines that it has not rendered, so it scrolls again
+   * after rendering them. */
   #reveal(at: number): void {
     const reveal = () => {
       if (at <= this.#view.state.doc.length)
@@ -139,8 +138,7 @@ export class CodeEditor extends HTMLElement {
     requestAnimationFrame(reveal);
   }
 
-  /** Tells the editor how many pixels are covered at its lower edge. The cursor stays above
-   * them. */
+  /** Keeps the cursor above an overlay of this height at the bottom of the editor. */
   cover(height: number): void {
     if (height === this.#covered) return;
     this.#covered = height;
@@ -150,7 +148,7 @@ export class CodeEditor extends HTMLElement {
       });
   }
 
-  /** Marks problems at their places. */
+  /** Underlines compile errors, and marks the tabs of their files. */
   mark(problems: readonly Problem[]): void {
     this.#remember();
     for (const [name, { state, text }] of this.#states) {
@@ -184,8 +182,9 @@ export class CodeEditor extends HTMLElement {
     if (open) open.state = this.#view.state;
   }
 
-  /** Inserts several lines that an input method, such as dictation, delivers at once. Left to the browser, that
-   * splits the editor's line elements in a way that CodeMirror misreads, and line breaks elsewhere disappear. */
+  /** Inserts several lines that an input method, such as dictation, delivers at once. The browser's own editing needs
+   * inline styles for that, which the content security policy blocks, and can lose line breaks elsewhere in the
+   * file. */
   #insertLines(event: InputEvent): void {
     const inCode = (event.target as Element).closest(".cm-content");
     if (!inCode || event.inputType !== "insertText" || !event.data?.includes("\n") || !event.cancelable) return;
@@ -227,7 +226,7 @@ export class CodeEditor extends HTMLElement {
     }
   }
 
-  /** Moves the row of tabs, but not the page, until a tab is in sight. */
+  /** Scrolls the tab strip, but not the page, until a tab is visible. */
   #uncover(tab: HTMLElement | null): void {
     if (!tab) return;
     const { offsetLeft, offsetWidth } = tab;
@@ -274,7 +273,7 @@ export class CodeEditor extends HTMLElement {
   }
 }
 
-/** Returns the change that makes one text into another. The cursor stays where it can. */
+/** Returns the smallest single replacement that turns one text into another, which keeps the cursor in place. */
 function difference(old: string, now: string): { from: number; to: number; insert: string } {
   const most = Math.min(old.length, now.length);
   let from = 0,

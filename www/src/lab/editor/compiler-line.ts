@@ -1,4 +1,4 @@
-// Shows below the code what the compiler does, and the list of what Go does not accept.
+// Shows the compiler's status and the list of compile errors below the editor.
 
 import { button, h, say, set } from "../../ui/dom";
 import { mend } from "./characters";
@@ -6,13 +6,13 @@ import type { CodeEditor } from "./code-editor";
 import type { Model } from "../model";
 import type { Problem } from "./source";
 
-/** The largest number of problems in the list. */
+/** The maximum number of errors listed. */
 const problemsShown = 10;
 
 export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTMLElement {
   const status = h("p", { class: "build", role: "status" });
-  const bar = h("progress", { max: 1, value: 0, "aria-label": "Loaded" });
-  const list = h("ol", { class: "problems", hidden: true, "aria-label": "What the compiler says" });
+  const bar = h("progress", { max: 1, value: 0, "aria-label": "Compiler download" });
+  const list = h("ol", { class: "problems", hidden: true, "aria-label": "Compile errors" });
   const line = (problem: Problem) =>
     h(
       "li",
@@ -24,7 +24,7 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
       problem.lacks
         ? button("Add the import", () => builds.addImport(problem))
         : strange(problem)
-          ? button("Mend such characters", () => mendFile(problem))
+          ? button("Replace with ASCII", () => mendFile(problem))
           : problem.plain
             ? h("code", {}, problem.message)
             : "",

@@ -5,12 +5,12 @@ import { serviceIn } from "../compile/packages";
 import type { SourceFile } from "./source";
 import { writeArchive } from "../workspace/work";
 
-/** A file, and its state in the editor: the cursor, and the changes that can be undone. */
+/** A file with its editor state: the cursor and the undo history. */
 export interface EditedFile extends SourceFile {
   editor?: unknown;
 }
 
-/** A position in a file. Lines and columns count from 1. length characters from there on are selected. */
+/** A position in a file. Lines and columns count from 1. length is the number of characters to select. */
 export interface Position {
   file: string;
   line: number;
@@ -24,13 +24,13 @@ interface Build {
   text: string;
 }
 
-/** The editor knows only this line end. */
+/** CodeMirror supports only \n as a line ending. */
 const withLineEnds = (text: string) => text.replace(/\r\n?/g, "\n");
-/** The files rest when no text has changed for this many milliseconds. */
+/** The debounce interval of Files.settled, in milliseconds. */
 const restAfter = 300;
 
 export class Files {
-  /** The files with which the editor begins, or goes on after all were replaced. */
+  /** The files as they were last loaded, with the editor state to restore. */
   given: readonly EditedFile[] = [];
   /** The name of the file that is shown. */
   open = "";
@@ -43,14 +43,14 @@ export class Files {
   /** A text has changed, or another file is shown. */
   readonly changed = new Emitter();
   readonly rested = new Emitter();
-  /** Somebody wants to see a position. */
+  /** Asks the editor to reveal a position. */
   readonly shown = new Emitter<Position>();
   #texts = new Map<string, string>();
   #text: string | undefined;
   #builds = new Map<string, Build>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** services are the folders that a service can have. */
+  /** services lists the folder names that a service can have. */
   constructor(readonly services: readonly string[] = []) {}
 
   get list(): SourceFile[] {
@@ -114,7 +114,7 @@ export class Files {
     this.#change();
   }
 
-  /** Replaces the text of a file, or adds the file. The student can undo that. */
+  /** Replaces the text of a file, or adds the file. The change can be undone in the editor. */
   write(name: string, written: string): void {
     const text = withLineEnds(written);
     if (this.#texts.get(name) === text) return;

@@ -47,7 +47,7 @@ test("a missing import is explained once in each file", () => {
       ["b.go", 2, "fmt"],
     ],
   );
-  assert.match(joined[0]!.plain, /This line belongs at its top: import "fmt"$/);
+  assert.match(joined[0]!.plain, /Add: import "fmt"$/);
 });
 
 function added(text: string, path: string): string {

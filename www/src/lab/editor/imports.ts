@@ -2,11 +2,11 @@
 
 import type { Problem, SourceFile } from "./source";
 
-/** Packages of the lab that a Raft imports. The others are only for the lab itself. */
+/** The lab's packages that student code may import. */
 const ofTheLab = /^tabraft\/raft\/lab\/(labrpc|labgob|raftapi|tester|service\/rpc|service\/kvtest)$/;
 
-/** Returns the packages that a Raft can import, by name. If two have the same name, the one with the
- * shorter path is meant: math/rand, not crypto/rand. */
+/** Maps package names to the import paths available to student code. The shorter path wins: math/rand, not
+ * crypto/rand. */
 export function packagesByName(paths: readonly string[]): Map<string, string> {
   const byName = new Map<string, string>();
   for (const path of paths) {
@@ -18,7 +18,7 @@ export function packagesByName(paths: readonly string[]): Map<string, string> {
   return byName;
 }
 
-/** Joins the problems that one missing import causes in a file into a single one. */
+/** Merges all errors that one missing import causes in a file. */
 export function joinImports(
   problems: readonly Problem[],
   files: readonly SourceFile[],
@@ -37,7 +37,7 @@ export function joinImports(
       joined.push({
         ...problem,
         lacks: path,
-        plain: `${problem.file} uses the package ${name} and does not import it. This line belongs at its top: import "${path}"`,
+        plain: `${problem.file} uses package ${name} without importing it. Add: import "${path}"`,
       });
     }
   }
@@ -55,7 +55,7 @@ export function placeOfImport(text: string, path: string): { at: number; add: st
       .slice(0, -1);
     const pathOf = (line: string) => /"(.+)"/.exec(line)?.[1] ?? "";
     const own = (other: string) => other.startsWith("tabraft/");
-    // Sorted among the imports of the same kind, as gofmt does it.
+    // Insert in sorted order within the import's group, as gofmt does.
     let before = lines.findIndex(
       (line) => pathOf(line) !== "" && own(pathOf(line)) === own(path) && pathOf(line) > path,
     );

@@ -1,4 +1,4 @@
-// The files of a Raft, and what is wrong in them.
+// Source files and compile errors.
 
 export interface SourceFile {
   name: string;

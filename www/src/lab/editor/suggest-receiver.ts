@@ -1,8 +1,8 @@
-// Finds out what somebody has meant who leaves out the receiver: votedFor for rf.votedFor.
+// Suggests rf.votedFor when a student writes votedFor without the receiver.
 
 import type { Problem, SourceFile } from "./source";
 
-/** Explains names that Go does not know, and that the receiver of the function has. */
+/** Adds a suggestion to each undefined name that is a field or method of the enclosing function's receiver. */
 export function explainNames(problems: readonly Problem[], files: readonly SourceFile[]): Problem[] {
   return problems.map((problem) => {
     const name = /^undefined: (\w+)$/.exec(problem.message)?.[1];

@@ -1,4 +1,4 @@
-// An exam of one person: the questions, what was answered, and where the browser keeps it. It touches no element.
+// One student's exam: the questions, the answers given, and their storage. It does not touch the DOM.
 
 import { membership } from "../../class/entry";
 import { remember, remembered } from "../../client/web-storage";
@@ -17,7 +17,7 @@ export interface Question {
 }
 
 export interface Paper {
-  /** When the teacher began the test, or "" for an exam that nobody else sees. */
+  /** The start time of the class test, which identifies it, or "" for practice. */
   test: string;
   /** True if it is about the student's own Raft. */
   own: boolean;
@@ -27,14 +27,13 @@ export interface Paper {
   done: boolean;
 }
 
-/** What the teacher says of a test of the class: when it began and when it ends, by the teacher's clock. */
+/** The start and end of a class test, by the teacher's clock. */
 export interface ClassTest {
   at: number;
   ends: number;
 }
 
-/** What the teacher learns of a person's test: which kinds of questions were answered rightly, and which not at
- * all. */
+/** The result that the teacher receives: which kinds of questions were answered correctly, and which were left open. */
 export interface Result {
   test: string;
   done: boolean;
@@ -48,7 +47,7 @@ const questionsMost = 20;
 /** The largest number of questions to choose from. */
 export const poolMost = 500;
 
-/** Reads questions that came from a student's program, which can say anything. */
+/** Validates questions from a student's program, which is untrusted. */
 export function readQuestions(given: unknown, most = questionsMost): Question[] {
   if (!Array.isArray(given)) return [];
   return (given as Question[]).slice(0, most).flatMap((q) => {
@@ -73,7 +72,7 @@ export function readQuestions(given: unknown, most = questionsMost): Question[] 
   });
 }
 
-/** Chooses one question of each kind. chance returns a number from 0 up to 1. */
+/** Chooses one question of each kind. random returns a number in [0, 1). */
 export function choose(pool: readonly Question[], chance: () => number): Question[] {
   return [...new Set(pool.map(({ kind }) => kind))].map((kind) => {
     const all = pool.filter((question) => question.kind === kind);
@@ -94,7 +93,7 @@ export function runNumbers(questions: readonly Question[]): number[] {
   });
 }
 
-/** Returns the test that the class has now, or had last. */
+/** Returns the class's current or most recent test. */
 export function classTest(): ClassTest | undefined {
   return readTest(membership().exam ?? "");
 }
@@ -108,12 +107,12 @@ export function readTest(text: string): ClassTest | undefined {
   }
 }
 
-/** Returns how many milliseconds the class still has, by the teacher's clock. */
+/** Returns the remaining time of a class test in milliseconds, by the teacher's clock. */
 export function timeLeft(test: ClassTest | undefined): number {
   return test ? Math.max(0, test.ends - Date.now() - (membership().ahead ?? 0)) : 0;
 }
 
-/** Returns a new exam. It belongs to the test that the class has now, if there is one. */
+/** Returns a new exam, which belongs to the running class test if there is one. */
 export function newPaper(questions: Question[], own: boolean): Paper {
   const test = classTest();
   return {
@@ -137,14 +136,14 @@ export function keptPaper(): Paper | undefined {
   }
 }
 
-/** Keeps an exam, so that a reload goes on with it, and tells the teacher of it. */
+/** Stores an exam so that it survives a reload, and reports a class test's result to the teacher. */
 export function keepPaper(paper: Paper): void {
   remember(key, JSON.stringify(paper));
   if (paper.test) noteExam(JSON.stringify(resultOf(paper)));
 }
 
 export function resultOf({ test, done, questions, given }: Paper): Result {
-  // When the time is up, every paper is done, also that of somebody who has answered nothing.
+  // When time runs out, every exam is marked done. One without any answer does not count as handed in.
   const isHandedIn = done && given.some((choice) => choice !== null);
   const right = Object.fromEntries(questions.map((question, i) => [question.kind, given[i] === question.right]));
   const open = questions.filter((_, i) => given[i] === null).map(({ kind }) => kind);

@@ -1,4 +1,4 @@
-// Exams on paper: a sheet for each person, and at the end the answers for the teacher.
+// Printable exams: a sheet for each student, followed by the answer key.
 
 import { h } from "../../ui/dom";
 import { momentOf, type Story } from "../../pictures/story";
@@ -10,9 +10,9 @@ export interface Sheet {
   questions: Question[];
 }
 
-/** So many sentences tell what has happened before a question. */
+/** The number of events listed before each question. */
 const told = 14;
-/** A sheet has room for so many entries of the logs. */
+/** The number of log indexes that fit on a sheet. */
 const entriesMost = 8;
 const letters = "abcdefgh";
 
@@ -67,7 +67,7 @@ function sheet({ name, questions }: Sheet): HTMLElement {
   );
 }
 
-/** What each server has at the end of a story: on the screen, pictures show it. */
+/** Returns a table of each server's state at the end of a story. */
 function logs(story: Story): HTMLElement {
   const { servers } = momentOf(story, story.events.length);
   const most = Math.max(...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));

@@ -1,14 +1,15 @@
 // Chooses the steps that the debugger shows of a run, and those that it folds away.
 
+import { messageFields } from "../../pictures/step-text";
 import { isClient, stepAt, stepsOf, type Lane, type Message, type Step } from "../../pictures/steps";
 import type { Story } from "../../pictures/story";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
 import type { Change, Outcome } from "../run/program";
 
-/** A failure shows the offender's steps before the fault until it has this many rows. */
+/** A failure shows context only while its evidence takes fewer rows than this. */
 const targetRows = 9;
-/** It also shows this many of the latest landmarks. */
-const landmarks = 3;
+/** It shows at most this many landmarks, and as many other steps of the offender. */
+const contextLimit = 3;
 /** Without evidence, it shows this many of the last steps. */
 const lastSteps = 12;
 /** A comparison shows this many new steps of the changed message's sender and receiver. */
@@ -37,16 +38,36 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   if (new Set(lanes).size < 2) lanes.push(...(broken?.involved ?? []));
   const isInvolved = involvedIn(new Set(proof.length > 0 ? lanes : []));
   const notable = before.filter((step) => !step.routine && isInvolved(step));
-  const ofOffender = notable.filter(({ lane }) => lane === fault.lane);
-  const spare = targetRows - new Set(causes).size;
-  const context = [
-    ...(proof.length === 0 ? notable.slice(-lastSteps) : spare > 0 ? ofOffender.slice(-Math.min(spare, 3)) : []),
-    ...notable.filter(({ landmark }) => landmark).slice(-Math.max(1, Math.min(spare, landmarks))),
-  ];
+  const context = proof.length > 0 ? contextOf(notable, causes, fault) : notable.slice(-lastSteps);
   const tags = new Map<Step, Tag>(evidence.map((step) => [step, { kind: "evidence", text: "Evidence" }]));
-  tags.set(fault, { kind: "fault", text: finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault" });
+  const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
+  const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
+  tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
   const visible = new Set([...causes, ...context, fault]);
   return { story: story!, steps, visible, tags, fault, ...(decisive && { decisive }) };
+}
+
+/** Returns the steps that connect the causes of a fault: landmarks and the offender's own steps between them. If the
+ * causes are few, it adds the landmark before them. */
+function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Step): Step[] {
+  const start = Math.min(...causes.map((step) => step.start));
+  const between = notable.filter((step) => step.start > start && !causes.includes(step));
+  const spare = targetRows - new Set(causes).size;
+  const last = (steps: Step[], n: number) => steps.slice(Math.max(0, steps.length - n));
+  return [
+    ...last(
+      notable.filter((step) => step.landmark && step.start < start),
+      spare > 4 ? 1 : 0,
+    ),
+    ...last(
+      between.filter(({ landmark }) => landmark),
+      Math.max(2, Math.min(spare, contextLimit)),
+    ),
+    ...last(
+      between.filter(({ lane }) => lane === fault.lane),
+      Math.min(spare, contextLimit),
+    ),
+  ];
 }
 
 /** Returns a test for the steps among a set of lanes. Without lanes, every step qualifies. With only clients, the

@@ -1,18 +1,18 @@
-// Shows Figure 2 of the paper below the code: which of its statements the student's Raft keeps,
-// which it breaks, and which were not tested yet.
+// A checklist of the rules in the paper's Figure 2: which ones the student's Raft obeys, which it breaks, and which no
+// run has exercised yet.
 
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
 import type { Statement } from "../compile/compiler";
 import type { Breach, Runs } from "../run/runs";
 
-/** A statement is kept if passed runs have put it to the test in every way that the lab knows. */
+/** A statement counts as kept once passed runs have exercised all of its situations. */
 export type RuleState = "kept" | "broken" | "not tried";
 
 const signs: Record<RuleState, string> = { kept: "✓", broken: "✗", "not tried": "○" };
 
 export class Figure {
-  #title = h("summary", { title: "The rules of the paper's Figure 2 that your last runs have kept and broken" });
+  #title = h("summary", { title: "Which rules of the paper's Figure 2 your latest runs obey or break" });
   #list = h("div", { class: "statements" });
   readonly element = h("details", { class: "figure" }, this.#title, this.#list);
   #statements: readonly Statement[] = [];
@@ -57,10 +57,8 @@ export class Figure {
         left = untried(this.#statements[i]!, seen);
       set(line, "data-state", state);
       say(line.firstElementChild as HTMLElement, `${signs[state]} ${text}`);
-      line.title =
-        state === "not tried"
-          ? `No run has shown yet what your Raft does here:\n${left.map(({ trial, test }) => `${trial} (${test})`).join("\n")}`
-          : "";
+      const situations = left.map(({ trial, test }) => `${trial} (${test})`).join("\n");
+      line.title = state === "not tried" ? `Not exercised by any run yet:\n${situations}` : "";
     });
   }
 
@@ -68,7 +66,7 @@ export class Figure {
     return this.runs.breaches.find(({ rule }) => rules.includes(rule));
   }
 
-  /** Shows the failure that broke a statement, or a test that puts it to the test. */
+  /** Selects the test that broke a statement, or else a test that exercises it. */
   #open(statement: Statement): void {
     const [next] = [...untried(statement, this.runs.trials), ...statement.trials];
     const test = this.runs.find(this.#breach(statement)?.test ?? next!.test);
@@ -76,7 +74,7 @@ export class Figure {
   }
 }
 
-/** Returns the trials of a statement that no run has seen. */
+/** Returns the situations of a statement that no run has exercised. */
 function untried({ trials }: Statement, seen: ReadonlySet<string>): Statement["trials"] {
   return trials.filter(({ trial }) => !seen.has(trial));
 }

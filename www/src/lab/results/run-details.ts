@@ -6,9 +6,8 @@ import type { Files } from "../editor/files";
 import type { Code, Outcome } from "../run/program";
 import { variablesTable } from "./variables";
 
-/** The excerpt shows this many lines before and after the line at fault. */
-const linesBefore = 1;
-const linesAfter = 5;
+/** The largest number of lines in the excerpt. */
+const excerptLines = 7;
 
 export class RunDetails {
   #source = h("section", { class: "source" });
@@ -49,11 +48,12 @@ export class RunDetails {
   #excerpt({ file, line, func }: Code): HTMLElement[] {
     const name = this.files.resolve(file);
     if (!name) return [];
-    const first = Math.max(1, line - linesBefore);
-    const lines = this.files
-      .read(name)!
-      .split("\n")
-      .slice(first - 1, line + linesAfter);
+    const all = this.files.read(name)!.split("\n");
+    // The excerpt surrounds the line, but stays within its function.
+    const start = all.slice(0, line).reduce((found, text, i) => (text.startsWith("func ") ? i + 1 : found), 1);
+    const end = all.indexOf("}", line - 1) + 1 || all.length;
+    const first = Math.max(start, Math.min(line - 2, end - excerptLines + 1));
+    const lines = all.slice(first - 1, Math.min(end, first - 1 + excerptLines));
     const indent = Math.min(...lines.filter((text) => text.trim()).map((text) => /^\t*/.exec(text)![0].length));
     const rows = lines.map((text, i) =>
       h(

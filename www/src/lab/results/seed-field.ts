@@ -1,4 +1,4 @@
-// Shows many runs of a test as a field of squares, one for each seed. A click runs that seed again.
+// Shows the runs of a test as a grid with one square for each seed. Selecting a square repeats that run.
 
 import { h, say, set } from "../../ui/dom";
 import type { TestRuns } from "../run/test-runs";

@@ -32,8 +32,11 @@ export class TestPanel extends HTMLElement {
   #state = h("span", { class: "state" });
   #time = h("span", { class: "time" });
   #nextFailure = button("", () => this.#showNextFailure(), { class: "quiet" });
-  #again = button("", () => this.#runAgain(), { title: "The same seed gives the same run" });
-  #link = button("Copy link", () => this.#copyLink(), { title: "A link that opens your code at this run" });
+  #again = button("", () => this.#runAgain(), { class: "again", title: "The same seed gives the same run" });
+  #link = button("Copy link", () => this.#copyLink(), {
+    class: "link",
+    title: "A link that opens your code at this run",
+  });
   #toggleCode = keyButton("Code", "C", () => this.#showCode());
   #headline = h("h3", { tabindex: -1, "aria-live": "polite" });
   #reason = h("p");
@@ -102,6 +105,11 @@ export class TestPanel extends HTMLElement {
     return this.#model.debug.active && this.#model.runs.selected === this.#test;
   }
 
+  /** This test and the others that fail with the current code. */
+  get #failures(): TestRuns[] {
+    return this.#model.runs.all.filter((test) => test === this.#test || (test.failed && !test.earlier));
+  }
+
   draw(): void {
     const { state, shown, earlier, onlyFindings } = this.#test;
     const debugging = this.#debugging;
@@ -142,13 +150,15 @@ export class TestPanel extends HTMLElement {
     const { state, shown, begun, earlier, words, sign } = this.#test;
     say(this.#state, state === "passed" || state === "failed" ? `${sign} ${words}` : words);
     const running = `${((performance.now() - begun) / 1000).toFixed(0)} s`;
-    say(this.#time, state === "running" ? running : shown ? `${shown.took.toFixed(1)} s` : "");
-    const failures = this.#model.runs.all.filter(({ failed }) => failed);
-    say(this.#nextFailure, `${failures.indexOf(this.#test) + 1} of ${failures.length} · Next →`);
+    const seed = shown?.seed ?? 0; // 0 if the teacher withholds it
+    const took = shown ? `${shown.took.toFixed(1)} s${seed > 0 ? `, seed ${seed}` : ""}` : "";
+    say(this.#time, state === "running" ? running : took);
+    const failures = this.#failures;
+    say(this.#nextFailure, `${failures.indexOf(this.#test) + 1} of ${failures.length}: next →`);
+    set(this.#nextFailure, "title", "The next test with a failure or a finding");
     this.#nextFailure.hidden = !debugging || failures.length < 2 || !this.#test.failed;
     this.#back.hidden = this.#toggleCode.hidden = !debugging;
     set(this.#toggleCode, "aria-pressed", String(this.#model.debug.showsCode));
-    const seed = shown?.seed ?? 0; // 0 if the teacher withholds it
     say(this.#again, `Run again with seed ${seed}`);
     this.#again.hidden = seed === 0;
     this.#link.hidden = seed === 0 || earlier; // the changed files would give another run
@@ -216,6 +226,7 @@ export class TestPanel extends HTMLElement {
     // A failure with a report but no story, such as a crash of the program, would not have one the next time either.
     const recordable = shown?.story !== undefined || passed || (shown?.report === "" && shown.seed !== 0);
     this.#debug.hidden = debugging || !isOpen("diagram") || !recordable;
+    set(this, "data-debuggable", !this.#debug.hidden);
     const allHints = shown?.finding?.hints ?? [];
     this.#hint.hidden = hints >= allHints.length || gap !== undefined; // a gap has its own hints
     while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
@@ -238,7 +249,7 @@ export class TestPanel extends HTMLElement {
   }
 
   #showNextFailure(): void {
-    const failures = this.#model.runs.all.filter(({ failed }) => failed);
+    const failures = this.#failures;
     void this.#model.debug.inspect(failures[(failures.indexOf(this.#test) + 1) % failures.length]!);
   }
 

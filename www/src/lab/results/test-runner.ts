@@ -1,5 +1,4 @@
-// <lab-bench> runs the tests, and shows the result of one of them. Until a test has run, it shows on the
-// stage what should happen.
+// <lab-tests> is the right half of the lab page: the controls that run tests, and the selected test's result.
 
 import { button, h, onKey, say, set } from "../../ui/dom";
 import { count } from "../../ui/labels";
@@ -16,9 +15,9 @@ import type { TestPanel } from "./test-panel";
 import type { TestRuns } from "../run/test-runs";
 import { testSquares } from "./test-squares";
 
-/** The largest number of runs of a test with one click. */
+/** The maximum number of runs of each test for "Many seeds". */
 const manyMost = 1000;
-/** How often running tests are drawn for their clocks, in milliseconds. */
+/** The refresh interval of a running test's clock, in milliseconds. */
 const drawEvery = 500;
 
 /** The largest number of tests that can run at once. */
@@ -35,15 +34,14 @@ export class LabBench extends HTMLElement {
     title: "Ctrl-Enter",
     "aria-keyshortcuts": "Control+Enter",
   });
-  #keys = h("kbd", {}, "Ctrl-Enter");
   #all = button("", () => void this.#model.runs.runAll(1));
   #stop = button("Stop", () => this.#model.runs.stop(), { class: "danger" });
   #summary = h("p", { class: "summary", role: "status" });
   #next = button("", () => this.#goOn(), { class: "next" });
   #step: Step | undefined;
-  /** What the teacher keeps closed. */
+  /** Says which details the teacher withholds. */
   #closed = h("p", { class: "closed" });
-  /** The choices for many seeds. */
+  /** The settings for "Many seeds". */
   #seeds!: HTMLElement;
   #repeatPart = button("", () => void this.#model.runs.many());
   #repeatTest = button("", () => void this.#model.runs.many([this.#model.runs.selected!]));
@@ -63,7 +61,7 @@ export class LabBench extends HTMLElement {
       gapRows(model),
       expected(model),
     );
-    /** A service brings its own tests. */
+    /** Creates and removes panels to match the current tests, which depend on the active service. */
     const fit = () => {
       for (const [test, panel] of panels) {
         if (runs.all.includes(test)) continue;
@@ -89,7 +87,7 @@ export class LabBench extends HTMLElement {
         h(
           "div",
           { class: "start" },
-          h("div", { class: "actions" }, this.#run, this.#stop, this.#keys, this.#all),
+          h("div", { class: "actions" }, this.#run, this.#stop, this.#all),
           this.#summary,
           this.#closed,
           this.#bar,
@@ -120,7 +118,7 @@ export class LabBench extends HTMLElement {
       if (runs.selected?.state === "running") draw();
     }, drawEvery);
     runs.changed.on(draw);
-    for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have opened something
+    for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have disclosed more
     model.gaps.changed.on(draw);
     onKey(document, (event) => {
       if (!debug.active || isTyping() || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -128,7 +126,7 @@ export class LabBench extends HTMLElement {
       if (panels.get(runs.selected!)?.shortcut(key)) event.preventDefault();
     });
     runs.asked.on(() => panels.get(runs.selected!)!.focus());
-    files.rested.on(() => runs.changed.emit()); // the results belong to earlier files now
+    files.rested.on(() => runs.changed.emit()); // the results are now outdated
     draw();
   }
 
@@ -202,7 +200,6 @@ export class LabBench extends HTMLElement {
     say(this.#repeatTest, `Repeat ${runs.selected?.test.name}`);
     this.#repeatTest.hidden = !runs.selected;
     this.#all.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
-    this.#keys.hidden = !idle;
     this.#stop.hidden = idle;
     let text = this.#results();
     const { wrong } = this.#model.gaps;
@@ -280,7 +277,7 @@ export class LabBench extends HTMLElement {
     if (findings > 0) text += `, ${findings} with a finding`;
     if (runs > ran.length) text += `, ${passed} of ${runs} runs (${((100 * passed) / runs).toFixed(1)}%)`;
     if (!idle) return `${text}; ${left} to go`;
-    if (looped) return `${text}. Stopped: 2 runs in a row ended in a loop that never waits.`;
+    if (looped) return `${text}. Stopped: 2 runs in a row ended in a busy loop.`;
     return later > 0 ? `${text}. ${later} more ${later === 1 ? "comes" : "come"} with later gaps.` : `${text}.`;
   }
 }

@@ -44,7 +44,7 @@ export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
   const results: Result[] = [{ source: "Course test", state: course, detail: isNew ? message : "" }];
   if (finding || course === "passed") {
     const detail = harm ? splitSentence(harm).join(" ").trim() : "No harm was observed.";
-    const repeats = finding && harm?.includes(finding.text);
+    const repeats = harm === line || (finding && harm?.includes(finding.text));
     results.push({ source: "Lab check", state: harm ? "broken" : "suspected", detail: repeats ? "" : detail });
   }
   return results;
@@ -58,7 +58,8 @@ export function whatIfVerdict(
   message: MessageSent | undefined,
 ): Verdict {
   const subject = message ? describeMessage(original.story!, message) : "the message";
-  const condition = `if ${subject} ${change.lost ? "is lost" : `arrives ${(change.late ?? 0) / 1e9} s later`}.`;
+  const scope = original.course === "passed" ? "the lab's check " : ""; // the course's test has passed anyway
+  const condition = `${scope}if ${subject} ${change.lost ? "is lost" : `arrives ${(change.late ?? 0) / 1e9} s later`}.`;
   const failed = original.verdict === "failed";
   if (whatIf.verdict !== "failed")
     return failed

@@ -1,17 +1,17 @@
-// Runs the student's program in Workers, with limits. A run is one test, or one server of a room.
+// Runs the student's program in Workers, with time limits. A run is one test, or one server of a room.
 
 import type { Story } from "../../pictures/story";
 import { isOpen, openStep, type Step } from "../../ui/disclosure";
 import type { Sandbox } from "./sandbox";
 
-/** What a Worker has to run. With a base, the module only has what is added to it. */
+/** The work for one Worker. If base is set, module is linked against it. */
 export interface Job {
   module: WebAssembly.Module;
   base?: WebAssembly.Module;
   order: Order;
 }
 
-/** runner.Order of raft/lab/harness/runner. */
+/** The JSON of runner.Request in raft/lab/harness/runner. */
 export interface Order {
   test?: string;
   seed?: string;
@@ -22,7 +22,7 @@ export interface Order {
   replay?: string;
   lines?: boolean;
   story?: boolean;
-  /** The program keeps back what the teacher has closed. */
+  /** The teacher's disclosure level. The program withholds anything beyond it. */
   tells?: Step;
   changes?: readonly Change[];
   shorten?: string;
@@ -32,7 +32,7 @@ export interface Order {
   room?: Seats;
 }
 
-/** What happens to a message of a run beside what its seed says: labrpc.Change. */
+/** A forced delay or loss of one message: the JSON of labrpc.Change. */
 export interface Change {
   call: number;
   reply?: boolean;
@@ -41,14 +41,14 @@ export interface Change {
   lost?: boolean;
 }
 
-/** A test, its seed, and what happens to single messages: suite.Short. */
+/** A reproducible run: a test, a seed, and changes to individual messages. */
 export interface Variant {
   test: string;
   seed: number;
   changes: readonly Change[];
 }
 
-/** runner.Seat: how many servers a room has, and which one this is. */
+/** The number of servers in a room, and the index of this one. */
 export interface Seats {
   seats: number;
   me: number;
@@ -59,7 +59,7 @@ export interface Printed {
   dropped: number;
 }
 
-/** A message of a Worker. */
+/** A message from a Worker to the page. */
 export type News =
   | { kind: "alive" }
   | { kind: "told"; what: string; json: string }
@@ -72,7 +72,7 @@ export interface Outcome {
   test: string;
   seed: number;
   verdict: "passed" | "failed" | "skipped";
-  /** One line: the cost of the test, or the failure. */
+  /** A one-line summary: the statistics of a passed run, or the failure. */
   line: string;
   /** The report, including the trace. */
   report: string;
@@ -80,7 +80,7 @@ export interface Outcome {
   /** Real time, in seconds. */
   took: number;
   digest: string;
-  /** True if the run was stopped because a loop never waits. */
+  /** True if the run was stopped because of a busy loop. */
   loops: boolean;
   /** The events before the failure. If the last event is "broken", it names the rule and the events
    * that prove it. */
@@ -91,11 +91,11 @@ export interface Outcome {
   course?: "passed" | "failed";
   /** The violation of safety that was observed. Without one, a finding is a suspicion. */
   harm?: string;
-  /** The way in which a test of a service failed, unless the Raft has certainly broken a rule. */
+  /** The kind of failure of a service's test. It is unset if the Raft itself certainly broke a rule. */
   kind?: string;
-  /** Says whether the service or the Raft is at fault, if somebody has asked. */
+  /** The answer to "Service or Raft?", once the student has asked. */
   blame?: string;
-  /** The situations that a passed run has put to the test: see Statement. */
+  /** The situations that a passed run exercised; see Statement. */
   trials?: string[];
   /** The line that caused the failure, if known. */
   code?: Code;
@@ -110,11 +110,11 @@ export interface Code {
   func: string;
 }
 
-/** The broken rule that explains a failure: rules.Finding of raft/lab/suite. */
+/** The broken rule that explains a failure: the JSON of rules.Finding. */
 export interface Finding {
   rule: string;
   certain: boolean;
-  /** True for a rule of a service, not of the Raft below it. */
+  /** True if the rule applies to a service rather than to Raft. */
   service?: boolean;
   /** The rule in one sentence, and its place in the paper. */
   sentence: string;
@@ -126,21 +126,20 @@ export interface Finding {
   at: number;
 }
 
-/** A run is stopped after this many milliseconds without a sign of life. Then some goroutine loops
- * and never waits. */
+/** A run is stopped after this many milliseconds without a heartbeat, which indicates a busy loop. */
 export const silenceLimit = 10_000;
-/** The same for a server of a room, which shares the computer with those of other tabs. */
+/** The limit for a room's server, which competes with other tabs for the processor. */
 const roomSilenceLimit = 40_000;
 /** A run is stopped after this many milliseconds in any case. */
 export const runLimit = 120_000;
 /** The number of seeds that are tried to find the line that broke a rule. */
 const locateRuns = 3;
-/** The largest number of characters of a report that are shown. */
+/** Reports are truncated to this many characters. */
 const reportKept = 200_000;
 
 const checkEvery = 500;
 
-/** The fields of runner.Told and runner.Explained that are used here. */
+/** The JSON of a test's result, as raft/lab/harness/runner reports it. */
 interface Told {
   /** "untested" means that the lab itself has failed. The page shows it as a skipped test, with the reason. */
   verdict: "passed" | "failed" | "skipped" | "untested";
@@ -176,23 +175,21 @@ interface Explained {
 export interface Around {
   /** The port for the messages that raft/lab/harness/runner/protocol.go describes. */
   port: MessagePort;
-  /** Is called with the whole output of the program so far. */
+  /** Receives all of the program's output so far. */
   printed(output: Printed): void;
-  /** Is called when the program has ended. The reason is found out later. */
+  /** Is called as soon as the program exits, before the cause is known. */
   ended(): void;
 }
 
-/** What the student's code does in each row of a gap, and where it stands if it has panicked or waits for ever:
- * rows.Answers of raft/lab/harness/gapcases. */
+/** The results of the student's code in the cases of one gap. code is where it panicked or blocked, if it did. */
 export interface Answers {
   gap: number;
   rows: { you: string; why?: string; code?: Code }[];
 }
 
-/** The program of a build. */
+/** A compiled program. */
 export class Program {
-  /** text is that of the files from which the program was built, and raft that of the files without a
-   * service. */
+  /** text is the text of all source files, and raft that of the Raft's files alone. */
   constructor(
     readonly sandbox: Pick<Sandbox, "start">,
     readonly text: string,
@@ -231,7 +228,7 @@ export class Program {
     if (end.stopped) {
       const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // advice follows
       const again = isOpen("seed")
-        ? `  Test ${test}, seed ${seed}. Its Worker was ended.\n  Again:    ${replay}\n`
+        ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n  Again:    ${replay}\n`
         : "";
       return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}` };
     }
@@ -243,7 +240,7 @@ export class Program {
     return this.#explain(outcome, end, replay, signal);
   }
 
-  /** Tries the rows of some gaps. Those for which the student's code lacks something have no answers. */
+  /** Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. */
   async rows(gaps: readonly number[], signal: AbortSignal): Promise<Answers[]> {
     return read<Answers[]>(await this.#start({ rows: gaps }, signal), "rows") ?? [];
   }
@@ -260,13 +257,13 @@ export class Program {
     return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
   }
 
-  /** Runs a test that has passed once more, and returns what happened. */
+  /** Repeats a passed run to record its story. */
   async retell({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
     return read<Told>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
   }
 
-  /** Finds the line that broke the rule in a failed run. The search changes the run. So the test
-   * runs again until the same rule is broken. */
+  /** Finds the line that broke the rule. Recording call stacks perturbs the run, so several seeds are tried until one
+   * breaks the same rule. */
   async locate({ test, seed, finding }: Outcome, signal: AbortSignal): Promise<Code | undefined> {
     for (let i = 0; i < locateRuns; i++) {
       const end = await this.#start({ test, seed: String(seed + i), lines: true }, signal);
@@ -276,8 +273,8 @@ export class Program {
     return undefined;
   }
 
-  /** Runs the program as a server of a room until it ends by itself. Returns the reason, in one
-   * line and in full. If the signal stops it, the promise rejects. */
+  /** Runs the program as a room's server until it exits, and returns the cause as one line and in full. If the signal
+   * aborts it, the promise rejects. */
   async serve(room: Seats, around: Around, signal: AbortSignal): Promise<{ line: string; text: string }> {
     const end = await this.#start({ room }, signal, around);
     around.ended();
@@ -287,9 +284,9 @@ export class Program {
     return { line: headline(last), text: shorten(last.text) };
   }
 
-  /** Returns the last words of a program, in plain words if the lab knows them. */
+  /** Returns the error output of a crashed program, with an explanation if the lab recognizes it. */
   async #lastWords(end: End, signal: AbortSignal): Promise<Explained> {
-    const words = end.errors.text.trim() || `it ended with status ${end.code} and said nothing`;
+    const words = end.errors.text.trim() || `it exited with status ${end.code} and no output`;
     const explained = read<Explained>(await this.#start({ explain: words }, signal), "crash");
     return explained?.found ? explained : { found: false, text: words };
   }
@@ -311,7 +308,7 @@ export class Program {
       let checked = performance.now(),
         ran = 0;
       let alive = Infinity,
-        strikes = 0; // the limit counts from the program's first sign of life on
+        strikes = 0; // the limit applies only after the first heartbeat
       const finish = (stopped: string) => {
         clearInterval(timer);
         signal.removeEventListener("abort", abort);
@@ -323,8 +320,8 @@ export class Program {
         reject(new DOMException("stopped", "AbortError")); // before finish, which would resolve the promise
         finish("stopped");
       };
-      // Two checks in a row must fail. After the machine was suspended, the first check can come
-      // before the Worker's next message.
+      // Two consecutive checks must fail, because after the machine wakes from sleep, a check can run before the
+      // Worker's next heartbeat arrives.
       const timer = setInterval(() => {
         const now = performance.now();
         ran += Math.min(now - checked, silenceLimit); // the machine or the page may have slept
@@ -334,10 +331,10 @@ export class Program {
         if (strikes >= 2) {
           end.loops = true;
           finish(
-            `stopped after ${limit / 1000} s without a sign of life: ` +
-              `${room ? "this computer has too much to do, or " : ""}a loop never ends. ` +
-              "If it should run only once, write if in place of for. If it waits for something, " +
-              "put time.Sleep(10 * time.Millisecond) into it",
+            `stopped after ${limit / 1000} s without progress: ` +
+              `${room ? "this computer is overloaded, or " : ""}a loop never ends. ` +
+              "If it should run only once, use if instead of for. If it waits for something, " +
+              "add time.Sleep(10 * time.Millisecond) to its body",
           );
         } else if (!room && ran > runLimit) finish(`stopped after ${runLimit / 1000} s of real time`);
       }, checkEvery);
@@ -400,7 +397,7 @@ function describe(result: Told, complete: boolean): Partial<Outcome> {
 
 interface End {
   told: Map<string, string>;
-  /** The reason why the Worker was ended; empty if it ended by itself. */
+  /** Why the Worker was terminated, or "" if the program exited. */
   stopped: string;
   loops: boolean;
   code: number;
@@ -410,7 +407,7 @@ interface End {
 
 const nothing: Printed = { text: "", dropped: 0 };
 
-// Data from the sandbox can be anything.
+// Data from the sandbox is untrusted.
 
 function printed(said: Printed | undefined): Printed {
   return { text: String(said?.text ?? ""), dropped: Number(said?.dropped) || 0 };
@@ -433,7 +430,8 @@ function breaksRaft(finding: Finding | undefined): boolean {
   return finding !== undefined && finding.certain && !finding.service;
 }
 
-/** Returns the line that says why a program ended. Without a panic it is the last one, as after log.Fatal. */
+/** Returns the line that says why a program exited: the first line of a panic, or else the last line, as after
+ * log.Fatal. */
 function headline({ found, text }: Explained): string {
   return found ? firstLine(text) : text.slice(text.lastIndexOf("\n") + 1);
 }
@@ -445,5 +443,5 @@ function firstLine(text: string): string {
 
 function shorten(text: string): string {
   const over = text.length - reportKept;
-  return over > 0 ? `${text.slice(0, reportKept)}\n(${over} more characters are left out)\n` : text;
+  return over > 0 ? `${text.slice(0, reportKept)}\n(${over} more characters are omitted)\n` : text;
 }

@@ -11,7 +11,7 @@ export class Queue {
     readonly changed: () => void,
   ) {}
 
-  /** Tasks must end at this signal, which stop gives. */
+  /** stop aborts this signal, and tasks must then end. */
   get signal(): AbortSignal {
     return this.#stop.signal;
   }

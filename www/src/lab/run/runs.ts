@@ -1,4 +1,4 @@
-// The runs of the course's tests, in as many Workers as the student has chosen.
+// Schedules runs of the course's tests on a pool of Workers, and tracks which part and test are selected.
 
 import { Emitter } from "../../ui/emitter";
 import { remember, remembered } from "../../client/web-storage";
@@ -16,14 +16,14 @@ export interface Breach {
   rule: string;
 }
 
-/** The largest seed that the page chooses, so that people can read seeds out. With half of them, goroutines run in any
- * order: suite.AnyOrder. */
+/** The largest random seed, small enough to read aloud. Half of the seeds in this range also randomize goroutine
+ * order. */
 const seedRange = 2_000_000;
-/** After this many runs in a row that end in a loop which never waits, the other runs are stopped.
- * Each such run takes long, and the next one would probably end in the same way. */
+/** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
+ * would probably end the same way. */
 const loopsMost = 2;
-/** The number of seeds with which a test of a service runs on another Raft, and how many of them must fail on
- * the student's before that says something. */
+/** "Service or Raft?" runs this many seeds on each Raft, and blames the student's Raft if at least blameThreshold of
+ * them fail. */
 const blameRuns = 4,
   blameOften = 2;
 /** The storage key for the part that is shown. */
@@ -34,15 +34,15 @@ const randomSeed = () => 1 + Math.floor(Math.random() * seedRange);
 export class Runs {
   /** The tests of the Raft. */
   readonly raft: readonly TestRuns[];
-  /** The number of runs of each test for many seeds. */
+  /** The number of runs of each test for "Many seeds". */
   times = 20;
   /** The seed that the student has chosen for the next run. */
   seed: number | undefined;
-  /** The number of runs since the queue was empty, and how many of them have ended. */
+  /** The number of runs queued since the queue was last empty, and how many of them have finished. */
   planned = 0;
   done = 0;
   readonly changed = new Emitter();
-  /** Somebody has pressed Run. */
+  /** The student has pressed Run. */
   readonly begun = new Emitter();
   /** A run has ended. */
   readonly ended = new Emitter();
@@ -50,9 +50,9 @@ export class Runs {
   readonly failed = new Emitter<TestRuns>();
   /** The test whose result is shown, or undefined. */
   selected: TestRuns | undefined;
-  /** Chooses the tests of a run among several. In a Raft with gaps, some cannot pass yet. */
+  /** Filters out the tests that cannot pass yet because of later gaps. */
   due = (tests: readonly TestRuns[]): readonly TestRuns[] => tests;
-  /** Somebody wants to read the result of the selected test. */
+  /** The student has asked to see the selected test's result. */
   readonly asked = new Emitter();
   #files: Files;
   /** The tests of the Raft and of a service, by its folder. */
@@ -63,13 +63,12 @@ export class Runs {
   #queue = new Queue(1, () => this.#changeSoon());
   #loops = 0;
   #changing = false;
-  /** #waiting is true while a run of the chosen part waits for the compiler. #compiling is the number
-   * of all runs that wait for it. */
+  /** #waiting is true while runPart waits for the compiler. #compiling counts all calls that wait for it. */
   #waiting = false;
   #compiling = 0;
   #investigations = new Map<TestRuns, Investigation>();
 
-  /** width is the number of tests that run at once. */
+  /** workers is the number of tests that run in parallel. */
   constructor(
     lab: Pick<Lab, "tests" | "services">,
     files: Files,
@@ -126,11 +125,11 @@ export class Runs {
   get compiling(): boolean {
     return this.#compiling > 0;
   }
-  /** True if the runs were stopped because each of them ended in a loop that never waits. */
+  /** True if the runs were canceled because of repeated busy loops. */
   get looped(): boolean {
     return this.#loops >= loopsMost;
   }
-  /** The next part after the one that is shown. */
+  /** The part after the selected one. */
   get next(): string | undefined {
     return this.part === "" ? undefined : (this.parts[this.parts.indexOf(this.part) + 1] ?? "");
   }
@@ -151,7 +150,7 @@ export class Runs {
     return this.find(name)?.passedEveryTime ?? false;
   }
 
-  /** The situations that passed runs have put to the test. */
+  /** The situations that passed runs have exercised. */
   get trials(): Set<string> {
     return new Set(this.all.flatMap(({ trials }) => [...trials]));
   }
@@ -176,8 +175,7 @@ export class Runs {
     return [...new Set([...this.all, ...this.#files.present.flatMap((folder) => this.ofService(folder))])];
   }
 
-  /** Replaces the results by those that were stored with the present files. selected is the id of the test that was
-   * shown; without it, the first failure is. */
+  /** Restores stored results. selected is the id of the test to show; by default it is the first failure. */
   restore(results: readonly Kept[], selected?: string): void {
     this.clear();
     const unrestored = new Set(this.#everyTest); // two services can have a test with the same id
@@ -196,7 +194,7 @@ export class Runs {
     this.select(undefined);
   }
 
-  /** Shows a part of the lab, or all parts for "". A reload shows it again. */
+  /** Selects a part, or all parts for "". The choice survives a reload. */
   choose(part: string): void {
     if (part === this.part) return;
     this.#part = part;
@@ -211,14 +209,13 @@ export class Runs {
     else this.changed.emit();
   }
 
-  /** Shows the result of a test to somebody who has asked for it. */
+  /** Selects a test and moves the focus to its result. */
   reveal(runs: TestRuns): void {
     this.select(runs);
     this.asked.emit();
   }
 
-  /** Runs each test of the chosen part that is due once. Another call has no effect while the program is being
-   * compiled. */
+  /** Runs each due test of the selected part once. Calls made while the program is compiling are ignored. */
   async runPart(): Promise<Outcome[]> {
     if (this.#waiting) return [];
     this.#waiting = true;
@@ -246,23 +243,21 @@ export class Runs {
     return outcome;
   }
 
-  /** Repeats one of many runs, and shows it. The other results stay, unless they belong to earlier
-   * files. */
+  /** Repeats and shows the run with one seed. The other results are kept unless the files have changed. */
   async repeat(runs: TestRuns, seed: number): Promise<void> {
     const before = runs.shown;
     runs.open(undefined);
     await this.#run([runs], 1, seed, runs.earlier);
-    if (!runs.shown) runs.open(before); // it was stopped
+    if (!runs.shown) runs.open(before); // the run was canceled
   }
 
-  /** Ends the tests that run, and removes those that wait. */
+  /** Cancels all running and queued tests. */
   stop(): void {
     this.#queue.stop();
     for (const runs of this.all) runs.forget();
   }
 
-  /** Finds out more about the shown run: the line that broke a rule, or what happened in a run that
-   * has passed. Runs keep no story, unless they fail. */
+  /** Repeats the displayed run to locate the line at fault or, for a passed run, to record its story. */
   async search(runs: TestRuns): Promise<void> {
     const { shown } = runs,
       known = shown?.verdict === "passed" ? shown.story : !shown?.finding || shown.kind;
@@ -279,8 +274,8 @@ export class Runs {
     });
   }
 
-  /** Finds out whether the service or the student's Raft has made the shown run fail: the test runs again, on a
-   * Raft that is known to be right and on the student's. */
+  /** Determines whether the service or the student's Raft caused the displayed failure, by repeating the test on the
+   * reference Raft and on the student's. */
   async blame(runs: TestRuns): Promise<void> {
     const { shown } = runs,
       seeds = Array.from({ length: blameRuns }, (_, i) => shown!.seed + i),
@@ -292,26 +287,24 @@ export class Runs {
         others = program ? await this.#builds.onTextbook(test, seeds, signal) : [];
       if (!program || others.length === 0)
         return {
-          blame:
-            "It cannot be said whether it is the service or the Raft: the service uses more of your Raft than another one has.",
+          blame: "Cannot tell: the service depends on parts of your Raft that the reference Raft does not have.",
         };
       if (failed(others) > 0)
         return {
-          blame: `It is the service: it also fails on a Raft that is known to be right, with ${failed(others)} of ${blameRuns} seeds.`,
+          blame: `The bug is in the service: ${failed(others)} of ${blameRuns} seeds also fail on the reference Raft.`,
         };
       const own = failed(await Promise.all(seeds.map((seed) => program.run(test, seed, signal))));
-      return {
-        blame: `On a Raft that is known to be right the service passes with ${blameRuns} seeds. On yours it fails with ${own} of them${own >= blameOften ? ": look at your Raft first." : ", which is too seldom to say more."}`,
-      };
+      const advice = own >= blameOften ? "Look at your Raft first." : "That is too few to tell.";
+      return { blame: `Of ${blameRuns} seeds, none fails on the reference Raft and ${own} on yours. ${advice}` };
     });
   }
 
-  /** The seed of the next run: the one that the student has chosen, or any. */
+  /** The seed of the next run: the student's choice, or a random one. */
   get #first(): number {
     return this.seed ?? randomSeed();
   }
 
-  /** Returns the program. Meanwhile the page says that the tests wait for it. */
+  /** Compiles the program. Meanwhile the page shows that tests are waiting for it. */
   async #compile(): Promise<Program | undefined> {
     this.#compiling++;
     this.changed.emit();
@@ -321,8 +314,8 @@ export class Runs {
     return program;
   }
 
-  /** Runs tests, with consecutive seeds from first on. If count is true, the earlier results are
-   * deleted. Otherwise the runs only look for a shorter failure, and do not count. */
+  /** Runs tests with consecutive seeds, starting at first. If count is true, the runs replace the earlier results.
+   * Otherwise they are only displayed. */
   async #run(tests: readonly TestRuns[], times: number, first = this.#first, count = true): Promise<Outcome[]> {
     const program = await this.#compile();
     if (!program) return [];
@@ -364,7 +357,7 @@ export class Runs {
     });
   }
 
-  // Thousands of runs can be added at once. Listeners hear of them once.
+  // Coalesces change events, because thousands of runs can be queued at once.
   #changeSoon(): void {
     if (this.#changing) return;
     this.#changing = true;

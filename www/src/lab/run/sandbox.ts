@@ -1,6 +1,5 @@
-// Runs a student's program in a frame with an origin of its own. A stranger's code finds no storage
-// there, and no way out (frame/index.html). The frame stays as long as the page, so that the page
-// also works after the network has gone.
+// Runs a student's program in an iframe with an opaque origin, where untrusted code has neither storage nor network
+// (frame/index.html). The iframe is never unloaded, so tests keep working offline.
 
 import { h } from "../../ui/dom";
 import { sandboxAttributes } from "../../ui/offline";
@@ -16,7 +15,7 @@ export class Sandbox {
   #runs = new Map<number, (news: unknown) => void>();
   #last = 0;
 
-  /** scripts are the texts with which each Worker begins. With a base, each program is only what is added to it. */
+  /** scripts are the sources of each Worker. base loads the precompiled module that programs are linked against. */
   constructor(
     readonly scripts: Promise<string[]>,
     readonly base?: () => Promise<Blob>,
@@ -28,7 +27,7 @@ export class Sandbox {
     document.body.append(this.#frame);
   }
 
-  /** Loads the base. Without this call, it loads with the first program. */
+  /** Loads the base module. Otherwise it is loaded with the first program. */
   prepare(): Promise<void> {
     return (this.#ready ??= Promise.all([this.scripts, this.base?.(), this.#framed]).then(([scripts, base]) =>
       this.#post({ scripts, base }),
@@ -41,7 +40,7 @@ export class Sandbox {
     this.#post({ program });
   }
 
-  /** Calls begin, which starts runs of another program. Later runs are of the own one again. */
+  /** Swaps in another program while begin starts its runs, and then restores the student's own program. */
   async aside<T>(program: ArrayBuffer, own: ArrayBuffer, begin: () => T): Promise<T> {
     await this.prepare();
     this.#post({ program });
@@ -50,9 +49,8 @@ export class Sandbox {
     return begun;
   }
 
-  /** Runs the program in a new Worker, which gets the port, if there is one. hear gets the Worker's
-   * messages. They can be anything, since a stranger may have written the program. The function
-   * that start returns ends the run. */
+  /** Runs the program in a new Worker, which receives the port if there is one. onMessage receives the Worker's
+   * messages, which are untrusted. The returned function terminates the Worker. */
   start(order: object, hear: (news: unknown) => void, port?: MessagePort): () => void {
     const id = ++this.#last;
     this.#runs.set(id, hear);
@@ -63,8 +61,8 @@ export class Sandbox {
     };
   }
 
-  // "*" is needed, since the frame's origin has no name. No other site can get the message: the
-  // page's policy allows only frames of this site.
+  // The target must be "*", because the iframe's origin is opaque. No other site can receive the message: the content
+  // security policy allows only this site's frames.
   #post(message: object, given: Transferable[] = []): void {
     this.#frame.contentWindow?.postMessage(message, "*", given);
   }

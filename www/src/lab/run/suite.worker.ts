@@ -1,25 +1,22 @@
-// Runs the student's program once. For a test, seeded.js replaces chance and the clock. A Worker
-// runs only one program, so that an earlier run cannot influence a later one. In the Worker's
-// script, wasm_exec.js and seeded.js come before this file.
+// The Worker that runs the student's program once. Each run gets a new Worker, so runs cannot affect each other.
+// wasm_exec.js and seeded.js, which replaces randomness and the clock during tests, are prepended to this script.
 //
-// The Worker gets one Job, and posts News. While a test runs, this thread never returns to its
-// event loop. So it can send messages, but not receive any. A server of a room receives messages
-// through the port that comes with the Job.
+// The Worker receives one Job and posts WorkerMessages. During a test it never returns to its event loop, so it can
+// send messages but not receive them. A room's server receives messages through the Job's port.
 
 import type { Job, News } from "./program";
 
-/** How often the Worker posts a sign of life and, if there is new output, the output so far, in
- * milliseconds. The last output before an endless loop may be missing. */
+/** The intervals, in milliseconds, of heartbeats and of output updates. Output printed just before an endless loop may
+ * be lost. */
 const signEvery = 250;
 const outputEvery = 100;
-/** How many characters are kept of the end of the program's output. */
+/** The number of characters kept from the end of the output. */
 const outputKept = 64 * 1024;
-/** How many characters are kept of the beginning of a crash report, which has the cause. The stacks of all other
- * goroutines follow it, and can be longer than outputKept. */
+/** The number of characters kept from the end of the output. */
 const crashKept = 16 * 1024;
 
 type Call = (...args: unknown[]) => unknown;
-/** The files that wasm_exec.js has made: there are none, so nearly every call gives an error. */
+/** The stub file system of wasm_exec.js, in which nearly every call fails. */
 interface Files extends Record<string, unknown> {
   writeSync(fd: number, data: Uint8Array): number;
   constants: Record<string, number>;
@@ -90,8 +87,8 @@ async function run(job: Job, port: MessagePort | undefined): Promise<void> {
   tell({ kind: "exit", code, output: output.all(), errors: errors.all() });
 }
 
-/** Lets the calls of a program answer in a microtask. While a goroutine of a bubble (testing/synctest)
- * calls JavaScript, JavaScript must not call back into Go. */
+/** Defers file system callbacks to a microtask. JavaScript must not call back into Go while a goroutine in a
+ * testing/synctest bubble is calling JavaScript. */
 function answerLater(fs: Files): void {
   for (const [name, call] of Object.entries(fs)) {
     if (typeof call !== "function" || name === "writeSync") continue;
@@ -100,12 +97,12 @@ function answerLater(fs: Files): void {
       (call as Call).call(fs, ...args, (...results: unknown[]) => queueMicrotask(() => answer(...results)));
     };
   }
-  fs.constants["O_DIRECTORY"] = 0; // otherwise Go says that Windows has no folders
+  fs.constants["O_DIRECTORY"] = 0; // without it, Go assumes Windows and refuses to open directories
   world.process.umask = () => 0;
 }
 
-/** Posts a sign of life, and calls flush, when the program reads the clock. Go's scheduler reads it
- * all the time, unless a goroutine never waits. */
+/** Posts heartbeats and flushes output whenever the program reads the clock. Go's scheduler reads it constantly, unless
+ * a goroutine never blocks. */
 function watchClock(flush: () => void): void {
   const programNow = performance.now.bind(performance); // for a test, the clock of seeded.js
   let last = realNow();

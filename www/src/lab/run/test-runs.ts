@@ -5,8 +5,8 @@ import type { Test } from "../compile/compiler";
 import type { Files } from "../editor/files";
 import type { Outcome, Program } from "./program";
 
-/** The results of a test that are stored: everything except large data. Older pages stored no
- * seeds of the runs that have passed. */
+/** A test's stored results, without stories, reports and output. Earlier versions did not store the seeds of passed
+ * runs. */
 export interface Kept {
   shown: Outcome;
   runs: number;
@@ -48,16 +48,15 @@ const signs: Record<TestState, string> = {
 export class TestRuns {
   /** The runs that have ended, in order. */
   ended: Run[] = [];
-  /** The situations that the passed runs have put to the test. */
+  /** The situations that the passed runs have exercised. */
   trials: ReadonlySet<string> = new Set();
-  /** The last run, or the failure that takes the least time. */
+  /** The run on display: the most informative failure, or else the first run. */
   shown: Outcome | undefined;
-  /** The number of hints to its broken rule that the student has asked for. */
+  /** The number of hints that the student has revealed. */
   hints = 0;
-  /** True while the shown run is repeated to find the line that broke the rule, or to record what
-   * happens. */
+  /** True while the displayed run is being repeated to locate the fault or to record its story. */
   searching = false;
-  /** When the first of the running tests has begun, by performance.now(). */
+  /** The performance.now() at which the test started running. */
   begun = 0;
   readonly changed = new Emitter();
   #waiting = 0;
@@ -103,15 +102,15 @@ export class TestRuns {
   get onlyFindings(): boolean {
     return this.state === "failed" && this.ended.every(({ passed, course }) => passed || course === "passed");
   }
-  /** The rule that the shown run has broken, or the way in which it failed, or undefined. */
+  /** The kind of the displayed failure, or the rule that it broke. */
   get broken(): string | undefined {
     return this.shown?.kind ?? this.shown?.finding?.rule;
   }
-  /** True if the results belong to other files than the present ones. */
+  /** True if the files have changed since the test ran. */
   get earlier(): boolean {
     return this.#text !== this.files.buildOf(this.folder).text;
   }
-  /** True for a verdict on earlier files. */
+  /** True if the test has a verdict, and the files have changed since. */
   get outdated(): boolean {
     return this.earlier && (this.state === "passed" || this.state === "failed");
   }
@@ -124,7 +123,7 @@ export class TestRuns {
   get sign(): string {
     return this.onlyFindings ? "!" : signs[this.state];
   }
-  /** The time in the test at which the shown run failed, in milliseconds. */
+  /** The virtual time at which the displayed run failed, in milliseconds. */
   get length(): number {
     return this.shown ? length(this.shown) : Infinity;
   }
@@ -144,7 +143,7 @@ export class TestRuns {
     };
   }
 
-  /** Restores results that were stored with the present files. */
+  /** Restores stored results. */
   restore({ shown, passed, failing, earlier, ended, trials }: Kept): void {
     this.trials = new Set(trials);
     const passes = Array.from({ length: passed }, () => ({ seed: 0, passed: true })); // their seeds are not known
@@ -161,14 +160,14 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** Shows a run. undefined stands for the next one that ends, also if it is no shorter failure. */
+  /** Displays a run. With undefined, the next run to finish is displayed. */
   open(outcome: Outcome | undefined): void {
     this.shown = outcome;
     this.changed.emit();
   }
 
   wait(): void {
-    // Only the first waiting run changes the picture. There can be thousands.
+    // Only the first of possibly thousands of queued runs changes the state.
     if (this.#waiting++ === 0) this.changed.emit();
   }
 
@@ -178,8 +177,8 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** A run of a program has ended. outcome is undefined if the run was stopped. If count is false, the
-   * run only replaces a longer failure. */
+  /** Records the end of a run. outcome is undefined if it was canceled. If count is false, the run may be displayed but
+   * is not counted. */
   end(outcome: Outcome | undefined, program: Program, count: boolean): void {
     this.#running--;
     this.#text = this.#textOf(program);
@@ -195,7 +194,7 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** The waiting runs were removed. */
+  /** Records that the queued runs were canceled. */
   forget(): void {
     this.#waiting = 0;
     this.changed.emit();
@@ -207,35 +206,35 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** Repeats the shown run of the present files, once, and adds what comes out to it. */
+  /** Calls extend at most once for an outcome, and only if the files are unchanged. */
   async search(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
     if (outcome.located || this.earlier) return;
     outcome.located = true;
     await this.ask(outcome, repeat);
   }
 
-  /** Adds what comes out of more runs to the shown run. */
+  /** Merges the result of further runs into an outcome. */
   async ask(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
     this.searching = true;
     this.changed.emit();
-    Object.assign(outcome, await repeat().catch(() => ({}))); // it was stopped
+    Object.assign(outcome, await repeat().catch(() => ({}))); // canceled
     this.searching = false;
     this.changed.emit();
   }
 
-  /** A change of the service does not concern the tests of the Raft. */
+  /** Edits to a service do not invalidate the results of the Raft's tests. */
   #textOf({ text, raft }: { text: string; raft: string }): string {
     return this.service ? text : raft;
   }
 
   #show(outcome: Outcome): void {
-    // Hints are about the rule, so a shorter run keeps them.
+    // Hints belong to the rule, so they stay revealed as long as the same rule is broken.
     if (outcome.finding?.rule !== this.#hinted) this.hints = 0;
     this.#hinted = outcome.finding?.rule;
     this.shown = outcome;
   }
 
-  /** The rule of the hints. */
+  /** The rule that the revealed hints belong to. */
   #hinted: string | undefined;
 }
 
@@ -245,7 +244,7 @@ function isMoreTelling(a: Outcome, b: Outcome): boolean {
   return failsCourse(a) === failsCourse(b) ? length(a) < length(b) : failsCourse(a);
 }
 
-/** Returns the time in the test at which a run failed, in milliseconds. */
+/** Returns the virtual time at which a run failed, in milliseconds. */
 function length(outcome: Outcome): number {
   return outcome.verdict === "failed" ? (outcome.story?.end ?? Number.MAX_VALUE) : Infinity;
 }
