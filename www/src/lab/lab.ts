@@ -14,10 +14,10 @@ import { applyTheme } from "../ui/theme";
 import { count } from "../ui/labels";
 import { readVariant } from "./run/variant";
 import type { Builds } from "./compile/builds";
-import { Compiler, type Lab, type Large } from "./compile/compiler";
+import { Compiler, type Lab, type SizedAsset } from "./compile/compiler";
 import { type Workspace, showsFolder } from "./workspace/workspace";
-import { keepPaper, newPaper, readQuestions } from "./exam/paper";
-import type { Figure } from "./results/figure";
+import { storeExam, newExam, readQuestions } from "./exam/paper";
+import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
 import { sharded } from "./gaps/next-service";
 import type { LabApi } from "./lab-api";
@@ -29,58 +29,58 @@ import { joinPrograms } from "./compile/whole-program";
 import { writeArchive } from "./workspace/work";
 
 /** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
-const enough = 6;
-const examWithin = 60_000;
+const minOwnQuestions = 6;
+const examTimeout = 60_000;
 
 /** A classroom computer with at most this many cores runs one test at a time, because parallel tests need 1.5 GB. */
-const smallMachine = 4;
+const fewCores = 4;
 
 leaveFrames();
 applyTheme();
-void begin();
+void main();
 
-async function begin(): Promise<void> {
-  const scripts = ["seeded", "exec", "suite"].map(async (name) => (await fetch(address(name))).text());
-  const sandbox = new Sandbox(Promise.all(scripts), async () => (await fetch(address("base"))).blob());
+async function main(): Promise<void> {
+  const scripts = ["seeded", "exec", "suite"].map(async (name) => (await fetch(assetUrl(name))).text());
+  const sandbox = new Sandbox(Promise.all(scripts), async () => (await fetch(assetUrl("base"))).blob());
   // The starter code is precompiled and needs the base module first. Code that has passed a test must be the student's
   // own, and needs the compiler first.
   const own = showsFolder() || progress().tests > 0;
   if (!own) void sandbox.prepare();
-  const lab = (await (await fetch(address("about"))).json()) as Lab;
+  const lab = (await (await fetch(assetUrl("about"))).json()) as Lab;
   const model = new Model(lab, {
     sandbox,
-    width: inClass() && cores <= smallMachine ? 1 : cores,
+    workers: inClass() && cores <= fewCores ? 1 : cores,
     compiler: (progress) =>
       new Compiler(
-        [address("exec"), address("compiler")],
-        { program: large("go"), packages: large("packages"), shards: address("shards"), lab },
+        [assetUrl("exec"), assetUrl("compiler")],
+        { program: sizedAsset("go"), packages: sizedAsset("packages"), shards: assetUrl("shards"), lab },
         progress,
       ),
-    first: { text: writeArchive(lab.starts[0]!.files), load: () => fetchBytes("first") },
+    precompiled: { text: writeArchive(lab.starts[0]!.files), load: () => fetchBytes("first") },
   });
   if (own) await model.builds.prepare(); // start the download before the slow first render
-  const reader = new Reader({ exec: address("exec"), worker: address("reader"), program: address("files") });
+  const reader = new Reader({ exec: assetUrl("exec"), worker: assetUrl("reader"), program: assetUrl("files") });
   const { workspace, editor, figure } = drawPage(model, lab, reader, () => void runInTabs(model, workspace));
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
-  window.lab = calls(model, figure);
+  window.lab = labApi(model, figure);
   window.addEventListener("hashchange", () => void followLink(model, workspace));
   await followLink(model, workspace);
   await model.warmUp().finally(storeForOffline);
 }
 
 /** Returns the meta element of index.html that holds an asset's URL. */
-function named(name: string): HTMLMetaElement {
+function assetMeta(name: string): HTMLMetaElement {
   return document.querySelector<HTMLMetaElement>(`meta[name="lab-${name}"]`)!;
 }
-function address(name: string): string {
-  return new URL(named(name).content, location.href).href;
+function assetUrl(name: string): string {
+  return new URL(assetMeta(name).content, location.href).href;
 }
 async function fetchBytes(name: string): Promise<ArrayBuffer> {
-  return (await fetch(address(name))).arrayBuffer();
+  return (await fetch(assetUrl(name))).arrayBuffer();
 }
-function large(name: string): Large {
-  return { address: address(name), size: Number(named(name).dataset["bytes"]) };
+function sizedAsset(name: string): SizedAsset {
+  return { address: assetUrl(name), size: Number(assetMeta(name).dataset["bytes"]) };
 }
 
 /** Acts on the URL fragment: loads the files that it contains, and reproduces the run that it names. */
@@ -119,10 +119,10 @@ async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   workspace.say("Running your Raft to generate questions…");
   const program = await builds.program(),
     seed = 1 + Math.floor(Math.random() * 1e6);
-  const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examWithin)).catch(() => []));
-  if (own.length >= enough) keepPaper(newPaper(own, true));
+  const own = readQuestions(await program?.exam(seed, AbortSignal.timeout(examTimeout)).catch(() => []));
+  if (own.length >= minOwnQuestions) storeExam(newExam(own, true));
   history.replaceState(null, "", "#"); // so that Back leads to the lab
-  location.assign(at(`lab/exam/${own.length >= enough ? "" : "#new"}`));
+  location.assign(at(`lab/exam/${own.length >= minOwnQuestions ? "" : "#new"}`));
 }
 
 /** Runs the student's Raft in browser tabs, one server in each. */
@@ -153,7 +153,7 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
   }
 }
 
-function calls({ files, builds, runs }: Model, figure: Figure): LabApi {
+function labApi({ files, builds, runs }: Model, figure: Figure2Checklist): LabApi {
   return {
     files: () => files.list,
     write: (name, text) => files.write(name, text),

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
 import { servePlan } from "../ui/disclosure";
-import type { First } from "./compile/builds";
+import type { Precompiled } from "./compile/builds";
 import type { Help } from "./compile/compiler";
 import { Model } from "./model";
-import type { Order } from "./run/program";
+import type { RunRequest } from "./run/program";
 import type { Problem, SourceFile } from "./editor/source";
-import type { Kept } from "./run/test-runs";
+import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
 
 const gap = (number: number, title: string, run: string, text: string) =>
@@ -45,8 +45,8 @@ const lab = {
 /** A compiler that refuses the word "wrong", and programs whose runs end as verdict says. Its program
  * is the text of the files. */
 function begin(
-  verdict: (order: Order, program: string) => object | "loops" = () => ({ verdict: "passed" }),
-  first?: First,
+  verdict: (order: RunRequest, program: string) => object | "loops" = () => ({ verdict: "passed" }),
+  first?: Precompiled,
   help: Help[] = ["Vote once.", "Commit what a majority has.", "Ask again."].map((rule, i) => ({
     gap: i + 1,
     rule,
@@ -59,7 +59,7 @@ function begin(
   mock.timers.reset();
   mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
   const compiled: string[] = [],
-    runs: Order[] = [];
+    runs: RunRequest[] = [];
   let program = "";
   const problemsIn = (files: readonly SourceFile[]): Problem[] =>
     files.flatMap(({ name, text }) =>
@@ -72,8 +72,8 @@ function begin(
   const model = new Model(
     { ...lab, help },
     {
-      width: 2,
-      ...(first && { first }),
+      workers: 2,
+      ...(first && { precompiled: first }),
       compiler: () => ({
         begun: Promise.resolve(),
         loaded: Promise.resolve(),
@@ -94,17 +94,17 @@ function begin(
         load: async (bytes) => {
           program = new TextDecoder().decode(bytes);
         },
-        aside: async (bytes, own, start) => {
+        withProgram: async (bytes, own, start) => {
           program = new TextDecoder().decode(bytes);
           const begun = start();
           program = new TextDecoder().decode(own);
           return begun;
         },
         start: (order, hear) => {
-          runs.push(order as Order);
-          const end = verdict(order as Order, program);
+          runs.push(order as RunRequest);
+          const end = verdict(order as RunRequest, program);
           void Promise.resolve().then(() => {
-            if ((order as Order).rows) hear({ kind: "told", what: "rows", json: JSON.stringify(end) });
+            if ((order as RunRequest).rows) hear({ kind: "told", what: "rows", json: JSON.stringify(end) });
             else
               hear({
                 kind: "told",
@@ -189,15 +189,15 @@ test("files that Go does not accept do not run, and the cursor stays", async () 
   const { model, runs } = begin();
   const places: unknown[] = [],
     { open } = model.files;
-  model.files.shown.on(({ file, line }) => places.push([file, line]));
+  model.files.revealed.on(({ file, line }) => places.push([file, line]));
   model.files.write("leader.go", "package raft\nwrong\n");
   assert.deepEqual(await model.runs.runPart(), []);
   assert.deepEqual(
-    [runs.length, model.builds.refused, places, model.files.open],
+    [runs.length, model.builds.notRunReason, places, model.files.open],
     [0, "compile error at leader.go:2.", [], open],
   );
   model.files.write("leader.go", "package raft\n");
-  assert.equal(model.builds.refused, "");
+  assert.equal(model.builds.notRunReason, "");
 });
 
 test("types are checked when the student rests", async () => {
@@ -226,7 +226,7 @@ test("a gap is done when it was changed, its test passes, and no failure points 
   const write = (vote: string) => model.files.write("election.go", given[0]!.text.replace("false", vote));
   write("maybe");
   await model.runs.runAll(1);
-  assert.deepEqual([done(), model.gaps.suspect(model.runs.breaches[0]!)?.number], [[false, false], 1]);
+  assert.deepEqual([done(), model.gaps.suspect(model.runs.brokenRules[0]!)?.number], [[false, false], 1]);
   write("true");
   await model.runs.runAll(1);
   assert.deepEqual(done(), [true, false]);
@@ -272,7 +272,7 @@ test("a gap whose rows hold is not blamed for a failed test", async () => {
   model.files.write("election.go", given[0]!.text.replace("false", "yes"));
   await model.runs.runPart();
   await settle();
-  assert.deepEqual([model.gaps.steps()[0]!.done, model.gaps.suspect(model.runs.breaches[0]!)], [true, undefined]);
+  assert.deepEqual([model.gaps.steps()[0]!.done, model.gaps.suspect(model.runs.brokenRules[0]!)], [true, undefined]);
 });
 
 test("a panic leads to the gap where it stands", async () => {
@@ -333,7 +333,7 @@ test("the tests of a gap run when the student is there, not before", async () =>
 test("the path leads from gap to gap, and shows the rule of each", async () => {
   const { model } = begin();
   const places: unknown[] = [];
-  model.files.shown.on(({ file, line, column, length }) => places.push([file, line, column, length]));
+  model.files.revealed.on(({ file, line, column, length }) => places.push([file, line, column, length]));
   const now = () => [model.gaps.current()?.rule, model.runs.part];
   assert.deepEqual(now(), ["Vote once.", "A"]);
   model.gaps.go(2);
@@ -368,14 +368,14 @@ test("results belong to the files that ran, also after a reload", async () => {
   await model.runs.runPart();
   const first = model.runs.find("First")!,
     stored = model.runs.results;
-  assert.deepEqual([first.state, first.earlier, stored.length], ["passed", false, 2]);
+  assert.deepEqual([first.state, first.filesChanged, stored.length], ["passed", false, 2]);
   model.files.write("leader.go", "package raft\n");
-  assert.equal(first.earlier, true);
+  assert.equal(first.filesChanged, true);
   const { model: again } = begin();
   again.runs.restore(stored, "Second2A");
   assert.equal(again.runs.selected?.test.name, "Second");
   assert.deepEqual(
-    [again.runs.find("First2A")!.state, again.runs.find("First2A")!.earlier, again.runs.find("Third")!.state],
+    [again.runs.find("First2A")!.state, again.runs.find("First2A")!.filesChanged, again.runs.find("Third")!.state],
     ["passed", false, "idle"],
   );
 });
@@ -383,7 +383,7 @@ test("results belong to the files that ran, also after a reload", async () => {
 test("results of an older page open, which stored no seeds of passed runs", async () => {
   const { model } = begin(() => failed("vote-refused"));
   await model.runs.run(model.runs.find("First")!, 7);
-  const [{ ended: _, ...old }] = model.runs.results as [Kept];
+  const [{ ended: _, ...old }] = model.runs.results as [StoredResult];
   model.runs.restore([{ ...old, runs: 3, passed: 2, failing: [7] }]);
   const first = model.runs.find("First")!;
   assert.deepEqual(
@@ -400,10 +400,10 @@ test("of many failures the shortest one is shown, and hints stay as long as the 
   const first = model.runs.find("First")!;
   await model.runs.run(first, 3);
   first.hint();
-  model.runs.times = 3;
+  model.runs.repeats = 3;
   model.runs.seed = 3;
   await model.runs.many([first]);
-  assert.deepEqual([first.length, first.failing, first.hints], [1000, [3, 4, 5], 1]);
+  assert.deepEqual([first.failureTime, first.failing, first.hints], [1000, [3, 4, 5], 1]);
   await model.runs.run(first, 9);
   assert.equal(first.hints, 0);
 });
@@ -426,7 +426,7 @@ test("a failure leads to the method at first, and then to the line that broke th
 test("one of many runs is repeated, and the others stay", async () => {
   const { model, runs } = begin(({ seed }) => (Number(seed) % 2 ? failed("vote-refused") : { verdict: "passed" }));
   const first = model.runs.find("First")!;
-  Object.assign(model.runs, { times: 5, seed: 10 });
+  Object.assign(model.runs, { repeats: 5, seed: 10 });
   await model.runs.many([first]);
   assert.deepEqual([first.failing, first.shown!.seed, first.runs], [[11, 13], 11, 5]);
   await model.runs.repeat(first, 12);
@@ -438,14 +438,14 @@ test("one of many runs is repeated, and the others stay", async () => {
 
 test("loops that never wait end the other runs", async () => {
   const { model, runs } = begin(() => "loops");
-  model.runs.times = 500;
+  model.runs.repeats = 500;
   await model.runs.many();
   assert.deepEqual([model.runs.looped, model.runs.idle, runs.length < 10], [true, true, true]);
 });
 
 test("a new build ends the runs of the old program", async () => {
   const { model } = begin();
-  model.runs.times = 100;
+  model.runs.repeats = 100;
   const many = model.runs.many();
   await settle();
   model.files.write("leader.go", "package raft\n");
@@ -468,7 +468,7 @@ test("a service brings a part with its own tests and gaps, and the results of th
   assert.deepEqual([runs.parts, gaps.next()], [["A", "B"], undefined]);
   files.write(name, text);
   assert.deepEqual(
-    [runs.parts, runs.all.length, runs.find("First")!.earlier, gaps.next()?.rule],
+    [runs.parts, runs.all.length, runs.find("First")!.filesChanged, gaps.next()?.rule],
     [["A", "B", "E"], 5, false, "Ask again."],
   );
   gaps.go(3);
@@ -477,7 +477,7 @@ test("a service brings a part with its own tests and gaps, and the results of th
     [
       runs.part,
       runs.selected?.test.name,
-      gaps.suspect(runs.breaches[0]!)?.number,
+      gaps.suspect(runs.brokenRules[0]!)?.number,
       gaps.steps().map(({ done }) => done),
     ],
     ["E", "Basic4A", 3, [true, true, false]],
@@ -485,7 +485,7 @@ test("a service brings a part with its own tests and gaps, and the results of th
   files.write(name, text.replace("return", "retry()"));
   await runs.runPart();
   assert.deepEqual(
-    [gaps.steps().every(({ done }) => done), runs.find("Speed4A")!.state, runs.find("First")!.earlier],
+    [gaps.steps().every(({ done }) => done), runs.find("Speed4A")!.state, runs.find("First")!.filesChanged],
     [true, "passed", false],
   );
   files.replace(given);
@@ -512,7 +512,7 @@ test("the database and shards keep their code, results and solved gaps side by s
     ["shardkv1", 4, "F"],
   ] as const) {
     const [first] = again.runs.ofService(folder);
-    assert.deepEqual([first!.state, first!.earlier], ["passed", false]);
+    assert.deepEqual([first!.state, first!.filesChanged], ["passed", false]);
     again.gaps.resume(folder);
     assert.deepEqual([again.gaps.current()?.number, again.gaps.current()?.done, again.runs.part], [number, true, part]);
   }
@@ -594,8 +594,8 @@ test("a finding in a run that passes the course's test is not called a failure",
   });
   const first = model.runs.find("First")!;
   await model.runs.run(first, 1);
-  assert.equal(first.words, "passed, with a finding");
-  Object.assign(model.runs, { times: 3, seed: 1 });
+  assert.equal(first.stateText, "passed, with a finding");
+  Object.assign(model.runs, { repeats: 3, seed: 1 });
   await model.runs.many([first]);
-  assert.deepEqual([first.words, first.shown?.seed], ["failed", 2]);
+  assert.deepEqual([first.stateText, first.shown?.seed], ["failed", 2]);
 });

@@ -1,7 +1,7 @@
 // The state of the lab page: the student's files, their builds, the test runs, and the gaps. Elements render it and
 // call its methods. It never touches the DOM, so it is tested in Node.
 
-import { Builds, type CompilerCalls, type First } from "./compile/builds";
+import { Builds, type CompilerApi, type Precompiled } from "./compile/builds";
 import type { Lab } from "./compile/compiler";
 import { Files } from "./editor/files";
 import { Gaps } from "./gaps/gaps";
@@ -10,17 +10,17 @@ import { Runs } from "./run/runs";
 import type { Sandbox } from "./run/sandbox";
 
 /** The model's dependencies, which tests replace. */
-export interface Parts {
+export interface Dependencies {
   /** Starts loading the compiler. progress receives the bytes loaded and the total. */
-  compiler(progress: (came: number, of: number) => void): CompilerCalls;
-  sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "aside">;
-  first?: First;
+  compiler(progress: (loaded: number, of: number) => void): CompilerApi;
+  sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "withProgram">;
+  precompiled?: Precompiled;
   /** The initial number of tests that run in parallel. */
-  width: number;
+  workers: number;
 }
 
 /** The compiler starts loading once no test has been running at a check made this often, in milliseconds. */
-const lookAround = 1000;
+const idleCheckInterval = 1000;
 
 export class Model {
   readonly files: Files;
@@ -31,11 +31,11 @@ export class Model {
 
   constructor(
     lab: Pick<Lab, "tests" | "services" | "starts" | "gaps" | "help">,
-    { compiler, sandbox, first, width }: Parts,
+    { compiler, sandbox, precompiled, workers }: Dependencies,
   ) {
     this.files = new Files(Object.keys(lab.services));
-    this.builds = new Builds(this.files, sandbox, compiler, first);
-    this.runs = new Runs(lab, this.files, this.builds, width);
+    this.builds = new Builds(this.files, sandbox, compiler, precompiled);
+    this.runs = new Runs(lab, this.files, this.builds, workers);
     this.gaps = new Gaps(this.files, this.runs, lab);
     this.debug = new DebugMode(this.runs, this.gaps, this.files);
     this.builds.built.on((program) => void this.gaps.check(program));
@@ -45,7 +45,7 @@ export class Model {
    * take three times as long if the compiler were loading. */
   async warmUp(): Promise<void> {
     await this.builds.build();
-    do await new Promise((resolve) => setTimeout(resolve, lookAround));
+    do await new Promise((resolve) => setTimeout(resolve, idleCheckInterval));
     while (!this.runs.idle);
     await this.builds.warmUp();
   }

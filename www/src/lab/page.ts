@@ -4,12 +4,12 @@ import { button, h, onKey, popover, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { SafariNote } from "../room/elements/safari-note";
 import { at } from "../ui/site";
-import { LabBench } from "./results/test-runner";
+import { TestRunner } from "./results/test-runner";
 import { CodeEditor } from "./editor/code-editor";
 import type { Lab } from "./compile/compiler";
 import { compilerLine } from "./editor/compiler-line";
 import { Workspace } from "./workspace/workspace";
-import { Figure } from "./results/figure";
+import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
 import { nextService } from "./gaps/next-service";
@@ -22,7 +22,7 @@ export { cores } from "./results/test-runner";
 customElements.define("tabraft-header", PageHeader);
 customElements.define("safari-note", SafariNote);
 customElements.define("lab-test", TestPanel);
-customElements.define("lab-tests", LabBench);
+customElements.define("lab-tests", TestRunner);
 customElements.define("code-editor", CodeEditor);
 
 /** On a screen this wide, the debugger opens with the editor beside it. */
@@ -33,14 +33,14 @@ export function drawPage(
   lab: Lab,
   reader: Reader,
   runInTabs: () => void,
-): { workspace: Workspace; editor: CodeEditor; figure: Figure } {
+): { workspace: Workspace; editor: CodeEditor; figure: Figure2Checklist } {
   const editor = document.createElement("code-editor") as CodeEditor,
-    bench = document.createElement("lab-tests") as LabBench;
-  const figure = new Figure(model.runs),
+    bench = document.createElement("lab-tests") as TestRunner;
+  const figure = new Figure2Checklist(model.runs),
     workspace = new Workspace(model, lab, editor, reader);
-  editor.begin(model.files);
-  bench.begin(model);
-  figure.begin(lab.figure);
+  editor.init(model.files);
+  bench.init(model);
+  figure.init(lab.figure);
   model.runs.changed.on(() => figure.draw());
   const main = h(
     "main",
@@ -92,8 +92,8 @@ export function drawPage(
     document,
     (event) => {
       if (!(event.ctrlKey || event.metaKey) || event.altKey) return;
-      const cyrillic = event.key > "~"; // a keyboard layout that has no letter s
-      const saves = event.key.toLowerCase() === "s" || (cyrillic && event.code === "KeyS");
+      const nonLatin = event.key > "~"; // a keyboard layout that has no letter s
+      const saves = event.key.toLowerCase() === "s" || (nonLatin && event.code === "KeyS");
       if (event.key !== "Enter" && !saves) return;
       event.preventDefault();
       event.stopPropagation(); // otherwise the editor would add a line

@@ -53,7 +53,7 @@ export class StageHistory extends HTMLElement {
       }
       this.#diagram.show(at, !playing);
       const { clientHeight: height } = this;
-      this.#logs.most =
+      this.#logs.maxRows =
         height === 0
           ? phoneRows
           : Math.max(3, Math.floor((height * logsShare) / (1.62 * parseFloat(getComputedStyle(this).fontSize))) - 1);

@@ -2,10 +2,10 @@
 
 import type { Bar, DiagramLayout } from "./diagram-layout";
 import type { Lane, View } from "./diagram-view";
-import { cut, font, type Ink, type Pen } from "./pen";
+import { truncate, font, type Palette, type Pen } from "./pen";
 
 /** If no violation is shown, up to this many clients get wide lanes. */
-const mostWide = 4;
+const maxWideLanes = 4;
 /** The maximum fraction of the width for client lanes. */
 const share = 0.42;
 
@@ -17,7 +17,7 @@ export function lanesFor(
 ): Lane[] {
   const clients = [...new Set(bars.map((bar) => bar.client))].sort((a, b) => a - b);
   const proving = new Set(bars.filter((bar) => proof.has(bar.place)).map((bar) => bar.client));
-  const wide = (client: number) => (proving.size > 0 ? proving.has(client) : clients.length <= mostWide);
+  const wide = (client: number) => (proving.size > 0 ? proving.has(client) : clients.length <= maxWideLanes);
   const many = clients.filter(wide).length,
     few = clients.length - many,
     all = (room.to - room.from) * share;
@@ -32,7 +32,13 @@ export function lanesFor(
 }
 
 /** Paints the operations for which shown is true. */
-export function operations(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (bar: Bar) => boolean): void {
+export function operations(
+  pen: Pen,
+  layout: DiagramLayout,
+  view: View,
+  ink: Palette,
+  shown: (bar: Bar) => boolean,
+): void {
   const lanes = new Map(view.lanes.map((lane) => [lane.client, lane])),
     bottom = layout.yAt(Math.max(view.end, view.playhead));
   for (const bar of layout.bars) {
@@ -42,7 +48,7 @@ export function operations(pen: Pen, layout: DiagramLayout, view: View, ink: Ink
   }
 }
 
-function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, ink: Ink): void {
+function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, ink: Palette): void {
   // Give an operation that returned immediately enough height for its label.
   const end = until - bar.y < 2 ? bar.y + ink.em : until;
   const proves = view.proof.has(bar.place),
@@ -51,9 +57,9 @@ function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, in
     tall = end - bar.y;
   pen.beginPath();
   pen.roundRect(x, bar.y, width, tall, Math.min(4, width / 2));
-  pen.fillStyle = lane.wide ? ink.ground : ink.soft;
+  pen.fillStyle = lane.wide ? ink.background : ink.soft;
   pen.fill();
-  pen.strokeStyle = proves ? ink.bad : ink.soft;
+  pen.strokeStyle = proves ? ink.error : ink.soft;
   pen.lineWidth = proves ? 3 : 1.5;
   pen.setLineDash(bar.answer === null ? [4, 4] : []);
   pen.stroke();
@@ -66,7 +72,7 @@ function operation(pen: Pen, bar: Bar, lane: Lane, until: number, view: View, in
     answer = bar.answer ?? "no answer";
   const write = (text: string, y: number, weight: number) => {
     font(pen, ink, 0.7, weight);
-    pen.fillText(cut(pen, text, room), middle, y);
+    pen.fillText(truncate(pen, text, room), middle, y);
   };
   pen.fillStyle = ink.text;
   pen.textAlign = "center";

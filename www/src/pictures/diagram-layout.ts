@@ -61,14 +61,14 @@ export interface Fold {
 
 const firstRow = 18;
 /** Events less than this many milliseconds apart are drawn at the same height. */
-const together = 0.1;
+const simultaneous = 0.1;
 
 /** The minimum distance between rows, in pixels. */
-export const closest = 9;
+export const minRowGap = 9;
 
 /** Returns the distance between two rows for a time in milliseconds. */
 export function gap(ms: number): number {
-  return closest + 9 * Math.log2(1 + Math.max(0, ms));
+  return minRowGap + 9 * Math.log2(1 + Math.max(0, ms));
 }
 
 export class DiagramLayout {
@@ -102,13 +102,13 @@ export class DiagramLayout {
     const i = this.rowAt(at);
     const row = this.rows[i]!;
     const next = this.rows[i + 1];
-    const y = at > row.at + together ? row.y + gap(at - row.at) : row.y;
+    const y = at > row.at + simultaneous ? row.y + gap(at - row.at) : row.y;
     return next ? Math.min(y, next.y) : y;
   }
 
   /** Returns the index of the last row at or before a time. */
   rowAt(at: number): number {
-    return Math.max(0, after(this.rows, (row) => row.at <= at) - 1);
+    return Math.max(0, prefixLength(this.rows, (row) => row.at <= at) - 1);
   }
 
   #event(event: StoryEvent, place: number): void {
@@ -138,7 +138,7 @@ export class DiagramLayout {
         const log = this.#logs[event.server]!;
         log.length = event.from;
         log.push(...event.entries);
-        if (text !== "" && event.at > (event.from === 1 ? together : 0))
+        if (text !== "" && event.at > (event.from === 1 ? simultaneous : 0))
           this.#mark(
             event.at,
             place,
@@ -196,7 +196,7 @@ export class DiagramLayout {
     const bands = this.bands[event.server];
     const was = bands?.at(-1);
     if (!bands || !was) return;
-    const at = was.term === 0 && event.at < together ? 0 : event.at;
+    const at = was.term === 0 && event.at < simultaneous ? 0 : event.at;
     const is = {
       term: event.term ?? was.term,
       role: event.role ?? was.role,
@@ -266,7 +266,7 @@ function stateText(was: Omit<Band, "y">, is: Omit<Band, "y">): string {
 }
 
 /** Returns the length of the prefix of a sorted list for which the predicate holds. */
-export function after<T>(list: readonly T[], before: (item: T) => boolean): number {
+export function prefixLength<T>(list: readonly T[], before: (item: T) => boolean): number {
   let low = 0;
   let high = list.length;
   while (low < high) {

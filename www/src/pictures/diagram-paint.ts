@@ -1,14 +1,14 @@
 // Paints the visible part of a diagram.
 
 import { operations } from "./diagram-clients";
-import { after, type Arrow, type DiagramLayout, type Mark } from "./diagram-layout";
+import { prefixLength, type Arrow, type DiagramLayout, type Mark } from "./diagram-layout";
 import type { View } from "./diagram-view";
-import { cut, font, line, type Ink, type Pen } from "./pen";
+import { truncate, font, line, type Palette, type Pen } from "./pen";
 
 /** The opacity of events outside the proof of a violation. */
 const faded = 0.4;
 
-export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): void {
+export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Palette): void {
   const playhead = layout.yAt(view.playhead);
   const end = layout.yAt(Math.max(view.end, view.playhead));
   // Extend the background below the last label.
@@ -28,10 +28,10 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): vo
   marks(pen, layout, view, ink, (mark) => !fades || !stands(mark));
   operations(pen, layout, view, ink, ({ place }) => !proof.has(place));
   pen.globalAlpha = 1;
-  again(pen, layout, view, ink);
+  stickyTerms(pen, layout, view, ink);
   times(pen, layout, view, ink, playhead);
   if (fades) {
-    head(pen, playhead, view, ink);
+    playheadLine(pen, playhead, view, ink);
     messages(pen, layout, view, ink, ({ place }) => proof.has(place));
     marks(pen, layout, view, ink, stands);
     operations(pen, layout, view, ink, ({ place }) => proof.has(place));
@@ -40,33 +40,33 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): vo
   }
   if (end > playhead + 1) {
     pen.globalAlpha = 0.62;
-    pen.fillStyle = ink.ground;
+    pen.fillStyle = ink.background;
     pen.fillRect(0, playhead, view.width, bottom - playhead + 20);
     pen.globalAlpha = 1;
   }
-  head(pen, playhead, view, ink);
+  playheadLine(pen, playhead, view, ink);
   pen.restore();
 }
 
 /** Paints the messages for which shown is true. */
-function messages(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (arrow: Arrow) => boolean): void {
+function messages(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, shown: (arrow: Arrow) => boolean): void {
   for (const arrow of layout.arrows) {
     if (arrow.y > view.top + view.height) return;
     if (arrow.end >= view.top && shown(arrow)) message(pen, arrow, layout, view, ink);
   }
 }
 
-function bands(pen: Pen, layout: DiagramLayout, server: number, bottom: number, view: View, ink: Ink): void {
+function bands(pen: Pen, layout: DiagramLayout, server: number, bottom: number, view: View, ink: Palette): void {
   const list = layout.bands[server]!;
   const x = view.left + server * view.column + 1.5;
   const wide = view.column - 3;
   const until = Math.min(bottom, view.top + view.height);
-  for (let i = Math.max(0, after(list, (band) => band.y <= view.top) - 1); i < list.length; i++) {
+  for (let i = Math.max(0, prefixLength(list, (band) => band.y <= view.top) - 1); i < list.length; i++) {
     const band = list[i]!;
     if (band.y > until) return;
     const y = Math.max(band.y, view.top - 20);
     const tall = Math.min(list[i + 1]?.y ?? bottom, until) - y;
-    const colours = ink.terms[band.term % 6]!;
+    const colors = ink.terms[band.term % 6]!;
     if (!band.up) {
       pen.strokeStyle = ink.soft;
       pen.globalAlpha = 0.5;
@@ -75,12 +75,12 @@ function bands(pen: Pen, layout: DiagramLayout, server: number, bottom: number, 
       continue;
     }
     if (band.term > 0) {
-      pen.fillStyle = colours.tint;
+      pen.fillStyle = colors.tint;
       pen.fillRect(x, y, wide, tall);
     }
     if (band.cut) hatch(pen, x, y, wide, tall, ink);
     if (band.role !== "leader") continue;
-    pen.fillStyle = colours.solid;
+    pen.fillStyle = colors.solid;
     const edge = Math.max(5, ink.em * 0.4);
     pen.fillRect(x, y, edge, tall);
     pen.fillRect(x + wide - edge, y, edge, tall);
@@ -88,12 +88,12 @@ function bands(pen: Pen, layout: DiagramLayout, server: number, bottom: number, 
 }
 
 /** Labels each column's term at the top edge if the term's own label has scrolled out of view. */
-function again(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): void {
+function stickyTerms(pen: Pen, layout: DiagramLayout, view: View, ink: Palette): void {
   const y = view.top + ink.em * 0.6;
   font(pen, ink, 0.7);
   pen.textAlign = "center";
   layout.bands.forEach((list, server) => {
-    const next = after(list, (band) => band.y <= view.top),
+    const next = prefixLength(list, (band) => band.y <= view.top),
       band = list[next - 1];
     if (
       !band?.up ||
@@ -109,16 +109,16 @@ function again(pen: Pen, layout: DiagramLayout, view: View, ink: Ink): void {
 }
 
 /** Writes a text with an outline, which separates it from the messages behind it. */
-function outlined(pen: Pen, text: string, x: number, y: number, ground: string, colour: string): void {
+function outlined(pen: Pen, text: string, x: number, y: number, ground: string, color: string): void {
   pen.strokeStyle = ground;
   pen.lineWidth = 4;
   pen.lineJoin = "round";
   pen.strokeText(text, x, y);
-  pen.fillStyle = colour;
+  pen.fillStyle = color;
   pen.fillText(text, x, y);
 }
 
-function hatch(pen: Pen, x: number, y: number, wide: number, tall: number, ink: Ink): void {
+function hatch(pen: Pen, x: number, y: number, wide: number, tall: number, ink: Palette): void {
   pen.save();
   pen.beginPath();
   pen.rect(x, y, wide, tall);
@@ -137,7 +137,7 @@ function hatch(pen: Pen, x: number, y: number, wide: number, tall: number, ink: 
 }
 
 /** Paints heartbeats as a dotted line through all columns, with their number. */
-function folds(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, bottom: number): void {
+function folds(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, bottom: number): void {
   const list = layout.folds;
   const last = layout.rows.at(-1)!;
   const draw = (y: number, next: number, beats: number) => {
@@ -146,37 +146,37 @@ function folds(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, bottom: nu
     const text = beats === 1 ? "a heartbeat" : `${beats} heartbeats`;
     font(pen, ink, 0.7);
     pen.textAlign = "center";
-    const centre = view.left + (layout.servers * view.column) / 2;
+    const center = view.left + (layout.servers * view.column) / 2;
     const half = pen.measureText(text).width / 2 + 8;
     pen.strokeStyle = ink.soft;
     pen.globalAlpha = 0.6;
-    line(pen, [view.left + 8, middle, centre - half, middle], 1.5, [1.5, 7]);
-    line(pen, [centre + half, middle, view.width - 8, middle], 1.5, [1.5, 7]);
+    line(pen, [view.left + 8, middle, center - half, middle], 1.5, [1.5, 7]);
+    line(pen, [center + half, middle, view.width - 8, middle], 1.5, [1.5, 7]);
     pen.globalAlpha = 1;
-    pen.fillStyle = ink.ground;
+    pen.fillStyle = ink.background;
     pen.beginPath();
-    pen.roundRect(centre - half + 3, middle - ink.em * 0.5, 2 * half - 6, ink.em, ink.em / 2);
+    pen.roundRect(center - half + 3, middle - ink.em * 0.5, 2 * half - 6, ink.em, ink.em / 2);
     pen.fill();
     pen.fillStyle = ink.soft;
-    pen.fillText(text, centre, middle + 0.5);
+    pen.fillText(text, center, middle + 0.5);
   };
   for (
-    let i = after(list, (fold) => fold.y < view.top - 150);
+    let i = prefixLength(list, (fold) => fold.y < view.top - 150);
     i < list.length && list[i]!.y < view.top + view.height;
     i++
   ) {
     const fold = list[i]!;
-    draw(fold.y, layout.yAt(layout.rows[after(layout.rows, (row) => row.y <= fold.y)]?.at ?? 0), fold.beats);
+    draw(fold.y, layout.yAt(layout.rows[prefixLength(layout.rows, (row) => row.y <= fold.y)]?.at ?? 0), fold.beats);
   }
   if (layout.beats > 0 && last.y < view.top + view.height) draw(last.y, bottom, layout.beats);
 }
 
-function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink: Ink): void {
-  const centre = (server: number) => view.left + (server + 0.5) * view.column;
-  const colours = ink.terms[arrow.term % 6]!;
+function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink: Palette): void {
+  const center = (server: number) => view.left + (server + 0.5) * view.column;
+  const colors = ink.terms[arrow.term % 6]!;
   const aside = Math.sign(arrow.to - arrow.from) * Math.min(view.column * 0.16, 14);
-  const x0 = centre(arrow.from) + aside;
-  const x1 = centre(arrow.to) - aside;
+  const x0 = center(arrow.from) + aside;
+  const x1 = center(arrow.to) - aside;
   const y0 = arrow.y;
   let y1 = arrow.end;
   let share = 1;
@@ -184,7 +184,7 @@ function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink:
     // The arrow ends where the message was lost, or where it is now.
     const now =
       arrow.fate === "lost"
-        ? layout.rows[after(layout.rows, (row) => row.y <= arrow.end + 0.5) - 1]!.at
+        ? layout.rows[prefixLength(layout.rows, (row) => row.y <= arrow.end + 0.5) - 1]!.at
         : Math.max(view.end, view.playhead);
     share = Math.max(0.12, Math.min(0.88, (now - arrow.at) / (arrow.due - arrow.at || 1)));
     // Stop an overdue message at its due time. Its receiver is unreachable, and a longer arrow would hide later events.
@@ -193,12 +193,12 @@ function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink:
   const x = x0 + (x1 - x0) * share;
   const refused = arrow.reply && !arrow.yes;
   if (view.proof.has(arrow.place)) {
-    pen.strokeStyle = ink.bad;
+    pen.strokeStyle = ink.error;
     pen.globalAlpha = 0.35;
     line(pen, [x0, y0, x, y1], 9);
     pen.globalAlpha = 1;
   }
-  pen.strokeStyle = pen.fillStyle = arrow.fate === "lost" ? ink.soft : colours.line;
+  pen.strokeStyle = pen.fillStyle = arrow.fate === "lost" ? ink.soft : colors.line;
   line(
     pen,
     [x0, y0, x, y1],
@@ -208,10 +208,10 @@ function message(pen: Pen, arrow: Arrow, layout: DiagramLayout, view: View, ink:
   pen.beginPath();
   pen.arc(x0, y0, 2.5, 0, 7);
   pen.fill();
-  if (arrow.fate === "lost") return cross(pen, x, y1, 5, ink.bad);
+  if (arrow.fate === "lost") return cross(pen, x, y1, 5, ink.error);
   if (arrow.fate === "received") tip(pen, x0, y0, x, y1);
   if (arrow.reply && arrow.fate === "received")
-    sign(pen, x0 + (x - x0) * 0.78, y0 + (y1 - y0) * 0.78, refused ? "✕" : "✓", colours, ink);
+    replyBadge(pen, x0 + (x - x0) * 0.78, y0 + (y1 - y0) * 0.78, refused ? "✕" : "✓", colors, ink);
 }
 
 function tip(pen: Pen, x0: number, y0: number, x: number, y: number): void {
@@ -224,13 +224,20 @@ function tip(pen: Pen, x0: number, y0: number, x: number, y: number): void {
   pen.fill();
 }
 
-function sign(pen: Pen, x: number, y: number, text: string, colours: Ink["terms"][number], ink: Ink): void {
+function replyBadge(
+  pen: Pen,
+  x: number,
+  y: number,
+  text: string,
+  colors: Palette["terms"][number],
+  ink: Palette,
+): void {
   const radius = Math.max(ink.em * 0.42, ink.smallest * 0.58);
   pen.beginPath();
   pen.arc(x, y, radius, 0, 7);
-  pen.fillStyle = ink.ground;
+  pen.fillStyle = ink.background;
   pen.fill();
-  pen.strokeStyle = colours.line;
+  pen.strokeStyle = colors.line;
   pen.lineWidth = 1.5;
   pen.stroke();
   pen.fillStyle = ink.text;
@@ -239,45 +246,45 @@ function sign(pen: Pen, x: number, y: number, text: string, colours: Ink["terms"
   pen.fillText(text, x, y + 0.5);
 }
 
-function cross(pen: Pen, x: number, y: number, size: number, colour: string): void {
-  pen.strokeStyle = colour;
+function cross(pen: Pen, x: number, y: number, size: number, color: string): void {
+  pen.strokeStyle = color;
   line(pen, [x - size, y - size, x + size, y + size], 2.5);
   line(pen, [x - size, y + size, x + size, y - size], 2.5);
 }
 
 /** Draws the labels that fit beside their rows, for the marks for which shown is true. */
-function marks(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, shown: (mark: Mark) => boolean): void {
+function marks(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, shown: (mark: Mark) => boolean): void {
   const tall = ink.em * 1.05;
   // Labels start below the terms at the top edge.
   const free = new Array<number>(layout.servers).fill(view.top + ink.em * 1.1 + tall / 2);
   const list = layout.marks;
-  for (let i = after(list, (mark) => mark.y < view.top - 60); i < list.length; i++) {
+  for (let i = prefixLength(list, (mark) => mark.y < view.top - 60); i < list.length; i++) {
     const mark = list[i]!;
     if (mark.y > view.top + view.height + tall) return;
     if (mark.y < view.top - tall / 2) continue;
-    const { from, to } = reach(mark, layout.servers);
+    const { from, to } = columnSpan(mark, layout.servers);
     const y = Math.max(mark.y + tall / 2 + 1, ...free.slice(from, to));
     if (y > mark.y + 2.2 * tall && mark.kind !== "broken") continue;
     free.fill(y + tall, from, to);
     if (!shown(mark)) continue;
     write(pen, mark, y, view, ink);
-    if (view.proof.has(mark.place) && mark.kind !== "broken") ring(pen, mark, y, view, ink);
+    if (view.proof.has(mark.place) && mark.kind !== "broken") proofOutline(pen, mark, y, view, ink);
   }
 }
 
 /** Returns the half-open range of columns that a mark's label can cover. */
-function reach({ server, kind }: Mark, servers: number): { from: number; to: number } {
+function columnSpan({ server, kind }: Mark, servers: number): { from: number; to: number } {
   if (server === null || kind === "broken") return { from: 0, to: servers };
   const more = kind === "note" ? 1 : 0; // notes extend into the next columns
   return { from: Math.max(0, server - more), to: Math.min(servers, server + more + 1) };
 }
 
-function write(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
+function write(pen: Pen, mark: Mark, y: number, view: View, ink: Palette): void {
   // Notes may extend into neighboring columns.
   const wordy = mark.kind === "note" || mark.kind === "broken";
   const whole = mark.server === null || mark.kind === "broken";
   const room = whole ? view.width - view.left - ink.em * 0.6 : view.column * (wordy ? 2 : 1) - ink.em * 0.5;
-  const colours = ink.terms[mark.term % 6]!;
+  const colors = ink.terms[mark.term % 6]!;
   pen.textAlign = "center";
   font(pen, ink, 0.7, mark.kind === "state" ? 650 : 500);
   const fits = (words: string) => pen.measureText(words).width <= room;
@@ -285,19 +292,19 @@ function write(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
     ? mark.text
     : fits(brief(mark))
       ? brief(mark)
-      : cut(pen, brief(mark).replace(/^(\d+) entries$/, "+$1"), room);
+      : truncate(pen, brief(mark).replace(/^(\d+) entries$/, "+$1"), room);
   const wide = pen.measureText(text).width + ink.em * 0.6,
     isPale = pen.globalAlpha < 1;
   const middle = mark.server === null ? (view.left + view.width) / 2 : view.left + (mark.server + 0.5) * view.column;
-  const centre = Math.max(view.left + wide / 2, Math.min(view.width - wide / 2, middle));
+  const center = Math.max(view.left + wide / 2, Math.min(view.width - wide / 2, middle));
   if (mark.kind === "entry" || (wordy && !isPale)) {
-    pen.fillStyle = mark.kind === "entry" ? colours.solid : mark.kind === "note" ? ink.text : ink.bad;
+    pen.fillStyle = mark.kind === "entry" ? colors.solid : mark.kind === "note" ? ink.text : ink.error;
     pen.beginPath();
-    pen.roundRect(centre - wide / 2, y - ink.em * 0.48, wide, ink.em * 0.96, 3);
+    pen.roundRect(center - wide / 2, y - ink.em * 0.48, wide, ink.em * 0.96, 3);
     pen.fill();
-    pen.fillStyle = mark.kind === "entry" ? colours.on : ink.ground;
-    pen.fillText(text, centre, y + 0.5);
-  } else outlined(pen, text, centre, y + 0.5, wordy ? ink.ground : colours.tint, ink.text);
+    pen.fillStyle = mark.kind === "entry" ? colors.on : ink.background;
+    pen.fillText(text, center, y + 0.5);
+  } else outlined(pen, text, center, y + 0.5, wordy ? ink.background : colors.tint, ink.text);
 }
 
 /** Returns a shorter text for a narrow column. */
@@ -307,9 +314,9 @@ function brief({ kind, text, brief }: Mark): string {
   return kind === "state" ? (words[text] ?? text.replace("term ", "T")) : text;
 }
 
-function ring(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
+function proofOutline(pen: Pen, mark: Mark, y: number, view: View, ink: Palette): void {
   const x = mark.server === null ? view.left : view.left + mark.server * view.column;
-  pen.strokeStyle = ink.bad;
+  pen.strokeStyle = ink.error;
   pen.lineWidth = 3;
   pen.beginPath();
   pen.roundRect(
@@ -323,7 +330,7 @@ function ring(pen: Pen, mark: Mark, y: number, view: View, ink: Ink): void {
 }
 
 /** Draws the time labels, skipping duplicates and any that would overlap. */
-function times(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, playhead: number): void {
+function times(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, playhead: number): void {
   let free = -Infinity,
     said = "";
   const now = clock(view.playhead),
@@ -331,7 +338,7 @@ function times(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, playhead: 
   pen.textAlign = "right";
   pen.fillStyle = ink.soft;
   font(pen, ink, 0.72);
-  for (let i = Math.max(0, after(layout.rows, (row) => row.y < view.top) - 3); i < layout.rows.length; i++) {
+  for (let i = Math.max(0, prefixLength(layout.rows, (row) => row.y < view.top) - 3); i < layout.rows.length; i++) {
     const row = layout.rows[i]!;
     if (row.y > view.top + view.height) return;
     const text = clock(row.at);
@@ -349,7 +356,7 @@ function times(pen: Pen, layout: DiagramLayout, view: View, ink: Ink, playhead: 
   }
 }
 
-function head(pen: Pen, y: number, view: View, ink: Ink): void {
+function playheadLine(pen: Pen, y: number, view: View, ink: Palette): void {
   pen.strokeStyle = pen.fillStyle = ink.text;
   const left = view.lanes[0]?.x ?? view.left;
   line(pen, [left, y, view.width, y], 2);
@@ -359,7 +366,7 @@ function head(pen: Pen, y: number, view: View, ink: Ink): void {
   pen.beginPath();
   pen.roundRect(0, y - ink.em * 0.62, wide, ink.em * 1.24, 4);
   pen.fill();
-  pen.fillStyle = ink.ground;
+  pen.fillStyle = ink.background;
   pen.textAlign = "right";
   pen.fillText(text, wide - 6, y + 0.5);
 }

@@ -7,10 +7,10 @@
 
 import { h, onKey, set } from "../ui/dom";
 import { lanesFor } from "./diagram-clients";
-import { after, DiagramLayout } from "./diagram-layout";
+import { prefixLength, DiagramLayout } from "./diagram-layout";
 import { paint } from "./diagram-paint";
 import type { Lane, View } from "./diagram-view";
-import type { Ink } from "./pen";
+import type { Palette } from "./pen";
 import { ShardBand } from "./shard-band";
 import { placeAt, type Story } from "./story";
 import { smallest } from "./text";
@@ -24,10 +24,10 @@ export interface Seek {
 }
 
 /** The playhead rests at this fraction of the height, or lower at the end of the story. */
-const rest = 0.65;
-const restAtEnd = 0.92;
+const playheadRest = 0.65;
+const playheadRestAtEnd = 0.92;
 /** The number of sentences about the story for screen readers. */
-const readAloud = 12;
+const spokenSentences = 12;
 
 declare global {
   interface HTMLElementTagNameMap {
@@ -40,11 +40,11 @@ export class StoryDiagram extends HTMLElement {
   #names = h("div", { class: "names", "aria-hidden": "true" });
   #canvas = h("canvas");
   /** A spacer as tall as the whole story. The canvas sticks to its visible part. */
-  #length = h("div", {}, this.#canvas);
+  #spacer = h("div", {}, this.#canvas);
   #scroller = h(
     "div",
     { class: "scroller", tabindex: 0, role: "application", "aria-label": "Diagram: arrow keys step through the story" },
-    this.#length,
+    this.#spacer,
   );
   #text = h("ol", { class: "offscreen", "aria-label": "The story around this moment" });
   #probes = Array.from({ length: 6 }, (_, i) => h("i", { "data-tint": i }));
@@ -59,12 +59,12 @@ export class StoryDiagram extends HTMLElement {
   connectedCallback(): void {
     if (this.childElementCount > 0) return;
     this.append(this.#band.element, this.#names, this.#scroller, this.#text, this.#inks);
-    this.#scroller.addEventListener("scroll", () => this.#soon(), { passive: true });
+    this.#scroller.addEventListener("scroll", () => this.#scheduleDraw(), { passive: true });
     onKey(this.#scroller, (event) => this.#key(event));
     this.#canvas.addEventListener("click", (event) => this.#click(event));
     new ResizeObserver(() => this.show(this.#at, true)).observe(this.#scroller);
-    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.#soon());
-    new MutationObserver(() => this.#soon()).observe(document.documentElement, {
+    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.#scheduleDraw());
+    new MutationObserver(() => this.#scheduleDraw()).observe(document.documentElement, {
       attributeFilter: ["data-theme", "data-hall"],
     });
   }
@@ -78,7 +78,7 @@ export class StoryDiagram extends HTMLElement {
     }
     this.#story = story;
     this.#layout.add(story);
-    this.#soon();
+    this.#scheduleDraw();
   }
 
   /** Moves the playhead. The view follows it if it was visible, or if reveal is true. */
@@ -88,28 +88,28 @@ export class StoryDiagram extends HTMLElement {
     const y = this.#layout.yAt(at);
     const { scrollTop, clientHeight } = this.#scroller;
     const inSight = before >= scrollTop - 4 && before <= scrollTop + clientHeight + 4;
-    const low = at >= this.#story.end ? restAtEnd : rest;
+    const low = at >= this.#story.end ? playheadRestAtEnd : playheadRest;
     const away = y > scrollTop + clientHeight * low || y < scrollTop + clientHeight * 0.12;
-    this.#stretch();
+    this.#resizeSpacer();
     if ((inSight || reveal) && away)
       this.#scroller.scrollTop = Math.max(0, y - clientHeight * (y < scrollTop ? 0.3 : low));
-    this.#soon();
+    this.#scheduleDraw();
   }
 
   /** Highlights the events that prove a violation. */
   prove(places: readonly number[]): void {
     this.#proof = new Set(places);
-    this.#soon();
+    this.#scheduleDraw();
   }
 
   /** Describes the events before the playhead for screen readers. */
   read(): void {
     const { place } = this.#seek(this.#at);
     const lines = sentences(this.#story, Math.max(0, place - 200), place, () => true);
-    this.#text.replaceChildren(...lines.slice(-readAloud).map((line) => h("li", {}, line)));
+    this.#text.replaceChildren(...lines.slice(-spokenSentences).map((line) => h("li", {}, line)));
   }
 
-  #soon(): void {
+  #scheduleDraw(): void {
     this.#frame ||= requestAnimationFrame(() => {
       this.#frame = 0;
       this.#draw();
@@ -117,9 +117,10 @@ export class StoryDiagram extends HTMLElement {
   }
 
   /** Sets the height of the scrolled content. */
-  #stretch(): void {
-    const height = this.#layout.yAt(Math.max(this.#story.end, this.#at)) + this.#scroller.clientHeight * (1 - rest);
-    this.#length.style.height = `${Math.ceil(height / 50) * 50}px`;
+  #resizeSpacer(): void {
+    const height =
+      this.#layout.yAt(Math.max(this.#story.end, this.#at)) + this.#scroller.clientHeight * (1 - playheadRest);
+    this.#spacer.style.height = `${Math.ceil(height / 50) * 50}px`;
   }
 
   #draw(): void {
@@ -127,7 +128,7 @@ export class StoryDiagram extends HTMLElement {
     const width = this.#scroller.clientWidth;
     const height = this.#scroller.clientHeight;
     if (width === 0 || height === 0 || this.#layout.servers === 0) return;
-    this.#stretch();
+    this.#resizeSpacer();
     const ratio = window.devicePixelRatio || 1;
     if (this.#canvas.width !== Math.round(width * ratio) || this.#canvas.height !== Math.round(height * ratio)) {
       this.#canvas.width = Math.round(width * ratio);
@@ -138,7 +139,7 @@ export class StoryDiagram extends HTMLElement {
     const context = this.#canvas.getContext("2d")!;
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     const columns = this.#columns();
-    this.#head(columns.lanes);
+    this.#drawClientNames(columns.lanes);
     const view: View = {
       ...columns,
       width,
@@ -148,7 +149,7 @@ export class StoryDiagram extends HTMLElement {
       end: this.#story.end,
       proof: this.#proof,
     };
-    paint(context, this.#layout, view, this.#ink());
+    paint(context, this.#layout, view, this.#palette());
   }
 
   /** Returns the positions of the client lanes and of the server columns, which line up with <story-logs>. */
@@ -166,7 +167,7 @@ export class StoryDiagram extends HTMLElement {
   }
 
   /** Writes the clients' names above their columns. */
-  #head(lanes: readonly Lane[]): void {
+  #drawClientNames(lanes: readonly Lane[]): void {
     const names = lanes.map(({ client, wide }) => (wide ? `client ${client}` : "")),
       shape = lanes.map(({ width }) => Math.round(width)).join();
     if (this.#names.dataset["lanes"] === shape + names.join()) return;
@@ -184,7 +185,7 @@ export class StoryDiagram extends HTMLElement {
   }
 
   /** Reads the current theme's colors from the probe elements. */
-  #ink(): Ink {
+  #palette(): Palette {
     const page = getComputedStyle(this);
     this.#inks.hidden = false;
     const terms = this.#probes.map((probe) => {
@@ -202,8 +203,8 @@ export class StoryDiagram extends HTMLElement {
       terms,
       text: page.color,
       soft: inks.color,
-      ground: inks.backgroundColor,
-      bad: inks.borderTopColor,
+      background: inks.backgroundColor,
+      error: inks.borderTopColor,
       font: page.fontFamily,
       em: parseFloat(page.fontSize),
       smallest: smallest(),
@@ -215,7 +216,7 @@ export class StoryDiagram extends HTMLElement {
     this.#choose(Math.floor((event.offsetX - left) / column));
     const y = event.offsetY + this.#scroller.scrollTop;
     const rows = this.#layout.rows;
-    const row = rows[Math.max(0, after(rows, (candidate) => candidate.y <= y + 4) - 1)]!;
+    const row = rows[Math.max(0, prefixLength(rows, (candidate) => candidate.y <= y + 4) - 1)]!;
     this.#go(row.at);
   }
 
@@ -258,7 +259,7 @@ export class StoryDiagram extends HTMLElement {
       if (arrow.from === server) consider(arrow.y);
       if (arrow.to === server && arrow.fate === "received") consider(arrow.end);
     }
-    return best === undefined ? undefined : rows[after(rows, (row) => row.y <= best! + 0.5) - 1]?.at;
+    return best === undefined ? undefined : rows[prefixLength(rows, (row) => row.y <= best! + 0.5) - 1]?.at;
   }
 
   #go(at: number): void {

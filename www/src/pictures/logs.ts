@@ -6,7 +6,7 @@ import type { Moment, ServerNow, StoryServer } from "./story";
 import { briefEntries, entryText } from "./words";
 
 /** The width of "members", in units of the text size. */
-const wordy = 4.4;
+const wordWidth = 4.4;
 
 interface Row {
   index: HTMLElement;
@@ -24,12 +24,12 @@ export class StoryLogs extends HTMLElement {
   #body = h("div", { class: "rows", role: "rowgroup" });
   #rows: Row[] = [];
   /** The largest number of rows. The newest entries are shown. */
-  most = 10;
+  maxRows = 10;
   /** True if the columns are too narrow for whole words. */
   #narrow = false;
   #last: (() => void) | undefined;
   #sizes = new ResizeObserver(([one]) => {
-    const narrow = one!.contentRect.width < wordy * parseFloat(getComputedStyle(one!.target).fontSize);
+    const narrow = one!.contentRect.width < wordWidth * parseFloat(getComputedStyle(one!.target).fontSize);
     if (narrow === this.#narrow) return;
     this.#narrow = narrow;
     this.#last?.();
@@ -56,7 +56,7 @@ export class StoryLogs extends HTMLElement {
       this.#rows = [];
     }
     const last = Math.max(1, ...moment.servers.map(lastIndex));
-    const first = Math.max(1, last - this.most + 1);
+    const first = Math.max(1, last - this.maxRows + 1);
     const shown = last - first + 1;
     while (this.#rows.length < shown) this.#add(servers.length);
     for (const { index } of this.#rows.splice(shown)) index.parentElement!.remove();

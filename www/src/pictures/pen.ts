@@ -2,20 +2,20 @@
 
 export type Pen = CanvasRenderingContext2D;
 
-export interface Ink {
+export interface Palette {
   /** The colors of each term. line has enough contrast for thin strokes on the background and on the tints. */
   terms: { solid: string; line: string; tint: string; on: string }[];
   text: string;
   soft: string;
-  ground: string;
-  bad: string;
+  background: string;
+  error: string;
   font: string;
   /** The size of the page's text, and of the smallest text. */
   em: number;
   smallest: number;
 }
 
-export function font(pen: Pen, ink: Ink, size: number, weight = 500): void {
+export function font(pen: Pen, ink: Palette, size: number, weight = 500): void {
   pen.font = `${weight} ${Math.max(ink.smallest, size * ink.em).toFixed(1)}px ${ink.font}`;
 }
 
@@ -35,9 +35,9 @@ export function line(
 }
 
 /** Truncates a text with an ellipsis to fit a width. */
-export function cut(pen: Pen, text: string, room: number): string {
-  if (pen.measureText(text).width <= room) return text;
+export function truncate(pen: Pen, text: string, width: number): string {
+  if (pen.measureText(text).width <= width) return text;
   let length = text.length;
-  while (length > 1 && pen.measureText(`${text.slice(0, length)}…`).width > room) length--;
+  while (length > 1 && pen.measureText(`${text.slice(0, length)}…`).width > width) length--;
   return `${text.slice(0, length)}…`;
 }

@@ -177,7 +177,7 @@ export interface Moment {
 }
 
 /** How many lost messages a Moment keeps. */
-const mostLost = 12;
+const maxLost = 12;
 
 /** Returns the cluster after the first `place` events. If earlier is an earlier moment of the same story, it is
  * advanced in place and returned, so playing a story processes each event once. */
@@ -187,7 +187,7 @@ export function momentOf(story: Story, place: number, earlier?: Moment): Moment 
       ? earlier
       : { place: 0, servers: story.servers.map(newServer), flights: new Map<number, Flight>(), lost: [], broken: null };
   const last = Math.min(place, story.events.length);
-  for (; moment.place < last; moment.place++) happen(moment, story.events[moment.place]!);
+  for (; moment.place < last; moment.place++) applyEvent(moment, story.events[moment.place]!);
   return moment;
 }
 
@@ -209,7 +209,7 @@ function newServer(): ServerNow {
   };
 }
 
-function happen(moment: Moment, event: StoryEvent): void {
+function applyEvent(moment: Moment, event: StoryEvent): void {
   switch (event.kind) {
     case "server": {
       const { at: _at, kind: _kind, server, ...change } = event;
@@ -232,7 +232,7 @@ function happen(moment: Moment, event: StoryEvent): void {
     case "lost": {
       const flight = moment.flights.get(event.message);
       if (flight) moment.lost.push({ flight, at: event.at });
-      if (moment.lost.length > mostLost) moment.lost.shift();
+      if (moment.lost.length > maxLost) moment.lost.shift();
       moment.flights.delete(event.message);
       return;
     }

@@ -8,12 +8,12 @@ export function smallest(): number {
 const context = document.createElement("canvas").getContext("2d");
 
 /** Returns the first text that fits a width in the element's font. If none fits, it returns the last one, truncated. */
-export function fit(texts: readonly string[], room: number, element: Element): string {
+export function fit(texts: readonly string[], width: number, element: Element): string {
   const text = texts.at(-1) ?? "";
   if (text === "" || !context) return text;
   const style = getComputedStyle(element);
   context.font = `${style.fontWeight} ${style.fontSize} ${style.fontFamily}`;
-  const fits = (words: string) => context.measureText(words).width <= room;
+  const fits = (words: string) => context.measureText(words).width <= width;
   const fitting = texts.find(fits);
   if (fitting !== undefined) return fitting;
   let length = text.length;

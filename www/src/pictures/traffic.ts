@@ -5,21 +5,21 @@ import type { Flight, Moment, Timer } from "./story";
 import { isHeartbeat } from "./words";
 
 /** The duration of a message's animation in milliseconds, and the maximum number of messages shown. */
-const travel = 400;
-const most = 28;
+const travelTime = 400;
+const maxFlights = 28;
 /** A link is flooded if more than this many messages arrive during one animation. Its next message is then shown only
  * after floodGap milliseconds, which leaves the processor to Raft. */
 const flood = 10;
 const floodGap = 2000;
 /** One round of heartbeats is drawn every pulseEvery milliseconds. A round lasts pulseWindow milliseconds. */
 const pulseEvery = 5000;
-const moment = 60;
+const pulseWindow = 60;
 /** An election timeout shorter than shortTimeout is drawn full until only calmShare of it remains. Heartbeats reset it
  * so often that the arc would only flicker. */
 const shortTimeout = 1500;
 const calmShare = 0.4;
 /** Redraws wait this many milliseconds after an arrival, so that nearby arrivals share one redraw. */
-const together = 50;
+const batchDelay = 50;
 /** A draining timer arc is redrawn every arcStep of its timeout, but at most every arcEvery milliseconds. */
 const arcEvery = 60;
 const arcStep = 0.015;
@@ -32,7 +32,7 @@ export class Traffic {
   #lost = new Set<number>();
   #pulse = -pulseEvery;
   /** For each link: when a message was last shown, and how many arrived during its animation. */
-  #ways = new Map<string, { shown: number; during: number }>();
+  #links = new Map<string, { shown: number; during: number }>();
   /** True if the tab is hidden or the user prefers reduced motion. It is cached, because querying it forces a style
    * recalculation. */
   #still = false;
@@ -58,17 +58,17 @@ export class Traffic {
    * time, because drawing slows a busy leader. Heartbeats are sampled. */
   send(message: Omit<Flight, "message" | "at" | "due" | "text">, { lost = false, travelMs = 0 } = {}): void {
     const { flights } = this.moment;
-    if (this.#still || flights.size >= most) return;
+    if (this.#still || flights.size >= maxFlights) return;
     const at = performance.now();
-    const flight: Flight = { ...message, message: ++this.#message, at, due: at + (travelMs || travel), text: "" };
+    const flight: Flight = { ...message, message: ++this.#message, at, due: at + (travelMs || travelTime), text: "" };
     if (flight.type.startsWith("AppendEntries") && travelMs === 0) {
       if (isHeartbeat(flight) && at - this.#pulse >= pulseEvery) this.#pulse = at;
-      const way = `${flight.from} ${flight.to} ${flight.reply}`,
-        { shown, during } = this.#ways.get(way) ?? { shown: -Infinity, during: 0 };
-      const isBusy = at - shown < travel;
+      const link = `${flight.from} ${flight.to} ${flight.reply}`,
+        { shown, during } = this.#links.get(link) ?? { shown: -Infinity, during: 0 };
+      const isBusy = at - shown < travelTime;
       const isHidden =
-        isBusy || (during > flood && at - shown < floodGap) || (isHeartbeat(flight) && at - this.#pulse > moment);
-      this.#ways.set(way, isHidden ? { shown, during: during + Number(isBusy) } : { shown: at, during: 0 });
+        isBusy || (during > flood && at - shown < floodGap) || (isHeartbeat(flight) && at - this.#pulse > pulseWindow);
+      this.#links.set(link, isHidden ? { shown, during: during + Number(isBusy) } : { shown: at, during: 0 });
       if (isHidden) return;
     }
     flights.set(flight.message, flight);
@@ -113,7 +113,7 @@ export class Traffic {
     const { flights, lost, servers } = this.moment;
     return Math.min(
       this.#isNew ? 0 : Infinity,
-      ...[...flights.values()].map((flight) => this.#endOf(flight) + together),
+      ...[...flights.values()].map((flight) => this.#endOf(flight) + batchDelay),
       ...lost.map(crossEnd),
       ...servers.flatMap(({ timer }) =>
         timer?.kind === "election" && timer.to > this.#drawnAt

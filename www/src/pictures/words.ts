@@ -34,7 +34,7 @@ export function isHeartbeat(message: MessageSent): boolean {
 }
 
 /** Returns a sentence, without a period, for each event in a range that include accepts. */
-export function sentences(story: Story, from: number, to: number, worth: (event: StoryEvent) => boolean): string[] {
+export function sentences(story: Story, from: number, to: number, include: (event: StoryEvent) => boolean): string[] {
   const flights = new Map(
     story.events
       .slice(Math.max(0, from - 400), to)
@@ -42,17 +42,17 @@ export function sentences(story: Story, from: number, to: number, worth: (event:
   );
   return story.events
     .slice(from, to)
-    .filter((event) => event.at > 0 && worth(event))
+    .filter((event) => event.at > 0 && include(event))
     .map((event) => sentence(story, event, flights))
     .filter((line) => line !== "")
     .map((line) => line.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()));
 }
 
 /** Returns the last sentence before an event index, or "". Heartbeats and events that include rejects have none. */
-export function lastSentence(story: Story, place: number, worth: (event: StoryEvent) => boolean): string {
+export function lastSentence(story: Story, place: number, include: (event: StoryEvent) => boolean): string {
   for (; place > 0; place--) {
     const event = story.events[place - 1]!;
-    const [said] = event.at > 0 && worth(event) ? sentences(story, place - 1, place, worth) : [];
+    const [said] = event.at > 0 && include(event) ? sentences(story, place - 1, place, include) : [];
     if (said) return said;
   }
   return "";
@@ -78,13 +78,13 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
     case "received": {
       const message = flights.get(event.message);
       return message && !isHeartbeat(message)
-        ? `${name(message.from)}'s ${plainly(message)} gets to ${name(message.to)}`
+        ? `${name(message.from)}'s ${nounFor(message)} gets to ${name(message.to)}`
         : "";
     }
     case "lost": {
       const message = flights.get(event.message);
       return message && !isHeartbeat(message)
-        ? `${name(message.from)}'s ${plainly(message)} to ${name(message.to)} is lost${event.why ? `: ${event.why}` : ""}`
+        ? `${name(message.from)}'s ${nounFor(message)} to ${name(message.to)} is lost${event.why ? `: ${event.why}` : ""}`
         : "";
     }
     case "asked":
@@ -148,7 +148,7 @@ function count(entries: number): string {
 }
 
 /** Returns a plain noun for a message. */
-function plainly({ reply, entries, type }: MessageSent): string {
+function nounFor({ reply, entries, type }: MessageSent): string {
   return reply ? "answer" : entries?.length ? "message" : type.includes("Vote") ? "request" : type;
 }
 

@@ -10,7 +10,7 @@ import type { Sandbox } from "../run/sandbox";
 import type { Problem, SourceFile } from "../editor/source";
 
 /** The methods of Compiler that Builds uses. */
-export interface CompilerCalls {
+export interface CompilerApi {
   /** Resolves when the download has started or failed. */
   readonly begun: Promise<void>;
   /** Resolves when the compiler is loaded. */
@@ -22,13 +22,13 @@ export interface CompilerCalls {
 }
 
 /** The precompiled program of the starter code, and the text of its files. */
-export interface First {
+export interface Precompiled {
   text: string;
   load(): Promise<ArrayBuffer>;
 }
 
 /** A type check that takes longer than this many milliseconds is shown in the status line. */
-const checkSlow = 1000;
+const slowCheck = 1000;
 
 /** The latest build: the text of its files and, if they compiled, the program. */
 interface Build {
@@ -45,7 +45,7 @@ export class Builds {
   status = "";
   failed = false;
   /** The downloaded fraction of the compiler, from 0 to 1. */
-  arrived = 0;
+  downloaded = 0;
   loaded = false;
   /** The number of programs that were built. */
   programs = 0;
@@ -53,32 +53,32 @@ export class Builds {
   /** A program was built. */
   readonly built = new Emitter<Program>();
   /** The current program is about to be replaced. */
-  readonly ended = new Emitter();
-  #loading: CompilerCalls | undefined;
+  readonly replacing = new Emitter();
+  #loading: CompilerApi | undefined;
   #built: Build | undefined;
   #building: Promise<unknown> = Promise.resolve();
   #compiling = false;
   #checking = false;
   /** The text of the files that last could not be run, and the reason. */
-  #refused = { text: "", why: "" };
+  #notRun = { text: "", why: "" };
 
   /** load starts loading the compiler. The precompiled program runs without it. */
   constructor(
     readonly files: Files,
-    readonly sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "aside">,
-    readonly load: (progress: (came: number, of: number) => void) => CompilerCalls,
-    readonly first?: First,
+    readonly sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "withProgram">,
+    readonly load: (progress: (loaded: number, of: number) => void) => CompilerApi,
+    readonly precompiled?: Precompiled,
   ) {
     files.changed.on(() => this.#loading?.wake());
-    files.rested.on(() => void this.check());
+    files.settled.on(() => void this.check());
   }
 
   /** The compiler, loaded on first use. */
-  get #compiler(): CompilerCalls {
-    return (this.#loading ??= this.load((came, of) => {
-      this.arrived = came / of;
-      this.#say(
-        `Downloading the Go compiler (first visit only): ${Math.round((100 * came) / of)}%. You can edit meanwhile.`,
+  get #compiler(): CompilerApi {
+    return (this.#loading ??= this.load((loaded, of) => {
+      this.downloaded = loaded / of;
+      this.#setStatus(
+        `Downloading the Go compiler (first visit only): ${Math.round((100 * loaded) / of)}%. You can edit meanwhile.`,
       );
     }));
   }
@@ -94,8 +94,8 @@ export class Builds {
   }
 
   /** The reason why the current files could not be run, or "". */
-  get refused(): string {
-    return this.#refused.text === this.files.active.text ? this.#refused.why : "";
+  get notRunReason(): string {
+    return this.#notRun.text === this.files.active.text ? this.#notRun.why : "";
   }
 
   /** Compiles the current files, unless they are already compiled. */
@@ -115,10 +115,10 @@ export class Builds {
       await this.build(); // the files may have changed meanwhile
       if (this.loaded) return;
       this.loaded = true;
-      this.#say("The Go compiler is ready.");
+      this.#setStatus("The Go compiler is ready.");
       const { list, text } = this.files.active,
         { problems } = await this.#compiler.compile(list, true);
-      if (this.files.active.text === text) this.#found(problems);
+      if (this.files.active.text === text) this.#showCheckResult(problems);
     } catch (error) {
       this.#fail(error);
     }
@@ -126,24 +126,25 @@ export class Builds {
 
   /** Returns the program of the current files, or undefined if they do not compile. */
   async program(): Promise<Program | undefined> {
-    const [first] = await this.build();
+    const [precompiled] = await this.build();
     let why = "";
     if (!this.#built) why = "the Go compiler is not available.";
-    else if (first) why = `compile error${first.file ? ` at ${first.file}:${first.line}` : ""}.`;
-    this.#refused = { text: this.files.active.text, why };
+    else if (precompiled)
+      why = `compile error${precompiled.file ? ` at ${precompiled.file}:${precompiled.line}` : ""}.`;
+    this.#notRun = { text: this.files.active.text, why };
     return this.#built?.program;
   }
 
   /** Runs a service's test on the reference Raft, once for each seed. Returns no outcomes if the service does not
    * compile against that Raft. */
-  async onTextbook(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
+  async runOnReference(test: string, seeds: readonly number[], signal: AbortSignal): Promise<Outcome[]> {
     const own = this.bytes,
       { list, text } = this.files.active;
     const { program } = await this.#compiler.compile(list, true, true);
     if (!program || !own || own !== this.bytes) return [];
     const other = new Program(this.sandbox, text);
     return Promise.all(
-      await this.sandbox.aside(program, own, () => seeds.map((seed) => other.run(test, seed, signal))),
+      await this.sandbox.withProgram(program, own, () => seeds.map((seed) => other.run(test, seed, signal))),
     );
   }
 
@@ -157,7 +158,7 @@ export class Builds {
 
   async #build(): Promise<Problem[]> {
     try {
-      await this.#takeFirst();
+      await this.#usePrecompiled();
       if (this.#built?.text !== this.files.active.text) {
         await this.#compiler.loaded;
         this.loaded = true;
@@ -167,13 +168,13 @@ export class Builds {
       const { list, text, raft } = this.files.active;
       if (this.#built?.text === text) return this.#built.problems;
       this.#compiling = true;
-      this.#say("Compiling…");
+      this.#setStatus("Compiling…");
       const { problems, program, took } = await this.#compiler.compile(list, true);
-      this.ended.emit();
+      this.replacing.emit();
       this.#built = { text, problems };
       if (program) {
-        await this.#take(program, text, raft);
-        this.#say(`Compiled in ${(took / 1000).toFixed(1)} s.`);
+        await this.#install(program, text, raft);
+        this.#setStatus(`Compiled in ${(took / 1000).toFixed(1)} s.`);
       }
       this.#show(problems);
       return problems;
@@ -187,18 +188,18 @@ export class Builds {
   }
 
   /** Uses the precompiled program if the files are still the starter code. */
-  async #takeFirst(): Promise<void> {
-    const { first } = this,
+  async #usePrecompiled(): Promise<void> {
+    const { precompiled } = this,
       { text, raft } = this.files.active;
-    if (text !== first?.text || text === this.#built?.text) return;
-    const program = await first.load().catch(() => undefined); // on failure, compile it instead
+    if (text !== precompiled?.text || text === this.#built?.text) return;
+    const program = await precompiled.load().catch(() => undefined); // on failure, compile it instead
     if (!program) return;
-    this.ended.emit();
-    await this.#take(program, text, raft);
-    this.#found([]);
+    this.replacing.emit();
+    await this.#install(program, text, raft);
+    this.#showCheckResult([]);
   }
 
-  async #take(program: ArrayBuffer, text: string, raft: string): Promise<void> {
+  async #install(program: ArrayBuffer, text: string, raft: string): Promise<void> {
     await this.sandbox.load(program);
     const built = new Program(this.sandbox, text, raft);
     this.#built = { text, problems: [], program: built, bytes: program };
@@ -207,7 +208,10 @@ export class Builds {
   }
 
   #fail(error: unknown): void {
-    this.#say(`The Go compiler failed: ${String(error)}. Reload the page to try again; your work is saved.`, true);
+    this.#setStatus(
+      `The Go compiler failed: ${String(error)}. Reload the page to try again; your work is saved.`,
+      true,
+    );
   }
 
   /** Type-checks the current files. */
@@ -218,15 +222,15 @@ export class Builds {
     const { list, text } = this.files.active;
     if (this.#built?.text === text) {
       this.#checking = false;
-      this.#found(this.#built.problems);
+      this.#showCheckResult(this.#built.problems);
       return;
     }
     const slow = setTimeout(() => {
-      if (!this.#compiling && this.loaded) this.#say("Checking types…");
-    }, checkSlow);
+      if (!this.#compiling && this.loaded) this.#setStatus("Checking types…");
+    }, slowCheck);
     try {
       const { problems } = await this.#compiler.compile(list, false);
-      if (this.files.active.text === text && this.#built?.text !== text) this.#found(problems);
+      if (this.files.active.text === text && this.#built?.text !== text) this.#showCheckResult(problems);
     } catch {
       return; // build reports the error
     } finally {
@@ -237,18 +241,18 @@ export class Builds {
   }
 
   /** Shows the result of a type check. A running build keeps the status line. */
-  #found(problems: readonly Problem[]): void {
+  #showCheckResult(problems: readonly Problem[]): void {
     this.#show(problems);
-    if (problems.length === 0 && !this.#compiling) this.#say("No compile errors. Ctrl-Enter runs the tests.");
+    if (problems.length === 0 && !this.#compiling) this.#setStatus("No compile errors. Ctrl-Enter runs the tests.");
   }
 
   #show(problems: readonly Problem[]): void {
     this.problems = problems;
-    if (problems.length > 0) this.#say(count(problems.length, "compile error"), true);
+    if (problems.length > 0) this.#setStatus(count(problems.length, "compile error"), true);
     else this.changed.emit();
   }
 
-  #say(status: string, failed = false): void {
+  #setStatus(status: string, failed = false): void {
     [this.status, this.failed] = [status, failed];
     this.changed.emit();
   }

@@ -26,7 +26,7 @@ export interface Lab {
   help: Help[];
   /** The student's functions that the gap cases call, by package folder; see packages.ts. */
   offered: Record<string, string[]>;
-  meanings: Meaning[];
+  meanings: ErrorExplanation[];
 }
 
 /** The JSON of gaps.Help in raft/lab/tool/gaps. rule is the gap's task, and question is the heading of its cases. needs
@@ -71,7 +71,7 @@ export interface Statement {
 }
 
 /** An explanation of a compiler error: see raft/lab/tool/submission. */
-export interface Meaning {
+export interface ErrorExplanation {
   pattern: string;
   text: string;
 }
@@ -86,7 +86,7 @@ export interface Test {
 }
 
 /** A file to load, with its size in bytes before compression. */
-export interface Large {
+export interface SizedAsset {
   address: string;
   size: number;
 }
@@ -97,8 +97,8 @@ export interface Load {
   kind: "load";
   number: number;
   lab: Lab;
-  program: Large;
-  packages: Large;
+  program: SizedAsset;
+  packages: SizedAsset;
   shards: string;
   modules?: WebAssembly.Module[];
 }
@@ -113,8 +113,8 @@ export interface Task {
   textbook: boolean;
 }
 
-export type Answer =
-  | { kind: "came"; bytes: number }
+export type CompilerMessage =
+  | { kind: "progress"; bytes: number }
   | {
       kind: "done";
       number: number;
@@ -127,9 +127,9 @@ export type Answer =
 
 /** Parses messages such as "clock/clock.go:12:3: message". A line that begins with a tab belongs to
  * the previous message. */
-export function readProblems(said: string, meanings: readonly Meaning[]): Problem[] {
+export function readProblems(output: string, meanings: readonly ErrorExplanation[]): Problem[] {
   const problems: Problem[] = [];
-  for (const line of said.split("\n")) {
+  for (const line of output.split("\n")) {
     if (line.trim() === "") continue;
     const last = problems.at(-1);
     if (line.startsWith("\t") && last) {
@@ -151,31 +151,31 @@ export function readProblems(said: string, meanings: readonly Meaning[]): Proble
 }
 
 // These imports fail only in the browser, so the shared list of explanations does not cover them.
-const notHere = /^could not import (\S+)/;
+const unavailableImport = /^could not import (\S+)/;
 
-function explain(message: string, meanings: readonly Meaning[]): string {
+function explain(message: string, meanings: readonly ErrorExplanation[]): string {
   for (const { pattern, text } of meanings) {
     const found = new RegExp(pattern).exec(message);
     if (found) return text.replace(/\$(\d)/g, (_, group: string) => found[Number(group)] ?? "");
   }
-  const missing = notHere.exec(message)?.[1];
+  const missing = unavailableImport.exec(message)?.[1];
   return missing
     ? `Package ${missing} is not available in the browser. To use it, run the tests locally: tabraft lab run.`
     : "";
 }
 
 /** The Worker is terminated after this many idle milliseconds. */
-const restAfter = 10_000;
+const idleTimeout = 10_000;
 
 /** The page's handle on the compiler's Worker. The Worker needs 0.3 GB, so it is terminated when idle. The page keeps
  * the compiled WebAssembly modules, and so the browser's optimizations, for the next Worker. */
 export class Compiler {
-  #questions = new Requests<Result>();
+  #requests = new Requests<Result>();
   #packages: ReadonlyMap<string, string>;
   #script: Promise<string>;
   #worker: Promise<Worker> | undefined;
   #modules: WebAssembly.Module[] | undefined;
-  #asked = 0;
+  #pending = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Resolves when the compiler is loaded. */
   readonly loaded: Promise<unknown>;
@@ -189,7 +189,7 @@ export class Compiler {
   constructor(
     scripts: string[],
     readonly load: Omit<Load, "kind" | "number">,
-    readonly progress: (came: number, of: number) => void,
+    readonly progress: (received: number, of: number) => void,
   ) {
     this.#packages = packagesByName([...load.lab.standard, ...load.lab.lab]);
     this.#script = loadScript(...scripts);
@@ -203,13 +203,18 @@ export class Compiler {
   /** Restarts the Worker if it was terminated. Call it ahead of a likely compilation. */
   wake(): void {
     this.#worker ??= this.#start();
-    this.#restLater();
+    this.#resetIdleTimer();
   }
 
   /** Compiles the files; see Task. A type check takes a tenth of the time of a build. */
   async compile(files: readonly SourceFile[], link: boolean, textbook = false): Promise<Result> {
     this.wake();
-    const result = await this.#ask(await this.#worker!, { kind: "task", link, textbook, files: files.filter(isUsed) });
+    const result = await this.#request(await this.#worker!, {
+      kind: "task",
+      link,
+      textbook,
+      files: files.filter(isUsed),
+    });
     return { ...result, problems: explainNames(joinImports(result.problems, files, this.#packages), files) };
   }
 
@@ -219,18 +224,18 @@ export class Compiler {
   ): Promise<Worker> {
     const worker = new Worker(await this.#script),
       of = this.load.program.size + this.load.packages.size;
-    let came = 0;
-    worker.onmessage = ({ data }: MessageEvent<Answer>) => {
-      if (data.kind === "came") {
+    let received = 0;
+    worker.onmessage = ({ data }: MessageEvent<CompilerMessage>) => {
+      if (data.kind === "progress") {
         this.#begin();
-        this.progress((came += data.bytes), of);
-      } else this.#questions.answer(data.number, data.kind === "failed" ? new Error(data.why) : data);
+        this.progress((received += data.bytes), of);
+      } else this.#requests.answer(data.number, data.kind === "failed" ? new Error(data.why) : data);
     };
     worker.onerror = (event) => {
       event.preventDefault();
-      this.#questions.drop(new Error(event.message || "its script did not load"));
+      this.#requests.drop(new Error(event.message || "its script did not load"));
     };
-    this.#ask(worker, { kind: "load", ...this.load, ...(this.#modules && { modules: this.#modules }) }).then(
+    this.#request(worker, { kind: "load", ...this.load, ...(this.#modules && { modules: this.#modules }) }).then(
       (result) => {
         this.#modules = result.modules;
         loaded();
@@ -240,23 +245,23 @@ export class Compiler {
     return worker;
   }
 
-  async #ask(worker: Worker, message: Omit<Load, "number"> | Omit<Task, "number">): Promise<Result> {
-    this.#asked++;
+  async #request(worker: Worker, message: Omit<Load, "number"> | Omit<Task, "number">): Promise<Result> {
+    this.#pending++;
     try {
-      return await this.#questions.ask((number) => worker.postMessage({ ...message, number }));
+      return await this.#requests.ask((number) => worker.postMessage({ ...message, number }));
     } finally {
-      this.#asked--;
-      this.#restLater();
+      this.#pending--;
+      this.#resetIdleTimer();
     }
   }
 
-  #restLater(): void {
+  #resetIdleTimer(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      if (this.#asked > 0) return;
+      if (this.#pending > 0) return;
       void this.#worker?.then((worker) => worker.terminate());
       this.#worker = undefined;
-    }, restAfter);
+    }, idleTimeout);
   }
 }
 

@@ -2,8 +2,16 @@
 // does. wasm_exec.js is prepended to this script.
 
 import { MemoryFiles, taskFile } from "./memory-files";
-import { type Answer, type Lab, type Load, readProblems, type Task } from "./compiler";
-import { importPackages, inOrder, offer, offerFile, type Package, serviceIn, student } from "./packages";
+import { type CompilerMessage, type Lab, type Load, readProblems, type Task } from "./compiler";
+import {
+  importPackages,
+  packagesInOrder,
+  registrationSource,
+  registrationFile,
+  type Package,
+  serviceIn,
+  student,
+} from "./packages";
 import type { Problem } from "../editor/source";
 import { Tool } from "./tool";
 import { loadProgram } from "../../client/program";
@@ -13,7 +21,7 @@ const folder = "/work";
 const archives = "/built",
   built = new Map<string, string>();
 /** Progress is shown only if loading takes longer than this many milliseconds. */
-const patience = 1000;
+const progressDelay = 1000;
 /** The linker's result. */
 const program = `${archives}/program.wasm`;
 /** The importcfg lines for the compiler and for the linker. The linker treats the base module as a shared library. */
@@ -25,9 +33,9 @@ const textbook = "tabraft/raft/lab/textbook";
 const stopFile = "zz_stop.go";
 
 const files = new MemoryFiles(folder);
-const world = globalThis as unknown as { fs: unknown; process: unknown; path: unknown };
-const tell = (answer: Answer, transfer: Transferable[] = []) =>
-  (postMessage as (message: Answer, transfer: Transferable[]) => void)(answer, transfer);
+const globals = globalThis as unknown as { fs: unknown; process: unknown; path: unknown };
+const post = (answer: CompilerMessage, transfer: Transferable[] = []) =>
+  (postMessage as (message: CompilerMessage, transfer: Transferable[]) => void)(answer, transfer);
 
 let lab: Lab,
   shards = "";
@@ -37,8 +45,8 @@ let compiler: Tool, linker: Tool;
 let last: Promise<unknown> = Promise.resolve();
 onmessage = ({ data }: MessageEvent<Load | Task>) => {
   last = last
-    .then(() => (data.kind === "load" ? load(data) : work(data)))
-    .catch((error: unknown) => tell({ kind: "failed", number: data.number, why: String(error) }))
+    .then(() => (data.kind === "load" ? load(data) : build(data)))
+    .catch((error: unknown) => post({ kind: "failed", number: data.number, why: String(error) }))
     .then(() => {
       for (const tool of [compiler, linker]) tool?.reset();
     }); // after replying, so that the page does not wait for it
@@ -48,8 +56,8 @@ async function load(order: Load): Promise<void> {
   const unused = () => {
     throw Object.assign(new Error("not here"), { code: "ENOSYS" });
   };
-  world.fs = files;
-  world.process = {
+  globals.fs = files;
+  globals.process = {
     pid: 1,
     ppid: 0,
     cwd: () => folder,
@@ -61,11 +69,11 @@ async function load(order: Load): Promise<void> {
     umask: () => 0,
     chdir: unused,
   };
-  world.path = files;
+  globals.path = files;
   ({ lab, shards } = order);
 
-  const came = (bytes: number) => tell({ kind: "came", bytes });
-  if (!order.modules) came(0); // tells the page that the download has started
+  const reportProgress = (bytes: number) => post({ kind: "progress", bytes });
+  if (!order.modules) reportProgress(0); // tells the page that the download has started
   const modules =
     order.modules ??
     (await Promise.all(
@@ -74,10 +82,10 @@ async function load(order: Load): Promise<void> {
         return loadProgram(
           address,
           (bytes) => {
-            came(bytes - before);
+            reportProgress(bytes - before);
             before = bytes;
           },
-          patience,
+          progressDelay,
         );
       }),
     ));
@@ -100,7 +108,7 @@ async function load(order: Load): Promise<void> {
     "-buildmode=exe",
     "main.a",
   ]);
-  tell({ kind: "done", number: order.number, problems: [], took: 0, modules });
+  post({ kind: "done", number: order.number, problems: [], took: 0, modules });
 }
 
 /** Loads the packages that a service needs and the base module lacks. They are linked statically, like the
@@ -124,16 +132,16 @@ function unpack(from: WebAssembly.Module, name: string): void {
   files.put(archiveOf(name), section(from, name));
 }
 
-async function work(task: Task): Promise<void> {
+async function build(task: Task): Promise<void> {
   const begun = performance.now();
   const end = (problems: Problem[]) =>
-    tell({ kind: "done", number: task.number, problems, took: performance.now() - begun });
+    post({ kind: "done", number: task.number, problems, took: performance.now() - begun });
   files.clear(`${folder}/`);
   for (const file of task.files) files.put(`${folder}/${file.name}`, file.text);
   const service = serviceIn(task.files, Object.keys(lab.services)),
     map = task.textbook ? `importmap ${student}=${textbook}\n` : "";
   await addPackages(lab.services[service]?.packages ?? []);
-  const packages = inOrder(task.files, service).filter(({ path }) => !task.textbook || path !== student);
+  const packages = packagesInOrder(task.files, service).filter(({ path }) => !task.textbook || path !== student);
   let before = map,
     own = "";
   for (const each of packages) {
@@ -153,21 +161,21 @@ async function work(task: Task): Promise<void> {
   files.put(`${folder}/main.go`, service ? importPackages(lab.services[service]!.program, packages) : lab.program);
   files.put(`${folder}/linked`, linked + own);
   files.put(program, "");
-  const said = (await compile("main.a", "main", ["main.go"])) || (await run(linker));
+  const output = (await compile("main.a", "main", ["main.go"])) || (await run(linker));
   const bytes = files.get(program)?.slice().buffer;
-  if (!bytes?.byteLength) return end(readProblems(said, lab.meanings));
-  tell({ kind: "done", number: task.number, problems: [], program: bytes, took: performance.now() - begun }, [bytes]);
+  if (!bytes?.byteLength) return end(readProblems(output, lab.meanings));
+  post({ kind: "done", number: task.number, problems: [], program: bytes, took: performance.now() - begun }, [bytes]);
 }
 
 /** Compiles a package with a generated file that registers its functions for the gap cases. If that file does not
  * compile because the student has changed the functions, the package is compiled without it. */
 async function compilePackage(out: string, each: Package): Promise<Problem[]> {
   const names = each.sources.map(({ name }) => name),
-    offered = offer(each, lab.offered);
+    offered = registrationSource(each, lab.offered);
   if (offered) {
-    files.put(`${folder}/${offerFile}`, offered);
-    const problems = readProblems(await compile(out, each.path, [...names, offerFile]), lab.meanings);
-    if (!problems.some(({ file }) => file === offerFile)) return problems;
+    files.put(`${folder}/${registrationFile}`, offered);
+    const problems = readProblems(await compile(out, each.path, [...names, registrationFile]), lab.meanings);
+    if (!problems.some(({ file }) => file === registrationFile)) return problems;
   }
   return readProblems(await compile(out, each.path, names), lab.meanings);
 }
@@ -176,8 +184,8 @@ async function compilePackage(out: string, each: Package): Promise<Problem[]> {
 async function checkTypes({ path, sources }: Package): Promise<Problem[]> {
   const name = /^\s*package\s+(\w+)/m.exec(sources[0]?.text ?? "")?.[1] ?? "raft";
   files.put(`${folder}/${stopFile}`, `package ${name}\n\nconst _ int = ""\n`);
-  const said = await compile("types.a", path, [...sources.map((source) => source.name), stopFile]);
-  return readProblems(said, lab.meanings).filter((problem) => problem.file !== stopFile);
+  const output = await compile("types.a", path, [...sources.map((source) => source.name), stopFile]);
+  return readProblems(output, lab.meanings).filter((problem) => problem.file !== stopFile);
 }
 
 /** Compiles a package. -N and -l disable optimization, which costs more time than it saves for a Raft. */
@@ -208,7 +216,7 @@ function compile(out: string, path: string, sources: readonly string[]): Promise
 
 /** Runs the compiler or the linker, and returns its output. */
 async function run(tool: Tool): Promise<string> {
-  files.said = "";
+  files.output = "";
   const status = await tool.run();
-  return files.said || (status === 0 ? "" : `${tool.argv[0]} ended with status ${status}`);
+  return files.output || (status === 0 ? "" : `${tool.argv[0]} ended with status ${status}`);
 }

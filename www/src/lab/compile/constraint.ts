@@ -3,15 +3,15 @@
 import type { SourceFile } from "../editor/source";
 
 /** The blank lines and comments before the package clause. */
-const beginning = /^(?:\s|\/\/.*|\/\*[^]*?\*\/)*/;
+const preamble = /^(?:\s|\/\/.*|\/\*[^]*?\*\/)*/;
 /** The build tags that are set in the page. */
-const holds = /^(?:true|js|wasm|gc|go1(?:\.\d+)?)$/;
+const setTags = /^(?:true|js|wasm|gc|go1(?:\.\d+)?)$/;
 const inner = /\(([^()]*)\)/;
 
 /** Reports whether a file belongs to the program. */
 export function isUsed({ name, text }: SourceFile): boolean {
   if (!name.endsWith(".go") || name.endsWith("_test.go")) return false;
-  const before = beginning.exec(text)![0];
+  const before = preamble.exec(text)![0];
   const condition = /^\/\/go:build (.*)$/m.exec(before);
   if (condition) return isTrue(condition[1]!);
   // The legacy +build syntax: a space means "or", a comma means "and", and a blank line must follow.
@@ -27,7 +27,7 @@ function isTrue(condition: string): boolean {
     all.split("&&").every((term) => {
       const word = term.replaceAll(/[\s!]/g, ""),
         negated = term.split("!").length % 2 === 0;
-      return holds.test(word) !== negated;
+      return setTags.test(word) !== negated;
     }),
   );
 }

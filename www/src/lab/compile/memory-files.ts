@@ -3,7 +3,7 @@
 
 type Callback = (error: Error | null, result?: unknown) => void;
 
-interface Opened {
+interface OpenFile {
   name: string;
   appends: boolean;
   at: number;
@@ -14,9 +14,9 @@ const flags = { O_WRONLY: 1, O_RDWR: 2, O_CREAT: 64, O_EXCL: 128, O_TRUNC: 512, 
 const fileMode = 0o100644,
   folderMode = 0o040755;
 /** The minimum capacity of a growing file, in bytes. */
-const growth = 1 << 20;
+const minCapacity = 1 << 20;
 /** Opening a file with such a name suspends the program. On resuming, it reads taskFile instead; see tool.ts. */
-const waits = /^\/(task|exit)\//;
+const suspendingName = /^\/(task|exit)\//;
 export const taskFile = "/task";
 
 /** A file's content. bytes has spare capacity beyond length, so that appending does not always copy. */
@@ -27,13 +27,13 @@ interface Content {
 
 export class MemoryFiles {
   #files = new Map<string, Content>();
-  #open = new Map<number, Opened>();
+  #open = new Map<number, OpenFile>();
   #next = 3;
   /** The standard output and the standard error of the programs. */
-  said = "";
+  output = "";
   #decoder = new TextDecoder();
   /** The open calls that have suspended a program. resume returns when the program suspends again or exits. */
-  readonly waiting: { name: string; goOn(): void }[] = [];
+  readonly waiting: { name: string; resume(): void }[] = [];
 
   readonly constants = flags;
 
@@ -57,7 +57,7 @@ export class MemoryFiles {
 
   open(path: string, how: number, _mode: number, done: Callback): void {
     const name = this.resolve(path);
-    if (waits.test(name)) this.waiting.push({ name, goOn: () => this.#answerOpen(taskFile, how, done) });
+    if (suspendingName.test(name)) this.waiting.push({ name, resume: () => this.#answerOpen(taskFile, how, done) });
     else this.#answerOpen(name, how, done);
   }
 
@@ -91,7 +91,7 @@ export class MemoryFiles {
   write(fd: number, buffer: Uint8Array, offset: number, length: number, position: number | null, done: Callback): void {
     const part = buffer.subarray(offset, offset + length);
     if (fd === 1 || fd === 2) {
-      this.said += this.#decoder.decode(part, { stream: true });
+      this.output += this.#decoder.decode(part, { stream: true });
       return done(null, length);
     }
     const opened = this.#open.get(fd),
@@ -106,7 +106,7 @@ export class MemoryFiles {
 
   #resize(file: Content, length: number): void {
     if (length > file.bytes.length) {
-      const larger = new Uint8Array(Math.max(length, 2 * file.bytes.length, growth));
+      const larger = new Uint8Array(Math.max(length, 2 * file.bytes.length, minCapacity));
       larger.set(file.bytes.subarray(0, file.length));
       file.bytes = larger;
     }

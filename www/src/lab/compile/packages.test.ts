@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { inOrder, serviceIn } from "./packages";
+import { packagesInOrder, serviceIn } from "./packages";
 
 const files = [
   { name: "kvraft/server.go", text: 'package kvraft\n\nimport raft "myraft"\nimport "myraft/kvraft/codec"\n' },
@@ -12,7 +12,7 @@ const files = [
 ];
 
 test("a service is compiled after the Raft below it, and only if it is there", () => {
-  const paths = (service: string) => inOrder(files, service).map(({ path }) => path);
+  const paths = (service: string) => packagesInOrder(files, service).map(({ path }) => path);
   assert.deepEqual(paths(serviceIn(files, ["kvraft1", "kvraft"])), [
     "myraft/clock",
     "myraft",

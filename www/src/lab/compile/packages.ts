@@ -23,11 +23,11 @@ export function importPackages(program: string, packages: readonly Package[]): s
 }
 
 /** The name of the file that the lab adds to a student's package. */
-export const offerFile = "zz_tabraft_rows.go";
+export const registrationFile = "zz_tabraft_rows.go";
 
 /** Generates the file that registers a package's functions for the gap cases, or returns undefined if the package
  * declares none of them. raft/lab/harness/gapcases generates the same file for native builds. */
-export function offer(
+export function registrationSource(
   { path, sources }: Package,
   offered: Readonly<Record<string, readonly string[]>>,
 ): string | undefined {
@@ -48,7 +48,7 @@ export interface Package {
 }
 
 /** Groups the files into packages in dependency order. The service comes last. */
-export function inOrder(all: readonly SourceFile[], service: string): Package[] {
+export function packagesInOrder(all: readonly SourceFile[], service: string): Package[] {
   const packages = new Map<string, SourceFile[]>([[student, []]]);
   for (const file of all) {
     const path = [student, ...file.name.split("/").slice(0, -1)].join("/");

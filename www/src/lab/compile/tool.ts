@@ -26,17 +26,17 @@ type Runtime = GoRuntime & {
 };
 
 /** A program that is suspended before its task, with a snapshot of its memory. */
-interface Ready {
+interface Suspended {
   go: Runtime;
   memory: WebAssembly.Memory;
   end: number;
-  begun: Uint8Array;
+  snapshot: Uint8Array;
   values: number;
-  goOn(): void;
+  resume(): void;
 }
 
 export class Tool {
-  #ready: Ready | undefined;
+  #ready: Suspended | undefined;
   #used = false;
 
   constructor(
@@ -49,23 +49,23 @@ export class Tool {
   async run(): Promise<number> {
     this.reset();
     await this.start();
-    const { go, goOn } = this.#ready!;
+    const { go, resume } = this.#ready!;
     let status = 0;
     go.exit = (code) => {
       status = code;
       this.#ready = undefined; // it has crashed
     };
     this.#used = true;
-    return this.#waitFor(goOn)?.number ?? status;
+    return this.#runUntilSuspended(resume)?.number ?? status;
   }
 
   /** Restores the memory snapshot for the next task. It is slow enough to be worth calling ahead of time. */
   reset(): void {
     if (!this.#ready || !this.#used) return;
-    const { go, memory, end, begun, values } = this.#ready,
+    const { go, memory, end, snapshot, values } = this.#ready,
       bytes = new Uint8Array(memory.buffer);
-    bytes.fill(0, begun.length, usedOf(memory, end));
-    bytes.set(begun);
+    bytes.fill(0, snapshot.length, usedBytes(memory, end));
+    bytes.set(snapshot);
     this.#used = false;
     for (const value of go._values.splice(values)) go._ids.delete(value);
     go._goRefCounts.length = values;
@@ -83,30 +83,30 @@ export class Tool {
     const instance = await WebAssembly.instantiate(this.program, go.importObject),
       memory = instance.exports["mem"] as WebAssembly.Memory;
     memory.grow(pages - memory.buffer.byteLength / 2 ** 16);
-    const waits = this.#waitFor(() => void go.run(instance));
-    if (!waits) throw new Error(this.files.said);
+    const waits = this.#runUntilSuspended(() => void go.run(instance));
+    if (!waits) throw new Error(this.files.output);
     // With the GC off, finalizers never run, so the buffers that the program has read would leak.
     for (const [id, value] of go._values.entries()) {
       if (!(value instanceof Uint8Array)) continue;
       go._values[id] = null;
       go._ids.delete(value);
     }
-    const { number: end, goOn } = waits,
-      begun = new Uint8Array(memory.buffer).slice(0, usedOf(memory, end));
-    this.#ready = { go, memory, end, begun, values: go._values.length, goOn };
+    const { number: end, resume } = waits,
+      snapshot = new Uint8Array(memory.buffer).slice(0, usedBytes(memory, end));
+    this.#ready = { go, memory, end, snapshot, values: go._values.length, resume };
   }
 
   /** Resumes the program until it suspends again, and returns the number in the file name that it opened. Returns
    * undefined if the program exits. */
-  #waitFor(goOn: () => void): { number: number; goOn(): void } | undefined {
+  #runUntilSuspended(resume: () => void): { number: number; resume(): void } | undefined {
     const { waiting } = this.files;
     waiting.length = 0;
-    goOn();
-    return waiting[0] && { number: Number(waiting[0].name.split("/").at(-1)), goOn: waiting[0].goOn };
+    resume();
+    return waiting[0] && { number: Number(waiting[0].name.split("/").at(-1)), resume: waiting[0].resume };
   }
 }
 
 /** Returns the number of bytes of memory that the program uses. */
-function usedOf(memory: WebAssembly.Memory, end: number): number {
+function usedBytes(memory: WebAssembly.Memory, end: number): number {
   return new DataView(memory.buffer).getUint32(end, true);
 }

@@ -16,13 +16,13 @@ export function joinPrograms(base: ArrayBuffer, added: ArrayBuffer): Uint8Array<
   let first = 0; // the number of functions so far
   for (const [id, body] of sections(new Uint8Array(base))) {
     const other = more.get(id),
-      [count, at] = number(body, 0);
+      [count, at] = readVarint(body, 0);
     if (id === imports || id === functions) first += count; // all imports are functions
     if (!other || id === imports || id < functions) {
       all.push(Uint8Array.of(id), varint(body.length), body);
       continue;
     }
-    const [added, from] = number(other, 0),
+    const [added, from] = readVarint(other, 0),
       rest = id === elements ? [shift(other, from, first)] : [other.subarray(from)];
     const parts = [varint(count + added), body.subarray(at), ...rest];
     all.push(Uint8Array.of(id), varint(parts.reduce((size, part) => size + part.length, 0)), ...parts);
@@ -39,10 +39,10 @@ function shift(section: Uint8Array, from: number, by: number): Uint8Array {
   while (section[at++]! >= 0x80); // the offset
   at++;
   const all = [section.subarray(from, at)];
-  let [count, next] = number(section, at);
+  let [count, next] = readVarint(section, at);
   all.push(varint(count));
   for (; count > 0; count--) {
-    const [index, after] = number(section, next);
+    const [index, after] = readVarint(section, next);
     all.push(varint(index + by));
     next = after;
   }
@@ -51,14 +51,14 @@ function shift(section: Uint8Array, from: number, by: number): Uint8Array {
 
 function* sections(module: Uint8Array): Generator<[id: number, body: Uint8Array]> {
   for (let at = header; at < module.length;) {
-    const [size, body] = number(module, at + 1);
+    const [size, body] = readVarint(module, at + 1);
     yield [module[at]!, module.subarray(body, body + size)];
     at = body + size;
   }
 }
 
 /** Reads an unsigned LEB128. Returns it and the index after it. */
-function number(bytes: Uint8Array, at: number): [value: number, next: number] {
+function readVarint(bytes: Uint8Array, at: number): [value: number, next: number] {
   let value = 0;
   for (let shift = 0; ; shift += 7) {
     const byte = bytes[at++]!;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mend } from "./characters";
+import { fixCharacters } from "./characters";
 
 test("characters of other keyboards and of word processors become those of Go", () => {
   for (const [typed, right] of [
@@ -16,10 +16,10 @@ test("characters of other keyboards and of word processors become those of Go", 
     ["‘a’ ≤ ‘b’", "'a' <= 'b'"],
     ["all…", "all..."],
   ])
-    assert.equal(mend(typed!), right);
+    assert.equal(fixCharacters(typed!), right);
 });
 
 test("comments, texts and names stay as they are", () => {
   for (const code of ["x := 1 // früher — “so”\n/* ；\n */", "`“”\n；`", '"“\\"；" + \'；\'', "größe, 票 := 1, 2", ""])
-    assert.equal(mend(code), code);
+    assert.equal(fixCharacters(code), code);
 });

@@ -8,7 +8,7 @@ const quoted = /[“”„‟«»＂〝〞]([^“”„‟«»＂〝〞"\n]*)[�
 const parts = new RegExp([comment, text, quoted, /[^\0-\x7f]/].map(({ source }) => source).join("|"), "gu");
 
 /** The ASCII replacement of each symbol. */
-const written = new Map(
+const replacements = new Map(
   ["“\" ”\" „\" ‟\" «\" »\" ‘' ’' ‚' ‛' ‹' ›' ´' ′' ″\"", "−- ×* ÷/ ≤<= ≥>= ≠!= …... 。. 、, 【[ 】] 《< 》> ￥$"]
     .join(" ")
     .split(" ")
@@ -16,7 +16,7 @@ const written = new Map(
 );
 
 /** Returns the code with ASCII in place of typographic characters. */
-export function mend(code: string): string {
+export function fixCharacters(code: string): string {
   return code.replace(parts, (part: string, inside: string | undefined, at: number) => {
     if (inside !== undefined) return `"${inside}"`;
     if (part.codePointAt(0)! < 0x80) return part; // a comment or a string literal
@@ -25,6 +25,6 @@ export function mend(code: string): string {
     // Word processors turn two hyphens into a dash: i-- becomes i—
     if (part === "—") return /^[ \t]*(?:$|[\n;{)])/.test(code.slice(at + 1, at + 100)) ? "--" : "-";
     if (/\p{Pd}/u.test(part)) return "-";
-    return written.get(part) ?? (/[！-～]/.test(part) ? String.fromCharCode(part.charCodeAt(0) - 0xfee0) : part);
+    return replacements.get(part) ?? (/[！-～]/.test(part) ? String.fromCharCode(part.charCodeAt(0) - 0xfee0) : part);
   });
 }

@@ -14,7 +14,7 @@ const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
 const fields = { history: cm.historyField };
 
-const colours = cm.HighlightStyle.define([
+const highlighting = cm.HighlightStyle.define([
   { tag: cm.tags["comment"], color: "var(--soft)" },
   { tag: cm.tags["keyword"], color: "var(--accent)", fontWeight: "600" },
   { tag: [cm.tags["string"], cm.tags["character"]], color: "var(--well)" },
@@ -22,7 +22,7 @@ const colours = cm.HighlightStyle.define([
   { tag: [cm.tags.function(cm.tags.definition(cm.tags["variableName"]))], fontWeight: "600" },
 ]);
 
-const look = cm.EditorView.theme({
+const theme = cm.EditorView.theme({
   "&": {
     height: "100%",
     fontSize: "var(--code, max(0.8rem, 13px))",
@@ -54,11 +54,11 @@ export class CodeEditor extends HTMLElement {
   #states = new Map<string, { state: cm.EditorState; text: string }>();
   #view!: cm.EditorView;
   #open = "";
-  #covered = 0;
+  #overlayHeight = 0;
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
   /** Connects the editor to the files. */
-  begin(files: Files): void {
+  init(files: Files): void {
     this.#files = files;
     const box = h("div", { class: "code" });
     this.append(this.#tabs, box);
@@ -66,12 +66,12 @@ export class CodeEditor extends HTMLElement {
     this.#view = new cm.EditorView({ parent: root, root });
     root.addEventListener("beforeinput", (event) => this.#insertLines(event as InputEvent), { capture: true });
     files.replaced.on(() => {
-      this.#states = new Map(files.given.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
+      this.#states = new Map(files.loaded.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
       this.#open = "";
     });
     files.changed.on(() => this.#draw());
-    files.shown.on((position) => this.#show(position));
-    new ResizeObserver(() => this.#uncover(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]"))).observe(
+    files.revealed.on((position) => this.#show(position));
+    new ResizeObserver(() => this.#scrollToTab(this.#tabs.querySelector<HTMLElement>("[aria-selected=true]"))).observe(
       this.#tabs,
     );
   }
@@ -87,13 +87,13 @@ export class CodeEditor extends HTMLElement {
 
   /** The files to store, with their cursors and undo histories. */
   get edited(): EditedFile[] {
-    this.#remember();
+    this.#saveViewState();
     return [...this.#states].map(([name, { state, text }]) => ({ name, text, editor: state.toJSON(fields) }));
   }
 
   /** Applies changes to the files that were made outside the editor. */
   #draw(): void {
-    this.#remember();
+    this.#saveViewState();
     for (const { name, text } of this.#files.list) {
       const old = this.#states.get(name);
       if (old?.text === text) continue;
@@ -101,7 +101,7 @@ export class CodeEditor extends HTMLElement {
         this.#states.set(name, { state: this.#state({ name, text }), text });
         continue;
       }
-      const changes = difference(old.text, text);
+      const changes = minimalChange(old.text, text);
       old.text = text;
       if (name === this.#open) this.#view.dispatch({ changes });
       else old.state = old.state.update({ changes }).state;
@@ -139,9 +139,9 @@ export class CodeEditor extends HTMLElement {
   }
 
   /** Keeps the cursor above an overlay of this height at the bottom of the editor. */
-  cover(height: number): void {
-    if (height === this.#covered) return;
-    this.#covered = height;
+  setOverlayHeight(height: number): void {
+    if (height === this.#overlayHeight) return;
+    this.#overlayHeight = height;
     if (height > 0)
       this.#view.dispatch({
         effects: cm.EditorView.scrollIntoView(this.#view.state.selection.main.head, { y: "nearest" }),
@@ -150,7 +150,7 @@ export class CodeEditor extends HTMLElement {
 
   /** Underlines compile errors, and marks the tabs of their files. */
   mark(problems: readonly Problem[]): void {
-    this.#remember();
+    this.#saveViewState();
     for (const [name, { state, text }] of this.#states) {
       const found = problems
         .filter((problem) => problem.file === name)
@@ -177,7 +177,7 @@ export class CodeEditor extends HTMLElement {
       );
   }
 
-  #remember(): void {
+  #saveViewState(): void {
     const open = this.#states.get(this.#open);
     if (open) open.state = this.#view.state;
   }
@@ -221,13 +221,13 @@ export class CodeEditor extends HTMLElement {
     }
     for (const tab of this.#tabs.children) {
       const open = tab.textContent === this.#open;
-      if (open && tab.getAttribute("aria-selected") !== "true") this.#uncover(tab as HTMLElement);
+      if (open && tab.getAttribute("aria-selected") !== "true") this.#scrollToTab(tab as HTMLElement);
       set(tab, "aria-selected", String(open));
     }
   }
 
   /** Scrolls the tab strip, but not the page, until a tab is visible. */
-  #uncover(tab: HTMLElement | null): void {
+  #scrollToTab(tab: HTMLElement | null): void {
     if (!tab) return;
     const { offsetLeft, offsetWidth } = tab;
     const left = offsetLeft - this.#tabs.offsetLeft;
@@ -243,17 +243,17 @@ export class CodeEditor extends HTMLElement {
       cm.highlightActiveLineGutter(),
       cm.highlightSpecialChars(),
       cm.drawSelection(),
-      cm.EditorView.scrollMargins.of(() => ({ bottom: this.#covered })),
+      cm.EditorView.scrollMargins.of(() => ({ bottom: this.#overlayHeight })),
       cm.history(),
       cm.indentOnInput(),
       cm.bracketMatching(),
       cm.search({ top: true }),
       cm.lintGutter(),
       cm.goLanguage,
-      cm.syntaxHighlighting(colours),
+      cm.syntaxHighlighting(highlighting),
       cm.indentUnit.of("\t"),
       cm.EditorState.tabSize.of(4),
-      look,
+      theme,
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.searchKeymap, ...cm.lintKeymap, cm.indentWithTab]),
       cm.EditorView.contentAttributes.of({ "aria-label": label, autocapitalize: "off", spellcheck: "false" }),
       cm.EditorState.readOnly.of(this.readOnly),
@@ -274,7 +274,7 @@ export class CodeEditor extends HTMLElement {
 }
 
 /** Returns the smallest single replacement that turns one text into another, which keeps the cursor in place. */
-function difference(old: string, now: string): { from: number; to: number; insert: string } {
+function minimalChange(old: string, now: string): { from: number; to: number; insert: string } {
   const most = Math.min(old.length, now.length);
   let from = 0,
     end = 0;

@@ -25,13 +25,13 @@ interface Build {
 }
 
 /** CodeMirror supports only \n as a line ending. */
-const withLineEnds = (text: string) => text.replace(/\r\n?/g, "\n");
+const normalizeLineEndings = (text: string) => text.replace(/\r\n?/g, "\n");
 /** The debounce interval of Files.settled, in milliseconds. */
-const restAfter = 300;
+const settleDelay = 300;
 
 export class Files {
   /** The files as they were last loaded, with the editor state to restore. */
-  given: readonly EditedFile[] = [];
+  loaded: readonly EditedFile[] = [];
   /** The name of the file that is shown. */
   open = "";
   /** True if the files are edited in another program. */
@@ -42,9 +42,9 @@ export class Files {
   readonly replaced = new Emitter();
   /** A text has changed, or another file is shown. */
   readonly changed = new Emitter();
-  readonly rested = new Emitter();
+  readonly settled = new Emitter();
   /** Asks the editor to reveal a position. */
-  readonly shown = new Emitter<Position>();
+  readonly revealed = new Emitter<Position>();
   #texts = new Map<string, string>();
   #text: string | undefined;
   #builds = new Map<string, Build>();
@@ -104,9 +104,9 @@ export class Files {
   }
 
   replace(files: readonly EditedFile[], open = "", readOnly = false): void {
-    this.given = files.map((file) => ({ ...file, text: withLineEnds(file.text) }));
+    this.loaded = files.map((file) => ({ ...file, text: normalizeLineEndings(file.text) }));
     this.readOnly = readOnly;
-    this.#texts = new Map(this.given.map(({ name, text }) => [name, text]));
+    this.#texts = new Map(this.loaded.map(({ name, text }) => [name, text]));
     this.open = this.#texts.has(open) ? open : (files[0]?.name ?? "");
     if (open) this.service = this.present.find((folder) => open.startsWith(`${folder}/`)) ?? this.service;
     this.#update();
@@ -116,7 +116,7 @@ export class Files {
 
   /** Replaces the text of a file, or adds the file. The change can be undone in the editor. */
   write(name: string, written: string): void {
-    const text = withLineEnds(written);
+    const text = normalizeLineEndings(written);
     if (this.#texts.get(name) === text) return;
     this.#texts.set(name, text);
     this.#change();
@@ -144,7 +144,7 @@ export class Files {
     const name = this.resolve(position.file);
     if (!name) return;
     this.choose(name);
-    this.shown.emit({ ...position, file: name });
+    this.revealed.emit({ ...position, file: name });
   }
 
   #update(): void {
@@ -157,6 +157,6 @@ export class Files {
     this.#update();
     this.changed.emit();
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.rested.emit(), restAfter);
+    this.#timer = setTimeout(() => this.settled.emit(), settleDelay);
   }
 }

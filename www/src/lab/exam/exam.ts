@@ -12,14 +12,14 @@ import { applyTheme } from "../../ui/theme";
 import {
   classTest,
   choose,
-  keepPaper,
-  keptPaper,
-  newPaper,
-  poolMost,
+  storeExam,
+  storedExam,
+  newExam,
+  maxPool,
   readQuestions,
   runNumbers,
   timeLeft,
-  type Paper,
+  type ExamState,
 } from "./paper";
 import { printable, type Sheet } from "./print";
 
@@ -37,11 +37,11 @@ class Exam {
   #clock = h("p", { class: "clock", role: "timer" });
   #panel = h("section", { class: "panel", "aria-label": "Question" });
   #print = h("div", { class: "print" });
-  #place: number;
+  #index: number;
   #drawn = "";
 
-  constructor(public paper: Paper) {
-    this.#place = Math.max(0, paper.given.indexOf(null));
+  constructor(public exam: ExamState) {
+    this.#index = Math.max(0, exam.given.indexOf(null));
     document.body.append(
       h(
         "main",
@@ -66,7 +66,7 @@ class Exam {
 
   /** Shows the run of the current question, in full: the answer may depend on any of its steps or log entries. */
   #drawRun(): void {
-    const { story } = this.paper.questions[this.#place]!;
+    const { story } = this.exam.questions[this.#index]!;
     const track = plainTrack(story);
     this.#state.replaceChildren(stateTable(story, story.events.length, { columns: Infinity }));
     this.#trace.show([track], track.steps.at(-1));
@@ -74,50 +74,50 @@ class Exam {
 
   /** Says which run the current question is about. */
   get #origin(): string {
-    const { questions, own } = this.paper;
+    const { questions, own } = this.exam;
     const runs = runNumbers(questions);
-    const run = `run ${runs[this.#place]} of ${own ? "your Raft" : "the reference Raft"}`;
-    const isOther = this.#place > 0 && runs[this.#place] !== runs[this.#place - 1];
+    const run = `run ${runs[this.#index]} of ${own ? "your Raft" : "the reference Raft"}`;
+    const isOther = this.#index > 0 && runs[this.#index] !== runs[this.#index - 1];
     return isOther ? `A different run from the previous question: ${run}.` : `This is ${run}.`;
   }
 
   /** The remaining time of a class test, in milliseconds. Practice has no limit. */
   get #left(): number {
-    const { test } = this.paper,
+    const { test } = this.exam,
       now = classTest();
     return test === "" ? Infinity : String(now?.at) === test ? timeLeft(now) : 0;
   }
 
   /** True once the solutions may be shown: after handing in and, in a class test, after the time is up. */
   get #showsSolutions(): boolean {
-    return this.paper.done && (this.paper.test === "" || this.#left === 0);
+    return this.exam.done && (this.exam.test === "" || this.#left === 0);
   }
 
   #tick(): void {
     const left = this.#left,
       seconds = Math.ceil(left / 1000);
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
-    say(this.#clock, this.paper.test === "" ? "" : left > 0 ? `${clock} left` : "The time is up.");
-    if (left === 0 && !this.paper.done) this.#handIn();
-    const state = `${this.paper.done} ${this.#showsSolutions}`;
+    say(this.#clock, this.exam.test === "" ? "" : left > 0 ? `${clock} left` : "The time is up.");
+    if (left === 0 && !this.exam.done) this.#handIn();
+    const state = `${this.exam.done} ${this.#showsSolutions}`;
     if (state !== this.#drawn) this.#draw();
     this.#drawn = state;
   }
 
   #handIn(): void {
-    this.paper.done = true;
-    keepPaper(this.paper);
+    this.exam.done = true;
+    storeExam(this.exam);
     this.#draw();
   }
 
   #draw(): void {
-    const { questions, given, done } = this.paper,
-      question = questions[this.#place]!;
+    const { questions, given, done } = this.exam,
+      question = questions[this.#index]!;
     this.#steps.replaceChildren(
       ...questions.map((one, i) => {
         const step = button(String(i + 1), () => this.#go(i), {
           "aria-label": `Question ${i + 1}`,
-          "aria-current": i === this.#place && "step",
+          "aria-current": i === this.#index && "step",
         });
         set(step, "data-given", given[i] !== null);
         if (this.#showsSolutions) {
@@ -128,15 +128,15 @@ class Exam {
       }),
     );
     this.#panel.replaceChildren(
-      ...(this.#showsSolutions ? [h("p", { class: "sum", role: "status" }, this.#sum)] : []),
-      ...(this.#place === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
+      ...(this.#showsSolutions ? [h("p", { class: "sum", role: "status" }, this.#score)] : []),
+      ...(this.#index === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
       h("p", { class: "soft" }, this.#origin),
       h("h2", { tabindex: -1 }, question.text),
       h(
         "div",
         { class: "choices" },
         ...question.choices.map((choice, i) => {
-          const isGiven = given[this.#place] === i;
+          const isGiven = given[this.#index] === i;
           const one = button(choice, () => this.#choose(i), { "aria-pressed": String(isGiven) });
           one.disabled = done;
           if (this.#showsSolutions && (i === question.right || isGiven)) {
@@ -151,17 +151,17 @@ class Exam {
     );
   }
 
-  get #sum(): string {
-    const { questions, given } = this.paper,
+  get #score(): string {
+    const { questions, given } = this.exam,
       right = questions.filter((one, i) => one.right === given[i]).length;
     return `${right} of ${questions.length} correct.`;
   }
 
   #actions(): HTMLElement[] {
-    const { done, given } = this.paper,
-      last = this.#place === given.length - 1;
-    const next = button("Next", () => this.#go(this.#place + 1), {
-      class: given[this.#place] === null && !done ? "" : "primary",
+    const { done, given } = this.exam,
+      last = this.#index === given.length - 1;
+    const next = button("Next", () => this.#go(this.#index + 1), {
+      class: given[this.#index] === null && !done ? "" : "primary",
     });
     const open = given.filter((one) => one === null).length;
     if (!done) {
@@ -181,41 +181,41 @@ class Exam {
   }
 
   #go(place: number): void {
-    this.#place = place;
+    this.#index = place;
     this.#draw();
     this.#drawRun();
     this.#panel.querySelector("h2")!.focus();
   }
 
   #choose(choice: number): void {
-    this.paper.given[this.#place] = choice;
-    keepPaper(this.paper);
+    this.exam.given[this.#index] = choice;
+    storeExam(this.exam);
     this.#draw();
     this.#panel.querySelector<HTMLElement>("[aria-pressed=true]")!.focus();
   }
 
   async #another(): Promise<void> {
-    if (this.paper.own) return location.assign(at("lab/#exam"));
-    this.paper = await anyPaper();
+    if (this.exam.own) return location.assign(at("lab/#exam"));
+    this.exam = await referenceExam();
     this.#go(0);
   }
 
   #printAll(): void {
-    this.#print.replaceChildren(printable([{ name: "", questions: this.paper.questions }]));
+    this.#print.replaceChildren(printable([{ name: "", questions: this.exam.questions }]));
     print();
   }
 }
 
 /** Returns an exam about runs of the reference Raft. */
-async function anyPaper(): Promise<Paper> {
+async function referenceExam(): Promise<ExamState> {
   const { content } = document.querySelector<HTMLMetaElement>("meta[name=exam]")!;
-  const pool = readQuestions(await (await fetch(content)).json(), poolMost);
-  const paper = newPaper(choose(pool, Math.random), false);
-  keepPaper(paper);
+  const pool = readQuestions(await (await fetch(content)).json(), maxPool);
+  const paper = newExam(choose(pool, Math.random), false);
+  storeExam(paper);
   return paper;
 }
 
-async function begin(): Promise<void> {
+async function main(): Promise<void> {
   const data = document.getElementById("data")?.textContent;
   if (data) {
     // `tabraft lab grade` has embedded an exam for each student, for printing.
@@ -224,10 +224,10 @@ async function begin(): Promise<void> {
     document.body.append(printable(read));
     return;
   }
-  const kept = keptPaper(),
+  const kept = storedExam(),
     test = classTest();
   const isOld = location.hash === "#new" || (timeLeft(test) > 0 && kept?.test !== String(test!.at));
   if (isOld) history.replaceState(null, "", location.pathname);
-  new Exam(kept && !isOld ? kept : await anyPaper());
+  new Exam(kept && !isOld ? kept : await referenceExam());
 }
-void begin();
+void main();

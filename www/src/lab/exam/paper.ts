@@ -16,7 +16,7 @@ export interface Question {
   own?: boolean;
 }
 
-export interface Paper {
+export interface ExamState {
   /** The start time of the class test, which identifies it, or "" for practice. */
   test: string;
   /** True if it is about the student's own Raft. */
@@ -42,22 +42,19 @@ export interface Result {
 }
 
 const key = "tabraft.exam";
-const choicesMost = 8;
-const questionsMost = 20;
+const maxChoices = 8;
+const maxQuestions = 20;
 /** The largest number of questions to choose from. */
-export const poolMost = 500;
+export const maxPool = 500;
 
 /** Validates questions from a student's program, which is untrusted. */
-export function readQuestions(given: unknown, most = questionsMost): Question[] {
+export function readQuestions(given: unknown, most = maxQuestions): Question[] {
   if (!Array.isArray(given)) return [];
   return (given as Question[]).slice(0, most).flatMap((q) => {
     const { kind, story, text, choices, right, why, own } = q ?? {};
-    const isWhole =
-      Array.isArray(choices) &&
-      choices.length <= choicesMost &&
-      Number.isInteger(right) &&
-      choices[right] !== undefined;
-    if (!isWhole || !Array.isArray(story?.events) || !Array.isArray(story.servers)) return [];
+    const isValid =
+      Array.isArray(choices) && choices.length <= maxChoices && Number.isInteger(right) && choices[right] !== undefined;
+    if (!isValid || !Array.isArray(story?.events) || !Array.isArray(story.servers)) return [];
     return [
       {
         kind: String(kind),
@@ -73,10 +70,10 @@ export function readQuestions(given: unknown, most = questionsMost): Question[] 
 }
 
 /** Chooses one question of each kind. random returns a number in [0, 1). */
-export function choose(pool: readonly Question[], chance: () => number): Question[] {
+export function choose(pool: readonly Question[], random: () => number): Question[] {
   return [...new Set(pool.map(({ kind }) => kind))].map((kind) => {
     const all = pool.filter((question) => question.kind === kind);
-    return all[Math.floor(chance() * all.length)]!;
+    return all[Math.floor(random() * all.length)]!;
   });
 }
 
@@ -113,7 +110,7 @@ export function timeLeft(test: ClassTest | undefined): number {
 }
 
 /** Returns a new exam, which belongs to the running class test if there is one. */
-export function newPaper(questions: Question[], own: boolean): Paper {
+export function newExam(questions: Question[], own: boolean): ExamState {
   const test = classTest();
   return {
     test: test && timeLeft(test) > 0 ? String(test.at) : "",
@@ -124,9 +121,9 @@ export function newPaper(questions: Question[], own: boolean): Paper {
   };
 }
 
-export function keptPaper(): Paper | undefined {
+export function storedExam(): ExamState | undefined {
   try {
-    const kept = JSON.parse(remembered(key) ?? "null") as Paper | null,
+    const kept = JSON.parse(remembered(key) ?? "null") as ExamState | null,
       questions = readQuestions(kept?.questions);
     return kept && questions.length > 0 && questions.length === kept.questions.length && Array.isArray(kept.given)
       ? { ...kept, questions }
@@ -137,12 +134,12 @@ export function keptPaper(): Paper | undefined {
 }
 
 /** Stores an exam so that it survives a reload, and reports a class test's result to the teacher. */
-export function keepPaper(paper: Paper): void {
+export function storeExam(paper: ExamState): void {
   remember(key, JSON.stringify(paper));
   if (paper.test) noteExam(JSON.stringify(resultOf(paper)));
 }
 
-export function resultOf({ test, done, questions, given }: Paper): Result {
+export function resultOf({ test, done, questions, given }: ExamState): Result {
   // When time runs out, every exam is marked done. One without any answer does not count as handed in.
   const isHandedIn = done && given.some((choice) => choice !== null);
   const right = Object.fromEntries(questions.map((question, i) => [question.kind, given[i] === question.right]));

@@ -11,9 +11,9 @@ export interface Sheet {
 }
 
 /** The number of events listed before each question. */
-const told = 14;
+const maxEvents = 14;
 /** The number of log indexes that fit on a sheet. */
-const entriesMost = 8;
+const maxEntries = 8;
 const letters = "abcdefgh";
 
 export function printable(sheets: readonly Sheet[]): HTMLElement {
@@ -55,7 +55,7 @@ function sheet({ name, questions }: Sheet): HTMLElement {
             "ul",
             { class: "before" },
             ...sentences(story, 0, story.events.length, () => true)
-              .slice(-told)
+              .slice(-maxEvents)
               .map((line) => h("li", {}, line)),
           ),
           logs(story),
@@ -71,7 +71,7 @@ function sheet({ name, questions }: Sheet): HTMLElement {
 function logs(story: Story): HTMLElement {
   const { servers } = momentOf(story, story.events.length);
   const most = Math.max(...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
-  const shown = Math.min(most, entriesMost),
+  const shown = Math.min(most, maxEntries),
     indexes = Array.from({ length: shown }, (_, i) => most - shown + i + 1);
   return h(
     "table",

@@ -64,7 +64,7 @@ export function gapRows({ gaps, files, runs }: Model): HTMLElement {
     if (state !== lastState) details.open = !folded;
     lastState = state;
   };
-  for (const emitter of [gaps.changed, runs.changed, files.replaced, files.rested]) emitter.on(draw);
+  for (const emitter of [gaps.changed, runs.changed, files.replaced, files.settled]) emitter.on(draw);
   draw();
   return element;
 }

@@ -3,7 +3,7 @@
 //   // GAP 3: Count the votes. Then run ManyElections.
 
 import type { Code } from "../run/program";
-import type { Breach } from "../run/runs";
+import type { BrokenRule } from "../run/runs";
 import type { SourceFile } from "../editor/source";
 
 const comment = /\/\/ GAP (\d+): (.+?)\. Then run (\w+)\./;
@@ -94,7 +94,7 @@ export class GapList {
 
   /** Returns the gaps that could have caused a violation, ignoring solved gaps and those after the failed test's own
    * gap. An untouched gap is the likeliest cause, followed by the gap that the test belongs to. */
-  suspects({ test, rule }: Breach, isRight: (gap: Gap) => boolean = () => false): Gap[] {
+  suspects({ test, rule }: BrokenRule, isRight: (gap: Gap) => boolean = () => false): Gap[] {
     const last = this.gaps.find((gap) => gap.test === test)?.number ?? Infinity;
     const candidates = this.gaps.filter(
       (gap) => gap.number <= last && this.rules[gap.number - 1]?.includes(rule) && !isRight(gap),

@@ -60,7 +60,7 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
       say(lesson, `Lesson\u00a0${lessons.indexOf(number) + 1}`);
     }
   };
-  for (const emitter of [files.replaced, files.rested, runs.ended, gaps.changed]) emitter.on(draw);
+  for (const emitter of [files.replaced, files.settled, runs.ended, gaps.changed]) emitter.on(draw);
   draw();
   return element;
 }

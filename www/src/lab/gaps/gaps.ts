@@ -5,7 +5,7 @@ import type { Help, Lab, Row } from "../compile/compiler";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Answers, Code, Program } from "../run/program";
-import type { Breach, Runs } from "../run/runs";
+import type { BrokenRule, Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { findGaps, type Gap, GapList } from "./gap-list";
 
@@ -69,7 +69,7 @@ export class Gaps {
     this.#given = findGaps([lab.starts[0]!, ...services].flatMap(({ files }) => files));
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
     runs.due = (tests) => this.#due(tests);
-    runs.begun.on(() => {
+    runs.started.on(() => {
       const { number } = this.current() ?? { number: 0 };
       this.#tries.set(number, (this.#tries.get(number) ?? 0) + 1);
     });
@@ -214,7 +214,7 @@ export class Gaps {
   /** Judges the gaps that have no cases: such a gap is solved if its test passes and no failed test implicates it. */
   #judgeByTests(): void {
     const list = this.#list,
-      suspects = this.runs.breaches.flatMap((breach) => this.#suspects(breach, list));
+      suspects = this.runs.brokenRules.flatMap((breach) => this.#suspects(breach, list));
     for (const gap of list.gaps) {
       if (this.#hasCases(gap)) continue;
       if (suspects.some(({ number }) => number === gap.number)) delete this.#right[gap.number];
@@ -282,12 +282,12 @@ export class Gaps {
     return this.helpOf(number)?.rule ?? "";
   }
 
-  #suspects(breach: Breach, list = this.#list): Gap[] {
+  #suspects(breach: BrokenRule, list = this.#list): Gap[] {
     return list.suspects(breach, (gap) => this.#hasCases(gap) && this.#isRight(gap));
   }
 
   /** Returns the gap that caused a violation, or undefined if that is uncertain. */
-  suspect(breach: Breach): Gap | undefined {
+  suspect(breach: BrokenRule): Gap | undefined {
     const [gap, another] = this.#suspects(breach);
     return another ? undefined : gap;
   }

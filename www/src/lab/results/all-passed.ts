@@ -4,7 +4,7 @@ import { button, h, say } from "../../ui/dom";
 import type { Model } from "../model";
 
 export function hasWrittenRaft({ runs, files }: Model): boolean {
-  return files.service === "" && runs.idle && runs.raft.every((test) => test.passedEveryTime && !test.earlier);
+  return files.service === "" && runs.idle && runs.raft.every((test) => test.passedEveryTime && !test.filesChanged);
 }
 
 export function allPassed(model: Model, { runInTabs, share }: Record<"runInTabs" | "share", () => void>): HTMLElement {
@@ -26,7 +26,7 @@ export function allPassed(model: Model, { runInTabs, share }: Record<"runInTabs"
     element.hidden = !hasWrittenRaft(model);
     say(text, `It passes all ${runs.raft.length} tests. Now run one server in each tab, and disconnect the leader.`);
   };
-  for (const emitter of [runs.changed, files.rested]) emitter.on(draw);
+  for (const emitter of [runs.changed, files.settled]) emitter.on(draw);
   draw();
   return element;
 }

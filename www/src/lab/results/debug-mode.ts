@@ -19,16 +19,16 @@ export class DebugMode {
     gaps: Gaps,
     files: Files,
   ) {
-    runs.begun.on(() => this.close());
+    runs.started.on(() => this.close());
     runs.failed.on((test) => {
       // The cases of an unfinished gap explain a failure better, and a student who has typed on is not interrupted.
       const gap = gaps.blamed(test);
-      if (!test.earlier && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
+      if (!test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
     });
     runs.changed.on(() => {
       if (!this.active) this.#requested = false;
     });
-    files.shown.on(() => {
+    files.revealed.on(() => {
       if (this.active) this.showCode(true);
     });
   }
@@ -57,7 +57,7 @@ export class DebugMode {
     const { shown } = test;
     this.runs.select(test);
     if (!shown || shown.story) this.open();
-    else if (shown.verdict === "passed" && !test.earlier) await this.#while(() => this.runs.search(test));
+    else if (shown.verdict === "passed" && !test.filesChanged) await this.#while(() => this.runs.search(test));
     else await this.#while(() => this.runs.repeat(test, shown.seed));
   }
 

@@ -106,9 +106,9 @@ export class Debugger {
       set(this.#original, "aria-pressed", String(!showsShorter));
       set(this.#shorter, "aria-pressed", String(showsShorter));
     }
-    this.#later.disabled = this.#lost.disabled = test.earlier;
+    this.#later.disabled = this.#lost.disabled = test.filesChanged;
     const running = whatIf && !whatIf.outcome ? "Running the test again with that change…" : "";
-    say(this.#whatIfNote, test.earlier ? "The code has changed. Run the test again first." : running);
+    say(this.#whatIfNote, test.filesChanged ? "The code has changed. Run the test again first." : running);
     if (!outcome || (outcome === this.#drawn[0] && other === this.#drawn[1])) return;
     this.#drawn = [outcome, other];
     const hadFocus = this.inspector.contains(document.activeElement) || document.activeElement === this.#closeWhatIf;

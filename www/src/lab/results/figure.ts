@@ -4,14 +4,14 @@
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
 import type { Statement } from "../compile/compiler";
-import type { Breach, Runs } from "../run/runs";
+import type { BrokenRule, Runs } from "../run/runs";
 
 /** A statement counts as kept once passed runs have exercised all of its situations. */
 export type RuleState = "kept" | "broken" | "not tried";
 
 const signs: Record<RuleState, string> = { kept: "✓", broken: "✗", "not tried": "○" };
 
-export class Figure {
+export class Figure2Checklist {
   #title = h("summary", { title: "Which rules of the paper's Figure 2 your latest runs obey or break" });
   #list = h("div", { class: "statements" });
   readonly element = h("details", { class: "figure" }, this.#title, this.#list);
@@ -20,7 +20,7 @@ export class Figure {
 
   constructor(readonly runs: Runs) {}
 
-  begin(statements: readonly Statement[]): void {
+  init(statements: readonly Statement[]): void {
     this.#statements = statements;
     this.#lines = statements.map((statement) =>
       h(
@@ -42,7 +42,7 @@ export class Figure {
     const seen = this.runs.trials;
     return this.#statements.map((statement) => ({
       text: statement.text,
-      state: this.#breach(statement) ? "broken" : untried(statement, seen).length > 0 ? "not tried" : "kept",
+      state: this.#violation(statement) ? "broken" : untried(statement, seen).length > 0 ? "not tried" : "kept",
     }));
   }
 
@@ -62,14 +62,14 @@ export class Figure {
     });
   }
 
-  #breach({ rules }: Statement): Breach | undefined {
-    return this.runs.breaches.find(({ rule }) => rules.includes(rule));
+  #violation({ rules }: Statement): BrokenRule | undefined {
+    return this.runs.brokenRules.find(({ rule }) => rules.includes(rule));
   }
 
   /** Selects the test that broke a statement, or else a test that exercises it. */
   #open(statement: Statement): void {
     const [next] = [...untried(statement, this.runs.trials), ...statement.trials];
-    const test = this.runs.find(this.#breach(statement)?.test ?? next!.test);
+    const test = this.runs.find(this.#violation(statement)?.test ?? next!.test);
     if (test) this.runs.reveal(test);
   }
 }

@@ -54,7 +54,7 @@ export class TestPanel extends HTMLElement {
   #hints = h("ol", { class: "hints", "aria-label": "Hints", "aria-live": "polite" });
   #inspector = h("aside", { class: "inspector", "aria-label": "Inspector" }, this.#hints);
 
-  begin(model: Model, test: TestRuns): void {
+  init(model: Model, test: TestRuns): void {
     [this.#model, this.#test] = [model, test];
     this.#investigation = model.runs.investigation(test);
     this.#details = new RunDetails(model.files);
@@ -107,15 +107,15 @@ export class TestPanel extends HTMLElement {
 
   /** This test and the others that fail with the current code. */
   get #failures(): TestRuns[] {
-    return this.#model.runs.all.filter((test) => test === this.#test || (test.failed && !test.earlier));
+    return this.#model.runs.all.filter((test) => test === this.#test || (test.failed && !test.filesChanged));
   }
 
   draw(): void {
-    const { state, shown, earlier, onlyFindings } = this.#test;
+    const { state, shown, filesChanged, onlyFindings } = this.#test;
     const debugging = this.#debugging;
     set(this, "data-state", state);
     set(this, "data-finding", onlyFindings);
-    set(this, "data-earlier", shown !== undefined && earlier);
+    set(this, "data-earlier", shown !== undefined && filesChanged);
     set(this, "data-digest", shown?.digest ?? false);
     set(this, "data-comparing", debugging && this.#investigation.whatIf?.outcome?.story !== undefined);
     this.#gap = state === "failed" ? this.#model.gaps.blamed(this.#test) : undefined;
@@ -123,7 +123,7 @@ export class TestPanel extends HTMLElement {
     this.#drawHeader(debugging);
     this.#drawActions(debugging);
     this.#inspector.hidden = !outcome;
-    if (outcome) this.#details.draw(outcome, earlier || outcome.verdict !== "failed" ? undefined : shown!.code);
+    if (outcome) this.#details.draw(outcome, filesChanged || outcome.verdict !== "failed" ? undefined : shown!.code);
     if (debugging && !this.#debugger) {
       this.#debugger = new Debugger(this.#investigation);
       this.#inspector.before(this.#debugger.timeline);
@@ -140,16 +140,16 @@ export class TestPanel extends HTMLElement {
   #investigate(debugging: boolean): void {
     const { runs } = this.#model;
     const test = this.#test;
-    const free = runs.selected === test && runs.idle && !runs.compiling && !test.earlier;
+    const free = runs.selected === test && runs.idle && !runs.compiling && !test.filesChanged;
     if (free && test.shown?.finding && !this.#gap) void runs.search(test);
     if (!free || !debugging) this.#investigation.stopSearch();
     else if (!test.searching && isOpen("everything")) void this.#investigation.findShorter();
   }
 
   #drawHeader(debugging: boolean): void {
-    const { state, shown, begun, earlier, words, sign } = this.#test;
-    say(this.#state, state === "passed" || state === "failed" ? `${sign} ${words}` : words);
-    const running = `${((performance.now() - begun) / 1000).toFixed(0)} s`;
+    const { state, shown, startedAt, filesChanged, stateText, sign } = this.#test;
+    say(this.#state, state === "passed" || state === "failed" ? `${sign} ${stateText}` : stateText);
+    const running = `${((performance.now() - startedAt) / 1000).toFixed(0)} s`;
     const seed = shown?.seed ?? 0; // 0 if the teacher withholds it
     const took = shown ? `${shown.took.toFixed(1)} s${seed > 0 ? `, seed ${seed}` : ""}` : "";
     say(this.#time, state === "running" ? running : took);
@@ -161,7 +161,7 @@ export class TestPanel extends HTMLElement {
     set(this.#toggleCode, "aria-pressed", String(this.#model.debug.showsCode));
     say(this.#again, `Run again with seed ${seed}`);
     this.#again.hidden = seed === 0;
-    this.#link.hidden = seed === 0 || earlier; // the changed files would give another run
+    this.#link.hidden = seed === 0 || filesChanged; // the changed files would give another run
   }
 
   #drawVerdict(outcome: Outcome | undefined, debugging: boolean): void {
@@ -214,7 +214,7 @@ export class TestPanel extends HTMLElement {
   }
 
   #drawActions(debugging: boolean): void {
-    const { shown, hints, searching, earlier } = this.#test;
+    const { shown, hints, searching, filesChanged } = this.#test;
     const gap = this.#gap;
     const passed = shown?.verdict === "passed";
     this.#actions.hidden = !shown || shown.verdict === "skipped";
@@ -233,7 +233,7 @@ export class TestPanel extends HTMLElement {
     this.#hints.append(...allHints.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));
     const undecided = shown?.kind && !shown.finding?.certain && shown.blame === undefined;
     const unfilled = gap !== undefined && this.#model.gaps.isOpen(gap);
-    this.#blame.hidden = !undecided || unfilled || searching || earlier || !isOpen("everything");
+    this.#blame.hidden = !undecided || unfilled || searching || filesChanged || !isOpen("everything");
     const activity = passed
       ? "Recording the run…"
       : shown?.kind
@@ -258,7 +258,7 @@ export class TestPanel extends HTMLElement {
     const { debug, files } = this.#model;
     const place = this.#gap ?? this.#test.shown?.code;
     debug.showCode(!debug.showsCode);
-    if (debug.showsCode && place && !this.#test.earlier) files.show(place);
+    if (debug.showsCode && place && !this.#test.filesChanged) files.show(place);
   }
 
   #go(): void {

@@ -16,9 +16,9 @@ import type { TestRuns } from "../run/test-runs";
 import { testSquares } from "./test-squares";
 
 /** The maximum number of runs of each test for "Many seeds". */
-const manyMost = 1000;
+const maxRepeats = 1000;
 /** The refresh interval of a running test's clock, in milliseconds. */
-const drawEvery = 500;
+const clockInterval = 500;
 
 /** The largest number of tests that can run at once. */
 export const cores = Math.max(1, Math.min(navigator.hardwareConcurrency || 1, 16));
@@ -27,7 +27,7 @@ function isTyping(): boolean {
   return document.activeElement?.closest("code-editor .code, input:not([type=checkbox]), select") != null;
 }
 
-export class LabBench extends HTMLElement {
+export class TestRunner extends HTMLElement {
   #model!: Model;
   #run = button("", () => void this.#model.runs.runPart(), {
     class: "primary run",
@@ -37,17 +37,17 @@ export class LabBench extends HTMLElement {
   #all = button("", () => void this.#model.runs.runAll(1));
   #stop = button("Stop", () => this.#model.runs.stop(), { class: "danger" });
   #summary = h("p", { class: "summary", role: "status" });
-  #next = button("", () => this.#goOn(), { class: "next" });
+  #next = button("", () => this.#goToNext(), { class: "next" });
   #step: Step | undefined;
   /** Says which details the teacher withholds. */
-  #closed = h("p", { class: "closed" });
+  #withheld = h("p", { class: "closed" });
   /** The settings for "Many seeds". */
   #seeds!: HTMLElement;
   #repeatPart = button("", () => void this.#model.runs.many());
   #repeatTest = button("", () => void this.#model.runs.many([this.#model.runs.selected!]));
   #bar = h("progress", { max: 1, value: 0, "aria-label": "Runs done" });
 
-  begin(model: Model): void {
+  init(model: Model): void {
     this.#model = model;
     const { runs, files, debug } = model;
     const panels = new Map<TestRuns, TestPanel>();
@@ -62,7 +62,7 @@ export class LabBench extends HTMLElement {
       expected(model),
     );
     /** Creates and removes panels to match the current tests, which depend on the active service. */
-    const fit = () => {
+    const syncPanels = () => {
       for (const [test, panel] of panels) {
         if (runs.all.includes(test)) continue;
         panel.remove();
@@ -71,7 +71,7 @@ export class LabBench extends HTMLElement {
       for (const test of runs.all) {
         if (panels.has(test)) continue;
         const panel = document.createElement("lab-test") as TestPanel;
-        panel.begin(model, test);
+        panel.init(model, test);
         panels.set(test, panel);
         tests.append(panel);
       }
@@ -89,7 +89,7 @@ export class LabBench extends HTMLElement {
           { class: "start" },
           h("div", { class: "actions" }, this.#run, this.#stop, this.#all),
           this.#summary,
-          this.#closed,
+          this.#withheld,
           this.#bar,
           this.#next,
           this.#seeds,
@@ -99,7 +99,7 @@ export class LabBench extends HTMLElement {
       tests,
     );
     const draw = () => {
-      if (runs.all !== shown) fit();
+      if (runs.all !== shown) syncPanels();
       shown = runs.all;
       const current = runs.selected && panels.get(runs.selected);
       // While a gap is wrong, its cases are the verdict, and a passed test would contradict them.
@@ -116,7 +116,7 @@ export class LabBench extends HTMLElement {
     };
     setInterval(() => {
       if (runs.selected?.state === "running") draw();
-    }, drawEvery);
+    }, clockInterval);
     runs.changed.on(draw);
     for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have disclosed more
     model.gaps.changed.on(draw);
@@ -125,8 +125,8 @@ export class LabBench extends HTMLElement {
       const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
       if (panels.get(runs.selected!)?.shortcut(key)) event.preventDefault();
     });
-    runs.asked.on(() => panels.get(runs.selected!)!.focus());
-    files.rested.on(() => runs.changed.emit()); // the results are now outdated
+    runs.revealed.on(() => panels.get(runs.selected!)!.focus());
+    files.settled.on(() => runs.changed.emit()); // the results are now outdated
     draw();
   }
 
@@ -139,11 +139,11 @@ export class LabBench extends HTMLElement {
     const times = h("input", {
       type: "number",
       min: 1,
-      max: manyMost,
-      value: runs.times,
+      max: maxRepeats,
+      value: runs.repeats,
       "aria-label": "Runs of each test for Many seeds",
     });
-    const width = h("input", { type: "number", min: 1, max: cores, value: runs.width, "aria-label": "Workers" });
+    const width = h("input", { type: "number", min: 1, max: cores, value: runs.workers, "aria-label": "Workers" });
     const seed = h("input", {
       type: "number",
       min: 1,
@@ -155,10 +155,10 @@ export class LabBench extends HTMLElement {
     const bounded = (input: HTMLInputElement, most: number) =>
       Math.max(1, Math.min(Math.floor(input.valueAsNumber) || 1, most));
     times.addEventListener("input", () => {
-      runs.times = bounded(times, manyMost);
+      runs.repeats = bounded(times, maxRepeats);
     });
     width.addEventListener("input", () => {
-      runs.width = bounded(width, cores);
+      runs.workers = bounded(width, cores);
     });
     seed.addEventListener("input", () => {
       const typed = seed.valueAsNumber;
@@ -194,7 +194,7 @@ export class LabBench extends HTMLElement {
   #draw(): void {
     const { runs } = this.#model,
       { part, chosen, idle, planned, done, compiling } = runs,
-      refused = !compiling && this.#model.builds.refused;
+      refused = !compiling && this.#model.builds.notRunReason;
     say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
     say(this.#repeatPart, part === "" ? "Repeat all parts" : `Repeat part ${part}`);
     say(this.#repeatTest, `Repeat ${runs.selected?.test.name}`);
@@ -208,15 +208,15 @@ export class LabBench extends HTMLElement {
     if (refused) text = `Not run: ${refused}`;
     if (compiling) text = "Compiling your code…";
     say(this.#summary, text);
-    say(this.#closed, openWords());
-    this.#closed.hidden = this.#closed.textContent === "";
+    say(this.#withheld, openWords());
+    this.#withheld.hidden = this.#withheld.textContent === "";
     this.#seeds.hidden = !isOpen("seed");
     set(this.#summary, "data-state", refused ? "failed" : "good");
     set(this.#summary, "aria-busy", String(!idle)); // screen readers wait for the result
     this.#bar.max = Math.max(1, planned);
     this.#bar.value = idle ? this.#bar.max : done;
     this.#bar.hidden = idle;
-    const passed = runs.due(chosen).every((test) => test.passedEveryTime && !test.earlier);
+    const passed = runs.due(chosen).every((test) => test.passedEveryTime && !test.filesChanged);
     this.#drawNext(idle && !compiling && !wrong && passed);
     // Only one button is primary: the one in "You have written Raft.", or else Next, or else Run.
     const finished = hasWrittenRaft(this.#model);
@@ -253,7 +253,7 @@ export class LabBench extends HTMLElement {
     return readOnly ? undefined : nextService(gaps.lab.services, service);
   }
 
-  #goOn(): void {
+  #goToNext(): void {
     const { runs, gaps } = this.#model;
     if (this.#step) gaps.go(this.#step.number);
     else if (runs.all.every((test) => test.passedEveryTime)) {
@@ -265,7 +265,7 @@ export class LabBench extends HTMLElement {
 
   #results(): string {
     const { runs: all } = this.#model,
-      { chosen, idle, left, looped } = all,
+      { chosen, idle, pending, looped } = all,
       later = chosen.length - all.due(chosen).length;
     const ran = chosen.filter(({ runs }) => runs > 0),
       failed = ran.filter((test) => test.failed && !test.onlyFindings),
@@ -276,7 +276,7 @@ export class LabBench extends HTMLElement {
     let text = `${ran.length - failed.length} of ${count(ran.length, "test")} passed`;
     if (findings > 0) text += `, ${findings} with a finding`;
     if (runs > ran.length) text += `, ${passed} of ${runs} runs (${((100 * passed) / runs).toFixed(1)}%)`;
-    if (!idle) return `${text}; ${left} to go`;
+    if (!idle) return `${text}; ${pending} to go`;
     if (looped) return `${text}. Stopped: 2 runs in a row ended in a busy loop.`;
     return later > 0 ? `${text}. ${later} more ${later === 1 ? "comes" : "come"} with later gaps.` : `${text}.`;
   }

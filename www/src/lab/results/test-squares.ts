@@ -30,7 +30,7 @@ export function testSquares({ runs, files }: Model): HTMLElement {
       set(square, "data-state", test.state);
       set(square, "data-earlier", test.outdated);
       set(square, "aria-pressed", String(runs.selected === test));
-      square.title = `${test.test.name}: ${test.words}`;
+      square.title = `${test.test.name}: ${test.stateText}`;
       set(square, "aria-label", square.title);
     });
   };

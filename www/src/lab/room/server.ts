@@ -3,7 +3,7 @@
 
 import { Requests } from "../../client/requests";
 import { inflate } from "../../ui/bytes";
-import { type Printed, Program, type Seats } from "../run/program";
+import { type ProgramOutput, Program, type Seats } from "../run/program";
 import { Sandbox } from "../run/sandbox";
 import type { ToProgram } from "./api";
 import { crashedByUser } from "./labels";
@@ -40,7 +40,7 @@ export class RoomServer {
   #requests = new Requests<string>();
   /** Why the server is not running: a one-line summary, and the full text. */
   why = { line: "", text: "" };
-  printed: Printed = { text: "", dropped: 0 };
+  printed: ProgramOutput = { text: "", dropped: 0 };
 
   /** send passes a message to the room's program. seats returns this server's number and the size of the room. */
   constructor(

@@ -65,8 +65,8 @@ export class Investigation {
 
   /** Searches once for a shorter failure. A search that was stopped begins again with the next call. */
   async findShorter(): Promise<void> {
-    const { shown, earlier } = this.test;
-    if (this.#searched || this.#search || earlier || shown?.verdict !== "failed") return;
+    const { shown, filesChanged } = this.test;
+    if (this.#searched || this.#search || filesChanged || shown?.verdict !== "failed") return;
     if (!shown.story || shown.story.end < shortEnough) return;
     const { signal } = (this.#search = new AbortController());
     this.changed.emit();

@@ -8,11 +8,11 @@ import type { Sandbox } from "./sandbox";
 export interface Job {
   module: WebAssembly.Module;
   base?: WebAssembly.Module;
-  order: Order;
+  order: RunRequest;
 }
 
 /** The JSON of runner.Request in raft/lab/harness/runner. */
-export interface Order {
+export interface RunRequest {
   test?: string;
   seed?: string;
   /** suite.Mode. Without one, a run stops at the first finding. */
@@ -54,17 +54,17 @@ export interface Seats {
   me: number;
 }
 
-export interface Printed {
+export interface ProgramOutput {
   text: string;
   dropped: number;
 }
 
 /** A message from a Worker to the page. */
-export type News =
+export type WorkerMessage =
   | { kind: "alive" }
   | { kind: "told"; what: string; json: string }
-  | { kind: "output"; output: Printed; errors: Printed }
-  | { kind: "exit"; code: number; output: Printed; errors: Printed }
+  | { kind: "output"; output: ProgramOutput; errors: ProgramOutput }
+  | { kind: "exit"; code: number; output: ProgramOutput; errors: ProgramOutput }
   | { kind: "broken"; why: string };
 
 /** How a run ended. */
@@ -76,7 +76,7 @@ export interface Outcome {
   line: string;
   /** The report, including the trace. */
   report: string;
-  output: Printed;
+  output: ProgramOutput;
   /** Real time, in seconds. */
   took: number;
   digest: string;
@@ -135,12 +135,12 @@ export const runLimit = 120_000;
 /** The number of seeds that are tried to find the line that broke a rule. */
 const locateRuns = 3;
 /** Reports are truncated to this many characters. */
-const reportKept = 200_000;
+const maxReport = 200_000;
 
-const checkEvery = 500;
+const watchdogInterval = 500;
 
 /** The JSON of a test's result, as raft/lab/harness/runner reports it. */
-interface Told {
+interface TestResult {
   /** "untested" means that the lab itself has failed. The page shows it as a skipped test, with the reason. */
   verdict: "passed" | "failed" | "skipped" | "untested";
   /** True for a test of a service. */
@@ -172,11 +172,11 @@ interface Explained {
 }
 
 /** The connections of a server of a room. */
-export interface Around {
+export interface RoomHooks {
   /** The port for the messages that raft/lab/harness/runner/protocol.go describes. */
   port: MessagePort;
   /** Receives all of the program's output so far. */
-  printed(output: Printed): void;
+  printed(output: ProgramOutput): void;
   /** Is called as soon as the program exits, before the cause is known. */
   ended(): void;
 }
@@ -200,15 +200,15 @@ export class Program {
   async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
     const begun = performance.now(),
       replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
-    const request: Order = { test, seed: String(seed), replay };
+    const request: RunRequest = { test, seed: String(seed), replay };
     const end = await this.#start(
       { ...request, ...(changes ? { changes, story: true } : { mode: "complete" }) },
       signal,
     );
-    let result = read<Told>(end, "result");
+    let result = read<TestResult>(end, "result");
     if (result?.needsJudge)
       // the course's verdict is still open, or a second run may turn a suspicion into harm
-      result = read<Told>(await this.#start({ ...request, judge: result }, signal), "result") ?? result;
+      result = read<TestResult>(await this.#start({ ...request, judge: result }, signal), "result") ?? result;
     const outcome: Outcome = {
       test,
       seed: isOpen("seed") ? seed : 0,
@@ -221,7 +221,7 @@ export class Program {
       took: (performance.now() - begun) / 1000,
     };
     if (result) return { ...outcome, ...describe(result, changes === undefined) };
-    const finding = read<Told>(end, "finding"); // it explains a later crash
+    const finding = read<TestResult>(end, "finding"); // it explains a later crash
     Object.assign(outcome, finding && describe(finding, true), { course: "failed", loops: end.loops });
     const refused = read<string>(end, "refused");
     if (refused) return { ...outcome, line: refused };
@@ -234,7 +234,7 @@ export class Program {
     }
     if (!finding && !changes) {
       // The program may have crashed in a step that the lab adds to the course's test.
-      const courseOnly = read<Told>(await this.#start({ ...request, mode: "course" }, signal), "result");
+      const courseOnly = read<TestResult>(await this.#start({ ...request, mode: "course" }, signal), "result");
       if (courseOnly?.verdict === "passed") outcome.course = "passed";
     }
     return this.#explain(outcome, end, replay, signal);
@@ -258,8 +258,8 @@ export class Program {
   }
 
   /** Repeats a passed run to record its story. */
-  async retell({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
-    return read<Told>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
+  async record({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
+    return read<TestResult>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
   }
 
   /** Finds the line that broke the rule. Recording call stacks perturbs the run, so several seeds are tried until one
@@ -267,7 +267,7 @@ export class Program {
   async locate({ test, seed, finding }: Outcome, signal: AbortSignal): Promise<Code | undefined> {
     for (let i = 0; i < locateRuns; i++) {
       const end = await this.#start({ test, seed: String(seed + i), lines: true }, signal);
-      const failure = read<Told>(end, "result")?.failure;
+      const failure = read<TestResult>(end, "result")?.failure;
       if (failure?.code && failure.finding?.rule === finding?.rule) return failure.code;
     }
     return undefined;
@@ -275,36 +275,38 @@ export class Program {
 
   /** Runs the program as a room's server until it exits, and returns the cause as one line and in full. If the signal
    * aborts it, the promise rejects. */
-  async serve(room: Seats, around: Around, signal: AbortSignal): Promise<{ line: string; text: string }> {
+  async serve(room: Seats, around: RoomHooks, signal: AbortSignal): Promise<{ line: string; text: string }> {
     const end = await this.#start({ room }, signal, around);
     around.ended();
     const line = read<string>(end, "refused") ?? end.stopped;
     if (line) return { line, text: "" };
-    const last = await this.#lastWords(end, signal);
-    return { line: headline(last), text: shorten(last.text) };
+    const last = await this.#crashReport(end, signal);
+    return { line: headline(last), text: truncate(last.text) };
   }
 
   /** Returns the error output of a crashed program, with an explanation if the lab recognizes it. */
-  async #lastWords(end: End, signal: AbortSignal): Promise<Explained> {
+  async #crashReport(end: Exit, signal: AbortSignal): Promise<Explained> {
     const words = end.errors.text.trim() || `it exited with status ${end.code} and no output`;
     const explained = read<Explained>(await this.#start({ explain: words }, signal), "crash");
     return explained?.found ? explained : { found: false, text: words };
   }
 
-  async #explain(outcome: Outcome, end: End, replay: string, signal: AbortSignal): Promise<Outcome> {
-    const last = await this.#lastWords(end, signal),
+  async #explain(outcome: Outcome, end: Exit, replay: string, signal: AbortSignal): Promise<Outcome> {
+    const last = await this.#crashReport(end, signal),
       { text, code } = last;
     return {
       ...outcome,
       line: `the program ended: ${headline(last)}`,
-      report: shorten(`  ... FAILED: the program ended\n  ${text}\n${isOpen("seed") ? `  Again:    ${replay}\n` : ""}`),
+      report: truncate(
+        `  ... FAILED: the program ended\n  ${text}\n${isOpen("seed") ? `  Again:    ${replay}\n` : ""}`,
+      ),
       ...(code && { code }),
     };
   }
 
-  #start(order: Order, signal: AbortSignal, room?: Around): Promise<End> {
+  #start(order: RunRequest, signal: AbortSignal, room?: RoomHooks): Promise<Exit> {
     return new Promise((resolve, reject) => {
-      const end: End = { told: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
+      const end: Exit = { results: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
       let checked = performance.now(),
         ran = 0;
       let alive = Infinity,
@@ -337,19 +339,19 @@ export class Program {
               "add time.Sleep(10 * time.Millisecond) to its body",
           );
         } else if (!room && ran > runLimit) finish(`stopped after ${runLimit / 1000} s of real time`);
-      }, checkEvery);
+      }, watchdogInterval);
       const tells = openStep();
       const stop = this.sandbox.start(
         { ...order, ...(tells !== "everything" && { tells }) },
-        (said) => {
-          const news = said as News;
+        (message) => {
+          const news = message as WorkerMessage;
           switch (news?.kind) {
             case "alive":
               alive = performance.now();
               break;
             case "told":
               alive = performance.now();
-              end.told.set(String(news.what), String(news.json));
+              end.results.set(String(news.what), String(news.json));
               break;
             case "output":
               [end.output, end.errors] = [printed(news.output), printed(news.errors)];
@@ -372,7 +374,7 @@ export class Program {
 }
 
 /** Returns the fields of an Outcome that a result determines. complete is false if the run stopped at a finding. */
-function describe(result: Told, complete: boolean): Partial<Outcome> {
+function describe(result: TestResult, complete: boolean): Partial<Outcome> {
   const failure = result.failure ?? result.beyond,
     story = failure?.story ?? result.story,
     course = result.beyond ? "passed" : complete && failure ? "failed" : result.course;
@@ -381,7 +383,7 @@ function describe(result: Told, complete: boolean): Partial<Outcome> {
     digest: result.digest,
     loops: failure?.kind === "endless loop",
     located: Boolean(failure?.stacks) || !isOpen("everything"), // the stacks name the line
-    report: shorten(result.text),
+    report: truncate(result.text),
     line: failure
       ? firstLine(failure.message || (result.beyond ? "the lab found a problem" : "it fails"))
       : (result.line || result.text).trim(),
@@ -395,33 +397,33 @@ function describe(result: Told, complete: boolean): Partial<Outcome> {
   };
 }
 
-interface End {
-  told: Map<string, string>;
+interface Exit {
+  results: Map<string, string>;
   /** Why the Worker was terminated, or "" if the program exited. */
   stopped: string;
   loops: boolean;
   code: number;
-  output: Printed;
-  errors: Printed;
+  output: ProgramOutput;
+  errors: ProgramOutput;
 }
 
-const nothing: Printed = { text: "", dropped: 0 };
+const nothing: ProgramOutput = { text: "", dropped: 0 };
 
 // Data from the sandbox is untrusted.
 
-function printed(said: Printed | undefined): Printed {
-  return { text: String(said?.text ?? ""), dropped: Number(said?.dropped) || 0 };
+function printed(message: ProgramOutput | undefined): ProgramOutput {
+  return { text: String(message?.text ?? ""), dropped: Number(message?.dropped) || 0 };
 }
 
-function read<T>(end: End, what: string): T | undefined {
+function read<T>(end: Exit, what: string): T | undefined {
   try {
-    return (JSON.parse(end.told.get(what) ?? "null") as T | null) ?? undefined;
+    return (JSON.parse(end.results.get(what) ?? "null") as T | null) ?? undefined;
   } catch {
     return undefined;
   }
 }
 
-function join(a: Printed, b: Printed): Printed {
+function join(a: ProgramOutput, b: ProgramOutput): ProgramOutput {
   return { text: a.text + b.text, dropped: a.dropped + b.dropped };
 }
 
@@ -441,7 +443,7 @@ function firstLine(text: string): string {
   return line.length > 300 ? line.slice(0, 300) + "…" : line;
 }
 
-function shorten(text: string): string {
-  const over = text.length - reportKept;
-  return over > 0 ? `${text.slice(0, reportKept)}\n(${over} more characters are omitted)\n` : text;
+function truncate(text: string): string {
+  const over = text.length - maxReport;
+  return over > 0 ? `${text.slice(0, maxReport)}\n(${over} more characters are omitted)\n` : text;
 }

@@ -7,7 +7,7 @@ export class Queue {
   #stop = new AbortController();
 
   constructor(
-    public width: number,
+    public concurrency: number,
     readonly changed: () => void,
   ) {}
 
@@ -18,7 +18,7 @@ export class Queue {
   get idle(): boolean {
     return this.#running === 0 && this.#waiting.length === 0;
   }
-  get left(): number {
+  get pending(): number {
     return this.#running + this.#waiting.length;
   }
 
@@ -36,7 +36,7 @@ export class Queue {
   }
 
   #next(): void {
-    while (this.#running < this.width && this.#waiting.length > 0) {
+    while (this.#running < this.concurrency && this.#waiting.length > 0) {
       const task = this.#waiting.shift()!;
       this.#running++;
       void task()

@@ -8,10 +8,10 @@ import type { Lab } from "../compile/compiler";
 import type { Files } from "../editor/files";
 import type { Outcome, Program } from "./program";
 import { Queue } from "./queue";
-import { type Kept, TestRuns } from "./test-runs";
+import { type StoredResult, TestRuns } from "./test-runs";
 
 /** A failed test, and the rule that it found broken. */
-export interface Breach {
+export interface BrokenRule {
   test: string;
   rule: string;
 }
@@ -21,11 +21,11 @@ export interface Breach {
 const seedRange = 2_000_000;
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
  * would probably end the same way. */
-const loopsMost = 2;
+const maxBusyLoops = 2;
 /** "Service or Raft?" runs this many seeds on each Raft, and blames the student's Raft if at least blameThreshold of
  * them fail. */
 const blameRuns = 4,
-  blameOften = 2;
+  blameThreshold = 2;
 /** The storage key for the part that is shown. */
 const partKey = "tabraft.lab.part";
 
@@ -35,7 +35,7 @@ export class Runs {
   /** The tests of the Raft. */
   readonly raft: readonly TestRuns[];
   /** The number of runs of each test for "Many seeds". */
-  times = 20;
+  repeats = 20;
   /** The seed that the student has chosen for the next run. */
   seed: number | undefined;
   /** The number of runs queued since the queue was last empty, and how many of them have finished. */
@@ -43,7 +43,7 @@ export class Runs {
   done = 0;
   readonly changed = new Emitter();
   /** The student has pressed Run. */
-  readonly begun = new Emitter();
+  readonly started = new Emitter();
   /** A run has ended. */
   readonly ended = new Emitter();
   /** Each test of a batch has run once, and this is the first one that failed. */
@@ -53,10 +53,10 @@ export class Runs {
   /** Filters out the tests that cannot pass yet because of later gaps. */
   due = (tests: readonly TestRuns[]): readonly TestRuns[] => tests;
   /** The student has asked to see the selected test's result. */
-  readonly asked = new Emitter();
+  readonly revealed = new Emitter();
   #files: Files;
   /** The tests of the Raft and of a service, by its folder. */
-  #labs: ReadonlyMap<string, readonly TestRuns[]>;
+  #testsByService: ReadonlyMap<string, readonly TestRuns[]>;
   /** The chosen part, or null if none was chosen. */
   #part: string | null;
   #builds: Builds;
@@ -73,10 +73,10 @@ export class Runs {
     lab: Pick<Lab, "tests" | "services">,
     files: Files,
     builds: Builds,
-    public width: number,
+    public workers: number,
   ) {
     this.raft = lab.tests.map((test) => new TestRuns(test, files));
-    this.#labs = new Map(
+    this.#testsByService = new Map(
       Object.entries(lab.services).map(([folder, { tests }]) => [
         folder,
         [...this.raft, ...tests.map((test) => new TestRuns(test, files, folder))],
@@ -85,7 +85,7 @@ export class Runs {
     this.#part = remembered(partKey);
     this.#files = files;
     this.#builds = builds;
-    builds.ended.on(() => this.stop());
+    builds.replacing.on(() => this.stop());
     let { service } = files;
     files.changed.on(() => {
       if (files.service === service) return;
@@ -97,7 +97,7 @@ export class Runs {
 
   /** All tests. Those of a service follow those of the Raft. */
   get all(): readonly TestRuns[] {
-    return this.#labs.get(this.#files.service) ?? this.raft;
+    return this.#testsByService.get(this.#files.service) ?? this.raft;
   }
   /** The names of the parts, in order. */
   get parts(): readonly string[] {
@@ -118,8 +118,8 @@ export class Runs {
     return this.#queue.idle;
   }
   /** The number of runs that have not ended. */
-  get left(): number {
-    return this.#queue.left;
+  get pending(): number {
+    return this.#queue.pending;
   }
   /** True while runs wait for the compiler. */
   get compiling(): boolean {
@@ -127,7 +127,7 @@ export class Runs {
   }
   /** True if the runs were canceled because of repeated busy loops. */
   get looped(): boolean {
-    return this.#loops >= loopsMost;
+    return this.#loops >= maxBusyLoops;
   }
   /** The part after the selected one. */
   get next(): string | undefined {
@@ -156,18 +156,18 @@ export class Runs {
   }
 
   /** The rules that the tests found broken. */
-  get breaches(): Breach[] {
+  get brokenRules(): BrokenRule[] {
     return this.all.flatMap(({ test, broken }) => (broken ? [{ test: test.name, rule: broken }] : []));
   }
 
   /** The results of the tests, to be stored. */
-  get results(): Kept[] {
-    return this.#everyTest.flatMap((runs) => runs.kept ?? []);
+  get results(): StoredResult[] {
+    return this.#everyTest.flatMap((runs) => runs.stored ?? []);
   }
 
   /** Returns the tests of the service in a folder, whether it is active or not. */
   ofService(folder: string): readonly TestRuns[] {
-    return this.#labs.get(folder)?.slice(this.raft.length) ?? [];
+    return this.#testsByService.get(folder)?.slice(this.raft.length) ?? [];
   }
 
   /** The tests of the Raft and of every service that the student has, the active one first. */
@@ -176,7 +176,7 @@ export class Runs {
   }
 
   /** Restores stored results. selected is the id of the test to show; by default it is the first failure. */
-  restore(results: readonly Kept[], selected?: string): void {
+  restore(results: readonly StoredResult[], selected?: string): void {
     this.clear();
     const unrestored = new Set(this.#everyTest); // two services can have a test with the same id
     for (const kept of results) {
@@ -190,7 +190,7 @@ export class Runs {
   /** Forgets all results. */
   clear(): void {
     this.stop();
-    for (const runs of new Set([...this.raft, ...[...this.#labs.values()].flat()])) runs.clear();
+    for (const runs of new Set([...this.raft, ...[...this.#testsByService.values()].flat()])) runs.clear();
     this.select(undefined);
   }
 
@@ -212,14 +212,14 @@ export class Runs {
   /** Selects a test and moves the focus to its result. */
   reveal(runs: TestRuns): void {
     this.select(runs);
-    this.asked.emit();
+    this.revealed.emit();
   }
 
   /** Runs each due test of the selected part once. Calls made while the program is compiling are ignored. */
   async runPart(): Promise<Outcome[]> {
     if (this.#waiting) return [];
     this.#waiting = true;
-    this.begun.emit();
+    this.started.emit();
     const program = await this.#compile();
     this.#waiting = false;
     return program ? this.#run(this.due(this.chosen), 1) : [];
@@ -233,11 +233,11 @@ export class Runs {
 
   /** Runs these tests with many seeds. */
   many(tests = this.due(this.chosen)): Promise<Outcome[]> {
-    return this.#run(tests, this.times);
+    return this.#run(tests, this.repeats);
   }
 
   /** Runs a test once. */
-  async run(runs: TestRuns, seed = this.#first): Promise<Outcome | undefined> {
+  async run(runs: TestRuns, seed = this.#nextSeed): Promise<Outcome | undefined> {
     this.select(runs);
     const [outcome] = await this.#run([runs], 1, seed);
     return outcome;
@@ -247,14 +247,14 @@ export class Runs {
   async repeat(runs: TestRuns, seed: number): Promise<void> {
     const before = runs.shown;
     runs.open(undefined);
-    await this.#run([runs], 1, seed, runs.earlier);
+    await this.#run([runs], 1, seed, runs.filesChanged);
     if (!runs.shown) runs.open(before); // the run was canceled
   }
 
   /** Cancels all running and queued tests. */
   stop(): void {
     this.#queue.stop();
-    for (const runs of this.all) runs.forget();
+    for (const runs of this.all) runs.cancelQueued();
   }
 
   /** Repeats the displayed run to locate the line at fault or, for a passed run, to record its story. */
@@ -266,7 +266,7 @@ export class Runs {
       const program = await this.#builds.program(),
         { signal } = this.#queue;
       if (shown.verdict === "passed") {
-        const story = await program?.retell(shown, signal);
+        const story = await program?.record(shown, signal);
         return story ? { story } : {};
       }
       const code = await program?.locate(shown, signal);
@@ -282,9 +282,9 @@ export class Runs {
       { signal } = this.#queue,
       { test } = shown!;
     const failed = (outcomes: readonly Outcome[]) => outcomes.filter(({ verdict }) => verdict === "failed").length;
-    await runs.ask(shown!, async () => {
+    await runs.extend(shown!, async () => {
       const program = await this.#builds.program(),
-        others = program ? await this.#builds.onTextbook(test, seeds, signal) : [];
+        others = program ? await this.#builds.runOnReference(test, seeds, signal) : [];
       if (!program || others.length === 0)
         return {
           blame: "Cannot tell: the service depends on parts of your Raft that the reference Raft does not have.",
@@ -294,13 +294,13 @@ export class Runs {
           blame: `The bug is in the service: ${failed(others)} of ${blameRuns} seeds also fail on the reference Raft.`,
         };
       const own = failed(await Promise.all(seeds.map((seed) => program.run(test, seed, signal))));
-      const advice = own >= blameOften ? "Look at your Raft first." : "That is too few to tell.";
+      const advice = own >= blameThreshold ? "Look at your Raft first." : "That is too few to tell.";
       return { blame: `Of ${blameRuns} seeds, none fails on the reference Raft and ${own} on yours. ${advice}` };
     });
   }
 
   /** The seed of the next run: the student's choice, or a random one. */
-  get #first(): number {
+  get #nextSeed(): number {
     return this.seed ?? randomSeed();
   }
 
@@ -316,10 +316,10 @@ export class Runs {
 
   /** Runs tests with consecutive seeds, starting at first. If count is true, the runs replace the earlier results.
    * Otherwise they are only displayed. */
-  async #run(tests: readonly TestRuns[], times: number, first = this.#first, count = true): Promise<Outcome[]> {
+  async #run(tests: readonly TestRuns[], times: number, first = this.#nextSeed, count = true): Promise<Outcome[]> {
     const program = await this.#compile();
     if (!program) return [];
-    this.#queue.width = this.width;
+    this.#queue.concurrency = this.workers;
     if (this.#queue.idle) this.planned = this.done = this.#loops = 0;
     if (count) for (const runs of tests) runs.clear();
     const all: Promise<Outcome | undefined>[] = [];
@@ -337,7 +337,7 @@ export class Runs {
   #enqueue(program: Program, runs: TestRuns, seed: number, count: boolean): Promise<Outcome | undefined> {
     const stop = this.#queue.signal;
     this.planned++;
-    runs.wait();
+    runs.enqueue();
     return new Promise((resolve) => {
       stop.addEventListener("abort", () => resolve(undefined));
       this.#queue.add(async () => {

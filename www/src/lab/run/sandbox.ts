@@ -10,7 +10,7 @@ export class Sandbox {
     title: "The program under test",
     hidden: true,
   });
-  #framed: Promise<unknown>;
+  #frameLoaded: Promise<unknown>;
   #ready: Promise<void> | undefined;
   #runs = new Map<number, (news: unknown) => void>();
   #last = 0;
@@ -23,13 +23,13 @@ export class Sandbox {
     window.addEventListener("message", ({ source, data }: MessageEvent<{ id: number; news: unknown }>) => {
       if (source === this.#frame.contentWindow) this.#runs.get(data.id)?.(data.news);
     });
-    this.#framed = new Promise((resolve) => this.#frame.addEventListener("load", resolve, { once: true }));
+    this.#frameLoaded = new Promise((resolve) => this.#frame.addEventListener("load", resolve, { once: true }));
     document.body.append(this.#frame);
   }
 
   /** Loads the base module. Otherwise it is loaded with the first program. */
   prepare(): Promise<void> {
-    return (this.#ready ??= Promise.all([this.scripts, this.base?.(), this.#framed]).then(([scripts, base]) =>
+    return (this.#ready ??= Promise.all([this.scripts, this.base?.(), this.#frameLoaded]).then(([scripts, base]) =>
       this.#post({ scripts, base }),
     ));
   }
@@ -41,7 +41,7 @@ export class Sandbox {
   }
 
   /** Swaps in another program while begin starts its runs, and then restores the student's own program. */
-  async aside<T>(program: ArrayBuffer, own: ArrayBuffer, begin: () => T): Promise<T> {
+  async withProgram<T>(program: ArrayBuffer, own: ArrayBuffer, begin: () => T): Promise<T> {
     await this.prepare();
     this.#post({ program });
     const begun = begin();
@@ -51,9 +51,9 @@ export class Sandbox {
 
   /** Runs the program in a new Worker, which receives the port if there is one. onMessage receives the Worker's
    * messages, which are untrusted. The returned function terminates the Worker. */
-  start(order: object, hear: (news: unknown) => void, port?: MessagePort): () => void {
+  start(order: object, onMessage: (news: unknown) => void, port?: MessagePort): () => void {
     const id = ++this.#last;
-    this.#runs.set(id, hear);
+    this.#runs.set(id, onMessage);
     this.#post({ id, order }, port ? [port] : []);
     return () => {
       this.#runs.delete(id);

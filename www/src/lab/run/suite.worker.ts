@@ -4,14 +4,14 @@
 // The Worker receives one Job and posts WorkerMessages. During a test it never returns to its event loop, so it can
 // send messages but not receive them. A room's server receives messages through the Job's port.
 
-import type { Job, News } from "./program";
+import type { Job, WorkerMessage } from "./program";
 
 /** The intervals, in milliseconds, of heartbeats and of output updates. Output printed just before an endless loop may
  * be lost. */
-const signEvery = 250;
-const outputEvery = 100;
+const heartbeatInterval = 250;
+const outputInterval = 100;
 /** The number of characters kept from the end of the output. */
-const outputKept = 64 * 1024;
+const maxOutput = 64 * 1024;
 /** The number of characters kept from the end of the output. */
 const crashKept = 16 * 1024;
 
@@ -26,14 +26,14 @@ interface GoProgram {
   exit(code: number): void;
   run(instance: WebAssembly.Instance): Promise<void>;
 }
-const world = globalThis as unknown as {
+const globals = globalThis as unknown as {
   fs: Files;
   process: { umask(): number };
   Go: new () => GoProgram;
   seedEverything(seed: string): void;
   tabraftLab: { order: string; port: MessagePort | undefined; now: number; tell(kind: string, json: string): void };
 };
-const tell = (news: News) => (postMessage as (message: News) => void)(news);
+const post = (news: WorkerMessage) => (postMessage as (message: WorkerMessage) => void)(news);
 
 // The real clock. seeded.js replaces it.
 const realNow = performance.now.bind(performance);
@@ -48,9 +48,9 @@ async function run(job: Job, port: MessagePort | undefined): Promise<void> {
   let sent = -Infinity,
     unsent = false;
   const flush = () => {
-    if (!unsent || realNow() - sent <= outputEvery) return;
+    if (!unsent || realNow() - sent <= outputInterval) return;
     [sent, unsent] = [realNow(), false];
-    tell({ kind: "output", output: output.all(), errors: errors.all() });
+    post({ kind: "output", output: output.all(), errors: errors.all() });
   };
   const write = (fd: number, data: Uint8Array) => {
     (fd === 2 ? errors : output).add(data);
@@ -58,19 +58,19 @@ async function run(job: Job, port: MessagePort | undefined): Promise<void> {
     flush();
     return data.length;
   };
-  answerLater(world.fs);
-  world.fs.writeSync = write;
-  world.tabraftLab = {
+  deferCallbacks(globals.fs);
+  globals.fs.writeSync = write;
+  globals.tabraftLab = {
     order: JSON.stringify(job.order),
     port,
     get now() {
       return realNow();
     },
-    tell: (kind, json) => tell({ kind: "told", what: kind, json }),
+    tell: (kind, json) => post({ kind: "told", what: kind, json }),
   };
-  if (!job.order.room) world.seedEverything(job.order.seed ?? "1");
+  if (!job.order.room) globals.seedEverything(job.order.seed ?? "1");
   watchClock(flush);
-  const go = new world.Go();
+  const go = new globals.Go();
   let code = 0;
   go.exit = (status) => {
     code = status;
@@ -78,18 +78,18 @@ async function run(job: Job, port: MessagePort | undefined): Promise<void> {
   try {
     const instance = await WebAssembly.instantiate(job.base ?? job.module, go.importObject);
     if (job.base) await WebAssembly.instantiate(job.module, { base: instance.exports });
-    tell({ kind: "alive" });
+    post({ kind: "alive" });
     await go.run(instance);
   } catch (error) {
     errors.add(new TextEncoder().encode(`\n${String(error)}\n`));
     code = -1;
   }
-  tell({ kind: "exit", code, output: output.all(), errors: errors.all() });
+  post({ kind: "exit", code, output: output.all(), errors: errors.all() });
 }
 
 /** Defers file system callbacks to a microtask. JavaScript must not call back into Go while a goroutine in a
  * testing/synctest bubble is calling JavaScript. */
-function answerLater(fs: Files): void {
+function deferCallbacks(fs: Files): void {
   for (const [name, call] of Object.entries(fs)) {
     if (typeof call !== "function" || name === "writeSync") continue;
     fs[name] = (...args: unknown[]) => {
@@ -98,7 +98,7 @@ function answerLater(fs: Files): void {
     };
   }
   fs.constants["O_DIRECTORY"] = 0; // without it, Go assumes Windows and refuses to open directories
-  world.process.umask = () => 0;
+  globals.process.umask = () => 0;
 }
 
 /** Posts heartbeats and flushes output whenever the program reads the clock. Go's scheduler reads it constantly, unless
@@ -108,9 +108,9 @@ function watchClock(flush: () => void): void {
   let last = realNow();
   const now = () => {
     const t = realNow();
-    if (t - last > signEvery) {
+    if (t - last > heartbeatInterval) {
       last = t;
-      tell({ kind: "alive" });
+      post({ kind: "alive" });
       flush();
     }
     return programNow();
@@ -128,8 +128,8 @@ class Output {
 
   add(data: Uint8Array): void {
     this.#text += this.#decoder.decode(data, { stream: true });
-    if (this.#text.length <= 2 * outputKept) return;
-    let cut = this.#text.length - outputKept;
+    if (this.#text.length <= 2 * maxOutput) return;
+    let cut = this.#text.length - maxOutput;
     const line = this.#text.indexOf("\n", cut);
     if (line >= 0) cut = line + 1;
     const old = this.#text.slice(0, cut),

@@ -7,7 +7,7 @@ import type { Outcome, Program } from "./program";
 
 /** A test's stored results, without stories, reports and output. Earlier versions did not store the seeds of passed
  * runs. */
-export interface Kept {
+export interface StoredResult {
   shown: Outcome;
   runs: number;
   passed: number;
@@ -57,7 +57,7 @@ export class TestRuns {
   /** True while the displayed run is being repeated to locate the fault or to record its story. */
   searching = false;
   /** The performance.now() at which the test started running. */
-  begun = 0;
+  startedAt = 0;
   readonly changed = new Emitter();
   #waiting = 0;
   #running = 0;
@@ -107,15 +107,15 @@ export class TestRuns {
     return this.shown?.kind ?? this.shown?.finding?.rule;
   }
   /** True if the files have changed since the test ran. */
-  get earlier(): boolean {
+  get filesChanged(): boolean {
     return this.#text !== this.files.buildOf(this.folder).text;
   }
   /** True if the test has a verdict, and the files have changed since. */
   get outdated(): boolean {
-    return this.earlier && (this.state === "passed" || this.state === "failed");
+    return this.filesChanged && (this.state === "passed" || this.state === "failed");
   }
   /** The state in words. */
-  get words(): string {
+  get stateText(): string {
     const state = this.onlyFindings ? "passed, with a finding" : words[this.state];
     return state + (this.outdated ? " before your last change" : "");
   }
@@ -124,12 +124,12 @@ export class TestRuns {
     return this.onlyFindings ? "!" : signs[this.state];
   }
   /** The virtual time at which the displayed run failed, in milliseconds. */
-  get length(): number {
+  get failureTime(): number {
     return this.shown ? length(this.shown) : Infinity;
   }
 
   /** The results, to be stored; undefined if there are none. */
-  get kept(): Kept | undefined {
+  get stored(): StoredResult | undefined {
     if (!this.shown) return undefined;
     const { story: _, ...shown } = this.shown;
     return {
@@ -137,14 +137,14 @@ export class TestRuns {
       runs: this.runs,
       passed: this.passed,
       failing: this.failing,
-      earlier: this.earlier,
+      earlier: this.filesChanged,
       ended: this.ended,
       trials: [...this.trials],
     };
   }
 
   /** Restores stored results. */
-  restore({ shown, passed, failing, earlier, ended, trials }: Kept): void {
+  restore({ shown, passed, failing, earlier, ended, trials }: StoredResult): void {
     this.trials = new Set(trials);
     const passes = Array.from({ length: passed }, () => ({ seed: 0, passed: true })); // their seeds are not known
     this.ended = ended ?? [...failing.map((seed) => ({ seed, passed: false })), ...passes];
@@ -166,14 +166,14 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  wait(): void {
+  enqueue(): void {
     // Only the first of possibly thousands of queued runs changes the state.
     if (this.#waiting++ === 0) this.changed.emit();
   }
 
   begin(): void {
     this.#waiting--;
-    if (this.#running++ === 0) this.begun = performance.now();
+    if (this.#running++ === 0) this.startedAt = performance.now();
     this.changed.emit();
   }
 
@@ -189,13 +189,13 @@ export class TestRuns {
         this.ended.push({ seed, passed: verdict !== "failed", ...(finding && { course }) });
         this.trials = new Set([...this.trials, ...(outcome.trials ?? [])]);
       }
-      if (!this.shown || isMoreTelling(outcome, this.shown)) this.#show(outcome);
+      if (!this.shown || isMoreInformative(outcome, this.shown)) this.#show(outcome);
     }
     this.changed.emit();
   }
 
   /** Records that the queued runs were canceled. */
-  forget(): void {
+  cancelQueued(): void {
     this.#waiting = 0;
     this.changed.emit();
   }
@@ -208,13 +208,13 @@ export class TestRuns {
 
   /** Calls extend at most once for an outcome, and only if the files are unchanged. */
   async search(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
-    if (outcome.located || this.earlier) return;
+    if (outcome.located || this.filesChanged) return;
     outcome.located = true;
-    await this.ask(outcome, repeat);
+    await this.extend(outcome, repeat);
   }
 
   /** Merges the result of further runs into an outcome. */
-  async ask(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
+  async extend(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
     this.searching = true;
     this.changed.emit();
     Object.assign(outcome, await repeat().catch(() => ({}))); // canceled
@@ -239,7 +239,7 @@ export class TestRuns {
 }
 
 /** Prefers a failure of the course's test to a mere finding, and then the shorter failure, which is easier to read. */
-function isMoreTelling(a: Outcome, b: Outcome): boolean {
+function isMoreInformative(a: Outcome, b: Outcome): boolean {
   const failsCourse = ({ verdict, course }: Outcome) => verdict === "failed" && course !== "passed";
   return failsCourse(a) === failsCourse(b) ? length(a) < length(b) : failsCourse(a);
 }

@@ -11,7 +11,7 @@
 import { Database } from "./indexed-db";
 import type { EditedFile } from "../editor/files";
 import type { KeptGaps } from "../gaps/gaps";
-import type { Kept } from "../run/test-runs";
+import type { StoredResult } from "../run/test-runs";
 import { writeArchive } from "./work";
 
 export interface Work {
@@ -20,7 +20,7 @@ export interface Work {
   /** The folder of the active service. Older versions kept only one service, and did not store this. */
   service?: string;
   /** The results of the tests. */
-  results: Kept[];
+  results: StoredResult[];
   /** The id of the test whose result is shown, or "". Older pages did not store it. */
   selected?: string;
   /** Older pages stored nothing about gaps. */

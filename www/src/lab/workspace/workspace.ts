@@ -81,7 +81,7 @@ export class Workspace {
     });
     model.files.changed.on(() => this.#changed());
     model.files.replaced.on(() => this.#fillMenu());
-    model.files.rested.on(() => this.#offerWhole());
+    model.files.settled.on(() => this.#offerWhole());
     model.runs.ended.on(() => this.#changed());
     model.gaps.changed.on(() => this.#changed());
   }
