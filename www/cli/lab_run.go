@@ -97,7 +97,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	case errors.As(notOwn, &usage), ctx.Err() != nil:
 		return false, cmp.Or(ctx.Err(), notOwn)
 	case notOwn == nil:
-		report, err = o.runOwn(ctx, own, dir, stdout, stderr)
+		report, err = o.runOwn(ctx, own, dir, temp, stdout, stderr)
 	default:
 		report, err = o.runBuiltin(ctx, dir, temp, notOwn, stdout, stderr)
 	}

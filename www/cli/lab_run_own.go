@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -121,7 +120,7 @@ func selectOwn(tests []string, pattern string) ([]string, error) {
 
 // runOwn runs the checkout's own tests.
 func (o *labRunOptions) runOwn(
-	ctx context.Context, own *ownTests, at string, stdout, stderr io.Writer,
+	ctx context.Context, own *ownTests, at, temp string, stdout, stderr io.Writer,
 ) (*builder.Report, error) {
 	asked := *o
 	o.Cases, o.Run = own.cases, ""
@@ -135,25 +134,20 @@ func (o *labRunOptions) runOwn(
 	}
 	report.Tests = builder.CheckoutTests
 	if !o.Real && (report.Found() && !own.service || own.service && report.Shortest() != nil) {
-		asked.lookCloser(ctx, report, at, stderr)
+		asked.lookCloser(ctx, report, at, temp, stderr)
 	}
 	return report, nil
 }
 
 // lookCloser adds to the report of a checkout's tests what only the lab's own tests can show: whether a suspicion leads
 // to harm, and whether a service or its Raft is at fault. It changes no verdict, so its own errors only end it.
-func (o *labRunOptions) lookCloser(ctx context.Context, report *builder.Report, at string, stderr io.Writer) {
+func (o *labRunOptions) lookCloser(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
 	p, err := builder.Open(ctx, at)
 	if err != nil {
 		return
 	}
 	defer p.Close()
-	temp, err := os.MkdirTemp("", "tabraft-lab-")
-	if err != nil {
-		return
-	}
-	defer os.RemoveAll(temp)
-	fmt.Fprintln(stderr, "looking closer with the lab's own tests, which changes no verdict")
+	fmt.Fprintln(log, "investigating with the lab's own tests; this does not change any verdict")
 	program := toolchain.Executable(temp, "lab")
 	if o.build(ctx, p, program, io.Discard) != nil {
 		return

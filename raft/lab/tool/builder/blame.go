@@ -20,9 +20,7 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// blame.go: is it the service or the Raft below it?
-
-// A Blame says whether a service or the Raft below it has made a test fail.
+// A Blame says whether a service or the Raft below it caused a test to fail.
 type Blame struct {
 	Test  string `json:"test"`
 	Fault Fault  `json:"fault"`
@@ -30,7 +28,7 @@ type Blame struct {
 	Text string `json:"text"`
 }
 
-// A Fault says what is at fault.
+// A Fault names the component that caused a failure.
 type Fault string
 
 const (
@@ -40,20 +38,20 @@ const (
 )
 
 const (
-	// blameRuns is how often the test runs again, on each of the two Rafts.
+	// blameRuns is the number of times that the test is repeated on each of the two Rafts.
 	blameRuns = 10
-	// often is how many of these runs must fail on the student's Raft before runs that pass on the
-	// other one say something.
-	often = 3
+	// minFailures is the number of these runs that must fail on the student's Raft, while all pass on the textbook
+	// Raft, for the student's Raft to be blamed.
+	minFailures = 3
 )
 
-// Blame looks for the reason why a service has failed a test. The test runs again on a Raft that is
-// known to be right, the textbook's, and on the student's. It returns nil if there is no Raft below.
+// Blame finds out which component caused a failure, by repeating the test on the textbook Raft, which is known to be
+// correct, and on the student's. It returns nil if the service has no Raft.
 func (p *Package) Blame(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
 	if p.RaftBelow() == "" {
 		return nil, nil
 	}
-	alone := fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.placeOfRaft())
+	alone := fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.raftPath())
 	if b := BlameFromReport(failed); b != nil {
 		if b.Fault == Raft {
 			b.Text += alone
@@ -69,7 +67,8 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	onTextbook := toolchain.Executable(temp, "lab")
 	if err := p.buildOnTextbook(ctx, onTextbook); err != nil {
 		if built := (*BuildError)(nil); errors.As(err, &built) {
-			b.Text = "It cannot be said whether it is the service or the Raft: the service uses more of your Raft than the course's interface has, so it cannot run on another one:\n" + built.Lines
+			b.Text = "The fault may be in the service or in the Raft. The service uses more of your Raft than the " +
+				"course's interface, so it cannot run on the textbook Raft:\n" + built.Lines
 			return b, nil
 		}
 		return nil, err
@@ -101,7 +100,7 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	if b := BlameFromReport(failed); b != nil {
 		return b, nil
 	}
-	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, often, nil
+	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, minFailures, nil
 	report, err := Run(ctx, program, o)
 	if err != nil || report.Shortest() == nil {
 		return nil, err
@@ -115,47 +114,47 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	return b, err
 }
 
-// BlameFromReport returns who is at fault if the report of a failure proves it, and otherwise nil.
+// BlameFromReport returns the Blame that the report of a failure proves, or nil.
 func BlameFromReport(failed Result) *Blame {
 	switch f := failed.Failure.Finding; {
 	case (f == nil || !f.Service) && strings.Contains(failed.Failure.Message, " panicked in Raft."):
-		return &Blame{failed.Test, Raft, "It is your Raft: it has panicked in an RPC of another Raft server."}
+		return &Blame{failed.Test, Raft, "The fault is in your Raft: one of its RPC handlers panicked."}
 	case f == nil || !f.Certain:
 		return nil
 	case f.Rule.IsForService():
 		return &Blame{failed.Test, Service,
-			fmt.Sprintf("It is the service: it has broken a rule [%s], whatever Raft is below it.", f.Rule)}
+			fmt.Sprintf("The fault is in the service: it broke a rule [%s] that does not depend on the Raft.", f.Rule)}
 	default:
 		return &Blame{failed.Test, Raft,
-			fmt.Sprintf("It is your Raft: it has broken a rule [%s], whatever the service above it does.", f.Rule)}
+			fmt.Sprintf("The fault is in your Raft: it broke a rule [%s] that does not depend on the service.", f.Rule)}
 	}
 }
 
-// BlameFromRuns says who is at fault by runs of a test on the textbook's Raft. With the same seeds some runs have failed on
-// the student's. If these are needed and there are none, Fault is empty.
+// BlameFromRuns compares runs on the textbook Raft with runs of the same seeds on the student's Raft, of which failed
+// have failed. If the latter are needed and of is 0, Fault is empty.
 func BlameFromRuns(textbooks []Result, failed, of int) *Blame {
 	if n := (&Report{Results: textbooks}).count(suite.Failed); n > 0 {
 		if expectsSnapshot(textbooks) {
-			return &Blame{Fault: Unknown, Text: "It cannot be said whether it is the service or the Raft: " +
+			return &Blame{Fault: Unknown, Text: "The fault may be in the service or in the Raft: " +
 				"the service does not read its snapshot when it starts. " +
-				"Perhaps your Raft hands it over then. Tabraft's own Raft does not, so the service fails on it."}
+				"Your Raft may send it on applyCh, but the textbook Raft does not, so the service fails on it."}
 		}
 		return &Blame{Fault: Service, Text: fmt.Sprintf(
-			"It is the service: it also fails on tabraft's own Raft, with %d of %d seeds.", n, len(textbooks))}
+			"The fault is in the service: it also fails on the textbook Raft, with %d of %d seeds.", n, len(textbooks))}
 	}
 	if of == 0 {
 		return &Blame{}
 	}
-	text := fmt.Sprintf("On tabraft's own Raft the service passes with %d seeds. On yours it fails with %d of them",
+	text := fmt.Sprintf("On the textbook Raft the service passes with %d seeds. On yours it fails with %d of them",
 		len(textbooks), failed)
-	if failed*blameRuns >= often*of {
-		return &Blame{Fault: Raft, Text: text + ": so look at your Raft first."}
+	if failed*blameRuns >= minFailures*of {
+		return &Blame{Fault: Raft, Text: text + ", so look at your Raft first."}
 	}
-	return &Blame{Fault: Unknown, Text: text + ", which is too seldom to say which of the two is at fault."}
+	return &Blame{Fault: Unknown, Text: text + ", which is too rare to tell which of the two is at fault."}
 }
 
-// expectsSnapshot reports whether most failures come from a service that does not read its snapshot when it
-// starts. Some students let their Raft send it on applyCh.
+// expectsSnapshot reports whether most failures come from a service that does not read its snapshot at startup. Some
+// students' Rafts send it on applyCh instead.
 func expectsSnapshot(results []Result) bool {
 	failed, unread := 0, 0
 	for _, r := range results {
@@ -174,8 +173,8 @@ func (p *Package) RaftBelow() string {
 	return submission.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
 }
 
-// placeOfRaft returns where the student has this Raft. A copy has the folders of its checkout.
-func (p *Package) placeOfRaft() string {
+// raftPath returns the path of that Raft among the student's own files. A copy keeps the checkout's folder names.
+func (p *Package) raftPath() string {
 	root := p.Root
 	if p.copied {
 		root = rootOf(p.Dir)
@@ -183,7 +182,7 @@ func (p *Package) placeOfRaft() string {
 	return filepath.Join(root, filepath.FromSlash(p.RaftBelow()))
 }
 
-// ErrNoRaftBelow means that a package has no Raft that another one can replace.
+// ErrNoRaftBelow means that a package has no Raft that could be replaced.
 var ErrNoRaftBelow = errors.New("there is no Raft below it")
 
 // buildOnTextbook is like Build, with the textbook's Raft in place of the student's.
@@ -192,16 +191,19 @@ func (p *Package) buildOnTextbook(ctx context.Context, out string) error {
 	if below == "" {
 		return ErrNoRaftBelow
 	}
-	temp, err := os.MkdirTemp("", "tabraft-textbook-")
+	files, err := textbookFor(cmp.Or(p.TestYear, p.Year()))
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(temp)
-	other, err := p.textbookAt(below, temp)
-	if err != nil {
-		return err
+	overlay := map[string]string{}
+	own, _ := fs.Glob(os.DirFS(p.Root), path.Join(below, "*.go")) // the pattern is valid
+	for _, name := range own {
+		overlay[name] = ""
 	}
-	return p.build(ctx, out, other)
+	for name, text := range files {
+		overlay[path.Join(below, name)] = text
+	}
+	return p.build(ctx, out, overlay)
 }
 
 // module returns the path of the package's module.
@@ -212,35 +214,9 @@ func (p *Package) module() string {
 	return p.Import
 }
 
-// textbookAt returns files for Package.build that put the textbook's Raft into a folder of the module,
-// in place of the student's. They are written into temp.
-func (p *Package) textbookAt(folder, temp string) (map[string]string, error) {
-	dir := filepath.Join(p.Root, filepath.FromSlash(folder))
-	own, err := filepath.Glob(filepath.Join(dir, "*.go"))
-	if err != nil {
-		return nil, err
-	}
-	replace := map[string]string{}
-	for _, name := range own {
-		replace[name] = "" // as if it did not exist
-	}
-	files, err := textbookFor(cmp.Or(p.TestYear, p.Year()))
-	if err != nil {
-		return nil, err
-	}
-	for name, text := range files {
-		file := filepath.Join(temp, "textbook_"+name)
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			return nil, err
-		}
-		replace[filepath.Join(dir, name)] = file
-	}
-	return replace, nil
-}
-
-// forms changes the textbook to the interface of a year (course.Labs). Each pair is a text that occurs once, and its
-// replacement.
-var forms = map[string][]string{
+// interfaceEdits adapts the textbook Raft to the interface of a year (course.Labs). Each pair is a text that occurs
+// exactly once, and its replacement.
+var interfaceEdits = map[string][]string{
 	// Until 2017 a service reads an entry's index from Index.
 	"Index": {
 		"\tCommandIndex int\n",
@@ -265,7 +241,7 @@ func textbookFor(year course.Year) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, changes := map[string]string{"persister.go": persister}, forms[year.Labs().Interface]
+	files, changes := map[string]string{"persister.go": persister}, interfaceEdits[year.Labs().Interface]
 	changed := 0
 	err = fs.WalkDir(lab.Textbook, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -281,7 +257,7 @@ func textbookFor(year course.Year) (map[string]string, error) {
 		return err
 	})
 	if err == nil && changed != len(changes)/2 {
-		err = errors.New("the textbook has changed: correct forms")
+		err = errors.New("the textbook has changed: update interfaceEdits")
 	}
 	return files, err
 }

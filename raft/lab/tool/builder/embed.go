@@ -13,8 +13,8 @@ var (
 	embedPattern = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `|\S+`)
 )
 
-// Embedded returns the files that the go:embed lines of a source in a folder name, by their paths in
-// that folder. It leaves out what it cannot read, which the compiler then reports.
+// Embedded returns the files that the go:embed directives of a source file name, by their paths relative to its folder.
+// It omits unreadable files, which the compiler then reports.
 func Embedded(files fs.FS, folder, source string) map[string]string {
 	found := map[string]string{}
 	inside, err := fs.Sub(files, folder)
@@ -46,7 +46,7 @@ func Embedded(files fs.FS, folder, source string) map[string]string {
 	return found
 }
 
-// embeddedBy returns the files that the sources of a submission.Work embed, by their paths in it.
+// embeddedBy returns the files that the sources of a submission.Work embed, by their paths in the Work.
 func embeddedBy(sources map[string]string, checkout fs.FS, folder string) map[string]string {
 	all := map[string]string{}
 	for name, source := range sources {

@@ -38,9 +38,9 @@ func New(dir string) error {
 	})
 }
 
-// NewFrom makes a module in dir like New, but with the Raft at from: a package in a course's
-// checkout of any year, or an archive. It can also be a service, which comes with the Raft below it. The Work lists the files. Its Advice says what the student
-// must do before the module can be tested.
+// NewFrom is like New, but imports the Raft at from: a package in a course's checkout of any year, or an archive. A
+// service is imported together with its Raft. The Advice of the returned Work lists what the student must change before
+// the module can be tested.
 func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 	from, err := Locate(from)
 	if err != nil {
@@ -48,7 +48,7 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 	}
 	var work *submission.Work
 	err = create(dir, func(name string) (module, error) {
-		m, err := takeOver(from, name)
+		m, err := importModule(from, name)
 		if err != nil {
 			return m, err
 		}
@@ -63,20 +63,21 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 		}
 		m.files[testFile] = tests[testFile]
 		if year := (&Package{Dir: from}).Year(); year != 0 {
-			m.files[testFile] += fmt.Sprintf("\n// The tests are those of this year's lab, and so are the lines that they print.\nfunc init() { suite.TestsOf(%d) }\n", int(year))
+			m.files[testFile] += fmt.Sprintf("\n// Use the tests and the result lines of this course year.\n"+
+				"func init() { suite.TestsOf(%d) }\n", int(year))
 		}
 		return m, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return work, tryTests(ctx, dir, work)
+	return work, checkTests(ctx, dir, work)
 }
 
 // serviceTestFile is testFile for a service.
 const serviceTestFile = "service_test.go"
 
-// folderOf returns files of a module as a folder.
+// folderOf returns the files of a module as a file system.
 func folderOf(files map[string]string) fs.FS {
 	all := fstest.MapFS{}
 	for name, text := range files {
@@ -92,7 +93,8 @@ func (m module) addTests(parts []submission.Part, year course.Year) {
 	}
 	imports, lab := submission.Program(parts, year)
 	var b strings.Builder
-	fmt.Fprintf(&b, "package %s_test\n\nimport (\n\t\"testing\"\n\n%s\t%q\n)\n\n", m.work.Package, imports, "tabraft/raft/lab/suite")
+	fmt.Fprintf(&b, "package %s_test\n\nimport (\n\t\"testing\"\n\n%s\t%q\n)\n\n",
+		m.work.Package, imports, "tabraft/raft/lab/suite")
 	fmt.Fprintf(&b, "// lab has the functions that the course's tests call.\nvar lab = %s\n\n", lab)
 	for _, part := range parts {
 		for _, c := range kvsuite.Cases(part.Kind, year) {
@@ -101,39 +103,40 @@ func (m module) addTests(parts []submission.Part, year course.Year) {
 	}
 	text, err := format.Source([]byte(b.String()))
 	if err != nil {
-		panic(err) // the text is ours
+		panic(err) // the source is generated above
 	}
 	m.files[serviceTestFile] = string(text)
 }
 
-// asText is added to the name of a test file that does not compile here.
+// asText is the suffix that disables a test file which does not compile in the new module.
 const asText = ".txt"
 
-// tryTests compiles a new module's tests, and sees whether the lab takes the student's Make. If the
-// student's own tests need the course's tests, it renames their files. It adds all problems to
-// work.Advice.
-func tryTests(ctx context.Context, dir string, work *submission.Work) error {
+// checkTests compiles a new module's tests and checks that the lab accepts the student's Make. It disables the
+// student's own tests that depend on the course's tester, and adds all problems to work.Advice.
+func checkTests(ctx context.Context, dir string, work *submission.Work) error {
 	for {
-		said, err := try(ctx, dir)
-		if err != nil || said == "" {
+		output, err := dryRun(ctx, dir)
+		if err != nil || output == "" {
 			return err
 		}
-		aside := 0
+		disabled := 0
 		for name := range work.Files {
-			if name == testFile || name == serviceTestFile || !strings.HasSuffix(name, "_test.go") || !strings.Contains(said, name+":") {
+			if name == testFile || name == serviceTestFile || !strings.HasSuffix(name, "_test.go") ||
+				!strings.Contains(output, name+":") {
 				continue
 			}
 			if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, name+asText)); err != nil {
 				return err
 			}
 			delete(work.Files, name)
-			aside++
-			work.Advice = append(work.Advice, fmt.Sprintf("%s does not compile without the course's tests. It is called %s now.", name, name+asText))
+			disabled++
+			work.Advice = append(work.Advice,
+				fmt.Sprintf("%s does not compile without the course's tests. It is called %s now.", name, name+asText))
 		}
-		if aside > 0 {
+		if disabled > 0 {
 			continue
 		}
-		compiled, err := try(ctx, dir, "-vet=off")
+		compiled, err := dryRun(ctx, dir, "-vet=off")
 		switch _, form, found := strings.Cut(compiled, tester.ErrNotMake.Error()); {
 		case err != nil:
 			return err
@@ -141,18 +144,19 @@ func tryTests(ctx context.Context, dir string, work *submission.Work) error {
 			form, _, _ = strings.Cut(form, "\n")
 			work.Advice = append(work.Advice, tester.ErrNotMake.Error()+form)
 		case compiled == "":
-			work.Advice = append(work.Advice, "It compiles, but go test also runs vet, which does not accept this. Correct it, or run go test -vet=off:\n"+buildError(said).Lines)
+			work.Advice = append(work.Advice, "It compiles, but go test also runs vet, which reports problems. "+
+				"Fix them, or run go test -vet=off:\n"+buildError(output).Lines)
 		default:
-			work.Advice = append(work.Advice, buildError(said).Error())
+			work.Advice = append(work.Advice, buildError(output).Error())
 		}
 		return nil
 	}
 }
 
-// try starts one of a module's tests, which sees whether the lab takes the student's Make. It
-// returns what go test says against the module.
-func try(ctx context.Context, dir string, flags ...string) (said string, err error) {
-	args := append([]string{"test", completeMod, "-run", "^(TestInitialElection3A|TestBasic([34][AB])?|TestReliablePut|TestInitQuery5A)$"}, flags...)
+// dryRun runs go test -look on a module, and returns its output if it fails.
+func dryRun(ctx context.Context, dir string, flags ...string) (output string, err error) {
+	const firstTests = "^(TestInitialElection3A|TestBasic([34][AB])?|TestReliablePut|TestInitQuery5A)$"
+	args := append([]string{"test", completeMod, "-run", firstTests}, flags...)
 	_, err = toolchain.Output(ctx, toolchain.Command(ctx, dir, append(args, ".", "-look")...))
 	if failed := (*toolchain.Failure)(nil); errors.As(err, &failed) {
 		return failed.Said, nil
@@ -177,7 +181,7 @@ func skeleton(name string) (map[string]string, error) {
 	return files, err
 }
 
-// A module has the files of a student's module, without the lab's packages.
+// A module holds the files of a student's module, without the lab's packages.
 type module struct {
 	embedded map[string]string // the files that go:embed lines name
 	files    map[string]string
@@ -220,7 +224,7 @@ func (m module) write(dir, name string) error {
 		mod += ")\n"
 	}
 	files := map[string]string{"go.mod": mod}
-	if inWorkspace(dir) { // otherwise go test refuses a module that the go.work above does not name
+	if inWorkspace(dir) { // go test rejects a module that an enclosing go.work does not list
 		files["go.work"] = "go 1.26\n\nuse .\n"
 	}
 	if m.sum != "" {
@@ -251,8 +255,8 @@ func writeLibrary(dir string) error {
 		return err
 	}
 	files["go.mod"] = "module tabraft\n\ngo 1.26\n"
-	files["README"] = "The packages of tabraft's Raft lab that your Raft is tested with.\n" +
-		"Leave them as they are: your grade comes from others like them.\n"
+	files["README"] = "These are the packages of tabraft's lab that go test uses.\n" +
+		"Do not edit them: tabraft lab run and the grader use their own copies.\n"
 	return toolchain.WriteFiles(dir, files)
 }
 
@@ -268,10 +272,9 @@ func ownLibrary(root string) *modfile.File {
 	return mod
 }
 
-// withCurrentLibrary writes the lab's packages into temp, and returns the path of a go.mod that uses them. The module's
+// withCurrentLibrary writes the lab's packages into dir, and returns the text of a go.mod that uses them. The module's
 // own copy is as old as the module, so its runner may speak another protocol. Only go test uses that copy.
-func withCurrentLibrary(mod *modfile.File, temp string) (string, error) {
-	library, file := filepath.Join(temp, libraryFolder), filepath.Join(temp, "module.mod")
-	err := errors.Join(writeLibrary(library), mod.AddReplace("tabraft", "", library, ""))
-	return file, errors.Join(err, os.WriteFile(file, modfile.Format(mod.Syntax), 0o600))
+func withCurrentLibrary(mod *modfile.File, dir string) (string, error) {
+	err := errors.Join(writeLibrary(dir), mod.AddReplace("tabraft", "", dir, ""))
+	return string(modfile.Format(mod.Syntax)), err
 }

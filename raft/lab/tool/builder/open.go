@@ -15,9 +15,9 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// Open opens a student's Raft: a package in a module of `tabraft lab new`, a package in a course's
-// checkout of any year, or a Raft in one file or in a link (submission.Unpack). If the go command
-// cannot test it in its place, Open makes a copy, which Close deletes.
+// Open opens a student's Raft or service: a package in a module of `tabraft lab new`, a package in a course's checkout
+// of any year, an archive or a link (submission.Unpack). If the go command cannot build it in place, Open imports it
+// into a temporary module, which Close deletes.
 func Open(ctx context.Context, at string) (*Package, error) {
 	at, err := Locate(at)
 	if err != nil {
@@ -28,40 +28,41 @@ func Open(ctx context.Context, at string) (*Package, error) {
 		return nil, err
 	}
 	_, noModule := fs.Stat(files, "go.mod")
-	if info, err := os.Stat(at); err == nil && info.IsDir() && noModule == nil && !submission.NeedsImport(files, folder) && !foreignModule(files) {
-		return Find(ctx, at)
+	if info, err := os.Stat(at); err == nil && info.IsDir() && noModule == nil &&
+		!submission.NeedsImport(files, folder) && !unreadableGoMod(files) {
+		return inPlace(ctx, at)
 	}
 	return Copy(at, moduleName(strings.TrimSuffix(Name(at), filepath.Ext(Name(at)))))
 }
 
-// Copy makes a copy of a located Raft with the lab's own packages, whatever is in its module. The
-// copy's import path is module. Close deletes the copy.
+// Copy imports the package at a result of Locate into a temporary module with the given path and the current lab
+// packages. Close deletes it.
 func Copy(at, module string) (*Package, error) {
 	temp, err := os.MkdirTemp("", "tabraft-raft-")
 	if err != nil {
 		return nil, err
 	}
 	p := &Package{Dir: at, Root: temp, Import: module, copied: true}
-	if err := errors.Join(writeLibrary(filepath.Join(temp, libraryFolder)), p.renew()); err != nil {
+	if err := errors.Join(writeLibrary(filepath.Join(temp, libraryFolder)), p.refresh()); err != nil {
 		p.Close()
 		return nil, err
 	}
 	return p, nil
 }
 
-// foreignModule reports whether the go command cannot read go.mod as it was saved. It does not even
-// accept a byte-order mark.
-func foreignModule(files fs.FS) bool {
+// unreadableGoMod reports whether go.mod has an encoding that the go command rejects, which includes a byte-order mark.
+func unreadableGoMod(files fs.FS) bool {
 	saved, err := fs.ReadFile(files, "go.mod")
 	text, bad := input.Text(saved)
 	return err == nil && (bad != nil || text != strings.ReplaceAll(string(saved), "\r\n", "\n"))
 }
 
-// Locate returns the absolute path of a Raft, or its link. The user may also name one of its Go
-// files, or a folder with exactly one Raft below it, such as the whole checkout. A service in an archive
-// is named like a file in a folder: myraft.txtar/kvraft.
+// Locate returns the absolute path of a Raft or a service, or its link. The user may also name one of its Go files, or
+// a folder with exactly one Raft below it, such as the whole checkout. A service in an archive is named like a
+// subfolder: myraft.txtar/kvraft.
 func Locate(at string) (string, error) {
-	if rest, ok := strings.CutPrefix(at, "~"); ok && (rest == "" || os.IsPathSeparator(rest[0])) { // a shell expands it at the beginning of a word only
+	// A shell does not expand the tilde in -from=~/src.
+	if rest, ok := strings.CutPrefix(at, "~"); ok && (rest == "" || os.IsPathSeparator(rest[0])) {
 		if home, err := os.UserHomeDir(); err == nil {
 			at = filepath.Join(home, rest)
 		}
@@ -86,9 +87,9 @@ func Locate(at string) (string, error) {
 	}
 	switch submission.ServiceIn(os.DirFS(at), ".") {
 	case "":
-	case course.Lock: // its tests need the service around it
+	case course.Lock: // its tests need the enclosing service
 		return filepath.Dir(at), nil
-	case course.Shards: // the same, if this is a group or the controller
+	case course.Shards: // so do those of a group or the controller
 		if above := filepath.Dir(at); submission.ServiceIn(os.DirFS(above), ".") == course.Shards {
 			return above, nil
 		}
@@ -114,7 +115,8 @@ func Locate(at string) (string, error) {
 	for i, folder := range found {
 		found[i] = filepath.Join(from, filepath.FromSlash(folder))
 	}
-	return "", fmt.Errorf("there is no Raft in %s itself. Name the folder of the one that you mean: %s", at, strings.Join(found, ", "))
+	return "", fmt.Errorf("there is no Raft in %s itself. Name the folder of the one that you mean: %s",
+		at, strings.Join(found, ", "))
 }
 
 func isLink(at string) bool { return input.FindLink(at, "work").Field("work") != "" }
@@ -134,7 +136,7 @@ func inArchive(at string) (archive, folder string) {
 	return "", ""
 }
 
-// Name returns the name of the folder or file of a located Raft, without its path.
+// Name returns the base name of a result of Locate.
 func Name(at string) string {
 	if isLink(at) {
 		return submission.Module
@@ -149,12 +151,12 @@ func (p *Package) Close() {
 	}
 }
 
-// renew makes the copy again, if the package is tested as a copy.
-func (p *Package) renew() error {
+// refresh imports the package again, if it is tested as a copy.
+func (p *Package) refresh() error {
 	if !p.copied {
 		return nil
 	}
-	m, err := takeOver(p.Dir, p.Import)
+	m, err := importModule(p.Dir, p.Import)
 	if err != nil {
 		return err
 	}
@@ -176,15 +178,15 @@ func (p *Package) renew() error {
 	return m.write(p.Root, p.Import)
 }
 
-// Files returns the files of the Raft at a place that Open accepts, without tests. Files of the
-// student's other packages have a folder in their name. Files does not need the go command.
+// Files returns the imported files of a package that Open accepts, without tests. Files of the student's other packages
+// have a folder in their name. It does not need the go command.
 func Files(at string) (map[string]string, error) {
-	m, err := takeOver(at, submission.Module)
+	m, err := importModule(at, submission.Module)
 	maps.DeleteFunc(m.files, func(name, _ string) bool { return strings.HasSuffix(name, "_test.go") })
 	return m.files, err
 }
 
-// PageFiles is like Files, for the lab's page: the Raft and the service on it, whichever of them is named.
+// PageFiles is like Files, but for the lab's page. It returns both the Raft and the service on it, whichever was named.
 func PageFiles(at string) (map[string]string, error) {
 	files, folder, err := Source(at)
 	if err != nil {
@@ -198,8 +200,8 @@ func PageFiles(at string) (map[string]string, error) {
 	return work.Files, nil
 }
 
-// keepLines makes errors and stacks show the line numbers of the student's own file. They would be
-// wrong, since package submission adds the line version and an empty one at the top.
+// keepLines adds a line directive so that errors and stacks show the line numbers of the student's original file.
+// Package submission has shifted them by inserting a build constraint.
 func keepLines(name, text, version string) string {
 	own, ok := strings.CutPrefix(text, version+"\n\n")
 	if !ok || version == "" {
@@ -208,8 +210,8 @@ func keepLines(name, text, version string) string {
 	return version + "\n//line " + filepath.Base(name) + ":1:1\n" + own
 }
 
-// takeOver reads a located Raft for a module with the given name.
-func takeOver(from, name string) (module, error) {
+// importModule imports the package at a result of Locate for a module with the given name.
+func importModule(from, name string) (module, error) {
 	files, folder, err := Source(from)
 	if err != nil {
 		return module{}, err
@@ -218,8 +220,9 @@ func takeOver(from, name string) (module, error) {
 	if err != nil {
 		return module{}, fmt.Errorf("%s: %w", from, err)
 	}
-	if foreignModule(files) {
-		work.Advice = append(work.Advice, "The go command cannot read your go.mod, so go test fails there: save it as UTF-8 without a byte-order mark.")
+	if unreadableGoMod(files) {
+		work.Advice = append(work.Advice,
+			"The go command cannot read your go.mod, so go test fails there: save it as UTF-8 without a byte-order mark.")
 	}
 	m := module{files: work.Files, embedded: embeddedBy(work.Files, files, folder), work: work}
 	if len(work.Requires) > 0 {
@@ -229,7 +232,7 @@ func takeOver(from, name string) (module, error) {
 	return m, nil
 }
 
-// Source returns the files around a located Raft, and the Raft's folder in them.
+// Source returns the checkout or archive that contains a result of Locate, and the package's folder in it.
 func Source(at string) (files fs.FS, folder string, err error) {
 	info, err := os.Stat(at)
 	if err == nil && info.IsDir() {
@@ -248,7 +251,8 @@ func Source(at string) (files fs.FS, folder string, err error) {
 	if !isLink(at) {
 		called = at
 		if err == nil && info.Size() > submission.MaxArchive {
-			return nil, "", fmt.Errorf("%s is longer than %d MiB; unpack it, and name the folder", at, submission.MaxArchive>>20)
+			return nil, "", fmt.Errorf("%s is longer than %d MiB; unpack it, and name the folder",
+				at, submission.MaxArchive>>20)
 		}
 		if saved, err = os.ReadFile(at); err != nil {
 			return nil, "", err
@@ -260,7 +264,7 @@ func Source(at string) (files fs.FS, folder string, err error) {
 	return files, folder, nil
 }
 
-// Root returns the folder at which the files of Source begin, or "" if they are not in a folder of this computer.
+// Root returns the directory of the file system that Source returns, or "" for an archive or a link.
 func Root(at string) string {
 	dir, err := filepath.Abs(at)
 	if info, notThere := os.Stat(at); err != nil || notThere != nil || !info.IsDir() {

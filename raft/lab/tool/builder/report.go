@@ -14,7 +14,7 @@ import (
 
 // A Report is the result of Run.
 type Report struct {
-	// Tests says whose tests have run.
+	// Tests is BuiltinTests or CheckoutTests.
 	Tests   string      `json:"tests"`
 	Seed    uint64      `json:"seed"`
 	Real    bool        `json:"real"`
@@ -23,7 +23,7 @@ type Report struct {
 	// Of is the number of requested runs. If fewer were made, Stopped says why.
 	Of      int    `json:"of"`
 	Stopped string `json:"stopped,omitempty"`
-	// Blame says whether a service or its Raft is at fault, if that was looked for.
+	// Blame says whether a service or its Raft is at fault, if that was investigated.
 	Blame *Blame `json:"blame,omitempty"`
 
 	cases   []suite.Case // the tests to run
@@ -36,7 +36,8 @@ const (
 	CheckoutTests = "checkout"
 )
 
-// UseCommonNames gives each test of a checkout's Raft the name that it has in all years, and keeps its own as Function.
+// UseCommonNames renames each Raft test of a checkout to its name in the lab's own tests, and keeps the checkout's name
+// in Function.
 func (r *Report) UseCommonNames() {
 	for i := range r.Results {
 		if x := &r.Results[i]; r.Tests == CheckoutTests {
@@ -48,7 +49,7 @@ func (r *Report) UseCommonNames() {
 	}
 }
 
-// Aim makes a suite.Aimed run for each rule that is only suspected. program has the lab's own tests of the same Raft.
+// Aim makes a suite.Aimed run for each rule that is only suspected. program runs the lab's own tests on the same Raft.
 func (r *Report) Aim(ctx context.Context, program string) {
 	aimed := map[rules.Rule]suite.Result{}
 	for _, x := range r.Results {
@@ -117,32 +118,37 @@ func (r *Report) failed() []string {
 	return tests
 }
 
-// Summary returns a line about all runs. If tests failed, another line names them. If the runs were
-// stopped, the last line says so.
+// Summary returns the counts of all runs, followed by the failed tests, the findings, and the reason if the runs were
+// stopped.
 func (r *Report) Summary() string {
 	var b strings.Builder
 	skipped, untested := r.count(suite.Skipped), r.count(suite.Untested)
 	ran := len(r.Results) - skipped - untested
-	if failed := r.count(suite.Failed); failed > 0 {
+	switch failed := r.count(suite.Failed); {
+	case ran == 1 && failed == 1:
+		b.WriteString("1 run failed")
+	case ran == 1:
+		b.WriteString("1 run passed")
+	case failed > 0:
 		fmt.Fprintf(&b, "%d of %d runs failed", failed, ran)
-	} else if untested > 0 {
+	case untested > 0:
 		fmt.Fprintf(&b, "%d runs passed", ran)
-	} else {
+	default:
 		fmt.Fprintf(&b, "All %d runs passed", ran)
 	}
 	if untested > 0 {
 		fmt.Fprintf(&b, ", %d could not be tested", untested)
 	}
 	if skipped > 0 {
-		fmt.Fprintf(&b, ", %d were skipped", skipped)
+		fmt.Fprintf(&b, ", %d skipped", skipped)
 	}
-	fmt.Fprintf(&b, " (seed %d). %s", r.Seed, r.whose())
+	fmt.Fprintf(&b, " (seed %d). %s", r.Seed, r.source())
 	if failed := r.failed(); len(failed) > 0 && len(failed) < len(r.cases) {
 		fmt.Fprintf(&b, "\nFailed: %s.", strings.Join(failed, ", "))
 	}
-	b.WriteString(r.beyond())
+	b.WriteString(r.findingsText())
 	if lacked := suite.MissingTests(r.Year, r.missing); lacked != "" {
-		fmt.Fprintf(&b, "\nSkipped: %s. To run them, name them by -run, or a later year by -year.", lacked)
+		fmt.Fprintf(&b, "\nSkipped: %s. To run them, name them with -run or choose a later -year.", lacked)
 	}
 	if r.Blame != nil {
 		fmt.Fprintf(&b, "\n%s: %s", r.Blame.Test, r.Blame.Text)
@@ -153,8 +159,8 @@ func (r *Report) Summary() string {
 	return b.String()
 }
 
-// whose says whose tests have run, and in which time.
-func (r *Report) whose() string {
+// source returns a sentence that says whose tests ran, and in virtual or real time.
+func (r *Report) source() string {
 	tests, time := "the lab's own", "virtual time"
 	if r.Tests == CheckoutTests {
 		tests = "the checkout's own"
@@ -162,7 +168,7 @@ func (r *Report) whose() string {
 	if r.Real {
 		time = "real time"
 	} else if slices.ContainsFunc(r.Results, func(x Result) bool { return x.RealTime }) {
-		time = "real time where virtual time stood still"
+		time = "real time where virtual time stopped"
 	}
 	return fmt.Sprintf("These were %s tests, in %s.", tests, time)
 }
@@ -172,8 +178,8 @@ func (r *Report) Found() bool {
 	return slices.ContainsFunc(r.Results, func(x Result) bool { return x.Beyond != nil })
 }
 
-// beyond returns a line for each finding beyond the course's tests, with the tests in which it was seen.
-func (r *Report) beyond() string {
+// findingsText lists the findings beyond the course's tests, each with the tests in which it occurred.
+func (r *Report) findingsText() string {
 	var order []string
 	tests, harms := map[string][]string{}, map[string]string{}
 	for _, x := range r.Results {
@@ -194,19 +200,20 @@ func (r *Report) beyond() string {
 	if len(order) == 0 {
 		return ""
 	}
-	text := "\nBeyond the course's tests, in runs that pass them, the lab found:"
+	text := "\nBeyond the course's tests, which these runs pass, the lab found:"
 	for _, what := range order {
 		text += fmt.Sprintf("\n  %s\n    in %s", what, strings.Join(tests[what], ", "))
 		if harms[what] != "" {
 			text += "\n    harm: " + harms[what]
+		} else {
+			text += "\n    no harm was observed, so this is a suspicion"
 		}
 	}
 	return text
 }
 
-// Table returns a table with a line for each test that ran: how often it passed, the longest time
-// it took, and its shortest failing run. The report of the shortest failing run of all tests
-// follows.
+// Table returns one row per test, with its pass count, its longest time and its shortest failing run, followed by the
+// report of the shortest failure overall.
 func (r *Report) Table(replay func(suite.Result) string) string {
 	var b strings.Builder
 	width := 28
@@ -265,7 +272,7 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 	if shortest != nil {
 		fmt.Fprintf(&b, "\nThe shortest failing run:\n\n%s%s", shortest.Lines, shortest.Text(replay(shortest.Result)))
 		if shortest.Output != "" {
-			fmt.Fprintf(&b, "  Printed by the Raft:\n%s\n", shortest.Output)
+			fmt.Fprintf(&b, "  Output of your code:\n%s\n", shortest.Output)
 		}
 	} else if found != nil {
 		fmt.Fprintf(&b, "\nThe earliest finding, in %s:\n\n%s", found.Test, found.Beyond.BeyondText(replay(found.Result)))

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// chunk is the number of seeds of a test that one program runs.
-	chunk = 10
-	// maxLoops is how many runs in a row may end in a loop that never waits. Each takes
-	// suite.SpinLimit or more, and the next runs would end in the same way.
+	// seedsPerProcess is the number of seeds of a test that one process runs.
+	seedsPerProcess = 10
+	// maxLoops is the number of consecutive runs with an endless loop after which Run gives up. Each takes at least
+	// suite.SpinLimit, and further runs would end the same way.
 	maxLoops = 2
 )
 
@@ -32,19 +32,19 @@ type Options struct {
 	Run string
 	// Year selects the tests of a year's lab, and the form of the result lines.
 	Year course.Year
-	// Cases are the tests of a service, all of that year. A Raft has the 28 tests.
+	// Cases are the tests of a service in that year. nil selects the 28 Raft tests.
 	Cases    []suite.Case
 	Seed     uint64
 	Count    int
 	Real     bool
 	Parallel int
-	// Judge separates the course's verdict from what the lab finds beyond it: see suite.Judge.
+	// Judge runs the course's steps to their end and reports findings separately: see suite.Judge. Otherwise the first
+	// finding fails a run.
 	Judge bool
-	// Once, if not nil, makes one run of a test in place of the program.
+	// Once, if not nil, is called for each run instead of starting the program.
 	Once func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
-	// Done, if not nil, is called after each run of a test, for one run at a time and in no
-	// particular order. done is the number of runs so far, and of is the number of all requested
-	// runs.
+	// Done, if not nil, is called after each run, never concurrently and in no particular order. done is the number of
+	// runs so far, and of is the total.
 	Done func(r suite.Result, done, of int)
 	// Source, if not nil, returns the text of a student's file, so that a report can name the line at
 	// which a loop begins.
@@ -56,15 +56,14 @@ type Options struct {
 // A Result is the result of a run, with the output of the student's code.
 type Result struct {
 	suite.Result
-	// Output is kept if the test failed. It is the end of what the program printed, also in earlier
-	// runs of the same program.
+	// Output is the end of what the process printed, including during its earlier runs. It is kept only for failures.
 	Output string `json:"output,omitempty"`
-	// Function is the name of the test's function in a checkout, and RealTime is set if that test ran in real time.
+	// Function is the name of the test function in a checkout. RealTime is set if that test ran in real time.
 	Function string `json:"function,omitempty"`
 	RealTime bool   `json:"realTime,omitempty"`
 }
 
-// task is one start of the program.
+// A task is the work of one process.
 type task struct {
 	test  suite.Case
 	seed  uint64
@@ -72,15 +71,15 @@ type task struct {
 	mode  suite.Mode
 }
 
-// Run runs the tests in Options.Parallel programs at a time. If it stops early, the report has the
-// results so far and the reason. It returns an error only if there are no results.
+// Run runs the tests in Options.Parallel processes. If it stops early, the report has the results so far and the
+// reason. It returns an error only if there are no results.
 func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	cases, missing, err := o.choose()
 	if err != nil {
 		return nil, err
 	}
 	if o.Count < 1 || o.Parallel < 1 {
-		return nil, fmt.Errorf("%d runs by %d programs are too few", o.Count, o.Parallel)
+		return nil, fmt.Errorf("the number of runs (%d) and of parallel processes (%d) must be at least 1", o.Count, o.Parallel)
 	}
 	report := &Report{Tests: BuiltinTests, Seed: o.Seed, Real: o.Real, Year: o.Year,
 		Of:      (len(cases) + len(missing)) * o.Count,
@@ -98,7 +97,7 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 			return
 		}
 		r.Year = o.Year
-		o.nameLoop(r.Failure)
+		o.locateLoop(r.Failure)
 		report.Results = append(report.Results, r)
 		if o.Done != nil {
 			o.Done(r.Result, len(report.Results), report.Of)
@@ -140,13 +139,13 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 	return report, nil
 }
 
-// tasks returns the starts of the program that run some tests.
+// tasks divides the runs of the given tests among processes.
 func (o Options) tasks(cases []suite.Case) (all []task) {
-	size, mode := chunk, suite.StopAtFinding
+	size, mode := seedsPerProcess, suite.StopAtFinding
 	if o.Judge {
 		mode = suite.Complete
 	}
-	if o.Real || o.Once != nil { // goroutines that go on after Kill would take time from the next run
+	if o.Real || o.Once != nil { // goroutines that outlive Kill would slow down the next run
 		size = 1
 	}
 	for at := 0; at < o.Count; at += size {
@@ -178,8 +177,8 @@ func (o Options) choose() (chosen, missing []suite.Case, err error) {
 	return chosen, nil, err
 }
 
-// nameLoop makes the message about a loop that never waits name the line where it begins.
-func (o Options) nameLoop(f *suite.Failure) {
+// locateLoop rewrites the message about an endless loop to name the line at which the loop begins.
+func (o Options) locateLoop(f *suite.Failure) {
 	if f == nil || f.Loop == nil || o.Source == nil {
 		return
 	}
@@ -193,7 +192,7 @@ func (o Options) nameLoop(f *suite.Failure) {
 	}
 }
 
-// runTask runs one test with some seeds. If a program dies, another one runs the remaining seeds.
+// runTask runs one test with several seeds. If the process crashes, a new one runs the remaining seeds.
 func (o Options) runTask(ctx context.Context, program string, t task, done func(Result)) error {
 	if o.Once != nil {
 		r, err := o.Once(ctx, t.test, t.seed)

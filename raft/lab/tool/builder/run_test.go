@@ -98,7 +98,7 @@ func TestSkippedTestsHaveNotFailed(t *testing.T) {
 		{Result: suite.Result{Test: "SnapshotBasic2D", Verdict: suite.Skipped, Why: "this Raft has no Snapshot"}},
 	}}
 	text := r.Table(func(suite.Result) string { return "" })
-	if !r.Passed() || !strings.Contains(text, "All 1 runs passed, 1 were skipped") || !strings.Contains(text, "this Raft has no Snapshot") {
+	if !r.Passed() || !strings.Contains(text, "1 run passed, 1 skipped") || !strings.Contains(text, "this Raft has no Snapshot") {
 		t.Error(text)
 	}
 }

@@ -21,9 +21,10 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// Build compiles the package's tests into a program at out, which package probe describes. target is a GOOS and a
-// GOARCH, such as wasip1/wasm, or empty for this computer. explains reports whether the hooks for the rules fit. If the
-// code does not compile, the error is a *kit.BuildError. With a submission, Build reaches no network: see Fetch.
+// Build compiles the package's tests into a program at out (see package probe). target is a GOOS and GOARCH, such as
+// wasip1/wasm, or empty for this computer. explains reports whether the hooks for the rules could be placed. If the
+// code does not compile, the error is a *builder.BuildError. For a submission, Build does not use the network: see
+// Fetch.
 func (p *Package) Build(ctx context.Context, target, out string) (explains bool, err error) {
 	if out, err = filepath.Abs(out); err != nil {
 		return false, err
@@ -42,7 +43,8 @@ func (p *Package) Fetch(ctx context.Context) error {
 	return p.run(ctx, "", nil, "list", "-e", "-deps", "-test")
 }
 
-// run runs a go command on a copy of the package. The copy has hooks if fits is not nil.
+// run runs a go command on a copy of the package. If fits is not nil, the copy has hooks, and fits records which ones
+// were placed.
 func (p *Package) run(ctx context.Context, target string, fits map[string]bool, command string, args ...string) error {
 	temp, err := os.MkdirTemp("", "tabraft-checkout-")
 	if err != nil {
@@ -94,12 +96,12 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 	return files
 }
 
-// courseLimit matches the message with which a tester fails a test that takes too long. The tester only looks at the
-// clock when the test ends, so a test that hangs is stopped a little later.
+// courseLimit matches the message with which a tester fails a test that took too long. The tester checks this only when
+// the test ends, so the probe stops a hanging test shortly after that limit.
 var courseLimit = regexp.MustCompile(`took longer than (\d{1,4}) seconds`)
 
 const (
-	// grace is how much later that is.
+	// grace is how long after the course's limit a test is stopped.
 	grace = 10 * time.Second
 	// defaultLimit is for testers without a limit, whose tests take a minute at most.
 	defaultLimit = 5 * time.Minute
@@ -109,7 +111,7 @@ func (p *Package) settings(fits map[string]bool) probe.Settings {
 	s := probe.Settings{
 		Limit: defaultLimit, Service: p.IsService(), Saves: fits["Persister"],
 		Shards:  submission.ServiceIn(p.checkout, p.Folder) == course.Shards,
-		Watched: !slices.ContainsFunc(watched, func(hook string) bool { return !fits[hook] }),
+		Watched: !slices.ContainsFunc(requiredHooks, func(hook string) bool { return !fits[hook] }),
 	}
 	for f := range p.files {
 		if !f.tester {
@@ -125,7 +127,7 @@ func (p *Package) settings(fits map[string]bool) probe.Settings {
 	return s
 }
 
-// install is the file of package probe that connects it to the changed Go. It does not compile with any other.
+// install is the file that connects package probe to the patched Go runtime. It does not compile with an unpatched one.
 const install = `package probe
 
 import (
@@ -155,8 +157,8 @@ func init() {
 }
 `
 
-// addProbe adds package probe and the lab's other packages to Go's own source. There any checkout can import them
-// without a change of its go.mod, and Go compiles them once for all checkouts.
+// addProbe adds package probe and the lab's other packages to the standard library. Any checkout can then import them
+// without changing its go.mod, and Go compiles them once for all checkouts.
 func addProbe(source *toolchain.Source, s probe.Settings) error {
 	files, err := lab.Library(true)
 	if err != nil {

@@ -1,22 +1,21 @@
 // Package checkout builds and runs the tests that a course's checkout brings along, in virtual time. Their verdict is
 // the course's, whatever year or university it is from. The lab only explains it.
 //
-// The checkout is never changed. Build compiles a copy of the packages that the tests need, with a Go whose test
-// binaries live in virtual time (toolchain.ForCourses). Hooks in the copy tell package probe what the servers do. They
-// leave every line where it is, and if they do not compile, the tests run without them.
+// The checkout is never modified. Build compiles a copy of the packages that the tests need, with a patched Go whose
+// test binaries run in virtual time (toolchain.ForCourses). Hooks in the copy report the servers' actions to package
+// probe. They preserve line numbers, and if they do not compile, the tests run without them.
 //
 //	checkout.go  which packages and tests there are
 //	merge.go     a teacher's clean copy with a student's files
 //	hooks.go     the hooks
 //	build.go     the test binary
-//	run.go       a run of it on this computer
+//	run.go       runs the test binary natively
 package checkout
 
 import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"go/ast"
 	"go/build"
 	"go/parser"
@@ -59,24 +58,24 @@ type Package struct {
 	module   string
 	mod, sum []byte
 	// submission, if not nil, has a student's files in place of the checkout's. See With.
-	submission *submitted
-	folders    map[string][]*file // that the tests need
+	submission *studentWork
+	folders    map[string][]*file // the packages that the tests need
 }
 
 // A file is a Go file of the checkout.
 type file struct {
 	path string
 	text string
-	tree *ast.File // as far as it can be parsed
-	base token.Pos // of its first byte
+	tree *ast.File // partial if the file has syntax errors
+	base token.Pos // the position of its first byte
 	// tester is set if the file belongs to the course's tester, and not to the student's work.
 	tester bool
 	// embedded has the files that its go:embed lines name, by their paths in its folder.
 	embedded map[string]string
 }
 
-// Open reads the package in a folder of a checkout. The checkout begins at its go.mod or, in the years without one, at
-// the folder that has labrpc. The error is ErrNoTests or ErrProcesses if the package's own tests cannot be used.
+// Open reads the package in a folder of a checkout. The checkout's root is the folder with go.mod or, in the years
+// without one, the parent of labrpc. The error is ErrNoTests or ErrProcesses if the package's own tests cannot be used.
 func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) {
 	root, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOROOT"))
 	if err != nil {
@@ -147,7 +146,7 @@ func (p *Package) IsService() bool {
 	return !slices.ContainsFunc(p.folders[p.Folder], func(f *file) bool { return f.function("", "Make") != nil })
 }
 
-// gopathModule is the go.mod for a checkout without one. Go compiles such code as Go 1.21, too.
+// gopathModule is the go.mod for a checkout without one. GOPATH mode also uses the language version 1.21.
 const gopathModule = "module course\n\ngo 1.21\n"
 
 func (p *Package) readModule() {
@@ -236,47 +235,28 @@ func hasGo(files fs.FS, folder string) bool {
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return path.Ext(e.Name()) == ".go" })
 }
 
-// given has the packages that a course gives to its students as a whole.
-var given = strings.Fields("labrpc labgob tester1 kvtest1 models models1 porcupine linearizability shardcfg")
+// coursePackages lists the packages that belong entirely to the course.
+var coursePackages = strings.Fields("labrpc labgob tester1 kvtest1 models models1 porcupine linearizability shardcfg")
 
-// readFolder returns the files of a folder that Go compiles, as those of the folder named as.
+// readFolder returns the files of a folder that Go compiles, with their paths moved to the folder as.
 func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 	if !hasGo(from, folder) {
 		return nil, nil
 	}
-	entries, err := fs.ReadDir(from, folder)
-	if err != nil {
-		return nil, err
-	}
-	for _, entry := range entries {
-		name := path.Join(folder, entry.Name())
-		if entry.IsDir() || path.Ext(name) != ".go" || strings.ContainsAny(entry.Name()[:1], "._") {
-			continue
-		}
-		if info, err := entry.Info(); err == nil && info.Size() > submission.MaxFile {
-			return nil, fmt.Errorf("%s is longer than %d MiB", name, submission.MaxFile>>20)
-		}
-		saved, err := fs.ReadFile(from, name)
-		if err != nil {
-			return nil, err
-		}
-		text, err := input.Text(saved)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		if compiles(entry.Name(), text) {
-			f := parse(path.Join(as, entry.Name()), text)
+	err = submission.ReadSources(from, folder, func(name, text string, _ []byte) {
+		if compiles(name, text) {
+			f := parse(path.Join(as, name), text)
 			f.embedded = builder.Embedded(from, folder, text)
 			files = append(files, f)
 		}
-	}
+	})
 	isNetwork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "MakeNetwork") != nil })
 	isWork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "Make") != nil })
 	for _, f := range files {
-		f.tester = slices.Contains(given, path.Base(as)) || isNetwork && !isWork || f.isTest() ||
+		f.tester = slices.Contains(coursePackages, path.Base(as)) || isNetwork && !isWork || f.isTest() ||
 			submission.IsTesterFile(path.Base(f.path), f.text)
 	}
-	return files, nil
+	return files, err
 }
 
 // compiles reports whether the name and the build constraints of a file let Go compile it on this computer.
@@ -307,24 +287,9 @@ func (f *file) imports() (paths []string) {
 // function returns the file's function with a name, or the method of a type, or nil.
 func (f *file) function(of, name string) *ast.FuncDecl {
 	for _, d := range f.tree.Decls {
-		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && fn.Name.Name == name && receiver(fn) == of {
+		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && fn.Name.Name == name && submission.Receiver(fn) == of {
 			return fn
 		}
 	}
 	return nil
-}
-
-// receiver returns the name of a method's type, or "" for a function.
-func receiver(fn *ast.FuncDecl) string {
-	if fn.Recv == nil || len(fn.Recv.List) != 1 {
-		return ""
-	}
-	of := fn.Recv.List[0].Type
-	if star, ok := of.(*ast.StarExpr); ok {
-		of = star.X
-	}
-	if id, ok := of.(*ast.Ident); ok {
-		return id.Name
-	}
-	return "?"
 }

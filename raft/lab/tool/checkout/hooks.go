@@ -10,12 +10,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"tabraft/raft/lab/tool/submission"
 )
 
 // probePackage is the import path of package probe in the build.
 const probePackage = "tabraft/raft/lab/harness/probe"
 
-// An editor changes the copy of a file. No edit has a newline, so stacks name the lines of the original.
+// An editor collects edits to the copy of a file. No edit contains a newline, so stack traces keep the original line
+// numbers.
 type editor struct {
 	*file
 	edits []edit
@@ -59,7 +62,7 @@ func (p *Package) copyOf(f *file, fits map[string]bool) string {
 		if f.tester {
 			e.hookTester()
 		} else {
-			e.hookWork(path.Dir(f.path) == p.Folder)
+			e.hookStudentCode(path.Dir(f.path) == p.Folder)
 		}
 	}
 	if len(e.edits) > 0 {
@@ -112,8 +115,9 @@ func typesOf(list *ast.FieldList) string {
 	return strings.Join(all, ",")
 }
 
-// hook begins a method with a statement, if its parameters and results have these types. The statement's operands are
-// the receiver, the parameters and the results, by number. hook returns the method, or nil.
+// hook inserts a statement at the beginning of a method, if its parameters and results have the given types. The
+// statement is a format whose operands are the receiver, the parameters and the results. hook returns the method, or
+// nil.
 func (e *editor) hook(of, name, params, results, statement string) *ast.FuncDecl {
 	fn := e.function(of, name)
 	if fn == nil || typesOf(fn.Type.Params) != params || typesOf(fn.Type.Results) != results {
@@ -189,8 +193,8 @@ func (e *editor) hookNetwork() {
 	})
 }
 
-// watched has the hooks without which the rules would draw wrong conclusions.
-var watched = []string{"Network.Connect", "Network.Enable", "Network.DeleteServer", "request", "handler", "Make"}
+// requiredHooks lists the hooks without which the rules would draw wrong conclusions.
+var requiredHooks = []string{"Network.Connect", "Network.Enable", "Network.DeleteServer", "request", "handler", "Make"}
 
 func (e *editor) hookPersister() {
 	if e.structWith("Persister", "mu", "raftstate") == nil {
@@ -201,7 +205,7 @@ func (e *editor) hookPersister() {
 		snapshot = "%[1]s.snapshot"
 	}
 	for _, d := range e.tree.Decls {
-		if fn, ok := d.(*ast.FuncDecl); ok && receiver(fn) == "Persister" && strings.HasPrefix(fn.Name.Name, "Save") {
+		if fn, ok := d.(*ast.FuncDecl); ok && submission.Receiver(fn) == "Persister" && strings.HasPrefix(fn.Name.Name, "Save") {
 			e.begin(fn.Body, "defer func() { %[1]s.mu.Lock(); defer %[1]s.mu.Unlock(); "+
 				"_probe.Saved(%[1]s, %[1]s.raftstate, "+snapshot+") }()", e.names(fn.Recv)[0])
 			e.fits["Persister"] = true
@@ -226,8 +230,8 @@ func (e *editor) hookTester() {
 	})
 }
 
-// hookWork hooks the entry points of the student's code. tested is set in the package whose tests run.
-func (e *editor) hookWork(tested bool) {
+// hookStudentCode hooks the entry points of the student's code. tested is set for the package under test.
+func (e *editor) hookStudentCode(tested bool) {
 	if fn := e.function("", "Make"); fn != nil && fn.Type.Results.NumFields() == 1 {
 		e.begin(fn.Body, "defer _probe.Make(%s)(&%s)", strings.Join(e.names(fn.Type.Params), ", "),
 			e.names(fn.Type.Results)[0])

@@ -22,25 +22,26 @@ type Program struct {
 	// Real makes all runs use real time.
 	Real bool
 
-	standsStill atomic.Bool // virtual time has not passed in a run, and will not in the next one
+	needsRealTime atomic.Bool // virtual time stopped in a run, so later runs use real time
 }
 
-// Run runs a test once. If the code under test keeps virtual time from passing, as a loop does that never waits, the
-// test runs in real time instead, and a warning says so.
+// Run runs a test once. If the code under test stops virtual time, for example with a busy loop, the test is repeated
+// in real time with a warning.
 func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Result, error) {
-	request := runner.Request{Test: test, Seed: seed, Real: p.Real || p.standsStill.Load()}
+	request := runner.Request{Test: test, Seed: seed, Real: p.Real || p.needsRealTime.Load()}
 	r, err := p.once(ctx, request)
 	if err != nil || request.Real || r.Verdict != suite.Untested {
 		return r, err
 	}
 	why, which := strings.ReplaceAll(r.Why, "\n", " "), "this test runs"
 	if r.Why != probe.TooSlow {
-		p.standsStill.Store(true)
+		p.needsRealTime.Store(true)
 		which = "this test and the following ones run"
 	}
 	request.Real = true
 	r, err = p.once(ctx, request)
-	r.Warnings = append(r.Warnings, fmt.Sprintf("%s in real time, as virtual time did not work: %s", which, why))
+	r.Warnings = append(r.Warnings,
+		fmt.Sprintf("%s in real time, because virtual time did not work: %s", which, why))
 	return r, err
 }
 

@@ -20,23 +20,23 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// Module is the first part of the import paths of a student's own packages in an archive.
+// Module is the module path of a student's packages in an archive.
 const Module = "myraft"
 
 const (
-	// MaxArchive is the maximum size of an archive, in bytes. People pack their .git, too.
+	// MaxArchive is the maximum size of an archive, in bytes. It is large because students often include .git.
 	MaxArchive = 64 << 20
 	// maxSource is the maximum size of all Go files in an archive, in bytes.
 	maxSource = 16 << 20
-	// maxUnpacked is the maximum size of all that a .tar.gz holds, in bytes.
+	// maxUnpacked is the maximum uncompressed size of a .tar.gz, in bytes.
 	maxUnpacked = 1 << 30
 )
 
-// ErrArchive means that a file holds no Go files that can be read. The returned error says why.
+// ErrArchive means that a file contains no readable Go files. It is wrapped with the reason.
 var ErrArchive = errors.New("no Raft can be read from it")
 
-// Unpack returns the files of a Raft that came in one file: a file or a link of the lab's page, a
-// folder as .zip or .tar.gz, or a single Go file. The content decides, not the file's name.
+// Unpack returns the files in an archive: a file or link saved by the lab's page, a .zip or .tar.gz, or a single Go
+// file. The format is detected from the content.
 func Unpack(archive []byte) (fs.FS, error) {
 	files, _, err := readArchive(archive)
 	if err != nil {
@@ -45,13 +45,14 @@ func Unpack(archive []byte) (fs.FS, error) {
 	return txtar.FS(&txtar.Archive{Files: files})
 }
 
-// readArchive also reports whether the archive is a text. Then the files are as a student had them in
-// the lab's page, and in the same order.
+// readArchive also reports whether the archive is text. In that case the files are exactly those of the lab's page, in
+// the same order.
 func readArchive(archive []byte) (files []txtar.File, text bool, err error) {
 	archive = unwrap(archive)
 	switch {
 	case len(archive) > MaxArchive:
-		err = fmt.Errorf("%w: it is longer than %d MiB; leave out what is not Go, such as the folder .git", ErrArchive, MaxArchive>>20)
+		err = fmt.Errorf("%w: it is longer than %d MiB; leave out what is not Go, such as the folder .git",
+			ErrArchive, MaxArchive>>20)
 	case bytes.HasPrefix(archive, []byte("\x1f\x8b")):
 		files, text, err = gunzip(archive)
 	default:
@@ -59,14 +60,14 @@ func readArchive(archive []byte) (files []txtar.File, text bool, err error) {
 	}
 	for _, f := range files {
 		if err == nil && !fs.ValidPath(f.Name) {
-			err = fmt.Errorf("%w: %q is no name of a file in its folder", ErrArchive, f.Name)
+			err = fmt.Errorf("%w: %q is not a valid file name", ErrArchive, f.Name)
 		}
 	}
 	return files, text, err
 }
 
-// unwrap returns the only file in a .zip if that file is an archive itself, and otherwise the given
-// archive. Mail programs and the sites of courses pack what they get.
+// unwrap returns the inner archive if a .zip contains nothing else, and otherwise its argument. Mail programs and
+// learning platforms wrap uploads in this way.
 func unwrap(archive []byte) []byte {
 	if len(archive) > MaxArchive {
 		return archive
@@ -75,8 +76,11 @@ func unwrap(archive []byte) []byte {
 	if err != nil {
 		return archive
 	}
-	files := slices.DeleteFunc(slices.Clone(z.File), func(f *zip.File) bool { return !f.Mode().IsRegular() || hidden(f.Name) })
-	if len(files) != 1 || !slices.Contains([]string{".txtar", ".zip", ".tar", ".tgz", ".gz"}, strings.ToLower(path.Ext(files[0].Name))) {
+	files := slices.DeleteFunc(slices.Clone(z.File), func(f *zip.File) bool {
+		return !f.Mode().IsRegular() || hidden(f.Name)
+	})
+	archives := []string{".txtar", ".zip", ".tar", ".tgz", ".gz"}
+	if len(files) != 1 || !slices.Contains(archives, strings.ToLower(path.Ext(files[0].Name))) {
 		return archive
 	}
 	content, err := files[0].Open()
@@ -110,11 +114,14 @@ func gunzip(archive []byte) (files []txtar.File, text bool, err error) {
 	return unpackPlain(inside)
 }
 
-// unreadable has the names of archives that cannot be read here, by their first bytes.
-var unreadable = map[string]string{"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "BZh": ".bz2", "\x28\xb5\x2f\xfd": ".zst", "\x1f\x8b": ".gz in .gz"}
+// unsupported maps magic numbers to the names of archive formats that this package cannot read.
+var unsupported = map[string]string{
+	"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "BZh": ".bz2", "\x28\xb5\x2f\xfd": ".zst",
+	"\x1f\x8b": ".gz in .gz",
+}
 
 func unpackPlain(archive []byte) (files []txtar.File, text bool, err error) {
-	for begin, kind := range unreadable {
+	for begin, kind := range unsupported {
 		if bytes.HasPrefix(archive, []byte(begin)) {
 			return nil, false, fmt.Errorf("%w: it is %s; unpack it, or pack the folder as .zip", ErrArchive, kind)
 		}
@@ -122,7 +129,7 @@ func unpackPlain(archive []byte) (files []txtar.File, text bool, err error) {
 	switch {
 	case bytes.HasPrefix(archive, []byte(`{\rtf`)):
 		return nil, false, fmt.Errorf("%w: it is formatted text (.rtf); save it as plain text", ErrArchive)
-	case bytes.HasPrefix(archive, []byte("PK\x03\x04")), bytes.HasPrefix(archive, []byte("PK\x05\x06")): // the second one is empty
+	case bytes.HasPrefix(archive, []byte("PK\x03\x04")), bytes.HasPrefix(archive, []byte("PK\x05\x06")): // or an empty .zip
 		files, err = unzip(archive)
 		return files, false, err
 	case isTar(archive):
@@ -138,7 +145,7 @@ func unpackPlain(archive []byte) (files []txtar.File, text bool, err error) {
 }
 
 func isTar(archive []byte) bool {
-	const sign = 257 // its place in the first header; the oldest form has none
+	const sign = 257 // the offset of the magic string, which the oldest format lacks
 	if len(archive) > sign && bytes.HasPrefix(archive[sign:], []byte("ustar")) {
 		return true
 	}
@@ -148,14 +155,14 @@ func isTar(archive []byte) bool {
 
 func damaged(err error) error { return fmt.Errorf("%w: %w", ErrArchive, err) }
 
-// readAll returns all that r has, at most most bytes.
-func readAll(r io.Reader, most int) ([]byte, error) {
-	content, err := io.ReadAll(io.LimitReader(r, int64(most)+1))
+// readAll reads r to its end, and returns an error if it has more than limit bytes.
+func readAll(r io.Reader, limit int) ([]byte, error) {
+	content, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if err != nil {
 		return nil, damaged(err)
 	}
-	if len(content) > most {
-		return nil, fmt.Errorf("%w: unpacked, it is longer than %d MiB", ErrArchive, most>>20)
+	if len(content) > limit {
+		return nil, fmt.Errorf("%w: unpacked, it is longer than %d MiB", ErrArchive, limit>>20)
 	}
 	return content, nil
 }
@@ -165,9 +172,9 @@ func unzip(archive []byte) ([]txtar.File, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	u := &unpacking{files: map[string][]byte{}}
+	u := &extraction{files: map[string][]byte{}}
 	for _, f := range z.File {
-		name := strings.ReplaceAll(f.Name, `\`, "/") // as some programs of Windows write it
+		name := strings.ReplaceAll(f.Name, `\`, "/") // some Windows programs write backslashes
 		if !f.Mode().IsRegular() || !wanted(name) {
 			continue
 		}
@@ -188,7 +195,7 @@ func unzip(archive []byte) ([]txtar.File, error) {
 
 func untar(archive io.Reader) ([]txtar.File, error) {
 	limited := &io.LimitedReader{R: archive, N: maxUnpacked}
-	u := &unpacking{files: map[string][]byte{}}
+	u := &extraction{files: map[string][]byte{}}
 	for t := tar.NewReader(limited); ; {
 		f, err := t.Next()
 		if err == io.EOF {
@@ -212,8 +219,8 @@ func wanted(name string) bool {
 	return !hidden(name) && (path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum")
 }
 
-// hidden reports whether the name of a file or of one of its folders begins with a dot. On a Mac,
-// archives have a second file for each file, with such a name.
+// hidden reports whether any element of a path begins with a dot. Archives made on macOS have such a metadata file for
+// each file.
 func hidden(name string) bool {
 	for part := range strings.SplitSeq(path.Clean(name), "/") {
 		if part != ".." && strings.HasPrefix(part, ".") {
@@ -223,8 +230,8 @@ func hidden(name string) bool {
 	return false
 }
 
-// inUTF8 returns a name as it is if it is in UTF-8. Older programs write another encoding, and do not
-// say which. Then each byte becomes a letter, so that different names stay different.
+// inUTF8 returns a valid UTF-8 name unchanged. Older programs use unspecified encodings, which it reads as Latin-1, so
+// that distinct names stay distinct.
 func inUTF8(name string) string {
 	if utf8.ValidString(name) {
 		return name
@@ -236,13 +243,13 @@ func inUTF8(name string) string {
 	return b.String()
 }
 
-// unpacking has the files of an archive that were read so far.
-type unpacking struct {
+// An extraction holds the files that have been read from an archive so far.
+type extraction struct {
 	files map[string][]byte
 	size  int // of all of them
 }
 
-func (u *unpacking) add(name string, content io.Reader) error {
+func (u *extraction) add(name string, content io.Reader) error {
 	text, err := readAll(content, MaxFile)
 	if err != nil {
 		return err
@@ -250,12 +257,12 @@ func (u *unpacking) add(name string, content io.Reader) error {
 	if u.size += len(text); u.size > maxSource {
 		return fmt.Errorf("%w: its Go files are longer than %d MiB", ErrArchive, maxSource>>20)
 	}
-	// No name leads out of the archive's folder: ../raft/raft.go is raft/raft.go here.
+	// Keep names inside the archive's root: ../raft/raft.go becomes raft/raft.go.
 	u.files[strings.TrimPrefix(path.Clean("/"+inUTF8(name)), "/")] = text
 	return nil
 }
 
-func (u *unpacking) sorted() ([]txtar.File, error) {
+func (u *extraction) sorted() ([]txtar.File, error) {
 	if len(u.files) == 0 {
 		return nil, fmt.Errorf("%w: there are no Go files in it", ErrArchive)
 	}

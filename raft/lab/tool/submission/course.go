@@ -11,9 +11,8 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// packages has the lab's package for each package of the course. The key is the last part of the
-// course's import path.
-var packages = map[string]string{
+// labPackages maps the last element of a course's import path to the lab's equivalent package.
+var labPackages = map[string]string{
 	"labrpc":   "tabraft/raft/lab/labrpc",
 	"labgob":   "tabraft/raft/lab/labgob",
 	"raftapi":  "tabraft/raft/lab/raftapi",
@@ -22,47 +21,46 @@ var packages = map[string]string{
 	"shardcfg": "tabraft/raft/lab/service/shardkv1/shardcfg",
 }
 
-// ours returns the lab's package for an import path of the course, or "" for any other path.
-func ours(at string) string {
+// labPackage returns the lab's equivalent of one of the course's packages, or "" for any other import path.
+func labPackage(at string) string {
 	if strings.HasPrefix(at, "tabraft/") {
 		return ""
 	}
-	return packages[path.Base(at)]
+	return labPackages[path.Base(at)]
 }
 
-// ofCourse reports whether the file imports the course's packages.
-func (f *file) ofCourse() bool {
-	return f.imports(func(at string) bool { return ours(at) != "" })
+// importsCourse reports whether the file imports the course's packages.
+func (f *file) importsCourse() bool {
+	return f.imports(func(at string) bool { return labPackage(at) != "" })
 }
 
-// harness has names that only the course's testing code uses: make_config until 2024, the server
-// around a Raft or an rsm since 2025, and the process around that server since 2026.
-var harness = []string{
+// testerNames lists identifiers that only the course's tester uses: make_config until 2024, the server that wraps a
+// Raft or an rsm since 2025, and that server's process since 2026.
+var testerNames = []string{
 	"make_config", "rfsrv", "newRfsrv", "NewRfsrv", "makeRsmSrv", "NewRSMSrv", "TesterClnt", "TesterProxy", "DaemonClnt",
 }
 
-// courses reports whether the file is part of the course's tests. A file with one of the starters is
-// always the student's.
-func (f *file) courses() bool {
-	if f.starts() {
+// isTester reports whether the file is part of the course's tester. A file that declares an entry point is always the
+// student's.
+func (f *file) isTester() bool {
+	if f.hasEntryPoint() {
 		return false
 	}
-	if f.declares("Persister") && !f.names["tester"] || slices.ContainsFunc(harness, func(name string) bool { return f.names[name] }) {
+	if f.declares("Persister") && !f.names["tester"] ||
+		slices.ContainsFunc(testerNames, func(name string) bool { return f.names[name] }) {
 		return true
 	}
-	return !f.test() && f.imports(func(at string) bool { return at == "testing" })
+	return !f.isTest() && f.imports(func(at string) bool { return at == "testing" })
 }
 
 // IsTesterFile reports whether a Go file of a checkout belongs to the course's tester.
-func IsTesterFile(name, text string) bool { return parse(name, text).courses() }
+func IsTesterFile(name, text string) bool { return parse(name, text).isTester() }
 
-// YearOf returns the year of the course's lab for which a Raft was written, or 0 if it does not
-// show. A folder of `tabraft lab new -from` names it, in a call of suite.TestsOf. Otherwise the
-// interface tells the years (course.Labs).
+// YearOf returns the course year that a Raft or a service was written for, or 0 if it is unknown. A folder of `tabraft
+// lab new -from` states the year. Otherwise the Raft's interface (course.Labs) gives a range of years.
 //
-// Among these years the names of the course's tests decide, if they are there: the newest one that
-// the folder has, and the number of its lab. Without tests it is the last of these years, so that no test
-// is missing.
+// Within that range, the newest test in the folder and its lab number decide. Without tests the result is the last year
+// of the range, so that no test is skipped.
 func YearOf(files fs.FS, folder string) course.Year {
 	found, err := read(files, folder)
 	if err != nil {
@@ -75,15 +73,15 @@ func YearOf(files fs.FS, folder string) course.Year {
 	shows := map[string]bool{} // the fields of ApplyMsg, and the packages that are imported
 	year := course.Year(0)
 	for _, f := range found {
-		if named := f.named(); named != 0 {
+		if named := f.statedYear(); named != 0 {
 			return named
 		}
 		for name := range f.declared() {
-			if f.test() {
+			if f.isTest() {
 				year = max(year, yearOfTest(name))
 			}
 		}
-		year = max(year, f.onlyIn())
+		year = max(year, f.exclusiveYear())
 		for _, name := range f.fieldsOf("ApplyMsg") {
 			shows[name] = true
 		}
@@ -107,8 +105,8 @@ func YearOf(files fs.FS, folder string) course.Year {
 	return min(max(year, first), last)
 }
 
-// onlyIn returns the year of a file with a name that only the course's files of that year have, or 0.
-func (f *file) onlyIn() (year course.Year) {
+// exclusiveYear returns the year if the file has an identifier that occurs in only that year, or 0.
+func (f *file) exclusiveYear() (year course.Year) {
 	for _, l := range course.Years() {
 		if slices.ContainsFunc(strings.Fields(l.Only), func(name string) bool { return f.names[name] }) {
 			year = l.Year
@@ -117,10 +115,10 @@ func (f *file) onlyIn() (year course.Year) {
 	return year
 }
 
-// named returns the year that `lab new -from` has written into a file of tests, or 0: in a call of suite.TestsOf, or in
-// a value of the type kvsuite.Lab.
-func (f *file) named() (year course.Year) {
-	if !f.names["TestsOf"] && !f.names["database"] && !f.names["kvsuite"] || !f.test() {
+// statedYear returns the year that `lab new -from` wrote into a test file, or 0. It is the argument of suite.TestsOf,
+// or the field Year in a kvsuite.Lab, which earlier versions called database.Lab.
+func (f *file) statedYear() (year course.Year) {
+	if !f.names["TestsOf"] && !f.names["database"] && !f.names["kvsuite"] || !f.isTest() {
 		return 0
 	}
 	ast.Inspect(f.tree, func(n ast.Node) bool {

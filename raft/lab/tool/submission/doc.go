@@ -1,8 +1,12 @@
-// Package submission handles the files of a student's Raft:
+// Package submission reads a student's Raft or service, and rewrites it to use the lab's packages. The page,
+// `lab new -from` and the lab's own tests need that; a checkout's own tests do not (see package checkout).
 //
-//   - [TakeOver] finds the student's own files in a course's checkout and changes them for the lab.
-//   - [Archive] puts them into one file.
-//   - [Explain] explains the compiler's errors about them.
+//	archive.go saved.go upload.go   read archives, links and uploads
+//	find.go service.go course.go    find the Raft, the kind of a service, and the course year
+//	import.go page.go               separate the student's files from the course's, and rewrite their imports
+//	additions.go persister.go aliases.go
+//	                                keep what students have added to the course's files
+//	explain.go loop.go              explain compiler errors, and locate endless loops
 //
 // The package uses no disk and starts no program, so pages can use it as well as commands.
 //

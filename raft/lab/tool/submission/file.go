@@ -25,11 +25,11 @@ type file struct {
 	tree  *ast.File
 	edits []edit
 	names map[string]bool // all identifiers in the file
-	uses  map[string]bool // names that other files of the package, or Go, must declare
-	// condition says when Go uses the file; nil means always. conditions are its lines.
-	condition  constraint.Expr
-	conditions []*ast.Comment
-	foreign    bool // Go cannot read the file as it was saved
+	uses  map[string]bool // identifiers that the file uses but does not declare
+	// condition is the build constraint, or nil. conditions are the comment lines that state it.
+	condition   constraint.Expr
+	conditions  []*ast.Comment
+	badEncoding bool // saved in an encoding that Go cannot read
 }
 
 // An edit replaces the text of a node.
@@ -42,53 +42,64 @@ func (f *file) replace(n ast.Node, text string) {
 	f.edits = append(f.edits, edit{f.fset.Position(n.Pos()).Offset, f.fset.Position(n.End()).Offset, text})
 }
 
-// test reports whether only go test compiles the file.
-func (f *file) test() bool { return strings.HasSuffix(f.name, "_test.go") }
+// isTest reports whether only go test compiles the file.
+func (f *file) isTest() bool { return strings.HasSuffix(f.name, "_test.go") }
 
-// read parses the Go files of a folder that Go uses.
+// read parses the Go files of a folder that its build constraints include.
 func read(files fs.FS, folder string) ([]*file, error) {
-	all, _, err := readWithAside(files, folder)
+	all, _, err := readWithExcluded(files, folder)
 	return all, err
 }
 
-// readWithAside also returns the texts of the files that Go leaves out, by name, such as an earlier
+// readWithExcluded also returns the texts of the files that a build constraint excludes, by name, such as an earlier
 // attempt with "//go:build ignore".
-func readWithAside(files fs.FS, folder string) (all []*file, aside map[string]string, err error) {
-	found, err := fs.ReadDir(files, folder)
+func readWithExcluded(files fs.FS, folder string) (all []*file, excluded map[string]string, err error) {
+	excluded = map[string]string{}
+	err = ReadSources(files, folder, func(name, text string, saved []byte) {
+		f := parse(name, text)
+		plain := bytes.ReplaceAll(bytes.TrimPrefix(saved, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+		f.badEncoding = !bytes.Equal(plain, f.text)
+		if f.condition == nil || f.condition.Eval(holds) {
+			all = append(all, f)
+		} else {
+			excluded[name] = text
+		}
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	aside = map[string]string{}
-	for _, entry := range found {
-		if entry.IsDir() || path.Ext(entry.Name()) != ".go" || strings.HasPrefix(entry.Name(), ".") || strings.HasPrefix(entry.Name(), "_") {
+	return all, excluded, nil
+}
+
+// ReadSources calls each for the Go files of a folder, with the text converted to UTF-8 and with the bytes as saved.
+// Like the go command, it skips names that begin with a dot or an underscore.
+func ReadSources(files fs.FS, folder string, each func(name, text string, saved []byte)) error {
+	entries, err := fs.ReadDir(files, folder)
+	for _, entry := range entries {
+		name := path.Join(folder, entry.Name())
+		if entry.IsDir() || path.Ext(name) != ".go" || strings.ContainsAny(entry.Name()[:1], "._") {
 			continue
 		}
-		name := path.Join(folder, entry.Name())
 		if info, err := entry.Info(); err == nil && info.Size() > MaxFile {
-			return nil, nil, fmt.Errorf("%s is longer than %d MiB", name, MaxFile>>20)
+			return fmt.Errorf("%s is longer than %d MiB", name, MaxFile>>20)
 		}
 		saved, err := fs.ReadFile(files, name)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
 		text, err := input.Text(saved)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", name, err)
+			return fmt.Errorf("%s: %w", name, err)
 		}
-		f := parse(entry.Name(), text)
-		f.foreign = !bytes.Equal(bytes.ReplaceAll(bytes.TrimPrefix(saved, []byte("\ufeff")), []byte("\r\n"), []byte("\n")), f.text)
-		if f.condition != nil && !f.condition.Eval(holds) {
-			aside[f.name] = text
-			continue
-		}
-		all = append(all, f)
+		each(entry.Name(), text, saved)
 	}
-	return all, aside, nil
+	return err
 }
 
 func parse(name, text string) *file {
-	f := &file{name: name, text: []byte(text), fset: token.NewFileSet(), names: map[string]bool{}, uses: map[string]bool{}}
-	// ParseFile returns a tree also with an error. It has the parts that could be parsed.
+	f := &file{name: name, text: []byte(text), fset: token.NewFileSet(),
+		names: map[string]bool{}, uses: map[string]bool{}}
+	// Even with syntax errors, ParseFile returns the parts that it could parse.
 	f.tree, _ = parser.ParseFile(f.fset, "", text, parser.ParseComments)
 	ast.Inspect(f.tree, func(n ast.Node) bool {
 		if id, ok := n.(*ast.Ident); ok {
@@ -99,15 +110,14 @@ func parse(name, text string) *file {
 	for _, id := range f.tree.Unresolved {
 		f.uses[id.Name] = true
 	}
-	f.constrain()
+	f.readConstraint()
 	return f
 }
 
-// constrain reads the lines before the package clause that say when Go uses the file. A //go:build
-// line replaces all +build lines, which are the form until 2021.
-func (f *file) constrain() {
+// readConstraint parses the build constraint. A //go:build line overrides all +build lines, the form used until 2021.
+func (f *file) readConstraint() {
 	tree := f.tree
-	if tree.Name.Name == "" { // there is no package clause, and the parser has left out the comments
+	if tree.Name.Name == "" { // without a package clause, the parser drops the comments
 		tree, _ = parser.ParseFile(token.NewFileSet(), "", string(f.text)+"\n\npackage raft\n", parser.ParseComments)
 	}
 	for _, group := range tree.Comments {
@@ -134,12 +144,13 @@ func (f *file) constrain() {
 	}
 }
 
-// holds reports whether a word of a constraint is true for the program that tests the Raft.
+// holds reports whether a build tag is satisfied for the test program.
 func holds(tag string) bool {
 	if strings.HasPrefix(tag, "go1") {
 		return true
 	}
-	return tag == "gc" || tag == runtime.GOOS || tag == runtime.GOARCH || tag == "unix" && runtime.GOOS != "windows" && runtime.GOOS != "js"
+	return tag == "gc" || tag == runtime.GOOS || tag == runtime.GOARCH ||
+		tag == "unix" && runtime.GOOS != "windows" && runtime.GOOS != "js"
 }
 
 func pathOf(i *ast.ImportSpec) string {
@@ -147,20 +158,22 @@ func pathOf(i *ast.ImportSpec) string {
 	return at
 }
 
-// imports reports whether the file imports a package for whose path such returns true.
-func (f *file) imports(such func(at string) bool) bool {
-	return slices.ContainsFunc(f.tree.Imports, func(i *ast.ImportSpec) bool { return such(pathOf(i)) })
+// imports reports whether the file has an import path that satisfies match.
+func (f *file) imports(match func(at string) bool) bool {
+	return slices.ContainsFunc(f.tree.Imports, func(i *ast.ImportSpec) bool { return match(pathOf(i)) })
 }
 
-// declared returns the functions, types, variables and constants of a file.
-func (f *file) declared() map[string]bool {
+// declared returns the file's declarations.
+func (f *file) declared() map[string]bool { return Declarations(f.tree) }
+
+// Declarations returns the names of a file's functions, types, variables and constants, and of its methods in the form
+// "Type.Method".
+func Declarations(tree *ast.File) map[string]bool {
 	names := map[string]bool{}
-	for _, d := range f.tree.Decls {
+	for _, d := range tree.Decls {
 		switch d := d.(type) {
 		case *ast.FuncDecl:
-			if d.Recv == nil && d.Name.Name != "init" {
-				names[d.Name.Name] = true
-			}
+			names[strings.TrimPrefix(Receiver(d)+"."+d.Name.Name, ".")] = true
 		case *ast.GenDecl:
 			for _, s := range d.Specs {
 				switch s := s.(type) {
@@ -175,6 +188,7 @@ func (f *file) declared() map[string]bool {
 		}
 	}
 	delete(names, "_")
+	delete(names, "init")
 	return names
 }
 

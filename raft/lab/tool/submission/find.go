@@ -14,35 +14,37 @@ import (
 // ErrNoRaft means that no file has the function Make.
 var ErrNoRaft = errors.New("there is no package with a function Make, which starts a server of Raft")
 
-// searched is the maximum number of folders that Rafts and Services read.
-const searched = 1000
+// maxFolders is the maximum number of folders that Rafts and Services read.
+const maxFolders = 1000
 
-// Rafts returns the folders with a Raft: only the top one if it has a function Make. program reports
+// Rafts returns the folders that contain a Raft, or only the top folder if it has a function Make. program reports
 // whether the top folder has Go files.
 func Rafts(files fs.FS) (found []string, program bool) {
-	top, _ := read(files, ".") // whoever opens the Raft gets the error
-	if slices.ContainsFunc(top, (*file).makes) {
+	top, _ := read(files, ".") // opening the Raft reports the error
+	if slices.ContainsFunc(top, (*file).declaresMake) {
 		return []string{"."}, true
 	}
-	return folders(files, func(inside []*file) bool { return slices.ContainsFunc(inside, (*file).isRaft) }), len(top) > 0
+	return folders(files, func(inside []*file) bool {
+		return slices.ContainsFunc(inside, (*file).isRaft)
+	}), len(top) > 0
 }
 
 // Services returns the folders with a service of a kind.
 func Services(files fs.FS, kind course.Kind) (found []string) {
 	all := folders(files, func(inside []*file) bool { return kindOf(inside) == kind })
-	return slices.DeleteFunc(all, func(folder string) bool { // some have parts of the same kind in folders
+	return slices.DeleteFunc(all, func(folder string) bool { // skip subpackages of a service
 		return folder != "." && slices.Contains(all, path.Dir(folder))
 	})
 }
 
-// folders returns the folders with files such as wanted.
+// folders returns the folders whose files satisfy wanted.
 func folders(files fs.FS, wanted func(inside []*file) bool) (found []string) {
 	n := 0
 	_ = fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || !d.IsDir():
 			return nil
-		case n == searched:
+		case n == maxFolders:
 			return fs.SkipAll
 		case name != "." && strings.HasPrefix(d.Name(), "."):
 			return fs.SkipDir
@@ -56,8 +58,8 @@ func folders(files fs.FS, wanted func(inside []*file) bool) (found []string) {
 	return found
 }
 
-// Open returns the Raft in an archive that Unpack accepts: the files of its checkout, and its folder
-// there. People may have packed the whole checkout.
+// Open finds the Raft in an archive that Unpack accepts, which may hold a whole checkout. It returns the checkout's
+// files and the Raft's folder in them.
 func Open(archive []byte) (files fs.FS, folder string, err error) {
 	if files, err = Unpack(archive); err != nil {
 		return nil, "", err
@@ -77,12 +79,12 @@ func Open(archive []byte) (files fs.FS, folder string, err error) {
 		}
 		return files, folder, err
 	}
-	return nil, "", fmt.Errorf("%w: it has %d Rafts, %s; pack one of them alone", ErrArchive, len(found), strings.Join(found, ", "))
+	return nil, "", fmt.Errorf("%w: it has %d Rafts, %s; pack one of them alone",
+		ErrArchive, len(found), strings.Join(found, ", "))
 }
 
-// Root returns the folder at which the import paths of the package in a folder begin. This is the
-// module's folder or, in years without modules, the folder that has the course's labrpc. Otherwise it
-// is the package's own folder.
+// Root returns the folder that a package's import paths are relative to: the module root or, in the years without
+// modules, the parent of the course's labrpc. If there is neither, it returns the package's own folder.
 func Root(folder string, parent func(string) string, exists func(string) bool) string {
 	for _, sign := range []string{"go.mod", "labrpc"} {
 		for at := folder; ; at = parent(at) {
@@ -97,10 +99,10 @@ func Root(folder string, parent func(string) string, exists func(string) bool) s
 	return folder
 }
 
-// makes reports whether the file has the student's function Make.
-func (f *file) makes() bool { return f.declares("Make") && !f.test() }
+// declaresMake reports whether the file has the student's function Make.
+func (f *file) declaresMake() bool { return f.declares("Make") && !f.isTest() }
 
 // isRaft reports whether the file has a Make, and declares the type Raft or imports labrpc, the course's or the lab's.
 func (f *file) isRaft() bool {
-	return f.makes() && (f.declares("Raft") || f.imports(func(at string) bool { return path.Base(at) == "labrpc" }))
+	return f.declaresMake() && (f.declares("Raft") || f.imports(func(at string) bool { return path.Base(at) == "labrpc" }))
 }

@@ -20,7 +20,7 @@ func LoopAt(text []byte, line int) int {
 		case *ast.ForStmt, *ast.RangeStmt:
 			begins = fset.Position(n.Pos()).Line
 		case *ast.FuncLit:
-			// A call in it is a call of its own, unless the whole function stands in this line.
+			// A function literal has its own stack frame, unless it begins on this very line.
 			if fset.Position(n.Pos()).Line < line {
 				begins = 0
 			}

@@ -9,14 +9,14 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// ImportForPage is like TakeOver, for the lab's page. There the Raft is at the top, and the service on it has the
-// folder kvraft, kvraft1 or shardkv1. folder is that of the Raft or of the service. A service that is only the course's
-// skeleton is left out.
+// ImportForPage is like Import, but uses the layout of the lab's page: the Raft at the top, and its service in the
+// folder kvraft, kvraft1 or shardkv1. folder may be that of the Raft or of the service. A service that is still the
+// course's skeleton is omitted.
 func ImportForPage(checkout fs.FS, folder string) (*Work, error) {
-	t := newTaking(checkout, folder, Module)
+	t := newImporter(checkout, folder, Module)
 	if raft := t.raftBelow(folder); raft != "" {
 		t.service, t.main, t.folder = folder, raft, raft
-		return t.takeOver()
+		return t.run()
 	}
 	for _, kind := range []course.Kind{course.Shards, course.KVRaft1, course.KVRaft} {
 		at := path.Join(path.Dir(folder), string(kind))
@@ -24,49 +24,30 @@ func ImportForPage(checkout fs.FS, folder string) (*Work, error) {
 		if kind == course.Shards {
 			server = path.Join(at, "shardgrp")
 		}
-		if t.service == "" && t.raftBelow(at) == folder && written(checkout, server) {
+		if t.service == "" && t.raftBelow(at) == folder && implemented(checkout, server) {
 			t.service = at
 		}
 	}
-	return t.takeOver()
+	return t.run()
 }
 
 // raftBelow returns the folder of the Raft that a replicated service imports, or "".
-func (t *taking) raftBelow(service string) string {
+func (t *importer) raftBelow(service string) string {
 	kinds := []course.Kind{course.KVRaft, course.KVRaft1, course.Shards}
 	if !slices.Contains(kinds, ServiceIn(t.from, service)) {
 		return ""
 	}
-	from, seen := *t, map[string]bool{}
-	var search func(folder string) string
-	search = func(folder string) string {
-		if seen[folder] {
-			return ""
-		}
-		seen[folder] = true
-		found, _ := read(t.from, folder)
-		for _, f := range found {
-			for _, i := range f.tree.Imports {
-				from.folder = folder // relative imports begin here
-				at, ok := from.find(pathOf(i))
-				if !ok || f.test() {
-					continue
-				}
-				if inside, _ := read(t.from, at); slices.ContainsFunc(inside, (*file).makes) {
-					return at
-				}
-				if raft := search(at); raft != "" {
-					return raft
-				}
-			}
-		}
-		return ""
+	resolve := func(importPath, folder string) (string, bool) {
+		from := *t
+		from.folder = folder // relative imports begin here
+		return from.find(importPath)
 	}
-	return cmp.Or(search(service), search(path.Join(service, "rsm")))
+	return cmp.Or(searchImports(t.from, service, resolve, hasMake(t.from)),
+		searchImports(t.from, path.Join(service, "rsm"), resolve, hasMake(t.from)))
 }
 
-// written reports whether a service carries out any request. The course's skeleton does not.
-func written(files fs.FS, folder string) bool {
+// implemented reports whether a service has a nonempty RPC handler, which the course's skeleton does not.
+func implemented(files fs.FS, folder string) bool {
 	found, _ := read(files, folder)
-	return slices.ContainsFunc(found, func(f *file) bool { return !f.test() && f.answers() })
+	return slices.ContainsFunc(found, func(f *file) bool { return !f.isTest() && f.hasHandler() })
 }

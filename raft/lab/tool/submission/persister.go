@@ -14,8 +14,8 @@ import (
 // own package.
 const persisterFile = "persister.go"
 
-// persisters adds persisterFile to a folder if the student's files there need it.
-func (t *taking) persisters(folder string, own []*file) {
+// addPersister adds persisterFile to a folder if the student's files there need it.
+func (t *importer) addPersister(folder string, own []*file) {
 	needed := false
 	for _, f := range own {
 		if f.declares("Persister") {
@@ -35,15 +35,15 @@ func (t *taking) persisters(folder string, own []*file) {
 	}
 }
 
-// extends reports whether the file has methods of the Persister.
+// extends reports whether the file declares methods on Persister.
 func (f *file) extends() bool {
 	return slices.ContainsFunc(f.tree.Decls, func(d ast.Decl) bool {
 		fn, ok := d.(*ast.FuncDecl)
-		return ok && receiver(fn) == "Persister"
+		return ok && Receiver(fn) == "Persister"
 	})
 }
 
-// extended is persisterFile for a Persister with methods of the student's.
+// extended is the text of persisterFile for a student who has added methods to Persister.
 const extended = `package raft
 
 import (
@@ -67,25 +67,26 @@ func Rename(text, name string) string {
 	return strings.Replace(text, "package raft\n", "package "+name+"\n", 1)
 }
 
-// readers has, for each private field of the course's Persister, the method that returns it, and
-// writers the method that sets it.
+// readers and writers map the private fields of the course's Persister to the methods that get and set them.
 var (
 	readers = map[string]string{"raftstate": "ReadRaftState()", "snapshot": "ReadSnapshot()"}
 	writers = map[string]string{"raftstate": "SaveRaftState(", "snapshot": "SaveSnapshot("}
 )
 
-// privates replaces a Persister's private fields by calls of its methods. A Raft could use these
-// fields while the Persister was in its package.
-func (t *taking) privates(f *file) {
+// rewritePrivateFields replaces uses of the Persister's private fields with method calls. A Raft could access these
+// fields in the years when the Persister was in its package.
+func (t *importer) rewritePrivateFields(f *file) {
 	written := map[ast.Node]bool{}
 	var inspect func(n ast.Node) bool
 	inspect = func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.AssignStmt:
-			if set, ok := n.Lhs[0].(*ast.SelectorExpr); ok && n.Tok == token.ASSIGN && len(n.Lhs) == 1 && len(n.Rhs) == 1 && writers[set.Sel.Name] != "" && isPersister(set.X) {
+			if set, ok := n.Lhs[0].(*ast.SelectorExpr); ok && n.Tok == token.ASSIGN && len(n.Lhs) == 1 &&
+				len(n.Rhs) == 1 && writers[set.Sel.Name] != "" && isPersister(set.X) {
 				// persister.snapshot = data becomes persister.SaveSnapshot(data).
 				at := func(p token.Pos) int { return f.fset.Position(p).Offset }
-				f.edits = append(f.edits, edit{at(set.Sel.Pos()), at(n.Rhs[0].Pos()), writers[set.Sel.Name]}, edit{at(n.End()), at(n.End()), ")"})
+				f.edits = append(f.edits, edit{at(set.Sel.Pos()), at(n.Rhs[0].Pos()), writers[set.Sel.Name]},
+					edit{at(n.End()), at(n.End()), ")"})
 				ast.Inspect(n.Rhs[0], inspect)
 				return false
 			}
@@ -99,7 +100,8 @@ func (t *taking) privates(f *file) {
 			switch {
 			case !private || !isPersister(n.X) || n.Sel.Name == "mu" && f.extends():
 			case written[n] || n.Sel.Name == "mu":
-				t.advise("%s uses %s, a private field of the course's Persister: save with its method Save, and leave its lock to it.", f.name, "persister."+n.Sel.Name)
+				t.advise("%s uses %s, a private field of the course's Persister: "+
+					"save with its method Save, and do not use its lock.", f.name, "persister."+n.Sel.Name)
 			default:
 				f.replace(n.Sel, readers[n.Sel.Name])
 			}
@@ -109,8 +111,8 @@ func (t *taking) privates(f *file) {
 	ast.Inspect(f.tree, inspect)
 }
 
-// isPersister reports whether a value is a Persister, judged by its type in a list of parameters, or by its
-// name: persister, rf.persister, or rf.persister.Copy().
+// isPersister guesses whether an expression is a Persister, from its parameter type or from its name: persister,
+// rf.persister or rf.persister.Copy().
 func isPersister(x ast.Expr) bool {
 	name := ""
 	switch x := x.(type) {

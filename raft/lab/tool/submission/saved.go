@@ -29,19 +29,16 @@ import (
 //	package clock
 //	...
 //
-// The files of the imported package "myraft/clock" are in clock/. The form has no way to write a
-// line of a file that looks like the name of a file. So these sentences can stand before the first
-// name:
+// The files of the imported package "myraft/clock" are in clock/. The txtar format cannot represent a line that looks
+// like a file marker, or a missing final newline. So these sentences may precede the first marker:
 const (
-	// escapedSentence says that the lines of files that look like names have one more backslash at
-	// their beginning.
+	// escapedSentence says that lines which look like file markers are escaped with a leading backslash.
 	escapedSentence = `In these files, a line that begins with \-- stands for one that begins with --.`
-	// unendedSentence says that the last line of a file has no line end.
+	// unendedSentence says that a file has no final newline.
 	unendedSentence = "There is no line end after the last line of "
 )
 
-// readText returns the files of a saved Raft, of a link of the page, or of a text that is a Go
-// file.
+// readText returns the files in a saved Raft, in a link of the page, or in the text of a single Go file.
 func readText(text string) ([]txtar.File, error) {
 	if !beginsGoFile("raft.go", text) {
 		text = withoutFences(text)
@@ -58,12 +55,12 @@ func readText(text string) ([]txtar.File, error) {
 	return readSaved(text)
 }
 
-// withoutFences returns the code in a text of a chat program, between two lines that begin with ```. A
-// text without such code is returned as it is.
+// withoutFences returns the content of a Markdown code block, as pasted from a chat. A text without one is returned
+// unchanged.
 func withoutFences(text string) string {
 	const fence = "\n```"
 	before, after, _ := strings.Cut("\n"+text, fence)
-	_, code, _ := strings.Cut(after, "\n") // the language can stand behind the first fence
+	_, code, _ := strings.Cut(after, "\n") // skip the language after the fence
 	code, _, closed := strings.Cut(code, fence)
 	if !closed || strings.Contains(before, "\n-- ") {
 		return text
@@ -72,7 +69,7 @@ func withoutFences(text string) string {
 }
 
 func readSaved(text string) ([]txtar.File, error) {
-	files := []txtar.File{{}} // the first one has what stands before the first name
+	files := []txtar.File{{}} // the first entry collects the text before the first marker
 	begin, literal := 0, func(int) bool { return false }
 	for at := 0; at < len(text); {
 		line, after, _ := strings.Cut(text[at:], "\n")
@@ -91,7 +88,8 @@ func readSaved(text string) ([]txtar.File, error) {
 		if len(files) == 0 {
 			return []txtar.File{{Name: "raft.go", Data: []byte(text)}}, nil
 		}
-		return nil, fmt.Errorf("%w: it begins with a Go file without a name; write a line such as -- raft.go -- before it", ErrArchive)
+		return nil, fmt.Errorf("%w: it begins with a Go file without a name; "+
+			"write a line such as -- raft.go -- before it", ErrArchive)
 	}
 	if len(files) == 0 {
 		return nil, fmt.Errorf("%w: a line such as -- raft.go -- has to stand before each of its files", ErrArchive)
@@ -130,16 +128,17 @@ func beginsGoFile(name, text string) bool {
 func unescape(text []byte) []byte {
 	lines := bytes.SplitAfter(text, []byte("\n"))
 	for i, line := range lines {
-		if name := strings.TrimLeft(strings.TrimSuffix(string(line), "\n"), `\`); len(name) < len(line) && line[0] == '\\' && fileName(name) != "" {
+		name := strings.TrimLeft(strings.TrimSuffix(string(line), "\n"), `\`)
+		if len(name) < len(line) && line[0] == '\\' && fileName(name) != "" {
 			lines[i] = line[1:]
 		}
 	}
 	return bytes.Join(lines, nil)
 }
 
-// literals returns a function that reports whether an offset is inside a comment or a string of a
-// Go file. Each call must have a higher offset than the one before. The page's first versions saved
-// lines that look like names as they were, and in Go such a line can stand only there.
+// literals returns a function that reports whether an offset is inside a comment or a string of a Go file. Offsets must
+// increase from call to call. Early versions of the page did not escape lines that look like markers, and in valid Go
+// such lines occur only in comments and strings.
 func literals(name, source string) func(offset int) bool {
 	if path.Ext(name) != ".go" {
 		return func(int) bool { return false }
@@ -162,14 +161,14 @@ func literals(name, source string) func(offset int) bool {
 	}
 }
 
-// fromLink returns the saved text in a link of the page, which is compressed.
+// fromLink decodes and decompresses the saved text in a link of the page.
 func fromLink(work string) (string, error) {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	if end := strings.IndexFunc(work, func(r rune) bool { return !strings.ContainsRune(letters, r) }); end >= 0 {
 		work = work[:end]
 	}
 	packed := make([]byte, base64.RawURLEncoding.DecodedLen(len(work)))
-	n, _ := base64.RawURLEncoding.Decode(packed, []byte(work)) // other text may follow: what is packed says where it ends
+	n, _ := base64.RawURLEncoding.Decode(packed, []byte(work)) // flate ignores any text that follows
 	text, err := readAll(flate.NewReader(bytes.NewReader(packed[:n])), maxSource)
 	if err != nil {
 		return "", fmt.Errorf("%w: the link is damaged; copy it again, to its end", err)
@@ -200,7 +199,7 @@ func Save(files map[string]string) string {
 	return before.String() + all.String()
 }
 
-// Link returns what stands behind #work= in a link of the lab's page.
+// Link returns the value of #work= for a link to the lab's page.
 func Link(files map[string]string) (string, error) {
 	var packed bytes.Buffer
 	w, err := flate.NewWriter(&packed, flate.BestCompression)

@@ -13,22 +13,20 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// service.go: key/value services above a Raft.
-
-// starters has the functions by which the course's tests start a server or make a lock. A file with one
-// of them is always the student's.
-var starters = []string{"Make", "StartKVServer", "MakeRSM", "MakeLock", "MakeClerk", "MakeShardCtrler",
+// entryPoints lists the functions through which the course's tests start a server, a client or a lock.
+var entryPoints = []string{"Make", "StartKVServer", "MakeRSM", "MakeLock", "MakeClerk", "MakeShardCtrler",
 	"StartServerShardGrp", "StartServer"}
 
-func (f *file) starts() bool {
-	return !f.test() && slices.ContainsFunc(starters, f.declares)
+func (f *file) hasEntryPoint() bool {
+	return !f.isTest() && slices.ContainsFunc(entryPoints, f.declares)
 }
 
-// answers reports whether the file has a method with arguments and a reply that does anything.
-func (f *file) answers() bool {
+// hasHandler reports whether the file has a nonempty method with the signature of an RPC handler.
+func (f *file) hasHandler() bool {
 	return slices.ContainsFunc(f.tree.Decls, func(d ast.Decl) bool {
 		fn, ok := d.(*ast.FuncDecl)
-		return ok && fn.Recv != nil && fn.Type.Params.NumFields() == 2 && fn.Type.Results.NumFields() == 0 && fn.Body != nil && len(fn.Body.List) > 0
+		return ok && fn.Recv != nil && fn.Type.Params.NumFields() == 2 && fn.Type.Results.NumFields() == 0 &&
+			fn.Body != nil && len(fn.Body.List) > 0
 	})
 }
 
@@ -37,13 +35,12 @@ type Part struct {
 	Kind course.Kind
 	// Import is its import path.
 	Import string
-	// Below has the import paths of the other packages whose functions the tests of shards call, by the names of their
-	// folders: see ofShards.
+	// Below maps the names in shardPackages to their import paths.
 	Below map[string]string
 }
 
-// ofShards are the packages of a service with shards, beside that with its clients.
-var ofShards = []string{"shardctrler", "shardgrp", string(course.KVSrv1)}
+// shardPackages are the packages of a sharded service, apart from the one with its client.
+var shardPackages = []string{"shardctrler", "shardgrp", string(course.KVSrv1)}
 
 // ServiceIn returns the kind of the service in a folder, or "".
 func ServiceIn(files fs.FS, folder string) course.Kind {
@@ -58,14 +55,14 @@ func kindOf(found []*file) course.Kind {
 	has := map[string]*ast.FuncType{}
 	for _, f := range found {
 		for _, d := range f.tree.Decls {
-			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && !f.test() {
+			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && !f.isTest() {
 				has[fn.Name.Name] = fn.Type
 			}
 		}
 	}
 	start, shards := has["StartKVServer"], has["StartServer"]
 	switch {
-	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // also the group and the way to others
+	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // it also takes the group ID and a way to reach other groups
 		return course.ShardKV
 	case takes(shards, "ClientEnd"):
 		return course.ShardCtrler
@@ -73,7 +70,8 @@ func kindOf(found []*file) course.Kind {
 		return course.RSM
 	case has["MakeLock"] != nil:
 		return course.Lock
-	case has["MakeShardCtrler"] != nil, has["StartServerShardGrp"] != nil, start == nil && takes(has["MakeClerk"], "ShardCtrler"):
+	case has["MakeShardCtrler"] != nil, has["StartServerShardGrp"] != nil,
+		start == nil && takes(has["MakeClerk"], "ShardCtrler"):
 		return course.Shards
 	case start == nil || has["MakeClerk"] == nil:
 		return ""
@@ -95,7 +93,7 @@ func kindOf(found []*file) course.Kind {
 	return course.KVSrv1
 }
 
-// takes reports whether a function has an argument whose type is in another package, by the name of the type.
+// takes reports whether a function has a parameter whose type mentions a qualified name, such as labrpc.ClientEnd.
 func takes(fn *ast.FuncType, name string) bool {
 	found := false
 	if fn != nil {
@@ -108,8 +106,8 @@ func takes(fn *ast.FuncType, name string) bool {
 	return found
 }
 
-// PartsOf returns the parts of the service in a folder of a module, in the order of the labs. at is the
-// folder's import path. A Raft has none.
+// PartsOf returns the parts of the service in a folder of a module, in the order of the course, or nil for a Raft. at
+// is the folder's import path.
 func PartsOf(module fs.FS, folder, at string) []Part {
 	found, err := read(module, folder)
 	if err != nil {
@@ -129,15 +127,15 @@ func PartsOf(module fs.FS, folder, at string) []Part {
 	case course.Shards:
 		parts[0].Below = map[string]string{}
 		root := strings.TrimSuffix(at, "/"+folder)
-		for _, name := range ofShards {
+		for _, name := range shardPackages {
 			found := below(module, folder, root, func(to string) bool { return path.Base(to) == name })
-			if inside := inside(module, folder, name); found == "" && len(inside) > 0 {
-				found = inside[0] // at first nobody imports the groups
+			if inside := subfolders(module, folder, name); found == "" && len(inside) > 0 {
+				found = inside[0] // the skeleton does not import the groups
 			}
 			parts[0].Below[name] = root + "/" + found
 		}
 	case course.KVSrv1:
-		for _, lock := range inside(module, folder, "lock") {
+		for _, lock := range subfolders(module, folder, "lock") {
 			if ServiceIn(module, lock) == course.Lock {
 				rest := strings.TrimPrefix("/"+lock, strings.TrimPrefix("/"+folder, "/."))
 				return append(parts, Part{Kind: course.Lock, Import: at + rest})
@@ -147,20 +145,18 @@ func PartsOf(module fs.FS, folder, at string) []Part {
 	return parts
 }
 
-// inside returns the folders with a name in that of a service. In a module of `lab new -from`, their paths still begin
-// with the service's name in the checkout.
-func inside(module fs.FS, folder, name string) []string {
+// subfolders returns the folders with a given name inside a service's folder. In a module of `lab new -from` they are
+// one level deeper, below the service's name in the checkout.
+func subfolders(module fs.FS, folder, name string) []string {
 	return append(glob(module, path.Join(folder, name)), glob(module, path.Join(folder, "*", name))...)
 }
 
 func glob(files fs.FS, pattern string) []string {
-	found, _ := fs.Glob(files, pattern) // the pattern is ours
+	found, _ := fs.Glob(files, pattern) // the pattern is valid
 	return found
 }
 
-// Program returns a Go value of the type kvsuite.Lab for the parts of a service, and the imports that
-// it needs. Modules of `lab new` keep the lab's packages as they were then, so the fields that this
-// writes must stay.
+// Program returns the Go source of a kvsuite.Lab for the parts of a service, and the imports that it needs.
 func Program(parts []Part, year course.Year) (imports, value string) {
 	var paths, services strings.Builder
 	fmt.Fprintf(&paths, "\t%q\n", "tabraft/raft/lab/harness/kvsuite")
@@ -172,10 +168,10 @@ func Program(parts []Part, year course.Year) (imports, value string) {
 		case course.RSM:
 			fmt.Fprintf(&services, "Start: %s.MakeRSM, Op: %[1]s.Op{}},\n", name)
 		case course.Lock:
-			// Its tests also need the server and its clients, which are the part before it.
+			// The lock's tests also need the server and its client, from the preceding part.
 			fmt.Fprintf(&services, "Start: %s.StartKVServer, Clerk: %[1]s.MakeClerk, Lock: %s.MakeLock},\n", course.KVSrv1, name)
 		case course.Shards:
-			for _, other := range ofShards {
+			for _, other := range shardPackages {
 				fmt.Fprintf(&paths, "\tof%s %q\n", other, p.Below[other])
 			}
 			fmt.Fprintf(&services, "Start: of%s.StartKVServer, Clerk: %s.MakeClerk, Controller: ofshardctrler.MakeShardCtrler, "+
@@ -195,37 +191,46 @@ func Program(parts []Part, year course.Year) (imports, value string) {
 // RaftBelow returns the folder of the Raft that the packages of a service import, or "". module is the
 // path of the module.
 func RaftBelow(files fs.FS, folder, module string) string {
-	return below(files, folder, module, func(folder string) bool {
-		inside, err := read(files, folder)
-		return err == nil && slices.ContainsFunc(inside, (*file).makes)
-	})
+	return below(files, folder, module, hasMake(files))
 }
 
-// below returns the first folder for which wanted returns true, of all that a package imports from its module, directly
-// or not. It returns "" if there is none.
+// hasMake returns a function that reports whether a folder has a function Make.
+func hasMake(files fs.FS) func(folder string) bool {
+	return func(folder string) bool {
+		inside, _ := read(files, folder)
+		return slices.ContainsFunc(inside, (*file).declaresMake)
+	}
+}
+
+// below is searchImports for a module with the given path.
 func below(files fs.FS, folder, module string, wanted func(folder string) bool) string {
+	return searchImports(files, folder, func(importPath, _ string) (string, bool) {
+		inside, ok := strings.CutPrefix(importPath+"/", module+"/")
+		return path.Clean(inside), ok
+	}, wanted)
+}
+
+// searchImports returns the first wanted folder among the direct and indirect imports of a package, or "". resolve
+// returns the folder for an import path in a folder.
+func searchImports(files fs.FS, folder string, resolve func(importPath, from string) (string, bool),
+	wanted func(folder string) bool,
+) string {
 	seen := map[string]bool{}
 	var search func(folder string) string
 	search = func(folder string) string {
-		found, err := read(files, folder)
-		if err != nil || seen[folder] {
+		if seen[folder] {
 			return ""
 		}
 		seen[folder] = true
-		for _, f := range found {
+		found, _ := read(files, folder)
+		for _, f := range slices.DeleteFunc(found, (*file).isTest) {
 			for _, i := range f.tree.Imports {
-				to, ok := strings.CutPrefix(pathOf(i), module+"/")
-				if pathOf(i) == module {
-					to, ok = ".", true
-				}
-				if !ok || f.test() {
-					continue
-				}
-				if wanted(to) {
+				if to, ok := resolve(pathOf(i), folder); ok && wanted(to) {
 					return to
-				}
-				if further := search(to); further != "" {
-					return further
+				} else if ok {
+					if further := search(to); further != "" {
+						return further
+					}
 				}
 			}
 		}
@@ -238,16 +243,16 @@ func below(files fs.FS, folder, module string, wanted func(folder string) bool) 
 func yearOfService(kind course.Kind, found []*file) (year course.Year) {
 	tests := map[string]bool{}
 	for _, f := range found {
-		if named := f.named(); named != 0 {
+		if named := f.statedYear(); named != 0 {
 			return named
 		}
-		if f.test() {
+		if f.isTest() {
 			maps.Copy(tests, f.declared())
 		}
 		if f.tree.Name.Name == "raftkv" {
 			year = max(year, course.COS418)
 		}
-		year = max(year, f.onlyIn())
+		year = max(year, f.exclusiveYear())
 	}
 	if !slices.Contains([]course.Kind{course.KVSrv, course.KVRaft, course.ShardCtrler, course.ShardKV}, kind) {
 		return cmp.Or(year, course.First(true))
@@ -255,21 +260,21 @@ func yearOfService(kind course.Kind, found []*file) (year course.Year) {
 	return cmp.Or(max(year, yearOfTests(kind, tests)), course.Newest(false))
 }
 
-// groupFile declares Gid, which the course declares in a file of its tests. The services of 2026 use
-// it.
+// groupFile declares Gid, which the services of 2026 use and the course declares in its tester.
 const groupFile = "group.go"
 
-// groups adds groupFile if the student's files need it.
-func (t *taking) groups(folder string, own []*file) {
-	used := slices.ContainsFunc(own, func(f *file) bool { return f.uses["Gid"] && !f.test() })
+// addGid adds groupFile if the student's files need it.
+func (t *importer) addGid(folder string, own []*file) {
+	used := slices.ContainsFunc(own, func(f *file) bool { return f.uses["Gid"] && !f.isTest() })
 	if used && !slices.ContainsFunc(own, func(f *file) bool { return f.declares("Gid") }) {
 		t.work.Files[path.Join(folder, groupFile)] = fmt.Sprintf(
-			"package %s\n\nimport %q\n\n// Gid is the number of the only group of servers.\nconst Gid = tester.GRP0\n", t.packageOf(folder, own), "tabraft/raft/lab/tester")
+			"package %s\n\nimport %q\n\n// Gid is the number of the only group of servers.\nconst Gid = tester.GRP0\n",
+			t.packageOf(folder, own), "tabraft/raft/lab/tester")
 	}
 }
 
 // packageOf returns the name of the package in a folder of the Work.
-func (t *taking) packageOf(folder string, own []*file) string {
+func (t *importer) packageOf(folder string, own []*file) string {
 	if folder == "" {
 		return t.work.Package
 	}

@@ -21,44 +21,42 @@ import (
 // MaxFile is the maximum size of a file of a Raft, in bytes.
 const MaxFile = 4 << 20
 
-// A Work is a student's Raft as a package that imports the lab's packages.
+// A Work is a student's Raft or service, rewritten to import the lab's packages.
 type Work struct {
 	// Package is the name in its package clause.
 	Package string
 	// Files has the package's files by name. It also has the files of the student's other packages
 	// that it imports, by their path in the checkout.
 	Files map[string]string
-	// Version is a constraint at the beginning of most files, with an empty line after it. It is
-	// empty if there is none.
+	// Version is the build constraint that was inserted at the top of the files to keep their Go version, or empty.
 	Version string
-	// Omitted has the names of the files that were left out, since they belong to the course.
+	// Omitted lists the files that were left out because they belong to the course.
 	Omitted []string
 	// Advice tells the student what to change by hand, in a sentence or two each.
 	Advice []string
-	// Requires has the modules that the checkout's go.mod requires, if the package needs any of
-	// them.
+	// Requires lists the requirements of the checkout's go.mod, if the package needs any of them.
 	Requires []*modfile.Require
 }
 
-// NeedsImport reports whether the package in a folder needs TakeOver before it can be tested: it
-// imports the course's packages, it is package main, or Go cannot read a file as it was saved.
+// NeedsImport reports whether the package in a folder needs Import before it can be tested: it imports the course's
+// packages, it is package main, or a file has an encoding that Go cannot read.
 func NeedsImport(files fs.FS, folder string) bool {
 	found, err := read(files, folder)
 	return errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) ||
-		slices.ContainsFunc(found, func(f *file) bool { return f.ofCourse() || f.foreign || f.tree.Name.Name == "main" })
+		slices.ContainsFunc(found, func(f *file) bool { return f.importsCourse() || f.badEncoding || f.tree.Name.Name == "main" })
 }
 
-// Import makes a Work from the Raft in a folder of a checkout of any year, or from a service with the
-// Raft below it. module is the path of the module for the Work. Imports of the student's other packages
-// will begin with it.
+// Import makes a Work from the Raft in a folder of a checkout of any year, or from a service and its Raft. module is
+// the path of the new module, and becomes the prefix of imports of the student's other packages.
 //
 // The files need not compile. The compiler will report their errors later.
 func Import(checkout fs.FS, folder, module string) (*Work, error) {
-	return newTaking(checkout, folder, module).takeOver()
+	return newImporter(checkout, folder, module).run()
 }
 
-func newTaking(checkout fs.FS, folder, module string) *taking {
-	t := &taking{from: checkout, main: folder, folder: folder, module: module, work: &Work{Files: map[string]string{}}, taken: map[string]bool{}}
+func newImporter(checkout fs.FS, folder, module string) *importer {
+	t := &importer{from: checkout, main: folder, folder: folder, module: module,
+		work: &Work{Files: map[string]string{}}, imported: map[string]bool{}}
 	if saved, err := fs.ReadFile(checkout, "go.mod"); err == nil {
 		text, _ := input.Text(saved)
 		t.mod, _ = modfile.ParseLax("go.mod", []byte(text), nil) // nil in case of an error, like a checkout without go.mod
@@ -66,23 +64,23 @@ func newTaking(checkout fs.FS, folder, module string) *taking {
 	return t
 }
 
-func (t *taking) takeOver() (*Work, error) {
-	found, aside, err := readWithAside(t.from, t.main)
+func (t *importer) run() (*Work, error) {
+	found, excluded, err := readWithExcluded(t.from, t.main)
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(found, (*file).ofCourse) {
+	if slices.ContainsFunc(found, (*file).importsCourse) {
 		t.language = t.languageOf(found)
 	}
-	own, err := t.sort(found)
+	own, err := t.separate(found)
 	if err != nil {
 		return nil, err
 	}
-	own = append(own, t.added(own, slices.DeleteFunc(slices.Clone(found), func(f *file) bool {
-		return f.test() || !f.courses()
+	own = append(own, t.additions(own, slices.DeleteFunc(slices.Clone(found), func(f *file) bool {
+		return f.isTest() || !f.isTester()
 	}))...)
 	t.rename(own)
-	maps.Copy(t.work.Files, aside)
+	maps.Copy(t.work.Files, excluded)
 	if t.language != "" && version.Compare(t.language, modern) < 0 {
 		t.work.Version = "//go:build " + t.language
 	}
@@ -91,13 +89,14 @@ func (t *taking) takeOver() (*Work, error) {
 	}
 	beside := map[course.Kind]string{course.KVSrv1: "lock", course.Shards: "shardgrp",
 		"": string(course.KVRaft)}[kindOf(own)]
-	if found := glob(t.from, path.Join(t.main, beside)); beside != "" && len(found) > 0 && ServiceIn(t.from, found[0]) != "" {
-		if err := t.takePackage(found[0]); err != nil {
+	if found := glob(t.from, path.Join(t.main, beside)); beside != "" &&
+		len(found) > 0 && ServiceIn(t.from, found[0]) != "" {
+		if err := t.importPackage(found[0]); err != nil {
 			return nil, err
 		}
 	}
 	if t.service != "" {
-		if err := t.takePackage(t.service); err != nil {
+		if err := t.importPackage(t.service); err != nil {
 			return nil, err
 		}
 	}
@@ -105,12 +104,12 @@ func (t *taking) takeOver() (*Work, error) {
 	return t.work, nil
 }
 
-// languageOf returns the Go version of a course's checkout: the one in its go.mod, or else that of the course in the
-// year of the Raft. A go.mod of another project above the Raft does not count.
-func (t *taking) languageOf(found []*file) string {
-	const oldest = "go1.21" // files cannot ask for an older one
+// languageOf returns the Go version of a course's checkout: that of its go.mod, or else the one that the course used in
+// that year. It ignores the go.mod of an unrelated enclosing project.
+func (t *importer) languageOf(found []*file) string {
+	const oldest = "go1.21" // build constraints cannot select an older one
 	if t.mod != nil && t.mod.Module != nil && t.mod.Go != nil {
-		inModule := func(at string) bool { return ours(at) != "" && strings.HasPrefix(at, t.mod.Module.Mod.Path+"/") }
+		inModule := func(at string) bool { return labPackage(at) != "" && strings.HasPrefix(at, t.mod.Module.Mod.Path+"/") }
 		if slices.ContainsFunc(found, func(f *file) bool { return f.imports(inModule) }) {
 			if own := version.Lang("go" + t.mod.Go.Version); version.Compare(own, oldest) > 0 {
 				return own
@@ -124,25 +123,26 @@ func (t *taking) languageOf(found []*file) string {
 	return oldest
 }
 
-// taking is the state of a TakeOver.
-type taking struct {
+// An importer holds the state of an Import.
+type importer struct {
 	from   fs.FS
-	main   string // the folder of the package that is taken over
+	main   string // the folder of the imported package
 	folder string // relative imports begin here
-	// service is the folder of a service that comes with its Raft, or "". It has no folder above it in the Work.
+	// service is the folder of a service that is imported with its Raft, or "". It becomes a top-level folder of the
+	// Work.
 	service string
 	module  string
 	mod     *modfile.File // of the checkout; nil if it has none
 	// language is the Go version of a course's checkout. It is empty for files that are written for the lab.
 	language string
 	work     *Work
-	taken    map[string]bool // the student's other packages, by folder
+	imported map[string]bool // the student's other packages, by folder
 }
 
-// sort returns the student's own files, and adds the course's files to Left.
-func (t *taking) sort(found []*file) ([]*file, error) {
+// separate returns the student's own files, and adds the course's files to Omitted.
+func (t *importer) separate(found []*file) ([]*file, error) {
 	for _, f := range found {
-		if !f.test() && (f.starts() || t.work.Package == "" && t.language == "") {
+		if !f.isTest() && (f.hasEntryPoint() || t.work.Package == "" && t.language == "") {
 			t.work.Package = f.tree.Name.Name
 		}
 	}
@@ -151,21 +151,21 @@ func (t *taking) sort(found []*file) ([]*file, error) {
 	}
 	harness := map[string]bool{} // names that only the course's files declare
 	for _, f := range found {
-		if f.courses() {
+		if f.isTester() {
 			maps.Copy(harness, f.declared())
 		}
 	}
 	for _, f := range found {
-		if !f.courses() {
+		if !f.isTester() {
 			maps.DeleteFunc(harness, func(name string, _ bool) bool { return f.declares(name) })
 		}
 	}
 	var own []*file
 	for _, f := range found {
 		switch name := strings.TrimSuffix(f.tree.Name.Name, "_test"); {
-		case f.test() && f.imports(func(at string) bool { return at == ownTests }):
-			// These are the lab's tests, which each module gets anyway.
-		case f.courses(), f.test() && both(f.uses, harness):
+		case f.isTest() && f.imports(func(at string) bool { return at == suitePackage }):
+			// These are the lab's tests, which every new module gets anyway.
+		case f.isTester(), f.isTest() && intersects(f.uses, harness):
 			t.work.Omitted = append(t.work.Omitted, f.name)
 		case name == t.work.Package:
 			own = append(own, f)
@@ -175,7 +175,7 @@ func (t *taking) sort(found []*file) ([]*file, error) {
 }
 
 // rename gives a package main another name, since no test can import it.
-func (t *taking) rename(own []*file) {
+func (t *importer) rename(own []*file) {
 	if t.work.Package != "main" {
 		return
 	}
@@ -186,11 +186,11 @@ func (t *taking) rename(own []*file) {
 	t.advise("Your files say package main, which no test can import. It is package raft here.")
 }
 
-// ownTests is the package that the skeleton's tests import.
-const ownTests = "tabraft/raft/lab/suite"
+// suitePackage is the package that the skeleton's tests import.
+const suitePackage = "tabraft/raft/lab/suite"
 
-// both reports whether two sets have a name in common.
-func both(a, b map[string]bool) bool {
+// intersects reports whether two sets have a name in common.
+func intersects(a, b map[string]bool) bool {
 	for name := range a {
 		if b[name] {
 			return true
@@ -199,16 +199,15 @@ func both(a, b map[string]bool) bool {
 	return false
 }
 
-// mapImports makes a file import the lab's packages instead of the course's, and takes over the
-// student's other packages.
-func (t *taking) mapImports(f *file) error {
+// mapImports makes a file import the lab's packages instead of the course's, and imports the student's other packages.
+func (t *importer) mapImports(f *file) error {
 	for _, i := range f.tree.Imports {
 		at := pathOf(i)
 		if strings.HasPrefix(at, "tabraft/") {
 			continue
 		}
 		folder, ok := t.find(at)
-		if to := ours(at); to != "" && !(ok && addsToAPI(t.from, folder)) {
+		if to := labPackage(at); to != "" && !(ok && addsToAPI(t.from, folder)) {
 			f.replace(i.Path, strconv.Quote(to))
 			continue
 		}
@@ -217,8 +216,8 @@ func (t *taking) mapImports(f *file) error {
 				f.replace(i.Path, strconv.Quote(t.module))
 				continue
 			}
-			f.replace(i.Path, strconv.Quote(t.module+"/"+t.placeOf(folder)))
-			if err := t.takePackage(folder); err != nil {
+			f.replace(i.Path, strconv.Quote(t.module+"/"+t.destination(folder)))
+			if err := t.importPackage(folder); err != nil {
 				return err
 			}
 			continue
@@ -232,7 +231,7 @@ func (t *taking) mapImports(f *file) error {
 
 // find looks for an imported package in the checkout. Its path may begin with the module's path,
 // begin at a GOPATH or an archive, or be relative to the package that imports it.
-func (t *taking) find(at string) (folder string, ok bool) {
+func (t *importer) find(at string) (folder string, ok bool) {
 	switch {
 	case strings.HasPrefix(at, "./"), strings.HasPrefix(at, "../"):
 		folder = path.Join(t.folder, at)
@@ -252,17 +251,17 @@ func (t *taking) find(at string) (folder string, ok bool) {
 	return folder, err == nil && len(found) > 0
 }
 
-// root returns the import path of the checkout's top folder, as a service has it that was added to a Raft.
-func (t *taking) root() string {
+// root returns the import path of the checkout's top folder, which a service in a subfolder uses to import its Raft.
+func (t *importer) root() string {
 	if t.mod != nil && t.mod.Module != nil {
 		return t.mod.Module.Mod.Path
 	}
 	return Module
 }
 
-// placeOf returns the folder in the Work for a folder of the checkout. The top of the Work is for the
-// package that is taken over, so a Raft from there gets a folder.
-func (t *taking) placeOf(folder string) string {
+// destination returns the folder in the Work for a folder of the checkout. The top of the Work is reserved for the
+// imported package, so a package from the top of the checkout moves to a subfolder.
+func (t *importer) destination(folder string) string {
 	if folder == "." && t.service == "." { // a module of `lab new -from` has the service at its top
 		return string(ServiceIn(t.from, "."))
 	} else if folder == "." {
@@ -274,46 +273,46 @@ func (t *taking) placeOf(folder string) string {
 	return folder
 }
 
-// add changes files of the student's and adds them to the Work, in a folder of its module.
-func (t *taking) add(folder string, own []*file) error {
+// add rewrites files of the student's and adds them to a folder of the Work.
+func (t *importer) add(folder string, own []*file) error {
 	for _, f := range own {
-		t.privates(f)
-		t.sharedTypes(f, own)
+		t.rewritePrivateFields(f)
+		t.aliasSharedTypes(f, own)
 		if err := t.mapImports(f); err != nil {
 			return err
 		}
 		t.work.Files[path.Join(folder, f.name)] = t.text(f)
 	}
-	t.persisters(folder, own)
-	t.groups(folder, own)
+	t.addPersister(folder, own)
+	t.addGid(folder, own)
 	return nil
 }
 
-func (t *taking) takePackage(folder string) error {
-	if t.taken[folder] {
+func (t *importer) importPackage(folder string) error {
+	if t.imported[folder] {
 		return nil
 	}
-	t.taken[folder] = true
+	t.imported[folder] = true
 	from := *t
 	from.folder = folder
-	found, aside, err := readWithAside(t.from, folder)
+	found, excluded, err := readWithExcluded(t.from, folder)
 	if err != nil {
 		return err
 	}
-	for name, text := range aside {
-		t.work.Files[path.Join(t.placeOf(folder), name)] = text
+	for name, text := range excluded {
+		t.work.Files[path.Join(t.destination(folder), name)] = text
 	}
-	tested := slices.ContainsFunc(found, (*file).starts) // so the course's tests are in the same folder
-	left := func(f *file) bool { return f.test() || tested && f.courses() }
+	tested := slices.ContainsFunc(found, (*file).hasEntryPoint) // so the course's tests are in the same folder
+	left := func(f *file) bool { return f.isTest() || tested && f.isTester() }
 	own := slices.DeleteFunc(slices.Clone(found), left)
-	own = append(own, from.added(own, slices.DeleteFunc(slices.Clone(found), func(f *file) bool {
-		return f.test() || !left(f)
+	own = append(own, from.additions(own, slices.DeleteFunc(slices.Clone(found), func(f *file) bool {
+		return f.isTest() || !left(f)
 	}))...)
-	return from.add(t.placeOf(folder), own)
+	return from.add(t.destination(folder), own)
 }
 
 // require records that the package needs a module from outside the checkout.
-func (t *taking) require(at string) {
+func (t *importer) require(at string) {
 	if t.mod != nil && slices.ContainsFunc(t.mod.Require, func(r *modfile.Require) bool {
 		return at == r.Mod.Path || strings.HasPrefix(at, r.Mod.Path+"/")
 	}) {
@@ -321,25 +320,25 @@ func (t *taking) require(at string) {
 		return
 	}
 	if first, _, _ := strings.Cut(at, "/"); first == "6.824" || first == "6.5840" || first == ".." || first == "." {
-		t.advise("It imports %q, which is not here: name the Raft's folder in your checkout, where its other packages are.", at)
+		t.advise("It imports %q, which is not here: "+
+			"name the Raft's folder in your checkout, where its other packages are.", at)
 		return
 	}
-	t.advise("It imports %q, for which the checkout names no version: this is the newest one.", at)
+	t.advise("It imports %q, for which the checkout specifies no version, so the latest is used.", at)
 }
 
-func (t *taking) advise(format string, a ...any) {
+func (t *importer) advise(format string, a ...any) {
 	if text := fmt.Sprintf(format, a...); !slices.Contains(t.work.Advice, text) {
 		t.work.Advice = append(t.work.Advice, text)
 	}
 }
 
-// modern is the first Go version in which files mean the same as the lab's own. Variables of loops
-// have changed in 1.22, and vet's check of log.Printf(text) in 1.24.
+// modern is the oldest Go version that treats files as the lab's own module does. Loop variables changed in 1.22, and
+// vet's check of log.Printf(text) in 1.24.
 const modern = "go1.24"
 
-// text returns the file with its edits. A constraint on Go's version keeps the meaning that it has
-// in the course's checkout.
-func (t *taking) text(f *file) string {
+// text returns the file with its edits applied, and with a build constraint that keeps the checkout's Go version.
+func (t *importer) text(f *file) string {
 	before := ""
 	if t.work.Version != "" && f.condition == nil {
 		before = t.work.Version + "\n\n"

@@ -1,7 +1,6 @@
 package builder
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"os"
@@ -35,7 +34,7 @@ func TestNewModuleBuildsAndRuns(t *testing.T) {
 	t.Setenv("GOFLAGS", "-mod=mod "+shared)
 	dir := filepath.Join(t.TempDir(), "My Raft")
 	must.Succeed(t, New(dir))
-	p, err := Find(t.Context(), dir)
+	p, err := Open(t.Context(), dir)
 	must.Succeed(t, err)
 	if p.Import != "myraft" || p.Name != "raft" {
 		t.Fatalf("%+v", p)
@@ -75,7 +74,7 @@ func TestBuildError(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "r")
 	must.Succeed(t, New(dir))
 	write(t, dir, "mistake.go", "package raft\n\nfunc mistake() int { return \"x\" }\n")
-	p, err := Find(t.Context(), dir)
+	p, err := Open(t.Context(), dir)
 	must.Succeed(t, err)
 	err = p.Build(t.Context(), filepath.Join(t.TempDir(), "program"))
 	var failed *BuildError
@@ -86,7 +85,7 @@ func TestBuildError(t *testing.T) {
 	for _, name := range []string{"mistake.go", "raft.go", "raft_test.go"} {
 		os.Remove(filepath.Join(dir, name))
 	}
-	if p, err = Find(t.Context(), dir); err != nil {
+	if p, err = Open(t.Context(), dir); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.Build(t.Context(), filepath.Join(t.TempDir(), "program")); !errors.As(err, &failed) || !strings.Contains(failed.Lines, "Make") {
@@ -185,20 +184,13 @@ func TestOpenFoldersAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestFindRefuses(t *testing.T) {
+func TestOpenRefusesAModuleWithoutTheLab(t *testing.T) {
 	tier.Lab(t)
-	empty, program, foreign := t.TempDir(), t.TempDir(), t.TempDir()
-	write(t, foreign, "go.mod", "module p\n")
-	write(t, foreign, "raft.go", "package raft\n\nfunc Make() {}\n")
-	write(t, program, "go.mod", "module p\n")
-	write(t, program, "main.go", "package main\n\nfunc main() {}\n")
-	write(t, empty, "raft.go", "package raft\n")
-	for dir, want := range map[string]string{
-		empty: "in no Go module", program: "package main", foreign: "without the lab's packages", filepath.Join(empty, "no"): "no such file", filepath.Join(empty, "raft.go"): "not a folder",
-	} {
-		if _, err := Find(context.Background(), dir); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", dir, err, want)
-		}
+	dir := t.TempDir()
+	write(t, dir, "go.mod", "module p\n")
+	write(t, dir, "raft.go", "package raft\n\nfunc Make() {}\n")
+	if _, err := Open(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "without the lab's packages") {
+		t.Error(err)
 	}
 }
 

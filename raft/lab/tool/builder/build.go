@@ -1,4 +1,12 @@
-// Package builder makes a student's module and builds the program that tests it.
+// Package builder creates a student's module, builds the program that runs the lab's own tests on it, and runs that
+// program. Package checkout does the same for a course's own tests. In reading order:
+//
+//	new.go      `lab new`: a module with a copy of the lab's packages
+//	open.go     locates a Raft or a service, and imports it into a temporary module if necessary
+//	build.go    compiles the test program; embed.go and gaps.go add files that it needs
+//	process.go  one execution of that program
+//	run.go      many runs in parallel; report.go summarizes them
+//	blame.go    decides whether a service or its Raft caused a failure
 package builder
 
 import (
@@ -9,13 +17,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
@@ -28,43 +36,29 @@ type Package struct {
 	Dir, Root string
 	// Import is the package's import path. Name is the name in its package clause.
 	Import, Name string
-	// Work says how the Raft was changed, if it is tested as a copy. Otherwise it is nil.
+	// Work describes the import if the package is tested as a copy, and is nil otherwise.
 	Work *submission.Work
-	// TestYear is the year whose tests Build chooses for a service, or 0 for the one that the service was
-	// written for.
+	// TestYear is the year whose tests Build selects for a service, or 0 for the year that the service was written for.
 	TestYear course.Year
-	// OnTextbook puts the textbook's Raft below a service, in place of the student's.
+	// OnTextbook replaces the Raft below a service with the textbook Raft.
 	OnTextbook bool
-	// Real says that the tests will run in real time. Then any Go will do.
+	// Real is set if the tests will run in real time, which works with any version of Go.
 	Real bool
-	// Target is the GOOS and the GOARCH for which Build compiles, such as wasip1/wasm. Empty stands
-	// for those of this computer.
+	// Target is the GOOS and GOARCH to compile for, such as wasip1/wasm, or empty for this computer.
 	Target string
-	// Offline keeps Build from the network: it uses only modules that are already in Go's module cache.
+	// Offline restricts Build to modules that are already in Go's module cache.
 	Offline bool
 
 	copied bool // Open made a copy in Root
 }
 
-// runnerPackage is the lab's package around a student's Raft.
+// runnerPackage provides the main function of the test program.
 const runnerPackage = "tabraft/raft/lab/harness/runner"
 
-// Find returns the package in dir. It returns an error if there is no package that can be tested,
-// or if dir is in no module.
-func Find(ctx context.Context, dir string) (*Package, error) {
-	info, err := os.Stat(dir)
-	switch {
-	case err != nil:
-		return nil, err
-	case !info.IsDir():
-		return nil, fmt.Errorf("%s is not a folder", dir)
-	}
+// inPlace returns the package in dir, which is in a module and needs no import.
+func inPlace(ctx context.Context, dir string) (*Package, error) {
 	command := toolchain.Command(ctx, dir, "list", "-e", "-json=Dir,ImportPath,Name,Module,Error", ".", runnerPackage)
 	out, err := toolchain.Output(ctx, command)
-	var failed *toolchain.Failure
-	if errors.As(err, &failed) && strings.Contains(failed.Said, "go.mod file not found") {
-		return nil, noModule(dir)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -78,23 +72,20 @@ func Find(ctx context.Context, dir string) (*Package, error) {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
 	switch {
-	case p.Module == nil || p.Module.Dir == "":
-		return nil, noModule(dir)
-	case p.Name == "":
+	case p.Module == nil || p.Name == "":
 		why := "it has no Go files"
 		if p.Error != nil {
 			why = p.Error.Err
 		}
 		return nil, fmt.Errorf("%s has no package that can be tested: %s", dir, why)
-	case p.Name == "main":
-		return nil, fmt.Errorf("%s is a program (package main); the lab tests a package with a function Make", dir)
 	case runner.Name == "" && ownLibrary(p.Module.Dir) == nil:
-		return nil, fmt.Errorf("%s is in a module without the lab's packages; `tabraft lab new FOLDER` makes one with them, into which you can put your raft.go", dir)
+		return nil, fmt.Errorf("%s is in a module without the lab's packages; "+
+			"create one with `tabraft lab new FOLDER` and put your files into it", dir)
 	}
 	return &Package{Dir: p.Dir, Root: p.Module.Dir, Import: p.ImportPath, Name: p.Name}, nil
 }
 
-// Year returns the year of the course's lab for which the Raft was written, or 0 if it does not show.
+// Year returns the course year that the package was written for, or 0 if it is unknown.
 func (p *Package) Year() course.Year {
 	files, folder, err := Source(p.Dir)
 	if err != nil {
@@ -139,11 +130,7 @@ func (p *Package) Cases(year course.Year) []suite.Case {
 	return cases
 }
 
-func noModule(dir string) error {
-	return fmt.Errorf("%s is in no Go module; `tabraft lab new FOLDER` makes one, into which you can put your raft.go", dir)
-}
-
-// A BuildError has the compiler's errors about a student's package.
+// A BuildError holds the compiler's errors for a student's package.
 type BuildError struct {
 	// Lines is the compiler's output, with paths relative to the package.
 	Lines string
@@ -152,7 +139,7 @@ type BuildError struct {
 func (e *BuildError) Error() string {
 	text := "the package does not compile:\n" + e.Lines
 	if strings.HasPrefix(e.Lines, "go: ") {
-		text = "the go command refuses it:\n" + e.Lines
+		text = "the go command rejects it:\n" + e.Lines
 	}
 	if means := submission.Explain(e.Lines); len(means) > 0 {
 		text += "\n\nWhat that means:\n  " + strings.Join(means, "\n  ")
@@ -160,60 +147,69 @@ func (e *BuildError) Error() string {
 	return text
 }
 
-// completeMod lets the go command add to a go.mod that was made from a checkout's. Until Go 1.16 a
-// go.mod did not have to name the modules that other modules need, and checkouts without one name
-// none at all.
+// completeMod lets the go command complete a go.mod that was derived from a checkout's. Until Go 1.16, go.mod did not
+// have to list indirect dependencies, and older checkouts have no go.mod at all.
 const completeMod = "-mod=mod"
 
 // Build compiles the package with runner.Main into a program at out. If the student's code does not
 // compile, the error is a *BuildError.
 func (p *Package) Build(ctx context.Context, out string) error {
-	if err := p.renew(); err != nil {
+	if err := p.refresh(); err != nil {
 		return err
 	}
-	if !p.OnTextbook {
-		return p.buildWithRows(ctx, out)
+	if p.OnTextbook {
+		return p.buildOnTextbook(ctx, out)
 	}
-	return p.buildOnTextbook(ctx, out)
+	if hooks := p.gapHooks(); hooks != "" {
+		err := p.build(ctx, out, map[string]string{path.Join(p.folder(), gapcases.FileName): hooks})
+		if failed := (*BuildError)(nil); !errors.As(err, &failed) {
+			return err
+		}
+		// The student may have renamed something that the hooks use, so try without them.
+	}
+	return p.build(ctx, out, map[string]string{})
 }
 
-// build is like Build. Some files of the module are replaced.
-func (p *Package) build(ctx context.Context, out string, other map[string]string) error {
+// build compiles the program with an overlay of files, given by their paths in the module. An empty text hides a file.
+func (p *Package) build(ctx context.Context, out string, overlay map[string]string) error {
 	temp, err := os.MkdirTemp("", "tabraft-lab-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	// The program must be inside the module to import the package, but must leave no file there. So
-	// the build sees its source through an overlay.
 	imports, tested := fmt.Sprintf("\tstudent %q\n", p.Import), "student.Make"
 	if parts := p.Parts(); len(parts) > 0 {
 		imports, tested = submission.Program(parts, cmp.Or(p.TestYear, p.Year()))
 	}
-	source := fmt.Sprintf("package main\n\nimport (\n\t%q\n%s)\n\nfunc main() { runner.Main(%s) }\n", runnerPackage, imports, tested)
-	file := filepath.Join(temp, "main.go")
-	if err := os.WriteFile(file, []byte(source), 0o600); err != nil {
-		return err
-	}
+	// The main package must be inside the module to import the student's, but must leave no file there.
 	const folder = "tabraft_lab_program"
+	overlay[folder+"/main.go"] = fmt.Sprintf("package main\n\nimport (\n\t%q\n%s)\n\nfunc main() { runner.Main(%s) }\n",
+		runnerPackage, imports, tested)
+	if mod := ownLibrary(p.Root); mod != nil && !p.copied {
+		if overlay["go.mod"], err = withCurrentLibrary(mod, filepath.Join(temp, libraryFolder)); err != nil {
+			return err
+		}
+	}
 	changed, err := toolchain.ForRafts(ctx, p.Root, temp)
 	if unknown := (*toolchain.UnknownError)(nil); p.Real && errors.As(err, &unknown) {
 		changed, err = toolchain.Unchanged(ctx, p.Root, temp)
 	}
 	if err != nil {
-		return refused(err, file)
+		return AsBuildError(err)
 	}
-	changed.Replace[filepath.Join(p.Root, folder, "main.go")] = file
-	maps.Copy(changed.Replace, other)
-	if mod := ownLibrary(p.Root); mod != nil && !p.copied {
-		if changed.Replace[filepath.Join(p.Root, "go.mod")], err = withCurrentLibrary(mod, temp); err != nil {
-			return err
+	written := filepath.Join(temp, "module")
+	if err := toolchain.WriteFiles(written, overlay); err != nil {
+		return err
+	}
+	for name, text := range overlay {
+		if changed.Replace[filepath.Join(p.Root, name)] = ""; text != "" {
+			changed.Replace[filepath.Join(p.Root, name)] = filepath.Join(written, name)
 		}
 	}
 	if out, err = filepath.Abs(out); err != nil {
 		return err
 	}
-	// Without the symbols for debuggers, linking takes two thirds of the time. Stacks do not need them.
+	// Omitting debug symbols saves a third of the link time, and stack traces do not need them.
 	args := []string{"-ldflags=-s -w", "-o", out}
 	if p.copied {
 		args = append(args, completeMod)
@@ -229,13 +225,8 @@ func (p *Package) build(ctx context.Context, out string, other map[string]string
 		build.Env = append(build.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
 	_, err = toolchain.Output(ctx, build)
-	return refused(err, file)
-}
-
-// refused returns what the go command said as a BuildError. file is the program around the package.
-func refused(err error, file string) error {
 	if failed := (*toolchain.Failure)(nil); errors.As(err, &failed) {
-		return buildError(strings.ReplaceAll(failed.Said, file, "the program around it"))
+		return buildError(strings.ReplaceAll(failed.Said, filepath.Join(written, folder, "main.go"), "the test program"))
 	}
 	return err
 }
@@ -248,8 +239,8 @@ func AsBuildError(err error) error {
 	return err
 }
 
-// CanBuild returns an error if this computer cannot even build the lab's skeleton for a target. Then no student's Raft
-// is at fault.
+// CanBuild returns an error if this computer cannot even build the lab's skeleton for a target, in which case a failed
+// build is not the student's fault.
 func CanBuild(ctx context.Context, target string) error {
 	temp, err := os.MkdirTemp("", "tabraft-skeleton-")
 	if err != nil {
@@ -270,7 +261,7 @@ func CanBuild(ctx context.Context, target string) error {
 func buildError(said string) *BuildError {
 	var lines []string
 	for line := range strings.Lines(said) {
-		// Leave out the names of packages, and the lines that go test adds.
+		// Drop package headers and the lines that go test adds.
 		if !strings.HasPrefix(line, "# ") && !strings.HasPrefix(line, "FAIL") {
 			lines = append(lines, line)
 		}

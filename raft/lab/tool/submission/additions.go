@@ -1,6 +1,7 @@
 package submission
 
 import (
+	"cmp"
 	"go/ast"
 	"go/token"
 	"maps"
@@ -10,61 +11,62 @@ import (
 	"strings"
 )
 
-// added.go: what students have written into files of the course, such as persister.go. The lab has its own files in
-// their place, as graders do, but the additions belong to the Raft.
+// Some students add code to the course's files, such as persister.go. The lab replaces these files, as graders do, so
+// it moves the additions that the Raft needs into files of their own.
 
 // persisterMethods are the methods that the course's Persister has had over the years.
 var persisterMethods = strings.Fields(`Checkpoint Copy RaftLogSize RaftStateSize ReadRaftLog ReadRaftState ReadSnapshot
 	Save SaveRaftLog SaveRaftState SaveSnapshot SaveStateAndSnapshot SnapshotSize`)
 
-// A part is a declaration in a file of the course.
-type part struct {
-	file  *file
-	node  ast.Decl
-	doc   *ast.CommentGroup
-	names []string
-	of    string          // the type of a method
-	uses  map[string]bool // names of the package, and of imported ones
-	words map[string]bool // all names in it
-	taken bool
+// A declaration is a top-level declaration in one of the course's files.
+type declaration struct {
+	file        *file
+	node        ast.Decl
+	doc         *ast.CommentGroup
+	names       []string
+	receiver    string          // the receiver type of a method
+	uses        map[string]bool // the package-level names and imports that it uses
+	identifiers map[string]bool // all identifiers in it
+	selected    bool
 }
 
-// added returns the additions in files that were left out, as files of their own. These are the methods of the
-// student's types, and what the student's files use. What needs the course's tests stays behind.
-func (t *taking) added(own, left []*file) []*file {
-	has := map[string]bool{"Persister": true, "MakePersister": true, "Gid": true} // the lab has these
+// additions returns new files with the declarations of omitted files that the student's code needs: methods of the
+// student's types, and anything that the student's files use. Declarations that depend on the course's tester are not
+// included.
+func (t *importer) additions(own, left []*file) []*file {
+	has := map[string]bool{"Persister": true, "MakePersister": true, "Gid": true} // provided by the lab
 	wants, words := map[string]bool{}, map[string]bool{}
 	for _, f := range own {
 		maps.Copy(has, f.declared())
 		maps.Copy(wants, f.uses)
 		maps.Copy(words, f.names)
 	}
-	var parts []*part
+	var parts []*declaration
 	for _, f := range left {
-		parts = append(parts, f.parts()...)
+		parts = append(parts, f.declarations()...)
 	}
 	for again := true; again; {
 		again = false
 		for _, p := range parts {
-			wanted := p.of == "" && slices.ContainsFunc(p.names, func(name string) bool { return wants[name] && !has[name] })
+			wanted := p.receiver == "" && slices.ContainsFunc(p.names, func(name string) bool { return wants[name] && !has[name] })
 			switch {
-			case p.of == "Persister":
+			case p.receiver == "Persister":
 				wanted = !slices.Contains(persisterMethods, p.names[0]) && words[p.names[0]]
-			case p.of != "":
-				wanted = has[p.of]
+			case p.receiver != "":
+				wanted = has[p.receiver]
 			}
-			if p.taken || !wanted {
+			if p.selected || !wanted {
 				continue
 			}
-			if slices.ContainsFunc(harness, func(name string) bool { return p.uses[name] }) {
+			if slices.ContainsFunc(testerNames, func(name string) bool { return p.uses[name] }) {
 				t.advise("Your Raft uses %s of %s, which needs the course's tests, and was left out.", p.names[0], p.file.name)
 				continue
 			}
-			p.taken, again = true, true
+			p.selected, again = true, true
 			maps.Copy(wants, p.uses)
-			maps.Copy(words, p.words)
+			maps.Copy(words, p.identifiers)
 			for _, name := range p.names {
-				has[name] = has[name] || p.of == ""
+				has[name] = has[name] || p.receiver == ""
 			}
 		}
 	}
@@ -80,17 +82,17 @@ func (t *taking) added(own, left []*file) []*file {
 	return all
 }
 
-// parts returns the declarations of a file, without its imports.
-func (f *file) parts() (all []*part) {
+// declarations returns the declarations of a file, without its imports.
+func (f *file) declarations() (all []*declaration) {
 	outside := map[*ast.Ident]bool{}
 	for _, id := range f.tree.Unresolved {
 		outside[id] = true
 	}
 	for _, d := range f.tree.Decls {
-		p := &part{file: f, node: d, uses: map[string]bool{}, words: map[string]bool{}}
+		p := &declaration{file: f, node: d, uses: map[string]bool{}, identifiers: map[string]bool{}}
 		switch d := d.(type) {
 		case *ast.FuncDecl:
-			p.names, p.of, p.doc = []string{d.Name.Name}, receiver(d), d.Doc
+			p.names, p.receiver, p.doc = []string{d.Name.Name}, Receiver(d), d.Doc
 		case *ast.GenDecl:
 			if d.Tok == token.IMPORT {
 				continue
@@ -100,7 +102,7 @@ func (f *file) parts() (all []*part) {
 		}
 		ast.Inspect(d, func(n ast.Node) bool {
 			if id, ok := n.(*ast.Ident); ok {
-				p.words[id.Name] = true
+				p.identifiers[id.Name] = true
 				if outside[id] || id.Obj != nil && f.tree.Scope.Lookup(id.Name) == id.Obj {
 					p.uses[id.Name] = true
 				}
@@ -112,15 +114,15 @@ func (f *file) parts() (all []*part) {
 	return all
 }
 
-// receiver returns the name of the type of a method, or "".
-func receiver(d *ast.FuncDecl) string {
+// Receiver returns the name of a method's receiver type, "?" for a generic type, or "" for a function.
+func Receiver(d *ast.FuncDecl) string {
 	if d.Recv == nil || len(d.Recv.List) != 1 {
 		return ""
 	}
-	return typeName(d.Recv.List[0].Type)
+	return cmp.Or(typeName(d.Recv.List[0].Type), "?")
 }
 
-// typeName returns the name of a type of the package, or of a pointer to it, or "".
+// typeName returns the name of an unqualified type, or of the type that it points to, or "".
 func typeName(of ast.Expr) string {
 	if star, ok := of.(*ast.StarExpr); ok {
 		of = star.X
@@ -131,11 +133,12 @@ func typeName(of ast.Expr) string {
 	return ""
 }
 
-// major matches the last part of an import path that does not name the package.
+// major matches the major version suffix of an import path.
 var major = regexp.MustCompile(`^v\d+$`)
 
-// only returns the text of a file with nothing but the parts that were taken, at the same lines, or "".
-func (f *file) only(parts []*part) string {
+// only returns the text of a file with everything but the selected declarations blanked out, which preserves line
+// numbers. It returns "" if nothing was selected.
+func (f *file) only(parts []*declaration) string {
 	text, uses := slices.Clone(f.text), map[string]bool{}
 	clear := func(from, to token.Pos) {
 		for i := f.fset.Position(from).Offset; i < f.fset.Position(to).Offset; i++ {
@@ -148,7 +151,7 @@ func (f *file) only(parts []*part) string {
 		if p.file != f {
 			continue
 		}
-		if p.taken {
+		if p.selected {
 			maps.Copy(uses, p.uses)
 			continue
 		}

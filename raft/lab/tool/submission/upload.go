@@ -14,18 +14,17 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// A Bundle is what somebody has brought to the lab's page.
+// A Bundle is the result of an upload to the lab's page.
 type Bundle struct {
 	Files []txtar.File
-	// Whole reports whether they are a whole Raft. Otherwise they are single files of one.
+	// Whole is set if the files are a complete Raft, as opposed to individual files.
 	Whole bool
-	// Notes says what was left out, and what the student has to change by hand.
+	// Notes lists the omitted files and the changes that the student must make by hand.
 	Notes []string
 }
 
-// ReadUpload reads files for the lab's page: one archive that Unpack accepts, or the Go files of a folder.
-// What the page has saved comes back as it was. A Raft from a course's checkout is changed for the
-// lab, as by `tabraft lab run`.
+// ReadUpload reads the files that were uploaded to the lab's page: one archive that Unpack accepts, or the Go files of
+// a folder. An archive that the page saved is returned unchanged. A course's checkout is imported.
 func ReadUpload(files []txtar.File) (*Bundle, error) {
 	if len(files) == 1 && path.Ext(files[0].Name) != ".go" {
 		return bringArchive(files[0])
@@ -36,7 +35,7 @@ func ReadUpload(files []txtar.File) (*Bundle, error) {
 		if wanted(f.Name) {
 			own = append(own, f)
 		} else {
-			b.Notes = append(b.Notes, f.Name+" is no Go file, and was left out.")
+			b.Notes = append(b.Notes, f.Name+" is not a Go file and was left out.")
 		}
 	}
 	if !slices.ContainsFunc(own, func(f txtar.File) bool { return path.Ext(f.Name) == ".go" }) {
@@ -47,7 +46,7 @@ func ReadUpload(files []txtar.File) (*Bundle, error) {
 		return nil, err
 	}
 	if NeedsImport(folder, ".") {
-		if err := b.takeOver(folder, "."); !errors.Is(err, ErrNoRaft) {
+		if err := b.addImported(folder, "."); !errors.Is(err, ErrNoRaft) {
 			return b, err
 		}
 	}
@@ -74,7 +73,7 @@ func bringArchive(archive txtar.File) (*Bundle, error) {
 		var checkout fs.FS
 		var folder string
 		if checkout, folder, err = Open(archive.Data); err == nil {
-			err = b.takeOver(checkout, folder)
+			err = b.addImported(checkout, folder)
 		}
 	}
 	if err != nil {
@@ -83,8 +82,8 @@ func bringArchive(archive txtar.File) (*Bundle, error) {
 	return b, nil
 }
 
-// takeOver adds the files of a Raft and of the service on it, without their tests, which the page cannot run.
-func (b *Bundle) takeOver(checkout fs.FS, folder string) error {
+// addImported adds the imported files of a Raft and its service, without their tests, which the page cannot run.
+func (b *Bundle) addImported(checkout fs.FS, folder string) error {
 	w, err := ImportForPage(checkout, folder)
 	if err != nil {
 		return err

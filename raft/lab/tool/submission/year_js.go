@@ -2,8 +2,8 @@ package submission
 
 import "tabraft/raft/lab/harness/course"
 
-// In a page the year only tells the version of Go, and for that the numbers of the labs are enough. So the page need
-// not load the tests.
+// In a page, the year only selects the Go version, for which the lab numbers in the test names are enough. This keeps
+// the tests themselves out of the page's program.
 
 func yearOfTest(function string) course.Year {
 	return course.YearOfNumber(function, func(l course.Labs) int { return l.Raft })

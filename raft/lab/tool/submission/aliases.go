@@ -11,19 +11,19 @@ import (
 	"tabraft/raft/lab/service/rpc"
 )
 
-// shared has types of the course's packages rpc and raftapi that the tests use, too. Students add to these
-// packages, so they stay theirs, with other names for the lab's types.
-var shared = map[string]map[string]reflect.Type{
+// sharedTypes lists the types in the course's packages rpc and raftapi that the lab's tests also use. Students extend
+// these packages, so the import keeps them and turns these types into aliases of the lab's.
+var sharedTypes = map[string]map[string]reflect.Type{
 	"rpc":     {"Err": reflect.TypeFor[rpc.Err](), "Tversion": reflect.TypeFor[rpc.Tversion]()},
 	"raftapi": {"ApplyMsg": reflect.TypeFor[raftapi.ApplyMsg](), "Raft": reflect.TypeFor[raftapi.Raft]()},
 }
 
-// sharedTypes makes the types in a file of such a package other names for the lab's, if they have the same
-// fields or methods. A type for which the package, which is own, declares methods stays the student's.
-func (t *taking) sharedTypes(f *file, own []*file) {
+// aliasSharedTypes turns the shared types in a file into aliases of the lab's, if they have the same fields or methods.
+// It skips a type on which the package's files, own, declare methods.
+func (t *importer) aliasSharedTypes(f *file, own []*file) {
 	at := ""
 	f.types(func(s *ast.TypeSpec) {
-		if lab := shared[f.tree.Name.Name][s.Name.Name]; lab != nil && !s.Assign.IsValid() &&
+		if lab := sharedTypes[f.tree.Name.Name][s.Name.Name]; lab != nil && !s.Assign.IsValid() &&
 			slices.Equal(members(s.Type), membersOf(lab)) &&
 			!slices.ContainsFunc(own, func(f *file) bool { return f.hasMethodOf(s.Name.Name) }) {
 			f.replace(s.Type, "= lab."+s.Name.Name)
@@ -35,16 +35,16 @@ func (t *taking) sharedTypes(f *file, own []*file) {
 	}
 }
 
-// addsToAPI reports whether a folder has a package raftapi with more than the course's.
+// addsToAPI reports whether a folder has a package raftapi that differs from the lab's.
 func addsToAPI(checkout fs.FS, folder string) bool {
 	found, _ := read(checkout, folder)
 	return slices.ContainsFunc(found, func(f *file) bool {
 		more := false
 		for name := range f.declared() {
-			more = more || shared["raftapi"][name] == nil
+			more = more || sharedTypes["raftapi"][name] == nil
 		}
 		f.types(func(s *ast.TypeSpec) {
-			lab := shared["raftapi"][s.Name.Name]
+			lab := sharedTypes["raftapi"][s.Name.Name]
 			more = more || lab != nil && !slices.Equal(members(s.Type), membersOf(lab))
 		})
 		return more && f.tree.Name.Name == "raftapi"
@@ -55,7 +55,7 @@ func addsToAPI(checkout fs.FS, folder string) bool {
 func (f *file) hasMethodOf(name string) bool {
 	return slices.ContainsFunc(f.tree.Decls, func(d ast.Decl) bool {
 		fn, ok := d.(*ast.FuncDecl)
-		return ok && receiver(fn) == name
+		return ok && Receiver(fn) == name
 	})
 }
 
@@ -72,7 +72,7 @@ func (f *file) types(do func(*ast.TypeSpec)) {
 	}
 }
 
-// members returns the names of the fields of a struct, or of the methods of an interface, in order.
+// members returns the sorted names of a struct's fields or an interface's methods.
 func members(of ast.Expr) (names []string) {
 	var list *ast.FieldList
 	switch of := of.(type) {

@@ -1,0 +1,55 @@
+package builder
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"tabraft/raft/lab/harness/gapcases"
+	"tabraft/raft/lab/harness/runner"
+)
+
+// gapHooks returns the file that lets package gapcases call into the student's package, or "" if it has no gaps.
+func (p *Package) gapHooks() string {
+	files, folder, err := Source(p.Dir)
+	if err != nil {
+		return ""
+	}
+	names, _ := fs.Glob(files, path.Join(folder, "*.go"))
+	var texts []string
+	gaps := false
+	for _, name := range names {
+		text, err := fs.ReadFile(files, name)
+		if err != nil || strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		texts = append(texts, string(text))
+		gaps = gaps || strings.Contains(string(text), gapcases.Mark)
+	}
+	if !gaps {
+		return ""
+	}
+	return gapcases.File("", texts...)
+}
+
+// FirstWrongGap describes the first case in which an answer to a gap differs from the paper. It returns "" if the
+// package has no gaps or all answers are correct.
+func (p *Package) FirstWrongGap(ctx context.Context, program string) string {
+	if p.gapHooks() == "" {
+		return ""
+	}
+	var answers []gapcases.Answers
+	err := (&Process{Path: program}).Run(ctx, runner.Request{AllGaps: true}, func(_ string, value []byte) error {
+		answers = nil
+		return json.Unmarshal(value, &answers)
+	})
+	for _, a := range answers {
+		if why := a.Wrong(); err == nil && why != "" {
+			return fmt.Sprintf("Gap %d is not right yet. %s", a.Gap, why)
+		}
+	}
+	return ""
+}
