@@ -65,9 +65,8 @@ func checkDefault(v reflect.Value) {
 	checkZero(v.Elem(), t, "", false, maxDepth)
 }
 
-// checkZero finds values that would stay if the stream has a zero for them. It ignores a number, a text or a
-// slice that is the variable itself: gob always sends the outermost value, and sets the slice's length. It
-// does not ignore such a map, since gob adds to it.
+// checkZero finds values that would survive decoding, because gob does not send zeros. It ignores a top-level number,
+// string or slice, which gob always overwrites, but not a top-level map, which gob adds to.
 func checkZero(v reflect.Value, owner reflect.Type, field string, inside bool, depth int) {
 	if depth == 0 {
 		return

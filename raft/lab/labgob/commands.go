@@ -8,24 +8,25 @@ import (
 	"unsafe"
 )
 
-// commands.go: structs in interfaces, such as the commands that a service gives to its Raft. gob writes the type's
-// name, then its description if the stream does not have it yet, its number, and the value with its length. After a
-// description it begins a new message.
+// This file encodes structs in interfaces, such as the commands that a service submits to Raft. gob writes the type's
+// name, its description if the stream does not have it yet, its number, and the value with its length. It starts a new
+// message after each description.
 
-// A section is a value that is being written, and the ends of the messages in it.
+// A section is the state of a value being encoded: its stream, and the offsets at which its messages end.
 type section struct {
 	*stream
 	ends []int
 }
 
-// A stream has the types that its messages have described. Without one, gob writes structs in interfaces.
+// A stream tracks the types that have been described in a gob stream. Without one, structs in interfaces are left to
+// gob.
 type stream struct {
-	sent  []string // the beginnings of their descriptions, which have their numbers
-	types []reflect.Type
-	moves bool // a command can change where it is
+	sent    []string // the prefixes of the descriptions, which hold the type numbers
+	types   []reflect.Type
+	mutable bool // the last command is mutable in place, for example through a slice
 }
 
-// A command says how to write the structs of one type in an interface.
+// A command is the encoding plan for one struct type in an interface.
 type command struct {
 	*plan
 	name         []byte   // with its length
@@ -94,9 +95,9 @@ func (s *section) writeCommand(b []byte, v any) ([]byte, bool) {
 	if !slices.Contains(s.types, t) {
 		s.types = append(s.types, t)
 	}
-	s.moves = s.moves || !c.op.fixed
+	s.mutable = s.mutable || !c.op.fixed
 	b = append(b, c.id...)
-	// An interface has the address of its struct, unless that is a pointer itself.
+	// An interface holds a pointer to its struct, unless the struct is itself pointer-shaped.
 	at := (*[2]unsafe.Pointer)(unsafe.Pointer(&v))[1]
 	if t.Size() <= unsafe.Sizeof(at) {
 		own := reflect.New(t)

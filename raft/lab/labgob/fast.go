@@ -9,17 +9,16 @@ import (
 	"unsafe"
 )
 
-// A Raft of the course spends most of its time on encoding: it encodes its whole log again and
-// again, with each command in an interface. This file writes the same bytes as gob, about ten times
-// as fast. It can do so for values made of numbers, strings, structs, slices and pointers, with commands
-// that are numbers, strings or such structs. gob encodes all other values.
+// A student's Raft spends most of its time in gob, because it repeatedly encodes its whole log with each command in an
+// interface. This file writes the same bytes as gob, about ten times as fast. It handles numbers, strings, structs,
+// slices and pointers, and interfaces that hold numbers, strings or such structs. gob encodes all other values.
 //
 // The documentation of encoding/gob describes the format. A message has its length, the number of
 // its type, and the value. A struct has its fields that are not zero, and then a 0. Before each
 // field is the difference between its number and the previous one. Other values have a 0 before
 // them if they are a whole message or in an interface.
 
-// A plan says how to write values of one type.
+// A plan is the compiled encoder for one type.
 type plan struct {
 	// descriptions are the messages at the beginning of a stream. They describe the type and the
 	// types that it contains.
@@ -28,7 +27,7 @@ type plan struct {
 	op           op
 }
 
-// An op writes a value from memory.
+// An op encodes a value directly from memory.
 type op struct {
 	kind   opKind
 	size   uintptr // of the value in memory
@@ -37,8 +36,8 @@ type op struct {
 	elem   *op     // of a slice or a pointer
 	// fixed is set if equal memory means equal values: the value has neither slices nor pointers, and
 	// all of it is sent.
-	fixed   bool
-	repeats *repeats // of a slice with fixed elements
+	fixed bool
+	cache *sliceCache // of a slice with fixed elements
 }
 
 type opKind uint8
@@ -94,8 +93,8 @@ func newPlan(t reflect.Type) *plan {
 	if !ok {
 		return nil
 	}
-	// gob knows the numbers and descriptions. They are the same for all values, so take them from a
-	// zero value.
+	// Only gob knows the type numbers and descriptions. They are the same for all values, so take them from the
+	// encoding of a zero value.
 	var buf pieces
 	if gob.NewEncoder(&buf).EncodeValue(reflect.Zero(t)) != nil {
 		return nil
@@ -149,7 +148,7 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 		elem, ok := compile(t.Elem(), within)
 		o.kind, o.elem = opSlice, &elem
 		if elem.fixed {
-			o.repeats = &repeats{slice: reflect.SliceOf(t.Elem())}
+			o.cache = &sliceCache{slice: reflect.SliceOf(t.Elem())}
 		}
 		return o, ok
 	case reflect.Pointer:
@@ -181,8 +180,8 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 // lengthRoom is the maximum length of a message's length, in bytes.
 const lengthRoom = 9
 
-// message returns the message with v's value. v must have the plan's type. The message is in buf if
-// buf is large enough. message returns false if gob must write it. If to is nil, that is so for structs in interfaces.
+// message returns the gob message for v, which must have the plan's type. It uses buf if that is large enough. It
+// returns false if gob must encode the value, which includes structs in interfaces if to is nil.
 func (p *plan) message(buf []byte, v reflect.Value, to *stream) ([]byte, bool) {
 	var at unsafe.Pointer
 	if v.CanAddr() {
@@ -215,7 +214,7 @@ func (p *plan) message(buf []byte, v reflect.Value, to *stream) ([]byte, bool) {
 	return b[start:], true
 }
 
-// isZero reports whether a field is zero. Then its struct leaves it out.
+// isZero reports whether a field is zero, in which case gob omits it.
 func (o *op) isZero(at unsafe.Pointer) bool {
 	switch o.kind {
 	case opInt:
@@ -278,8 +277,8 @@ func (o *op) writeSlice(b []byte, at unsafe.Pointer, to *section) ([]byte, bool)
 	// Length and data have the same place in memory for all types of elements.
 	s := *(*[]struct{})(at)
 	b = appendUint(b, uint64(len(s)))
-	if o.repeats != nil && minRepeated <= len(s) && len(s) <= maxRepeated {
-		return o.repeats.write(b, at, o.elem, to)
+	if o.cache != nil && minCached <= len(s) && len(s) <= maxCached {
+		return o.cache.write(b, at, o.elem, to)
 	}
 	return o.elem.writeAll(b, unsafe.Pointer(unsafe.SliceData(s)), len(s), to)
 }

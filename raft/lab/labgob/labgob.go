@@ -40,9 +40,9 @@ func (enc *LabEncoder) EncodeValue(v reflect.Value) error {
 	}
 	if p := planFor(base.Type()); p != nil {
 		room := buffers.Get().(*[]byte)
-		var to *stream // only at the beginning it is known what it has described
+		var to *stream // the described types are known only at the start of a stream
 		if enc.gob == nil && len(enc.described) == 0 {
-			to = &stream{sent: p.described()} // they come before all else
+			to = &stream{sent: p.described()} // they precede the value
 		}
 		message, ok := p.message(*room, base, to)
 		if ok {
@@ -62,7 +62,7 @@ func (enc *LabEncoder) EncodeValue(v reflect.Value) error {
 	return enc.stream().EncodeValue(v)
 }
 
-// buffers has memory for encoded messages.
+// buffers pools the memory for encoded messages.
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // indirect follows pointers and returns the value.

@@ -44,7 +44,7 @@ func Unmarshal(data []byte, v any) error {
 	checkType(t)
 	checkDefault(reflect.ValueOf(v))
 	split := descriptions(data)
-	pool := poolFor(beginning{string(data[:split]), t})
+	pool := poolFor(poolKey{string(data[:split]), t})
 	if pool == nil {
 		return gob.NewDecoder(bytes.NewReader(data)).Decode(v)
 	}
@@ -55,9 +55,8 @@ func Unmarshal(data []byte, v any) error {
 			pool.Put(d)
 			return nil
 		}
-		// Either the stream is damaged, or it describes a type again later, for a value in an
-		// interface, and this decoder has read that description before. A new decoder will find
-		// out. It decodes everything again.
+		// Either the stream is damaged, or it describes a type for an interface value that this reused decoder already
+		// knows. Decode it again with a new decoder to find out.
 	}
 	d = &reader{}
 	d.bytes.Reset(data)
@@ -75,27 +74,27 @@ type reader struct {
 	gob   *gob.Decoder
 }
 
-// A beginning has the descriptions that streams of one type share, and the type into which they are
-// decoded.
-type beginning struct {
+// A poolKey identifies reusable decoders: the type descriptions that they have read, and the type that they decode
+// into.
+type poolKey struct {
 	descriptions string
 	into         reflect.Type
 }
 
-// maxPools is the maximum number of beginnings for which decoders are kept, and maxBeginning their
-// maximum length in bytes. Other streams get a new decoder.
+// maxPools is the maximum number of decoder pools, and maxPrefix the maximum length of their type descriptions, in
+// bytes. Other streams get a new decoder.
 const (
-	maxPools     = 256
-	maxBeginning = 4096
+	maxPools  = 256
+	maxPrefix = 4096
 )
 
 var pools = struct {
 	sync.RWMutex
-	of map[beginning]*sync.Pool
-}{of: map[beginning]*sync.Pool{}}
+	of map[poolKey]*sync.Pool
+}{of: map[poolKey]*sync.Pool{}}
 
-func poolFor(b beginning) *sync.Pool {
-	if len(b.descriptions) > maxBeginning {
+func poolFor(b poolKey) *sync.Pool {
+	if len(b.descriptions) > maxPrefix {
 		return nil
 	}
 	pools.RLock()

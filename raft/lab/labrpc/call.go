@@ -2,19 +2,18 @@ package labrpc
 
 import "time"
 
-// A netEnd is the network's side of a ClientEnd. The network's lock guards its last fields, from
-// enabled on.
+// A netEnd is the network's side of a ClientEnd. The network's lock guards the fields from enabled on.
 type netEnd struct {
 	net      *Network
 	name     any
 	id       uint64
 	from, to int
 
-	enabled bool
-	server  any // the name of the server that it is connected to
-	calls   uint64
-	silent  bool // its replies are lost
-	// What the network holds on its way.
+	enabled      bool
+	server       any // the name of the server that it is connected to
+	calls        uint64
+	dropsReplies bool // its replies are lost
+	// The messages that Hold and HoldReplies delay.
 	requests, replies gate
 }
 
@@ -26,52 +25,51 @@ type gate struct {
 
 func (e *netEnd) Complain(err error) { e.net.complain(err) }
 
-// A call is a call that has not returned.
+// A call is an RPC in flight.
 type call struct {
 	end    *netEnd
 	number uint64
 	req    Request
-	dice   dice
+	rng    splitmix
 	// The network's settings when the call was made.
 	unreliable, longDelays, longReordering bool
 }
 
-// A result is the result of a call at the server.
+// A result is the outcome of a call at the server.
 type result struct {
 	data []byte
 	why  Reason // if 0, data is the reply
 }
 
-// RoundTrip carries out a call in three stages: the request travels, the method runs, and the reply
-// travels. The call may be lost in each stage.
+// RoundTrip performs a call in three stages: it delivers the request, runs the handler, and delivers the reply. The
+// call may be lost in any stage.
 func (e *netEnd) RoundTrip(req Request) ([]byte, bool) {
 	n := e.net
 	c, why := n.begin(e, req)
 	n.observe(c, Event{Step: Sent, Args: req.Value, Bytes: len(req.Args)})
 	if why != 0 {
-		// Wait as for a server that cannot be reached. A loop that calls until it gets a reply must
-		// let virtual time pass.
-		time.Sleep(c.dice.within(deadDelay))
+		// Wait as for an unreachable server, so that a retry loop lets virtual time pass.
+		time.Sleep(c.rng.within(deadDelay))
 		return c.lose(why)
 	}
 	defer n.end()
 
-	h, why := c.travel()
+	h, why := c.deliverRequest()
 	if why != 0 {
 		return c.lose(why)
 	}
-	r := c.carryOut(h)
+	r := c.execute(h)
 	if r.why != 0 {
 		return c.lose(r.why)
 	}
-	if why := c.comeBack(h, len(r.data)); why != 0 {
+	if why := c.deliverReply(h, len(r.data)); why != 0 {
 		return c.lose(why)
 	}
 	n.observe(c, Event{Step: Replied, Bytes: len(r.data)})
 	return r.data, true
 }
 
-// begin counts a call and gives it its random numbers and the present settings.
+// begin counts a call, and gives it its random source and the network's current settings.
 func (n *Network) begin(e *netEnd, req Request) (*call, Reason) {
 	n.count.Add(1)
 	n.bytes.Add(int64(len(req.Args)))
@@ -80,7 +78,7 @@ func (n *Network) begin(e *netEnd, req Request) (*call, Reason) {
 	n.calls++
 	e.calls++
 	c := &call{
-		end: e, number: n.calls, req: req, dice: newDice(n.cfg.Seed, e.id, e.calls),
+		end: e, number: n.calls, req: req, rng: newSplitmix(n.cfg.Seed, e.id, e.calls),
 		unreliable: n.unreliable, longDelays: n.longDelays, longReordering: n.longReordering,
 	}
 	switch {
@@ -100,17 +98,17 @@ func (n *Network) end() {
 	n.inFlight--
 }
 
-// travel carries the request to its server, and waits until the server can handle it.
-func (c *call) travel() (*host, Reason) {
+// deliverRequest carries the request to its server, and waits until the server is free to handle it.
+func (c *call) deliverRequest() (*host, Reason) {
 	n := c.end.net
 	if n.target(c.end) == nil {
 		return nil, c.unreachable()
 	}
 	late, lost := c.change(false)
-	delay := c.dice.within(n.cfg.Jitter)
+	delay := c.rng.within(n.cfg.Jitter)
 	if c.unreliable {
-		delay += c.dice.within(unreliableDelay)
-		lost = c.dice.intn(1000) < lossPerMille || lost
+		delay += c.rng.within(unreliableDelay)
+		lost = c.rng.intn(1000) < lossPerMille || lost
 	}
 	if lost {
 		return nil, n.wait(delay, RequestDropped)
@@ -163,7 +161,7 @@ func (c *call) unreachable() Reason {
 	if c.longDelays {
 		limit = deadLongDelay
 	}
-	return c.end.net.wait(c.dice.within(limit), Disconnected)
+	return c.end.net.wait(c.rng.within(limit), Disconnected)
 }
 
 // target returns the server that receives an end's calls now, or nil.
@@ -195,9 +193,9 @@ func (n *Network) enqueue(e *netEnd) time.Duration {
 	return h.free.Sub(now)
 }
 
-// carryOut runs the method and waits until it returns. If the server or the network ends first, it
-// stops waiting, since the method may never return.
-func (c *call) carryOut(h *host) result {
+// execute runs the handler and waits for it to return. It stops waiting if the server or the network shuts down,
+// because the handler may never return.
+func (c *call) execute(h *host) result {
 	n := c.end.net
 	done := make(chan result, 1)
 	n.mu.Lock()
@@ -240,20 +238,20 @@ func (c *call) run(s *Server, r *result) {
 	r.data, r.why = data, 0
 }
 
-// comeBack carries the reply to the caller.
-func (c *call) comeBack(h *host, size int) Reason {
+// deliverReply carries the reply to the caller.
+func (c *call) deliverReply(h *host, size int) Reason {
 	n := c.end.net
 	if n.target(c.end) != h {
 		return Disconnected
 	}
 	n.bytes.Add(int64(size))
 	late, lost := c.change(true)
-	delay := c.dice.within(n.cfg.Jitter)
-	if n.losesReplies(c.end) || c.unreliable && c.dice.intn(1000) < lossPerMille || lost {
+	delay := c.rng.within(n.cfg.Jitter)
+	if n.losesReplies(c.end) || c.unreliable && c.rng.intn(1000) < lossPerMille || lost {
 		return n.wait(delay, ReplyDropped)
 	}
-	if c.longReordering && c.dice.intn(reorderOf) < reorderShare {
-		delay += reorderMin + c.dice.within(1+c.dice.within(reorderSpread))
+	if c.longReordering && c.rng.intn(reorderOf) < reorderShare {
+		delay += reorderMin + c.rng.within(1+c.rng.within(reorderSpread))
 	}
 	if why := n.wait(delay, 0); why != 0 {
 		return why
@@ -264,7 +262,7 @@ func (c *call) comeBack(h *host, size int) Reason {
 	return n.wait(late, 0)
 }
 
-// wait waits and returns then. If the network ends first, it returns Closed.
+// wait sleeps for d and returns then, or Closed if the network shuts down first.
 func (n *Network) wait(d time.Duration, then Reason) Reason {
 	if d <= 0 {
 		return then

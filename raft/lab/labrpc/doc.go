@@ -12,13 +12,12 @@
 //
 //	ok := peer.Call("Raft.RequestVote", &args, &reply)
 //
-// Arguments and replies are sent in labgob encoding, so the two sides share no memory. A call is
-// carried out at most once. It may take long, and replies may arrive in another order. If Call
-// returns false, the request or the reply was lost, or the server is dead, slow or disconnected.
-// The caller cannot know which, and the server may have carried out the call. Every call returns in
-// the end, unless the method never returns. [Network] has the delays and rates.
+// Arguments and replies are encoded with labgob, so the two sides share no memory. A call is executed at most once. It
+// may be slow, and replies may arrive out of order. If Call returns false, the request or the reply was lost, or the
+// server is down, slow or disconnected. The caller cannot tell which, and the server may have executed the call. Every
+// call returns eventually, unless its handler never does. [Network] has the delays and loss rates.
 //
-// # Time and chance
+// # Time and randomness
 //
 // All waiting uses package time. So a network that was made inside a testing/synctest bubble runs
 // in virtual time, and only this bubble may use it. What happens to a call depends only on the
@@ -28,11 +27,10 @@
 // In virtual time, a program can do any amount of work in no time. [Config].Cost limits this: a
 // server needs that long for each RPC, and handles one after another.
 //
-// Virtual time does not pass while a goroutine waits for a lock of package sync. A call needs time
-// to pass. So if code makes a call and holds a lock for which another goroutine waits, everything
-// stands still. In real time it would only be slow.
+// Virtual time does not pass while a goroutine waits for a lock of package sync, and a call takes time. So making a
+// call while holding a contended lock stops virtual time, whereas in real time it would only be slow.
 //
-// # Watching
+// # Observing
 //
 // [Config].Observe is called for each step of each call, with arguments and reply.
 //

@@ -27,8 +27,8 @@ type Transport interface {
 	RoundTrip(req Request) (reply []byte, ok bool)
 }
 
-// A Complainer is a Transport that takes errors about impossible calls, for example with arguments
-// that gob cannot encode. For other transports, these errors go to the standard log.
+// A Complainer is a Transport that receives errors about invalid calls, such as arguments that gob cannot encode. With
+// other transports, these errors go to the standard log.
 type Complainer interface {
 	Complain(err error)
 }
@@ -43,10 +43,10 @@ func NewClientEnd(t Transport) *ClientEnd {
 	return &ClientEnd{t}
 }
 
-// Call calls a method of the server at the other end, waits, and sets reply, which must be a
-// pointer. It returns false if no reply came. Then reply is unchanged, and the server may or may
-// not have carried out the call. The caller needs no timeout: on the lab's network, Call returns
-// within 7 s, unless the method itself does not return.
+// Call calls a method of the server at the other end, waits, and stores the answer in reply, which must be a pointer.
+// It returns false if no reply arrived. In that case reply is unchanged, and the server may or may not have executed
+// the call. The caller needs no timeout: on the lab's network, Call returns within 7 s, unless the handler itself does
+// not return.
 func (e *ClientEnd) Call(svcMeth string, args any, reply any) bool {
 	data, err := labgob.Marshal(args)
 	if err != nil {

@@ -89,8 +89,8 @@ type Event struct {
 // A Link can be the name of an end. It says which server calls which.
 type Link struct {
 	From, To int
-	// Group tells the links of several groups of servers apart, each with servers 0, 1, ...
+	// Group distinguishes several groups of servers, each numbered from 0.
 	Group int
-	// Life is different for the ends of a server before and after a restart.
+	// Life is the caller's incarnation, which changes when the server restarts.
 	Life int
 }

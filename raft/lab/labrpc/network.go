@@ -27,7 +27,7 @@ const (
 	// With long delays, it fails after less than deadLongDelay.
 	deadLongDelay = 7 * time.Second
 
-	// heldGap is the time between two requests that were held.
+	// heldGap is the interval at which held messages are released.
 	heldGap = time.Millisecond
 )
 
@@ -35,7 +35,7 @@ const (
 // has not returned yet. Further calls are lost.
 const MaxInFlight = 1 << 14
 
-// maxComplaints is the maximum number of different complaints that a network reports.
+// maxComplaints is the maximum number of distinct errors that a network reports to Config.Complain.
 const maxComplaints = 64
 
 // Config has the settings of a network. The zero value is the course's network with seed 0.
@@ -48,13 +48,13 @@ type Config struct {
 	// Jitter is the limit of a random delay for each request and each reply. With it, runs differ
 	// by seed even on a reliable network.
 	Jitter time.Duration
-	// Changes are what happens to single messages.
+	// Changes delay or drop individual messages.
 	Changes []Change
 	// Observe, if not nil, is called for each step of each call, by one goroutine at a time and in
 	// order. It must not wait.
 	Observe func(Event)
-	// Complain is called for calls that are impossible: the method does not exist, or gob cannot
-	// encode the arguments. It is called once for each text. If it is nil, the texts go to the log.
+	// Complain is called for invalid calls: the method does not exist, or gob cannot encode the arguments. It is called
+	// once for each distinct error. If it is nil, errors go to the standard log.
 	Complain func(error)
 	// Panicked, if not nil, is called when a method panics, with the end's name, the method, and
 	// the value of the panic. The panicking goroutine calls it, so it can read the stack. The call
@@ -109,8 +109,8 @@ func NewNetwork(cfg Config) *Network {
 	}
 }
 
-// Cleanup ends the network. Each present call returns false at once. Each later call returns false
-// after a short time, as if its server could not be reached. Methods that are running go on.
+// Cleanup shuts down the network. Calls in flight return false at once, and later calls return false after a short
+// delay, as if the server were unreachable. Running handlers continue.
 func (n *Network) Cleanup() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -152,8 +152,8 @@ func (n *Network) Enable(endname any, enabled bool) {
 	}
 }
 
-// Hold(endname, true) holds the requests of an end on their way. Hold(endname, false) delivers them,
-// the last one first. A request that is held for 7 s is lost.
+// Hold(endname, true) holds back the requests of an end. Hold(endname, false) delivers them in reverse order. A request
+// that is held for 7 s is lost.
 func (n *Network) Hold(endname any, yes bool) {
 	n.hold(endname, yes, func(e *netEnd) *gate { return &e.requests })
 }
@@ -179,19 +179,19 @@ func (n *Network) hold(endname any, yes bool, which func(e *netEnd) *gate) {
 	}
 }
 
-// LoseReplies(endname, true) loses all replies of an end, after its calls were carried out.
+// LoseReplies(endname, true) drops all replies to an end, after its calls have been executed.
 func (n *Network) LoseReplies(endname any, yes bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if e := n.ends[endname]; e != nil {
-		e.silent = yes
+		e.dropsReplies = yes
 	}
 }
 
 func (n *Network) losesReplies(e *netEnd) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return e.silent
+	return e.dropsReplies
 }
 
 // AddServer adds a server. It replaces a server with the same name.
@@ -247,7 +247,7 @@ func (n *Network) GetTotalCount() int { return int(n.count.Load()) }
 // GetTotalBytes returns the size of all requests and of all replies that were sent.
 func (n *Network) GetTotalBytes() int64 { return n.bytes.Load() }
 
-// InFlight returns the number of present calls, including those whose method has not returned.
+// InFlight returns the number of calls in flight, including those whose handler has not returned.
 func (n *Network) InFlight() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -37,15 +37,16 @@ func (s *Server) GetCount() int {
 	return int(s.count.Load())
 }
 
-// Handle carries out one call and returns the encoded reply after the method has returned. If the
-// method was not called, the error wraps ErrNoService, ErrNoMethod or ErrBadArgs. If the reply
-// cannot be encoded, it wraps ErrBadReply.
+// Handle executes one call and returns the encoded reply. If the method was not called, the error wraps ErrNoService,
+// ErrNoMethod or ErrBadArgs. If the reply cannot be encoded, it wraps ErrBadReply.
 func (s *Server) Handle(method string, args []byte) (reply []byte, err error) {
 	return s.handle(method, args, nil, nil)
 }
 
 // handle is like Handle. It also calls before and after just before and after the method runs.
-func (s *Server) handle(method string, args []byte, before func(args any), after func(reply any, code uintptr)) ([]byte, error) {
+func (s *Server) handle(
+	method string, args []byte, before func(args any), after func(reply any, code uintptr),
+) ([]byte, error) {
 	s.count.Add(1)
 	m, err := s.find(method)
 	if err != nil {
@@ -87,7 +88,8 @@ func (s *Server) find(name string) (*method, error) {
 	m := svc.methods[name[dot+1:]]
 	if m == nil {
 		return nil, fmt.Errorf("labrpc: call of %q: %w: %s has %s; a method is callable if it is exported "+
-			"and has the form func(args *A, reply *R)", name, ErrNoMethod, service, list(slices.Sorted(maps.Keys(svc.methods))))
+			"and has the form func(args *A, reply *R)",
+			name, ErrNoMethod, service, list(slices.Sorted(maps.Keys(svc.methods))))
 	}
 	return m, nil
 }

@@ -12,15 +12,14 @@ import (
 // A MakeFunc starts a Raft server: Make in the form of 2025.
 type MakeFunc func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan raftapi.ApplyMsg) raftapi.Raft
 
-// A Form is a student's Make of any year, behind one interface.
+// A Form is a student's Make of any year, adapted to one signature.
 type Form struct {
 	// Make starts a server. It returns the student's Raft or an adapter for it: labrpc.MakeService
 	// accepts both, and Inner returns the student's Raft. It returns nil if the student's Make
 	// returned a nil interface.
 	Make MakeFunc
-	// Snapshots reports whether the Raft can run the tests of part D. If it cannot, Lacks is what is
-	// missing: "Snapshot", the method, or the fields of ApplyMsg that the course gave in 2021. Before,
-	// students designed this message.
+	// Snapshots reports whether the Raft can run the tests of part D. If not, Lacks names what is missing: the method
+	// Snapshot, or the snapshot fields that ApplyMsg has had since 2021.
 	Snapshots bool
 	Lacks     string
 	// Old reports whether ApplyMsg has the form until 2020. In the tests of that time, a service kept
@@ -37,11 +36,10 @@ var ErrNotMake = errors.New("not a Make of the course")
 //
 //	func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft
 //
-// The Persister must be this package's Persister or an alias of it. ApplyMsg is raftapi.ApplyMsg or
-// a type of the student's. It must have Command and CommandIndex (or Index). Its other fields are
-// found by their names. The result is raftapi.Raft or any type with at least Start and GetState.
-// Make may have optional arguments after these four: it is called without them. As in Go, the other types
-// need not be these, if the course's values can be assigned to them.
+// The Persister must be this package's Persister or an alias of it. ApplyMsg is raftapi.ApplyMsg or a type of the
+// student's with the fields Command and CommandIndex (or Index); its other fields are matched by name. The result is
+// any type with at least Start and GetState. A variadic parameter after these four is left empty. As in a direct call,
+// parameter types may differ if the course's values are assignable to them.
 //
 // An error wraps ErrNotMake. It says what is wrong and how to correct it.
 func Adapt(mk any) (Form, error) {
@@ -74,7 +72,7 @@ func Adapt(mk any) (Form, error) {
 		// An interface type does not show all methods of the value, so assume that it has Kill.
 		Kills: has[func()](out, "Kill") || out.Kind() == reflect.Interface,
 		Make: func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan raftapi.ApplyMsg) raftapi.Raft {
-			persister.nils = msg.old
+			persister.nilIfEmpty = msg.old
 			killed := make(chan struct{})
 			ch := msg.channel(applyCh, killed).Convert(chanType)
 			saved, _ := persister.As(fn.Type().In(2))
@@ -102,10 +100,12 @@ func checkMake(t reflect.Type) error {
 		in--
 	}
 	if in != 4 || t.NumOut() != 1 {
-		return fmt.Errorf("%v: want func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft", t)
+		return fmt.Errorf("%v: want func(peers []*labrpc.ClientEnd, me int, "+
+			"persister *Persister, applyCh chan ApplyMsg) *Raft", t)
 	}
 	if !reflect.TypeFor[[]*labrpc.ClientEnd]().AssignableTo(t.In(0)) {
-		return fmt.Errorf("its peers are %v: import %q instead of the course's labrpc", t.In(0), "tabraft/raft/lab/labrpc")
+		return fmt.Errorf("its peers are %v: import %q instead of the course's labrpc",
+			t.In(0), "tabraft/raft/lab/labrpc")
 	}
 	if !reflect.TypeFor[int]().AssignableTo(t.In(1)) {
 		return fmt.Errorf("me is a %v, want int", t.In(1))
@@ -118,7 +118,8 @@ func checkMake(t reflect.Type) error {
 		return fmt.Errorf("applyCh is a %v, want chan ApplyMsg", ch)
 	}
 	if !has[startFunc](t.Out(0), "Start") || !has[stateFunc](t.Out(0), "GetState") {
-		return fmt.Errorf("its result, a %v, lacks Start(command any) (int, int, bool) or GetState() (int, bool)", t.Out(0))
+		return fmt.Errorf("its result, a %v, lacks Start(command any) (int, int, bool) or GetState() (int, bool)",
+			t.Out(0))
 	}
 	return nil
 }

@@ -12,8 +12,8 @@ type (
 	stateFunc = func() (term int, isLeader bool)
 )
 
-// An adapted makes a Raft of any year a raftapi.Raft. If the Raft lacks an optional method, its function is
-// nil.
+// An adapted implements raftapi.Raft for a Raft of any year. The function for an optional method is nil if the Raft
+// does not have it.
 type adapted struct {
 	raft     any
 	start    startFunc
@@ -42,8 +42,8 @@ func adaptRaft(raft any, persister *Persister, killed chan struct{}) *adapted {
 	return a
 }
 
-// has reports whether a type has a method that Go lets a test call like an F: the arguments can be assigned
-// to its types, and its results to those of F. F may have no result although the method has some.
+// has reports whether a type has a method that can be called like an F: F's arguments are assignable to its parameters,
+// and its results to F's. If F has no results, the method's results are ignored.
 func has[F any](t reflect.Type, name string) bool { return hasAs(t, name, reflect.TypeFor[F]()) }
 
 func hasAs(t reflect.Type, name string, want reflect.Type) bool {

@@ -11,12 +11,12 @@ import (
 	"tabraft/raft/lab/raftapi"
 )
 
-// DrainTime is how long messages are still received from a killed Raft whose own ApplyMsg must be
-// converted. So a goroutine that is just sending one can end. A test runner must wait at least that
-// long before it looks for remaining goroutines.
+// DrainTime is how long the adapter keeps receiving from a killed Raft whose ApplyMsg needs conversion, so that a
+// goroutine blocked in a send can exit. A test runner must wait at least this long before it looks for leaked
+// goroutines.
 const DrainTime = time.Second
 
-// A msgForm makes channels of a student's ApplyMsg.
+// A msgForm describes how a student's ApplyMsg type converts to raftapi.ApplyMsg.
 type msgForm struct {
 	msg reflect.Type
 	// same is set if the type differs from raftapi.ApplyMsg only in its name.
@@ -27,7 +27,7 @@ type msgForm struct {
 	// commandsOnly is set if there is no CommandValid, as in the first years. Then each message is
 	// a command.
 	commandsOnly bool
-	// lacks has the missing fields of a snapshot, as text. Without them, no message is a snapshot.
+	// lacks names the missing snapshot fields. If there are any, no message counts as a snapshot.
 	lacks string
 	// old is set if the course's own fields for snapshots are missing, as until 2020.
 	old bool
@@ -82,10 +82,9 @@ func adaptMsg(msg reflect.Type) (msgForm, error) {
 // channel returns a channel of the student's messages that leads to applyCh.
 func (f msgForm) channel(applyCh chan raftapi.ApplyMsg, killed <-chan struct{}) reflect.Value {
 	if f.same {
-		// This is applyCh itself with another type. The two element types have the same memory
-		// layout, so one side can receive what the other sends. A goroutine between two channels
-		// would hold one message. This would hide a Raft that waits for its service while it holds
-		// a lock.
+		// Reinterpret applyCh itself, which is safe because both element types have the same memory layout. A
+		// forwarding goroutine would buffer one message, and so hide a Raft that sends on applyCh while holding its
+		// lock.
 		return reflect.NewAt(reflect.ChanOf(reflect.BothDir, f.msg), unsafe.Pointer(&applyCh)).Elem()
 	}
 	ch := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, f.msg), 0)

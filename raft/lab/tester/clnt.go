@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// clnt.go: what a key/value service uses since 2025.
+// Key/value services have used these declarations since 2025.
 
 // A Tgid is the number of a group of servers. The labs without shards have one group, GRP0.
 type Tgid int
@@ -35,21 +35,21 @@ func MakeClnt(ends map[string]*labrpc.ClientEnd) *Clnt {
 // ClntTo returns a Clnt for servers that come and go. end returns the end that leads to a server, or nil.
 func ClntTo(end func(server string) *labrpc.ClientEnd) *Clnt { return &Clnt{end} }
 
-// unknownServer is how long a call of a server that does not exist takes.
-const unknownServer = 100 * time.Millisecond
+// unknownServerDelay is how long a call to a nonexistent server takes to fail.
+const unknownServerDelay = 100 * time.Millisecond
 
 // Call calls a method of a server, like labrpc.ClientEnd.Call.
 func (c *Clnt) Call(server, method string, args any, reply any) bool {
 	end := c.end(server)
 	if end == nil {
-		time.Sleep(unknownServer)
+		time.Sleep(unknownServerDelay)
 		return false
 	}
 	return end.Call(method, args, reply)
 }
 
-// In the lab of 2026, each server is a process. What its main program gives to NewServer is here only
-// so that it compiles: the lab calls StartKVServer.
+// TesterClnt is a parameter of NewServer in the lab of 2026, where each server is a process. It exists here only so
+// that such code compiles; the lab calls StartKVServer instead.
 type TesterClnt struct{}
 
 // MaxRaftState and UseRaftStateMachine are flags of these processes.

@@ -9,10 +9,9 @@ import (
 // A Store keeps a Persister's state after the process has ended, for example in a database of the
 // browser or a file.
 type Store interface {
-	// Save replaces the saved state by both values together, and returns when they are durable. It
-	// is called by one goroutine at a time. It must not keep or change the slices. After it
-	// returns, the caller makes promises to others. So a store that cannot save must end the server
-	// instead of returning.
+	// Save atomically replaces the saved state and snapshot, and returns once they are durable. It is never called
+	// concurrently, and must not keep or modify the slices. Raft relies on the state after Save returns, so a store
+	// that cannot save must stop the server instead of returning.
 	Save(raftstate, snapshot []byte)
 }
 
@@ -25,8 +24,8 @@ type Persister struct {
 	snapshot  []byte
 	saves     int
 	store     Store
-	// nils is set for a Raft in the form until 2020. Then methods return nil if nothing was saved.
-	nils bool
+	// nilIfEmpty is set for a Raft of the years until 2020, whose Persister returned nil if nothing was saved.
+	nilIfEmpty bool
 }
 
 // MakePersister returns an empty Persister that keeps its state in memory.
@@ -40,8 +39,8 @@ func NewPersister(raftstate, snapshot []byte, store Store) *Persister {
 	return &Persister{raftstate: bytes.Clone(raftstate), snapshot: bytes.Clone(snapshot), store: store}
 }
 
-// As returns the Persister as a value of another type: one to which it can be assigned, or a pointer to a struct
-// that begins with a *Persister, so that it can have methods of the student's. ok is false for any other type.
+// As converts the Persister to type t, which is either a type that it is assignable to, or a pointer to a struct whose
+// first field is a *Persister. Students use the latter to add methods. ok is false for any other type.
 func (ps *Persister) As(t reflect.Type) (value reflect.Value, ok bool) {
 	value = reflect.ValueOf(ps)
 	if value.Type().AssignableTo(t) {
@@ -102,7 +101,7 @@ func (ps *Persister) ReadRaftState() []byte {
 }
 
 func (ps *Persister) read(saved []byte) []byte {
-	if ps.nils && len(saved) == 0 {
+	if ps.nilIfEmpty && len(saved) == 0 {
 		return nil
 	}
 	return append([]byte{}, saved...)

@@ -2,18 +2,18 @@ package labrpc
 
 import "time"
 
-// dice are the random numbers of one call (splitmix64). Each call has its own numbers, so other
-// calls do not change what happens to it.
-type dice uint64
+// A splitmix is the random source of one call (SplitMix64). Each call has its own, so that its fate does not depend on
+// other calls.
+type splitmix uint64
 
-func newDice(seed, end, call uint64) dice {
-	d := dice(seed)
-	d = dice(d.next() ^ end)
-	d = dice(d.next() ^ call)
+func newSplitmix(seed, end, call uint64) splitmix {
+	d := splitmix(seed)
+	d = splitmix(d.next() ^ end)
+	d = splitmix(d.next() ^ call)
 	return d
 }
 
-func (d *dice) next() uint64 {
+func (d *splitmix) next() uint64 {
 	*d += 0x9e3779b97f4a7c15
 	z := uint64(*d)
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
@@ -22,12 +22,12 @@ func (d *dice) next() uint64 {
 }
 
 // intn returns a number from 0 to n-1. Its bias is below one in 2^50, since n is small here.
-func (d *dice) intn(n int) int {
+func (d *splitmix) intn(n int) int {
 	return int(d.next() % uint64(n))
 }
 
 // within returns a random time from 0 to less than limit, or 0 if limit is 0.
-func (d *dice) within(limit time.Duration) time.Duration {
+func (d *splitmix) within(limit time.Duration) time.Duration {
 	if limit <= 0 {
 		return 0
 	}

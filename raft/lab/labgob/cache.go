@@ -8,57 +8,56 @@ import (
 	"unsafe"
 )
 
-// A Raft saves its whole log whenever an entry is added. So this file keeps the encodings of long
-// slices. When a slice is written again, only the elements that have changed are encoded.
+// A Raft saves its whole log whenever it appends an entry. This file caches the encodings of long slices, so that only
+// the changed elements are encoded again.
 
 const (
-	// minRepeated and maxRepeated are the lengths of slices whose encodings are kept.
-	minRepeated, maxRepeated = 32, 1 << 16
-	// maxRepeats is the maximum number of slices of one type whose encodings are kept: the logs of all
-	// servers of a test.
-	maxRepeats = 64
+	// minCached and maxCached bound the lengths of slices whose encodings are cached.
+	minCached, maxCached = 32, 1 << 16
+	// maxCachedSlices is the maximum number of cached slices of one type, enough for the logs of all servers of a test.
+	maxCachedSlices = 64
 )
 
-// repeats has the slices of one type that were written last, the latest one at the end.
-type repeats struct {
+// A sliceCache holds the most recently encoded slices of one type, the latest at the end.
+type sliceCache struct {
 	slice reflect.Type
 
 	mu  sync.Mutex
-	all []*repeat
+	all []*cachedSlice
 }
 
-// A repeat is a slice that was written before. Its elements are numbers, strings and commands, which do
-// not change where they are. So two elements are equal if their memory is.
-type repeat struct {
-	array   uintptr       // where the elements were: a hint, since they may have changed
-	copied  reflect.Value // the elements as they were. Their commands cannot be freed while this has them
+// A cachedSlice is the encoding of a slice. Its elements are immutable numbers, strings and commands, so two elements
+// are equal if their memory is.
+type cachedSlice struct {
+	array   uintptr       // the address of the elements; only a hint, because they may have changed
+	copied  reflect.Value // a copy of the elements, which also keeps their commands from being freed
 	encoded []byte
 	section        // of encoded
 	begin   int    // how many types were described before
 	after   []mark // by element
-	// steady is the first element with a command that can change where it is, such as one with a slice.
+	// steady is the index of the first element whose command is mutable in place, such as one with a slice.
 	steady int
 }
 
-// A mark has the lengths of what a repeat had after an element.
+// A mark records the lengths in a cachedSlice after one element.
 type mark struct{ encoded, ends, sent, types int }
 
-// cut leaves the first elements of a repeat.
-func (p *repeat) cut(elements int) {
+// cut truncates the cached slice to its first elements.
+func (p *cachedSlice) cut(elements int) {
 	m := mark{sent: p.begin}
 	if elements > 0 {
 		m = p.after[elements-1]
 	}
 	p.after, p.encoded, p.ends = p.after[:elements], p.encoded[:m.encoded], p.ends[:m.ends]
 	if p.stream != nil {
-		p.sent, p.types, p.moves = p.sent[:m.sent], p.types[:m.types], false
+		p.sent, p.types, p.mutable = p.sent[:m.sent], p.types[:m.types], false
 	}
-	p.steady = maxRepeated
+	p.steady = maxCached
 }
 
-// begins makes a repeat ready for a section. It returns false if its encodings do not fit there, since other types were
-// described before.
-func (p *repeat) begins(in *section) bool {
+// attach prepares the cached slice for a section. It returns false if its encoding is not valid there, because
+// different types were described before it.
+func (p *cachedSlice) attach(in *section) bool {
 	if in == nil || in.stream == nil {
 		fits := p.stream == nil
 		p.section, p.begin = section{}, 0
@@ -71,31 +70,30 @@ func (p *repeat) begins(in *section) bool {
 	return false
 }
 
-// take returns the repeat of the slice at an address, and removes it from r. It returns false if the
-// slice is written there for the first time.
-func (r *repeats) take(array uintptr) (*repeat, bool) {
+// take removes and returns the cached slice for an address. It returns false if no slice at that address is cached.
+func (r *sliceCache) take(array uintptr) (*cachedSlice, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	i := slices.IndexFunc(r.all, func(p *repeat) bool { return p.array == array })
+	i := slices.IndexFunc(r.all, func(p *cachedSlice) bool { return p.array == array })
 	if i < 0 {
-		return &repeat{array: array}, false
+		return &cachedSlice{array: array}, false
 	}
 	p := r.all[i]
 	r.all = slices.Delete(r.all, i, i+1)
 	return p, true
 }
 
-func (r *repeats) put(p *repeat) {
+func (r *sliceCache) put(p *cachedSlice) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.all) == maxRepeats {
+	if len(r.all) == maxCachedSlices {
 		r.all = slices.Delete(r.all, 0, 1)
 	}
 	r.all = append(r.all, p)
 }
 
 // write appends the elements of the slice at an address. elem writes one.
-func (r *repeats) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]byte, bool) {
+func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]byte, bool) {
 	v := reflect.NewAt(r.slice, at).Elem()
 	p, again := r.take(v.Pointer())
 	if !again { // most slices are sent once, in a message
@@ -106,7 +104,7 @@ func (r *repeats) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]b
 		p.copied = reflect.MakeSlice(r.slice, 0, v.Cap())
 	}
 	same := 0
-	if p.begins(in) {
+	if p.attach(in) {
 		both := min(p.copied.Len(), v.Len())
 		same = min(p.steady, equalElements(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.size))
 	}
@@ -119,7 +117,7 @@ func (r *repeats) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]b
 		m := mark{encoded: len(p.encoded), ends: len(p.ends)}
 		if p.stream != nil {
 			m.sent, m.types = len(p.sent), len(p.types)
-			if p.moves {
+			if p.mutable {
 				p.steady = min(p.steady, i)
 			}
 		}
@@ -131,7 +129,7 @@ func (r *repeats) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]b
 			in.ends = append(in.ends, len(b)+end)
 		}
 		in.sent = append(in.sent, p.sent[p.begin:]...)
-		in.types, in.moves = append(in.types, p.types...), in.moves || p.moves
+		in.types, in.mutable = append(in.types, p.types...), in.mutable || p.mutable
 	}
 	r.put(p)
 	return append(b, p.encoded...), true
