@@ -20,8 +20,8 @@ import (
 
 // labCommands are the subcommands of `tabraft lab`.
 var labCommands = []command{
-	{"new", "make a module for your own Raft", labNew},
-	{"run", "run the tests of the lab on your Raft", labRun},
+	{"new", "create a Go module for your own Raft", labNew},
+	{"run", "test your Raft or key/value service", labRun},
 	{"serve", "serve a page that runs the tests, and your Raft across tabs", labServe},
 	{"grade", "grade a folder of submissions", labGrade},
 }
@@ -32,21 +32,22 @@ func runLab(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 }
 
 func labUsage(w io.Writer) {
-	fmt.Fprint(w, "The Raft lab of MIT 6.824 (now 6.5840) and Princeton COS-418: bring your own Raft.\n\nUsage: tabraft lab COMMAND [FLAGS] FOLDER\n\n")
+	fmt.Fprint(w, "The Raft lab of MIT 6.824 (now 6.5840) and Princeton COS-418: bring your own Raft.\n\n"+
+		"Usage: tabraft lab COMMAND [FLAGS] FOLDER\n\n")
 	for _, c := range labCommands {
 		fmt.Fprintf(w, "  %-5s %s\n", c.name, c.summary)
 	}
-	fmt.Fprint(w, "\ntabraft lab new -h, and so on, tell more.\n")
+	fmt.Fprint(w, "\nRun tabraft lab COMMAND -h for details.\n")
 }
 
-const labNewAbout = `Make a Go module for your own Raft in a new folder: with the beginnings of one, or, by
--from, with the one that you wrote for the course, in whichever year's checkout it is. -from also takes a
-key/value service, with the Raft below it.`
+const labNewAbout = `Create a Go module for your own Raft in a new folder. It starts from a skeleton or, with
+-from, from the Raft in a course's checkout of any year. -from also imports a key/value service together with its Raft.`
 
 // labNew is `tabraft lab new`.
 func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags := newFlags("lab new", labNewAbout)
-	from := flags.String("from", "", "`folder` of a Raft in the course's checkout, as ~/6.5840/src/raft1, or a file or link that lab run takes, too")
+	from := flags.String("from", "",
+		"`folder` of a Raft in a course's checkout, such as ~/6.5840/src/raft1, or an archive or link")
 	dir := ""
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
@@ -74,11 +75,11 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		if service {
 			what = "service"
 		}
-		fmt.Fprintf(stdout, "%s has the %s of %s now.\n", dir, what, shellWord(*from))
-		tellWork(stdout, work)
+		fmt.Fprintf(stdout, "Imported the %s from %s into %s.\n", what, shellWord(*from), dir)
+		printImportNotes(stdout, work)
 		if service {
 			fmt.Fprintf(stdout, "\n  cd %[1]s && %[2]s\n\nruns its tests. From here,\n\n  tabraft lab run -count 20 %[1]s\n\n"+
-				"runs each of them twenty times over all cores.\n", shellWord(dir), goTest)
+				"runs each of them twenty times on all cores.\n", shellWord(dir), goTest)
 			return exitOK
 		}
 		fmt.Fprintln(stdout, "Now")
@@ -91,23 +92,23 @@ runs part A of the tests, and 3B, 3C, 3D the others (2A to 2D, as the parts were
 
   tabraft lab run -count 100 %[1]s
 
-runs all of them a hundred times over all cores.
+runs all of them a hundred times on all cores.
 `, shellWord(dir), goTest)
 	return exitOK
 }
 
-// tellsFlag adds the flag that says how much students see.
+// tellsFlag adds the flag -tells, which limits the details that students see.
 func tellsFlag(flags *flag.FlagSet, plan *disclosure.Plan) {
-	flags.Func("tells", "how much students see: result, seed, diagram, rule or everything, each with all before it. More "+
-		"can open on a `day`: result,diagram:2027-02-10,everything:2027-02-17", func(text string) (err error) {
-		*plan, err = disclosure.Parse(text, time.Local)
-		return err
-	})
+	flags.Func("tells", "how much students see: result, seed, diagram, rule or everything, each including those "+
+		"before it; a level can start on a `date`: result,diagram:2027-02-10,everything:2027-02-17",
+		func(text string) (err error) {
+			*plan, err = disclosure.Parse(text, time.Local)
+			return err
+		})
 }
 
-// tellWork prints which files of an imported Raft were left out, and what the student has to change
-// by hand.
-func tellWork(w io.Writer, work *submission.Work) {
+// printImportNotes prints the files that an import left out, and the changes that the student must make by hand.
+func printImportNotes(w io.Writer, work *submission.Work) {
 	if len(work.Omitted) > 0 {
 		fmt.Fprintf(w, "Left out, since the lab has its own: %s.\n", strings.Join(work.Omitted, ", "))
 	}
@@ -116,8 +117,7 @@ func tellWork(w io.Writer, work *submission.Work) {
 	}
 }
 
-// shellWord returns an argument as people can write it again in a shell. A link with a whole Raft is
-// too long for that.
+// shellWord quotes an argument for a shell. It replaces a link that contains a whole Raft with a placeholder.
 func shellWord(arg string) string {
 	const longest = 500
 	switch {

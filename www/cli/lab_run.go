@@ -25,10 +25,10 @@ import (
 	"tabraft/raft/util/input"
 )
 
-const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, these are
-the checkout's own tests, such as those in ~/6.5840/src/kvraft1; the lab explains their failures, and reports apart
-from them what else it finds. A folder of tabraft lab new, myraft.txtar or a link in quotes gets the lab's own
-tests. A folder can also be a .zip or .tar.gz. Ctrl-C ends the run and shows what is done.`
+const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, such as
+~/6.5840/src/kvraft1, this runs the checkout's own tests. The lab explains their failures, and reports its other
+findings separately. A folder made by tabraft lab new, a saved myraft.txtar or a quoted link gets the lab's own
+tests. FOLDER can also be a .zip or .tar.gz. Ctrl-C stops and shows the results so far.`
 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
@@ -40,11 +40,11 @@ type labRunOptions struct {
 func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags := newFlags("lab run", labRunAbout)
 	o := labRunOptions{Options: builder.Options{Parallel: runtime.GOMAXPROCS(0), Judge: true}}
-	flags.StringVar(&o.Run, "run", "", "which tests, as go test's -run: 3A, 2A, Figure8, ...; empty for all")
-	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each with another seed")
+	flags.StringVar(&o.Run, "run", "", "select tests as go test -run does: 3A, 2A, Figure8, ...; empty for all")
+	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each time with the next seed")
 	flags.Uint64Var(&o.Seed, "seed", 0, "the first seed; 0 for a random one")
 	flags.BoolVar(&o.Real, "real", false, "run in real time, as the course does")
-	flags.IntVar(&o.Parallel, "parallel", o.Parallel, "how many programs to run at the same time")
+	flags.IntVar(&o.Parallel, "parallel", o.Parallel, "how many tests to run in parallel")
 	flags.Func("year", "`year` of the course whose tests and result lines to use, or COS-418; without it, the one "+
 		"that the Raft was written for", func(text string) (err error) {
 		o.Year, err = course.ParseYear(text)
@@ -54,7 +54,7 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		"run the lab's own tests, not the checkout's; -year and -textbook imply it")
 	flags.BoolVar(&o.strict, "strict", false,
 		"also exit with status 1 if the lab finds something beyond the course's tests")
-	flags.BoolVar(&o.onTextbook, "textbook", false, "put tabraft's textbook Raft below a service, in place of yours")
+	flags.BoolVar(&o.onTextbook, "textbook", false, "run a service on the textbook Raft instead of yours")
 	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
 	dir := ""
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
@@ -135,7 +135,7 @@ func (o *labRunOptions) replay(dir string, pattern func(test string) string) fun
 	}
 }
 
-// runBuiltin runs the lab's own tests. notOwn says why the checkout's are not used.
+// runBuiltin runs the lab's own tests. notOwn is the reason why the checkout's tests are not used.
 func (o *labRunOptions) runBuiltin(
 	ctx context.Context, dir, temp string, notOwn error, stdout, stderr io.Writer,
 ) (*builder.Report, error) {
@@ -147,14 +147,15 @@ func (o *labRunOptions) runBuiltin(
 		defer p.Close()
 		if p.Work != nil {
 			fmt.Fprintf(&notes, "testing a copy of %s with the lab's packages; tabraft lab new -from %[1]s ./myraft "+
-				"makes one to keep\n", shellWord(dir))
-			tellWork(&notes, p.Work)
+				"makes a permanent one\n", shellWord(dir))
+			printImportNotes(&notes, p.Work)
 		}
 		if errors.Is(notOwn, checkout.ErrNoTests) {
 			io.WriteString(stderr, notes.String())
 			err = o.build(ctx, p, program, stderr)
 		} else if err = o.build(ctx, p, program, &notes); err == nil {
-			fmt.Fprintf(stderr, "the checkout's own tests cannot be used: %v\nso the lab's own tests run\n%s", notOwn, &notes)
+			fmt.Fprintf(stderr, "the checkout's own tests cannot be used: %v\nrunning the lab's own tests instead\n%s",
+				notOwn, &notes)
 		}
 	}
 	if built := (*builder.BuildError)(nil); err != nil && errors.As(notOwn, &built) {
@@ -172,12 +173,12 @@ func (o *labRunOptions) runBuiltin(
 	if failed == nil || o.Cases == nil || p.RaftBelow() == "" || o.onTextbook || ctx.Err() != nil {
 		return report, nil
 	}
-	fmt.Fprintln(stderr, "looking whether the service or the Raft below it is at fault")
+	fmt.Fprintln(stderr, "checking whether the service or its Raft is at fault")
 	report.Blame, err = p.Blame(ctx, program, *failed, o.Options)
 	return report, err
 }
 
-// build makes the program that runs the tests, and says which gap is not right yet.
+// build compiles the test program, and reports the first gap with a wrong answer.
 func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program string, stderr io.Writer) error {
 	if o.Year == 0 {
 		o.Year = p.Year()
@@ -197,32 +198,32 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 	return nil
 }
 
-// test runs the tests. If each runs once, it prints the results as they come.
+// test runs the tests. If each runs only once, it prints the results as they arrive.
 func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*builder.Report, error) {
-	told := &teller{rules: map[rules.Rule]string{}, warnings: map[string]bool{}}
+	results := &reporter{rules: map[rules.Rule]string{}, warnings: map[string]bool{}}
 	progress := newProgress(stderr)
 	o.Done = func(r suite.Result, done, of int) {
 		if o.Count == 1 && !o.asJSON {
 			progress.clear()
-			fmt.Fprint(stdout, r.Head(), told.text(r, o.Replay(r)))
+			fmt.Fprint(stdout, r.Head(), results.text(r, o.Replay(r)))
 		}
 		progress.show(done, of)
 	}
 	report, err := builder.Run(ctx, program, o.Options)
 	progress.clear()
-	fmt.Fprint(stdout, told.later)
+	fmt.Fprint(stdout, results.later)
 	return report, err
 }
 
-// A teller prints the results of a run's tests. One bug can fail many tests, and a goroutine that
-// does not end is in all of them, so the teller explains each only once.
-type teller struct {
+// A reporter formats the results of a run. One bug can fail many tests, and a leaked goroutine shows up in all of them,
+// so it explains each problem only once.
+type reporter struct {
 	rules    map[rules.Rule]string // the first test that broke a rule
 	warnings map[string]bool       // by their first line, without a leading number
 	later    string                // warnings with stacks, which would hide the first failure
 }
 
-func (t *teller) text(r suite.Result, replay string) string {
+func (t *reporter) text(r suite.Result, replay string) string {
 	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(w string) bool {
 		head, _, long := strings.Cut(w, "\n")
 		kind := strings.TrimLeft(head, "0123456789")
@@ -246,11 +247,11 @@ func (t *teller) text(r suite.Result, replay string) string {
 		r.Beyond = nil
 		return r.Text(replay) + fmt.Sprintf("  Beyond the course's test: the same finding as in %s [%s]\n", first, rule)
 	}
-	return fmt.Sprintf("  ... FAILED after %.3f s, as it seems for the same reason as %s [%s]\n  Again:    %s\n",
+	return fmt.Sprintf("  ... FAILED after %.3f s, apparently for the same reason as %s [%s]\n  Again:    %s\n",
 		f.At, first, rule, replay)
 }
 
-// progress is a bar on a terminal. Elsewhere it prints nothing.
+// progress is a progress bar. It prints nothing unless the output is a terminal.
 type progress struct {
 	w     io.Writer
 	tty   bool
@@ -281,7 +282,8 @@ func (p *progress) show(done, of int) {
 	}
 	line := fmt.Sprintf("%s %d of %d", bar, done, of)
 	if spent := time.Since(p.start); done > 0 && done < of && spent > 3*time.Second {
-		line += fmt.Sprintf(", about %s left", (spent * time.Duration(of-done) / time.Duration(done)).Round(time.Second))
+		left := spent * time.Duration(of-done) / time.Duration(done)
+		line += fmt.Sprintf(", about %s left", left.Round(time.Second))
 	}
 	fmt.Fprintf(p.w, "\r%-*s", p.width, line)
 	p.width = len(line)

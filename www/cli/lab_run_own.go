@@ -18,15 +18,15 @@ import (
 	"tabraft/raft/lab/tool/checkout"
 )
 
-// ownTests are the tests that a checkout brings along.
+// ownTests are a checkout's own tests, compiled.
 type ownTests struct {
 	cases    []suite.Case
 	programs map[string]*checkout.Program // by test
 	service  bool
 }
 
-// openOwn returns the packages with the course's tests for a place that lab run was given, and the checkout's folder if
-// it is one on disk. The error is checkout.ErrNoTests if there are none.
+// openOwn returns the packages with the course's tests for the argument of lab run, and the checkout's root if it is a
+// directory. The error is checkout.ErrNoTests if there are none.
 func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root string, err error) {
 	open := func(at string) error {
 		files, folder, err := builder.Source(at)
@@ -85,7 +85,7 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 			return nil, err
 		}
 		if !explains && !p.IsService() {
-			fmt.Fprintln(stderr, "the lab's hooks do not fit this labrpc, so verdicts come without a rule or a diagram")
+			fmt.Fprintln(stderr, "the lab cannot instrument this labrpc, so failures have no rule or diagram")
 		}
 		for _, test := range tests {
 			own.cases, own.programs[test] = append(own.cases, suite.Case{Name: test, Service: true}), program
@@ -94,15 +94,15 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 	return own, nil
 }
 
-// A usageError is a mistake on the command line, which other tests would not mend.
+// A usageError is a mistake on the command line, so falling back to the lab's own tests would not help.
 type usageError struct{ error }
 
-// selectOwn returns the tests that a pattern matches, as go test's -run. If there are none, the names that other years
-// gave to a test count too, so that 3A finds TestInitialElection2A.
+// selectOwn returns the tests that a pattern matches, as go test -run does. If there are none, it also tries the names
+// of other years, so that 3A finds TestInitialElection2A.
 func selectOwn(tests []string, pattern string) ([]string, error) {
 	re, err := regexp.Compile(pattern)
 	if err != nil {
-		return nil, fmt.Errorf("-run is not a pattern for tests: %w", err)
+		return nil, fmt.Errorf("-run has an invalid pattern: %w", err)
 	}
 	chosen := slices.DeleteFunc(slices.Clone(tests), func(test string) bool { return !re.MatchString("Test" + test) })
 	if len(chosen) == 0 {
@@ -134,14 +134,14 @@ func (o *labRunOptions) runOwn(
 	}
 	report.Tests = builder.CheckoutTests
 	if !o.Real && (report.Found() && !own.service || own.service && report.Shortest() != nil) {
-		asked.lookCloser(ctx, report, at, temp, stderr)
+		asked.investigate(ctx, report, at, temp, stderr)
 	}
 	return report, nil
 }
 
-// lookCloser adds to the report of a checkout's tests what only the lab's own tests can show: whether a suspicion leads
-// to harm, and whether a service or its Raft is at fault. It changes no verdict, so its own errors only end it.
-func (o *labRunOptions) lookCloser(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
+// investigate uses the lab's own tests to add to the report of a checkout's tests: whether a suspicion leads to harm,
+// and whether a service or its Raft is at fault. It changes no verdict, so it ignores its own errors.
+func (o *labRunOptions) investigate(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
 	p, err := builder.Open(ctx, at)
 	if err != nil {
 		return

@@ -27,9 +27,9 @@ import (
 	"tabraft/www/internal/site"
 )
 
-const labServeAbout = `Serve the page of the lab with your own files: it compiles them each time you save one, tests your
-Raft and the key/value service on it, and runs them across tabs. FOLDER is your package. Only this computer can open the page. -addr :8080 also
-lets others see your files, and -tells says how much they see of a failed test.`
+const labServeAbout = `Serve the lab's page with the package in FOLDER. The page recompiles it whenever you save a
+file, tests your Raft and its key/value service, and runs them across tabs. By default only this computer can open the
+page. With -addr :8080 others can see your files too, and -tells limits what they see of a failed test.`
 
 // labServe is `tabraft lab serve`.
 func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -58,14 +58,13 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	return ended("lab serve", err, stderr)
 }
 
-// A labFolder is a student's package that /lab/ shows. The page asks for its files and compiles them
-// itself.
+// A labFolder is a student's package that /lab/ shows. The page fetches its files and compiles them itself.
 type labFolder struct {
 	dir   string
 	tells disclosure.Plan
 
 	mu   sync.Mutex
-	last labFiles // as they were found last
+	last labFiles // the result of the last read
 }
 
 func (l *labFolder) mount(mux *http.ServeMux) {
@@ -82,7 +81,7 @@ func (l *labFolder) mount(mux *http.ServeMux) {
 		w.Header().Set("Cache-Control", "no-store")
 		answer, version := l.answer()
 		for r.FormValue("after") == version {
-			if !l.changes(r.Context()) {
+			if !l.awaitChange(r.Context()) {
 				w.WriteHeader(http.StatusNoContent)
 				return
 			}
@@ -94,25 +93,25 @@ func (l *labFolder) mount(mux *http.ServeMux) {
 	})
 }
 
-// A page that has the newest version of the files waits this long for another one. The time is short, since browsers
-// send few requests to a site at once.
+// waitForChange is the timeout of the page's long poll for changed files. It is short because browsers limit the number
+// of concurrent requests to a site.
 const waitForChange = time.Second
 
-// changes waits until something changes in the folder, and reports whether it has. What the package imports from
-// elsewhere is not looked at: the page's next request reads it.
-func (l *labFolder) changes(ctx context.Context) bool {
-	before := l.looks()
+// awaitChange waits for a change in the folder, and reports whether there was one. It does not watch imported packages
+// elsewhere, which the page's next request reads anyway.
+func (l *labFolder) awaitChange(ctx context.Context) bool {
+	before := l.fingerprint()
 	for end := time.Now().Add(waitForChange); ctx.Err() == nil && time.Now().Before(end); {
 		time.Sleep(waitForChange / 20)
-		if l.looks() != before {
+		if l.fingerprint() != before {
 			return true
 		}
 	}
 	return false
 }
 
-// looks returns the names, sizes and times of the Go files. To read the files takes much longer.
-func (l *labFolder) looks() string {
+// fingerprint returns the names, sizes and modification times of the Go files, which is much cheaper than reading them.
+func (l *labFolder) fingerprint() string {
 	var all strings.Builder
 	_ = filepath.WalkDir(l.dir, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() && path != l.dir && entry.Name()[0] == '.' {
@@ -123,25 +122,25 @@ func (l *labFolder) looks() string {
 				fmt.Fprintln(&all, path, info.Size(), info.ModTime().UnixNano())
 			}
 		}
-		return nil // a file that has just gone is a change, too
+		return nil // a file that was just deleted also counts as a change
 	})
 	return all.String()
 }
 
-// answer returns the files as the page gets them, and a name of this version.
+// answer returns the JSON response with the files, and its ETag.
 func (l *labFolder) answer() (answer []byte, version string) {
-	answer, _ = json.Marshal(l.files()) // strings are never an error
+	answer, _ = json.Marshal(l.files()) // encoding strings cannot fail
 	return answer, fmt.Sprintf(`"%x"`, sha256.Sum256(answer))
 }
 
 // labFiles are the files of the student's Raft and service, and of the student's other packages that they
 // import.
 type labFiles struct {
-	Folder string    `json:"folder"` // only its name, since pages must not learn paths
+	Folder string    `json:"folder"` // the base name only, because the page must not learn local paths
 	Files  []labFile `json:"files"`
 	// Problem says why the files cannot be read, for example while they are being changed.
 	Problem string `json:"problem"`
-	// Tells is how much the page tells of a run.
+	// Tells limits the details that the page shows of a run.
 	Tells disclosure.Plan `json:"tells,omitempty"`
 }
 
@@ -150,8 +149,8 @@ type labFile struct {
 	Text string `json:"text"`
 }
 
-// files returns the files of the packages. Editors and git write one file after another. So after a change it
-// reads until it finds the same twice, and the page gets no mixture of old and new files.
+// files returns the files of the packages. Editors and git write files one at a time, so it rereads them until two
+// reads agree, to avoid sending a mixture of old and new files.
 func (l *labFolder) files() labFiles {
 	l.mu.Lock()
 	defer l.mu.Unlock()

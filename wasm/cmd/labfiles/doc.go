@@ -1,7 +1,7 @@
 //go:build !js
 
-// Command labfiles reads what somebody brings to the lab's page: see submission.Bring. It runs in a
-// Worker (www/src/lab/workspace/reader.worker.ts), gives one answer, and ends.
+// Command labfiles reads the files that a user uploads to the lab's page: see submission.ReadUpload. It runs in a
+// Worker (www/src/lab/workspace/reader.worker.ts), sends one answer, and exits.
 package main
 
 func main() {

@@ -10,7 +10,7 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// An answer is what www/src/lab/workspace/reader.ts calls Brought.
+// An answer is the JSON that www/src/lab/workspace/reader.ts receives.
 type answer struct {
 	Files   []file   `json:"files"`
 	Whole   bool     `json:"whole"`
@@ -29,7 +29,8 @@ func main() {
 	var files []txtar.File
 	for i := range given.Length() {
 		f := given.Index(i)
-		files = append(files, txtar.File{Name: f.Get("name").String(), Data: browser.Bytes(f.Get("content"), submission.MaxArchive)})
+		content := browser.Bytes(f.Get("content"), submission.MaxArchive)
+		files = append(files, txtar.File{Name: f.Get("name").String(), Data: content})
 	}
 	a := answer{Files: []file{}, Notes: []string{}}
 	if b, err := submission.ReadUpload(files); err != nil {
@@ -42,7 +43,7 @@ func main() {
 	}
 	text, err := json.Marshal(a)
 	if err != nil {
-		panic(err) // it has only texts
+		panic(err) // it contains only strings and a bool
 	}
 	host.Call("answer", string(text))
 }

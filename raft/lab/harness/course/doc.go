@@ -1,3 +1,3 @@
-// Package course has what is known of the courses whose labs these are: their years, and the kinds of their services.
-// It has no tests, so that a page which only reads a student's files need not load them.
+// Package course describes the courses that these labs come from: their years (year.go) and their kinds of service
+// (kind.go). It does not import the tests, so a page that only reads a student's files stays small.
 package course

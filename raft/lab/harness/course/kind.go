@@ -5,18 +5,18 @@ type Kind string
 
 const (
 	KVSrv1  Kind = "kvsrv1"   // one server, since 2025
-	Lock    Kind = "lock"     // locks on it
+	Lock    Kind = "lock"     // a lock on top of KVSrv1
 	RSM     Kind = "rsm"      // a replicated state machine, since 2025
-	KVRaft1 Kind = "kvraft1"  // the key/value service on it
+	KVRaft1 Kind = "kvraft1"  // the key/value service on top of RSM
 	KVRaft  Kind = "kvraft"   // the key/value service until 2024, and that of COS-418
 	Shards  Kind = "shardkv1" // the key/value service with shards, since 2025
 
 	KVSrv       Kind = "kvsrv"       // one server, in 2024
-	ShardCtrler Kind = "shardctrler" // the configurations of shards until 2024. Until 2020 it was called shardmaster
+	ShardCtrler Kind = "shardctrler" // the shard controller until 2024, called shardmaster until 2020
 	ShardKV     Kind = "shardkv"     // the key/value service with shards until 2024
 )
 
-// Parts returns the kinds that the tests of a service's folder are for, in the order of the course.
+// Parts returns the kinds that are tested together with this one, including itself, in the order of the course.
 func (k Kind) Parts() []Kind {
 	first := map[Kind]Kind{KVRaft1: RSM, ShardKV: ShardCtrler}[k]
 	switch {

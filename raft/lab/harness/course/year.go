@@ -8,21 +8,21 @@ import (
 	"strings"
 )
 
-// A Year is the year of a course's lab. The lab had some of the 28 tests, and result lines of its
-// own. The lab of COS-418 is the one of 2016. If the year is 0, the lab has all tests, and the
-// result lines of 2018 to 2024. Package submission finds out the year of a Raft.
+// A Year identifies a version of the course, which determines the tests and the format of the result lines. COS-418
+// uses the labs of 2016. Year 0 has all tests, and the result lines of 2018 to 2024. Package submission detects the
+// year that a Raft was written for.
 type Year int
 
-// COS418 stands for COS-418, whose labs are those of the first year with Raft in this form.
+// COS418 is the year whose labs COS-418 uses.
 const (
 	firstYear      = 2016
 	COS418    Year = firstYear
 )
 
-// Labs has what the labs of a year are like.
+// Labs describes the labs of a year.
 type Labs struct {
 	Year Year
-	// Interface is a field of ApplyMsg, or the last part of an import path, that shows the form of a Raft.
+	// Interface identifies the year's Raft interface, by a field of ApplyMsg or the last element of an import path.
 	Interface string
 	// Raft, Service and Shards are the numbers of the labs, as in TestBasicAgree2B, TestBasic3A and TestJoinLeave5B.
 	// 0 stands for names without a number.
@@ -30,9 +30,9 @@ type Labs struct {
 	// Go is the language version of the course's go.mod.
 	Go    string
 	Lines Lines
-	// Tests has the names of new tests, Gone those that the course no longer has.
+	// Tests lists the tests that were added in this year, and Gone those that were removed.
 	Tests, Gone string
-	// Only has names that only the course's own files of this year have.
+	// Only lists identifiers that occur in the course's files of this year alone.
 	Only string
 	// Since 2025 the values of the key/value service have versions. Since 2026 each server is a process.
 	Versions, Processes bool
@@ -48,7 +48,7 @@ const (
 	WordedKVs              // the same, but #Ops only counts the operations of key/value services
 )
 
-// years has the courses' labs. CONTRIBUTING.md says how to add a year.
+// years lists the labs of each year. CONTRIBUTING.md explains how to add one.
 var years = []Labs{
 	{Year: 2016, Interface: "Index", Go: "go1.21"},
 	{Year: 2017, Interface: "Index", Raft: 2, Go: "go1.21"},
@@ -92,8 +92,8 @@ func First(versions bool) Year {
 	return years[slices.IndexFunc(years, func(l Labs) bool { return l.Versions == versions })].Year
 }
 
-// Labs returns the labs of the year. A later year than the last one has the same, and 0 has those of the last year
-// before versions.
+// Labs returns the labs of the year. Future years have those of the last known year, and 0 has those of the last year
+// without versioned values.
 func (y Year) Labs() Labs {
 	if y == 0 {
 		y = Newest(false)
@@ -110,8 +110,8 @@ func (y Year) Labs() Labs {
 // numbered finds the number of the lab in the name of a test's function.
 var numbered = regexp.MustCompile(`^Test.*(\d)[A-D]$`)
 
-// YearOfNumber returns the first year in which a lab had the number in the name of this function: 2 in
-// TestBasicAgree2B. It returns 0 if there is none.
+// YearOfNumber returns the first year in which a lab had the number in a test function's name, such as 2 in
+// TestBasicAgree2B, or 0. lab selects the lab.
 func YearOfNumber(function string, lab func(Labs) int) Year {
 	for _, l := range years {
 		if found := numbered.FindStringSubmatch(function); found != nil && found[1] == strconv.Itoa(lab(l)) {
@@ -128,7 +128,7 @@ func ParseYear(text string) (Year, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < firstYear || n > 9999 {
-		return 0, fmt.Errorf("%q is no year of the course: want %d or later, or COS-418", text, firstYear)
+		return 0, fmt.Errorf("%q is not a year of the course: want %d or later, or COS-418", text, firstYear)
 	}
 	return Year(n), nil
 }

@@ -9,18 +9,16 @@ import (
 	"time"
 )
 
-// plan.go: what opens on which day.
-
-// An Opening opens a step at a time. The zero time is always.
+// An Opening reveals a step from a given time on. The zero time means from the start.
 type Opening struct {
 	Step Step      `json:"step"`
 	From time.Time `json:"from,omitzero"`
 }
 
-// A Plan has the openings in the order of the steps and of time. Without any, everything is open.
+// A Plan lists openings, ordered by step and by time. An empty plan reveals everything.
 type Plan []Opening
 
-// example is part of each error, since an example is read first.
+// example is appended to every error message.
 const example = "write, for example, result or result,diagram:2027-02-10,everything:2027-02-17"
 
 var (
@@ -28,8 +26,8 @@ var (
 	word = regexp.MustCompile(`[\pL\d./-]+`)
 )
 
-// Parse reads a plan as a teacher types it: steps with commas between them, and a day with each that opens later. The
-// day may stand before the step or behind it. It begins at midnight in the time zone zone.
+// Parse reads a plan as a teacher types it: a comma-separated list of steps, each with an optional date before or after
+// it. A date means midnight in the given time zone.
 func Parse(text string, zone *time.Location) (Plan, error) {
 	if strings.HasSuffix(strings.TrimSpace(text), ",") { // a shell ends the value at a space
 		return nil, fmt.Errorf("nothing follows the last comma, perhaps because of a space: %s", example)
@@ -53,7 +51,7 @@ func Parse(text string, zone *time.Location) (Plan, error) {
 				o.Step, o.From.Format(time.DateOnly), names())
 		}
 	}
-	if !p[0].From.IsZero() { // nothing is said of the days before
+	if !p[0].From.IsZero() { // before the first date, reveal only the result
 		p = slices.Insert(p, 0, Opening{Step: Result})
 	}
 	return p, nil
@@ -116,27 +114,27 @@ func (p Plan) At(now time.Time) Step {
 	return step
 }
 
-// Words says to students what is open now, what opens later, and what stays closed. It returns "" if everything is
-// open.
+// Words tells students what they can see now, what they will see later, and what stays hidden. It returns "" if they
+// can see everything.
 func (p Plan) Words(now time.Time) string {
 	open := p.At(now)
 	if open.Has(Everything) {
 		return ""
 	}
 	at := open.index() + 1
-	text := "Your teacher lets you see " + gives(0, at) + "."
+	text := "Your teacher lets you see " + describeSteps(0, at) + "."
 	for _, o := range p {
 		if o.From.After(now) {
 			next := o.Step.index() + 1
-			text += fmt.Sprintf(" From %s: %s.", o.From.Format("2 January 2006"), gives(at, next))
+			text += fmt.Sprintf(" From %s: %s.", o.From.Format("2 January 2006"), describeSteps(at, next))
 			at = next
 		}
 	}
 	if at < len(steps) {
-		text += " Closed: " + gives(at, len(steps)) + "."
+		text += " Closed: " + describeSteps(at, len(steps)) + "."
 	}
 	return text
 }
 
-// gives says what some steps add.
-func gives(from, to int) string { return strings.Join(adds[from:to], "; ") }
+// describeSteps describes what the steps in a range reveal.
+func describeSteps(from, to int) string { return strings.Join(adds[from:to], "; ") }

@@ -11,30 +11,31 @@ import (
 
 // Computation takes no virtual time, so without these costs a test that runs clients for some seconds would never end.
 const (
-	// latency and jitter are the time of a request, and of a reply. A call of labrpc takes about as long on a laptop.
+	// latency and jitter make up the delay of each request and reply, which is about that of labrpc on a laptop.
 	latency, jitter = 200 * time.Microsecond, 50 * time.Microsecond
-	// messageCost is the least time between two messages. So they keep their order unless the course's network changes
-	// it, and a flood of them slows the network down, as it does on a computer.
+	// messageCost is the minimum interval between two messages. It keeps messages in order unless the course's network
+	// reorders them, and makes a flood slow the network down, as it does in real time.
 	messageCost = 40 * time.Microsecond
-	// operationCost paces the clients of a replicated service: together they begin one operation in this time. The
-	// courses' speed tests allow 33 ms, and a slower service is not slowed down further.
+	// operationCost paces the clients of a replicated service: together they start one operation per interval. The
+	// courses' speed tests allow 33 ms, and a service that is slower anyway is not delayed further.
 	operationCost = 20 * time.Millisecond
-	// operationCredit is how much unused time the clients may catch up on, and maxPause the longest wait of one.
+	// operationCredit is how much unused time the clients may catch up on, and maxPause is a client's longest wait.
 	operationCredit, maxPause = 1500 * time.Millisecond, 300 * time.Millisecond
 	// stepsPerMillisecond is the speed of the linearizability checker, whose time limit must be able to expire.
 	stepsPerMillisecond = 1000
 )
 
-// network is what the hooks have seen of the course's labrpc. Run.mu guards it.
+// network is the state of the course's labrpc, as seen by the hooks. Run.mu guards it.
 type network struct {
 	course   any         // the course's Network
-	leadsTo  map[any]any // the server's name by the end's
+	leadsTo  map[any]any // maps an end's name to its server's name
 	disabled map[any]bool
 	calls    uint64
 	arrival  time.Duration // of the last message
 
 	operations int
-	// Clients that wait begin together at round, so that their operations overlap. The next round begins at free.
+	// Waiting clients start together at the time round, so that their operations overlap. The next round starts at
+	// free.
 	round, free time.Duration
 }
 
@@ -49,7 +50,7 @@ func (n *network) bytes() int64 {
 func MakeNetwork() {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	run.deadline = run.guest.Elapsed() + run.Limit
+	run.deadline = run.external.Elapsed() + run.Limit
 	run.cluster.byName, run.cluster.service = nil, nil
 }
 
@@ -59,7 +60,7 @@ func Connect(course, end, server any) {
 	defer run.mu.Unlock()
 	n := &run.net
 	n.course = course
-	if !run.Watched { // tests of services without a Raft measure the memory for each client
+	if !run.Watched { // keep no state, because the tests of a single server measure memory use
 		return
 	}
 	if n.leadsTo == nil {
@@ -71,7 +72,8 @@ func Connect(course, end, server any) {
 	}
 }
 
-// Enable is called when the tester enables or disables an end. A server counts as cut off if its end to itself is.
+// Enable is called when the tester enables or disables an end. A server counts as disconnected if its end to itself is
+// disabled.
 func Enable(end any, enabled bool) {
 	run.mu.Lock()
 	changed := run.net.disabled != nil && run.net.disabled[end] == enabled
@@ -82,7 +84,7 @@ func Enable(end any, enabled bool) {
 	current := link.from != nil && !link.from.over
 	run.mu.Unlock()
 	if changed && current && link.to == link.from.id {
-		link.from.group.watch.SetConnected(link.to, enabled)
+		link.from.group.observer.SetConnected(link.to, enabled)
 	}
 }
 
@@ -118,8 +120,8 @@ func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value 
 		return method.Call(in)
 	}
 	run.mu.Lock()
-	to := run.cluster.lifeOf(in[0].Interface())
-	gone := to != nil && to.over // the request was on its way when the server crashed
+	to := run.cluster.incarnationOf(in[0].Interface())
+	gone := to != nil && to.over // the server crashed while the request was in flight
 	run.mu.Unlock()
 	if gone {
 		return method.Call(in)
@@ -161,7 +163,7 @@ func (c *Call) step(e labrpc.Event) {
 		return
 	}
 	g := c.link.from.group
-	if g.watch.RPC(e); g.recordsLog() && running(c.link.from) != nil {
+	if g.observer.RPC(e); g.recordsLog() && running(c.link.from) != nil {
 		g.service.calls.ServerRPC(now(), e)
 	}
 }
@@ -193,7 +195,7 @@ func pace() {
 		n.round = n.free
 	}
 	n.free += operationCost
-	pause, replicated := n.round-now, run.cluster.lives > 0
+	pause, replicated := n.round-now, run.cluster.incarnations > 0
 	run.mu.Unlock()
 	if replicated && !run.Real {
 		time.Sleep(pause)

@@ -10,25 +10,25 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// maxKept is how many bytes are kept of the tester's lines, and of the student's. They are the last ones.
+// maxKept is the number of bytes kept from the end of the tester's output, and of the student's.
 const maxKept = 32 << 10
 
-// output keeps what the program prints. That spares a system call for each line, during which Go could reorder
-// goroutines, and it separates the course's result lines from the student's debugging output.
+// output buffers what the program prints. This avoids a system call per line, during which Go could reorder goroutines,
+// and separates the course's result lines from the student's debugging output.
 type output struct {
 	stdout, stderr *os.File
-	direct         *os.File // the standard output, past Written
+	direct         *os.File // the standard output, bypassing Written
 
 	mu               sync.Mutex
 	tester, student  []byte
-	last, lastTester string // the last write of anybody, and of the tester
+	last, lastTester string // the last write overall, and the tester's last write
 }
 
 func newOutput() output {
 	return output{stdout: os.Stdout, stderr: os.Stderr, direct: os.NewFile(os.Stdout.Fd(), "stdout")}
 }
 
-// Written is called for each write to a file. It reports whether it has taken the bytes.
+// Written is called for each write to a file. It reports whether it has consumed the bytes.
 func (r *Run) Written(f *os.File, b []byte) bool {
 	o := &r.out
 	if f != o.stdout && f != o.stderr {
@@ -49,7 +49,8 @@ func (r *Run) Written(f *os.File, b []byte) bool {
 	return true
 }
 
-// writer says whose code is innermost on the caller's stack. It is nobody's for the lines of package testing itself.
+// writer reports whether the innermost non-library frame on the caller's stack is the tester's or the student's. It is
+// neither for the output of package testing itself.
 func writer() (tester, student bool) {
 	var calls [16]uintptr
 	frames := runtime.CallersFrames(calls[:runtime.Callers(4, calls[:])])
@@ -79,8 +80,8 @@ func (o *output) texts() (tester, student string) {
 	return string(o.tester), string(o.student)
 }
 
-// complaint returns the tester's reason for a failure: its last message or, since 2025, its line "Fatal: ...".
-func (o *output) complaint() string {
+// failureMessage returns the tester's reason for a failure: its last message or, since 2025, its line "Fatal: ...".
+func (o *output) failureMessage() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	all := "\n" + string(o.tester)
@@ -90,22 +91,22 @@ func (o *output) complaint() string {
 	return firstLine(o.lastTester)
 }
 
-// lastWords returns the last line that anybody has printed.
-func (o *output) lastWords() string {
+// lastLine returns the first line of the last write.
+func (o *output) lastLine() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return firstLine(o.last)
 }
 
-// stamp matches the date and the time that package log puts before a message.
-var stamp = regexp.MustCompile(`^(\d{4}/\d\d/\d\d )?\d\d:\d\d:\d\d(\.\d+)? `)
+// timestamp matches the date and time that package log puts before a message.
+var timestamp = regexp.MustCompile(`^(\d{4}/\d\d/\d\d )?\d\d:\d\d:\d\d(\.\d+)? `)
 
 // maxMessage is the maximum length of a failure's message, in bytes. Some testers print a whole log.
 const maxMessage = 300
 
 func firstLine(text string) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	if line = stamp.ReplaceAllString(line, ""); len(line) > maxMessage {
+	if line = timestamp.ReplaceAllString(line, ""); len(line) > maxMessage {
 		return strings.ToValidUTF8(line[:maxMessage], "") + "..."
 	}
 	return line

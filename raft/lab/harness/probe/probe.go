@@ -1,13 +1,14 @@
-// Package probe is linked into the test binary of a course's own tests. It runs one test in virtual time, feeds what
-// the hooks see to the rules, and reports the result. It has no say in the verdict, which comes from package testing.
+// Package probe is linked into the test binary of a course's own tests. It runs one test in virtual time, passes the
+// events from the hooks to the rules, and reports the result. The verdict comes from package testing alone.
 //
 // The program speaks the protocol of package runner. Every package of the checkout imports this one, so the request is
 // read before any code under test runs.
 //
-//	probe.go    the order, the end of the test, the result
+//	probe.go    the request, the end of the test, the result
 //	output.go   what the tester and the student's code print
 //	network.go  hooks in labrpc, and the cost of calls in virtual time
-//	servers.go  hooks in the Raft and the Persister, and a watch for each group of servers
+//	servers.go  hooks in the Raft and the Persister, and an observer for each group of servers
+//	service.go  hooks in a key/value service's Clerk, and the rules for services
 package probe
 
 import (
@@ -30,13 +31,13 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// Settings is what the builder knows about the checkout.
+// Settings describes the checkout. Package checkout compiles it into the program.
 type Settings struct {
-	// Tester has the files that are not the student's, as stacks name them.
+	// Tester lists the files that are not the student's, by their paths in stack traces.
 	Tester []string
 	// Limit is how long a test may take before it counts as hanging.
 	Limit time.Duration
-	// Watched is set if the hooks for the rules fit, and Saves if the one in the Persister does, too.
+	// Watched is set if the hooks for the rules could be placed, and Saves if the Persister's hook could be too.
 	Watched, Saves bool
 	// Service is set if the tests are those of a service, not of the Raft itself.
 	Service bool
@@ -45,24 +46,24 @@ type Settings struct {
 }
 
 const (
-	// headStart is how far the processor time of a run may be ahead of its virtual time.
-	headStart = 10 * time.Second
-	// The garbage collector reorders goroutines, so it should not run before the heap has 64 MB. Near softMemory it
+	// maxLag is how far a run's processor time may exceed its virtual time before the run is repeated in real time.
+	maxLag = 10 * time.Second
+	// The garbage collector reorders goroutines, so it should not run before the heap reaches 64 MB. Near softMemory it
 	// runs as often as needed.
 	gcPercent, softMemory = 1600, 384 << 20
 )
 
-// A Run is the only run of the process.
+// A Run is the state of the process's single test run.
 type Run struct {
 	*runner.Host
 	Settings
-	guest suite.External
-	began time.Time
-	out   output
+	external suite.External
+	began    time.Time
+	out      output
 
 	mu       sync.Mutex
-	deadline time.Duration  // on the clock of guest.Elapsed
-	failure  *suite.Failure // the first one
+	deadline time.Duration  // on the clock of external.Elapsed
+	failure  *suite.Failure // the first failure
 	ended    bool
 	net      network
 	cluster  cluster
@@ -71,8 +72,8 @@ type Run struct {
 // run is set before any hook is called.
 var run *Run
 
-// Begin reads the order and prepares the process. The caller then passes on the events of packages runtime, os and
-// testing, enters virtual time unless Order.Real is set, and calls Start.
+// Begin reads the request and prepares the process. The caller then forwards the events of packages runtime, os and
+// testing, enters virtual time unless Real is set, and calls Start.
 func Begin(s Settings) *Run {
 	if run != nil {
 		panic("probe: the run has begun already")
@@ -81,10 +82,10 @@ func Begin(s Settings) *Run {
 	run = r
 	os.Args = []string{os.Args[0], "-test.v", "-test.run=^Test" + regexp.QuoteMeta(r.Test) + "$"}
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
-	r.guest = suite.NewExternal(r.Test, r.Seed)
+	r.external = suite.NewExternal(r.Test, r.Seed)
 	rules.SetTesterFiles(s.Tester)
-	// The host ends this process on Ctrl-C. This call also makes Go's channels for signals outside the bubble, before
-	// a tester of 2025 asks for the same signal inside it.
+	// The host ends this process on Ctrl-C. This call also creates Go's signal channels outside the bubble, before the
+	// tester of 2025 subscribes to the same signal inside it.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	settings := os.Getenv("GODEBUG") + ",tracebacklabels=1"
 	if !r.Real {
@@ -97,10 +98,10 @@ func Begin(s Settings) *Run {
 		}
 	}
 	os.Setenv("GODEBUG", strings.TrimPrefix(settings, ","))
-	if runtime.GOARCH != "wasm" { // there the host has the limits
+	if runtime.GOARCH != "wasm" { // under WASI, the host enforces the limits
 		go r.watchLimits()
 		if !r.Real {
-			go func() { r.finish(suite.Untested, r.guest.Watchdog()) }()
+			go func() { r.finish(suite.Untested, r.external.Watchdog()) }()
 		}
 	}
 	return r
@@ -116,18 +117,18 @@ func (seeded) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Start begins the run's time.
+// Start starts the run's clock.
 func (r *Run) Start() {
 	if !r.Real {
-		time.Sleep(rand.N(time.Second)) // some Rafts take their random numbers from the clock
+		time.Sleep(rand.N(time.Second)) // some Rafts seed their random numbers from the clock
 	}
 	r.began = time.Now()
-	r.guest.Begin(func() {
+	r.external.Begin(func() {
 		r.mu.Lock()
-		late := r.guest.Elapsed() > r.deadline
+		late := r.external.Elapsed() > r.deadline
 		r.mu.Unlock()
 		if late {
-			r.finish(suite.Failed, r.guest.Hangs(fmt.Sprintf("the test has not ended after %.0f s", r.Limit.Seconds())))
+			r.finish(suite.Failed, r.external.Hangs(fmt.Sprintf("the test has not ended after %.0f s", r.Limit.Seconds())))
 		}
 	})
 }
@@ -143,8 +144,8 @@ func (r *Run) watchLimits() {
 		r.finish(suite.Failed, &suite.Failure{Kind: rules.BadState, Message: message})
 	}()
 	for last := time.Duration(0); ; time.Sleep(500 * time.Millisecond) {
-		now := r.guest.Elapsed() // while it stands still, the watchdog finds the loop
-		if !r.Real && now > last && r.guest.ProcessorTime() > now+headStart {
+		now := r.external.Elapsed() // if it does not advance, the watchdog reports the loop
+		if !r.Real && now > last && r.external.ProcessorTime() > now+maxLag {
 			r.finish(suite.Untested, &suite.Failure{Message: TooSlow})
 		}
 		last = now
@@ -156,7 +157,7 @@ func (r *Run) Failed() {
 	if stack := debug.Stack(); strings.Contains(string(stack), "\npanic(") {
 		return // package testing goes on to end the program, and Panicked has the reason
 	}
-	message := cmp.Or(r.out.complaint(), "the test has failed")
+	message := cmp.Or(r.out.failureMessage(), "the test has failed")
 	r.fail(&suite.Failure{Kind: kindOf(message), Message: message})
 }
 
@@ -173,9 +174,9 @@ func (r *Run) Ended(name string, failed, skipped bool) {
 	}
 }
 
-// Exited is called before os.Exit, by which log.Fatal ends the program. The test has not ended.
+// Exited is called before os.Exit, for example in log.Fatal, while the test is still running.
 func (r *Run) Exited(status int) {
-	message := cmp.Or(r.out.lastWords(), fmt.Sprintf("exit status %d", status))
+	message := cmp.Or(r.out.lastLine(), fmt.Sprintf("exit status %d", status))
 	r.finish(suite.Failed, &suite.Failure{Kind: kindOf(message), Message: "the program ended: " + message})
 }
 
@@ -183,7 +184,7 @@ func (r *Run) Exited(status int) {
 func (r *Run) Panicked(value any) {
 	stack := string(debug.Stack())
 	crash, _ := suite.ExplainCrash(fmt.Sprintf("panic: %v\n\n%s", value, stack))
-	if ownPanic.MatchString(stack[max(0, strings.LastIndex(stack, "\npanic(")):]) {
+	if labPanic.MatchString(stack[max(0, strings.LastIndex(stack, "\npanic(")):]) {
 		r.finish(suite.Untested, &suite.Failure{Message: suite.LabPanic(crash.Message)})
 	}
 	f := &suite.Failure{Kind: rules.Panicked, Message: crash.Message, Stacks: crash.Stack, Code: crash.Code}
@@ -195,10 +196,10 @@ func (r *Run) Panicked(value any) {
 	r.finish(suite.Failed, f)
 }
 
-// ownPanic matches a stack, from the call of panic on, if the innermost call outside the runtime is the lab's.
-var ownPanic = regexp.MustCompile(`^\npanic\(.*\n.*\n(runtime\..*\n.*\n)*tabraft/`)
+// labPanic matches a stack, starting at the call of panic, whose innermost frame outside the runtime is the lab's.
+var labPanic = regexp.MustCompile(`^\npanic\(.*\n.*\n(runtime\..*\n.*\n)*tabraft/`)
 
-// kinds maps the testers' usual complaints to kinds of failures. A kind only selects the explanation.
+// kinds maps the testers' usual error messages to kinds of failure. A kind affects only the explanation.
 var kinds = []struct {
 	words string
 	kind  rules.Kind
@@ -236,12 +237,12 @@ func (r *Run) fail(f *suite.Failure) {
 	}
 	r.mu.Unlock()
 	if first {
-		f.At = r.guest.Elapsed().Seconds()
+		f.At = r.external.Elapsed().Seconds()
 		r.explain(f)
 	}
 }
 
-// finish writes the result and ends the process. f is the reason, unless the test has failed before.
+// finish emits the result and exits. f is the reason, unless the test has already failed.
 func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	if verdict == suite.Failed {
 		r.fail(f)
@@ -253,7 +254,7 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	}
 	r.ended = true
 	result := suite.Result{
-		Test: r.Test, Seed: r.Seed, Verdict: verdict, Service: r.Service, Seconds: r.guest.Elapsed().Seconds(),
+		Test: r.Test, Seed: r.Seed, Verdict: verdict, Service: r.Service, Seconds: r.external.Elapsed().Seconds(),
 		RPCs: int(r.net.calls), Bytes: r.net.bytes(), Commits: r.cluster.commits, Agreed: r.net.operations,
 	}
 	groups, found := r.cluster.all, r.cluster.found
@@ -263,14 +264,14 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	case verdict == suite.Untested:
 		result.Why = f.Message
 	case verdict == suite.Skipped:
-		result.Why = r.out.complaint()
+		result.Why = r.out.failureMessage()
 	case found != nil:
 		beyond := *found
 		result.Beyond = &beyond
 	}
 	r.mu.Unlock()
 	if len(groups) > 0 {
-		result.Peers, result.Digest = len(groups[0].servers), groups[0].watch.Digest()
+		result.Peers, result.Digest = len(groups[0].servers), groups[0].observer.Digest()
 	}
 	lines, rest := r.out.texts()
 	result.Title, _, _ = strings.Cut(lines, "\n")

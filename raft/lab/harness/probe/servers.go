@@ -15,28 +15,28 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// cluster is what the hooks have seen of the Raft servers. Run.mu guards it, and the fields of groups and lives that
-// change.
+// cluster is the state of the Raft servers, as seen by the hooks. Run.mu guards it, and the mutable fields of its
+// groups and incarnations.
 type cluster struct {
-	all     []*group
-	byName  map[any]*group // by the course's name of any of its servers
-	links   map[any]link   // by the name of the end
-	owners  map[any]*life  // by Raft, Persister or applyCh
-	lives   int
-	service *service // nil in the tests of a Raft
+	all          []*group
+	byName       map[any]*group       // by the course's name of any of its servers
+	links        map[any]link         // by the name of the end
+	owners       map[any]*incarnation // by Raft, Persister or applyCh
+	incarnations int
+	service      *service // nil in the tests of a Raft
 
 	commits int
-	applied application    // the last one
-	asked   *group         // the last one that a client has called
-	found   *suite.Failure // the first certain finding, as it was explained at that moment
+	applied applyEvent     // the most recent one
+	asked   *group         // the group that a client called last
+	found   *suite.Failure // the first certain finding, explained when it occurred
 }
 
 // A group is the servers of one Raft.
 type group struct {
-	watch   *rules.Observer
-	servers []server
-	name    string // empty for the only group of a test
-	id      int    // the group's number in a test of shards, or 0
+	observer *rules.Observer
+	servers  []server
+	name     string // empty for the only group of a test
+	id       int    // the group's number in a test of shards, or 0
 
 	service *service // nil if the group's clients are not recorded
 	first   int      // the number of server 0 in the service
@@ -52,35 +52,36 @@ func (g *group) serverNamed(name any) int {
 type server struct {
 	name     any
 	mark     func() // labels the calling goroutine
-	life     *life
-	saved    bool // it has saved some state
+	current  *incarnation
+	saved    bool // its saved state is not empty
 	snapshot int  // the last index of its newest snapshot
 }
 
-// A life is the time between a call of Make and a crash.
-type life struct {
+// An incarnation is a server from a call of Make until its next crash.
+type incarnation struct {
 	group      *group
 	id, number int
 	applied    int
 	over       bool
 }
 
-// A link is an end of a Raft server.
+// A link is a network end from one Raft server to another.
 type link struct {
-	from *life
+	from *incarnation
 	to   int
 }
 
-// An application is an entry or a snapshot that the tester has received.
-type application struct {
-	by            *life
+// An applyEvent is an entry or a snapshot that the tester has received.
+type applyEvent struct {
+	by            *incarnation
 	index, before int
 }
 
-// lifeOf returns the life to which a pointer or a channel belongs, or nil.
-func (c *cluster) lifeOf(v any) *life { return c.owners[addressOf(v)] }
+// incarnationOf returns the incarnation that a pointer or a channel belongs to, or nil.
+func (c *cluster) incarnationOf(v any) *incarnation { return c.owners[addressOf(v)] }
 
-// addressOf returns a key that is the same for all types of a pointer or channel, or nil for other values.
+// addressOf returns the address of a pointer or channel, as a map key that is independent of its type. It returns nil
+// for other values.
 func addressOf(v any) any {
 	if rv := reflect.ValueOf(v); rv.Kind() == reflect.Pointer || rv.Kind() == reflect.Chan {
 		return rv.UnsafePointer()
@@ -88,17 +89,17 @@ func addressOf(v any) any {
 	return nil
 }
 
-// running returns the life to which a value belongs, or nil if it is over or not known.
-func running(v any) *life {
+// running returns the incarnation that a value belongs to, or nil if it has crashed or is unknown.
+func running(v any) *incarnation {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	if l := run.cluster.lifeOf(v); l != nil && !l.over {
+	if l := run.cluster.incarnationOf(v); l != nil && !l.over {
 		return l
 	}
 	return nil
 }
 
-// maxServers is the size of the largest group that a watch can draw.
+// maxServers is the size of the largest group that an observer can draw.
 const maxServers = 64
 
 // Make is called at the beginning of the student's Make, with its arguments in whatever order the course has them. The
@@ -110,18 +111,18 @@ func Make(args ...any) (made func(raft any)) {
 	ends, me, fresh, snapshot := readArguments(args)
 	run.mu.Lock()
 	c := &run.cluster
-	c.lives++
+	c.incarnations++
 	if !run.Watched || me < 0 || me >= len(ends) || len(ends) > maxServers || run.net.leadsTo[ends[me]] == nil {
 		run.mu.Unlock()
 		return func(any) {}
 	}
-	l := &life{group: c.groupOf(ends, me, fresh), id: me, number: c.lives}
+	l := &incarnation{group: c.groupOf(ends, me, fresh), id: me, number: c.incarnations}
 	s, connected := &l.group.servers[me], !run.net.disabled[ends[me]]
-	crashes := s.life != nil && !s.life.over
+	crashes := s.current != nil && !s.current.over
 	if crashes {
-		s.life.over = true
+		s.current.over = true
 	}
-	s.life, l.applied = l, s.snapshot
+	s.current, l.applied = l, s.snapshot
 	for to, end := range ends {
 		c.links[end] = link{l, to}
 	}
@@ -130,25 +131,25 @@ func Make(args ...any) (made func(raft any)) {
 	run.mu.Unlock()
 
 	if crashes {
-		l.group.watch.ServerCrashed(me)
+		l.group.observer.ServerCrashed(me)
 	}
-	l.group.watch.ServerStarted(me, l.number, restored)
+	l.group.observer.ServerStarted(me, l.number, restored)
 	if connected {
-		l.group.watch.SetConnected(me, true)
+		l.group.observer.SetConnected(me, true)
 	}
 	if g := l.group; g.recordsLog() {
 		g.service.calls.ServerStarted(now(), me, snapshot)
 	}
 	s.mark()
 	return func(raft any) {
-		run.guest.AsTester()
+		run.external.AsTester()
 		run.mu.Lock()
 		defer run.mu.Unlock()
 		c.own(l, reflect.ValueOf(raft).Elem().Interface())
 	}
 }
 
-func (c *cluster) own(l *life, values ...any) {
+func (c *cluster) own(l *incarnation, values ...any) {
 	for _, v := range values {
 		if key := addressOf(v); key != nil {
 			c.owners[key] = l
@@ -156,8 +157,8 @@ func (c *cluster) own(l *life, values ...any) {
 	}
 }
 
-// readArguments returns the names of the peers' ends, the first int, whether the Persister is empty, and its
-// snapshot.
+// readArguments picks from Make's arguments the names of the peers' ends, the server's index, whether the Persister is
+// empty, and its snapshot.
 func readArguments(args []any) (ends []any, me int, fresh bool, snapshot []byte) {
 	me = -1
 	for _, arg := range args {
@@ -188,15 +189,15 @@ func readArguments(args []any) (ends []any, me int, fresh bool, snapshot []byte)
 // restarts matches the names of tests in which servers must have saved their state.
 var restarts = regexp.MustCompile(`Persist|Figure8|Churn|Crash|Restart|Snapshot`)
 
-// groupOf returns the group that a server's ends lead to. A group that the tester starts again with empty disks is a
-// new one.
+// groupOf returns the group that a server's ends lead to. A group that the tester restarts with empty Persisters counts
+// as a new group.
 func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 	g := c.byName[run.net.leadsTo[ends[me]]]
 	if g != nil && len(g.servers) == len(ends) && !(fresh && g.servers[me].saved) {
 		return g
 	}
 	if c.links == nil {
-		c.links, c.owners = map[any]link{}, map[any]*life{}
+		c.links, c.owners = map[any]link{}, map[any]*incarnation{}
 	}
 	if c.byName == nil {
 		c.byName = map[any]*group{}
@@ -208,11 +209,11 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 		if name != "" {
 			label += " of " + name
 		}
-		g.servers = append(g.servers, server{name: run.net.leadsTo[end], mark: run.guest.Server(label)})
+		g.servers = append(g.servers, server{name: run.net.leadsTo[end], mark: run.external.Server(label)})
 		c.byName[run.net.leadsTo[end]] = g
 	}
-	g.watch = rules.New(rules.Config{
-		Servers: len(ends), Name: name, StartTime: run.began, Virtual: !run.Real, RecordStacks: run.Lines, OnViolation: g.broken,
+	g.observer = rules.New(rules.Config{
+		Servers: len(ends), Name: name, StartTime: run.began, Virtual: !run.Real, RecordStacks: run.Lines, OnViolation: g.onViolation,
 		Persistence: run.Saves && (run.Service || restarts.MatchString(run.Test)),
 	})
 	c.all, g.service = append(c.all, g), c.addGroup(g)
@@ -238,9 +239,9 @@ func groupName(first any) (name string, id int) {
 // DeleteServer is called when the tester crashes a server.
 func DeleteServer(name any) {
 	run.mu.Lock()
-	var l *life
+	var l *incarnation
 	if g := run.cluster.byName[name]; g != nil {
-		l = g.servers[g.serverNamed(name)].life
+		l = g.servers[g.serverNamed(name)].current
 	}
 	crashes := l != nil && !l.over
 	if crashes {
@@ -248,7 +249,7 @@ func DeleteServer(name any) {
 	}
 	run.mu.Unlock()
 	if crashes {
-		l.group.watch.ServerCrashed(l.id)
+		l.group.observer.ServerCrashed(l.id)
 	}
 }
 
@@ -258,7 +259,7 @@ func Saved(persister any, state, snapshot []byte) {
 		run.mu.Lock()
 		l.group.servers[l.id].saved = len(state) > 0
 		run.mu.Unlock()
-		if l.group.watch.Saved(l.id, l.number, state, snapshot); l.group.recordsLog() {
+		if l.group.observer.Saved(l.id, l.number, state, snapshot); l.group.recordsLog() {
 			l.group.service.calls.SnapshotSaved(now(), l.id, snapshot)
 		}
 	}
@@ -270,7 +271,7 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 	if l == nil {
 		return func(_, _ *int, _ *bool) {}
 	}
-	w := l.group.watch
+	w := l.group.observer
 	began := w.Now()
 	return func(index, term *int, ok *bool) {
 		method, _ := reflect.TypeOf(raft).MethodByName("Start")
@@ -284,7 +285,7 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 // GetState is called at the end of the student's GetState.
 func GetState(raft any, term *int, leads *bool) {
 	if l := running(raft); l != nil {
-		l.group.watch.GetStateReturned(l.id, l.number, *term, *leads)
+		l.group.observer.GetStateReturned(l.id, l.number, *term, *leads)
 	}
 }
 
@@ -292,11 +293,11 @@ func GetState(raft any, term *int, leads *bool) {
 func Snapshot(raft any, index int) {
 	if l := running(raft); l != nil {
 		l.tookSnapshot(index)
-		l.group.watch.SnapshotTaken(l.id, index)
+		l.group.observer.SnapshotTaken(l.id, index)
 	}
 }
 
-func (l *life) tookSnapshot(index int) {
+func (l *incarnation) tookSnapshot(index int) {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	s := &l.group.servers[l.id]
@@ -323,20 +324,21 @@ func Applied(applyCh, message any) {
 	case field("SnapshotValid") == true:
 		index, _ = field("SnapshotIndex").(int)
 		l.tookSnapshot(index)
-		l.group.watch.AppliedSnapshot(l.id, l.number, index)
+		l.group.observer.AppliedSnapshot(l.id, l.number, index)
 	case field("CommandValid") == false, field("UseSnapshot") == true, index < 1: // some courses apply an entry 0
 		return
 	default:
-		l.group.watch.Applied(l.id, l.number, index, field("Command"))
+		l.group.observer.Applied(l.id, l.number, index, field("Command"))
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	c := &run.cluster
-	c.applied, c.commits, l.applied = application{l, index, l.applied}, max(c.commits, index), index
+	c.applied, c.commits, l.applied = applyEvent{l, index, l.applied}, max(c.commits, index), index
 }
 
-// broken takes a certain finding. The first one is explained at once, while the watch still has the events before it.
-func (g *group) broken(found rules.Finding) {
+// onViolation handles a certain finding. It explains the first one at once, while the observer still has the events
+// that led to it.
+func (g *group) onViolation(found rules.Finding) {
 	f := &suite.Failure{Kind: rules.RuleBroken, Message: found.Text, At: found.At.Seconds()}
 	run.mu.Lock()
 	c := &run.cluster
@@ -349,7 +351,7 @@ func (g *group) broken(found rules.Finding) {
 	}
 	run.mu.Unlock()
 	if first {
-		e := g.watch.Explain(rules.RuleBroken)
+		e := g.observer.Explain(rules.RuleBroken)
 		run.mu.Lock()
 		defer run.mu.Unlock()
 		take(f, e)
@@ -377,7 +379,7 @@ func (r *Run) explain(f *suite.Failure) {
 	}
 	r.mu.Unlock()
 	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
-		last.by.group.watch.BadApply(last.by.id, f.Kind, last.index, last.before)
+		last.by.group.observer.BadApply(last.by.id, f.Kind, last.index, last.before)
 	}
 	var ofService *rules.Finding
 	if service != nil {
@@ -397,7 +399,7 @@ func (r *Run) explain(f *suite.Failure) {
 	if r.Service && kind != rules.LogTooLarge { // a Raft's slow timers do not explain a service's wrong answers
 		kind = rules.Stalled
 	}
-	e := g.watch.Explain(kind)
+	e := g.observer.Explain(kind)
 	if ofService != nil || r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {
 		e.Finding, e.Also, e.Code = ofService, nil, nil
 	}

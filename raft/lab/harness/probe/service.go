@@ -80,7 +80,7 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	c := s.clients[key]
 	if c == nil {
 		c = &client{id: len(s.clients) / 2}
-		c.label = run.guest.Server(fmt.Sprint("client ", c.id))
+		c.label = run.external.Server(fmt.Sprint("client ", c.id))
 		s.moves.NameClerk(int64(c.id), fmt.Sprint("client ", c.id))
 	}
 	c.label()
@@ -88,7 +88,7 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	c.op = s.history.Call(op)
 	s.calls.SetOperation(int64(c.id), c.op)
 	return func(results ...any) {
-		run.guest.AsTester()
+		run.external.AsTester()
 		run.mu.Lock()
 		defer run.mu.Unlock()
 		value, version, err := readResults(results)

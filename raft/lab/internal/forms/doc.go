@@ -1,5 +1,5 @@
-// Package forms only has tests. They take over a Raft from a course's checkout, compile it and run
-// a few tests, in the form of each year:
+// Package forms has only tests. They import a Raft from a course's checkout, compile it and run a few tests, for the
+// interface of each year:
 //
 //	COS-418, 2016    a Raft of its own without snapshots, in a GOPATH
 //	2020             the same with relative imports

@@ -1,10 +1,11 @@
-// Package disclosure cuts what the lab says of a run to what a teacher has chosen. Some courses say only whether a test
-// passed, since students shall learn to find the reason. Others open one thing more on a given day.
+// Package disclosure limits the details of a result to what a teacher allows. Some courses reveal only whether a test
+// passed, so that students learn to find the cause themselves. Others reveal more on given dates. step.go filters a
+// result, and plan.go has the schedule.
 //
 //	plan, err := disclosure.Parse("result,diagram:2027-02-10,everything:2027-02-17", time.Local)
 //	shown := plan.At(time.Now()).Cut(result)
 //
-// What a step closes is not in the result, so it cannot be in a page, a file or a link made from it.
+// Withheld details are removed from the result itself, so they cannot leak into a page, a file or a link.
 package disclosure
 
 import (
@@ -17,7 +18,7 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// A Step says how much students see. Each step has all of the steps before it.
+// A Step is a level of detail. Each step includes the ones before it.
 type Step string
 
 const (
@@ -28,14 +29,15 @@ const (
 	Everything Step = "everything"
 )
 
-// steps has the steps in order, and adds what each one adds to the one before. www/src/lab/tells.ts says the same.
+// steps lists the steps in order, and adds describes what each one reveals. www/src/ui/disclosure.ts has the same
+// texts.
 var (
 	steps = []Step{Result, Seed, Diagram, Rule, Everything}
 	adds  = []string{"whether a test passed", "the seed that repeats a run, and how it failed",
 		"the diagram of what happened", "the rule that was broken", "the line of code, and hints"}
 )
 
-// index returns the place of a step. If nobody has chosen one, it is the last.
+// index returns the position of a step. An unset step counts as the last one.
 func (s Step) index() int {
 	if i := slices.Index(steps, s); i >= 0 {
 		return i
@@ -43,10 +45,11 @@ func (s Step) index() int {
 	return len(steps) - 1
 }
 
-// Has reports whether students see what a step adds.
+// Has reports whether s includes the other step.
 func (s Step) Has(other Step) bool { return s.index() >= other.index() }
 
-// Cut returns what students see of a result. It copies what is open, so a new field of a result is closed at first.
+// Cut returns the part of a result that students may see. It copies only the allowed fields, so a new field is withheld
+// by default.
 func (s Step) Cut(r suite.Result) suite.Result {
 	if s.Has(Everything) {
 		return r
@@ -60,7 +63,7 @@ func (s Step) Cut(r suite.Result) suite.Result {
 		cut.Seed, cut.Digest = r.Seed, r.Digest
 	}
 	if s.Has(Diagram) {
-		cut.Story = s.story(r.Story)
+		cut.Story = s.timeline(r.Story)
 	}
 	if s.Has(Rule) {
 		cut.Trials = r.Trials
@@ -83,7 +86,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 		}
 	}
 	if s.Has(Diagram) {
-		cut.Trace, cut.Story = f.Trace, s.story(f.Story)
+		cut.Trace, cut.Story = f.Trace, s.timeline(f.Story)
 	}
 	if !s.Has(Rule) {
 		return cut
@@ -104,17 +107,18 @@ func cutFinding(f rules.Finding) rules.Finding {
 		Service: f.Service, Sentence: f.Sentence, Where: f.Where, Proof: f.Proof, Hints: []string{}}
 }
 
-// place matches a place in the student's code, as sentences and stacks have it.
-var place = regexp.MustCompile(`[\w./\\-]*\w\.go:\d+`)
+// location matches a file and line of the student's code in a message.
+var location = regexp.MustCompile(`[\w./\\-]*\w\.go:\d+`)
 
-// withoutLines returns the first line of a text, since stacks follow it, without places in the student's code.
+// withoutLines returns the first line of a text, because stacks may follow it, with code locations removed.
 func withoutLines(text string) string {
 	text, _, _ = strings.Cut(text, "\n")
-	return place.ReplaceAllString(text, "your code")
+	return location.ReplaceAllString(text, "your code")
 }
 
-// story returns a story without lines of code and, before the step Rule, without the events that point to the mistake.
-func (s Step) story(story *rules.Timeline) *rules.Timeline {
+// timeline returns a timeline without code locations and, below the step Rule, without the events that point to the
+// mistake.
+func (s Step) timeline(story *rules.Timeline) *rules.Timeline {
 	if story == nil {
 		return nil
 	}

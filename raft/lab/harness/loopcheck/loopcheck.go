@@ -1,0 +1,19 @@
+// Package loopcheck detects endless loops in a single-threaded program, where no watchdog can run during such a loop.
+// The compiler of the lab's page (raft/lab/tool/compiler) inserts a call of Turn into each loop of a student's code.
+package loopcheck
+
+// interval is the number of iterations between two calls of Look. It is prime, so that Look is called from each of
+// several nested loops.
+const interval = 4099
+
+var count uint32
+
+// Look, if not nil, is called periodically from inside a loop. It can stop the loop by not returning.
+var Look func()
+
+// Turn is called at the beginning of each loop iteration.
+func Turn() {
+	if count++; count%interval == 0 && Look != nil {
+		Look()
+	}
+}
