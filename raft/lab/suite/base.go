@@ -144,7 +144,8 @@ func newBase(c Case, seed uint64, real bool) *Base {
 
 // label returns a context with the profiler labels for the goroutines of a server, a client or the tester.
 func (l *Base) label(who string) context.Context {
-	return pprof.WithLabels(context.Background(), pprof.Labels("lab", l.id, "test", l.ID(), "seed", strconv.FormatUint(l.seed, 10), "server", who))
+	return pprof.WithLabels(context.Background(), pprof.Labels("lab", l.id, "test", l.ID(), "seed",
+		strconv.FormatUint(l.seed, 10), "server", who))
 }
 
 // nameOf returns the name of a server: "2", or "1 of group 3".

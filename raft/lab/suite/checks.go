@@ -139,12 +139,14 @@ func (l *lab) agree(cmd any, expected int, retry bool) int {
 			l.Sleep(20 * time.Millisecond)
 		}
 		if !retry {
-			l.Failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v", l.observer.Command(cmd), reached, expected, attemptLimit)
+			l.Failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v",
+				l.observer.Command(cmd), reached, expected, attemptLimit)
 		}
 	}
 	if !accepted {
 		l.Failf(rules.NoAgreement, "no leader accepted %v within %v", l.observer.Command(cmd), agreementLimit)
 	}
-	l.Failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected, l.observer.Command(cmd), agreementLimit)
+	l.Failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected,
+		l.observer.Command(cmd), agreementLimit)
 	return 0
 }

@@ -166,8 +166,8 @@ func (l *Base) ruleBroken(observer *rules.Observer, f rules.Finding) {
 	}
 }
 
-// recordFinding explains the first finding of a Complete run at once, while the observer still has the events that led to
-// it. The run continues.
+// recordFinding explains the first finding of a Complete run at once, while the observer still has the events that led
+// to it. The run continues.
 func (l *Base) recordFinding(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -80,7 +80,8 @@ func commonPrefix(a, b []frame) []frame {
 func (l *loopFinder) found() *loop {
 	var found *loop
 	for _, at := range l.seen {
-		if at.samples == l.samples && 2*at.runs > at.samples && len(at.calls) > 0 && (found == nil || at.server < found.server) {
+		if at.samples == l.samples && 2*at.runs > at.samples && len(at.calls) > 0 && (found == nil ||
+			at.server < found.server) {
 			found = at
 		}
 	}

@@ -72,7 +72,8 @@ func (c Crash) InLab() bool {
 }
 
 // outOfMemory is the Message of a Crash that has no location.
-const outOfMemory = "out of memory. Look for a loop that keeps starting goroutines, sending RPCs or appending to a slice"
+const outOfMemory = "out of memory. " +
+	"Look for a loop that keeps starting goroutines, sending RPCs or appending to a slice"
 
 func (c Crash) String() string {
 	if c.Where == "" {

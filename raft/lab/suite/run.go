@@ -70,7 +70,8 @@ func (l *Base) supervise(over chan struct{}) {
 		case c != nil:
 			l.blocked(c)
 		case l.net.GetTotalCount() > MaxRPCs:
-			l.fail(rules.TooManyRPCs, fmt.Sprintf("more than %d RPCs in %.1f s: the test was stopped", MaxRPCs, l.Now().Seconds()))
+			l.fail(rules.TooManyRPCs, fmt.Sprintf("more than %d RPCs in %.1f s: the test was stopped", MaxRPCs,
+				l.Now().Seconds()))
 		case l.Now() > TestLimit+callLimit:
 			l.failWaiting(rules.Timeout, fmt.Sprintf("the test has taken longer than %v", TestLimit))
 		}

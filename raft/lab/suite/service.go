@@ -142,7 +142,8 @@ func (l *lab) applySnapshot(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 		wrong = fmt.Sprintf("server %d applied a snapshot with SnapshotIndex %d, but its content goes up to index %d",
 			s.id, m.SnapshotIndex, len(log)-1)
 	case m.SnapshotIndex < before:
-		kind, wrong = rules.ApplyOrder, fmt.Sprintf("server %d applied a snapshot up to index %d, but had already applied index %d",
+		kind = rules.ApplyOrder
+		wrong = fmt.Sprintf("server %d applied a snapshot up to index %d, but had already applied index %d",
 			s.id, m.SnapshotIndex, before)
 	default:
 		s.log, s.lastApplied = log, m.SnapshotIndex

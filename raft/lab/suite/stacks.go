@@ -141,7 +141,8 @@ func (g goroutine) running() bool {
 }
 
 func (g goroutine) locking() bool {
-	return strings.HasPrefix(g.state, "sync.Mutex") || strings.HasPrefix(g.state, "sync.RWMutex") || g.state == "semacquire"
+	return strings.HasPrefix(g.state, "sync.Mutex") || strings.HasPrefix(g.state, "sync.RWMutex") ||
+		g.state == "semacquire"
 }
 
 // blockedState returns a fingerprint of the stacks if no goroutine is running and at least one is waiting for a lock or
@@ -304,7 +305,8 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 	} {
 		for _, g := range s {
 			waiting := lockers[g.server]
-			if g.locking() || len(g.studentFrames()) == 0 || len(waiting) == 0 || g.server == "tester" || !guess.holds(g, waiting) {
+			if g.locking() || len(g.studentFrames()) == 0 || len(waiting) == 0 || g.server == "tester" ||
+				!guess.holds(g, waiting) {
 				continue
 			}
 			return fmt.Sprintf("%s %s in %s, while other goroutines wait for a lock (%d, the first in %s). "+
@@ -329,7 +331,10 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 // should receive, waits for a lock in a call of Snapshot.
 func sendsWhileServiceWaits(g goroutine, lockers stacks) bool {
 	return (g.state == "chan send" || g.state == "select") && !g.has("labrpc.(*ClientEnd).Call") &&
-		slices.ContainsFunc(lockers, func(l goroutine) bool { return l.has("suite.(*lab).handleApply") || l.has(").applierSnap") })
+		slices.ContainsFunc(lockers, func(l goroutine) bool {
+			return l.has("suite.(*lab).handleApply") ||
+				l.has(").applierSnap")
+		})
 }
 
 // callsWithLock reports whether g seems to hold the lock during an RPC. There are two signs: its stack is deeper than

@@ -213,7 +213,8 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 		c.byName[run.net.leadsTo[end]] = g
 	}
 	g.observer = rules.New(rules.Config{
-		Servers: len(ends), Name: name, StartTime: run.began, Virtual: !run.Real, RecordStacks: run.Lines, OnViolation: g.onViolation,
+		Servers: len(ends), Name: name, StartTime: run.began, Virtual: !run.Real, RecordStacks: run.Lines,
+		OnViolation: g.onViolation,
 		Persistence: run.Saves && (run.Service || restarts.MatchString(run.Test)),
 	})
 	c.all, g.service = append(c.all, g), c.addGroup(g)

@@ -42,7 +42,8 @@ const maxSharded = 128
 //go:linkname goroutineLabels runtime/pprof.runtime_getProfLabel
 func goroutineLabels() unsafe.Pointer
 
-// addGroup numbers the servers of a new group, and returns the service that records it, or nil. The caller holds Run.mu.
+// addGroup numbers the servers of a new group, and returns the service that records it, or nil. The caller holds
+// Run.mu.
 func (c *cluster) addGroup(g *group) *service {
 	if !run.Service {
 		return nil

@@ -42,7 +42,8 @@ func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) 
 	}))
 	old := <-begin
 	s, err := room.NewServer(context.Background(), room.Config{
-		Seats: seat.Seats, Me: seat.Me, Make: makeRaft, Database: serviceIn(services), State: old.state, Snapshot: old.snapshot, Store: p,
+		Seats: seat.Seats, Me: seat.Me, Make: makeRaft, Database: serviceIn(services), State: old.state,
+		Snapshot: old.snapshot, Store: p,
 		Send: func(to int, frame []byte) { p.post("frame", to, bytesTo(frame)) },
 		Report: func(d room.Digest) {
 			text, err := json.Marshal(d)

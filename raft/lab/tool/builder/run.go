@@ -79,7 +79,8 @@ func Run(ctx context.Context, program string, o Options) (*Report, error) {
 		return nil, err
 	}
 	if o.Count < 1 || o.Parallel < 1 {
-		return nil, fmt.Errorf("the number of runs (%d) and of parallel processes (%d) must be at least 1", o.Count, o.Parallel)
+		return nil, fmt.Errorf("the number of runs (%d) and of parallel processes (%d) must be at least 1", o.Count,
+			o.Parallel)
 	}
 	report := &Report{Tests: BuiltinTests, Seed: o.Seed, Real: o.Real, Year: o.Year,
 		Of:      (len(cases) + len(missing)) * o.Count,

@@ -205,7 +205,8 @@ func (e *editor) hookPersister() {
 		snapshot = "%[1]s.snapshot"
 	}
 	for _, d := range e.tree.Decls {
-		if fn, ok := d.(*ast.FuncDecl); ok && submission.Receiver(fn) == "Persister" && strings.HasPrefix(fn.Name.Name, "Save") {
+		if fn, ok := d.(*ast.FuncDecl); ok && submission.Receiver(fn) == "Persister" &&
+			strings.HasPrefix(fn.Name.Name, "Save") {
 			e.begin(fn.Body, "defer func() { %[1]s.mu.Lock(); defer %[1]s.mu.Unlock(); "+
 				"_probe.Saved(%[1]s, %[1]s.raftstate, "+snapshot+") }()", e.names(fn.Recv)[0])
 			e.fits["Persister"] = true

@@ -48,7 +48,10 @@ func (t *importer) additions(own, left []*file) []*file {
 	for again := true; again; {
 		again = false
 		for _, p := range parts {
-			wanted := p.receiver == "" && slices.ContainsFunc(p.names, func(name string) bool { return wants[name] && !has[name] })
+			wanted := p.receiver == "" && slices.ContainsFunc(p.names, func(name string) bool {
+				return wants[name] &&
+					!has[name]
+			})
 			switch {
 			case p.receiver == "Persister":
 				wanted = !slices.Contains(persisterMethods, p.names[0]) && words[p.names[0]]

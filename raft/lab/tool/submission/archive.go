@@ -129,7 +129,7 @@ func unpackPlain(archive []byte) (files []txtar.File, text bool, err error) {
 	switch {
 	case bytes.HasPrefix(archive, []byte(`{\rtf`)):
 		return nil, false, fmt.Errorf("%w: it is formatted text (.rtf); save it as plain text", ErrArchive)
-	case bytes.HasPrefix(archive, []byte("PK\x03\x04")), bytes.HasPrefix(archive, []byte("PK\x05\x06")): // or an empty .zip
+	case bytes.HasPrefix(archive, []byte("PK\x03\x04")), bytes.HasPrefix(archive, []byte("PK\x05\x06")): // or empty
 		files, err = unzip(archive)
 		return files, false, err
 	case isTar(archive):

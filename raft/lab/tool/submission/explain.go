@@ -75,13 +75,15 @@ var ErrorHints = []ErrorHint{
 	{`^non-boolean condition`, "A condition is true or false. To compare, write ==, not =."},
 	{`^not enough arguments in call`, "This call has fewer arguments than the function takes."},
 	{`^too many arguments in call`, "This call has more arguments than the function takes."},
-	{`^syntax error: unexpected (?:semicolon or )?newline before \{|^syntax error: unexpected semicolon or newline, expect(?:ed|ing) \{`,
+	{`^syntax error: unexpected (?:semicolon or )?newline before \{|` +
+		`^syntax error: unexpected semicolon or newline, expect(?:ed|ing) \{`,
 		"The { belongs at the end of the line before it."},
 	{`^syntax error: unexpected (?:EOF|end of file)`, "The file ends too early: a } is missing, perhaps far above."},
 	{`^syntax error: non-declaration statement outside function body`,
 		"This statement is outside any function. Is there an extra } above?"},
 	{`^syntax error: cannot use .+ as value`, "To compare, write ==, not =."},
-	{`^syntax error`, "Go cannot parse this line. Look for a bracket, a comma or a brace that is missing here or just before."},
+	{`^syntax error`,
+		"Go cannot parse this line. Look for a bracket, a comma or a brace that is missing here or just before."},
 }
 
 var patterns = sync.OnceValue(func() []*regexp.Regexp {

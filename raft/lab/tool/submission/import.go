@@ -43,7 +43,10 @@ type Work struct {
 func NeedsImport(files fs.FS, folder string) bool {
 	found, err := read(files, folder)
 	return errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) ||
-		slices.ContainsFunc(found, func(f *file) bool { return f.importsCourse() || f.badEncoding || f.tree.Name.Name == "main" })
+		slices.ContainsFunc(found, func(f *file) bool {
+			return f.importsCourse() || f.badEncoding ||
+				f.tree.Name.Name == "main"
+		})
 }
 
 // Import makes a Work from the Raft in a folder of a checkout of any year, or from a service and its Raft. module is

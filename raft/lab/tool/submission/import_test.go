@@ -95,7 +95,7 @@ func TestTakeOverAdvisesManualChanges(t *testing.T) {
 		"raft.go uses persister.mu, a private field", "save with its method Save",
 		"What your Raft uses of it is in config_own.go here: move it to a file of yours.",
 		`"6.824/clock", which is not here: name the Raft's folder in your checkout`,
-		`"github.com/sasha-s/go-deadlock", for which the checkout names no version: this is the newest one`,
+		`"github.com/sasha-s/go-deadlock", for which the checkout specifies no version, so the latest is used`,
 	} {
 		if !strings.Contains(advice, want) {
 			t.Errorf("no %q in\n%s", want, advice)

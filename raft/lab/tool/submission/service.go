@@ -62,7 +62,7 @@ func kindOf(found []*file) course.Kind {
 	}
 	start, shards := has["StartKVServer"], has["StartServer"]
 	switch {
-	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // it also takes the group ID and a way to reach other groups
+	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // also a group ID, and more
 		return course.ShardKV
 	case takes(shards, "ClientEnd"):
 		return course.ShardCtrler
