@@ -60,9 +60,11 @@ worker.addEventListener("fetch", (event) => {
     );
 });
 
-/** Returns a URL's path below the site's root, or undefined if it is outside the site. */
+/** Returns a URL's path below the site's root, or undefined if this worker does not handle the URL: it is outside the
+ * site, or it is the lab of `tabraft lab serve`, which is useless without its server. */
 function pathOf(url: string): string | undefined {
-  return url.startsWith(root) ? url.slice(root.length).replace(/(index\.html)?([?#].*)?$/, "") : undefined;
+  if (!url.startsWith(root) || new URL(url).search === "?folder") return undefined;
+  return url.slice(root.length).replace(/(index\.html)?([?#].*)?$/, "");
 }
 
 function lookUp(path: string): Promise<Response | undefined> {
