@@ -78,6 +78,16 @@ test("lessons count servers from S0, and other scenarios only if their link says
   assert.match(await stage.link(), /&first=0/);
 });
 
+test("a caption keeps a lesson paused after the action that it waited for", async () => {
+  const worker = new FakeWorker();
+  const stage = new Stage(worker as unknown as Worker);
+  worker.stands = "Time is paused.";
+  await stage.run("tick 1");
+  Object.assign(worker, { stands: "", caption: "The read overlaps the write." });
+  await stage.run("ask 1 2");
+  assert.deepEqual([stage.playing, stage.caption], [false, worker.caption]);
+});
+
 test("a lesson pauses at a caption", async () => {
   const worker = new FakeWorker();
   const stage = new Stage(worker as unknown as Worker);

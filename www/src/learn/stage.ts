@@ -288,7 +288,7 @@ export class Stage {
       for (const command of commands.split("\n")) {
         if (command.trim() !== "") out += (await this.#act("run", this.#at, command)).out;
       }
-      if (stood && this.stands === "") this.play();
+      if (stood && this.stands === "" && this.caption === "") this.play();
       return out;
     });
   }

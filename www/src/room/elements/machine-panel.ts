@@ -56,7 +56,7 @@ export class MachinePanel extends HTMLElement {
         "div",
         { class: "scroller", tabindex: 0, role: "region", "aria-label": "A state machine" },
         h("p", {}, "Every tab applies the same log, and so computes the same value."),
-        h("p", { class: "actions" }, this.#value, ...buttons),
+        h("p", { class: "actions" }, ...buttons, this.#value),
         this.#steps,
         this.#table,
       ),
