@@ -20,32 +20,32 @@ var deeds = map[rules.Rule]string{
 	rules.ElectedWithoutMajority: "leads|Start", rules.VotesOfOtherTerms: "leads|Start",
 	rules.VoteCountedTwice: "leads|Start", rules.StaysLeader: "leads|Start|asks AppendEntries",
 
-	rules.OldAppendAccepted:  "answers AppendEntries|takes|follows",
-	rules.LogNotChecked:      "answers AppendEntries|takes|follows",
+	rules.OldAppendAccepted:  "answers AppendEntries|accepts|follows",
+	rules.LogNotChecked:      "answers AppendEntries|accepts|follows",
 	rules.HeartbeatTruncates: "answers AppendEntries|asks RequestVote",
 	rules.OldAppendTruncates: "answers AppendEntries|asks RequestVote",
-	rules.TimerResetByOld:    "answers AppendEntries|takes",
+	rules.TimerResetByOld:    "answers AppendEntries|accepts",
 	rules.LogMisstated:       "asks",
 
-	rules.TermNotSaved: "asks|answers|takes|follows",
+	rules.TermNotSaved: "asks|answers|accepts|follows",
 	rules.LogNotSaved:  "(asks RequestVote|answers AppendEntries|applies)",
 	rules.SnapshotLost: "starts|applies", rules.LogNotCompacted: "saves",
 
 	rules.TimerNotReset: "asks RequestVote", rules.TimerNotResetByVote: "asks RequestVote",
 	rules.TimeoutTooShort: "asks RequestVote",
 	rules.SameTimeouts:    "asks RequestVote", rules.NoHeartbeats: "asks RequestVote",
-	rules.NeverCampaigns: "takes|follows|starts|answers",
+	rules.NeverCampaigns: "accepts|follows|starts|answers",
 
 	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries", rules.CommitNotSent: "sends|asks AppendEntries",
 	rules.ResendsMatched: "asks",
-	rules.SlowBackup:     "hears AppendEntries", rules.NoBackup: "hears AppendEntries", rules.NotCommitted: "hears",
+	rules.SlowBackup:     "receives AppendEntries", rules.NoBackup: "receives AppendEntries", rules.NotCommitted: "receives",
 
 	rules.OldTermCommit: "applies", rules.CommitWithoutMajority: "applies", rules.AppliedUncommitted: "applies",
 	rules.CommitUnchecked: "applies",
 	rules.ConflictKept:    "applies", rules.AppliedTwice: "applies", rules.AppliedGap: "applies",
 	rules.SnapshotRollback: "applies",
 	rules.SnapshotContent:  "applies", rules.AppliedNotRestored: "applies", rules.StartIndex: "applies",
-	rules.NothingApplied: "takes|answers AppendEntries|hears",
+	rules.NothingApplied: "accepts|answers AppendEntries|receives",
 	rules.StartUnwritten: "Start",
 }
 
@@ -104,7 +104,7 @@ func deed(timeline *rules.Timeline, place int) (what string, server int) {
 	case "received":
 		for _, sent := range timeline.Events[:place] {
 			if sent["kind"] == "sent" && sent["message"] == e["message"] {
-				return fmt.Sprint("hears ", sent["type"]), int(sent["to"].(float64))
+				return fmt.Sprint("receives ", sent["type"]), int(sent["to"].(float64))
 			}
 		}
 	case "note":
