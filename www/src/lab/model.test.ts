@@ -518,6 +518,21 @@ test("the database and shards keep their code, results and solved gaps side by s
   }
 });
 
+test("switching to another service stops the tests of the first, and selects none of them", async () => {
+  const { model } = begin();
+  const { runs, files, gaps } = model;
+  for (const service of Object.values(lab.services)) files.write(service.files[0]!.name, service.files[0]!.text);
+  gaps.go(3);
+  runs.times = 100;
+  const many = runs.many();
+  await settle();
+  gaps.go(4);
+  assert.ok((await many).length < 100);
+  await settle();
+  const busy = runs.ofService("kvraft").filter(({ state }) => state === "waiting" || state === "running");
+  assert.deepEqual([runs.idle, runs.selected, runs.part, busy], [true, undefined, "F", []]);
+});
+
 test("a failed test of a service runs on another Raft, to find out which of the two is at fault", async () => {
   const fails = { verdict: "failed", service: true, failure: { kind: "no answer", message: "" } };
   for (const [bad, words] of [

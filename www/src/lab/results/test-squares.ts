@@ -4,7 +4,7 @@ import { button, h, say, set } from "../../ui/dom";
 import type { Model } from "../model";
 import type { TestRuns } from "../run/test-runs";
 
-export function testSquares({ runs, files }: Model): HTMLElement {
+export function testSquares({ runs, files, gaps }: Model): HTMLElement {
   const element = h("div", { class: "parts", role: "group", "aria-label": "Tests" });
   let all: readonly TestRuns[] = [],
     parts: readonly string[] = [],
@@ -22,7 +22,13 @@ export function testSquares({ runs, files }: Model): HTMLElement {
   };
   const draw = () => {
     if (runs.all !== all) build();
-    letters.forEach((letter, i) => set(letter, "aria-pressed", String(runs.part === "" || runs.part === parts[i])));
+    // Where the tabs above the editor switch between the Raft and a service, only the tests of one of them are shown.
+    const hasTabs = !files.readOnly && Boolean(gaps.lab.services[files.service]?.gaps.length),
+      ofRaft = (part: string) => runs.raft.some(({ test }) => test.part === part);
+    letters.forEach((letter, i) => {
+      set(letter, "aria-pressed", String(runs.part === "" || runs.part === parts[i]));
+      letter.parentElement!.hidden = hasTabs && runs.part !== "" && ofRaft(parts[i]!) !== ofRaft(runs.part);
+    });
     all.forEach((test, i) => {
       const square = squares[i]!;
       say(square, test.sign);

@@ -90,6 +90,7 @@ export class Runs {
     files.changed.on(() => {
       if (files.service === service) return;
       ({ service } = files);
+      this.stop();
       if (this.selected && !this.all.includes(this.selected)) this.selected = undefined;
       this.changed.emit();
     });
@@ -254,7 +255,7 @@ export class Runs {
   /** Cancels all running and queued tests. */
   stop(): void {
     this.#queue.stop();
-    for (const runs of this.all) runs.cancelQueued();
+    for (const runs of this.#everyTest) runs.cancelQueued();
   }
 
   /** Repeats the displayed run to locate the line at fault or, for a passed run, to record its story. */
@@ -325,6 +326,7 @@ export class Runs {
     const all: Promise<Outcome | undefined>[] = [];
     for (let i = 0; i < times; i++) for (const runs of tests) all.push(this.#enqueue(program, runs, first + i, count));
     const outcomes = (await Promise.all(all)).filter((outcome) => outcome !== undefined);
+    if (!tests.every((runs) => this.all.includes(runs))) return outcomes; // the student has switched to another service
     const failed = tests.find((runs) => runs.failed && !runs.onlyFindings) ?? tests.find((runs) => runs.failed);
     if (failed) this.select(failed);
     else if (!this.selected || !tests.includes(this.selected)) this.select(tests[0]);
