@@ -19,7 +19,7 @@ import { type Workspace, showsFolder } from "./workspace/workspace";
 import { storeExam, newExam, readQuestions } from "./exam/paper";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
-import { sharded } from "./gaps/next-service";
+import { sharded } from "./gaps/services";
 import type { LabApi } from "./lab-api";
 import { Model } from "./model";
 import { cores, drawPage } from "./page";

@@ -12,7 +12,7 @@ import { Workspace } from "./workspace/workspace";
 import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
-import { nextService } from "./gaps/next-service";
+import { nextService } from "./gaps/services";
 import { recordProgress } from "./gaps/progress";
 import type { Reader } from "./workspace/reader";
 import { TestPanel } from "./results/test-panel";

@@ -5,7 +5,7 @@ import { pack } from "../../learn/link";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
 import { introduction } from "./introduction";
-import { sharded } from "./next-service";
+import { sharded } from "./services";
 
 const quiet = "prevote=off stickiness=off checkquorum=off timeout=10s";
 

@@ -19,7 +19,7 @@ function caseRow(row: Case): HTMLElement {
   );
 }
 
-export function gapRows({ gaps, files, runs }: Model): HTMLElement {
+export function gapCases({ gaps, files, runs }: Model): HTMLElement {
   const title = h("h2", { tabindex: -1 }),
     why = h("p", { class: "why" }),
     rows = h("tbody"),

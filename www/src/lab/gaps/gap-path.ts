@@ -6,7 +6,7 @@ import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
 import { showIntroduction } from "./introduction";
-import { guidedServices } from "./next-service";
+import { guidedServices } from "./services";
 
 /** openService adds a service to the student's files if necessary, and resumes it. */
 export function gapPath({ gaps, files, runs }: Model, openService: (folder: string) => void): HTMLElement {

@@ -2,7 +2,7 @@
 
 import { noteLab, noteWork } from "../../ui/progress";
 import type { Model } from "../model";
-import { sharded } from "./next-service";
+import { sharded } from "./services";
 
 export function recordProgress({ runs, gaps, files }: Model): void {
   const record = () => {

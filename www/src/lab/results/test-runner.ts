@@ -6,10 +6,10 @@ import { noted } from "../../ui/progress";
 import { isOpen, openWords } from "../../ui/disclosure";
 import { allPassed, hasWrittenRaft } from "./all-passed";
 import { expected } from "../gaps/expected";
-import { gapRows } from "../gaps/gap-cases";
+import { gapCases } from "../gaps/gap-cases";
 import type { Step } from "../gaps/gaps";
 import type { Model } from "../model";
-import { type GuidedService, nextService } from "../gaps/next-service";
+import { type GuidedService, nextService } from "../gaps/services";
 import { runLimit, silenceLimit } from "../run/program";
 import type { TestPanel } from "./test-panel";
 import type { TestRuns } from "../run/test-runs";
@@ -58,7 +58,7 @@ export class TestRunner extends HTMLElement {
         runInTabs: () => this.dispatchEvent(new CustomEvent("runintabs")),
         share: () => this.dispatchEvent(new CustomEvent("copylink", { detail: "" })),
       }),
-      gapRows(model),
+      gapCases(model),
       expected(model),
     );
     /** Creates and removes panels to match the current tests, which depend on the active service. */

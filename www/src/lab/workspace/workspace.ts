@@ -11,7 +11,7 @@ import { NewerData } from "./indexed-db";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
 import type { Model } from "../model";
-import { folderOfGap, guidedServices, partOf } from "../gaps/next-service";
+import { folderOfGap, guidedServices, partOf } from "../gaps/services";
 import { maxFileSize, type InputFile, type Reader } from "./reader";
 import type { SourceFile } from "../editor/source";
 import { isWholeRaft } from "./whole-raft";
