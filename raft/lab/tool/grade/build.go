@@ -102,6 +102,9 @@ func (m *Scorecard) setBuildError(err error, s *staged) {
 	case strings.Contains(m.Problem, "no matching files found"):
 		m.Problem = "it embeds a file that was not submitted\n" + m.Problem
 		m.Remedy = "add that file to the submission, and grade again"
+	case strings.Contains(m.Problem, "(-lang was set to"):
+		m.Problem = "it needs a newer Go version than go.mod allows\n" + m.Problem
+		m.Remedy = "raise the go line in go.mod (with -course, in the course's), and grade again"
 	case systemOnly.MatchString(m.Problem):
 		m.Problem = "it uses system calls that the sandbox does not support\n" + m.Problem
 		m.Remedy = "remove those calls from the submission and grade again, or read it and run tabraft lab run"

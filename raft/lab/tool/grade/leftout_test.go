@@ -31,3 +31,12 @@ func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 		}
 	}
 }
+
+// The student's own go.mod may allow what the course's does not.
+func TestNewerLanguageFeatureLeavesTheGradeEmpty(t *testing.T) {
+	var m Scorecard
+	err := errors.New("./raft.go:5:3: go:embed requires go1.16 or later (-lang was set to go1.15; check go.mod)")
+	if m.setBuildError(err, &staged{}); !strings.Contains(m.Remedy, "go.mod") {
+		t.Errorf("%q, %q", m.Problem, m.Remedy)
+	}
+}
