@@ -1,6 +1,6 @@
 // The identity of a page on the signaling server.
 
-/** An open page of a person. All pages of one person have the same id. */
+/** An open page. All pages of one student, or of the teacher, have the same id. */
 export interface Peer {
   id: string;
   incarnation: string;

@@ -1,4 +1,4 @@
-// Merges the base module and the output of the page's linker (raft/lab/tool/compiler/linker) into one WebAssembly
+// Merges the base module and the output of the page's linker (raft/lab/tool/compiler/patches) into one WebAssembly
 // module. Rooms need a self-contained program, because other tabs may run another version of the page.
 
 import { joined } from "../../ui/bytes";
