@@ -11,7 +11,7 @@ import { seconds } from "../../pictures/story";
 import { legend, Trace } from "../../pictures/trace";
 import type { Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
-import { analyze, compare, type Analysis } from "./evidence";
+import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;
@@ -92,14 +92,14 @@ export class Debugger {
   }
 
   draw(): void {
-    const { current, whatIf, shorter, showsShorter, searching, test } = this.investigation;
+    const { current, whatIf, shorter, showsShorter, searching, searched, test } = this.investigation;
     const outcome = current?.outcome.story ? current.outcome : undefined;
     const other = whatIf?.outcome?.story ? whatIf.outcome : undefined;
     this.timeline.hidden = this.inspector.hidden = !outcome;
     this.#closeWhatIf.hidden = !other;
     this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
     this.#runs.hidden = !shorter || other !== undefined;
-    say(this.#search, searching ? "Looking for a shorter run…" : "");
+    say(this.#search, searching ? "Looking for a shorter run…" : searched && !shorter ? "No shorter run found" : "");
     if (shorter) {
       say(this.#original, `This run: ${duration(test.shown!)}`);
       say(this.#shorter, `Shortest failing run: ${duration(shorter.outcome)}`);
@@ -159,9 +159,8 @@ export class Debugger {
       say(this.#messageFields, messageFields(message));
     }
     const request = message?.reply ? message.sentIn.received : message;
-    const applied = story.events.slice(step.start, step.end).find((event) => "lastApplied" in event);
     const named = request?.type === "AppendEntries" ? request.index : undefined;
-    const index = applied?.kind === "server" ? applied.lastApplied : named;
+    const index = appliedIndex(story.events, step) ?? named;
     say(this.#stateTitle, `Servers at ${seconds(step.at)}`);
     this.#shards.draw(story.shards, step.at);
     this.#state.replaceChildren(stateTable(story, step.end, { columns: logColumns, index, server: step.lane }));

@@ -2,7 +2,7 @@
 
 import { messageFields } from "../../pictures/step-text";
 import { isClient, stepAt, stepsOf, type Lane, type Message, type Step } from "../../pictures/steps";
-import type { Story } from "../../pictures/story";
+import type { Story, StoryEvent } from "../../pictures/story";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
 import type { Change, Outcome } from "../run/program";
 
@@ -43,7 +43,7 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
   tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
-  const visible = new Set([...causes, ...context, fault]);
+  const visible = new Set([...causes, ...context, ...originOfApplied(story!, before, fault), fault]);
   return { story: story!, steps, visible, tags, fault, ...(decisive && { decisive }) };
 }
 
@@ -68,6 +68,18 @@ function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Ste
       Math.min(spare, contextLimit),
     ),
   ];
+}
+
+/** If the fault applies an entry, returns the step in which a leader last appended an entry at that index. */
+function originOfApplied({ events }: Story, before: readonly Step[], fault: Step): Step[] {
+  const index = appliedIndex(events, fault);
+  const appends = (event?: StoryEvent) => event?.kind === "log" && event.from === index;
+  return before.filter(({ start }) => appends(events[start])).slice(-1);
+}
+
+/** Returns the first index that a step applies, if any. */
+export function appliedIndex(events: readonly StoryEvent[], { start, end }: Step): number | undefined {
+  return events.slice(start, end).flatMap((event) => (event.kind === "server" ? (event.lastApplied ?? []) : []))[0];
 }
 
 /** Returns a test for the steps among a set of lanes. Without lanes, every step qualifies. With only clients, the
@@ -132,7 +144,8 @@ export function compare(original: Outcome, whatIf: Outcome, change: Change): [An
     if (!message) continue;
     const arrival = message.receivedIn;
     track.visible.add(message.sentIn).add(arrival ?? message.sentIn);
-    const text = track === left ? "On time" : change.lost ? "Lost" : arrival ? "Late" : "Delayed";
+    const undelivered = `${change.reply ? "Reply" : "Request"} ${change.lost ? "lost" : "delayed"}`;
+    const text = track === left ? "On time" : arrival ? "Late" : undelivered;
     const marked = arrival ?? message.sentIn;
     if (marked !== track.fault) track.tags.set(marked, { kind: "changed", text });
   }

@@ -37,7 +37,7 @@ export class TestPanel extends HTMLElement {
     class: "link",
     title: "A link that opens your code at this run",
   });
-  #toggleCode = keyButton("Code", "C", () => this.#showCode());
+  #toggleCode = keyButton("Code", "C", () => this.#toggleEditor());
   #headline = h("h3", { tabindex: -1, "aria-live": "polite" });
   #reason = h("p");
   #rule = h("p", { class: "rule" });
@@ -94,7 +94,7 @@ export class TestPanel extends HTMLElement {
   shortcut(key: string): boolean {
     if (key === "Escape" && this.#investigation.whatIf) this.#investigation.closeWhatIf();
     else if (key === "Escape") this.#model.debug.close();
-    else if (key === "c") this.#showCode();
+    else if (key === "c") this.#toggleEditor();
     else if (key === "w") this.#debugger?.askWhatIf(false);
     else if (key === "f") this.#debugger?.goToFault();
     else return false;
@@ -253,11 +253,15 @@ export class TestPanel extends HTMLElement {
     void this.#model.debug.inspect(failures[(failures.indexOf(this.#test) + 1) % failures.length]!);
   }
 
-  /** Shows the editor at the line at fault, or hides it. */
-  #showCode(): void {
+  #toggleEditor(): void {
+    this.#model.debug.showCode(!this.#model.debug.showsCode);
+    this.revealCode();
+  }
+
+  /** Moves the cursor to the line at fault, if the editor is beside the debugger. */
+  revealCode(): void {
     const { debug, files } = this.#model;
     const place = this.#gap ?? this.#test.shown?.code;
-    debug.showCode(!debug.showsCode);
     if (debug.showsCode && place && !this.#test.filesChanged) files.show(place);
   }
 

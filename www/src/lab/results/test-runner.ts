@@ -109,8 +109,12 @@ export class TestRunner extends HTMLElement {
       if (previous !== current) previous?.draw(); // it ends its background runs
       current?.draw();
       const run = debug.active ? (runs.selected?.shown?.story ?? runs.selected) : undefined;
-      if (run && run !== debugged && !(debug.showsCode && isTyping())) current?.focus();
-      debugged = run;
+      const isNew = run !== undefined && run !== debugged;
+      debugged = run; // before revealCode, which causes another draw
+      if (isNew && !(debug.showsCode && isTyping())) {
+        current?.revealCode();
+        current?.focus();
+      }
       set(this, "data-result", runs.selected?.state ?? false);
       this.#draw();
     };
@@ -208,6 +212,9 @@ export class TestRunner extends HTMLElement {
     if (refused) text = `Not run: ${refused}`;
     if (compiling) text = "Compiling your code…";
     say(this.#summary, text);
+    // The heading of the current gap's cases has the same text, so only screen readers need it here.
+    const repeats = wrong?.number === this.#model.gaps.current()?.number && text === this.#model.gaps.verdict;
+    this.#summary.classList.toggle("offscreen", repeats);
     say(this.#withheld, openWords());
     this.#withheld.hidden = this.#withheld.textContent === "";
     this.#seeds.hidden = !isOpen("seed");

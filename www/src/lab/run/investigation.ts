@@ -26,11 +26,12 @@ export class Investigation {
   shorter: Replay | undefined;
   /** True if the student has switched to the shorter run. */
   showsShorter = false;
+  /** True once the search for a shorter run has finished. */
+  searched = false;
   /** The "what if" run. It has no outcome while it is running. */
   whatIf: { variant: Variant; outcome?: Outcome } | undefined;
   readonly changed = new Emitter();
   #subject: Outcome | undefined;
-  #searched = false;
   #search: AbortController | undefined;
   #replay = new AbortController();
 
@@ -42,7 +43,7 @@ export class Investigation {
       if (test.shown === this.#subject) return;
       this.#subject = test.shown;
       this.stopSearch();
-      [this.shorter, this.showsShorter, this.#searched] = [undefined, false, false];
+      [this.shorter, this.showsShorter, this.searched] = [undefined, false, false];
       this.closeWhatIf();
     });
   }
@@ -66,14 +67,14 @@ export class Investigation {
   /** Searches once for a shorter failure. A search that was stopped begins again with the next call. */
   async findShorter(): Promise<void> {
     const { shown, filesChanged } = this.test;
-    if (this.#searched || this.#search || filesChanged || shown?.verdict !== "failed") return;
+    if (this.searched || this.#search || filesChanged || shown?.verdict !== "failed") return;
     if (!shown.story || shown.story.end < shortEnough) return;
     const { signal } = (this.#search = new AbortController());
     this.changed.emit();
     const program = await this.builds.program();
     const found = program && (await this.#shortest(program, shown, signal).catch(() => undefined));
     if (signal.aborted) return;
-    [this.shorter, this.#searched, this.#search] = [found, true, undefined];
+    [this.shorter, this.searched, this.#search] = [found, true, undefined];
     this.changed.emit();
   }
 
@@ -116,7 +117,7 @@ export class Investigation {
     const { shown } = this.test;
     if (variant.test === shown?.test && variant.seed === shown.seed) return this.#runWhatIf(variant);
     this.stopSearch();
-    this.#searched = true;
+    this.searched = true;
     const outcome = await this.#run(variant);
     if (!outcome?.story) return;
     this.shorter = { variant, outcome };
