@@ -55,7 +55,7 @@ export class StageControls extends HTMLElement {
     void this.#player.stage.step(n);
   }
 
-  /** Moves the playhead to the beginning or the end of the story. */
+  /** Moves the playhead to the beginning or the end of the scenario. */
   jump(to: "begin" | "end"): void {
     this.#player.stage.pause();
     this.#player.stage.seek(to === "begin" ? 0 : this.#player.stage.story.end);

@@ -267,7 +267,7 @@ export class Stage {
     return this.stands !== "" && this.#place === this.story.events.length;
   }
 
-  /** Moves the playhead to a time, at most to the end of the story. */
+  /** Moves the playhead to a time, at most to the end of the scenario. */
   seek(at: number): void {
     const time = Math.min(Math.max(0, at), this.story.end);
     this.#put(time, placeAt(this.story, time));

@@ -93,7 +93,7 @@ export class RingNode {
     set(this.#caption, "visibility", captioned ? "inherit" : "hidden");
   }
 
-  /** Shows the server at a time of the story. */
+  /** Draws the server as it is at time `at`. */
   draw(server: RingServer, now: ServerNow, index: number, name: (index: number) => string, at: number | null): void {
     const does = server.standing ?? standing(now, index, name);
     set(this.element, "data-role", server.vacant ? "vacant" : now.up ? now.role : "down");

@@ -73,8 +73,8 @@ export class StoryRing extends HTMLElement {
     }).observe(this);
   }
 
-  /** Draws a moment of the story. at is the time, which determines where the messages are. If it is
-   * null, they stand still half way. */
+  /** Draws the cluster at one moment. `at` is the time, which positions the messages; if it is null, they are drawn
+   * halfway. */
   draw(servers: readonly RingServer[], moment: Moment, at: number | null, picked?: Pick): void {
     this.#last = () => this.draw(servers, moment, at, picked);
     const lines = servers.some(({ entries }) => entries)

@@ -38,7 +38,7 @@ class Live {
   /** The names of the room and its servers, one per line. */
   #names = "";
 
-  /** Calls fn with the present state, if there is one, and with each newer one. */
+  /** Calls fn with the current state, if there is one, and with each newer one. */
   watch(fn: Watcher): () => void {
     this.#watchers.add(fn);
     if (this.state) void fn(this.state, this.at);

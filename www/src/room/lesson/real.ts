@@ -27,7 +27,7 @@ export interface RealLesson {
 
 /** The user's position in a lesson. */
 export class LessonProgress {
-  /** The index of the present step, or the number of steps at the end. */
+  /** The index of the current step, or the number of steps at the end. */
   at = 0;
   /** True if the step's button was pressed. */
   acted = false;
@@ -36,7 +36,7 @@ export class LessonProgress {
 
   constructor(readonly steps: readonly Step[]) {}
 
-  /** Goes on to the next step if the present one is done. */
+  /** Advances to the next step if the current one is done. */
   async follow(now: State, entries: () => Promise<Record<string, string>>): Promise<void> {
     this.#then ??= now;
     const copy = await entries().catch(() => ({}));
