@@ -28,13 +28,6 @@ func openSaved(store wal.Store) (*saved, error) {
 	return s, err
 }
 
-// close waits for a save in progress, and releases the store to other tabs.
-func (s *saved) close() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.store.Close()
-}
-
 // load returns the state that a program saved last.
 func (s *saved) load(program uint64) (state, snapshot []byte) {
 	s.mu.Lock()

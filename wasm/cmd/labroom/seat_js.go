@@ -89,6 +89,13 @@ func openSeat(d *disk.Disk, room string, server disk.Server) (*saved, error) {
 	return s, nil
 }
 
+// close waits for a save in progress, and releases the store to other tabs.
+func (s *saved) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.store.Close()
+}
+
 // seatIDs returns the ids of a room's servers, by seat. They are the same in every browser.
 func seatIDs(token string, seats int) []raft.ID {
 	ids := make([]raft.ID, seats)
