@@ -82,7 +82,7 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 				"runs each of them twenty times on all cores.\n", shellWord(dir), goTest)
 			return exitOK
 		}
-		fmt.Fprintln(stdout, "Now")
+		fmt.Fprintln(stdout, "To test it:")
 	}
 	fmt.Fprintf(stdout, `
   cd %[1]s && %[2]s -run 3A

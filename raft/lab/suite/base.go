@@ -92,8 +92,8 @@ type Base struct {
 	ended    bool
 }
 
-// A Subject is the system under test, together with the test's steps. All methods except AsOfRaft and Report are called
-// in the bubble.
+// A Subject is the system under test, together with the test's steps. All methods except RaftFailureKind and Report are
+// called in the bubble.
 type Subject interface {
 	// Start starts the servers. Steps is the test itself.
 	Start()
@@ -108,9 +108,9 @@ type Subject interface {
 	Variables() []rules.Variables
 	// Commits returns the number of applied indexes. The Base's lock is held.
 	Commits() int
-	// AsOfRaft translates a failure to the kind that a Raft test would report, which selects the Raft rules that may
-	// explain it. Like Report, it may be called while goroutines of the test are running.
-	AsOfRaft(f *Failure) rules.Kind
+	// RaftFailureKind translates a failure to the kind that a Raft test would report, which selects the Raft rules that
+	// may explain it. Like Report, it may be called while goroutines of the test are running.
+	RaftFailureKind(f *Failure) rules.Kind
 	// Report adds the subject's own details to a result.
 	Report(r *Result)
 }

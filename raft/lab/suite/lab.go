@@ -114,8 +114,8 @@ func (l *lab) Variables() []rules.Variables {
 // Commits implements Subject.
 func (l *lab) Commits() int { return len(l.chosen) - 1 }
 
-// AsOfRaft implements Subject.
-func (l *lab) AsOfRaft(f *Failure) rules.Kind { return f.Kind }
+// RaftFailureKind implements Subject.
+func (l *lab) RaftFailureKind(f *Failure) rules.Kind { return f.Kind }
 
 // Report implements Subject.
 func (l *lab) Report(r *Result) {

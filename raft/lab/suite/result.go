@@ -315,7 +315,7 @@ func (l *Base) explain(r *Result) {
 		return
 	}
 	if f != nil {
-		kind := l.subject.AsOfRaft(f) // which may call ExplainWith
+		kind := l.subject.RaftFailureKind(f) // which may call ExplainWith
 		watch := cmp.Or(l.explainer.Load(), l.observer)
 		e := watch.Explain(kind)
 		if f.Finding == nil {

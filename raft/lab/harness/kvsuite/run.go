@@ -186,8 +186,8 @@ func (l *testRun) Variables() []rules.Variables {
 // Commits implements suite.Subject. A service does not show how many entries it has applied.
 func (l *testRun) Commits() int { return 0 }
 
-// AsOfRaft implements suite.Subject.
-func (l *testRun) AsOfRaft(f *suite.Failure) rules.Kind {
+// RaftFailureKind implements suite.Subject.
+func (l *testRun) RaftFailureKind(f *suite.Failure) rules.Kind {
 	if l.shards != nil {
 		return l.shards.asOfRaft(f)
 	}
@@ -255,7 +255,7 @@ func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op,
 		now := time.Duration(f.At * float64(time.Second))
 		return l.calls.Machines(l.machines(), now)
 	}
-	if l.AsOfRaft(f) == rules.Stalled {
+	if l.RaftFailureKind(f) == rules.Stalled {
 		return nil
 	}
 	switch f.Kind {
