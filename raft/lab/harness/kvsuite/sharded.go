@@ -43,7 +43,8 @@ type shardRun struct {
 	first       *client     // writes all keys before groups change
 	shardKV     *shardKV    // nil since 2025
 	requests    *causes.Shards
-	broken      atomic.Pointer[rules.Finding] // the violation that a single request revealed
+	broken      atomic.Pointer[rules.Finding]        // the violation that a single request revealed
+	published   atomic.Pointer[shardcfg.ShardConfig] // the configuration after the last change
 	newest      atomic.Int64
 	controllers atomic.Int64
 }

@@ -123,7 +123,7 @@ func (s *shardRun) join(c *controller, gid tester.Tgid) bool {
 			gid)
 	}
 	c.wait("ChangeConfigTo", func(sck ctrler) { sck.ChangeConfigTo(cfg) })
-	return c.query().IsMember(gid)
+	return s.queryPublished(c).IsMember(gid)
 }
 
 func (s *shardRun) leave(c *controller, gid tester.Tgid) bool {
@@ -133,7 +133,13 @@ func (s *shardRun) leave(c *controller, gid tester.Tgid) bool {
 			cfg.Num, gid)
 	}
 	c.wait("ChangeConfigTo", func(sck ctrler) { sck.ChangeConfigTo(cfg) })
-	return !c.query().IsMember(gid)
+	return !s.queryPublished(c).IsMember(gid)
+}
+
+func (s *shardRun) queryPublished(c *controller) *shardcfg.ShardConfig {
+	cfg := c.query()
+	s.published.Store(cfg)
+	return cfg
 }
 
 // joinNew starts a group and adds it. leaveAndEnd removes a group and shuts it down.
@@ -167,6 +173,20 @@ func (s *shardRun) must(change func(*controller, tester.Tgid) bool, groups ...te
 			cfg := s.sck.query()
 			s.Failf(WrongConfig, "ChangeConfigTo had no effect; no other controller was running, but configuration %d "+
 				"still has shards %v in group %d", cfg.Num, shardsOf(cfg, gid), gid)
+		}
+		s.awaitArrival()
+	}
+}
+
+// awaitArrival reads one shard that the published configuration assigns to a group which has not installed it, if there
+// is one. A single client finds a lost shard quickly. The dozens in later steps would all poll, which takes minutes.
+func (s *shardRun) awaitArrival() {
+	cfg := s.published.Load()
+	for shard := 0; cfg != nil && shard < shardcfg.NShards; shard++ {
+		if s.requests.NeverArrived(shard, int(cfg.Shards[shard])) {
+			reader := s.client(len(s.keys) + 1)
+			s.inTime(func() { reader.get(s.keys[shard]) })
+			return
 		}
 	}
 }

@@ -325,7 +325,13 @@ func (r *Shards) lastRefusal(client string, shard int) *request {
 	return nil
 }
 
-// neverArrived reports whether a group is neither the one that installed a shard last nor the one that gave it away.
+// NeverArrived reports whether a group is neither the one that installed a shard last nor the one that gave it away.
+func (r *Shards) NeverArrived(shard, group int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.neverArrived(shard, group)
+}
+
 func (r *Shards) neverArrived(shard, group int) bool {
 	owner, num := int(shardcfg.Gid1), 0
 	for _, q := range r.moves[shard] {
