@@ -45,7 +45,7 @@ func TestHabitsInTheLab(t *testing.T) {
 		[...document.querySelectorAll(".files button")].find(({ textContent }) => textContent === mine.name).click();
 		lab.write(mine.name, lab.files().map(({ text }) => text).join("\n"));
 	})()`, nil)
-	waitText(t, tb, ".notice-line", "is a whole Raft", loadTimeout)
+	waitText(t, tb, ".notice-line", "is a complete Raft", loadTimeout)
 	tb.eval(`lab.write(mine.name, mine.text); 0`, nil)
 	waitTrue(t, tb, "the question to end", loadTimeout, `document.querySelector(".notice-line").hidden`)
 	course := strings.NewReplacer(`"tabraft/raft/lab/labrpc"`, `"6.5840/labrpc"`, "pause()", "").Replace(string(raft))
@@ -54,7 +54,7 @@ func TestHabitsInTheLab(t *testing.T) {
 		data.items.add(new File([%q], "raft.go"));
 		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
 	})()`, course), nil)
-	waitText(t, tb, ".notice-line", "raft.go is a whole Raft", loadTimeout)
+	waitText(t, tb, ".notice-line", "raft.go is a complete Raft", loadTimeout)
 	tb.labPress(".notice-line", "Replace the other files")
 	waitText(t, tb, ".notice-line", "This is raft.go. Your previous work is under File, Earlier versions.", loadTimeout)
 	if tb.eval(build, &problems); problems != "" {
