@@ -18,16 +18,13 @@ const (
 	paneGap, paneTop      = 12, 92
 )
 
-// paneStyle fits the first page into a pane: the ring above the console, which the election's summary covers unless
-// somebody types.
+// paneStyle fits the first page into a pane: the ring above the console, and nothing else.
 const paneStyle = `
 	body > :not(main), main > :not(tabraft-ring, tabraft-console), tabraft-console :is(header, .examples),
-	body:has(input:focus) tabraft-election { display: none !important }
-	tabraft-ring, tabraft-console, tabraft-election { position: fixed !important; width: auto !important; margin: 0 !important }
+	tabraft-election { display: none !important }
+	tabraft-ring, tabraft-console { position: fixed !important; width: auto !important; margin: 0 !important }
 	tabraft-ring { inset: 6px 6px 142px !important }
-	tabraft-console, tabraft-election { inset: auto 6px 6px !important; height: 130px !important }
-	tabraft-console { padding-top: 8px }
-	tabraft-ring:has(tabraft-election) { z-index: 1 }
+	tabraft-console { inset: auto 6px 6px !important; height: 130px !important; padding-top: 8px; justify-content: end }
 	::placeholder { color: transparent !important }`
 
 // A recording shows tabs side by side, below a caption and their titles.
@@ -62,11 +59,15 @@ func recordFailover(t *testing.T) {
 	rec.tabs[slices.Index(rec.tabs, leader)] = nil
 	leader.close()
 	r.waitLeader(leadTimeout, 3, followers...)
+	term := followers[0].state().Term
 	rec.record("The other two have a new leader, in a new term.", 14, 160)
 	rec.typeInto(followers[1], "Read in another tab.", "get color")
 	waitText(t, followers[1], answers, "green", spreadTimeout)
 	rec.record("The write has survived.", 8, 220)
 
+	if followers[0].state().Term != term {
+		t.Fatal("there was a second election; record again when the machine is less busy")
+	}
 	data, err := encodeGIF(rec.frames, rec.delays)
 	must.Succeed(t, err)
 	saveImage(t, "failover.gif", data, 1_500_000)

@@ -66,7 +66,7 @@ func TestScreenshot(t *testing.T) {
 			student.eval(fmt.Sprintf("stage.lesson(%d).then(() => stage.pause())", i+1), nil)
 		}
 		teacher.front()
-		teacher.view(1200, 720, "light")
+		teacher.view(1200, 520, "light")
 		waitTrue(t, teacher, "the students", loadTimeout, "classroom.people().length === 4")
 		time.Sleep(5 * time.Second) // the board is redrawn
 		teacher.savePictures("class", "")
