@@ -36,8 +36,8 @@ test("events become sentences, but heartbeats do not", () => {
     [
       "S1 asks for votes in term 2",
       "S1 asks S2 for its vote in term 2",
-      "S1's request gets to S2",
-      "S2 says yes to S1",
+      "S1's request reaches S2",
+      "S2 grants its vote to S1",
       "S2's answer to S1 is lost: S1 is down",
     ],
   );

@@ -65,33 +65,30 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
     case "server":
       return change(event, name(event.server), name);
     case "log": {
-      const {
-        entries: [first, ...more],
-        from,
-      } = event;
-      return first
-        ? `${name(event.server)} stores ${more.length > 0 ? count(more.length + 1) : `entry ${from}: ${entryText(first)}`}`
-        : "";
+      const [first, ...more] = event.entries;
+      if (!first) return "";
+      const stored = more.length > 0 ? count(event.entries.length) : `entry ${event.from}: ${entryText(first)}`;
+      return `${name(event.server)} stores ${stored}`;
     }
     case "sent":
       return isHeartbeat(event) ? "" : sending(event, name);
     case "received": {
       const message = flights.get(event.message);
       return message && !isHeartbeat(message)
-        ? `${name(message.from)}'s ${nounFor(message)} gets to ${name(message.to)}`
+        ? `${name(message.from)}'s ${nounFor(message)} reaches ${name(message.to)}`
         : "";
     }
     case "lost": {
       const message = flights.get(event.message);
-      return message && !isHeartbeat(message)
-        ? `${name(message.from)}'s ${nounFor(message)} to ${name(message.to)} is lost${event.why ? `: ${event.why}` : ""}`
-        : "";
+      if (!message || isHeartbeat(message)) return "";
+      const reason = event.why ? `: ${event.why}` : "";
+      return `${name(message.from)}'s ${nounFor(message)} to ${name(message.to)} is lost${reason}`;
     }
     case "asked":
       return `client ${event.client} asks: ${event.text}`;
     case "answered": {
       const asked = story.events.find((other) => other.kind === "asked" && other.operation === event.operation);
-      return asked?.kind === "asked" ? `client ${asked.client} is answered: ${asked.text}: ${event.text}` : "";
+      return asked?.kind === "asked" ? `client ${asked.client} gets the reply to ${asked.text}: ${event.text}` : "";
     }
     case "note":
       return event.text;
@@ -121,7 +118,7 @@ function change(is: ServerChange, who: string, name: (index: number) => string):
   if (is.cut !== undefined) said.push(is.cut ? "is cut off" : "is connected again");
   if (is.role === "leader") said.push("leads");
   else if (asks) said.push(is.term === undefined ? "asks for votes" : `asks for votes in term ${is.term}`);
-  else if (is.role === "precandidate") said.push("asks whether it could win");
+  else if (is.role === "precandidate") said.push("starts a pre-vote");
   else if (is.role) said.push(`is a ${roles[is.role]}`);
   if (is.term !== undefined && !asks) said.push(`is in term ${is.term}`);
   if (typeof is.votedFor === "number" && !asks) said.push(`votes for ${name(is.votedFor)}`);
@@ -135,11 +132,11 @@ function sending(message: MessageSent, name: (index: number) => string): string 
   const to = name(message.to);
   const vote = message.type === "RequestVote" || message.type === "RequestPreVote";
   if (vote && !message.reply) return `${from} asks ${to} for its vote in term ${message.term}`;
-  if (vote) return message.yes ? `${from} says yes to ${to}` : `${from} says no to ${to}`;
+  if (vote) return message.yes ? `${from} grants its vote to ${to}` : `${from} refuses its vote to ${to}`;
   if (message.type === "AppendEntries" && !message.reply)
     return `${from} sends ${count(message.entries!.length)} to ${to}`;
   if (message.type === "AppendEntries")
-    return message.yes ? `${from} tells ${to} what it has` : `${from} lacks what comes before, and tells ${to}`;
+    return message.yes ? `${from} acknowledges ${to}'s entries` : `${from} rejects ${to}'s request`;
   return `${from} sends ${kindOf(message)} to ${to}`;
 }
 

@@ -39,7 +39,8 @@ export function registrationSource(
   });
   const name = /^package\s+(\w+)/m.exec(sources[0]?.text ?? "")?.[1];
   if (lines.length === 0 || !name) return undefined;
-  return `package ${name}\n\nimport tabraftRows "tabraft/raft/lab/harness/gapcases"\n\nfunc init() {\n${lines.join("")}}\n`;
+  const header = `package ${name}\n\nimport tabraftRows "tabraft/raft/lab/harness/gapcases"`;
+  return `${header}\n\nfunc init() {\n${lines.join("")}}\n`;
 }
 
 export interface Package {
