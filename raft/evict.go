@@ -4,8 +4,8 @@ package raft
 // writes the whole state, so the log between them is large, too. A driver may evict applied entries, which only
 // storage has afterwards. A follower that needs one of them waits until the driver has taken a new snapshot.
 
-// Evict deletes the entries up to index from memory, as far as they are applied and durable. The driver must then
-// take a snapshot of a later index whenever NeedsSnapshot says so.
+// Evict deletes the entries up to index from memory, as far as they are applied and durable. The driver must then take
+// a snapshot of a later index whenever NeedsSnapshot returns true.
 func (c *Core) Evict(index uint64) {
 	index = min(index, c.lastApplied, c.saves.durableIndex)
 	if index > c.log.base && c.saves.snapshot == nil { // the save of a snapshot has all entries after it
@@ -14,7 +14,7 @@ func (c *Core) Evict(index uint64) {
 	}
 }
 
-// NeedsSnapshot reports whether a follower that answers this leader needs evicted entries.
+// NeedsSnapshot reports whether this server is the leader and a responsive follower needs evicted entries.
 func (c *Core) NeedsSnapshot() bool {
 	for _, p := range c.peers {
 		if c.awaitsSnapshot(p) && !c.silent(p) {
@@ -29,7 +29,8 @@ func (c *Core) awaitsSnapshot(p *progress) bool {
 	return p.next <= c.log.base && c.SnapshotIndex() < c.log.base
 }
 
-// sendEvicted sends the heartbeat for a follower that awaits a snapshot. It probes with our oldest known entry.
+// sendEvicted sends the heartbeat for a follower that awaits a snapshot. It probes with the oldest entry whose term the
+// leader still knows.
 func (c *Core) sendEvicted(p *progress) {
 	p.probe()
 	c.send(Message{Type: AppendEntries, To: p.id, Term: c.currentTerm, Round: c.reads.round,

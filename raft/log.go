@@ -17,7 +17,7 @@ const (
 	maxPiece = 8192
 )
 
-// size is the size of an entry for all limits.
+// size returns the number of bytes that an entry counts toward the limits in Config.
 func (e *Entry) size() int { return entryOverhead + len(e.Data) }
 
 func (l *raftLog) lastIndex() uint64 {
@@ -90,7 +90,7 @@ func (l *raftLog) slice(from, to uint64) []Entry {
 	return joined
 }
 
-// append adds all entries to the same piece.
+// append adds entries to the end of the log. The entries of one call all go into the same piece.
 func (l *raftLog) append(es ...Entry) {
 	if len(es) == 0 {
 		return
@@ -130,9 +130,9 @@ func (l *raftLog) compact(index uint64) {
 // reset empties the log. Its next entry follows (index, term).
 func (l *raftLog) reset(index, term uint64) { *l = raftLog{base: index, baseTerm: term} }
 
-// lastNotAfter returns the largest index, not above the given one, whose entry has at most this
-// term. All entries between the two have later terms, so they cannot match a log with this term at
-// index. One refusal thus skips whole terms (end of section 5.3). The search ends at base.
+// lastNotAfter returns the largest index, at most the given index, whose entry has at most the given term. The entries
+// that it skips have later terms, so they cannot match a log that has the given term at the given index. One rejected
+// AppendEntries thus skips whole terms (end of section 5.3). The search ends at base.
 func (l *raftLog) lastNotAfter(index, term uint64) uint64 {
 	index = min(index, l.lastIndex())
 	for index > l.base && l.term(index) > term {

@@ -30,7 +30,7 @@ var (
 // Configuration is the set of servers that make up the cluster. Its slices are ordered and must not
 // be changed.
 type Configuration struct {
-	// Voters decide. In a joint configuration they are the voters of C_new.
+	// Voters elect the leader and count toward commitment. In a joint configuration they are the voters of C_new.
 	Voters []ID
 	// Outgoing has the voters of C_old while the configuration is joint. Otherwise it is empty.
 	Outgoing []ID
@@ -153,8 +153,8 @@ func DecodeConfiguration(b []byte) (Configuration, error) {
 // term 1, makes this server the only voter.
 func Bootstrap(id ID) *Save { return Found(id) }
 
-// Found is Bootstrap for several servers. It returns the save that each of them must store before it starts. Its single
-// log entry, of term 1, makes them all voters.
+// Found is like Bootstrap, for a new cluster of several servers. It returns the save that each server must store before
+// it starts. The save's single log entry, of term 1, makes all the given servers voters.
 func Found(voters ...ID) *Save {
 	c := Configuration{Voters: voters}
 	return &Save{
@@ -217,7 +217,7 @@ func (c *Core) noteConfiguration(e Entry) error {
 }
 
 // dropConfigurations reverts to the configuration before index when the log is truncated at index. If only a deleted
-// entry made this server a member, it was never one.
+// entry made this server a member, the server counts as never having been a member.
 func (c *Core) dropConfigurations(index uint64) {
 	for c.configurationIndex() >= index {
 		c.configurations = c.configurations[:len(c.configurations)-1]

@@ -237,8 +237,8 @@ type Save struct {
 	Entries []Entry
 }
 
-// Ready is everything that the driver must do; see doc.go. The driver must not change the data. It
-// may keep all of it except the slice Messages.
+// Ready is the output of a core: the state to store, the messages to send and the entries to apply; see doc.go. The
+// driver must not change the data. It may keep all of it except the slice Messages.
 type Ready struct {
 	// Save is nil if there is nothing to store.
 	Save *Save
@@ -260,7 +260,7 @@ type Read struct {
 	Ticket, Index uint64
 }
 
-// Stored is the last durable state, which storage returns at the start.
+// Stored is a server's last durable state, which storage returns when the server starts.
 type Stored struct {
 	HardState HardState
 	// Snapshot is nil if no snapshot was stored. Entries follow the snapshot, or begin at index 1.

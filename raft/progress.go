@@ -18,16 +18,16 @@ type progress struct {
 	// waiting is set while a probe is unanswered.
 	waiting bool
 	window  window
-	// roundTrip is the time of a message and its answer, or 0 while the driver does not know it.
+	// roundTrip is the round-trip time to the follower, or 0 while the driver has not reported it.
 	roundTrip time.Duration
-	// arriving is the time by which everything that we have sent has probably arrived, even over a slow link.
+	// arriving is the time by which all data sent to the follower has probably arrived, even over a slow link.
 	arriving time.Duration
 	// sentCommit is the highest commitIndex that we have sent to the follower.
 	sentCommit uint64
 	lastHeard  time.Duration
 	// heartbeatAt is when the last heartbeat was sent to this follower.
 	heartbeatAt time.Duration
-	// round is the latest round that the follower has answered; see read.go.
+	// round is the latest round of heartbeats that the follower has answered; see read.go.
 	round uint64
 
 	// snapshot is the snapshot that we are sending, because the follower needs entries that we have compacted. probing
@@ -45,7 +45,7 @@ func (p *progress) probe() {
 	p.snapshot = nil
 }
 
-// lost is called when all unanswered messages are lost.
+// lost resets the flow control state after all unanswered messages to the follower were lost.
 func (p *progress) lost() {
 	p.arriving = 0
 	if p.snapshot != nil {
@@ -59,8 +59,8 @@ func (p *progress) replicate() {
 	p.probing, p.waiting = false, false
 }
 
-// window lists the unanswered AppendEntries with entries to one follower, oldest first: their last
-// indexes and sizes. It limits how much is sent before an acknowledgement.
+// window lists the last index and size of each unacknowledged, non-empty AppendEntries to one follower, oldest first.
+// It limits how much is sent before an acknowledgement.
 type window struct {
 	inflight []sent
 	bytes    int

@@ -9,7 +9,7 @@ import "slices"
 // majority returns how many of n voters make a majority. Any two majorities share a voter.
 func majority(n int) int { return n/2 + 1 }
 
-// ballot is the state of a vote.
+// ballot is the outcome of counting votes: won, lost or still undecided.
 type ballot uint8
 
 const (
@@ -78,7 +78,7 @@ func quorumIndex(voters []ID, match func(ID) uint64) uint64 {
 	return all[len(all)-majority(len(all))]
 }
 
-// HasQuorum reports whether the servers for which in returns true make a quorum.
+// HasQuorum reports whether the servers that satisfy the predicate form a quorum.
 func (c *Configuration) HasQuorum(in func(ID) bool) bool {
 	return c.quorumIndex(func(id ID) uint64 {
 		if in(id) {

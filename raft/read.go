@@ -23,7 +23,7 @@ const (
 	maxReadsOf = 64
 )
 
-// reads are the reads that a leader serves.
+// reads is a leader's state for ReadIndex: the current round of heartbeats, the waiting requests and the lease.
 type reads struct {
 	round   uint64 // number of the latest round, from 1 each time a server becomes the leader
 	open    bool   // no quorum has answered the round yet
@@ -38,7 +38,7 @@ type reads struct {
 	handedOver bool
 }
 
-// readRequest is a request of this server or of a follower.
+// readRequest is a ReadIndex request from the leader's own driver or from a follower.
 type readRequest struct {
 	from   ID
 	ticket uint64

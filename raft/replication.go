@@ -125,20 +125,20 @@ func (c *Core) heartbeat() {
 	c.countRound()
 }
 
-// slowByte is the time that a byte takes on a link of 1 Mbit/s.
+// slowByte is the transmission time of one byte on a link of 1 Mbit/s.
 const slowByte = 8 * time.Microsecond
 
-// retransmitDelay is the least delay of a packet that was lost twice.
+// retransmitDelay is the minimum delay of a packet that was lost twice.
 const retransmitDelay = time.Second
 
-// noteSent notes that bytes of entries or of a snapshot are on their way to a follower.
+// noteSent updates the estimated arrival time after bytes of entries or of a snapshot were sent to a follower.
 func (c *Core) noteSent(p *progress, bytes int) {
 	if !c.disconnected[p.id] {
 		p.arriving = max(p.arriving, c.now) + time.Duration(bytes)*slowByte
 	}
 }
 
-// noteArrived notes that all but the last bytes have arrived.
+// noteArrived updates the estimated arrival time when only the given number of bytes is still in flight.
 func (c *Core) noteArrived(p *progress, bytes int) {
 	p.arriving = min(p.arriving, c.now+time.Duration(bytes)*slowByte)
 }
@@ -355,16 +355,16 @@ func (c *Core) commitTo(index uint64) {
 	c.commitIndex = index
 }
 
-// Committed reports that the entry with this index and term is committed. A leader says so in its
-// answer to a client, earlier than in its next AppendEntries. If this server has the entry, all
-// entries up to it are committed here, too (section 5.3, Log Matching).
+// Committed reports that the entry with this index and term is committed. A leader's reply to a client carries this
+// information earlier than its next AppendEntries. If this server has the entry, all entries up to it are committed
+// here, too (section 5.3, Log Matching).
 func (c *Core) Committed(index, term uint64) {
 	if c.log.matches(index, term) {
 		c.commitTo(index)
 	}
 }
 
-// peer returns the leader's progress for a follower, or nil if this server does not lead it.
+// peer returns the leader's progress for a follower, or nil if this server does not replicate to that follower.
 func (c *Core) peer(id ID) *progress {
 	for _, p := range c.peers {
 		if p.id == id {

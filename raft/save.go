@@ -7,12 +7,12 @@ import "fmt"
 type saves struct {
 	issued  uint64 // number of the last Save handed out
 	durable uint64 // every Save up to this one is durable
-	// durableIndex is the end of the part of the present log that is durable.
+	// durableIndex is the index up to which the current log is durable.
 	durableIndex uint64
 	pending      []pendingSave // the saves after durable, up to issued
 
 	hard    HardState // as of the last Save handed out
-	hardSeq uint64    // the Save that was the first with this term and vote
+	hardSeq uint64    // the first Save that contained the current term and vote
 	index   uint64    // entries up to here are in some Save handed out
 	// snapshot is to be stored with the next Save. No message waits for the snapshot itself, because index and
 	// durableIndex show whether its entries are durable.
@@ -26,7 +26,7 @@ type pendingSave struct {
 	done      bool
 }
 
-// heldMessage is a message that must not be sent until the save with the sequence number after is durable.
+// heldMessage is a message that must not be sent until a save is durable. The field after is that save's number.
 type heldMessage struct {
 	after uint64
 	m     Message
@@ -36,8 +36,7 @@ func (s *saves) reset(hard HardState, lastIndex uint64) {
 	*s = saves{hard: hard, index: lastIndex, durableIndex: lastIndex}
 }
 
-// covering returns the number of the save that makes the given state durable: the last one or the
-// next one.
+// covering returns the number of the save that makes the given state durable: the last issued save or the next save.
 func (s *saves) covering(hard HardState, lastIndex uint64) uint64 {
 	if s.stale(hard, lastIndex) {
 		return s.issued + 1

@@ -28,7 +28,7 @@ var errNotApplied = errors.New("raft: a snapshot of an index that is not applied
 // that it covers, except for the newest ones. The core owns data from now on.
 func (c *Core) Compact(index uint64, data []byte) error { return c.compact(index, data, false) }
 
-// CompactExternal is Compact for a state that the driver has made durable itself: see Snapshot.External.
+// CompactExternal is like Compact, for a state that the driver has made durable itself: see Snapshot.External.
 func (c *Core) CompactExternal(index uint64, reference []byte) error {
 	return c.compact(index, reference, true)
 }
@@ -79,7 +79,8 @@ func (c *Core) useSnapshot(s *Snapshot) {
 	c.noteMember(s.ConfigurationIndex, &s.Configuration)
 }
 
-// trimLog deletes the entries that the snapshot covers, except for those that the rule above keeps.
+// trimLog deletes the entries that the snapshot covers, except for the entries retained for lagging followers (see the
+// top of this file).
 func (c *Core) trimLog() {
 	needed := c.snapshot.Index
 	for _, p := range c.peers {
@@ -110,7 +111,7 @@ func (c *Core) beginSnapshot(p *progress) {
 	c.sendChunk(p, c.cfg.SnapshotChunkBytes)
 }
 
-// sendSnapshot sends as many chunks as may be unanswered.
+// sendSnapshot sends as many chunks as the limit on data in flight allows.
 func (c *Core) sendSnapshot(p *progress) {
 	window := min(c.cfg.MaxInflightBytes, c.inflightMessages(p)*c.cfg.SnapshotChunkBytes)
 	for p.offset < uint64(len(p.snapshot.Data)) && p.offset-p.received < uint64(window) {
@@ -156,7 +157,7 @@ func (c *Core) handleSnapshotReply(m Message) {
 
 // incoming is a snapshot that is being received.
 type incoming struct {
-	term uint64 // the leader's
+	term uint64 // the term of the leader that sends it
 	Snapshot
 	size uint64
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// View is the part of the state that changes most. It is cheap to copy after every input.
+// View is the frequently changing part of a core's state. It is cheap enough to copy after every input.
 type View struct {
 	Role        Role
 	Term        uint64
@@ -30,7 +30,7 @@ type View struct {
 	Deadline time.Duration
 }
 
-// Status is a copy of what a server knows, for people and tests.
+// Status is a detailed copy of a core's state, for display and for tests.
 type Status struct {
 	View
 	ID          ID
@@ -45,8 +45,8 @@ type Status struct {
 	Votes map[ID]bool
 	// UncommittedBytes is the size of the leader's uncommitted entries.
 	UncommittedBytes int
-	// LeaseUntil is how long a leader with Config.LeaseReads may answer reads
-	// by itself.
+	// LeaseUntil is the time until which a leader with Config.LeaseReads may answer reads without a round of
+	// heartbeats.
 	LeaseUntil time.Duration
 	// Timeout is the length of the whole wait that ends at Deadline.
 	Timeout time.Duration
@@ -54,7 +54,7 @@ type Status struct {
 	Progress []ProgressStatus
 }
 
-// ProgressState is how a leader treats a follower or learner.
+// ProgressState is the mode in which a leader replicates to a follower or learner.
 type ProgressState uint8
 
 const (
@@ -86,7 +86,7 @@ type ProgressStatus struct {
 	SnapshotReceived, SnapshotSize uint64
 }
 
-// View returns the part of the state that changes most.
+// View returns the frequently changing part of the core's state.
 func (c *Core) View() View {
 	return View{
 		Role: c.role, Term: c.currentTerm, Vote: c.votedFor, Leader: c.leader,

@@ -19,7 +19,7 @@ var (
 	ErrNotVoter = errors.New("raft: that server is not a voter")
 )
 
-// transfer is in progress while target is set.
+// transfer is the state of a leadership transfer, which is in progress while target is set.
 type transfer struct {
 	target   ID
 	deadline time.Duration
@@ -88,7 +88,7 @@ func (c *Core) stepDownToBest() {
 	c.becomeFollower(c.currentTerm, None)
 }
 
-// handleTimeoutNow campaigns at the leader's request. Only voters do.
+// handleTimeoutNow starts an election at the leader's request, if this server is a voter.
 func (c *Core) handleTimeoutNow(m Message) {
 	if (c.leader == m.From || c.leader == None) && c.role != Candidate && c.Configuration().IsVoter(c.cfg.ID) {
 		c.becomeCandidate(true)

@@ -58,8 +58,8 @@ func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 // idle reports whether all received data has been read.
 func (w *bufferedConn) idle() bool { return len(w.unread) == 0 && w.in.Buffered() == 0 }
 
-// Read reads the available data. Watched sockets are read only when they are ready, so they rarely block while
-// holding a buffer. Other sockets are read without one.
+// Read reads the available data. Sockets that epoll watches are read only when they are ready, so they rarely block
+// while holding a pooled buffer. Other sockets are read without a pooled buffer.
 func (w *bufferedConn) Read(p []byte) (int, error) {
 	if w.raw == nil {
 		return w.Conn.Read(p)
@@ -110,7 +110,7 @@ func (w *bufferedConn) fill() error {
 	return nil
 }
 
-// tryFill is fill without blocking. It reports whether the socket is drained.
+// tryFill is the non-blocking form of fill. It reports whether the socket is drained.
 func (w *bufferedConn) tryFill() bool {
 	b := buffers.Get().(*[bufferBytes]byte)
 	n := tryRead(w.raw, b[:])
@@ -149,7 +149,8 @@ func (w *bufferedConn) uncork() error {
 	return err
 }
 
-// tryUncork is uncork without blocking. If the socket does not take all data, it keeps the rest and returns false.
+// tryUncork is the non-blocking form of uncork. If the socket does not take all data, it keeps the rest and returns
+// false.
 func (w *bufferedConn) tryUncork() bool {
 	n := tryWrite(w.raw, w.writing[:w.unsent])
 	w.unsent = copy(w.writing[:], w.writing[n:w.unsent])

@@ -28,8 +28,8 @@ const (
 	// MachineTimeout is how long a machine may be silent before its clients are removed from their rooms. It is
 	// checked at each heartbeat, so a failure is detected within 2.75 s.
 	MachineTimeout = 2250 * time.Millisecond
-	// maxNotices limits the queue of outgoing notices. Further ones are dropped, and the next heartbeat triggers a
-	// repair.
+	// maxNotices limits the queue of outgoing notices. Further notices are dropped, and the checksum in the next
+	// heartbeat makes the other machines resynchronize.
 	maxNotices = 1 << 14
 	// connsPerNotice keeps a notice well below the 1 MB limit of NATS.
 	connsPerNotice = 1000

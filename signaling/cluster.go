@@ -185,7 +185,7 @@ func (c *cluster) handleNotice(b []byte) {
 		m = &machine{name: n.From}
 		c.machines[m.name] = m
 		c.s.log.Info("a machine has come", "machine", m.name, "machines", 1+len(c.machines))
-		// so that m need not wait for our next heartbeat
+		// Reply with a heartbeat now, so that the new machine need not wait for the next regular heartbeat.
 		c.publish(notice{Kind: noticeHeartbeat, Checksum: c.self.checksum, to: m})
 	}
 	m.lastSeen = c.s.now()
@@ -220,7 +220,8 @@ func (c *cluster) apply(m *machine, n notice, p connInfo) {
 	}
 }
 
-// sendList sends all local connections to m, in chunks that can be applied independently.
+// sendList sends the list of all client connections of this machine to the machine m, in chunks that can be applied
+// independently.
 func (c *cluster) sendList(m *machine) {
 	var conns []connInfo
 	for _, room := range c.s.rooms {

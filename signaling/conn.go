@@ -156,7 +156,7 @@ func (c *conn) startReader() {
 }
 
 // wake is called by the watcher when the socket is readable or the client has closed its side. It handles complete
-// messages inline, which covers most, and leaves anything that may block to a goroutine.
+// messages inline, which is the common case, and leaves anything that may block to a goroutine.
 func (c *conn) wake(ended bool) {
 	c.mu.Lock()
 	mine := c.watched

@@ -33,7 +33,7 @@ func (s *Server) join(c *conn, p connInfo) *Error {
 	if p.Peer.Kind.inClass() {
 		s.evictIfFull(room)
 	} else if len(present) >= s.limits.PeersPerRoom || len(room) >= 2*s.limits.PeersPerRoom {
-		// Reconnecting peers may still have their old sockets, which count only against the second limit.
+		// Reconnecting peers may still have their old sockets, so sockets have a separate, higher limit than peers.
 		return refuse(CodeRoomFull, "the room is full: %d peers are here", s.limits.PeersPerRoom)
 	}
 	c.presence = &presence{connInfo: p, conn: c, machine: s.cluster.localMachine()}
@@ -162,7 +162,7 @@ func broadcast(room map[string]*presence, about *presence, m Message) {
 	}
 }
 
-// others lists the incarnations in a room, except one. The list is truncated, because partitioned machines may
+// others lists the peers in a room, except the given peer. The list is truncated, because partitioned machines may
 // together have admitted more peers than a welcome may list.
 func others(room map[string]*presence, but Peer) []Peer {
 	peers := make([]Peer, 0, len(room))

@@ -29,7 +29,8 @@ type Config struct {
 	STUNPort int
 	// Relay is set if the built-in server also offers TURN.
 	Relay bool
-	// Reached, if set, reports whether any client has contacted the built-in server. The log warns if none has.
+	// Reached, if set, reports whether any client has contacted the built-in STUN server. If no client has, a warning
+	// is logged.
 	Reached func() bool
 	// Origins are the origins, such as https://raft.example, of pages from other hosts that may
 	// connect. Pages from the same host always may.
@@ -193,7 +194,7 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "tabraft signaling: shutting down; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	// writing holds back the handshake response until the welcome is queued
+	// Setting writing holds back the handshake response until the welcome is queued.
 	c := &conn{srv: s, host: publicHost(r), writing: true}
 	hello, _, _ := strings.Cut(r.Header.Get("Sec-Websocket-Protocol"), ",")
 	ws, err := s.upgrader.Upgrade(hijacker{w, &c.sock}, r, http.Header{"Sec-Websocket-Protocol": {hello}})
@@ -229,7 +230,7 @@ func (s *Server) reserve() bool {
 	return true
 }
 
-// release undoes reserve and track.
+// release removes a closed connection from the server's count and table, undoing reserve and track.
 func (s *Server) release(c *conn) {
 	s.mu.Lock()
 	s.open--

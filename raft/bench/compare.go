@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// contender is one way to use one implementation.
+// contender is one configuration of one Raft implementation in the benchmark.
 type contender struct {
 	name    string // in tables; of contenders with the same name, only the best counts
 	program string
@@ -66,7 +66,7 @@ func (s *sample) bytes() float64 {
 	return float64(r.AllocBytes) / float64(r.Ops)
 }
 
-// testCase is one request to several contenders.
+// testCase is a benchmark workload, together with the contenders that run it.
 type testCase struct {
 	name       string
 	request    load.Request
@@ -108,7 +108,7 @@ func (s *session) compare(rounds int, cases []testCase) [][]*sample {
 	return all
 }
 
-// bestOfEach keeps the best sample of each name.
+// bestOfEach keeps only the best sample among the contenders that share a name.
 func bestOfEach(samples []*sample) []*sample {
 	var kept []*sample
 	for _, s := range samples {
@@ -123,8 +123,8 @@ func bestOfEach(samples []*sample) []*sample {
 	return kept
 }
 
-// beats reports whether s is better than other: by throughput if servers wait for each other, and otherwise by time per
-// operation.
+// beats reports whether s is a better result than other: by throughput if servers wait for each other, and otherwise by
+// time per operation.
 func (s *sample) beats(other *sample) bool {
 	if s.median().P50 > 0 {
 		return s.median().OpsPerSecond() > other.median().OpsPerSecond()

@@ -15,8 +15,8 @@ var (
 		{name: "etcd 3.6", program: "etcd36", variant: "sync"},
 		{name: "etcd 3.6", program: "etcd36", variant: "async"},
 	}
-	// window1 is etcd's core with one message in flight. It then sends proposals in groups. Where
-	// messages take time, this costs a round trip.
+	// window1 is etcd's core with at most one message in flight to each follower, which makes it batch proposals. On a
+	// real network this would cost an extra round trip.
 	window1 = contender{name: "etcd 3.6, 1 in flight", program: "etcd36", variant: "window1"}
 )
 
@@ -64,7 +64,7 @@ func coreCase(servers, size int, l string, millis int, wasm bool) testCase {
 	}
 	switch l {
 	case load.LoadBatch:
-		c.contenders = c.contenders[1:] // tabraft needs no such call
+		c.contenders = c.contenders[1:] // tabraft has no batch call, and needs none
 	case load.LoadSeparate:
 		c.contenders = append(c.contenders, window1)
 	}

@@ -26,7 +26,7 @@ type options struct {
 	allocprofile string
 }
 
-// part is one part of the benchmark.
+// part is a group of measurements that the flag -only can select.
 type part struct {
 	name string
 	run  func(*session) error

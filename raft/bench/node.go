@@ -8,8 +8,8 @@ import (
 
 // node.go: servers with their own goroutines, in one process.
 
-// Of the drivers of etcd's core, the better one of the first two counts. The others are for
-// comparison.
+// nodeContenders are the configurations in the node benchmark. The first two etcd drivers share a name, so only the
+// faster one is compared with tabraft. The remaining contenders are shown for information.
 var nodeContenders = []contender{
 	ours,
 	{name: "etcd 3.6 RawNode", program: "etcd36", variant: "sync"},

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// line is a comparison of two figures, for other programs.
+// line is a machine-readable comparison of tabraft's figure with another library's figure.
 type line struct {
 	name         string
 	ours, theirs float64
 }
 
-// goal is a goal and its result in words, and whether it was met.
+// goal is a performance target and its measured result as text, with whether the target was met.
 type goal struct {
 	text string
 	met  bool
@@ -25,7 +25,7 @@ func (s *session) ratio(name string, ours, theirs float64) {
 	s.lines = append(s.lines, line{name, ours, theirs})
 }
 
-// want adds a goal.
+// want records a performance target for the report, and whether it was met.
 func (s *session) want(met bool, format string, args ...any) {
 	s.goals = append(s.goals, goal{fmt.Sprintf(format, args...), met})
 }

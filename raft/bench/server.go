@@ -14,7 +14,7 @@ import (
 
 const (
 	megabyte = 1_000_000
-	// snapshotClients propose commands during a snapshot.
+	// snapshotClients is the number of clients that propose commands during a snapshot.
 	snapshotClients = 8
 )
 

@@ -76,8 +76,8 @@ func (r *reader) uv(what string) uint64 {
 	return v
 }
 
-// count reads the number of items that follow. Each item takes at least size bytes. So count
-// refuses an impossible number before memory is allocated for it.
+// count reads the number of items that follow. Each item takes at least size bytes, so count can reject a number that
+// is too large for the remaining input before memory is allocated for the items.
 func (r *reader) count(what string, limit, size int) int {
 	n := r.uv(what)
 	if r.err == nil && n > uint64(min(limit, len(r.buf)/size)) {

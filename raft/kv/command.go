@@ -20,7 +20,7 @@ const (
 	CAS
 	// Delete removes a key.
 	Delete
-	// Update writes several keys at once if others have the expected values: see Batch.
+	// Update writes several keys atomically if the checked keys have the expected values: see Batch.
 	Update
 	// End removes all ephemeral keys of an owner.
 	End
@@ -70,7 +70,8 @@ type Command struct {
 	Batch *Batch
 }
 
-// Check returns an error if the command exceeds a limit, or if DecodeCommand could not return it.
+// Check validates the command. It returns an error if the command is malformed, or if a key, a value or the whole
+// command exceeds its size limit.
 func (c *Command) Check() error {
 	if !c.Op.known() {
 		return fmt.Errorf("kv: no command %v: %w", c.Op, ErrMalformed)
@@ -138,7 +139,7 @@ func (c *Command) AppendTo(dst []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// DecodeCommand reads a command that AppendTo made. The result does not keep b.
+// DecodeCommand decodes a command that AppendTo encoded. The result does not share memory with b.
 func DecodeCommand(b []byte) (Command, error) {
 	r := reader{buf: b}
 	c := Command{Op: Op(r.byte("op"))}

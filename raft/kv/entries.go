@@ -6,16 +6,17 @@ import (
 	"sort"
 )
 
-// entries are the keys with their values, in a hash map and also sorted by key. Snapshots and the page's table need
-// that order, and sorting a full map would block a browser's server for more than a second. This way only a new key
-// costs a search.
+// entries holds the keys with their values, in a hash map and also sorted by key. Snapshots and the page's table need
+// that order, and sorting a full map would block a browser's server for more than a second. With both structures, only
+// the insertion of a new key needs a binary search.
 type entries struct {
 	byKey map[string]*Entry
 	// pieces hold the entries in order. No piece is empty or longer than maxPiece, so inserting a key moves few others.
 	pieces [][]*Entry
 }
 
-// maxPiece is the most entries in a piece. Neighbors that together have less than half as many are merged.
+// maxPiece is the maximum number of entries in a piece. Adjacent pieces that together have less than half as many are
+// merged.
 const maxPiece = 512
 
 func (es *entries) get(key string) (value string, found bool) {
@@ -73,7 +74,7 @@ func (es *entries) remove(key string) {
 	es.join(piece - 1)
 }
 
-// join removes an empty piece, and joins a small one with the next one if that is small, too.
+// join removes a piece if it is empty, or merges it with the next piece if both are small.
 func (es *entries) join(piece int) {
 	if piece < 0 || piece >= len(es.pieces) {
 		return

@@ -12,7 +12,8 @@ import (
 // snapshot of a full map has at most MaxSnapshot bytes, so other servers accept it.
 const MaxMap = 64 << 20
 
-// Full is the reason of a Refused that would exceed MaxMap. It is a part of the replicated state, so it cannot change.
+// Full is the Value of a Refused result when the command would exceed MaxMap. Results are part of the replicated state,
+// so this text must never change.
 const Full = "the map is full"
 
 // entryOverhead is added to the size of each key and value. That is about the memory that an entry
@@ -52,8 +53,8 @@ func NewMap() *Map {
 	}
 }
 
-// OnWrite has Apply call written with each key that a command has set or removed. written must not use
-// the Map. Set it before the first Apply.
+// OnWrite registers a callback that Apply calls with each key that a command has set or removed. The callback must not
+// use the Map. Call OnWrite before the first Apply.
 func (m *Map) OnWrite(written func(key string)) { m.written = written }
 
 // Apply runs the command committed at index, and returns its encoded Result. The result and the
@@ -114,7 +115,7 @@ func (m *Map) Repeated(index uint64) bool {
 	return found
 }
 
-// run runs a command that was not run before.
+// run executes a command that is not a duplicate.
 func (m *Map) run(index uint64, c *Command) Result {
 	value, found := m.values.get(c.Key)
 	switch c.Op {
@@ -201,7 +202,7 @@ func (m *Map) Prefixed(prefix string) (entries []Entry) {
 	return entries
 }
 
-// First returns the first n entries that Entries would return, and how many there are.
+// First returns the first n entries that Entries would return, and the total number of such entries.
 func (m *Map) First(n int) (entries []Entry, all int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

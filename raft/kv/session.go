@@ -41,8 +41,8 @@ func (s *Session) Stamp(c *Command) error {
 	return nil
 }
 
-// Answered notes that the client will not send the command seq again: it was answered, or the
-// client has given up. Numbers of other commands are ignored.
+// Answered records that the client will not send the command seq again: it was answered, or the client has given up. A
+// number that is not outstanding is ignored.
 func (s *Session) Answered(seq uint64) {
 	if seq < s.done || seq >= s.next {
 		return

@@ -20,7 +20,7 @@ const (
 	// the limit for a leader's snapshot.
 	MaxSnapshot = 1 + 2*maxCount + MaxMap + MaxResults + MaxSessions*sessionOverhead
 
-	// maxCount is the length of the longest uv.
+	// maxCount is the length of the longest unsigned varint.
 	maxCount = binary.MaxVarintLen64
 	// sessionOverhead bounds the length of a session without its results.
 	sessionOverhead = 3 * maxCount

@@ -17,8 +17,8 @@ import (
 // MaxOwner is the length of the longest owner, in bytes.
 const MaxOwner = 32
 
-// Batch is what an Update checks and writes. Checks and Writes each have their keys in the order of
-// the keys' bytes, and no key twice.
+// Batch holds the conditions and the writes of an Update. Checks and Writes are each sorted by the bytes of their keys,
+// and contain no key twice.
 type Batch struct {
 	Checks []Check
 	Writes []Write
@@ -52,7 +52,7 @@ func (b *Batch) Sorted() *Batch {
 	return out
 }
 
-// Check is a value that a key must have. If Absent is set, the key must have none.
+// Check is a condition of an Update: the value that a key must have. If Absent is set, the key must not exist.
 type Check struct {
 	Key, Value string
 	Absent     bool
@@ -88,7 +88,7 @@ type Owned struct {
 	Since      uint64
 }
 
-// owner is the Owner and the Since of a key.
+// owner records who owns an ephemeral key, and the index of the entry that wrote the key.
 type owner struct {
 	name  string
 	since uint64
@@ -111,7 +111,8 @@ func (m *Map) Owned(prefix string) []Owned {
 	return out
 }
 
-// OwnedChanges returns a number that grows whenever Owned has changed.
+// OwnedChanges returns a counter that increases whenever an ephemeral key changes, so that callers can cache the result
+// of Owned.
 func (m *Map) OwnedChanges() uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -172,7 +173,7 @@ func (m *Map) end(name string) Result {
 	return Result{}
 }
 
-// check returns an error if DecodeCommand could not return the batch.
+// check returns an error if the batch is malformed or exceeds a size limit.
 func (b *Batch) check(owner string) error {
 	if b == nil {
 		return fmt.Errorf("kv: an update without a batch: %w", ErrMalformed)
@@ -219,7 +220,7 @@ func checkKey(key, last string) error {
 	return checkText("key", key, MaxKey, ErrKeyTooLarge)
 }
 
-// size bounds the encoded length.
+// size returns an upper bound for the length of the encoded batch.
 func (b *Batch) size() (n int) {
 	const each = 6 // two lengths and a kind
 	for _, k := range b.Checks {

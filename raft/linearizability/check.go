@@ -27,7 +27,8 @@ type Verdict struct {
 // operation that is called at the instant when another returns is ordered after it.
 func Check(ops []Op) Verdict { return check(ops, true) }
 
-// Explained is like Check, but does not compute a counterexample, which makes it much faster if there is a violation.
+// Explained reports whether a history is linearizable, like Check, but does not compute a counterexample. That makes it
+// much faster if there is a violation.
 func Explained(ops []Op) Verdict { return check(ops, false) }
 
 func check(ops []Op, find bool) Verdict {
@@ -69,7 +70,7 @@ func check(ops []Op, find bool) Verdict {
 // A keyHistory holds the operations on one key.
 type keyHistory struct {
 	ops     []Op
-	index   []int // of each operation in the whole history
+	index   []int // each operation's index in the whole history
 	returns []int // the operations that have returned, in that order
 	items   []item
 }
@@ -219,7 +220,8 @@ func (k *keyHistory) minimize(until int, free []bool, left *int) bool {
 	return *left >= 0
 }
 
-// minimizeAmong is minimize for the given operations. It tries large batches first, as in delta debugging.
+// minimizeAmong is like minimize, but frees only the given operations. It tries large batches first, as in delta
+// debugging.
 func (k *keyHistory) minimizeAmong(ops []int, until int, free []bool, left *int) {
 	for size := len(ops); size > 0; size /= 2 {
 		for from := 0; from < len(ops); {

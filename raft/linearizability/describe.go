@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// describe explains in one sentence why the operations are not linearizable. last is the one that completed the
-// violation.
+// describe explains in one sentence why the operations are not linearizable. last is the operation whose result
+// completed the violation.
 func (k *keyHistory) describe(ops []int, last int) string {
 	z := &k.items[last]
 	// The best witness is the latest operation that returned before last was called, and that disagrees with it.
@@ -129,7 +129,8 @@ func (it *item) whyImpossible(k *keyHistory) string {
 	return "which no order of the writes can produce"
 }
 
-// clientName names an operation's client, in a sentence whose subject is the operation about.
+// clientName returns the words for the operation's client. The parameter about is the main operation of the sentence
+// that will contain these words.
 func (it *item) clientName(about *item) string {
 	if it != about && it.Client == about.Client {
 		return "it"
@@ -137,8 +138,8 @@ func (it *item) clientName(about *item) string {
 	return fmt.Sprintf("client %d", it.Client)
 }
 
-// clause describes an operation and its result, in a sentence whose subject is the operation about. earlier selects the
-// past perfect.
+// clause describes an operation and its result as a part of a sentence. The parameter about is the main operation of
+// that sentence, and earlier selects the past perfect tense.
 func (it *item) clause(about *item, earlier bool) string {
 	who := it.clientName(about)
 	had, was, wrote := "", "was ", "wrote"

@@ -391,7 +391,7 @@ func (s *search) requiredSuffix(p config) (required bool, next string) {
 func (s *search) applyWrite(p config, i int) (config, bool) {
 	it := &s.items[i]
 	next := p
-	// otherwise the version already prevents a second application
+	// With versions, a PutVersion cannot be applied twice, so an indeterminate one need not be recorded as applied.
 	if !s.versions || !it.indeterminate || it.Kind != PutVersion {
 		next.add(i)
 	}
@@ -425,8 +425,8 @@ func (s *search) applyWrite(p config, i int) (config, bool) {
 	return next, true
 }
 
-// destroysObserved reports whether the step from was to next destroys a value that a future operation must observe, and
-// that no other write can recreate.
+// destroysObserved reports whether the step from the state was to the config next destroys a value that a future
+// operation must observe, and that no other write can recreate.
 func (s *search) destroysObserved(next *config, was state, appended bool) bool {
 	if was.first < 0 && !s.versions {
 		return false

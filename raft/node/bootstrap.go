@@ -43,7 +43,7 @@ type bootstrapState struct {
 // canBootstrap lets the linker leave this file out of tab.wasm, whose clusters start with a single server.
 const canBootstrap = runtime.GOOS != "js"
 
-// errHalfBootstrapped: see beginBootstrap.
+// errHalfBootstrapped is returned by beginBootstrap for a storage that has log entries but no cluster id.
 var errHalfBootstrapped = errors.New("the storage has entries, but no cluster id: start with empty storage")
 
 func (n *Node) beginBootstrap() (err error) {

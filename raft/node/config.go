@@ -54,7 +54,7 @@ type Config struct {
 	Raft raft.Config
 }
 
-// DefaultVoters is the default of Config.Voters. Two of five may fail.
+// DefaultVoters is the default of Config.Voters. A cluster of five voters tolerates two failures.
 const DefaultVoters = 5
 
 // Reasons for a node to stop.

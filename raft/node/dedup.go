@@ -79,7 +79,7 @@ type sessionTable map[raft.ID]*appliedSession
 
 type appliedSession struct {
 	id, done uint64
-	applied  []uint64 // the numbers from done on that were applied, in ascending order
+	applied  []uint64 // the executed sequence numbers from done on, in ascending order
 }
 
 // verdict says whether an entry is executed, or why not.
@@ -91,7 +91,7 @@ const (
 	expired
 )
 
-// admit decides whether a command is to be executed, and records it.
+// admit decides whether a command is to be executed, and records its sequence number in the server's session.
 func (t sessionTable) admit(server raft.ID, stamp Stamp) verdict {
 	s := t[server]
 	if s == nil || stamp.Session > s.id {
@@ -116,7 +116,8 @@ func (t sessionTable) admit(server raft.ID, stamp Stamp) verdict {
 	return executed
 }
 
-// encode returns, for each session: server uv, id uv, done uv, count uv, and each applied number less done as a uv.
+// encode serializes the table as unsigned varints. Each session has its server, id, done, the count of applied sequence
+// numbers, and each applied number minus done.
 func (t sessionTable) encode() (b []byte) {
 	for _, server := range slices.Sorted(maps.Keys(t)) {
 		s := t[server]
@@ -183,7 +184,7 @@ func (w *worker) maySession() (may, known bool) {
 	case current && !unheard:
 		return true, true
 	case v.Leader == raft.None || w.seenTerm != v.Term:
-		return false, false // the part of the log that this server lacks may decide
+		return false, false // the entries that this server lacks may contain a session
 	}
 	return current && !w.plainSeen, true
 }

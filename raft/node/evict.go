@@ -14,7 +14,7 @@ const (
 	// evictStep is how many bytes of entries are evicted together.
 	evictStep = 1 << 20
 	// A server keeps leastKept bytes of entries, or the state's size divided by keptShare if that is more. For an
-	// unresponsive follower, leastPostponed and awayShare take the place of these two.
+	// unresponsive follower, a leader keeps leastPostponed bytes, or the state's size divided by awayShare.
 	leastKept = 8 << 20
 	keptShare = 32
 	awayShare = 4
@@ -26,7 +26,7 @@ func (w *worker) streams() bool {
 	return ok && w.sessionsSeen
 }
 
-// noteStep records the index of an applied entry after each evictStep.
+// noteStep counts the bytes of applied entries, and records an index after every evictStep bytes.
 func (w *worker) noteStep(index uint64, size int) {
 	if w.stepBytes += size; w.stepBytes >= evictStep && w.streams() {
 		w.steps, w.stepBytes = append(w.steps, index), 0

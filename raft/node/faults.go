@@ -17,9 +17,9 @@ const (
 	WayIn        // frames from the other server
 )
 
-// Fault is a fault of the link to one server.
+// Fault describes how the link to one server is disturbed: its frames are blocked, dropped at random or delayed.
 type Fault struct {
-	// Block loses every frame.
+	// Block drops every frame.
 	Block bool
 	// Drop is the fraction of frames that are lost, from 0 to 1.
 	Drop float64
@@ -112,7 +112,7 @@ func (l *Faults) Blocked(id raft.ID) bool {
 	return l.isolated || l.faults[id].Block
 }
 
-// on returns the fault in a direction. The caller holds mu.
+// on returns the fault of the link to a server in one direction. The caller holds mu.
 func (l *Faults) on(id raft.ID, way Way) Fault {
 	if l.isolated {
 		return Fault{Block: true}
@@ -124,8 +124,9 @@ func (l *Faults) on(id raft.ID, way Way) Fault {
 	return f
 }
 
-// Pass applies the link's fault to a frame to (WayOut) or from (WayIn) a server. It calls then at once, after a delay,
-// or never if the frame is lost. Delayed frames stay in order. extra is added to the fault's delay.
+// Pass applies the link's fault to a frame to (WayOut) or from (WayIn) a server. It calls the delivery callback at
+// once, after a delay, or never if the frame is lost. Delayed frames stay in order. extra is added to the fault's
+// delay.
 func (l *Faults) Pass(way Way, id raft.ID, extra time.Duration, then func()) {
 	l.mu.Lock()
 	f, q := l.on(id, way), l.late[way][id]
@@ -147,8 +148,8 @@ func (l *Faults) After(from raft.ID, f func()) {
 	}
 }
 
-// delay schedules the callback then, and returns true. It returns false if the caller can deliver the frame at once,
-// because there is no delay and no earlier frame is queued.
+// delay schedules the delivery callback of a frame, and returns true. It returns false if the caller can deliver the
+// frame at once, because there is no delay and no earlier frame is queued.
 func (l *Faults) delay(way Way, id raft.ID, d time.Duration, then func()) bool {
 	q := l.late[way][id]
 	if d == 0 && (q == nil || len(q.waiting) == 0) {
@@ -170,7 +171,7 @@ func (l *Faults) delay(way Way, id raft.ID, d time.Duration, then func()) bool {
 	return true
 }
 
-// delayed are the delayed frames to or from one server.
+// delayed is the queue of delayed frames to or from one server.
 type delayed struct {
 	timer   Timer
 	waiting []arrival

@@ -31,7 +31,7 @@ const (
 type fetch struct {
 	reference
 	install raft.Message // the leader's latest InstallSnapshot with the reference
-	// These count blocks: written <= received <= requested.
+	// Numbers of blocks, with written <= received <= requested.
 	written, received, requested uint64
 	movedAt                      time.Duration
 	complete                     bool
@@ -101,7 +101,7 @@ func (w *worker) beginFetch(now time.Duration, ref reference) {
 	})
 }
 
-// receiveBlocks checks and writes all blocks of a file, and calls written after each.
+// receiveBlocks verifies and writes all blocks of a snapshot file, and calls the callback written after each block.
 func receiveBlocks(file io.Writer, want reference, blocks <-chan []byte, written func()) error {
 	got := reference{index: want.index}
 	for number := range want.blocks() {

@@ -45,7 +45,7 @@ var ErrLastVoter = errors.New("the cluster's only voter cannot be removed")
 // membership is this server's state for membership changes. Only the event loop uses it.
 type membership struct {
 	joiner
-	// next is when to review the members again, unless basis changes earlier.
+	// next is the time of the next membership review. A change of basis causes an earlier review.
 	next  time.Duration
 	basis reviewBasis
 	// changes counts the changes that the core's state does not show: of connections, requests and settings.
@@ -53,10 +53,10 @@ type membership struct {
 	entering bool // the cluster's id is being stored
 	// asked is when each connected server last got a request that it may answer with a JoinReply.
 	asked map[raft.ID]time.Duration
-	// For the leader: the servers that asked to join, those that are to be removed, and those that are about to be
-	// notified of their removal.
+	// On the leader: the servers that asked to join, the members to be removed, and the removed servers that are about
+	// to be notified.
 	joining, leaving, notifying map[raft.ID]bool
-	// due has the disconnected members that will be removed, with the times. The map is replaced, never changed.
+	// due has the time at which each disconnected member will be removed. The map is replaced, never modified.
 	due map[raft.ID]time.Duration
 }
 
@@ -68,8 +68,8 @@ type reviewBasis struct {
 	changes       int
 }
 
-// reviewMembers does this server's part in membership changes, if the state has changed or a review is due. v is the
-// core's state. It reports whether the core has more to do.
+// reviewMembers advances joining, leaving and the leader's membership changes, if the state has changed or a review is
+// due. v is the core's state. It reports whether the core has new output to process.
 func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	m := &n.membership
 	if is := (reviewBasis{v.Role, v.Leader, v.ConfigurationIndex, m.changes}); is != m.basis {
@@ -142,7 +142,7 @@ func atLeastMin(after time.Duration) time.Duration {
 	return max(after, MinRemoveAfter)
 }
 
-// noteAsked notes a request that a server may answer with a JoinReply.
+// noteAsked records that a request was sent to a server, so that a JoinReply from that server will be accepted.
 func (n *Node) noteAsked(id raft.ID) {
 	if !n.peers[id] {
 		return // the request cannot arrive
@@ -175,7 +175,7 @@ func (n *Node) handleJoin(f wire.Frame) {
 	case conf.IsMember(f.From):
 	case f.Join.Expelled:
 		if n.notifyRemoved(f.From) {
-			return // the answer comes after a read
+			return // the reply is sent after a linearizable read
 		}
 		reply.Code = wire.CodeChanging
 	case !n.membership.joining[f.From] && len(conf.Members())+len(n.membership.joining) >= raft.MaxMembers:

@@ -10,7 +10,7 @@ import (
 // latency.go: adapts timeouts to the network's latency. A Transport that implements Distant measures the round-trip
 // time to each server, and all timeouts grow with it. On a fast network they are as in Config.
 
-// Distant is a Transport that measures round trips.
+// Distant is a Transport that measures the round-trip time to each connected server.
 type Distant interface {
 	// RoundTrip returns the shortest round-trip time to a connected server, or 0 while it is unknown. It must not
 	// block.
@@ -29,7 +29,8 @@ type latency struct {
 	next time.Duration // when to measure again
 	// broadcast is the core's broadcast time: the time in which a majority answers, not counting this server.
 	broadcast time.Duration
-	// own is the time in which a majority answers, counting this server; 0 if unknown.
+	// own is this server's commit latency if it led: the time in which a majority answers, counting this server. It is
+	// 0 if unknown.
 	own         time.Duration
 	leader      time.Duration // the round trip to the leader
 	nearerSince time.Duration // see placement.go

@@ -36,19 +36,19 @@ const (
 	growInterval = 50 * time.Millisecond
 	// reviewInterval is the time between two checks for silent members.
 	reviewInterval = 250 * time.Millisecond
-	// A learner becomes a voter when the leader has sent it all committed entries except the last
-	// caughtUp. The learner may not have answered yet.
+	// A learner becomes a voter when at most caughtUp committed entries have not been sent to it yet. The learner need
+	// not have acknowledged the entries.
 	caughtUp = 64
 	// replaceVoterAfter is how long a voter must be disconnected before a learner replaces it. Reloading a page takes
 	// less.
 	replaceVoterAfter = 2 * time.Second
 	// responsiveWithin is the greatest age of a member's last message for which the member counts as responsive.
 	responsiveWithin = time.Second
-	// silenceShown is how long a member is silent before Status shows its removal.
+	// silenceShown is how long a member must be silent before Status shows its upcoming removal.
 	silenceShown = 2 * time.Second
 )
 
-// members is what a leader knows about the cluster's servers at one moment.
+// members is the input of the membership policy: a leader's knowledge of the cluster's servers at one moment.
 type members struct {
 	now       time.Duration
 	conf      raft.Configuration // the latest configuration
@@ -65,13 +65,13 @@ type members struct {
 
 // decision is the membership change that a leader has decided on, if any.
 type decision struct {
-	// changed is set if voters and learners are to be the next configuration. away has the members that this
-	// configuration removes because they are away.
+	// changed is set if voters and learners are a new configuration to propose. away lists the members that this
+	// configuration removes because they have been disconnected for too long.
 	changed                bool
 	voters, learners, away []raft.ID
-	// due has the members that will be removed because they are away, with the times.
+	// due has the time at which each disconnected member will be removed.
 	due map[raft.ID]time.Duration
-	// next is when to decide again, unless something changes before.
+	// next is the time of the next decision, unless the leader's state changes earlier.
 	next time.Duration
 }
 
@@ -156,7 +156,7 @@ func (m *members) silent() (away []raft.ID, due map[raft.ID]time.Duration) {
 	}
 	slices.SortStableFunc(silent, func(a, b raft.ProgressStatus) int { return cmp.Compare(a.LastHeard, b.LastHeard) })
 	due = map[raft.ID]time.Duration{}
-	var voters []raft.ID // silent ones
+	var voters []raft.ID // the silent voters
 	for _, p := range silent {
 		at := p.LastHeard + m.removeAfter
 		if at <= m.now {
@@ -176,8 +176,7 @@ func (m *members) silent() (away []raft.ID, due map[raft.ID]time.Duration) {
 	return away, due
 }
 
-// removable returns how many of the voters that are away may be removed, so that an odd number is
-// left.
+// removable returns how many of the disconnected voters may be removed, so that an odd number of voters is left.
 func removable(voters, away int) int {
 	if (voters-away)%2 == 0 {
 		away--
@@ -185,8 +184,8 @@ func removable(voters, away int) int {
 	return max(away, 0)
 }
 
-// withoutAway removes members that are away from a new configuration, as far as removable allows.
-// It also returns the removed members.
+// withoutAway removes the long-disconnected members in away from a new configuration, as far as removable allows. It
+// returns the remaining voters, the remaining learners and the removed members.
 func withoutAway(voters, learners, away []raft.ID) (stay, learn, removed []raft.ID) {
 	var silent []raft.ID
 	for _, id := range away {
@@ -206,7 +205,7 @@ func withoutAway(voters, learners, away []raft.ID) (stay, learn, removed []raft.
 // is.
 type joiner struct {
 	leader     raft.ID       // the leader that another server named
-	unanswered int           // requests to it since its last answer
+	unanswered int           // requests to that leader since its last reply
 	turn       int           // which of the connected servers to ask next
 	lost       time.Duration // the time since which this member knows no leader; negative if it knows one
 }

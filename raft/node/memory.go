@@ -214,7 +214,8 @@ func (p *MemoryPort) Attach(n *Node) {
 	p.net.ports[p.id] = p
 }
 
-// Detach disconnects the node. If tell is set, the other nodes get a PeerDown, as for a closed connection.
+// Detach disconnects the node. If tell is set, the other nodes get a PeerDown, as for a closed connection; otherwise
+// they notice only silence.
 func (p *MemoryPort) Detach(tell bool) {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()

@@ -22,14 +22,14 @@ const (
 
 // overload computes the extension of the election timeout. Only the event loop uses it.
 type overload struct {
-	// wanted has the extensions that the longest delays call for, the longest first. Only the last one is applied, so a
-	// few isolated delays, such as those caused by another tab that wakes up, change nothing.
+	// wanted has the timeout extensions for the longest recent delays, in descending order. Only the smallest is
+	// applied, so a few isolated delays, such as those caused by another tab that wakes up, change nothing.
 	wanted [4]time.Duration
 	at     time.Duration // when wanted last grew, or was halved
-	added  time.Duration // to the election timeout
+	added  time.Duration // the current extension of the election timeout
 }
 
-// note records the delay late, which calls for an extension of late * times, and returns the extension to apply. Very
+// note records a delay, which calls for a timeout extension of late * times, and returns the extension to apply. Very
 // long delays are ignored, because they mean that a server was suspended or partitioned.
 func (s *overload) note(now, late, times, timeout time.Duration) (added time.Duration) {
 	for ; now-s.at >= overloadHalfLife && s.wanted[0] > 0; s.at += overloadHalfLife {

@@ -7,13 +7,14 @@ import "tabraft/raft"
 // stall all other saves.
 
 const (
-	// prepareBytes is how many bytes of entries are prepared together. Fewer than leastPrepared are left to the save.
+	// prepareBytes is how many bytes of entries one call of Prepare writes. A remainder of less than leastPrepared
+	// bytes is left to the save itself.
 	prepareBytes  = 8 << 20
 	leastPrepared = 256 << 10
 	// prepareEntries bounds the number of entries that are prepared together.
 	prepareEntries = 1 << 15
-	// maxShortPasses is how often a preparation may catch up with the log, without getting below leastPrepared, before
-	// it ends.
+	// maxShortPasses limits how often a preparation reaches the end of a fast-growing log and still finds more than
+	// leastPrepared bytes to write. After that the preparation ends.
 	maxShortPasses = 4
 )
 
@@ -25,7 +26,8 @@ type Preparer interface {
 	Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error
 }
 
-// prepare prepares the save of an external snapshot. It runs on the goroutine that has written the snapshot.
+// prepare writes the entries after an external snapshot in advance, through Preparer. It runs on the goroutine that has
+// written the snapshot.
 func (w *worker) prepare(at ReadResult, reference []byte) {
 	n := w.n
 	storage, ok := n.cfg.Storage.(Preparer)
@@ -39,7 +41,7 @@ func (w *worker) prepare(at ReadResult, reference []byte) {
 			snapshot.Configuration, snapshot.ConfigurationIndex = n.core.ConfigurationAt(at.Index)
 		}
 		entries := n.core.Entries(next, min(next+prepareEntries, n.core.View().CommitIndex))
-		replaced := n.core.SnapshotIndex() >= at.Index // by the leader's
+		replaced := n.core.SnapshotIndex() >= at.Index // by a snapshot from the leader
 		n.mu.Unlock()
 		count, bytes := 0, 0
 		for ; count < len(entries) && bytes < prepareBytes; count++ {

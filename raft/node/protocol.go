@@ -15,7 +15,7 @@ const sessionProtocol = 2
 
 var errNotConcurrent = errors.New("this cluster needs package server or node.StartConcurrent")
 
-// noteProtocol records what a peer has announced. It is remembered after the peer has disconnected.
+// noteProtocol records the protocol version that a peer has announced. It is kept after the peer has disconnected.
 func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 	if n.protocols == nil || len(n.protocols) >= maxReported {
 		n.protocols = map[raft.ID]int{}

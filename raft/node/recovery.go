@@ -48,7 +48,7 @@ type RecoveryStorage interface {
 	SaveRecovery(Recovery)
 }
 
-// Phase says why a server is not a full voter at the moment.
+// Phase is a server's stage in bootstrapping or in recovering from storage loss. It limits how the server votes.
 type Phase uint8
 
 const (
@@ -73,8 +73,8 @@ type RecoveryStatus struct {
 	Phase Phase
 	// Reason is what happened to the storage.
 	Reason string
-	// Waiting has the servers that this one waits for. Mismatched has those of them that want to bootstrap with
-	// another first save.
+	// Waiting lists the servers whose reports this server still needs. Mismatched lists the waited-for servers that
+	// would bootstrap with a different first save.
 	Waiting, Mismatched []raft.ID
 }
 
@@ -89,7 +89,7 @@ type recovery struct {
 	savedAt time.Duration
 	// heard has the latest storage report of each server, during a silent phase.
 	heard map[raft.ID]*storageReport
-	// leaders has the end of each leader's log when the survey first heard it lead.
+	// leaders has the last log position of each leader, from its first report as a leader during the survey.
 	leaders map[raft.ID]position
 	// floor is the end of the most up-to-date log that the survey found, and holder the server that has it.
 	floor  position
@@ -293,7 +293,8 @@ func (n *Node) survey(now time.Duration) {
 	n.setRecovery(PhaseCatchUp, nil, nil)
 }
 
-// coreDeadline returns when the core is to be ticked. A silent server does not campaign.
+// coreDeadline returns the time of the core's next Tick. A server in a silent phase is not ticked, so it does not
+// campaign.
 func (n *Node) coreDeadline() time.Duration {
 	if n.recovery.Phase.silent() {
 		return never

@@ -33,9 +33,9 @@ var ErrSlowSave = errors.New("the storage has not answered for 5 seconds")
 type saving struct {
 	inFlight []saveInFlight // unfinished saves, the oldest first
 	begun    int            // number of saves
-	began    time.Duration  // when the last one began
-	stored   raft.HardState // as of the finished saves
-	latest   int            // number of the save that stored it
+	began    time.Duration  // when the latest save began
+	stored   raft.HardState // the term, vote and commit index of the finished saves
+	latest   int            // the number of the save that wrote stored
 	slow     bool
 	since    time.Duration // when the oldest save began, if slow is set
 	next     time.Duration // when a leader may try to transfer again
@@ -66,7 +66,7 @@ func (s *saving) end(seq uint64) {
 	}
 }
 
-// slept takes the duration of a suspension out of the age of unfinished saves.
+// slept subtracts the duration of a suspension from the age of unfinished saves.
 func (s *saving) slept(long time.Duration) {
 	for i := range s.inFlight {
 		s.inFlight[i].began += long
@@ -94,7 +94,7 @@ func (n *Node) checkSlowSaves(now time.Duration) {
 	if slow && now >= s.next {
 		s.next = now + transferPause
 		st := n.core.Status()
-		n.transferToBest(now, min(st.DurableIndex+1, st.LastIndex)) // to one that has stored more than this server
+		n.transferToBest(now, min(st.DurableIndex+1, st.LastIndex)) // to a voter that has stored more than this server
 	}
 }
 
@@ -112,7 +112,7 @@ func (n *Node) storeCommit(now time.Duration) {
 	}
 }
 
-// save begins a save.
+// save starts writing a raft.Save to the storage, and tracks it until it finishes.
 func (n *Node) save(now time.Duration, save *raft.Save) {
 	seq := save.Seq
 	n.saving.begin(save, now)
@@ -128,7 +128,7 @@ func (n *Node) takeSaveResults(now time.Duration) {
 			return
 		}
 		if n.saving.end(x.seq); x.seq == 0 {
-			continue // the core does not know of it: see storeCommit
+			continue // a save by storeCommit, which the core did not request
 		}
 		if n.worker != nil && n.worker.holdSave(x.seq) {
 			continue

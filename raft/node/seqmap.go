@@ -3,7 +3,7 @@ package node
 // seqMap is a map for nearly consecutive keys, such as log indexes and request numbers. It uses a slice, because most
 // items are removed in the order of their keys.
 type seqMap[T any] struct {
-	first uint64 // the number of slots[head]
+	first uint64 // the key of slots[head]
 	slots []slot[T]
 	head  int // where the items begin; the slots before it are free
 }
@@ -13,11 +13,10 @@ type slot[T any] struct {
 	used bool
 }
 
-// end returns the number after the last slot.
+// end returns the key after that of the last slot.
 func (q *seqMap[T]) end() uint64 { return q.first + uint64(len(q.slots)-q.head) }
 
-// get returns the item of a number, or nil. The pointer is valid until the next call of set or
-// remove.
+// get returns the item with the given key, or nil. The pointer is valid until the next call of set or remove.
 func (q *seqMap[T]) get(number uint64) *T {
 	if number < q.first || number >= q.end() {
 		return nil
@@ -29,7 +28,7 @@ func (q *seqMap[T]) get(number uint64) *T {
 	return &s.item
 }
 
-// set replaces the item of a number.
+// set stores an item under the given key.
 func (q *seqMap[T]) set(number uint64, item T) {
 	switch {
 	case q.head == len(q.slots):
@@ -48,7 +47,7 @@ func (q *seqMap[T]) set(number uint64, item T) {
 	q.slots[q.head+int(number-q.first)] = slot[T]{item, true}
 }
 
-// remove removes and returns the item of a number, if there is one.
+// remove removes and returns the item with the given key, if there is one.
 func (q *seqMap[T]) remove(number uint64) (item T, found bool) {
 	there := q.get(number)
 	if there == nil {

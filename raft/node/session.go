@@ -21,8 +21,8 @@ type Stamp struct {
 	Seq, Done uint64
 }
 
-// Client proposes commands in a session, which it opens before the first one. It is for state machines that keep
-// sessions themselves, such as kv.Map. Its methods may be called from any goroutine.
+// Client proposes commands in a client session, which it opens before the first command. It is for state machines that
+// deduplicate commands themselves, such as kv.Map. Its methods may be called from any goroutine.
 type Client struct {
 	node   *Node
 	open   []byte
@@ -32,7 +32,7 @@ type Client struct {
 	mu      sync.Mutex
 	session *session // nil until it is open
 	opening bool
-	waiting []sessionCommand // for the session
+	waiting []sessionCommand // commands queued until the session is open
 }
 
 type session struct {
@@ -66,19 +66,19 @@ type sessionCommand struct {
 	done     func(Result, error)
 }
 
-// NewClient returns a client that proposes at n. The command open opens a session. A command fails with
-// ErrOverloaded if its Seq would be window or more above its Done.
+// NewClient returns a client that proposes at n. The parameter open is the command that opens a session. A command
+// fails with ErrOverloaded if its Seq would exceed its Done by window or more.
 func NewClient(n *Node, open []byte, window int) *Client {
 	return &Client{node: n, open: open, window: uint64(window)}
 }
 
-// Propose is Node.ProposeFunc for the command that encode returns for its Stamp. encode is called at most once,
-// before done.
+// Propose assigns the next Stamp, calls encode to build the command with that Stamp, and proposes the command as
+// Node.ProposeFunc does. encode is called at most once, before done.
 func (c *Client) Propose(encode func(Stamp) []byte, done func(Result, error)) {
 	c.propose(sessionCommand{encode: func(_ []byte, s Stamp) []byte { return encode(s) }, done: done})
 }
 
-// Expire is to be called when the state machine has forgotten a session. The next command opens another one.
+// Expire tells the client that the state machine has dropped the given session. The next command opens a new session.
 func (c *Client) Expire(session uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

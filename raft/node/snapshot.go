@@ -32,8 +32,8 @@ var (
 
 // snapshots is the state of log compaction. Only the event loop uses it.
 type snapshots struct {
-	index   uint64        // of the latest snapshot, taken or restored
-	durable uint64        // of the latest stored snapshot
+	index   uint64        // last index of the latest snapshot, taken or restored
+	durable uint64        // last index of the latest durable snapshot
 	applied int           // bytes applied since the latest snapshot
 	due     int           // the value of applied at which the next snapshot is taken
 	took    time.Duration // duration of the last Machine.Snapshot
@@ -44,7 +44,7 @@ type snapshots struct {
 	waiting []snapshotWaiter
 }
 
-// snapshotSave is an unfinished save with the snapshot up to an index.
+// snapshotSave identifies an unfinished save that contains a snapshot: the save's number and the snapshot's last index.
 type snapshotSave struct{ seq, index uint64 }
 
 type snapshotWaiter struct {
@@ -111,7 +111,7 @@ func (n *Node) restore(snapshot *raft.Snapshot) {
 	n.planSnapshot(len(snapshot.Data))
 }
 
-// restored notes that the state machine has a snapshot.
+// restored updates the node's bookkeeping after the state machine was restored from a snapshot.
 func (n *Node) restored(index uint64, size int) {
 	s := &n.snapshots
 	n.applied, s.index, s.size, s.err = index, max(s.index, index), size, nil
@@ -172,7 +172,7 @@ func (n *Node) checkSnapshotSize(size int) error {
 	return nil
 }
 
-// compacted notes that the core has a new snapshot of this server.
+// compacted updates the node's bookkeeping after this server has passed a new snapshot to the core.
 func (n *Node) compacted(index uint64, size int) {
 	s := &n.snapshots
 	s.index, s.size, s.err = index, size, nil
@@ -192,14 +192,14 @@ func (n *Node) snapshotFailed(err error) {
 	})
 }
 
-// planSnapshot decides when to take the next snapshot, after one of size bytes.
+// planSnapshot decides when to take the next snapshot, given the size of the last snapshot in bytes.
 func (n *Node) planSnapshot(size int) {
 	least := int64(max(n.cfg.SnapshotBytes, size, 1))
 	share := n.cfg.Rand.Int64N(least/2 + 1)
 	n.snapshots.applied, n.snapshots.due, n.snapshots.asked = 0, int(least+share), 0
 }
 
-// noteSave notes the snapshot of a save.
+// noteSave records a save that contains a snapshot, so that snapshotSaved can tell when the snapshot is durable.
 func (n *Node) noteSave(save *raft.Save) {
 	if save.Snapshot != nil {
 		n.snapshots.saves = append(n.snapshots.saves, snapshotSave{save.Seq, save.Snapshot.Index})

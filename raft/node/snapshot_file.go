@@ -65,7 +65,7 @@ func (r reference) name() string { return fmt.Sprintf("snapshot-%020d-%016x", r.
 
 func (r reference) blocks() uint64 { return (r.size + blockSize - 1) / blockSize }
 
-// add extends the reference by a block with its checksum.
+// add extends the reference's size and hash by one block, which includes its checksum.
 func (r *reference) add(block []byte) {
 	const prime = 1099511628211 // of FNV
 	r.size += uint64(len(block) - crcSize)
@@ -119,7 +119,7 @@ func writeSnapshot(
 	})
 	if w.file == nil {
 		w.err = err
-		_ = state(w) // so that it releases what it holds
+		_ = state(w) // lets the state machine release its captured state
 	}
 	return w.ref, err
 }

@@ -14,14 +14,13 @@ type Status struct {
 	Cluster uint64
 	// Now is the Clock's time at that moment.
 	Now time.Duration
-	// Foreign has the connected servers of other clusters, with their clusters. It must not be
-	// changed.
+	// Foreign maps each connected server of another cluster to that cluster's id. It must not be changed.
 	Foreign map[raft.ID]uint64
 	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
 	// RemoveAfter is the present value of Config.RemoveAfter.
 	RemoveAfter time.Duration
-	// Removals has the members that this leader will remove, with the times.
+	// Removals has the time at which this leader will remove each disconnected member.
 	Removals map[raft.ID]time.Duration
 	// SnapshotBytes is the size of the latest snapshot. SnapshotErr is the error of a later attempt, or nil.
 	SnapshotBytes int

@@ -20,7 +20,7 @@ const transferSlack = 500 * time.Millisecond
 // The cluster keeps its present leader.
 var ErrNotTransferred = errors.New("the server did not take over in time")
 
-// transfers are the unanswered calls of Transfer.
+// transfers holds the calls of Transfer that are still waiting for their result.
 type transfers []*handover
 
 type handover struct {
@@ -28,7 +28,7 @@ type handover struct {
 	until  time.Duration
 	done   func(error)
 	leader raft.ID       // the leader that was last asked
-	again  time.Duration // when that leader gives up, and is asked again
+	again  time.Duration // when that leader's attempt times out, and the request is repeated
 }
 
 // Transfer makes a voter the leader, and waits until it leads. Any server can call it. It fails
@@ -114,8 +114,8 @@ func (n *Node) advanceTransfer(now time.Duration, t *handover, v raft.View) (ove
 }
 
 // transferToBest transfers leadership to the voter with the longest durable log. It does so only if a majority of
-// responsive voters, not counting this server, has stored all entries up to least. Otherwise they could not elect the
-// target and go on without this server.
+// responsive voters, not counting this server, has stored all entries up to the index least. Otherwise those voters
+// could not elect the target and continue without this server.
 func (n *Node) transferToBest(now time.Duration, least uint64) {
 	st := n.core.Status()
 	if st.Role != raft.Leader {

@@ -24,7 +24,7 @@ import (
 //   - Two servers that have committed different entries ignore each other. Status.Foreign lists the other server,
 //     because only a person can decide whose entries to keep.
 
-// ErrWentBack: the storage was rolled back, because it is behind what this server once reported to others.
+// ErrWentBack: the storage was rolled back. Its state is older than a state that this server reported to its peers.
 var ErrWentBack = errors.New("what is stored here is older than what this server has told the others, as if a backup had been restored")
 
 // maxReported is how many servers' storage states a node remembers.
@@ -51,7 +51,8 @@ type storageState struct {
 	loaded bool
 }
 
-// covers reports whether a server that reported the state earlier can now have the state t without a loss of data.
+// covers reports whether a server can get from the previously reported state, earlier, to the state t without losing
+// data.
 func (t *storageState) covers(earlier *storageState) bool {
 	// Either vote may have been forgotten by a recovery. It is enough then that the server cannot vote again.
 	sameVote := earlier.Vote == raft.None || earlier.Vote == t.Vote ||
@@ -59,7 +60,7 @@ func (t *storageState) covers(earlier *storageState) bool {
 	return t.Term > earlier.Term || t.Term == earlier.Term && sameVote && t.Index >= earlier.Index
 }
 
-// position is the end of a log.
+// position is the term and index of a log's last entry.
 type position struct{ Term, Index uint64 }
 
 // before reports whether a log is less up-to-date than another (section 5.4.1).
@@ -213,7 +214,8 @@ func (n *Node) reportedBy(id raft.ID) *storageState {
 	return t
 }
 
-// noteStored raises a server's watermark by one of its Raft replies, which arrives before its next storage report.
+// noteStored raises a peer's watermark from one of the peer's Raft replies, without waiting for its next storage
+// report.
 func (n *Node) noteStored(m *raft.Message) {
 	t := watermark{Term: m.Term}
 	switch {

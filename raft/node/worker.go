@@ -39,15 +39,15 @@ type background interface {
 	stop()
 }
 
-// StartConcurrent is Start for a server in its own process. It adds three things:
+// StartConcurrent is like Start, for a server in its own process. It adds three things:
 //
 //   - Propose and ProposeFunc apply a command exactly once, with any state machine, and deliver results of any size.
 //   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time.
-//   - Snapshots are files in store. They are written and transferred while commands are committed, and those of a
-//     Streamer are never in memory as a whole.
+//   - Snapshots are files in store. They are written and transferred while commands are committed, and the snapshots of
+//     a Streamer are never in memory as a whole.
 //
-// All servers of the cluster must be started this way, which they learn from one another's Traces. Until then, commands
-// are sent at most once and snapshots stay in the log.
+// All servers of the cluster must be started this way, which they learn from one another's storage reports (Traces).
+// Until then, commands are sent at most once and snapshots stay in the log.
 func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
 		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
@@ -95,20 +95,20 @@ type worker struct {
 	// Only the event loop uses these fields.
 	spare        []outcome
 	applied      []raft.Entry // for EventApplied
-	sessionsSeen bool         // in the committed log
+	sessionsSeen bool         // the committed log has an EntrySession
 	plainSeen    bool         // the log has an EntryCommand, or a snapshot that may cover one
-	seenTerm     uint64       // of the last committed entry
+	seenTerm     uint64       // the term of the last committed entry
 	held         []uint64     // saves that are durable, but not reported to the core
 	acknowledged raft.HardState
 	taking       bool          // a snapshot is being taken
-	goal         uint64        // followers should have this entry before the next snapshot
+	goal         uint64        // the index that followers should reach before the next snapshot
 	goalAt       time.Duration // when goal was the last applied entry
 	pruned       uint64        // files of snapshots before this index are removed
 	takenAt      time.Duration // when the last snapshot was finished
 	takeAgain    time.Duration // the earliest retry after an error
 	steps        []uint64      // applied indexes that are not evicted yet: see evict.go
 	stepBytes    int           // bytes applied since the last of steps
-	fetch        *fetch        // of the leader's snapshot
+	fetch        *fetch        // the download of the leader's snapshot, if any
 	fetchAgain   time.Duration // the earliest retry after an error
 }
 
@@ -308,7 +308,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 		w.noteStep(o.entry.Index, entrySize(o.entry))
 	}
 	emit()
-	if len(outcomes) > 0 { // a round without any must not end the batching of the commands that follow
+	if len(outcomes) > 0 { // an empty round must not stop later commands from being batched
 		n.busy = len(outcomes) > 1
 	}
 	clear(outcomes)
@@ -323,7 +323,7 @@ func (w *worker) congested() bool {
 		v.Term == w.acknowledged.Term && v.Vote == w.acknowledged.Vote
 }
 
-// holdSave reports whether collect will report a durable save to the core later.
+// holdSave reports whether a durable save is held back for backpressure. If so, collect reports it to the core later.
 func (w *worker) holdSave(seq uint64) bool {
 	if len(w.held) > 0 || w.congested() {
 		w.held = append(w.held, seq)

@@ -17,7 +17,7 @@ const (
 	// snapshotPause is the shortest time between two automatic snapshots, unless leastPostponed bytes were applied. A
 	// busy server with a small state would otherwise take several per second, and each needs several fsyncs.
 	snapshotPause = 3 * time.Second
-	// retryPause is the least time between a failed snapshot and the next one that a follower causes.
+	// retryPause is the minimum time after a failed snapshot before a follower's need may trigger another snapshot.
 	retryPause = 10 * time.Second
 	// leastPostponed is how many bytes of entries a leader keeps at least for a follower that is catching up.
 	leastPostponed = 64 << 20
@@ -34,11 +34,11 @@ type Streamer interface {
 	RestoreStream(r io.Reader) error
 }
 
-// snapshotIfDue begins a snapshot if a caller of Snapshot or a follower waits for one, or if enough was applied.
+// snapshotIfDue begins a snapshot if a caller of Snapshot or a follower needs it, or if enough bytes were applied.
 func (w *worker) snapshotIfDue(now time.Duration) {
 	s := &w.n.snapshots
 	if len(s.waiting) > 0 {
-		w.n.snapshotSaved(0) // the leader's snapshot may have served them
+		w.n.snapshotSaved(0) // a snapshot from the leader may satisfy the callers
 	}
 	switch {
 	case w.taking:
@@ -66,7 +66,7 @@ func (w *worker) postpones(now time.Duration) bool {
 		})
 	}
 	if now-w.goalAt > n.cfg.Raft.HeartbeatInterval && !behind() {
-		w.goal, w.goalAt = n.applied, now // a follower that reaches it late may be far behind again
+		w.goal, w.goalAt = n.applied, now // a slow follower may be far behind again by now
 	}
 	return behind()
 }
@@ -130,7 +130,7 @@ func (w *worker) compact(index uint64, data []byte, external bool, size, covered
 	}
 }
 
-// prune removes the files of snapshots that a durable one has replaced.
+// prune removes the files of the snapshots that are older than the latest durable snapshot.
 func (w *worker) prune() {
 	w.pruned = w.n.snapshots.durable
 	name := reference{index: w.pruned}.name()
@@ -154,7 +154,7 @@ func (p *pendingRestore) close() {
 	}
 }
 
-// restore queues a snapshot, which replaces all that is queued.
+// restore queues a snapshot for the state machine, and discards the entries that are still queued.
 func (w *worker) restore(s *raft.Snapshot) {
 	p := &pendingRestore{Snapshot: s, size: uint64(len(s.Data))}
 	if s.External {

@@ -49,7 +49,7 @@ func (s *Server) capture(at node.ReadResult) func(io.Writer) error {
 	if streamer, ok := s.machine.(node.Streamer); ok {
 		state := streamer.SnapshotStream()
 		return func(w io.Writer) error {
-			_, _ = w.Write(head) // gzip repeats the error later, and state must be called anyway
+			_, _ = w.Write(head) // gzip reports the error later; state must be called
 			return state(w)
 		}
 	}
@@ -81,7 +81,7 @@ func (s *Server) ServeBackup(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// watchedWriter notes whether it was used.
+// watchedWriter records whether anything has been written to it.
 type watchedWriter struct {
 	io.Writer
 	used bool

@@ -16,9 +16,10 @@ import (
 
 // bootstrap.go: decides whether a server resumes from its directory, bootstraps a cluster, or joins one.
 
-// A cluster's id is random, except for its lowest bits.
+// The lowest bits of a cluster's id are flags. The other bits are random.
 const (
-	// idIsDigest is set in the ids that earlier versions made. Such an id is the digest of the cluster's first save.
+	// idIsDigest is set in the cluster ids that earlier versions made. Such an id is the digest of the cluster's first
+	// save.
 	idIsDigest = 1 << iota
 	// idRestored is set if the cluster began with a backup.
 	idRestored

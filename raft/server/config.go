@@ -17,8 +17,8 @@ type Config struct {
 	// ID is the server's raft.ID, which is its position in Servers, counted from 1. It must never be reused for another
 	// computer.
 	ID uint64
-	// Servers has the addresses of the servers, HOST:PORT: first that of server 1, then that of server 2, and so on.
-	// If a server is gone for good, its address may be empty.
+	// Servers has the addresses of the servers as HOST:PORT, in the order of their IDs. The address of a server that is
+	// permanently gone may be empty.
 	Servers []string
 	// Join makes a new server join a cluster. Without Join, a server with an empty directory waits until all Servers
 	// have started, and bootstraps a cluster with them. If they have a cluster already, it recovers its state from them.
@@ -71,7 +71,7 @@ func (cfg *Config) addresses() map[raft.ID]string {
 	return all
 }
 
-// timeouts returns the settings of the core.
+// timeouts returns the core's election timeout and heartbeat interval.
 func (cfg *Config) timeouts() raft.Config {
 	c := raft.Config{ElectionTimeout: cfg.ElectionTimeout, HeartbeatInterval: cfg.HeartbeatInterval}
 	if c.HeartbeatInterval == 0 {

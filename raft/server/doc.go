@@ -12,4 +12,6 @@
 //
 // The program in the folder example is a complete name registry in 60 lines. The Go guide in www/docs explains how to
 // run it, and what to do when a disk or a computer is lost.
+//
+// Read config.go and server.go first, then bootstrap.go (how a server finds its cluster), tls.go and backup.go.
 package server

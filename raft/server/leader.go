@@ -3,8 +3,8 @@ package server
 // leader.go: calls Config.OnLeaderChange.
 
 // Leadership is a server's view of who leads. A partitioned leader steps down only after an election timeout, so two
-// servers can briefly both consider themselves the leader. The one with the higher Term is right, so Term can serve as
-// a fencing token.
+// servers can briefly both consider themselves the leader. The server with the higher Term is right, so Term can serve
+// as a fencing token.
 type Leadership struct {
 	// Leader is the leader's ID, or 0 if the server knows no leader.
 	Leader uint64
@@ -16,10 +16,10 @@ type Leadership struct {
 // maxLeaderChanges is how many calls of Config.OnLeaderChange may wait.
 const maxLeaderChanges = 64
 
-// leaderChanges is a queue with one sender.
+// leaderChanges queues the calls of Config.OnLeaderChange. Only one goroutine sends to it.
 type leaderChanges chan Leadership
 
-// put never blocks. If the queue is full, it drops the oldest change.
+// put queues a change of leader without blocking. If the queue is full, it drops the oldest change.
 func (q leaderChanges) put(l Leadership) {
 	for {
 		select {

@@ -16,7 +16,7 @@ import (
 // does not end.
 const remindInterval = time.Minute
 
-// refusalInterval is the shortest time between two messages about refusals.
+// refusalInterval is the shortest time between two log messages about rejected Raft messages.
 const refusalInterval = 10 * time.Second
 
 // logEvent logs one of the node's events.

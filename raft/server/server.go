@@ -106,7 +106,7 @@ func Start(cfg Config) (_ *Server, err error) {
 // leader answers within node.ProposeTimeout.
 func (s *Server) View(look func()) error { return s.ViewContext(context.Background(), look) }
 
-// ViewContext is View, but fails with the context's error if the context ends first. look is never called after
+// ViewContext is like View, but fails with the context's error if the context ends first. look is never called after
 // ViewContext has returned.
 func (s *Server) ViewContext(ctx context.Context, look func()) error {
 	return s.view(ctx, func(node.ReadResult) { look() })
@@ -116,7 +116,7 @@ func (s *Server) view(ctx context.Context, look func(node.ReadResult)) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	var decided atomic.Bool // whether the read or the context has come first
+	var decided atomic.Bool // set by whichever finishes first, the read or the context
 	done := make(chan error, 1)
 	s.ReadFunc(0, func(at node.ReadResult, err error) {
 		if !decided.Swap(true) && err == nil {

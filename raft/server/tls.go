@@ -14,8 +14,8 @@ import (
 // tls.go: the server's TLS configuration, and the expiry of its certificates.
 
 const (
-	// warnBefore is how long before its expiry a certificate causes warnings. For a short-lived one it is the last
-	// fifth of its lifetime.
+	// warnBefore is how long before its expiry a certificate causes warnings. A short-lived certificate causes them
+	// during the last fifth of its lifetime.
 	warnBefore = 30 * 24 * time.Hour
 	// warnInterval is the time between two equal warnings about certificates.
 	warnInterval = 24 * time.Hour
@@ -78,7 +78,7 @@ func ownCertificate(c *tls.Config) (*tls.Certificate, error) {
 // certificates watches the server's certificate and its CA.
 type certificates struct {
 	config func() (*tls.Config, error)
-	// warned is the last warning, at warnedAt. Only check uses them.
+	// warned is the text of the last warning, and warnedAt its time. Only the method check uses these fields.
 	warned   string
 	warnedAt time.Time
 }

@@ -48,7 +48,7 @@ func (w *world) runCalmPhase() {
 	w.checkHistories()
 }
 
-// until runs calm rounds until reached returns true. It fails if that takes too long.
+// until runs rounds of the calm phase until reached returns true. It reports a violation if that takes too long.
 func (w *world) until(what string, reached func() bool) {
 	deadline := w.now + calmTimeout*w.set.ElectionTimeout
 	for !reached() {
@@ -59,8 +59,7 @@ func (w *world) until(what string, reached func() bool) {
 	}
 }
 
-// calmRound lets time pass until something happens, but at least a calmStep. Then every server does
-// what is due.
+// calmRound advances time to the next deadline, but by at least calmStep. Then every server does its pending work.
 func (w *world) calmRound() {
 	w.passTime()
 	for _, s := range w.servers {
@@ -124,7 +123,7 @@ func (w *world) passTime() {
 	w.now = max(next, w.now+calmStep)
 }
 
-// calmClients lets every client act that has not finished its operations.
+// calmClients lets every client with unfinished operations send its next request.
 func (w *world) calmClients(round int, final []int) {
 	for i, c := range w.clients {
 		if c.op != nil || c.session == nil {

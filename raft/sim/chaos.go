@@ -21,19 +21,19 @@ const (
 	dueClient               // b acts, if ref is its latest wake
 	dueAgain                // b tries again, if it has waited too long for an answer
 	dueStart                // of a
-	dueFault                // ref is its kind
+	dueFault                // ref is the kind of fault
 	dueHeal                 // ref is the partition
 	dueThaw                 // a's clock runs again
 )
 
-// timer is the scheduler's state for a server.
+// timer is the scheduler's state for one server: its next timer event, its pending Ready and its suspension.
 type timer struct {
 	at        time.Duration // when its timer fires next, according to the queue
 	ready     bool          // a Ready is queued
 	suspended time.Duration // until when it is suspended
 }
 
-// wake is the scheduler's state for a client.
+// wake is the scheduler's state for one client: its wake-up, its timeout and the server that it will ask.
 type wake struct {
 	n     uint32        // number of the latest wake
 	until time.Duration // when it stops waiting for an answer
@@ -46,7 +46,7 @@ type chaos struct {
 	queue
 	links     [MaxServers][MaxServers]linkState
 	partition uint32
-	soon      []*server // servers that have something to carry out now
+	soon      []*server // servers whose Ready is to be processed now
 }
 
 // linkState is the scheduler's state for a link.
@@ -67,7 +67,7 @@ func newChaos(w *world) *chaos {
 
 func (c *chaos) chance(perMille int) bool { return perMille > 0 && c.rng.IntN(1000) < perMille }
 
-// upTo draws from [0, d).
+// upTo returns a random duration in [0, d).
 func (c *chaos) upTo(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
@@ -80,7 +80,7 @@ func (c *chaos) after(d time.Duration, what due) {
 	c.push(what)
 }
 
-// run makes events until there are as many as steps.
+// run generates and executes random events until their number reaches steps.
 func (c *chaos) run(steps int) {
 	c.begin()
 	for c.w.steps < steps && len(c.heap) > 0 {
@@ -115,7 +115,7 @@ func (c *chaos) begin() {
 	}
 }
 
-// setClock changes a clock. This also changes the time at which the server's deadline comes.
+// setClock makes a server's clock jump or change its rate, and reschedules the server's timer accordingly.
 func (c *chaos) setClock(s *server, jump time.Duration, rate int) {
 	c.do(Event{Kind: Clock, A: uint8(s.id), N: uint64(jump/time.Microsecond)<<16 | uint64(rate)})
 	s.timer.at = never
@@ -245,7 +245,7 @@ func (c *chaos) fireTimer(s *server) {
 	}
 }
 
-// sent draws when a message arrives.
+// sent schedules the arrival of a message after a random delay.
 func (c *chaos) sent(l *link, n uint32) {
 	set, state := &c.w.set, &c.links[l.from.id-1][l.to.id-1]
 	d := set.DelayMin + c.upTo(set.DelayMax-set.DelayMin)
@@ -261,7 +261,7 @@ func (c *chaos) sent(l *link, n uint32) {
 	c.after(d, due{what: dueMessage, a: uint8(l.from.id), b: uint8(l.to.id), ref: n})
 }
 
-// arrive draws whether an arriving message is delivered, repeated or lost.
+// arrive decides at random whether an arriving message is delivered, duplicated or lost.
 func (c *chaos) arrive(from, to *server, d due) {
 	l := from.outgoing[to.id-1]
 	i := l.numbered(d.ref)
@@ -285,7 +285,7 @@ func (c *chaos) arrive(from, to *server, d due) {
 	c.w.take(l, i, how)
 }
 
-// saving draws when a save is stored.
+// saving schedules the completion of a save after a random delay.
 func (c *chaos) saving(s *server) {
 	set := &c.w.set
 	d := due{what: dueWrite, a: uint8(s.id), ref: uint32(s.lives)}
@@ -312,7 +312,7 @@ func (c *chaos) disk(s *server, d due) {
 	}
 }
 
-// client lets a client act.
+// client makes a client begin or retry an operation.
 func (c *chaos) client(cl *client) {
 	code := uint64(c.rng.IntN(int(opKinds) - 1))
 	if c.chance(c.reads(cl)) {
@@ -373,8 +373,8 @@ func (c *chaos) wakeIn(cl *client, d time.Duration) {
 	c.after(d, due{what: dueClient, b: uint8(cl.name), ref: cl.wake.n})
 }
 
-// refused lets a client try again soon after a server refused its request or was down. Mostly it
-// then asks the leader that the server knows.
+// refused schedules a client's retry after a server rejected its request or was down. The client then usually asks the
+// server that s believes to be the leader.
 func (c *chaos) refused(cl *client, s *server) {
 	cl.wake.hint = nil
 	if s.up() && s.view.Leader != raft.None && s.view.Leader != s.id && c.chance(800) {
@@ -383,7 +383,7 @@ func (c *chaos) refused(cl *client, s *server) {
 	c.wakeIn(cl, c.w.set.HeartbeatInterval/2+c.upTo(2*c.w.set.HeartbeatInterval))
 }
 
-// idle lets a client begin its next operation after some time to think.
+// idle schedules a client's next operation after a random think time.
 func (c *chaos) idle(cl *client) {
 	think := c.w.set.Think
 	if c.reader(cl) {

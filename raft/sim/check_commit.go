@@ -51,16 +51,15 @@ func (w *world) checkQuorum(index uint64) {
 	}
 }
 
-// checkReplacing checks that a server may replace or delete the entry of its log at index, which
-// had this term.
+// checkReplacing checks that a server is allowed to replace or delete its log entry with the given index and term.
 func (w *world) checkReplacing(s *server, index, term uint64) {
 	if f := &w.commits[index]; f.Term == term && f.by <= s.view.Term {
 		w.fail(ruleCommitted, "server %d in term %d deletes %d/%d, which the leader of term %d has committed", s.name(), s.view.Term, index, term, f.by)
 	}
 }
 
-// checkDeleted checks the entries that a save has deleted from first on. Those that are committed must still be on the
-// disks of a quorum.
+// checkDeleted checks the entries that a save has deleted from the index first on. Deleted entries that are committed
+// must still be on the disks of a quorum.
 func (w *world) checkDeleted(s *server, first uint64, terms []raft.Entry) {
 	for i := range terms {
 		e := &terms[i]

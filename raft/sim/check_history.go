@@ -8,20 +8,19 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// The clients' histories are linearizable: each operation took effect once, at some moment between
-// its call and its return. After a limited number of operations, a new key replaces a key. This
-// keeps each history short.
+// The clients' histories are linearizable: each operation took effect once, at some moment between its call and its
+// return. Each key is retired after a limited number of operations, which keeps its history short.
 
-// historyLength is how many operations may begin on a key before a new key replaces it.
+// historyLength is how many operations may begin on a key before the clients switch to a new key.
 const historyLength = 150
 
 // keyHistory is the history of one key.
 type keyHistory struct {
 	ops      []*op
-	versions []version // as applied by the oracle
+	versions []version // the key's values in the reference state machine
 }
 
-// version is the value that a key has from an index of the log on.
+// version is a value of a key, with the log index at which the key got that value.
 type version struct {
 	index uint64
 	value kv.Result
@@ -57,8 +56,8 @@ func (w *world) checkHistories() {
 	}
 }
 
-// observed returns the operation as its client saw it. No client writes an empty value, so that stands for an absent
-// key. Operations of the same event may have happened in either order.
+// observed converts the operation for the linearizability checker. No client writes an empty value, so "" stands for an
+// absent key. Operations of the same event may have happened in either order.
 func (o *op) observed() linearizability.Op {
 	told := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1), Err: linearizability.OK}
 	switch o.kind {

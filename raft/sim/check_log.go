@@ -25,7 +25,7 @@ type seenEntries struct {
 	first []uint32    // number of the first entry, by index
 }
 
-// checkLog checks what an input changed in a log. It returns the index from which on entries were
+// checkLog checks the changes that an input made to a server's log. It returns the first index at which entries were
 // replaced or deleted, or 0.
 func (w *world) checkLog(s *server) (replaced uint64) {
 	last := s.view.LastIndex

@@ -27,7 +27,7 @@ func (w *world) commit(f committedEntry) {
 	w.countCommitted(&f)
 }
 
-// digest adds an entry to the digest of all entries before it (FNV-1a).
+// digest folds an entry into h, the FNV-1a hash of all earlier entries.
 func digest(h uint64, e *raft.Entry) uint64 {
 	const prime = 1099511628211
 	h = (h ^ e.Term) * prime
@@ -55,7 +55,7 @@ func (w *world) applyEntry(s *server, e *raft.Entry) {
 	}
 }
 
-// applyToOwn checks that a server's own map gives the same result as the oracle.
+// applyToOwn applies an entry to a server's own kv.Map, and checks that the result equals the reference map's result.
 func (w *world) applyToOwn(s *server, e *raft.Entry) {
 	r, err := kv.DecodeResult(s.machine.Apply(e.Index, e.Data))
 	if err != nil || r != w.results[e.Index] {

@@ -6,10 +6,10 @@ import "tabraft/raft"
 // the same log as the leader ("index of highest log entry known to be replicated on server", Figure
 // 2). A follower in a later term may have lost these entries again.
 
-// matchSampling: one in so many acknowledgments in the leader's term is checked.
+// matchSampling is the sampling rate of checkMatch: it checks one of this many acknowledgments in the leader's term.
 const matchSampling = 8
 
-// checkMatch checks a leader after an acknowledgement.
+// checkMatch checks a leader's matchIndex against the follower's disk after an acknowledgement.
 func (w *world) checkMatch(s *server, m *raft.Message) {
 	if s.view.Role != raft.Leader || m.Reject || m.Term == s.view.Term && w.stats[Delivered]%matchSampling != 0 {
 		return

@@ -2,8 +2,8 @@ package sim
 
 import "tabraft/raft"
 
-// compacted <= snapshot <= applied <= committed <= last. And on one server the term, the vote in a
-// term, and commitIndex never go back.
+// The indexes of a server are ordered: compacted <= snapshot <= applied <= committed <= last. Its term and its
+// commitIndex never decrease, and its vote never changes within a term.
 
 func (w *world) checkOrder(s *server) {
 	v := &s.view

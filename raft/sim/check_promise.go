@@ -12,7 +12,7 @@ func (w *world) checkPromise(s *server, m *raft.Message) {
 	d := &s.disk
 	switch m.Type {
 	case raft.RequestPreVote, raft.RequestPreVoteReply:
-		return // no promise: the term may never begin
+		return // a pre-vote promises nothing: its term may never begin
 	case raft.RequestVote:
 		w.checkStoredVote(s, m.Term, s.id)
 	case raft.RequestVoteReply:
@@ -42,8 +42,7 @@ func (w *world) checkStoredVote(s *server, term uint64, candidate raft.ID) {
 	w.checkVote(s, term, candidate)
 }
 
-// checkAcknowledged checks that a server has stored what it acknowledges, and that it is the
-// leader's entry.
+// checkAcknowledged checks that the entry which a server acknowledges is on its disk and equals the leader's entry.
 func (w *world) checkAcknowledged(s *server, m *raft.Message) {
 	d := &s.disk
 	if d.last() < m.LogIndex {

@@ -15,13 +15,13 @@ type readRequest struct {
 	askers    []reader
 }
 
-// reading is a group of reads that wait until index is applied.
+// reading is a group of reads that wait until the server has applied their read index.
 type reading struct {
 	index  uint64
 	askers []reader
 }
 
-// askReads makes one request to the core for all reads that wait.
+// askReads makes one ReadIndex request for all reads that are waiting at a server.
 func (w *world) askReads(s *server) {
 	waiting := s.asking
 	s.asking = nil

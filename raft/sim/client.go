@@ -27,7 +27,7 @@ const (
 
 var opNames = [opKinds]string{"put", "cas", "delete", "get", "read"}
 
-// op is an operation of a client, and the answer.
+// op is one operation of a client, with its result.
 type op struct {
 	client   *client
 	kind     opKind
@@ -37,7 +37,7 @@ type op struct {
 	bytes    []byte    // the command
 	seq      uint64    // in the session
 
-	call, ret int64 // numbers of events
+	call, ret int64 // the event numbers of the call and the return
 	result    kv.Result
 	unknown   bool // never answered
 }
@@ -65,7 +65,7 @@ type client struct {
 	op      *op // the unfinished operation, or nil
 	count   int
 	seen    map[string]kv.Result // by key: the last value that it saw
-	attempt int                  // number of its last read request; it ignores answers to others
+	attempt int                  // number of its last read request; replies to earlier ones are ignored
 	wake    wake                 // used by chaos
 }
 
@@ -189,7 +189,7 @@ func (w *world) propose(c *client, s *server, o *op, data []byte) {
 	w.input(s)
 }
 
-// refused tells chaos, if it is running, that s refused a client.
+// refused tells the random scheduler, if it is running, that server s has rejected a client's request.
 func (w *world) refused(c *client, s *server) {
 	if w.chaos != nil {
 		w.chaos.refused(c, s)
@@ -204,7 +204,7 @@ func (w *world) answerCommands(s *server, e *raft.Entry) {
 		case q.index > e.Index:
 			kept = append(kept, q)
 		case q.index < e.Index || q.term != e.Term:
-			// A snapshot or another leader's entry has replaced it.
+			// A snapshot or another leader's entry has replaced the client's entry.
 			w.refused(q.client, s)
 		default:
 			w.answer(q.client, q.op, e.Index)
@@ -269,14 +269,14 @@ func (w *world) finish(c *client, r kv.Result) {
 	w.idle(c)
 }
 
-// idle tells chaos, if it is running, that a client may begin its next operation.
+// idle tells the random scheduler, if it is running, that a client may begin its next operation.
 func (w *world) idle(c *client) {
 	if w.chaos != nil {
 		w.chaos.idle(c)
 	}
 }
 
-// applyToOracle applies a command to the oracle and records new values for the histories.
+// applyToOracle applies a command to the reference state machine, and records the new values for the histories.
 func (w *world) applyToOracle(f *committedEntry) kv.Result {
 	result, err := kv.DecodeResult(w.oracle.Apply(f.Index, f.Data))
 	if err != nil {

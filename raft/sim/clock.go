@@ -5,11 +5,11 @@ import "time"
 // clock is a server's clock. It is monotonic, but may have an offset and drift.
 type clock struct {
 	since time.Duration // the true time of the last change
-	base  time.Duration // what the clock showed then
+	base  time.Duration // the clock's reading at that time
 	rate  int64         // thousandths of the true rate; 0: it stands still
 }
 
-// at returns what the clock shows at a true time.
+// at returns the clock's reading at a given true time.
 func (c *clock) at(true time.Duration) time.Duration {
 	if c.rate == 1000 {
 		return c.base + true - c.since
@@ -25,7 +25,7 @@ func (c *clock) set(now, jump time.Duration, rate int64) {
 // never is later than every other time.
 const never = time.Duration(1<<63 - 1)
 
-// when returns the true time at which the clock will show shown, or never.
+// when returns the true time at which the clock will have the given reading, or the constant never.
 func (c *clock) when(shown time.Duration) time.Duration {
 	switch {
 	case shown <= c.base:

@@ -8,7 +8,7 @@ import (
 
 // coverage.go: counts the situations in Stats that span several events.
 
-// coverage is the state that these counts need.
+// coverage remembers earlier events, to detect the situations in Stats that span several events.
 type coverage struct {
 	joint map[uint64]*server // by index of a joint configuration: the leader that began it
 	told  map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
@@ -119,7 +119,7 @@ func (w *world) countChange(s *server, was *raft.Configuration) {
 	}
 }
 
-// countChanges counts what an input changed.
+// countChanges updates the coverage counters for the changes that an input made to a server's state.
 func (w *world) countChanges(s *server, was *raft.View) {
 	now := &s.view
 	if was.Transferring != raft.None && now.Transferring == raft.None && now.Role == raft.Leader {

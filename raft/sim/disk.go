@@ -6,7 +6,7 @@ import (
 	"tabraft/raft"
 )
 
-// disk.go: what a server has stored, and its unfinished saves.
+// disk.go: a server's durable state, and its unfinished saves.
 
 type disk struct {
 	hard     raft.HardState
@@ -36,7 +36,7 @@ func (d *disk) term(index uint64) uint64 {
 	return d.entries[index-d.base-1].Term
 }
 
-// stored returns what a server starts from. It shares no slice with the disk.
+// stored returns the durable state from which a server restarts. It shares no slice with the disk.
 func (d *disk) stored() raft.Stored {
 	return raft.Stored{HardState: d.hard, Snapshot: d.snapshot, Entries: slices.Clone(d.entries)}
 }

@@ -10,8 +10,7 @@ import (
 // that a run can leave behind.
 
 const (
-	// drillTime is how long a leader must stay, in election timeouts, also after a follower
-	// returns.
+	// drillTime is how many election timeouts a leader must keep its leadership, also after a follower reconnects.
 	drillTime = 8
 	// transferTime is how long a transfer may take, in election timeouts.
 	transferTime = 2
@@ -28,7 +27,7 @@ func (w *world) drill() {
 	w.drillFailover()
 }
 
-// drillStable checks that the leader stays.
+// drillStable checks that a healthy cluster keeps its leader.
 func (w *world) drillStable(why string) {
 	leader := w.leaderNow()
 	term := leader.view.Term
@@ -45,7 +44,7 @@ func (w *world) letPass(d time.Duration) {
 	}
 }
 
-// otherVoter returns the voter after the leader, or nil if the leader is the only voter.
+// otherVoter returns the next voter after the leader, or nil if the leader is the only voter.
 func (w *world) otherVoter(leader *server) *server {
 	for i := range w.servers {
 		if s := w.servers[(leader.name()+i)%len(w.servers)]; s != leader && leader.conf.IsVoter(s.id) {

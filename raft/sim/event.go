@@ -25,14 +25,13 @@ const (
 	// Deliver: B receives a message from A: the oldest whose digest is N or, if there is none, the
 	// newest of type M.
 	Deliver
-	// Repeat: the same, but the message also stays on its link.
+	// Repeat: like Deliver, but the message also stays on its link, so it is duplicated.
 	Repeat
 	// Drop: the message that Deliver would deliver is lost.
 	Drop
 	// Write: A's disk completes the oldest unfinished save.
 	Write
-	// Report: A's core is told that a save is stored: number N, from 0, of those that were not
-	// reported.
+	// Report: A's core is told that a save is durable. N selects among the unreported saves, counted from 0.
 	Report
 	// Crash: A stops. N of its unfinished saves still reach the disk.
 	Crash
@@ -55,7 +54,7 @@ const (
 	Transfer
 	// HandOver: A gives up its leadership at once.
 	HandOver
-	// Compact: A takes a snapshot of its state N entries ago.
+	// Compact: A takes a snapshot of the state that it had N entries before its last applied entry.
 	Compact
 )
 
@@ -69,7 +68,7 @@ func (k Kind) String() string {
 	return fmt.Sprintf("Kind(%d)", uint8(k))
 }
 
-// Event is one thing that happens. Servers and clients are numbered from 1.
+// Event is one step of a simulation, such as a delivery or a crash. Servers and clients are numbered from 1.
 type Event struct {
 	At   time.Duration // true time; the event happens at once if this time has passed
 	N    uint64
@@ -102,7 +101,7 @@ func (e Event) String() string {
 	return s
 }
 
-// set writes a set of servers: "1,3", or "-" if it is empty.
+// set formats a bit set of servers, as in "1,3", or as "-" if it is empty.
 func set(bits uint64) string {
 	var names []string
 	for i := range MaxServers {
@@ -158,7 +157,7 @@ func ParseEvent(line string) (Event, error) {
 	return e, nil
 }
 
-// parser takes arguments from the front of rest.
+// parser reads the arguments of a trace line from the front of the field rest.
 type parser struct {
 	rest []string
 	bad  bool

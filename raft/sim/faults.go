@@ -6,7 +6,7 @@ import (
 	"tabraft/raft"
 )
 
-// faults.go: the faults that chaos causes in servers, links and clocks, and its changes of members.
+// faults.go: the faults that the random scheduler injects into servers, links and clocks, and its membership changes.
 
 // The kinds of faults, and of requests that only an operator makes.
 const (
@@ -22,7 +22,7 @@ const (
 	faultCount
 )
 
-// every returns the mean time between two faults of a kind; 0: never.
+// every returns the mean time between two faults of a kind, or 0 if that kind is disabled.
 func (c *chaos) every(kind int) time.Duration {
 	set := &c.w.set
 	return [faultCount]time.Duration{set.PartitionEvery, set.CrashEvery, set.FailEvery, set.SuspendEvery, set.JumpEvery,
@@ -85,7 +85,7 @@ func (c *chaos) fault(kind int) {
 	}
 }
 
-// writing returns a server with unfinished saves or, if there is none, s.
+// writing returns a server with unfinished saves, or the given server if there is none.
 func (c *chaos) writing(s *server) *server {
 	n := int(s.id)
 	for i := range c.w.servers {
@@ -131,14 +131,13 @@ func (c *chaos) suspend(s *server) {
 	}
 }
 
-// rate draws the speed of a clock.
+// rate returns a random clock rate, in thousandths of the true rate.
 func (c *chaos) rate() int {
 	skew := c.w.set.Skew
 	return 1000 - skew + c.rng.IntN(2*skew+1)
 }
 
-// partitionTimeouts: a partition lasts at most Settings.PartitionEvery and this many election
-// timeouts.
+// A partition lasts at most Settings.PartitionEvery plus partitionTimeouts election timeouts.
 const partitionTimeouts = 4
 
 // cutLinks makes a partition. It cuts off one server, separates two groups in one or both

@@ -39,9 +39,9 @@ func (l *link) numbered(n uint32) int {
 	return -1
 }
 
-// find returns the position of the oldest message of a type whose digest is sum. If there is none,
-// it returns the newest of that type, which may be the same message with another term or index. It
-// returns -1 if there is no message of that type.
+// find returns the position of the oldest message with the given type and digest. Failing that, it returns the newest
+// message of that type, which may be the same message with another term or index. It returns -1 if there is no message
+// of that type.
 func (l *link) find(t raft.MessageType, sum uint64) int {
 	other := -1
 	for i := range l.messages {

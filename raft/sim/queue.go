@@ -1,6 +1,6 @@
 package sim
 
-// queue.go: a queue of what is due, by time. It is a binary heap of small values. Items with the
+// queue.go: a priority queue of scheduled items, ordered by time. It is a binary heap of small values. Items with the
 // same time come out in the order in which they were pushed.
 
 type due struct {

@@ -67,8 +67,7 @@ func (w *world) observe(s *server) {
 	}
 }
 
-// input is called after every call into a core except Ready. The core may now have something to
-// carry out.
+// input is called after every call into a core except Ready, because the core may then have new output.
 func (w *world) input(s *server) {
 	w.observe(s)
 	if w.chaos != nil {

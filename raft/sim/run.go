@@ -6,7 +6,7 @@ import (
 
 // run.go: one run, drawn from a seed or replayed from a list of events.
 
-// Result is the result of a run.
+// Result holds the outcome of one simulation run, including the violated invariant, if any.
 type Result struct {
 	Stats  Stats
 	Broken *Broken // nil if every rule held
@@ -35,7 +35,7 @@ func (w *world) run(trace io.Writer) Result {
 	return Result{w.stats, broken}
 }
 
-// Record is Run, and also returns the events.
+// Record is like Run, but also returns the events, for Replay and Shrink.
 func Record(set Settings) (Result, []Event, error) {
 	w, err := newWorld(set)
 	if err != nil {

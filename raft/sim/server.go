@@ -16,7 +16,7 @@ type server struct {
 	clock clock
 	lives uint64
 
-	// While it is up:
+	// Volatile state, which exists only while the server is running.
 	core    *raft.Core
 	machine *kv.Map // with Settings.Maps
 	applied uint64
@@ -40,8 +40,8 @@ func (s *server) name() int { return int(s.id) }
 
 func (s *server) up() bool { return s.core != nil }
 
-// lowBiased is a source of random numbers, of which about chance in 1000 are very small. Those make an election timeout
-// as short as possible.
+// lowBiased is a random source that returns a very small number with a probability of about chance/1000. Such numbers
+// make an election timeout as short as possible.
 type lowBiased struct {
 	rand.PCG
 	chance uint64
@@ -97,13 +97,12 @@ func (w *world) crash(s *server, n int) {
 	clear(s.asked)
 }
 
-// readyTwice: in one of so many events, Ready is called twice, to check that the first call
-// returned everything.
+// Ready is called twice in one of readyTwice events, to check that the first call returned all output.
 const readyTwice = 64
 
 func (w *world) local(s *server) time.Duration { return s.clock.at(w.now) }
 
-// ready calls Ready and carries out what it returns.
+// ready calls the core's Ready, and sends, saves and applies its output.
 func (w *world) ready(s *server) {
 	if len(s.asking) > 0 {
 		w.askReads(s)

@@ -39,7 +39,7 @@ type Settings struct {
 	Servers  int // 1 to MaxServers
 	Founders int // how many of the servers are initial voters
 	Clients  int // 0 to MaxClients
-	Keys     int // how many the clients use at a time
+	Keys     int // how many keys the clients use at a time
 	Think    time.Duration
 	Reads    int // chance that an operation is a linearizable read
 
@@ -63,8 +63,8 @@ type Settings struct {
 	SuspendMax   time.Duration
 	Skew         int // clocks run at 1000 ± Skew thousandths of the true rate
 	JumpEvery    time.Duration
-	Hasty        int           // chance that a random wait of a core is the shortest
-	PeerDowns    time.Duration // hints that a server is gone; most are wrong
+	Hasty        int           // chance that a core draws the shortest possible timeout
+	PeerDowns    time.Duration // mean time between PeerDown calls; most are false alarms
 
 	// The cluster.
 	ReconfigureEvery time.Duration
@@ -80,7 +80,7 @@ type Settings struct {
 	SnapshotChunkBytes, RetainedBytes                     int
 	LeaseReads                                            bool
 	NoPreVote, NoCheckQuorum, NoStickiness                bool
-	// BroadcastTime is what the cores are told of the network (raft.Core.SetBroadcastTime).
+	// BroadcastTime is passed to every core's SetBroadcastTime.
 	BroadcastTime time.Duration `json:",omitempty"`
 
 	// Maps: every server has its own map, and takes snapshots of it. Otherwise one map stands for
@@ -93,7 +93,7 @@ type Settings struct {
 	Flaw string `json:",omitempty"`
 }
 
-// Draw returns the settings for a seed. Some seeds give mild settings, others wild ones.
+// Draw returns the random settings for a seed. The rate of faults varies widely between seeds.
 func Draw(seed uint64, steps int) Settings {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	pick := func(from ...int) int { return from[rng.IntN(len(from))] }
@@ -174,8 +174,8 @@ func (s *Settings) validate() error {
 	return nil
 }
 
-// refined reports whether pre-vote, CheckQuorum and stickiness are on. If so, a leader stays as long as there are no
-// faults.
+// refined reports whether pre-vote, CheckQuorum and stickiness are on. If so, a leader keeps its leadership as long as
+// there are no faults.
 func (s *Settings) refined() bool { return !s.NoPreVote && !s.NoCheckQuorum && !s.NoStickiness }
 
 func (s *Settings) config(id raft.ID) raft.Config {
@@ -198,11 +198,11 @@ func (s *Settings) config(id raft.ID) raft.Config {
 	}
 }
 
-// String returns the settings as a trace file has them.
+// String formats the settings as the first line of a trace file.
 func (s Settings) String() string {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // numbers, booleans and a string can be written
+		panic(err) // Settings has only numbers, booleans and a string
 	}
 	return string(b)
 }

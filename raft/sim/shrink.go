@@ -11,9 +11,9 @@ import "slices"
 // at most.
 const maxShrink = 50_000_000
 
-// Shrink takes events that break a rule. It returns a short list of events that breaks the same
-// rule, and how it breaks. If no rule breaks, it returns the given events and nil. progress, if not
-// nil, is called after each attempt with the present number of events.
+// Shrink minimizes a list of events that violates an invariant. It returns a short list that violates the same
+// invariant, and the violation. If there is no violation, it returns the given events and nil. progress, if not nil, is
+// called after each attempt with the current number of events.
 func Shrink(set Settings, events []Event, progress func(left int)) ([]Event, *Broken) {
 	s := &shrinker{set: set, progress: progress}
 	broken, events := s.try(events)
@@ -74,7 +74,7 @@ func (s *shrinker) try(events []Event) (*Broken, []Event) {
 	return broken, took
 }
 
-// keep replaces the list by a shorter one if that breaks the same rule.
+// keep replays a shorter list of events, and adopts it if it violates the same invariant.
 func (s *shrinker) keep(events []Event) {
 	if s.spent >= maxShrink {
 		return
@@ -87,8 +87,8 @@ func (s *shrinker) keep(events []Event) {
 	}
 }
 
-// isSame reports whether a run broke the same rule in the same way. If one event broke the rule
-// before, one event must break it now, not the whole run.
+// isSame reports whether a run violated the same invariant in the same way as the original run: either at a single
+// event, or in a check of the whole run.
 func (s *shrinker) isSame(broken *Broken) bool {
 	return broken != nil && broken.Rule == s.rule && (s.broken.End || !broken.End)
 }
@@ -131,8 +131,8 @@ func (s *shrinker) leaveOut(which func(*Event) bool) {
 	}
 }
 
-// leaveOutChunks tries to leave out each chunk of size events. It begins with the last ones, which
-// are needed least often.
+// leaveOutChunks tries to remove each chunk of size events. It begins with the last chunks, which are needed least
+// often.
 func (s *shrinker) leaveOutChunks(size int) {
 	for end := len(s.events); end > 0; {
 		begin := max(0, end-size)

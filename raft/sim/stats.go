@@ -7,7 +7,7 @@ import (
 
 // stats.go: coverage counters for the situations that the simulator must reach to be useful.
 
-// Stat is one of these situations.
+// Stat names a situation that the simulator counts for coverage.
 type Stat uint8
 
 const (

@@ -10,7 +10,7 @@ import (
 // sweep.go: many runs, on all cores. Each run has one core and is independent of the others. So the
 // results do not depend on the number of cores.
 
-// maxBroken is how many broken runs end a Sweep.
+// maxBroken is the number of failed runs after which a Sweep stops.
 const maxBroken = 20
 
 // Sweep is a range of seeds to run.
@@ -28,15 +28,14 @@ type Summary struct {
 	Broken []BrokenRun // ordered by seed
 }
 
-// BrokenRun is a run that broke a rule.
+// BrokenRun is a run that violated an invariant.
 type BrokenRun struct {
 	Settings Settings
 	Broken   *Broken
 }
 
-// Run makes the runs. It stops early after maxBroken broken runs, or when ctx ends. After each run,
-// progress gets the summary so far. Calls of progress do not overlap, and progress must not keep
-// the summary.
+// Run simulates every seed of the sweep. It stops early after maxBroken failed runs, or when ctx ends. After each run,
+// progress gets the summary so far. Calls of progress do not overlap, and progress must not keep the summary.
 func (s Sweep) Run(ctx context.Context, progress func(*Summary)) (Summary, error) {
 	first := s.settings(s.First)
 	if err := first.validate(); err != nil {

@@ -33,7 +33,7 @@ func (t *transcript) save(s *raft.Save) {
 	t.line("%s%s", text, entriesText(s.Entries))
 }
 
-// changes prints what an input changed.
+// changes prints the changes that an input made to a server's state.
 func (t *transcript) changes(s *server, was *raft.View) {
 	is := &s.view
 	var news []string

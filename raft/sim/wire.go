@@ -50,8 +50,8 @@ func (w *world) replay(s *server, save *raft.Save) {
 	}
 }
 
-// load returns what a server starts from. With Settings.Wire, that is the state from encoded saves,
-// which must be equal to the disk's.
+// load returns the state from which a server restarts. With Settings.Wire, that state is decoded from the encoded
+// saves, and must equal the state of the simulated disk.
 func (w *world) load(s *server) raft.Stored {
 	st := s.disk.stored()
 	if !w.set.Wire || w.flaw != noFlaw {

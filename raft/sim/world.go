@@ -12,14 +12,14 @@ import (
 
 // world.go: the simulated servers, clients, disks, clocks and links, which events drive.
 
-// Broken names the rule that a run broke, and says how.
+// Broken describes a violation: the invariant that a run violated, and how.
 type Broken struct {
 	Rule string
 	What string
 	Step int           // number of the event, from 1
 	At   time.Duration // true time
 	Calm bool          // it broke in the calm phase, after the events
-	End  bool          // the whole run broke it, rather than one event
+	End  bool          // a check of the whole run failed, rather than one event
 }
 
 func (b *Broken) Error() string {
@@ -37,7 +37,7 @@ type world struct {
 	steps   int
 	servers []*server
 	clients []*client
-	chaos   *chaos // draws what happens; nil in a replay and in the calm phase
+	chaos   *chaos // the random scheduler; nil in a replay and in the calm phase
 	record  *[]Event
 	trace   *transcript
 	calm    bool    // the calm phase has begun
@@ -45,7 +45,7 @@ type world struct {
 	end     bool    // the present check concerns the whole run
 	stats   Stats
 
-	// What the whole cluster has done so far.
+	// The history of the whole cluster, for the checkers.
 	oracle    *kv.Map            // a state machine that has applied all committed entries
 	commits   []committedEntry   // every committed entry, by index from 1
 	results   []kv.Result        // of the committed entries, by index
@@ -55,7 +55,7 @@ type world struct {
 	leaders   map[uint64]*server // by term
 	votes     map[ballot]raft.ID // the candidate that got a server's vote in a term
 
-	// What the clients have done.
+	// The history of the clients' operations.
 	keys       []string               // all keys, in the order of their first use
 	history    map[string]*keyHistory // by key
 	inUse      [maxKeys]string        // the present keys
@@ -127,7 +127,7 @@ func (w *world) server(n uint8) *server {
 	return w.servers[n-1]
 }
 
-// guard runs f and returns the rule that broke, or nil.
+// guard runs f and returns the violation that it caused, or nil.
 func (w *world) guard(f func()) (broken *Broken) {
 	defer func() {
 		switch r := recover().(type) {
@@ -196,7 +196,7 @@ func (w *world) begin(e *Event) {
 	}
 }
 
-// applyUp carries out an event of a server that is up.
+// applyUp executes an event that concerns a running server.
 func (w *world) applyUp(e *Event, a, b *server) bool {
 	switch e.Kind {
 	case Tick:
@@ -302,7 +302,7 @@ func (w *world) take(l *link, i int, how Kind) {
 	}
 }
 
-// report tells the core of a stored save: unreported save n, counted from 0.
+// report tells the core that a save is durable. n selects among the unreported saves, counted from 0.
 func (w *world) report(s *server, n int) {
 	seq := s.disk.unreported[n]
 	if n > 0 {
@@ -350,8 +350,8 @@ func (w *world) transfer(s, to *server) {
 	w.input(s)
 }
 
-// compact takes a snapshot of the state some entries ago. A server with its own map knows only its
-// present state, so its snapshot is of that.
+// compact snapshots the state that a server had the given number of entries ago. A server with its own kv.Map knows
+// only its current state, and snapshots that state instead.
 func (w *world) compact(s *server, ago uint64) bool {
 	if s.machine != nil {
 		ago = 0

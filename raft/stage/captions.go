@@ -62,8 +62,8 @@ func enumerate(names []string) string {
 	return strings.Join(names, "")
 }
 
-// quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if none are
-// missing.
+// quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if there is a
+// quorum.
 func (w *World) quorumAdvice() string {
 	// A server counts as cut off if it has no link to the best-connected one.
 	var hub raft.ID
@@ -95,7 +95,7 @@ func (w *World) quorumAdvice() string {
 	return fmt.Sprintf("No quorum: elections and commits need %d of the %d servers. %s", quorum, len(w.hosts), advice)
 }
 
-// explainRefusal says why voter has refused the vote that reply answers.
+// explainRefusal explains why a voter has refused its vote in the given RequestVoteReply.
 func (w *World) explainRefusal(voter *host, reply *raft.Message) string {
 	text := fmt.Sprintf("S%d refuses to vote for S%d", voter.id, reply.To)
 	if vote := voter.seen.Vote; vote != raft.None && vote != reply.To {

@@ -90,7 +90,7 @@ type history struct {
 	entries   map[entryID]raft.Entry  // every entry ever in a log
 	prevTerms map[entryID]uint64      // the term of the entry before it
 	commits   []committedEntry        // every committed entry
-	// For the goals of lessons.
+	// These fields serve the goal conditions of lessons.
 	written     bool                // a write has been confirmed to a client
 	lastDiscard string              // describes the last command that was deleted from a log
 	lastRefusal string              // describes the last vote that was refused
@@ -274,7 +274,7 @@ func (w *World) checkRestored(h *host, s *raft.Snapshot) {
 	}
 }
 
-// checkWritten checks a disk after a save. was is the disk before it.
+// checkWritten checks a disk after a save. The parameter was holds the disk's content before the save.
 func (w *World) checkWritten(h *host, s *raft.Save, was *raft.Stored) {
 	for _, old := range was.Entries {
 		// A server that does not know the committing leader's term may still accept a different
@@ -302,7 +302,7 @@ func (w *World) checkSave(h *host, s *raft.Save) {
 	}
 }
 
-// checkDurable checks that everything that a message acknowledges is on the sender's disk when it is sent.
+// checkDurable checks that the term, vote and entries that a message acknowledges are on the sender's disk.
 func (w *World) checkDurable(h *host, m raft.Message) {
 	if m.From != h.id {
 		w.fail(ruleCore, h, "S%d sends as S%d", h.id, m.From)

@@ -29,7 +29,7 @@ const (
 // clients holds the requests that are pending at one server.
 type clients struct {
 	writes []pendingWrite
-	asked  map[uint64]pendingRead // by ticket; the index is the last one that was committed when the client asked
+	asked  map[uint64]pendingRead // by ticket; the index is the commit index at the time of the request
 	reads  []pendingRead
 }
 
@@ -125,7 +125,7 @@ func (w *World) readFor(h *host, op int) {
 	})
 }
 
-// mayRead handles the core's reply to ReadIndex.
+// mayRead handles the core's reply to ReadIndex, after which the read waits only for the state machine.
 func (w *World) mayRead(h *host, r raft.Read) {
 	least, asked := h.clients.asked[r.Ticket]
 	if !asked {
@@ -165,15 +165,15 @@ func (w *World) valueAt(index uint64) string {
 // nothing is the value before the first write.
 const nothing = "nothing"
 
-// clientHistory is the client history.
+// clientHistory records the operations of all clients, for the linearizability check.
 type clientHistory struct {
 	ops    *linear.Recorder
 	author map[entryID]int // by entry: the operation that wrote it
-	marks  []eventRef      // the event of its request
+	marks  []eventRef      // by operation: the event of its request
 	last   map[int]int     // by numbered client: its last operation
-	// For the goals of lessons.
+	// These fields serve the goal conditions of lessons.
 	repeated bool // a write that is in the log twice took effect once
-	overlaps bool // a client read the value that another one was replacing
+	overlaps bool // a client read a value while another client was replacing it
 }
 
 func (w *World) newAnswers() clientHistory {
@@ -198,7 +198,7 @@ func (w *World) record(client int, text string) int {
 // valueOf returns the value in a command such as x=1.
 func valueOf(text string) string { return strings.TrimPrefix(text, registerKey+"=") }
 
-// ask lets a client write or read.
+// ask runs the command "ask", with which a numbered client writes or reads.
 func (w *World) ask(a args) {
 	h, client := w.running(number(a.word(0))), int(number(a.word(1)))
 	if client == anonymousClient || client > maxServers {

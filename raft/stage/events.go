@@ -89,7 +89,8 @@ func (w *World) event(kind string) *object {
 	return &w.buffer
 }
 
-// add adds an event. It must be called before the next call of event, which uses the same buffer.
+// add appends an event to the recording. It must be called before World.event is called again, because all events share
+// one buffer.
 func (w *World) add(o *object) { w.events = append(w.events, o.end()) }
 
 // indexOf returns a server's index in w.hosts, or -1.
@@ -208,7 +209,7 @@ type eventRef struct {
 	text string
 }
 
-// mark returns the mark of an event that is about to be added.
+// mark returns a reference to the next event that contains text, for use as evidence of a violation.
 func (w *World) mark(text string) eventRef { return eventRef{len(w.events), text} }
 
 // shown is a server's state as of the last event about it.
@@ -230,7 +231,7 @@ func (w *World) showAll() {
 	}
 }
 
-// show adds an event with everything that has changed in a server since the last one.
+// show adds an event with all changes of a server's state since the last event about that server.
 func (w *World) show(h *host) {
 	was, is := h.shown, w.displayState(h)
 	o := w.event("server")

@@ -43,7 +43,7 @@ func (w *World) flaw(a args) {
 	}
 }
 
-// secondVote is the second vote of a server in one term, after it forgot the first.
+// secondVote records a server's second vote in one term, cast after the server forgot its first vote.
 type secondVote struct {
 	voteKey
 	first, second serverEvent
@@ -60,8 +60,8 @@ func (w *World) votedTwice(term uint64) string {
 	return ""
 }
 
-// countCommitted lets a flawed leader commit every entry that a quorum has, whatever its term acknowledged. A
-// core does so only with entries of its own term (section 5.4.2).
+// countCommitted lets a flawed leader commit every entry that a quorum has stored, regardless of the entry's term. A
+// correct core commits by counting replicas only in its own term (section 5.4.2).
 func (w *World) countCommitted(h *host) {
 	if w.flaws[commitByCounting] && h.seen.Role == raft.Leader {
 		match := map[raft.ID]uint64{h.id: lastOf(&h.disk)}

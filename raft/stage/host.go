@@ -38,8 +38,7 @@ type seen struct {
 	log     log
 }
 
-// log is a core's log at some moment. The core never overwrites entries in memory, so this needs no
-// copy.
+// log is a view of a core's log at one moment. The core never overwrites entries in memory, so they need not be copied.
 type log struct {
 	base, baseTerm uint64 // the entry before the first one
 	entries        []raft.Entry
@@ -69,7 +68,7 @@ func (l *log) at(index uint64) *raft.Entry { return &l.entries[index-l.base-1] }
 // after returns the entries after index.
 func (l *log) after(index uint64) []raft.Entry { return l.entries[index-l.base:] }
 
-// same returns the last index up to which two logs are equal, as far back as both reach.
+// same returns the last index up to which two logs are equal, ignoring entries that either log has compacted.
 func (l *log) same(other *log) uint64 {
 	i := max(l.base, other.base)
 	for i < l.last() && i < other.last() && l.term(i+1) == other.term(i+1) {

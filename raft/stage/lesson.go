@@ -62,11 +62,11 @@ type question struct {
 	seen    int
 }
 
-// goal is a goal, with the conditions for it.
+// goal is one task of a lesson, with the conditions under which the student has completed it.
 type goal struct {
 	text  string
 	when  []condition
-	again bool // the student starts over for it
+	again bool // the student must restart the scenario for this goal
 	hints []string
 	pause string // the caption for the moment when it is reached, or ""
 	stuck []goal // conditions under which it cannot be reached
@@ -212,7 +212,7 @@ type attempt struct {
 	begin   time.Duration // the time at the end of the start commands
 	done    []bool        // by goal: it is reached
 	started bool          // the lesson's "still" condition has held, so time may pass
-	caption string        // of the last goal that was reached during the current request
+	caption string        // the caption of the last goal reached during the current request
 }
 
 // Begin opens the lesson with this id. The first lesson is 1, and 0 closes the current lesson.
@@ -264,7 +264,7 @@ func (a *attempt) stuck(w *World) string {
 	return ""
 }
 
-// evaluate evaluates the lesson's conditions after an input.
+// evaluate checks the lesson's conditions after an input, and marks the goals that are reached.
 func (a *attempt) evaluate(w *World) {
 	if a.waitReason() != "" {
 		a.started = a.lesson.waitUntil.holds(w)

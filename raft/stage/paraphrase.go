@@ -50,7 +50,7 @@ func sentenceOf(m *raft.Message) string {
 	return fmt.Sprintf("Apply up to entry %d, then answer the read.", m.LogIndex)
 }
 
-// namesOf describes entries.
+// namesOf describes log entries in a few words, for a sentence about a message.
 func namesOf(entries []raft.Entry) string {
 	names := make([]string, len(entries))
 	for i, e := range entries {

@@ -14,7 +14,7 @@ import (
 // script.go: parses and runs commands, and prints their effects. The package comment lists the commands.
 
 const (
-	// maxServers is how many servers a world may have. Their numbers have one digit.
+	// maxServers is how many servers a world may have, so that their numbers have one digit.
 	maxServers = 9
 	// maxDuration keeps clocks from overflowing.
 	maxDuration = 10_000 * time.Hour
@@ -101,7 +101,7 @@ func plainSpace(r rune) rune {
 	return r
 }
 
-// args are a command's arguments: words, and names with values.
+// args holds a command's positional arguments and its name=value options.
 type args struct {
 	line   string
 	name   string
@@ -217,7 +217,7 @@ func (w *World) running(id raft.ID) *host {
 	return h
 }
 
-// runningHosts returns those of the given servers that are up. Without ids, it returns all that are up.
+// runningHosts returns the running servers among ids, or all running servers if ids is empty.
 func (w *World) runningHosts(ids []raft.ID) []*host {
 	var hosts []*host
 	for _, h := range w.hosts {

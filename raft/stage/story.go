@@ -12,7 +12,7 @@ import (
 // replaying the commands up to that time and continuing from there.
 
 const (
-	// maxBranches is how many branches are kept. Then the oldest is dropped.
+	// maxBranches is how many branches a Story keeps. Beyond this limit the oldest branch is dropped.
 	maxBranches = 50
 	// maxText limits the text of a scenario, in bytes.
 	maxText = 64 << 10
@@ -32,7 +32,7 @@ type line struct {
 	from time.Duration
 }
 
-// branch is an abandoned continuation of the scenario.
+// branch is a version of the scenario that the user has left by rewinding and acting differently.
 type branch struct {
 	label string
 	at    time.Duration // when the current scenario diverged from it

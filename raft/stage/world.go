@@ -72,7 +72,7 @@ func New() *World {
 	return w
 }
 
-// addHost adds a server with this disk. The server is down.
+// addHost adds a stopped server with the given disk content.
 func (w *World) addHost(id raft.ID, disk raft.Stored) *host {
 	if id == raft.None || id > maxServers {
 		panic(usageError("servers have the numbers 1 to 9"))
@@ -113,7 +113,7 @@ func (w *World) beginInput(at time.Duration) {
 	w.doing = args{} // one note per command
 }
 
-// countInput counts an input, and ends the scenario at maxMoments.
+// countInput counts an input, and ends the scenario at maxInputs.
 func (w *World) countInput() {
 	w.afterInput(w)
 	if w.inputs == maxInputs {
@@ -123,7 +123,7 @@ func (w *World) countInput() {
 	w.inputs++
 }
 
-// tooLong is the error of a scenario that has reached maxMoments.
+// tooLong is the error of a scenario that has reached maxInputs.
 const tooLong usageError = "this scenario has reached its maximum length. Go back in time, or start over"
 
 // advance advances all clocks.

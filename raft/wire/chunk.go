@@ -9,7 +9,7 @@ import (
 // ChunkOverhead bounds the length of a chunk in a message without its data, in bytes.
 const ChunkOverhead = 3*binary.MaxVarintLen64 + countSize + MaxConfiguration + countSize
 
-// noChunk is sent if an InstallSnapshot has no chunk.
+// noChunk is the empty chunk that is encoded for an InstallSnapshot without a chunk.
 var noChunk raft.Chunk
 
 func appendChunk(dst []byte, c *raft.Chunk) []byte {

@@ -2,6 +2,9 @@
 // stores. It is written by hand: without reflection, with few copies, and with one encoding for
 // each value.
 //
+// Read frame.go and reader.go first, then raft.go and propose.go for the messages, and save.go and order.go for the
+// stored state.
+//
 // # Notation
 //
 // Fixed-size integers are big-endian. uv is an unsigned varint as in encoding/binary: 7 bits a

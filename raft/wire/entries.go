@@ -9,9 +9,9 @@ import (
 // minEntry is the length of the shortest entry.
 const minEntry = 3
 
-// brokenKind is written as the kind of an entry that does not follow the entry before it. Indexes
-// are not written, so the reader would give such an entry another index. With brokenKind, the
-// reader refuses it. The core never makes such entries.
+// brokenKind is an invalid entry kind, written for an entry that does not directly follow its predecessor. Indexes are
+// not encoded, so the decoder would otherwise give such an entry a wrong index instead of rejecting it. The core never
+// makes such entries.
 const brokenKind = 0xff
 
 // appendEntries encodes entries that follow the entry (index, term).

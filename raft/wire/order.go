@@ -28,7 +28,7 @@ func termAt(st *raft.Stored, index uint64) (term uint64, known bool) {
 	return st.Entries[index-from-1].Term, true
 }
 
-// follows checks that s can come after st.
+// follows checks that the save s is a valid successor of the stored state st.
 func follows(st *raft.Stored, s *raft.Save) error {
 	was, hs := st.HardState, s.HardState
 	switch {
@@ -61,8 +61,8 @@ func follows(st *raft.Stored, s *raft.Save) error {
 	return nil
 }
 
-// replaces checks that s, which has a snapshot, can replace st. Every entry that st knows to be
-// committed must be in the snapshot or among the entries of s.
+// replaces checks that the save s, which has a snapshot, can replace the stored state st. Every entry that st knows to
+// be committed must be in the snapshot or among the entries of s.
 func replaces(st *raft.Stored, s *raft.Save) error {
 	snap := s.Snapshot
 	switch {
@@ -85,7 +85,7 @@ func replaces(st *raft.Stored, s *raft.Save) error {
 	return keepsCommitted(st, s.Entries, snap.Index+1)
 }
 
-// extends checks that the entries fresh can be put into st's log. Their first index is at least 1.
+// extends checks that the new entries in fresh can be put into the stored log of st. Their first index is at least 1.
 func extends(st *raft.Stored, fresh []raft.Entry) error {
 	first, from := fresh[0].Index, base(st)
 	if first <= from {
@@ -101,8 +101,7 @@ func extends(st *raft.Stored, fresh []raft.Entry) error {
 	return keepsCommitted(st, fresh, first)
 }
 
-// continues checks that entries can follow the entry (index, term). The caller knows that they
-// follow one another.
+// continues checks that entries can follow the entry (index, term). The caller ensures that they are consecutive.
 func continues(entries []raft.Entry, index, term uint64) error {
 	if len(entries) == 0 {
 		return nil

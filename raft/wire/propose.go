@@ -64,7 +64,7 @@ type ProposalReply struct {
 	Code        Code
 	Index, Term uint64  // of the entry, if there is one
 	Leader      raft.ID // the leader, as far as the sender knows
-	Result      []byte  // the state machine's
+	Result      []byte  // the state machine's result
 }
 
 // JoinReply is the outcome of a Join.
@@ -83,7 +83,7 @@ func AppendPropose(dst []byte, h Header, proposals []Proposal) []byte {
 	return appendPropose(dst, h, KindPropose, proposals)
 }
 
-// AppendProposeSession is AppendPropose for a KindProposeSession.
+// AppendProposeSession is like AppendPropose, but appends a frame of the kind KindProposeSession.
 func AppendProposeSession(dst []byte, h Header, proposals []Proposal) []byte {
 	return appendPropose(dst, h, KindProposeSession, proposals)
 }
@@ -122,10 +122,10 @@ func AppendProposeReply(dst []byte, h Header, replies []ProposalReply) []byte {
 	return dst
 }
 
-// Join asks to be made a member.
+// Join is a server's request to become a member of the cluster.
 type Join struct {
-	// Expelled is set if the sender was a member, and its log says that it was removed. The sender
-	// asks whether this is true.
+	// Expelled is set if the sender's log says that the sender was removed from the cluster. The sender asks the leader
+	// to confirm the removal.
 	Expelled bool
 }
 
@@ -162,7 +162,7 @@ func FitPropose(proposals []Proposal) int {
 	return len(proposals)
 }
 
-// FitProposeReply is FitPropose for replies.
+// FitProposeReply returns how many replies, from the front, fit into one frame.
 func FitProposeReply(replies []ProposalReply) int {
 	size := HeaderSize + countSize
 	for i := range replies {
@@ -237,7 +237,7 @@ func (r *reader) code() Code {
 	return c
 }
 
-// nonzeroCount is count for a list that must not be empty.
+// nonzeroCount reads the length of a list like count, but rejects an empty list.
 func (r *reader) nonzeroCount(what string, limit, size int) int {
 	n := r.count(what, limit, size)
 	if r.err == nil && n == 0 {

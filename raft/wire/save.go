@@ -12,9 +12,9 @@ import (
 // SaveVersion is the newest version of the save format, the first byte of each save. A save has the lowest
 // version that can express it, so that older servers read as much as they understand.
 const (
-	SaveVersion    = 5 // it has an external snapshot
-	sessionVersion = 4 // it has a raft.EntrySession
-	upgradeVersion = 3 // it has a raft.EntryUpgrade
+	SaveVersion    = 5 // the save has an external snapshot
+	sessionVersion = 4 // the save has a raft.EntrySession
+	upgradeVersion = 3 // the save has a raft.EntryUpgrade
 	plainVersion   = 2
 )
 
@@ -99,8 +99,8 @@ func replay(st *raft.Stored, record []byte) error {
 	if s.Snapshot = r.snapshot(); s.Snapshot != nil {
 		s.Snapshot.External = version == SaveVersion
 	}
-	// The new entries are first put behind the old ones. They replace deleted entries only after
-	// all checks.
+	// The new entries are first appended after the old entries. They overwrite conflicting entries only when all checks
+	// have passed.
 	var all []raft.Entry
 	var first uint64
 	old := len(st.Entries)

@@ -25,7 +25,7 @@ const (
 	keepalivePoll = time.Millisecond
 )
 
-// A room holds the tabs that want to meet.
+// A room is a group of simulated tabs that join the same signaling room.
 type room struct {
 	number int
 	tabs   [roomSize]*tab

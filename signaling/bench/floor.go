@@ -9,8 +9,7 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// floor runs the baseline: the least that a WebSocket server in Go can do. It accepts the handshake and echoes
-// everything.
+// floor runs the baseline server, a minimal WebSocket server in Go that accepts the handshake and echoes every message.
 func floor(port int) error {
 	upgrader := websocket.Upgrader{ReadBufferSize: 256, WriteBufferSize: 512}
 	return http.ListenAndServe(fmt.Sprintf("127.0.0.1:%d", port),

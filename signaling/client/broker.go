@@ -39,7 +39,8 @@ const (
 	echoTimeout = 3 * time.Second
 	// minGatherTime is the minimum wait for the other servers to answer that ping.
 	minGatherTime = 200 * time.Millisecond
-	// announceEvery is how often a server announces itself. One that is silent for goneAfter has left.
+	// announceEvery is how often a server announces itself. A server that is silent for goneAfter counts as having
+	// left.
 	announceEvery = 10 * time.Second
 	goneAfter     = 3*announceEvery + announceEvery/2
 	// keepAliveSeconds is the MQTT keep-alive. The broker closes a connection that is silent for 1.5 times as long.

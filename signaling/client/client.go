@@ -18,7 +18,7 @@ const (
 	// MaxForged is how many payloads of one incarnation may fail to decrypt on one connection. Further ones are
 	// dropped without decrypting them, to save CPU time.
 	MaxForged = 16
-	// maxForgers limits the incarnations for which such failures are counted.
+	// maxForgers limits the number of peer incarnations whose decryption failures are counted.
 	maxForgers = 1024
 	// sendsPerSecond and sendBurst keep a client well within the server's limits for one
 	// connection.
@@ -171,7 +171,7 @@ func (c *Client) Retry() {
 	}
 }
 
-// Close leaves the room permanently. A handler method that is running may finish, but no other one starts: see
+// Close leaves the room permanently. A handler method that is running may finish, but no further method is called: see
 // [Client.Done].
 func (c *Client) Close() {
 	c.cancel()

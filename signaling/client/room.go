@@ -58,7 +58,7 @@ func (r Room) RotateKey() Room {
 	return r
 }
 
-// Newer reports whether the key of r is newer than the key of than. Both must be the same room.
+// Newer reports whether the key of r comes from a later rotation than the argument's key. Both must be the same room.
 func (r Room) Newer(than Room) bool { return int8(r.Key[keyBytes-1]-than.Key[keyBytes-1]) > 0 }
 
 // ID returns an identifier that survives key rotation. It is not secret, and does not allow joining.

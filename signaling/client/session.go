@@ -99,7 +99,7 @@ func (s *session) serve() error {
 			out = s.out
 		case <-s.silence.C:
 			if len(s.sock.messages()) > 0 {
-				// they arrived while this program was suspended, so the server was not silent
+				// The queued messages arrived while this program was suspended, so the server was not silent.
 				s.silence.Reset(s.pingWait)
 				continue
 			}

@@ -36,7 +36,7 @@ type gradeFlags struct {
 	tells                                                            disclosure.Plan
 	exam, download, plan                                             bool
 	fill                                                             grade.TableOptions
-	tests                                                            *grade.Course // of -course
+	tests                                                            *grade.Course // the tests that -course names
 }
 
 // labGrade is `tabraft lab grade`.

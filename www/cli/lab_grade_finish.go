@@ -68,7 +68,8 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	return err
 }
 
-// writeTable writes a copy of -table with the grades. Without that flag it returns nil.
+// writeTable writes a copy of the gradebook that -table names, with the grades filled in. Without that flag it returns
+// nil.
 func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) {
 	if c.table == "" {
 		return nil, nil

@@ -18,7 +18,7 @@ import (
 
 // lab_grade_plan.go: the checks and the plan that `tabraft lab grade` prints before grading.
 
-// A gradedClass holds the state of one run of the command on a folder of submissions.
+// A gradedClass holds the state of one run of `tabraft lab grade` on a folder of submissions.
 type gradedClass struct {
 	*gradeFlags
 	dir         string
@@ -82,7 +82,7 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	return nil
 }
 
-// label returns the name of a student with the platform's number.
+// label returns a student's name, together with the student's id on the course platform.
 func label(who grade.Identity) string {
 	if who.ID == "" || strings.HasSuffix(who.Name, who.ID) {
 		return who.Name

@@ -18,7 +18,7 @@ import (
 	"tabraft/raft/lab/tool/checkout"
 )
 
-// ownTests are a checkout's own tests, compiled.
+// ownTests holds the compiled tests of a course checkout, as opposed to the lab's built-in tests.
 type ownTests struct {
 	cases    []suite.Case
 	programs map[string]*checkout.Program // by test
@@ -139,8 +139,9 @@ func (o *labRunOptions) runOwn(
 	return report, nil
 }
 
-// investigate uses the lab's own tests to add to the report of a checkout's tests: whether a suspicion leads to harm,
-// and whether a service or its Raft is at fault. It changes no verdict, so it ignores its own errors.
+// investigate runs the lab's built-in tests to add two findings to the report of a checkout's tests: whether a
+// suspected bug causes a real failure, and whether a service or its Raft is at fault. It changes no verdict, so it
+// ignores its own errors.
 func (o *labRunOptions) investigate(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
 	p, err := builder.Open(ctx, at)
 	if err != nil {

@@ -81,7 +81,7 @@ func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) erro
 	return lines.Err()
 }
 
-// answers serializes the output lines, which two goroutines write.
+// answers serializes the lines of standard output, because replies and watch notifications come from two goroutines.
 type answers struct {
 	mu sync.Mutex
 	to *json.Encoder

@@ -17,7 +17,7 @@ type artifact struct {
 	doing    string      // printed before the step
 	needs    []*artifact // built first; their outputs are inputs
 	inputs   []string    // files and folders, without the tests in them
-	except   []string    // folders below the inputs that are none
+	except   []string    // folders below the inputs that do not count as inputs
 	settings []string    // anything else that the result depends on
 	outputs  []string
 	step     func(*shell) error

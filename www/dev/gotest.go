@@ -71,7 +71,8 @@ func tier(name string, tests func(*testRun) error) func(*shell) error {
 	}
 }
 
-// noMatch returns the error for a selection without tests, which names the tiers that have some.
+// noMatch returns the error for a RUN or PKG that selects no tests. The error names the tiers in which they would
+// match.
 func (r *testRun) noMatch(name string) error {
 	text := "no test of the " + name + " tier matches RUN and PKG"
 	for _, t := range r.choose(func(test) bool { return true }) {
@@ -82,7 +83,7 @@ func (r *testRun) noMatch(name string) error {
 	return errors.New(text)
 }
 
-// choose returns the tests for which such is true, among those that RUN and PKG leave.
+// choose returns the tests that satisfy a predicate and match the settings RUN and PKG.
 func (r *testRun) choose(such func(test) bool) []test {
 	top, _, _ := strings.Cut(r.pattern, "/")
 	names, err := regexp.Compile(top)
@@ -94,7 +95,7 @@ func (r *testRun) choose(such func(test) bool) []test {
 	})
 }
 
-// goTest runs tests, module by module. A failure is counted, and is no error.
+// goTest runs tests, module by module. A failing test is counted in the summary, and does not cause an error.
 func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 	modules := map[string][]test{}
 	for _, t := range tests {
@@ -152,7 +153,7 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), args, slices.Sorted(maps.Keys(folders))
 }
 
-// otherTier is in the message with which package tier skips a test that another tier runs.
+// otherTier is a part of the message with which package tier skips a test of a disabled tier.
 const otherTier = "not in this tier"
 
 // report prints the events of go test -json as they come: a line for each package or, if eachTest is set, for each

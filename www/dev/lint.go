@@ -78,7 +78,8 @@ func lintGo(sh *shell) error {
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
 		both(sh.in(browserModule), "./..."),
 		both(sh.in(deployModule), "./..."),
-		// The rivals' modules of the benchmark are left out: linting them would compile all that they need.
+		// The modules of the benchmark's other Raft libraries are left out: linting them would compile all their
+		// dependencies.
 		sh.in("raft/bench").check("go", "vet", "./..."),
 		sh.in("raft/bench/load").check("go", "vet", "./..."))
 }

@@ -13,7 +13,7 @@
 //	run.go        serves the first page while the rest is built
 //	inventory.go  finds the tests and the tiers that they declare
 //	tiers.go      what each tier runs and needs
-//	studies.go    long searches and measurements
+//	long_runs.go  benchmarks, soak tests and mutation tests
 //	gotest.go     runs go test and prints its results
 //	lint.go       the linters
 //

@@ -8,7 +8,8 @@ import (
 	"slices"
 )
 
-// The files that pages load, besides those that www/cmd/pack bundles. A new one also needs its place in pageFiles.
+// The built files that pages load, besides the files that www/cmd/pack bundles. Add every new artifact to pageFiles,
+// too.
 var (
 	tabProgram   = wasmProgram("tab", "./wasm/cmd/tab", "raft/lab", "raft/stage", "raft/testdata")
 	stageProgram = wasmProgram("stage", "./wasm/cmd/stage", "raft/lab")

@@ -65,7 +65,7 @@ func (sh *shell) buildLive(folder string, programs ...string) error {
 	})
 }
 
-// packWithout packs the site with the pages that do not need the artifacts in later.
+// packWithout packs the site without the artifacts in later. Pages that need those artifacts get a placeholder.
 func (sh *shell) packWithout(later []*artifact) error {
 	if err := writeFile(quickSite.stamp(), "incomplete\n"); err != nil {
 		return err
@@ -96,7 +96,8 @@ func (sh *shell) buildRest(later []*artifact) {
 	if err == nil {
 		err = quiet.build(sh.anySite())
 	}
-	// With a Go that the lab does not know, raft/lab/tool/compiler writes the reason in place of the lab's files.
+	// If the lab does not support this Go version, raft/lab/tool/compiler writes the reason in place of the lab's
+	// files.
 	lab, _ := os.ReadFile("build/lab.json")
 	switch {
 	case sh.ctx.Err() != nil:

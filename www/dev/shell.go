@@ -23,7 +23,7 @@ const goFlags = "-buildvcs=false -trimpath -gcflags=all=-dwarf=false"
 // stopGrace is how long an interrupted command may take to end. A server waits 5 s for its clients.
 const stopGrace = 15 * time.Second
 
-// A shell runs commands. Its methods with and in return changed copies.
+// A shell runs commands in a given folder and environment. The methods "with" and "in" return modified copies.
 type shell struct {
 	ctx      context.Context
 	out, err io.Writer
@@ -71,7 +71,7 @@ func (sh *shell) command(name string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(sh.ctx, name, args...)
 	c.Dir, c.Stdout, c.Stderr = sh.dir, sh.out, sh.err
 	c.Env = append(c.Environ(), sh.env...)
-	if runtime.GOOS != "windows" { // which can only kill
+	if runtime.GOOS != "windows" { // Windows cannot send an interrupt to a process
 		c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	}
 	c.WaitDelay = stopGrace

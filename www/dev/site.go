@@ -15,7 +15,8 @@ const seededScript = "raft/lab/harness/seeded/seeded.js"
 var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/cmd/pack",
 	"www/internal/site", "raft/util/gowasm", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
 
-// The site in www/dist, which the program embeds. Both have one stamp, because they write the same files.
+// Two ways to build the site in www/dist, which the program embeds. They share one stamp, because they write the same
+// files.
 var (
 	bestSite  = site("packing the site (compressing well takes a minute the first time)")
 	quickSite = site("packing the site", "-fast")
@@ -29,7 +30,7 @@ func site(doing string, flags ...string) *artifact {
 	}
 }
 
-// anySite returns the site that is cheapest to have, where its compression does not matter.
+// anySite returns the site artifact that needs the least work to build, for targets where compression does not matter.
 func (sh *shell) anySite() *artifact {
 	if sh.upToDate(bestSite) {
 		return bestSite

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	// racePackages run again with the race detector. In the others one thing happens at a time, or they use these.
+	// racePackages are tested again with the race detector. The other packages have no concurrency of their own.
 	racePackages = []string{
 		"raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server",
 		"raft/lab/labrpc", "raft/lab/harness/room", "raft/lab/textbook",
@@ -30,7 +30,7 @@ var (
 	}
 )
 
-// The projects in which the browser tests install the npm package, and the package managers that people have.
+// The sample projects in which the browser tests install the npm package, and the package managers that they use.
 var (
 	npmProject = npmInstall("project", "vite@8.4.4", "vite7@npm:vite@7.3.8", "webpack@5.114.1", "webpack-cli@7.3.3",
 		"react@19.3.1", "react-dom@19.3.1", "yjs@13.6.33")
@@ -38,12 +38,12 @@ var (
 		"pnpm@12.30.1")
 )
 
-// native returns a condition for the tests of the main module that are in one of the tiers.
+// native returns a predicate for the tests of the main module that are in one of the tiers.
 func native(tiers ...string) func(test) bool {
 	return func(t test) bool { return t.module == "." && slices.Contains(tiers, t.tier) }
 }
 
-// inBrowser is like native for the tests that drive browsers.
+// inBrowser returns a predicate for the browser tests that are in one of the tiers.
 func inBrowser(tiers ...string) func(test) bool {
 	return func(t test) bool { return t.module == browserModule && slices.Contains(tiers, t.tier) }
 }

@@ -60,8 +60,8 @@ func (c *core) ProposeBatch(commands [][]byte) error {
 	return c.servers[0].node.Step(pb.Message{Type: pb.MsgProp, From: 1, Entries: entries})
 }
 
-// Deliver runs until no server has anything to do. The leader sends separate messages that tell
-// what is committed, so everywhere makes no difference.
+// Deliver runs until no server has anything to do. It ignores its parameter, because etcd's leader announces each
+// commit at once, so all servers apply every command anyway.
 func (c *core) Deliver(bool) error {
 	for busy := true; busy; {
 		busy = false

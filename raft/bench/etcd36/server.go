@@ -44,9 +44,9 @@ type server struct {
 	out     [][]pb.Message // by receiver, while a Ready is carried out
 	propose []pb.Entry     // buffer for the entries of a MsgProp
 	applied uint64
-	leads   chan struct{} // closed when it leads
+	leads   chan struct{} // closed when this server becomes the leader
 	done    chan struct{}
-	err     error // why it ended, once done is closed
+	err     error // why the loop ended, once done is closed
 
 	mailbox
 }
@@ -248,7 +248,7 @@ func (s *server) carryOut(rd raft.Ready) error {
 	return s.respond(apply)
 }
 
-// respond handles the responses of a storage message. Each is for this server or for another one.
+// respond delivers the responses of a storage message, each to this server or to a peer.
 func (s *server) respond(m *pb.Message) error {
 	for i := range m.Responses {
 		r := &m.Responses[i]
@@ -319,8 +319,8 @@ func (s *server) apply(entries []pb.Entry) error {
 	return compact(s.storage, s.applied, s.cluster.machines)
 }
 
-// compact drops entries that every server has applied, now and then. To look at all servers is a
-// shortcut of this benchmark: no server ever needs a snapshot.
+// compact periodically drops the entries that every server has applied. Reading all servers' progress directly is a
+// shortcut of this benchmark, so that no server ever needs a snapshot.
 func compact(storage *raft.MemoryStorage, applied uint64, machines []*load.Machine) error {
 	first, err := storage.FirstIndex()
 	if err != nil || applied < first+2*keepBehind {

@@ -91,13 +91,13 @@ func (c *cluster) waitForLeader() error {
 	return c.servers[0].Barrier(startTimeout).Error()
 }
 
-// Propose leaves the answer to the leader's state machine. With a goroutine for each client that
-// waits for the future, this was a third slower.
+// Propose submits a command without waiting, and the leader's state machine reports the result. A goroutine for each
+// client that waits for the future was a third slower.
 func (c *cluster) Propose(_ int, command []byte) { c.servers[0].Apply(command, 0) }
 
-// Settle gives the leader something to send. For each proposal, a server that is behind gets
-// MaxAppendEntries entries. Without proposals it gets almost nothing. With the default settings and
-// many clients, two servers commit, and the third is behind by seconds.
+// Settle commits a barrier, which makes lagging followers catch up: the library sends such a follower MaxAppendEntries
+// entries per proposal, and almost nothing without proposals. With the default settings and many clients, the third
+// server lags by seconds.
 func (c *cluster) Settle() error { return c.servers[0].Barrier(startTimeout).Error() }
 
 func (c *cluster) Close() error {

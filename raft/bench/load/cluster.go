@@ -29,7 +29,7 @@ type Settler interface {
 type OpenCluster func(variant string, machines []*Machine, answers *Answers) (Cluster, error)
 
 const (
-	// clientRing is how many different commands each client has.
+	// clientRing is how many distinct commands each client cycles through.
 	clientRing = 16
 	// settleTime is how long the last commands may take to reach all servers. commandTimeout is how long any command
 	// may wait for its result.
@@ -97,8 +97,8 @@ func (a *Answers) take(spare []int32) ([]int32, error) {
 	return all, a.err
 }
 
-// generator makes the load. One goroutine plays many clients, as behind a shared connection. Each
-// client proposes its next command when it has the answer to the last one.
+// generator is the closed-loop load generator. One goroutine simulates many clients, as behind a shared connection.
+// Each client proposes its next command when its previous command has been answered.
 type generator struct {
 	cluster  Cluster
 	answers  *Answers

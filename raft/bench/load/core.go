@@ -18,9 +18,8 @@ type Core interface {
 	Propose(command []byte) error
 	// ProposeBatch proposes many commands in one call, or returns ErrNoBatch.
 	ProposeBatch(commands [][]byte) error
-	// Deliver carries out what the servers want, and delivers messages, until nothing is left to
-	// do. Then the leader has applied all proposed commands. If everywhere is set, all servers
-	// have.
+	// Deliver processes the servers' output and delivers their messages, until nothing is left to do. Then the leader
+	// has applied all proposed commands. If everywhere is set, all servers have applied them.
 	Deliver(everywhere bool) error
 	// Compact makes the servers drop the entries that all of them have applied.
 	Compact() error

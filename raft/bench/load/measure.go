@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// measurement has the figures from the start of a timed part.
+// measurement holds the clock, CPU and allocation counters from the start of a timed run.
 type measurement struct {
 	start   time.Time
 	cpu     int64

@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 )
 
-// Request asks for one run.
+// Request asks a contender's program for one benchmark run.
 type Request struct {
 	// Bench is a name that the program passed to Serve: core, node or growth.
 	Bench string
@@ -57,7 +57,7 @@ const Batch = 64
 
 // Result answers a Request.
 type Result struct {
-	// Ops commands took Nanos.
+	// Ops is the number of completed commands, and Nanos the time that they took.
 	Ops   int   `json:",omitempty"`
 	Nanos int64 `json:",omitempty"`
 	// CPUNanos is the processor time of the whole process, on all processors, or 0 if it is not

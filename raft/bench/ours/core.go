@@ -31,15 +31,16 @@ type coreServer struct {
 	dirty   bool // it had an input since the last Ready
 }
 
-// limits are as high as those of the rivals: 1 MiB a message and 256 messages in flight.
+// limits gives the core the same flow control limits as the other libraries: 1 MiB a message and 256 messages in
+// flight.
 var limits = raft.Config{
 	MaxAppendBytes:      1 << 20,
 	MaxInflightMessages: 256,
 	MaxInflightBytes:    64 << 20,
 }
 
-// openCore accepts the variant discard, whose storage keeps nothing. Then memory holds each log
-// once, as for the rivals, whose log is their storage.
+// openCore starts a cluster of cores. In the variant "discard" the storage keeps nothing, so memory holds each log only
+// once, as in the other libraries, whose log is their storage.
 func openCore(variant string, machines []*load.Machine) (load.Core, error) {
 	if variant != "" && variant != "discard" {
 		return nil, fmt.Errorf("there is no variant %q", variant)

@@ -64,7 +64,7 @@ func memoryOf(pid int) int64 {
 	return resident * int64(os.Getpagesize())
 }
 
-// head keeps the first limit bytes that are written to it.
+// head is an io.Writer that keeps the first limit bytes and discards the rest.
 type head struct {
 	bytes.Buffer
 	limit int

@@ -84,7 +84,7 @@ func run(ctx context.Context, pattern string, workers, seeds, wide int) error {
 	return report(os.Stdout, results, time.Since(began))
 }
 
-// tryAll tries mutants, workers at a time. It prints the rows of the table in order.
+// tryAll tests the mutants with the given number of parallel workers, and prints their results in order.
 func (l *runner) tryAll(ctx context.Context, ms []mutant, workers int) []result {
 	results := make([]result, len(ms))
 	done := make([]chan struct{}, len(ms))

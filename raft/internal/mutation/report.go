@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// row returns the mutant's line of the table.
+// row formats the mutant's result as a line of the report.
 func (r result) row() string {
 	how := r.stage + ": " + r.by
 	switch {
@@ -27,7 +27,7 @@ func (r result) row() string {
 	return fmt.Sprintf("%5.1fs  %-13s %-60s %s", r.took.Seconds(), r.file[:len(r.file)-len(".go")], r.name+bugs, how)
 }
 
-// faults returns what is wrong with the table or the tests.
+// faults returns the problems that a result reveals in the table of mutants or in the tests.
 func (r result) faults() []string {
 	var out []string
 	switch {

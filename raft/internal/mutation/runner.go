@@ -38,7 +38,7 @@ type runner struct {
 // stage is one run of tests, for the mutants that survived all earlier stages.
 type stage struct {
 	name     string
-	args     []string // of the test binary or of go test
+	args     []string // arguments of the test binary or of go test
 	packages []string // the packages to test with the mutant; nil for raft itself
 	timeout  time.Duration
 }
@@ -74,7 +74,7 @@ func newLab(t *tree, bugs map[int][]string, seeds, wide int) (*runner, error) {
 
 func (l *runner) close() { os.RemoveAll(l.dir) }
 
-// result is the result for one mutant.
+// result records which test, if any, killed a mutant.
 type result struct {
 	mutant
 	stage string // the stage that killed it; "" if it survives

@@ -1,7 +1,7 @@
 package main
 
-// mutant is the core with one guard removed, or one rule broken. old must occur exactly once in
-// file, and becomes new.
+// mutant is a patch that removes one guard of the core, or breaks one rule. The text old must occur exactly once in
+// file, and is replaced by the text new.
 type mutant struct {
 	name string // what is broken, in a few words; unique in its file
 	rule string // the broken clause of the paper or promise of doc.go

@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// tree has the sources of package raft, tests included, as they were at the start.
+// tree holds the sources of package raft, tests included, as they were when this program started.
 type tree struct {
-	root  string            // of the module
+	root  string            // the module's directory
 	files map[string]string // by name
 }
 

@@ -25,7 +25,7 @@ type failures struct {
 	logged map[string]time.Time
 }
 
-// due reports whether to log that a connection with a peer has failed.
+// due reports whether a failed connection with a peer should be logged, or repeats a recent warning.
 func (f *failures) due(peer string, err error) bool {
 	key, now := peer+" "+cause(err), time.Now()
 	f.mu.Lock()

@@ -17,7 +17,7 @@ const (
 	// maxWaiting bounds the frames that wait for a peer, in bytes. Send refuses a frame that would exceed it,
 	// unless no other frame waits.
 	maxWaiting = 4 << 20
-	// writeBuffer is how many bytes are encrypted and sent together, if so many wait.
+	// writeBuffer is the maximum number of queued bytes that are encrypted and sent in one write.
 	writeBuffer  = 64 << 10
 	pingInterval = time.Second
 	// ioTimeout is how long one read or write may take. Pings keep an idle connection from timing out.
@@ -33,11 +33,11 @@ type link struct {
 	conn   *tls.Conn
 	ended  chan struct{} // closed when the node was told that the connection has ended
 
-	wake     chan struct{} // has a value if there is something to write
-	pingNow  chan struct{} // has a value if a ping is to be sent early
+	wake     chan struct{} // signals that there is data to write
+	pingNow  chan struct{} // signals that a ping is to be sent early
 	mu       sync.Mutex
 	frames   [][]byte
-	waiting  int       // bytes of frames
+	waiting  int       // total bytes of the queued frames
 	pong     bool      // the peer is waiting for a pong
 	pingSent time.Time // when the unanswered ping was sent; zero if there is none
 	trips    []time.Duration
@@ -88,7 +88,7 @@ func (l *link) write(ctx context.Context, traces func() string) {
 			ping.Reset(pingInterval)
 			due = true
 		}
-		if due && l.beginPing() { // otherwise when the pong wakes this goroutine
+		if due && l.beginPing() { // otherwise the ping is sent after the pong arrives
 			due = false
 			err = writeRecord(w, kindPing, []byte(traces()))
 		}
@@ -115,7 +115,7 @@ func (l *link) take() (frames [][]byte, pong bool) {
 	return frames, pong
 }
 
-// beginPing reports whether a ping may be sent now, which is the case if no other is unanswered.
+// beginPing reports whether a ping may be sent now, which is the case unless an earlier ping is unanswered.
 func (l *link) beginPing() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -30,7 +30,7 @@ const (
 	readChunk = 32 << 10
 )
 
-// limits are the longest bodies, by kind.
+// limits has the maximum body length for each kind of record.
 var limits = [...]int{kindHello: idsBytes + maxTraces, kindFrame: wire.MaxFrame, kindPing: maxTraces, kindPong: 0}
 
 func writeRecord(w io.Writer, k kind, body []byte) error {
@@ -42,7 +42,7 @@ func writeRecord(w io.Writer, k kind, body []byte) error {
 	return err
 }
 
-// readRecord calls heard between the parts of a large record.
+// readRecord reads one record. It calls the callback heard between the chunks of a large record.
 func readRecord(r io.Reader, heard func()) (kind, []byte, error) {
 	var head [headBytes]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -64,7 +64,7 @@ func readRecord(r io.Reader, heard func()) (kind, []byte, error) {
 	return k, body, err
 }
 
-// hello is the first record of each side.
+// hello is the first record that each side of a connection sends: the ids of both servers, and a storage report.
 type hello struct {
 	from, to raft.ID
 	traces   string

@@ -17,7 +17,7 @@ import (
 
 const (
 	protocol = "tabraft/1"
-	// maxHandshakes bounds the connections that have not completed their hello. Further ones are closed.
+	// maxHandshakes limits the connections whose handshake is incomplete. Further connections are closed at once.
 	maxHandshakes = 256
 	// handshakeTimeout is how long a connection may take to complete its hello.
 	handshakeTimeout = 5 * time.Second

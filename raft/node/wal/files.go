@@ -28,12 +28,12 @@ type Files struct {
 	files  [2]File
 	logger node.Logger
 
-	at     int    // which file has the log
+	at     int    // the index of the file that has the log
 	header header // of the log
 	size   int64  // where the next record goes
 	intact int64  // the end of the intact records at Load
 
-	// spareMu guards the file that does not have the log, and changes of at and header: see prepare.go.
+	// spareMu guards the spare file (the file without the log), and writes to the fields at and header: see prepare.go.
 	spareMu   sync.Mutex
 	spareUsed bool    // the spare file may not be empty
 	staged    *header // header of the log that is being prepared in the spare file
@@ -42,8 +42,8 @@ type Files struct {
 
 var _ Store = (*Files)(nil)
 
-// NewFiles makes a Store of two files, which may both be new. Nothing else may use the files until
-// Close. If Load cuts off an unfinished write, it warns logger.
+// NewFiles makes a Store of two files, which may both be new. Nothing else may use the files until Close. If Load
+// truncates a torn record, it writes a warning to logger.
 func NewFiles(a, b File, logger node.Logger) *Files {
 	return &Files{files: [2]File{a, b}, logger: logger}
 }
@@ -98,8 +98,8 @@ func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) er
 	}())
 }
 
-// choose finds the file that has the log: the newer one if both have a log. If neither has one, it starts a new log. It
-// empties the other file: see Replace.
+// choose finds the file that has the log, preferring the newer generation if both files have a log. If neither has a
+// log, it starts a new log. It empties the other file: see Replace.
 func (s *Files) choose() error {
 	at, longest := -1, int64(0)
 	for i, f := range s.files {
@@ -150,7 +150,7 @@ const maxPart = 4 << 20
 // pause yields to the server in a browser, where it shares one thread with its files. Elsewhere it does nothing.
 var pause = func() {}
 
-// write makes bytes durable.
+// write writes b at an offset, and syncs the file.
 func write(f File, b []byte, offset int64) error {
 	for {
 		part := b[:min(maxPart, len(b))]
@@ -166,7 +166,7 @@ func write(f File, b []byte, offset int64) error {
 	}
 }
 
-// empty empties a file, durably.
+// empty truncates a file to length 0, and syncs it.
 func empty(f File) error {
 	err := f.Truncate(0)
 	if err == nil {
@@ -218,7 +218,8 @@ func (s *Files) HasSpace() error {
 
 const padding = "padding\n"
 
-// endsWithPadding reports whether padding follows the records. A record may have overwritten a part of a word.
+// endsWithPadding reports whether preallocation padding (reserve.go) follows the records. The last record may have
+// overwritten a part of the padding's repeated word.
 func (s *Files) endsWithPadding() bool {
 	var b [len(padding)]byte
 	n, _ := s.log().ReadAt(b[:], s.size)

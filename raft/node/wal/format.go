@@ -150,7 +150,7 @@ func replay(log io.ReaderAt, h *header, size int64, f func(payload []byte) error
 	return end, nil
 }
 
-// readRecord reads the record at offset. If the record is damaged, torn says how.
+// readRecord reads the record at offset. If the record is damaged, the result torn describes the damage.
 func readRecord(in io.Reader, salt []byte, offset, size int64) (payload []byte, torn string, err error) {
 	var h [RecordHeader]byte
 	if size-offset < RecordHeader {

@@ -39,7 +39,7 @@ type length struct {
 	writing     bool
 }
 
-// readLength returns false if the file is new or damaged.
+// readLength decodes the file "length". It returns false if the file is new or damaged.
 func readLength(f *os.File) (length, bool, error) {
 	var b [lengthSize]byte
 	if _, err := f.ReadAt(b[:], 0); errors.Is(err, io.EOF) {
@@ -116,7 +116,7 @@ func (d *Dir) Load(f func(record []byte) error) error {
 	case !known && !hadLength:
 	case was.generation > d.header.generation || was.generation == d.header.generation && was.size > d.intact:
 		d.logger.Warn("the log is shorter than it was", "file", d.log().Name(), "bytes", d.intact, "before", was.size)
-		if d.intact > headerSize { // otherwise nothing is left of the server, not even its id
+		if d.intact > headerSize { // with no intact record, even the server's id is lost
 			err = d.noteDamage(fieldLost, "the log is shorter than it was", f)
 		}
 	case (!known || was.fingerprint != d.fingerprint) && d.intact > headerSize:

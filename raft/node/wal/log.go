@@ -42,10 +42,10 @@ var (
 type Store interface {
 	// Load calls f for every record, the oldest first. f may keep the slice.
 	Load(f func(record []byte) error) error
-	// Append makes a record durable, after the others.
+	// Append durably adds a record after the existing records.
 	Append(record []byte) error
-	// Replace makes a record durable that replaces all others. A crash leaves either the old
-	// records or the new one.
+	// Replace durably replaces all records with the given record. A crash leaves either the old records or the new
+	// record.
 	Replace(record []byte) error
 	// HasSpace returns an error if there is no space for SpaceNeeded more bytes. It is called after Load.
 	HasSpace() error
@@ -77,14 +77,16 @@ type Log struct {
 	waiting int    // bytes of pending that count towards MaxPending
 	// replace is set if pending begins with a snapshot. Then pending replaces all records.
 	replace bool
-	// snapshot is the data of that snapshot. The writer inserts it into pending at the offset at.
+	// snapshot is the data of the snapshot that pending begins with. The writer inserts it into pending at the offset
+	// given by the field at.
 	snapshot []byte
 	at       int
 	done     []func(error) // the callbacks of the saves in pending
 	err      error         // the first error; nothing is written after it
 	closed   bool
 	recovery node.Recovery
-	// promote is set if pending follows staged records, and replacing while the writer replaces the log: see prepare.go.
+	// promote is set if pending continues records that Prepare has staged. replacing is set while the writer replaces
+	// the log. See prepare.go.
 	promote, replacing bool
 	prepared           *preparation
 }
@@ -173,7 +175,7 @@ func (l *Log) Save(s *raft.Save, done func(error)) {
 	}, done)
 }
 
-// add puts an item of size bytes into the next record. encode appends them. The caller holds l.mu.
+// add puts an item of size bytes into the next record. encode appends the item's bytes. The caller holds l.mu.
 func (l *Log) add(kind byte, size int, replaces bool, encode func([]byte) []byte, done func(error)) {
 	if l.closed {
 		go done(fmt.Errorf("wal: %w", ErrClosed))
@@ -276,7 +278,8 @@ func (l *Log) write() {
 	}
 }
 
-// insert returns a copy of record that has a snapshot at an offset. It copies in steps, as write does.
+// insert returns a copy of record with the snapshot inserted at an offset. It copies in parts and yields between them,
+// so that a browser's server is not blocked.
 func insert(record []byte, at int, snapshot []byte) []byte {
 	whole := append(make([]byte, 0, len(record)+len(snapshot)), record[:at]...)
 	for len(snapshot) > maxPart {

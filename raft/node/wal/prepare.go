@@ -21,9 +21,9 @@ var errNotPrepared = errors.New("wal: another snapshot has come in between")
 // stager is a Store that can write the next log beside the present one. stage may be called at the same time as the
 // methods of Store.
 type stager interface {
-	// stage makes a record of the next log durable. The first one discards what was staged before.
+	// stage durably writes a record of the next log. If first is set, it discards all records that were staged before.
 	stage(record []byte, first bool) error
-	// promote is Replace for the staged records and this one.
+	// promote replaces the log with the staged records, followed by the given record.
 	promote(record []byte) error
 }
 
@@ -116,7 +116,7 @@ func (s *Files) addStaged(record []byte) error {
 	return nil
 }
 
-// promote destroys the old log's header before it returns, so that log cannot come back.
+// promote implements stager. It destroys the old log's header before it returns, so the old log cannot be loaded again.
 func (s *Files) promote(record []byte) error {
 	s.spareMu.Lock()
 	defer s.spareMu.Unlock()

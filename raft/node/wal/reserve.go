@@ -18,7 +18,8 @@ const (
 	smallRecord  = reserveBytes / 16
 )
 
-// reserve makes sure that padding follows a record of a size, if that is worthwhile. The record's sync covers it.
+// reserve preallocates padding for the next record, which has the given size, if that is worthwhile. The record's fsync
+// also makes the padding durable.
 func (d *Dir) reserve(size int) {
 	end := d.size + int64(size)
 	if size > smallRecord && end >= d.reserved || end+int64(len(padding)) <= d.reserved {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// snapshotPrefix begins the names that package node gives to snapshots, and partialPrefix those of unfinished ones.
+	// snapshotPrefix begins the file names of complete snapshots, and partialPrefix the names of unfinished snapshots.
 	snapshotPrefix = "snapshot-"
 	partialPrefix  = "partial-snapshot-"
 	// An fsync of a snapshot starts after syncEvery bytes if the previous one has finished, and at the latest after
@@ -77,7 +77,7 @@ func (s *Snapshots) remove(matches func(name string) bool) error {
 	return err
 }
 
-// syncingWriter syncs what it has written while it writes more, so that little is unsynced at any time.
+// syncingWriter runs fsync in the background while it writes, so that little data is unsynced at any time.
 type syncingWriter struct {
 	file     *os.File
 	unsynced int

@@ -19,7 +19,7 @@ import (
 	"tabraft/raft/server"
 )
 
-// owners is the state machine: who has each name. A command is a name and who wants it.
+// owners is the state machine. It maps each name to its owner. A command consists of a name and the requesting user.
 type owners map[string]string
 
 func (o owners) Apply(_ uint64, command []byte) []byte {

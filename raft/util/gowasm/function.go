@@ -2,9 +2,9 @@ package gowasm
 
 import "slices"
 
-// A goFunction is a function as Go's linker writes it: see jumps.go.
+// A goFunction is a parsed WebAssembly function, in the form of a dispatch loop that Go's linker writes: see jumps.go.
 type goFunction struct {
-	types    []byte    // of the parameter and the locals
+	types    []byte    // the value types of the parameter and the locals
 	head     []byte    // what comes before the loop
 	table    []uint64  // the segment of each resume point
 	segments []segment // the code between the ends of the table's blocks
@@ -15,17 +15,17 @@ type goFunction struct {
 type segment struct {
 	code  []byte
 	exits []exit
-	reads uint64 // the locals that it reads before it sets them
-	sets  uint64 // the locals that it has always set at its end
+	reads uint64 // the locals that the segment reads before it sets them
+	sets  uint64 // the locals that are certainly set at the segment's end
 }
 
 // An exit is a jump to a resume point, or a branch to a block outside the dispatch loop.
 type exit struct {
 	from, to int    // its bytes in the segment
 	op       byte   // opI32Const for a jump
-	number   int    // of the resume point, or the block's relative depth
+	number   int    // the resume point's number, or the block's relative depth
 	open     int    // the number of the segment's own blocks around it
-	sets     uint64 // the locals that the segment has set before
+	sets     uint64 // the locals that the segment has set before this exit
 }
 
 // parseGoFunction splits a function into segments. It returns nil if the function does not have the form that Go's
@@ -82,7 +82,8 @@ func inOrder(table []uint64, blocks int) bool {
 	return len(table) > 0 && table[0] == 0 && last == uint64(blocks-1)
 }
 
-// segment reads a segment and its end. left is the number of the table's blocks that are still open.
+// segment parses the next segment, including its end instruction. left is the number of the br_table's blocks that are
+// still open.
 func (f *goFunction) segment(in *reader, left int) (s segment, ok bool) {
 	begin := in.at
 	var before []uint64 // the locals that were set before each open block

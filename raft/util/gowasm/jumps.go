@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The instructions and types of WebAssembly that this file and parts.go have to know.
+// The WebAssembly opcodes and types that this file and parts.go use.
 const (
 	opUnreachable = 0x00
 	opBlock       = 0x02

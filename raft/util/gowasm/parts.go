@@ -16,8 +16,8 @@ import (
 // A part starts with the locals of the previous part. They pass through global variables, since nothing else runs
 // between two parts.
 
-// partSize is the smallest size of a part, in bytes. With half of it, parts call one another too often. With four times
-// as much, V8 spends three times as long optimizing.
+// partSize is the minimum size in bytes of a part of a split function. At half this size, parts call one another too
+// often. At four times this size, V8 spends three times as long optimizing.
 const partSize = 1 << 10
 
 // splitter collects the parts of a program's large functions.
@@ -65,7 +65,8 @@ func (a *splitter) split(function []byte) []byte {
 		opLocalGet, 0, opI32Const, 2, opI32Sub, opLocalSet, 0, opBr, 1, opEnd, opEnd, opLocalGet, 0, opEnd)
 }
 
-// cuts returns the first segment of each part, followed by the number of segments. It cuts where few jumps cross.
+// cuts chooses where to split a function, preferring places that few jumps cross. It returns the first segment of each
+// part, followed by the number of segments.
 func (f *goFunction) cuts(smallest int) []int {
 	crossing := make([]int, len(f.segments)+1)
 	for i, s := range f.segments {
@@ -124,7 +125,8 @@ func (f *goFunction) entrySegments(cuts []int) [][]int {
 	return led
 }
 
-// A span is a range of resume points in one part. Its first resume point has the number as within that part.
+// A span is a range of resume points that belong to one part of a split function. The range begins at the resume point
+// first, which the part renumbers to the value of the field as.
 type span struct{ first, part, as int }
 
 // call appends code that calls the part which has the resume point in local 0, and stores the result in local 0.
@@ -147,7 +149,8 @@ type splitFunction struct {
 	entry map[int]int // by segment: the resume point by which other parts enter it
 }
 
-// part returns a function with the segments from begin to end. led has those segments that other parts jump to.
+// part returns the code of a new function that contains the segments from begin to end. led lists the segments among
+// them that other parts jump to.
 func (a *splitter) part(f splitFunction, begin, end int, led []int) []byte {
 	code, blocks := append(slices.Clone(f.head), opLoop, noResult), len(led)+end-begin
 	code = append(code, slices.Repeat([]byte{opBlock, noResult}, blocks)...)
@@ -192,7 +195,8 @@ func (a *splitter) part(f splitFunction, begin, end int, led []int) []byte {
 	return append(code, f.tail...)
 }
 
-// pass copies the live locals of a segment to the global variables, or back.
+// pass appends instructions that carry local variables between the parts of a split function. They copy the locals that
+// are live at the start of a code segment into global variables or, if back is set, from those globals into the locals.
 func (a *splitter) pass(code []byte, f splitFunction, segment int, back bool) []byte {
 	for local := range f.types {
 		if f.needs[segment]>>local&1 == 0 {

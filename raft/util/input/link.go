@@ -68,7 +68,7 @@ func trimPage(page string) string {
 	return strings.TrimLeft(page, around)
 }
 
-// around has the punctuation that surrounds links and values in prose, and is not part of them.
+// around lists the punctuation that surrounds links and values in prose, and is not part of them.
 const around = "\"'`“”„‟‘’‚‛«»‹›()[]{}<>.,:;!?*|…"
 
 // Field returns the value of a field, or "".

@@ -35,8 +35,8 @@ func Browser(t testing.TB) { t.Helper(); require(t, "browser") }
 // Nightly declares a test that does not gate a change, because it takes minutes or needs unusual programs.
 func Nightly(t testing.TB) { t.Helper(); require(t, "nightly") }
 
-// Manual declares a measurement or a tool in the form of a test. It runs only if somebody has asked for it, and how
-// says in which way.
+// Manual declares a measurement or a tool in the form of a test. The test is skipped unless asked is true. The
+// parameter how tells the user how to request it.
 func Manual(t testing.TB, asked bool, how string) {
 	t.Helper()
 	if !asked {
@@ -44,8 +44,8 @@ func Manual(t testing.TB, asked bool, how string) {
 	}
 }
 
-// Once keeps the race and js tiers, which pass -short, from repeating a test that would be slow there and find nothing
-// that shorter tests of the same code do not.
+// Once skips a test under -short, so that the race and js tiers do not repeat it. Use it for a test that would be slow
+// there, and whose code shorter tests already cover.
 func Once(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -78,7 +78,7 @@ func Missing(t testing.TB, what string) {
 
 const seedVariable = "TABRAFT_TEST_SEED"
 
-// The lab reads the variable too, also in the programs that a test starts.
+// init puts the default seed into the environment, where the lab and the programs that a test starts read it, too.
 func init() {
 	if os.Getenv(seedVariable) == "" {
 		os.Setenv(seedVariable, "1")

@@ -15,7 +15,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 )
 
-// hashDigits is how many hex digits of the SHA-256 a name has: 48 bits.
+// hashDigits is how many hex digits of its SHA-256 an asset's file name contains: 48 bits.
 const hashDigits = 12
 
 // assets are the files that pages refer to, by the names that the pages use.
@@ -64,8 +64,8 @@ func (a *assets) add(name string, raw []byte) {
 	a.pieces[name] = &piece{source: base + ext, raw: raw, target: target}
 }
 
-// In a program of more bytes, large functions are taken apart. In a smaller one, such as tab.wasm, a browser optimises
-// little, and the program would only grow by 3 %.
+// WebAssembly programs of more than largeProgram bytes have their large functions split (package gowasm). A browser
+// optimizes little in a smaller program, such as tab.wasm, so splitting would only make it 3 % larger.
 const largeProgram = 16 << 20
 
 // readAssets reads or bundles all files that the pages and the module refer to.

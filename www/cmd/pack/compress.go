@@ -69,7 +69,7 @@ func compressAll(pieces []*piece, cache string, fast bool) error {
 	return fail
 }
 
-// cacheKey returns the beginning of the names of a piece's forms in the cache.
+// cacheKey returns the prefix of the file names under which a file's compressed forms are cached.
 func cacheKey(p *piece) string {
 	sum := sha256.Sum256(p.raw)
 	return hex.EncodeToString(sum[:])

@@ -8,13 +8,12 @@ import (
 	"os"
 )
 
-// The first `make run` packs with this build, since the first page waits for it. Without the libraries for
-// brotli and for the manual, it is compiled sooner. `make run` packs again with all of them while the page
-// is served.
+// With the build tag live, pack leaves out the libraries for brotli and for the manual, so it compiles faster. The
+// first `make run` uses this build to serve the first page early, and then packs again with the full build.
 
 func compressors(bool) []compressor { return []compressor{{".gz", gzip.BestSpeed, encodeGzip}} }
 
-// findManual returns pages that say that the manual comes later.
+// findManual returns placeholder pages, which say that the manual is still being built.
 func findManual(folder string) ([]page, error) {
 	names, err := fs.Glob(os.DirFS(folder), "*/*.md")
 	var pages []page

@@ -53,7 +53,7 @@ type options struct {
 	plain  bool              // write uncompressed files, too
 	built  []string          // files that other programs built, such as tab.wasm
 	later  []string          // names of such files that do not exist yet
-	unmade map[string]string // those of them that cannot be made, with the reason
+	unmade map[string]string // built files that cannot be made, with the reason
 }
 
 func main() {
@@ -153,9 +153,8 @@ type piece struct {
 	packed map[string][]byte // by suffix; only forms that are smaller than raw
 }
 
-// write replaces the files that an earlier run wrote into the folder. It does not touch other files
-// there, since the folder may hold more than this site. The old files go last, since the folder may
-// be served meanwhile.
+// write replaces the files that an earlier run wrote into the folder. It does not touch other files there, since the
+// folder may hold more than this site. Obsolete files are removed last, since the folder may be served meanwhile.
 func write(out string, pieces []*piece, plain bool) error {
 	var written []string
 	for _, p := range pieces {

@@ -17,7 +17,7 @@ const (
 	moduleProgram = "tab.wasm"
 )
 
-// moduleWorker are the files that make the script of the Worker.
+// moduleWorker lists the files that are joined into the script of the library's Worker.
 var moduleWorker = []string{"wasm_exec.js", "client/server.worker.ts"}
 
 // addModule adds the module and its types. signal is the address of the signaling server relative to

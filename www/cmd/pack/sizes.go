@@ -33,7 +33,7 @@ func sizes(pieces []*piece) string {
 	return b.String()
 }
 
-// sent returns how many bytes a client receives if it accepts this form.
+// sent returns how many bytes a client downloads for a file, if it accepts the encoding with the given suffix.
 func (p *piece) sent(suffix string) int {
 	if body, ok := p.packed[suffix]; ok {
 		return len(body)

@@ -11,12 +11,12 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// `make run` serves the first pages before the rest is made. Until then www/src/waiting/waiting.html stands in
-// place of each page that needs more. It says how far the work is, and opens the page when it is there.
+// waitingPage is a placeholder (www/src/waiting/waiting.html) for a page whose files `make run` is still building. It
+// shows the progress of the build, and opens the real page when that is ready.
 type waitingPage struct {
 	page
-	Made, All int    // files
-	Why       string // it cannot be made, or ""
+	Made, All int    // numbers of finished files and of all files
+	Why       string // why the page cannot be built, or ""
 }
 
 func (p waitingPage) Title() string {
@@ -39,7 +39,8 @@ func (p waitingPage) render(s surroundings) ([]byte, error) {
 	return s.fill("waiting/waiting.html", p.address(), p)
 }
 
-// leaveOutUnmade finds the files in whose place raft/lab/tool/compiler has written why it cannot make them.
+// leaveOutUnmade moves the files that could not be built from o.built to o.later and o.unmade. For such a file,
+// raft/lab/tool/compiler has written the reason in place of the content.
 func (o *options) leaveOutUnmade() {
 	o.unmade = map[string]string{}
 	o.built = slices.DeleteFunc(o.built, func(name string) bool {

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// checksums is the file with the SHA-256 of all others, for sha256sum --check.
+// checksums is the name of the file that lists the SHA-256 of every release file, for sha256sum --check.
 const checksums = "checksums.txt"
 
 // files writes the files of the release from its tree.
@@ -71,7 +71,7 @@ protected your PC, choose "More info", then "Run anyway".`},
 	"linux":  {"./tabraft serve", ""},
 }
 
-// readme returns the text for people who have only the archive.
+// readme returns the README for the archive of one operating system.
 func (o options) readme(system string) string {
 	return strings.TrimSpace(fmt.Sprintf(`tabraft %s: Raft in browser tabs
 

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// built are the folders with built files. They are not in git otherwise.
+// built lists the folders of build output that a release commits. Other commits do not contain them.
 var built = []string{"www/dist", "build/npm"}
 
 // makefile replaces the Makefile in a release, because the real one works only with the module path tabraft.

@@ -85,7 +85,7 @@ type file struct {
 	forms        []form // best first
 }
 
-// form is a file under one Content-Encoding; "" is identity.
+// form is one variant of a file, with one Content-Encoding. The encoding "" is identity.
 type form struct {
 	encoding string
 	etag     string // without quotes
@@ -254,8 +254,8 @@ func (s *Site) serve(w http.ResponseWriter, r *http.Request, f *file) {
 	}
 }
 
-// choose returns the best form that the client accepts. If it accepts no form, choose returns the
-// last one and false. That form is gzip, and the client gets it unpacked.
+// choose returns the best encoding of a file that the client accepts. If the client accepts none, choose returns the
+// gzip form and false, and the caller decompresses it.
 func (f *file) choose(acceptEncoding string) (best form, accepted bool) {
 	codings := acceptedEncodings(acceptEncoding)
 	for _, candidate := range f.forms {

@@ -25,7 +25,7 @@ type Server interface {
 	Propose(command []byte) error
 	// Snapshot returns when a snapshot is durable.
 	Snapshot() error
-	// Admit does the leader's part when a server joins.
+	// Admit adds a new server to the cluster. It is called on the leader.
 	Admit(id int, address string) error
 	Status() (leads bool, term uint64)
 }
@@ -38,20 +38,20 @@ type Config struct {
 	Dir, Certificate, Key string
 }
 
-// Op is what a request asks for.
+// Op is the operation that a Request asks for.
 type Op string
 
 const (
 	Start    Op = "start"    // start the server of Config
-	Status   Op = "status"   // nothing more
+	Status   Op = "status"   // only report the server's state
 	Load     Op = "load"     // Clients propose commands of 100 bytes for Millis
 	Fill     Op = "fill"     // grow the state by Bytes, in values of 4 KiB
 	Snapshot Op = "snapshot" // take a snapshot while Clients propose commands of 100 bytes
-	Admit    Op = "admit"    // let the server of Config in
+	Admit    Op = "admit"    // add the server in Config to the cluster
 	Await    Op = "await"    // wait until the state has Bytes and Sum
 )
 
-// Request asks a program for one thing.
+// Request is one instruction from the benchmark to a server's process.
 type Request struct {
 	Op              Op
 	Config          Config
@@ -63,7 +63,8 @@ type Request struct {
 // Result answers a Request.
 type Result struct {
 	Error string
-	// Took is the time of the request, or of the snapshot. Longest is that of the slowest of Commits commands.
+	// Took is the duration of the request, or of the snapshot. Commits counts the commands, and Longest is the latency
+	// of the slowest command.
 	Took, Longest time.Duration
 	Commits       int64
 	// Memory is the most memory that Go held from the system during the request, and PeakMemory since the start.
@@ -132,7 +133,7 @@ func raise(most *atomic.Uint64, to uint64) {
 
 func (p *program) answer(req Request) (res Result) {
 	if req.Op == Snapshot {
-		debug.FreeOSMemory() // otherwise Memory would show when the last collection before the request happened to be
+		debug.FreeOSMemory() // so that Memory does not depend on when the last GC ran
 	}
 	p.memory.Store(0)
 	began := time.Now()

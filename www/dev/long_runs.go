@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// testMutants runs every Raft and service with a bug, the correct variants, and the wrong answers to the gaps.
+// testMutants runs the lab's mutation tests: every Raft and service with an injected bug, the correct variants, and the
+// wrong answers to the gaps.
 func testMutants(r *testRun) error {
 	r.verbose, r.nightly = true, true
 	for _, folder := range []string{
@@ -26,7 +27,7 @@ func testMutants(r *testRun) error {
 	return nil
 }
 
-// one returns the test with a name. RUN selects among its subtests, and parts is its default.
+// one selects the test with the given name. The setting RUN selects among its subtests, and defaults to parts.
 func (r *testRun) one(name, parts string) []test {
 	r.verbose, r.pattern = true, "^"+name+"$/"+setting("RUN", parts)
 	return r.choose(func(test) bool { return true })
@@ -45,7 +46,7 @@ func bench(r *testRun) error {
 	return r.inBrowsers(r.one("TestBench", ""), bestSite, "TABRAFT_BENCH=1")
 }
 
-// benchWeak measures with Chromium held to a half and a quarter of a core.
+// benchWeak simulates slow computers: it measures with Chromium limited to a half and to a quarter of a core.
 func benchWeak(r *testRun) error {
 	tests := r.one("TestBench", "^(start|join|lesson|lab|together)$")
 	for _, percent := range []string{"50", "25"} {

@@ -15,11 +15,11 @@ const dist = "www/dist"
 
 var (
 	mu     sync.Mutex // guards all below
-	packed time.Time  // when www/cmd/pack wrote what site has
+	packed time.Time  // when www/cmd/pack wrote the files in latest
 	latest *site.Site
 )
 
-// Site returns the site as it was packed last.
+// Site returns the site in www/dist, and reloads it whenever www/cmd/pack has rewritten that folder.
 func Site() *site.Site {
 	mu.Lock()
 	defer mu.Unlock()
