@@ -13,11 +13,12 @@ import (
 
 const (
 	generationShift = 48
-	// maxGeneration is where the generation saturates. Between two such clusters, the random part of the ID decides.
+	// maxGeneration is the largest generation of a cluster (see force_cluster.go). If two clusters have both reached
+	// it, the random part of their IDs decides which one wins.
 	maxGeneration = 1<<16 - 1
 )
 
-// A ForceRequest is a request to force a new cluster.
+// A ForceRequest holds the parameters for forcing a new cluster after a permanent loss of quorum: see force_cluster.go.
 type ForceRequest struct {
 	// From is the server whose log the new cluster inherits.
 	From raft.ID
@@ -30,11 +31,12 @@ func newCluster(generation uint64, unique raft.ID) uint64 {
 	return min(generation, maxGeneration)<<generationShift | uint64(unique)>>(64-generationShift)
 }
 
-// replaces reports whether the servers of cluster old must join cluster other.
+// replaces reports whether the cluster with the ID other supersedes the cluster with the ID old, whose servers must
+// then join it.
 func replaces(other, old uint64) bool { return other > old && other>>generationShift > 0 }
 
-// writeForcedCluster copies the log in from to a new server's log, and appends a configuration in which that server
-// is the only voter.
+// writeForcedCluster copies the log in the store from into the store to, for a new server with the given id. It appends
+// a configuration in which that server is the only voter.
 func writeForcedCluster(to, from wal.Store, id raft.ID, after uint64) error {
 	old, err := wal.Open(from)
 	if err != nil {

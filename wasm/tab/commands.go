@@ -14,8 +14,8 @@ import (
 // Result is the result of a command.
 type Result struct {
 	Value *string `json:"value,omitempty"` // found by a get or delete; nil if there was none
-	// Index and Term identify the command's log entry, possibly a deduplicated retry. For a get, they identify the
-	// last applied entry.
+	// Index and Term identify the command's log entry, which may be that of a deduplicated retry. For a get, they
+	// identify the last applied entry.
 	Index uint64 `json:"index,omitempty"`
 	Term  uint64 `json:"term,omitempty"`
 }
@@ -61,7 +61,7 @@ func asCAS(c kv.Command) kv.Command {
 	return c
 }
 
-// update runs an Update or an End.
+// update runs a kv.Update command (a transaction) or a kv.End command (which deletes an owner's ephemeral keys).
 func (inc *incarnation) update(c kv.Command, done func(Result, *node.Failure)) {
 	if c.Op == kv.Update {
 		inc.s.presence.track(&c, false)
@@ -148,7 +148,7 @@ func (q *commands) result(session uint64, res node.Result) (Result, *node.Failur
 	return Result{}, newFailure(CodeRefused, why)
 }
 
-// quote shortens a value for a message.
+// quote quotes a value for an error message, and truncates it if it is long.
 func quote(v string) string {
 	const most = 60
 	if runes := []rune(v); len(runes) > most {

@@ -86,7 +86,8 @@ func (s *Server) SetHidden(hidden bool) {
 	}
 }
 
-// SetHost records the server whose page runs this one as an extra, and publishes it.
+// SetHost records the ID of the server whose page runs this server as an extra (see extras.go), and sends it to the
+// other servers.
 func (s *Server) SetHost(host raft.ID) {
 	s.mu.Lock()
 	s.page.Host = host
@@ -97,7 +98,7 @@ func (s *Server) SetHost(host raft.ID) {
 	}
 }
 
-// SetName changes this server's display name, and publishes it.
+// SetName changes this server's display name, and sends it to the other servers.
 func (s *Server) SetName(name string) {
 	view.GiveName(s.id, name)
 	if inc, _ := s.current(); inc != nil {

@@ -45,7 +45,7 @@ func (n *diagnostics) areVoters(a, b raft.ID) bool {
 	return n.conf.IsVoter(a) && n.conf.IsVoter(b)
 }
 
-// setJoinError records why this server may not be admitted.
+// setJoinError records the reason why the cluster does not admit this server.
 func (n *diagnostics) setJoinError(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// elections.go: reconstructs the last change of leader from the messages that a server sends and receives, so that
-// the page can describe it. Only the winner sees the votes, so it publishes its record in its digests.
+// This file reconstructs the last change of leader from the messages that a server sends and receives, so that the page
+// can describe it. Only the winner sees the votes, so it publishes its record in its digests.
 
 type electionRecorder struct {
 	mu     sync.Mutex

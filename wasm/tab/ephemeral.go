@@ -37,7 +37,8 @@ const (
 // the leader has deleted its keys.
 const ownerKey = kv.Hidden + "page/"
 
-// ephemeralKeys manages an incarnation's ephemeral keys and locks and, on the leader, expires those of others.
+// ephemeralKeys manages an incarnation's ephemeral keys and locks. On the leader, it also deletes the ephemeral keys of
+// dead incarnations.
 type ephemeralKeys struct {
 	inc   *incarnation
 	self  string // this incarnation's name as an owner
@@ -49,8 +50,8 @@ type ephemeralKeys struct {
 	mu      sync.Mutex
 	changes uint64 // the last seen value of kv.Map.OwnedChanges
 	isOpen  bool   // between open and close
-	// Leader only: the owners that have announced their end, when others were first found missing, and the owners
-	// whose keys are being deleted.
+	// Only the leader uses these maps. They hold the owners that have announced their end, the time at which each
+	// disconnected owner was first found missing, and the owners whose keys are being deleted.
 	ended    map[string]bool
 	missing  map[string]time.Duration
 	expiring map[string]bool
@@ -203,7 +204,8 @@ func (p *ephemeralKeys) close() {
 	}
 }
 
-// prepare sorts an Update and, if it writes ephemeral keys, sets their owner and adds the ownerKey.
+// prepare sorts the keys of a kv.Update command. If the command writes ephemeral keys, prepare also makes this
+// incarnation their owner, and creates its ownerKey if that is missing.
 func (p *ephemeralKeys) prepare(c *kv.Command) {
 	c.Batch = c.Batch.Sorted()
 	if !slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return w.Owned }) {

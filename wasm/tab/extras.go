@@ -28,7 +28,8 @@ const (
 	extrasStartTime = 10 * time.Second
 )
 
-// extrasSearch searches for extras while no leader is known.
+// While no leader is known, extrasSearch periodically searches the browser's storage for servers that the page could
+// run as extras to restore a quorum.
 type extrasSearch struct {
 	inc         *incarnation
 	mu          sync.Mutex
@@ -38,7 +39,7 @@ type extrasSearch struct {
 	known       []raft.ID     // the other servers in the browser's storage, as of the last search
 }
 
-// begin is called when the leader is lost.
+// begin starts the periodic search. It is called when the leader is lost.
 func (q *extrasSearch) begin() {
 	if q.inc.s.cfg.Extras == nil {
 		return
@@ -51,7 +52,7 @@ func (q *extrasSearch) begin() {
 	}
 }
 
-// end is called when a leader is known, and when the incarnation ends.
+// end stops the periodic search. It is called when a leader is known, and when the incarnation ends.
 func (q *extrasSearch) end() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -102,8 +103,8 @@ func (q *extrasSearch) search() {
 	q.timer.Reset(q.interval)
 }
 
-// findExtras asks the page to run extras if this server needs them. It prefers the voters of its own configuration,
-// which may be stale.
+// findExtras asks the page to run stored servers as extras if this server needs them for a quorum. It prefers servers
+// that are voters in this server's configuration, although that configuration may be stale.
 func (inc *incarnation) findExtras(links []mesh.LinkStatus) {
 	extras := inc.s.cfg.Extras
 	if !inc.lacksMajority() {

@@ -73,14 +73,16 @@ func (inc *incarnation) updateHubs() {
 	}
 }
 
-// freshDigest returns the digest of a directly connected server, unless it is stale or the link is blocked.
+// freshDigest returns the latest digest of a directly connected server. ok is false if the digest is stale or the link
+// is blocked.
 func (inc *incarnation) freshDigest(k mesh.LinkStatus) (d digest, ok bool) {
 	report := inc.telemetry.reportOf(k.Peer.ID)
 	isFresh := report.at > 0 && report.via == raft.None && inc.s.cfg.Clock.Now()-report.at <= view.StaleAfter
 	return report.digest, isFresh && k.Transport != "" && !inc.faults.Blocked(k.Peer.ID)
 }
 
-// digestGroup lists servers with the same summary. Usually all learners fall into a few groups.
+// digestGroup lists servers whose digests have the same summary, so that a hub's report sends that summary only once.
+// Usually all learners fall into a few groups.
 type digestGroup struct {
 	summary
 	Names map[raft.ID]string `json:"names"` // digest.Name

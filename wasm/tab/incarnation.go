@@ -239,7 +239,7 @@ func (inc *incarnation) updateLeader(leader raft.ID) {
 	}
 }
 
-// digest returns this server's report about itself.
+// digest returns the status report that this server sends to the other servers.
 func (inc *incarnation) digest() digest {
 	st := inc.node.Status()
 	inc.s.mu.Lock()

@@ -59,7 +59,8 @@ func (s *Server) Restart() error {
 // retryPause is the time between two attempts to start.
 const retryPause = 2 * time.Second
 
-// retryLater restarts a paused server after retryPause, unless an incarnation later than number has started.
+// retryLater restarts the server after retryPause, if it is still waiting for its storage and the incarnation with the
+// given number is still the latest.
 func (s *Server) retryLater(number int) {
 	time.AfterFunc(retryPause, func() {
 		s.mu.Lock()
@@ -108,7 +109,8 @@ func (s *Server) Crash() { s.end(currentNumber, ErrCrashed) }
 // its leadership. All connections are closed when Leave returns.
 func (s *Server) Leave() { s.end(currentNumber, ErrLeft) }
 
-// currentNumber stands for the number of the current incarnation.
+// currentNumber is a placeholder for an incarnation number. It makes end and stop act on whichever incarnation is
+// current.
 const currentNumber = 0
 
 // end stops the incarnation with the given number, even if it is still starting. If the reason calls for archiving
@@ -132,7 +134,8 @@ func (s *Server) endAndForce(number int, f ForceRequest) {
 	}
 }
 
-// stop stops the incarnation with the given number, even if it is still starting. It reports whether it did.
+// stop stops the incarnation with the given number, even if it is still starting. It reports whether there was such an
+// incarnation to stop.
 func (s *Server) stop(number int, e stopReason) bool {
 	inc, _ := s.current()
 	var last node.Status
@@ -197,7 +200,7 @@ func (s *Server) lastIndex() uint64 {
 	return s.last.LastIndex
 }
 
-// current returns the running incarnation, or else the reason why there is none.
+// current returns the running incarnation or, if the server is stopped, the reason.
 func (s *Server) current() (*incarnation, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,7 +16,8 @@ import (
 // A running server learns from its copy of the key-value store that it has acquired or lost a lock. It also gives its
 // locks up if it has known no leader, or has been suspended, for lockDoubtAfter, since others may soon hold them.
 
-// Lock is a server's entry in the queue for a lock.
+// Lock is a server's request for a distributed lock: an entry in the lock's FIFO queue, which is kept in the key-value
+// store.
 type Lock struct {
 	inc       *incarnation
 	name, key string
@@ -65,7 +66,8 @@ const (
 	renewEvery = 2 * time.Second
 )
 
-// Lease unlocks l unless Server.Renew is called for it continually. Call it before l.Key is shared.
+// Lease makes l expire unless Server.Renew is called for it continually. Call Lease before passing l.Key to another
+// goroutine or to the page.
 func (l *Lock) Lease() { l.lease = time.AfterFunc(renewEvery+leaseTime, l.Unlock) }
 
 // Renew extends the lease of the lock with the given key. It blocks until the next renewal is due, so that the page
@@ -159,8 +161,8 @@ func LockTimeout(ms *float64) time.Duration {
 	return time.Duration(min(max(*ms, 0), most)) * time.Millisecond
 }
 
-// isFirst reports whether l heads the queue. The local copy suffices, because it contains l's entry and therefore all
-// earlier ones.
+// isFirst reports whether l is first in the lock's queue. The local copy of the key-value store suffices, because it
+// contains l's queue entry and therefore all earlier entries.
 func (l *Lock) isFirst() bool {
 	queue := l.inc.machine.LockQueue(l.name)
 	return len(queue) > 0 && queue[0].Key == l.key

@@ -23,10 +23,10 @@ type Page struct {
 	// Storage is the name of the browser's storage: see disk.Open.
 	Storage  string
 	Settings view.Settings
-	// ExtrasAtStart is Extras.AtStart.
+	// ExtrasAtStart is the value for Extras.AtStart: only a freshly opened page may run extra servers.
 	ExtrasAtStart bool
-	// Extra is the server that this program runs as an extra, for the page of the server Host: see
-	// extras.go. Both are raft.None if the program runs the page's own server.
+	// If this program runs an extra server (see extras.go), Extra is the ID of that server, and Host is the ID of the
+	// page's own server. Both are raft.None if the program runs the page's own server.
 	Extra, Host raft.ID
 	// Volatile is set for a server of tabraft/testing, which stores nothing: see memory_js.go.
 	Volatile bool
@@ -36,7 +36,7 @@ type Page struct {
 	// server, "extras" and "no extras" start and stop extra servers, and "over" says that an extra's Worker can be
 	// terminated.
 	Request func(what string, data any) `json:"-"`
-	// WantsMessages is Config.WantsMessages.
+	// WantsMessages reports whether the page listens to message events: see Config.WantsMessages.
 	WantsMessages func() bool `json:"-"`
 }
 

@@ -20,7 +20,8 @@ type presence struct {
 	writing bool
 }
 
-// track is called before an Update is sent, and again with done once it has succeeded.
+// track records the ephemeral keys that a kv.Update command writes. It is called before the command is sent, and again
+// with done set once the command has succeeded.
 func (q *presence) track(c *kv.Command, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -37,14 +38,15 @@ func (q *presence) track(c *kv.Command, done bool) {
 	}
 }
 
-// forget is called before another command changes a key.
+// forget stops restoring a key. It is called before a put, cas or delete changes the key.
 func (q *presence) forget(key string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	delete(q.values, key)
 }
 
-// restore rewrites the keys if they have expired. It reports whether to check again later.
+// restore writes the page's ephemeral keys again if the leader has deleted them. It reports whether to check again
+// later.
 func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

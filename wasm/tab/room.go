@@ -90,7 +90,7 @@ func (s *Server) changeRoom(link string) {
 	s.emit("peer", view.PeerEvent{Reason: "link"})
 }
 
-// enter makes the mesh enter a room, unless it is there already.
+// enter moves the mesh to a room on the signaling server, unless the mesh is in that room already.
 func (inc *incarnation) enter(room client.Room) {
 	conf := inc.node.Status().Configuration
 	inc.mesh.Move(room, conf.IsMember)

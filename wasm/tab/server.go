@@ -13,7 +13,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Config is what a Server needs.
+// Config configures a Server.
 type Config struct {
 	Room   client.Room // NewLink may change it
 	Guest  bool        // the room is not this browser's default room
@@ -43,16 +43,16 @@ type Config struct {
 	Settings view.Settings
 	// Extras, if set, lets the server start other stored servers of this browser: see extras.go.
 	Extras *Extras
-	// LastOpened is State.LastOpened.
+	// LastOpened is when this server was previously started, in Unix milliseconds, or 0 for a new server.
 	LastOpened float64
 	// Ended, if set, is called when the server has stopped permanently, after any archiving. If Rejoins(why), the
 	// caller should start a new server. It must not block.
 	Ended func(why error)
-	// isOld makes the server pose as the first released version, for tests.
+	// isOld makes the server behave like the first released version of tabraft, for compatibility tests.
 	isOld bool
 	// version, if set, overrides the command version that the server announces, for tests.
 	version uint8
-	// smallRoom, if set, overrides the constant, for tests.
+	// smallRoom, if set, overrides the constant smallRoom (the largest room that forms a full mesh), for tests.
 	smallRoom int
 }
 
@@ -61,16 +61,17 @@ type Extras struct {
 	// Stored returns the room's other servers in this browser's storage, most recently used first. It blocks on
 	// storage.
 	Stored func() ([]raft.ID, error)
-	// Run starts those of the given servers that are not running yet. It must not block.
+	// Run asks the page to start the given servers as extras, skipping any that already run. It must not block.
 	Run func(ids []raft.ID)
 	// Stop stops all extras, including those still starting. It must not block.
 	Stop func()
-	// AtStart restricts extras to a freshly opened page that finds nobody: none are requested once a leader or an
-	// older tab of this browser has been seen.
+	// AtStart allows extras only in a freshly opened page that finds no other server. No extras are requested once a
+	// leader or an older tab of this browser has been seen.
 	AtStart bool
 }
 
-// Server is one server of a room. It is safe for concurrent use, and its methods do not block unless documented.
+// Server is a Raft server with a key-value store, which belongs to a room's cluster and can crash and restart. It is
+// safe for concurrent use, and its methods do not block unless documented.
 type Server struct {
 	cfg       Config
 	id        raft.ID

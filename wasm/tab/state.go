@@ -37,7 +37,8 @@ func (s *Server) facts() view.Facts {
 	return f
 }
 
-// facts returns the incarnation's part of the facts. members are the cluster's members.
+// facts collects the running incarnation's state, from which package view derives the displayed state. members are the
+// IDs of the cluster's members.
 func (inc *incarnation) facts(members []raft.ID) *view.Run {
 	f := &view.Run{Began: inc.startedAt, Mesh: inc.mesh.Status(), NoWebRTC: inc.s.cfg.NoWebRTC,
 		Isolated: inc.faults.Isolated(),
@@ -74,7 +75,7 @@ func FailedState(room client.Room, why error) view.State {
 	return view.FailedState(room, classify(why).describe())
 }
 
-// maxLog is how many entries one call of Log returns.
+// maxLog is the maximum number of entries that one call of Log returns.
 const maxLog = 10_000
 
 // Log returns the entries from..to inclusive, at most the first 10,000. Entries before State.FirstIndex have been

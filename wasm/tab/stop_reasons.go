@@ -14,7 +14,7 @@ var (
 	ErrLeft    = errors.New("this tab is being closed")
 	// ErrDuplicate: an older incarnation of this server is running elsewhere. See mesh.Duplicate.
 	ErrDuplicate = errors.New("this server is already running in another browser or process")
-	// ErrForcedNewCluster: see force_cluster.go.
+	// ErrForcedNewCluster: the server has stopped so that a new cluster can start from its log. See force_cluster.go.
 	ErrForcedNewCluster = errors.New("this server is forcing a new cluster")
 	// ErrReplaced: other servers have forced a new cluster, without this one.
 	ErrReplaced = errors.New("other servers have forced a new cluster")

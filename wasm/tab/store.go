@@ -23,8 +23,8 @@ type Store interface {
 	ID() raft.ID
 	// Cluster returns the ID of the server's cluster, or 0 until the server has been admitted to one.
 	Cluster() uint64
-	// Begin opens the log for one incarnation. If the storage fails between saves, failed is called at most once. It
-	// must not block.
+	// Begin opens the log for one incarnation. If the storage fails between saves, the callback failed is called at
+	// most once. The callback must not block.
 	Begin(failed func(error)) (node.Storage, error)
 	// SetCluster stores the ID of the cluster that has admitted the server.
 	SetCluster(cluster uint64) error
@@ -54,7 +54,7 @@ type Store interface {
 type logStore struct {
 	records *archivingStore
 	mu      sync.Mutex
-	log     *wal.Log // of the latest incarnation or, before the first, the one that Meta was read from
+	log     *wal.Log // opened for the latest incarnation or, before the first one, to read Meta
 	used    bool     // log has been loaded, so the next incarnation must reopen it
 }
 
@@ -118,7 +118,7 @@ func (h *logStore) meta() wal.Meta {
 	return h.log.Meta()
 }
 
-// change changes the Meta and stores it.
+// change applies a function to the server's metadata, and stores the result.
 func (h *logStore) change(change func(*wal.Meta)) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

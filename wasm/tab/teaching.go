@@ -18,19 +18,20 @@ import (
 // travelTime is a message's latency in slow motion, on the slow clock, so that users can see it move.
 const travelTime = 20 * time.Millisecond
 
-// Teaching returns a copy of the room's settings.
+// Teaching returns a copy of the room's teaching settings.
 func (s *Server) Teaching() view.Teaching {
 	return s.readTeaching().Clone()
 }
 
-// readTeaching returns the room's settings without copying them, so the caller must not modify them.
+// readTeaching returns the room's teaching settings without copying them, so the caller must not modify them.
 func (s *Server) readTeaching() view.Teaching {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.lesson.Teaching
 }
 
-// Teach changes the room's settings. Members that are in no group form one additional group.
+// Teach changes the room's teaching settings. If they define a partition, members that are in none of its groups form
+// one additional group.
 func (s *Server) Teach(to view.Teaching) error {
 	inc, err := s.running()
 	if err != nil {
@@ -50,7 +51,8 @@ func (s *Server) Teach(to view.Teaching) error {
 	return nil
 }
 
-// adoptLesson adopts the settings if they are newer than the current ones, and passes them on.
+// adoptLesson adopts teaching settings if their version is newer than the current one, and gossips them to the other
+// servers.
 func (s *Server) adoptLesson(to *lesson) {
 	s.mu.Lock()
 	newer := to.newer(s.lesson)

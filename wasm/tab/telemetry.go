@@ -25,8 +25,8 @@ import (
 const (
 	// digestGap is the shortest time between two digests of one server.
 	digestGap = 200 * time.Millisecond
-	// In a large room, broadcasts are gapPerPeer times the number of receivers apart. Voters still hear of each
-	// other's changes sooner.
+	// In a large room, the time between two broadcasts is gapPerPeer times the number of receivers. Voters still hear
+	// of each other's changes sooner.
 	gapPerPeer = 30 * time.Millisecond
 	// digestAfter delays the digest after a change, because elections and commits cause bursts of changes and need
 	// the CPU.
@@ -50,16 +50,18 @@ const (
 	frameHubReport    = 'o' // the digests that a hub has received
 )
 
-// digest is a server's report about itself. Its frame is frameDigest followed by JSON.
+// A digest is the status report that a server sends to the other servers. It is encoded as the byte frameDigest
+// followed by JSON.
 type digest struct {
 	summary
 	Lesson *lesson `json:"lesson"`
 	Traces string  `json:"traces"`
-	// Name is view.GivenName. Older versions omit and ignore it.
+	// Name is the display name that a user gave to the server, if any. Older versions omit and ignore it.
 	Name string `json:"name,omitempty"`
 	// Connected is the number of connected servers. Older versions omit it.
 	Connected int `json:"connected,omitempty"`
-	// Election is set if the last election that the server witnessed is one that it won. Older versions omit it.
+	// Election describes the last election that the server witnessed, but only if the server won it. Older versions
+	// omit it.
 	Election *view.Election `json:"election,omitempty"`
 }
 
@@ -80,7 +82,7 @@ func jsonFrame(kind byte, value any) []byte {
 	return append([]byte{kind}, text...)
 }
 
-// telemetry sends a server's digests and keeps those of the others.
+// telemetry sends this server's status digests, and keeps the latest digest of each other server.
 type telemetry struct {
 	clock node.Clock
 	// own returns the digest of this server.
@@ -125,7 +127,7 @@ func (t *telemetry) open() {
 	t.changed()
 }
 
-// changed is called when the digest may have changed.
+// changed schedules a digest. It is called when this server's status may have changed.
 func (t *telemetry) changed() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -140,7 +142,7 @@ func (t *telemetry) close() {
 	t.timer.Stop()
 }
 
-// arm sets the timer to a time, unless it fires earlier.
+// arm sets the timer to fire at the given time, unless it is already set to fire earlier.
 func (t *telemetry) arm(at time.Duration) {
 	if t.opened && (t.dueAt == 0 || at < t.dueAt) {
 		t.dueAt = max(at, 1)
@@ -148,7 +150,7 @@ func (t *telemetry) arm(at time.Duration) {
 	}
 }
 
-// report is called when the timer fires.
+// report sends this server's digest if one is due, and sets the timer again. It is called when the timer fires.
 func (t *telemetry) report() {
 	d := t.own() // without the lock, because own waits for the node, which calls changed
 	t.mu.Lock()
@@ -187,7 +189,7 @@ func (t *telemetry) receive(from raft.ID, frame []byte) (d digest, err error) {
 	return d, nil
 }
 
-// receiveVia records the digests that a hub has forwarded. They replace all earlier forwarded ones.
+// receiveVia records the digests that a hub has forwarded. They replace all previously forwarded digests.
 func (t *telemetry) receiveVia(hub raft.ID, digests map[raft.ID]digest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -20,8 +20,8 @@ import (
 // upgradePause is the time between two attempts to upgrade.
 const upgradePause = 100 * time.Millisecond
 
-// upgrade calls then with nil once the key-value store accepts commands of the given version, or else with the
-// failure.
+// upgrade raises the cluster's command version to the given version if necessary. It calls the callback with nil once
+// the key-value store accepts commands of that version, or with a failure if the upgrade does not succeed.
 func (inc *incarnation) upgrade(version uint8, then func(*node.Failure)) {
 	if inc.machine.Version() >= version {
 		then(nil)

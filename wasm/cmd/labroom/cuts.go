@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// Cuts is the set of links that users have cut in a room. The highest version wins. Cuts travel in digests, which
-// ignore cuts, so every partition can be healed.
+// Cuts is the set of links that users have cut in a room. The set with the highest version wins. It is gossiped in
+// digests, which are delivered even over cut links, so every partition can be healed.
 type Cuts struct {
 	Version uint64   `json:"version"`
 	Links   [][2]int `json:"links"` // the lower seat first
 }
 
-// link returns the link between two seats.
+// link returns the link between two seats in canonical form, with the lower seat first.
 func link(a, b int) [2]int { return [2]int{min(a, b), max(a, b)} }
 
 func (c Cuts) has(a, b int) bool { return slices.Contains(c.Links, link(a, b)) }

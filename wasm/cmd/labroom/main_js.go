@@ -31,7 +31,7 @@ func main() {
 	}
 	t.failed = t.open()
 	host.Call("up", browser.Func(t.handlePage))
-	// Every server decodes every other's digests, so larger rooms send them less often.
+	// Every server decodes the digests of all other servers, so larger rooms send digests less often.
 	for ; ; time.Sleep(digestInterval * time.Duration(max(1, len(t.ids)/defaultSeats))) {
 		if t.room != nil {
 			t.room.SendDigest()
@@ -103,7 +103,8 @@ func (t *tab) open() error {
 		Self: mesh.Peer{ID: t.ids[t.seat], Incarnation: mesh.NewIncarnation(rand.Uint64()), Kind: signaling.KindTab},
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), 0)),
 		Room: r, Signal: t.page.Signal, Broadcaster: mesh.Browser{},
-		// An extra talks only to this browser, which spares the page a WebRTC connection for each pair of servers.
+		// An extra seat connects only to tabs of this browser, which saves the page a WebRTC connection for each pair
+		// of servers.
 		NoWebRTC: t.page.Extra || !mesh.HasWebRTC(),
 		Clock:    browser.NewClock(), Logger: browser.Log{},
 	})
@@ -131,7 +132,7 @@ func (t *tab) open() error {
 	return nil
 }
 
-// roomConfig connects the room with the student's program and the page.
+// roomConfig returns the Config whose callbacks connect the Room to the student's program and the page.
 func (t *tab) roomConfig() Config {
 	return Config{
 		Seats: len(t.ids), Me: t.seat, Headless: t.page.Extra,

@@ -13,7 +13,7 @@ import (
 // Integers are big-endian. Fields that a kind does not use are 0.
 type message struct {
 	kind    byte
-	program uint64 // the number of the student's program
+	program uint64 // the Program.Number of the student's program
 	offset  int
 	body    []byte
 }

@@ -10,7 +10,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// presentWait is how long present waits for signaling.
+// presentWait is how long present waits for the signaling server's list of peers.
 const presentWait = 3 * time.Second
 
 // present asks the signaling server who is in a room, without taking a seat. It returns nil if there is no reply.

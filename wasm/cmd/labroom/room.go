@@ -25,10 +25,11 @@ type Config struct {
 	// Send sends a message of at most MaxMessage bytes to the tab on a seat. It returns false if it
 	// dropped the message.
 	Send func(seat int, message []byte) bool
-	// Deliver passes a frame of package room to the local server. Down reports that a seat has become unreachable.
+	// Deliver passes an RPC request or reply (an encoded room.Frame) from another seat to the student's server in this
+	// tab. Down tells that server that a seat has become unreachable.
 	Deliver func(seat int, frame []byte)
 	Down    func(seat int)
-	// Run replaces the program of the server in this tab.
+	// Run replaces the student's program that this tab runs with the given one.
 	Run func(program uint64, packed []byte)
 	// Seen is called for each frame that the local server sends or receives, for display.
 	Seen func(from, to int, f room.Frame, lost bool)
@@ -117,7 +118,7 @@ func (r *Room) Forward(to int, frame []byte) {
 	}
 }
 
-// refusal returns the answer to a request that cannot be delivered.
+// refusal returns the encoded reply that makes an RPC fail at once because its request cannot be delivered.
 func refusal(f room.Frame) []byte {
 	b, _ := f.Refusal().Encode() // cannot fail: it is smaller than the request
 	return b
@@ -150,7 +151,7 @@ func (r *Room) Receive(from int, b []byte) {
 	}
 }
 
-// reply sends the message that answer returns, unless that is empty.
+// reply calls answer to build a message, and sends the message to a seat unless it is empty.
 func (r *Room) reply(to int, answer func() message) {
 	r.mu.Lock()
 	m := answer()
@@ -198,7 +199,7 @@ func (r *Room) receivePiece(from int, m message) {
 	}
 }
 
-// Offer proposes a program. Every server runs the program with the highest number.
+// Offer proposes a student's program to the room. Every seat runs the offered program with the highest number.
 func (r *Room) Offer(number uint64, packed []byte) error {
 	if len(packed) == 0 || len(packed) > MaxProgram {
 		return fmt.Errorf("the program has %d bytes, but the limit is %d MiB", len(packed), MaxProgram>>20)
@@ -207,7 +208,7 @@ func (r *Room) Offer(number uint64, packed []byte) error {
 	return nil
 }
 
-// run replaces the program of the server in this tab, if the new one has a higher number.
+// run switches this tab to the given student's program, if its number is higher than that of the running program.
 func (r *Room) run(number uint64, packed []byte) {
 	r.mu.Lock()
 	newer := number > r.share.Number

@@ -10,9 +10,9 @@ import (
 // maxSaved is how many bytes a Raft may save.
 const maxSaved = 64 << 20
 
-// saved is the local server's persistent state. The store holds one record, which each save replaces: a message whose
-// body is Raft's state followed, at offset, by the snapshot. A new program starts empty, because it may encode its
-// state differently.
+// saved is the persistent state of the student's server in this tab. The store holds one record, which each save
+// replaces. The record is encoded as a message whose body is Raft's state followed by the snapshot, and whose offset is
+// where the snapshot starts. A new program starts without state, because it may use a different encoding.
 type saved struct {
 	mu     sync.Mutex
 	store  wal.Store

@@ -19,8 +19,9 @@ const seatWait = time.Second
 
 var errFull = errors.New("every server of this room already has a tab: close one of them, or create a new room")
 
-// takeSeat takes one of the seats ids. It prefers own, then a seat whose data is in this browser, including another
-// page's extra, and then any free one. present lists the room's members in all browsers.
+// takeSeat acquires a seat for this tab, among the seats with the given ids. It prefers the seat own, then a seat whose
+// data is stored in this browser (even if another page runs it as an extra), and then any free seat. present lists the
+// room's members in all browsers.
 func takeSeat(
 	d *disk.Disk, room string, ids []raft.ID, own raft.ID, present func() []signaling.Peer,
 ) (seat int, s *saved, err error) {

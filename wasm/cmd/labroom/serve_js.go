@@ -36,7 +36,7 @@ func (t *tab) post(words ...any) {
 	}
 }
 
-// handleProgram handles a message from the student's program. A malformed one only logs a warning.
+// handleProgram handles a message from the student's program. A malformed message is logged and ignored.
 func (t *tab) handleProgram(program uint64, message js.Value) {
 	switch message.Index(0).String() {
 	case "frame":

@@ -3,7 +3,7 @@ package main
 import "time"
 
 const (
-	// MaxProgram is how many bytes a packed program may have.
+	// MaxProgram is the maximum size of a packed student's program, in bytes.
 	MaxProgram = 16 << 20
 	// pieceSize is the size of one chunk of a program. Larger chunks would delay Raft's messages.
 	pieceSize = 64 << 10
@@ -13,7 +13,7 @@ const (
 	forgetAfter = 3 * retryAfter
 )
 
-// A Program identifies a student's program. A room runs the one with the highest number.
+// A Program identifies a version of the student's program. A room runs the version with the highest number.
 type Program struct {
 	Number uint64 `json:"number"`
 	Size   int    `json:"size"` // packed, in bytes
@@ -29,7 +29,8 @@ type share struct {
 	asked    time.Time
 }
 
-// want returns a request for program p, or an empty message if p is not needed or was just requested.
+// want returns a request for the next chunk of program p, or an empty message if p is not needed or the chunk was just
+// requested.
 func (s *share) want(p Program) (m message) {
 	if p.Number <= s.Number || p.Number < s.incoming.Number && time.Since(s.asked) < forgetAfter ||
 		p.Size < 1 || p.Size > MaxProgram {
@@ -48,7 +49,7 @@ func (s *share) ask() message {
 	return message{kind: msgWant, program: s.incoming.Number, offset: len(s.received)}
 }
 
-// piece returns the answer to a msgWant, or an empty message.
+// piece returns a message with the chunk that a msgWant requests, or an empty message if it is not available.
 func (s *share) piece(want message) (m message) {
 	if want.program == s.Number && want.offset < len(s.packed) {
 		m = message{msgPiece, s.Number, want.offset, s.packed[want.offset:min(want.offset+pieceSize, len(s.packed))]}
@@ -56,7 +57,8 @@ func (s *share) piece(want message) (m message) {
 	return m
 }
 
-// take stores a chunk. It returns the request for the next one or, after the last, the whole packed program.
+// take stores a downloaded chunk. It returns the request for the next chunk or, after the last chunk, the whole packed
+// program.
 func (s *share) take(m message) (next message, packed []byte) {
 	if m.program != s.incoming.Number || m.offset != len(s.received) || len(m.body) == 0 ||
 		len(s.received)+len(m.body) > s.incoming.Size {

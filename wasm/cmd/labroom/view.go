@@ -24,7 +24,7 @@ type View struct {
 type Seat struct {
 	Up    bool  `json:"up"`    // it is connected
 	AgeMs int64 `json:"ageMs"` // the age of Digest; 0 for the local seat
-	// Digest is its last digest, nil if none has come.
+	// Digest is the server's latest status report, or nil if none has arrived.
 	Digest *Digest `json:"digest"`
 	heard  time.Time
 }
@@ -47,7 +47,8 @@ func (r *Room) View() View {
 	return v
 }
 
-// disagreement returns the Problem of a View, or "".
+// disagreement compares the servers' digests, and describes a safety violation for View.Problem. It returns "" if it
+// finds none.
 func disagreement(all []Seat) string {
 	for n, seat := range all {
 		if seat.Digest == nil || seat.Digest.Raft == nil {

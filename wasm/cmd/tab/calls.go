@@ -17,11 +17,12 @@ import (
 
 //go:generate go test . -run TestWritten -write
 
-// call is an entry of queries or controls.
+// A call is the handler of one API call, as registered in the map queries or controls.
 type call struct {
-	// do needs a server. Its result resolves the page's promise.
+	// do executes a call that needs a server. Its result resolves the page's promise.
 	do func(s *tab.Server, a arguments) (any, error)
-	// local concerns only the page, and works without a server. A call has either do or local.
+	// local executes a call that affects only the connection to the page, and so works without a server. A call has
+	// either do or local.
 	local func(p *page, a arguments)
 	// blocks is set if the call waits for storage or other servers. All other calls are executed in order.
 	blocks bool
@@ -29,10 +30,10 @@ type call struct {
 	needsID bool
 }
 
-// arguments are the arguments of all calls. Each call uses some of them.
+// arguments is the union of the JSON arguments of all calls. Each call uses only some of the fields.
 type arguments struct {
 	ID       raft.ID   // of another server
-	IDs      []raft.ID // of several
+	IDs      []raft.ID // of several servers
 	Groups   [][]raft.ID
 	From, To uint64
 	On       bool
@@ -95,7 +96,8 @@ var queries = map[string]call{
 	//
 	// Calls `fn` for each event of this kind. Returns a function that unsubscribes.
 	"listen": {local: func(p *page, a arguments) { p.listen(a.Kind, a.On) }}, // subscribes to a frequent event
-	// first returns the first entries of the key-value store, for the page's table.
+	// first returns a preview of the key-value store for the page's table: the number of keys, and the first entries in
+	// key order.
 	"first": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return firstEntries(s), nil
 	}},
@@ -171,7 +173,8 @@ var commands = map[string]kv.Command{
 	"append": {Op: kv.Append},
 }
 
-// controls are the remaining calls. Their answers are accompanied by a state update.
+// controls are the calls that change the server or the cluster, other than key-value commands. Their answers are
+// accompanied by a state update.
 var controls = map[string]call{
 	// crash(): Promise<void>
 	//
@@ -259,11 +262,12 @@ var controls = map[string]call{
 	}},
 	// found(from?: string): Promise<void>
 	//
-	// Forces a new cluster, when the quorum is permanently lost or the room has two clusters. It inherits the log of
-	// the archived server `from` in state().kept, or else the most up-to-date log among the connected servers.
+	// Forces a new cluster (disaster recovery, like etcd's force-new-cluster), when the quorum is permanently lost or
+	// the room has two clusters. It inherits the log of the archived server `from` in state().kept, or else the most
+	// up-to-date log among the connected servers.
 	//
-	// The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise
-	// resolves when this has started.
+	// The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise resolves
+	// when this has started.
 	"found": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
 		return nil, s.ForceNewCluster(a.ID)
 	}},
@@ -326,7 +330,7 @@ var controls = map[string]call{
 		s.SetHost(a.ID)
 		return nil, nil
 	}},
-	// In a class, servers are named after their users.
+	// name sets the server's display name. In a class, servers are named after their students.
 	"name": {do: func(s *tab.Server, a arguments) (any, error) {
 		s.SetName(a.Name)
 		return nil, nil

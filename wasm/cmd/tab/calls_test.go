@@ -11,17 +11,17 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Each row has one function, and each name belongs to one row.
+// Each call has exactly one handler, and each name is in only one of queries, controls and commands.
 func TestRows(t *testing.T) {
 	for name, c := range queries {
 		if _, twice := controls[name]; twice || c.blocks {
-			t.Errorf("%s: in looking it does not wait, and it is not in changing", name)
+			t.Errorf("%s: a query must not block, or be a control as well", name)
 		}
 	}
 	for _, rows := range []map[string]call{queries, controls} {
 		for name, c := range rows {
 			if _, twice := commands[name]; twice || (c.do == nil) == (c.local == nil) {
-				t.Errorf("%s: it is a command, too, or has not one function", name)
+				t.Errorf("%s: must not be a command as well, and must have exactly one of do and local", name)
 			}
 		}
 	}

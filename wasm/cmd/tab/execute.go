@@ -32,8 +32,8 @@ func (p *page) handleBatch(batch string) {
 	}
 }
 
-// readTexts parses an array of strings as JSON.stringify writes it. Strings without escapes are sliced from the
-// input, which is much faster than encoding/json.
+// readTexts parses an array of strings as JSON.stringify writes it. Strings without escapes are sliced from the input,
+// which is much faster than encoding/json.
 func readTexts(list string) (texts []string, err error) {
 	for rest := list[1:]; rest != "" && rest != "]"; rest = strings.TrimPrefix(rest, ",") {
 		end := 1 + strings.IndexAny(rest[1:], `"\\`)
@@ -80,7 +80,7 @@ func (p *page) execute(id uint64, name string, texts []string) {
 	}
 }
 
-// readUpdate parses an Update: see www/src/client/store.ts.
+// readUpdate parses a multi-key transaction, which is an Update of www/src/client/store.ts in JSON.
 func readUpdate(text string) (kv.Command, error) {
 	var a struct {
 		Checks, Writes map[string]*string

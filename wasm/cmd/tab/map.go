@@ -8,7 +8,7 @@ import (
 	"tabraft/wasm/tab"
 )
 
-// This file sends the key-value store to the page: all entries, or the first ones.
+// This file sends the key-value store to the page, either whole or as a preview of its first entries.
 
 // Entries are sent in parts of partBytes, with a pause between them. Encoding a large store at once would take
 // seconds, during which the server could not answer its leader.

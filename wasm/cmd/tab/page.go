@@ -19,10 +19,11 @@ import (
 type page struct {
 	post  func(text string)
 	flush chan struct{}
-	// server is nil if tab.Open returned none, in which case failed has the reason.
+	// server is nil if tab.Open could not start a server. The field failed then holds the reason.
 	server *tab.Server
 	failed view.State
-	// isExtra is set for an extra server, whose page wants no state updates.
+	// isExtra is set if the page runs this server in addition to its own (see package tab). The page wants no state
+	// updates from such a server.
 	isExtra   bool
 	watches   watches
 	midRound  bool        // the last message had an incomplete round of watches; used only by run
@@ -68,7 +69,8 @@ type answer struct {
 	*node.Failure
 }
 
-// logMark changes whenever the displayed log tail may have changed.
+// logMark is a fingerprint of the log's newest entries. It changes whenever the page may have to display them
+// differently.
 type logMark struct {
 	cluster            string
 	term, last, commit uint64
@@ -78,9 +80,9 @@ type logMark struct {
 // logTail is the number of log entries sent with a state update, which saves the page a round trip.
 const logTail = 8
 
-// State updates are throttled to one per updateGap, or per hiddenGap in a hidden page. A visible page gets another
-// one followUpAfter a change, which includes the other servers' digests, and then one every updateIdle, because
-// timers and ages keep changing. Message events are batched for messagesGap.
+// State updates are throttled to one per updateGap, or one per hiddenGap in a hidden page. A visible page gets a second
+// update followUpAfter later, when the other servers' digests reflect the change. It then gets an update every
+// updateIdle, because timers and ages keep changing. Message events are batched for messagesGap.
 //
 // When the leader is lost, the next update waits for updateGap, to leave the CPU to the election and the pending
 // commands. By then the election is usually over. A hidden page gets this update just as soon, since its title shows
@@ -102,7 +104,7 @@ func newPage(post func(string)) *page {
 		watches: watches{byID: map[uint64]*watch{}}}
 }
 
-// open sets the server or, if there is none, the state that explains why.
+// open attaches the page to its server. If the server could not start, server is nil and failed explains why.
 func (p *page) open(server *tab.Server, failed view.State) {
 	p.server, p.failed = server, failed
 	p.wake()
@@ -151,7 +153,7 @@ func (p *page) run() {
 }
 
 // changes returns the changes of watched keys for the next message, or nil. They are throttled by changesGap, unless
-// a message is being sent anyway.
+// anyway says that a message is being sent for another reason.
 func (p *page) changes(anyway bool) *changes {
 	if !anyway && !p.midRound && p.throttled.Load() {
 		return nil

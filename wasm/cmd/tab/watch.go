@@ -24,12 +24,12 @@ type watch struct {
 	prefix string
 	// changed has the keys that were written since the last round. It is nil if the page needs all keys.
 	changed map[string]*string
-	// shown is the index up to which the page has seen the keys. A restarted server replays its log, and the page
-	// must not see older values in the meantime.
+	// shown is the log index up to which the page has seen the watched keys. A restarted server replays its log, and
+	// the page must not see older values in the meantime.
 	shown uint64
 }
 
-// changes is the part of a round in one message.
+// changes holds the key changes that one message to the page carries: a whole round, or a part of it.
 type changes struct {
 	Of   []change `json:"of"`
 	More bool     `json:"more,omitempty"` // the next message continues the round
@@ -131,7 +131,7 @@ func (ws *watches) next(values *kv.Map) *changes {
 	return part
 }
 
-// begin starts a round.
+// begin starts a round by collecting the pending changes of all watches.
 func (ws *watches) begin(values *kv.Map) {
 	for id, w := range ws.byID {
 		c := change{ID: id, All: w.changed == nil}

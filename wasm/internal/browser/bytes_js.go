@@ -17,8 +17,8 @@ func Array(b []byte) js.Value {
 	return array
 }
 
-// Bytes copies the bytes of a Uint8Array or an ArrayBuffer. It returns nil if v is neither, or
-// longer than most.
+// Bytes copies the bytes of a Uint8Array or an ArrayBuffer. It returns nil if v has another type, or if its length
+// exceeds the limit most.
 func Bytes(v js.Value, most int) []byte {
 	if v.Type() != js.TypeObject {
 		return nil

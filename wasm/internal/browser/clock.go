@@ -48,7 +48,7 @@ func (c *Clock) Now() time.Duration {
 // Timer implements node.Clock.
 func (c *Clock) Timer(fire func()) node.Timer { return node.NewTimer(c, fire) }
 
-// uptime combines the readings of two clocks.
+// uptime measures elapsed time including system sleep, from readings of the monotonic clock and the wall clock.
 type uptime struct {
 	mono, wall time.Duration // last readings
 	now        time.Duration

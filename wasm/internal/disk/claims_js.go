@@ -18,8 +18,8 @@ import (
 //	took ID   the sender has taken this server over, so its previous tab has lost it
 
 const (
-	// After asking, a tab polls maxPolls times for answers. It counts polls rather than time, because a busy machine
-	// delays answers and polls alike.
+	// After asking which servers are running, a tab polls maxPolls times for answers. It counts polls rather than time,
+	// because a busy machine delays answers and polls alike.
 	pollInterval = 10 * time.Millisecond
 	maxPolls     = 100
 )

@@ -38,7 +38,7 @@ func (e *storageError) Error() string { return e.text }
 // StorageCause names the cause.
 func (e *storageError) StorageCause() string { return e.cause }
 
-// byName maps the names of DOMExceptions to errors.
+// byName maps the names of DOMExceptions to this package's errors.
 var byName = map[string]error{
 	"QuotaExceededError": ErrQuota,
 	"VersionError":       ErrNewer,

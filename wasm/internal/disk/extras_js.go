@@ -27,8 +27,8 @@ func (d *Disk) extrasChannel() js.Value {
 	return js.Global().Get("BroadcastChannel").New(d.value.Get("name").String() + "/extras")
 }
 
-// Unused returns a server of a room. It fails with ErrTaken if the server does not exist or another tab has claimed
-// it. File locks are not checked until Take.
+// Unused returns the record of a room's server that no other tab has claimed. It fails with ErrTaken if the server is
+// claimed or does not exist. File locks are not checked until Take.
 func (d *Disk) Unused(room string, id raft.ID) (Server, error) {
 	known, err := d.InRoom(room)
 	known = slices.DeleteFunc(known, func(s Server) bool { return s.ID != id })
@@ -79,7 +79,8 @@ func (d *Disk) OnRequest(id raft.ID, give func()) {
 	})
 }
 
-// Released announces that any tab can now take an extra. It may be called after Close.
+// Released tells the other tabs that this program has stopped running an extra server, so that they can take it. It may
+// be called after Close.
 func (d *Disk) Released(id raft.ID) { d.extrasChannel().Call("postMessage", "gave "+id.String()) }
 
 // requestExtra requests an extra, and waits up to handoverTimeout for its page to release it.

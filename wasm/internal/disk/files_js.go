@@ -97,8 +97,8 @@ type file struct {
 	at     js.Value // a reusable options object that holds the offset
 }
 
-// try calls do unless the site's data has been deleted. In that case writes would succeed silently, and Chromium
-// would hang when closing the file.
+// try runs a file operation, unless the site's data has been deleted. After a deletion, writes would succeed silently,
+// and Chromium would hang when closing the file.
 func (f *file) try(do func()) error {
 	if f.disk.broken != nil {
 		return f.disk.broken

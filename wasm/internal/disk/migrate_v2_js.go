@@ -45,7 +45,7 @@ type server2 struct {
 
 const archived2 = "archived/"
 
-// savesOf2 returns the store with the saves of a server.
+// savesOf2 returns the name of the object store that holds a server's saves in version 2.
 func savesOf2(id raft.ID) string { return fmt.Sprintf("saves %02d", id%32) }
 
 func upgradeVersion2(t *tx, database js.Value) {
@@ -66,8 +66,8 @@ func upgradeVersion2(t *tx, database js.Value) {
 	})
 }
 
-// keepLastRoom marks the most recently used room as this browser's own if it has created none. The page's URL without
-// a fragment then still leads there, as in version 2.
+// keepLastRoom marks the most recently used room as created by this browser, if the browser has created no room. The
+// page's URL without a fragment then still opens that room, as in version 2.
 func keepLastRoom(rooms []room2) {
 	last := -1
 	for i, r := range rooms {

@@ -130,7 +130,8 @@ func open(name string, version int) (*Disk, error) {
 	return newDisk(request.Get("result")), nil
 }
 
-// firstReleased is the first version of the database that was released, except for version 2.
+// firstReleased is the oldest released version of the database schema after version 2. Versions 3 to 6 were never
+// released.
 const firstReleased = 7
 
 // upgrade migrates a database from an older version in the transaction t, preserving all data. A version that needs
@@ -181,7 +182,7 @@ func newDisk(value js.Value) *Disk {
 	return d
 }
 
-// watchNewer connects to the upgraded database, only to learn when it is deleted.
+// watchNewer connects to the database that a newer page has upgraded, only to be notified when it is deleted.
 func (d *Disk) watchNewer() {
 	newer, err := open(d.name, currentVersion)
 	for errors.Is(err, ErrBusy) { // the newer page is still migrating

@@ -6,7 +6,7 @@ import (
 	"tabraft/raft"
 )
 
-// Room is a room that this browser knows.
+// Room is the record that the browser stores for each room that it has created or joined.
 type Room struct {
 	ID string `json:"id"` // survives key rotation
 	// Link is the fragment of the newest link that the cluster has committed. It is empty for a joined room whose key
@@ -58,8 +58,8 @@ func (d *Disk) Bootstraps(room string, id raft.ID) (bootstraps bool, err error) 
 	return bootstraps, err
 }
 
-// PutRoom records the use of a room, and returns the stored Room. For a known room it updates only Used, since an old
-// link must not replace the newest one.
+// PutRoom records the use of a room, and returns the stored Room. If the room is already stored, it updates only the
+// field Used, since an old link must not replace the newest link.
 func (d *Disk) PutRoom(room Room) (known Room, err error) {
 	err = d.changeRoom(room.ID, func(r *Room) {
 		if r.ID == "" {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// ArchiveRetention is how long an archived server is kept. One with an empty log is an abandoned Draft, and is
-	// kept for draftRetention.
+	// ArchiveRetention is how long an archived server is kept. An archived server with an empty log is left over from
+	// an unfinished call of Draft, and is kept only for draftRetention.
 	ArchiveRetention = 7 * 24 * time.Hour
 	draftRetention   = 10 * time.Minute
 	// After a reload, a tab retries its previous server every reloadPoll for up to reloadWait, because the old page
@@ -73,15 +73,16 @@ func (d *Disk) Servers(room string) (own, archived []Server, err error) {
 	return own, archived, nil
 }
 
-// InRoom returns the room's active servers, most recently used first. It omits those of the other backend, whose
-// records would appear to be deleted.
+// InRoom returns the room's active servers, most recently used first. It omits servers that use the other storage
+// backend (OPFS or IndexedDB), because their records would appear to be deleted.
 func (d *Disk) InRoom(room string) ([]Server, error) {
 	known, _, err := d.Servers(room)
 	return slices.DeleteFunc(known, func(s Server) bool { return s.Files != (d.claims == nil) }), err
 }
 
-// Choose calls take with the room's servers that no tab is running, until take accepts one. It first tries own, the
-// tab's server before a reload, then the others by most recent use, and finally the extras of other pages.
+// Choose offers the room's idle servers to the callback take, until take accepts one. It first offers own, which is the
+// server that this tab ran before a reload, then the remaining servers by most recent use, and finally the servers that
+// other pages run as extras.
 func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool, err error)) (accepted bool,
 	err error) {
 	asked := map[raft.ID]bool{}
@@ -181,7 +182,8 @@ func (d *Disk) Put(servers ...Server) error {
 // Now returns the current time in the stored format, Unix milliseconds.
 func Now() float64 { return float64(time.Now().UnixMilli()) }
 
-// Draft creates a server that counts as archived until Put clears its ArchiveReason.
+// Draft creates a server provisionally, so that its log can be written before any tab runs it. The server counts as
+// archived until Put clears its ArchiveReason.
 func (d *Disk) Draft(room string, id raft.ID) (wal.Store, error) {
 	if err := d.Put(Server{ID: id, Room: room, ArchiveReason: "draft"}); err != nil {
 		return nil, err

@@ -70,7 +70,7 @@ func (d *Disk) run(stores any, body func(t *tx)) error {
 	return err
 }
 
-// on sets an event handler.
+// on sets an event handler that is removed when the transaction ends.
 func (t *tx) on(target js.Value, event string, then func(event js.Value)) {
 	t.off = append(t.off, browser.On(target, event, func(event js.Value) { guard(t.fail, func() { then(event) }) }))
 }

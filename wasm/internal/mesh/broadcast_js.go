@@ -45,7 +45,8 @@ func (b *broadcast) Close() <-chan struct{} {
 	return nil
 }
 
-// incarnations returns the functions of www/src/client/incarnations.ts.
+// incarnations returns the JavaScript object that implements Live and Await with Web Locks: see
+// www/src/client/incarnations.ts.
 func incarnations() js.Value { return js.Global().Get("tabraftRuns") }
 
 // Live implements Broadcaster.

@@ -24,12 +24,12 @@ const (
 	// Reconnecting uses exponential backoff with full jitter, from firstRetry up to maxRetry.
 	firstRetry = 100 * time.Millisecond
 	maxRetry   = 5 * time.Second
-	// requestAfter is how long the answering side waits for an offer before it requests one. A connection attempt is
-	// given at least as long.
+	// requestAfter is how long the answering side waits for an offer before it asks the peer to send one. It is also
+	// the minimum time before a connection attempt is abandoned.
 	requestAfter = 2 * time.Second
 	// stableAfter is how long a connection must last to reset the backoff.
 	stableAfter = 5 * time.Second
-	// maxSignals limits the queued signals of a peer. Further ones are dropped, which may force a reconnect.
+	// maxSignals limits the signals queued for a peer. Excess signals are dropped, which may force a reconnect.
 	maxSignals = 64
 )
 

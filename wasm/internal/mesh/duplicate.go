@@ -30,7 +30,7 @@ func NewIncarnation(random uint64) string {
 	return fmt.Sprintf("%012x%04x", time.Now().UnixMilli(), uint16(random))
 }
 
-// newChallenge returns an unpredictable value, so it does not use Config.Rand.
+// newChallenge returns a random challenge. It must be unpredictable, so it does not come from Config.Rand.
 func newChallenge() string {
 	b := make([]byte, 16)
 	crand.Read(b) // never fails

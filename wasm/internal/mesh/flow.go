@@ -8,7 +8,7 @@ const (
 	maxWindow = 512 << 10
 	// ackInterval is the number of bytes after which the sender requests an acknowledgment.
 	ackInterval = minWindow / 4
-	// distantRTT is the round-trip time from which a peer counts as distant.
+	// distantRTT is the round-trip time at or above which a peer counts as distant: see link.distant.
 	distantRTT = 50 * time.Millisecond
 )
 

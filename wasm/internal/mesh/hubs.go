@@ -19,13 +19,13 @@ import (
 // A hub that sets up sixty connections at once has no time left for Raft, so it limits its concurrent dials.
 
 const (
-	// The oldestHubs oldest incarnations are hubs in addition to those of SetHubs. They keep the room connected when
-	// all other hubs are gone.
+	// oldestHubs is how many of the room's longest-running servers act as hubs, in addition to the servers passed to
+	// SetHubs. They keep the room connected when all other hubs are gone.
 	oldestHubs = 2
 	// maxConcurrentDials limits a hub's dials in progress. A dial counts for at most requestAfter, so unresponsive
 	// peers delay the others only briefly.
 	maxConcurrentDials = 4
-	// dialPollInterval is how often a hub at that limit checks whether it can dial again.
+	// dialPollInterval is how often a hub that has reached maxConcurrentDials checks whether it can dial again.
 	dialPollInterval = 50 * time.Millisecond
 	// hubDialGrace is how long a server waits for a new hub to dial before it dials the hub itself.
 	hubDialGrace = 20 * time.Second

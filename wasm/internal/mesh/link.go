@@ -285,7 +285,8 @@ func (m *Mesh) reportProgress(now time.Duration, l *link) {
 	}
 }
 
-// deliver reports a frame, unless its sender is not the incarnation that is up.
+// deliver emits a Frame event for a received frame. It drops the frame if the sender is not the active incarnation of
+// its server.
 func (m *Mesh) deliver(now time.Duration, l *link, frame []byte) {
 	if m.up[l.peer.ID] == l.peer {
 		l.liveness.lastProgress = now

@@ -7,8 +7,8 @@ import (
 
 // Ping intervals, on Config.Clock. In a large room they grow with the number of peers.
 const (
-	// A silent peer is pinged after keepaliveInterval, or after keepalivePerPeer for each peer if that is longer. In a
-	// large room, most servers exchange only a digest every two to four seconds.
+	// A silent peer is pinged after keepaliveInterval, or after keepalivePerPeer times the number of peers if that is
+	// longer. In a large room, most servers exchange only a status digest every two to four seconds.
 	keepaliveInterval = time.Second
 	keepalivePerPeer  = 150 * time.Millisecond
 	// Pings also measure the round-trip time. The interval starts at minMeasureInterval, because a tab that is still
@@ -48,13 +48,13 @@ type liveness struct {
 	lastProgress time.Duration // when a Frame or Progress event was last emitted
 	silentSince  time.Duration // when the first frame after lastReceived was sent
 
-	lastPing    uint32 // its number, without version2Bit
+	lastPing    uint32 // the number of the latest ping, without version2Bit
 	lastPingAt  time.Duration
 	outstanding []outstandingPing // oldest first
 
 	awaited      uint32 // a pong for this ping or a later one clears the deadline
 	waitingSince time.Duration
-	deadline     time.Duration // for that pong, or for connecting; 0 if there is none
+	deadline     time.Duration // for the awaited pong, or for connecting; 0 if there is none
 }
 
 type outstandingPing struct {
@@ -63,7 +63,8 @@ type outstandingPing struct {
 	sent   uint64 // the bytes that its pong acknowledges
 }
 
-// onPing records a ping that follows sent bytes of frames, and returns its number. An earlier deadline stays in force.
+// onPing records an outgoing ping, and returns its number. sent is the total of frame bytes sent before the ping. If an
+// earlier deadline is pending, it stays in force.
 func (v *liveness) onPing(now, timeout time.Duration, sent uint64) (number uint32) {
 	*v.counter++
 	v.lastPing, v.lastPingAt = *v.counter&^version2Bit, now
@@ -93,8 +94,8 @@ func (v *liveness) onPong(now time.Duration, number uint32) (sent uint64, conges
 	return ping.sent, v.rtt.add(now, v.lastRTT), true
 }
 
-// onSend records that a frame is about to be sent. It reports whether to ping as well, because earlier frames have
-// drawn no response and suspected needs a ping to judge by.
+// onSend records that a frame is about to be sent. It reports whether to send a ping as well, which is the case when
+// earlier frames have drawn no response: the method suspected can detect a dead link only by an unanswered ping.
 func (v *liveness) onSend(now time.Duration) (needsPing bool) {
 	if v.lastReceived >= v.silentSince {
 		v.silentSince = now
@@ -137,8 +138,9 @@ func (v *liveness) nextKeepalive(peers int) time.Duration {
 	return max(v.lastPingAt, v.lastReceived) + max(keepaliveInterval, time.Duration(peers)*keepalivePerPeer)
 }
 
-// nextMeasurement returns when to measure the round-trip time again. Links to the spokes of a large room start with
-// a longer interval, because a busy hub answers slowly, and more pings would keep it busy.
+// nextMeasurement returns when to measure the round-trip time again. In a large room, links that involve a spoke (a
+// server that is not a hub) start with a longer interval, because a busy hub answers slowly, and more pings would keep
+// it busy.
 func (v *liveness) nextMeasurement(peers int, involvesSpoke bool) time.Duration {
 	shortest, longest := minMeasureInterval, max(maxMeasureInterval, time.Duration(peers)*measurePerPeer)
 	if involvesSpoke {

@@ -29,7 +29,7 @@ const (
 	Broadcast Transport = "broadcast" // BroadcastChannel: reaches the other tabs of this browser, also offline
 )
 
-// Config is what a Mesh needs. Self, Room and Clock must be set.
+// Config configures a Mesh. Self, Room and Clock are required.
 type Config struct {
 	Self Peer
 	Room client.Room
@@ -58,7 +58,7 @@ type Config struct {
 	Loopback bool
 }
 
-// EventKind says what happened.
+// EventKind is the type of an Event.
 type EventKind uint8
 
 // The kinds of events.
@@ -81,7 +81,8 @@ const (
 	pinged
 )
 
-// Event is something that Run reports. Only the fields of its kind are set.
+// An Event is a received frame or a change in connectivity, which Run passes to its handler. Only the fields that
+// belong to its kind are set.
 type Event struct {
 	Kind      EventKind
 	Peer      Peer

@@ -9,7 +9,7 @@ import (
 	"tabraft/signaling"
 )
 
-// maxPeers limits the incarnations that a mesh tracks; further ones are ignored. It exceeds a room's capacity.
+// maxPeers limits the incarnations that a mesh tracks; excess incarnations are ignored. It exceeds a room's capacity.
 const maxPeers = 128
 
 // never is a deadline that does not expire.
@@ -86,9 +86,9 @@ func (m *Mesh) find(q Peer) *peer {
 	return p
 }
 
-// chooseIncarnation decides which incarnation of a server is up, after a link to one of them has opened or has closed
-// for the given reason. The current one stays up as long as it answers pings, so frames from a duplicate are never
-// mistaken for the original's.
+// chooseIncarnation decides which incarnation of p's server is up, that is, exchanges frames with this server. It is
+// called after a link to p has opened, or has closed for the given reason. The current incarnation stays up as long as
+// it answers pings, so frames from a duplicate are never mistaken for the original's.
 func (m *Mesh) chooseIncarnation(now time.Duration, p *peer, reason error) {
 	up := m.up[p.ID]
 	if up != nil && !up.reachable() {
@@ -145,7 +145,7 @@ func (m *Mesh) chooseLink(now time.Duration, p *peer) *link {
 	return l
 }
 
-// closeLink closes a link, and reports the peer as down if it has no other.
+// closeLink closes a link, and reports the peer as down if it has no other open link.
 func (m *Mesh) closeLink(now time.Duration, l *link, reason error) {
 	if !l.current() {
 		return
@@ -156,8 +156,8 @@ func (m *Mesh) closeLink(now time.Duration, l *link, reason error) {
 	}
 	isV1 := l == p.broadcast && l.fragmenter.version == 1
 	if isV1 {
-		// A version 1 peer would send the rest of a frame on the next link. This message is invalid for it, so it
-		// closes its link and says hello again.
+		// A version 1 peer would send the rest of a partly sent frame on the next link. To prevent that, send it a
+		// message that version 1 treats as invalid, so that it closes its link and says hello again.
 		l.postControl(messageFragment, 0)
 	}
 	l.close()
@@ -184,7 +184,7 @@ func (m *Mesh) closeFaulty(now time.Duration, l *link, err error) {
 	}
 }
 
-// forget drops a peer that is neither listed nor connected.
+// forget drops a peer if it has no links and the signaling server no longer lists it.
 func (m *Mesh) forget(p *peer) {
 	if !p.listed && p.webrtc == nil && p.broadcast == nil {
 		delete(m.peers, p.Peer)

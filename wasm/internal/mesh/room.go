@@ -14,7 +14,7 @@ import (
 // SignalingState is the state of the connection to the signaling server.
 type SignalingState string
 
-// The states.
+// The values of SignalingState.
 const (
 	SignalingConnected  SignalingState = "connected"
 	SignalingConnecting SignalingState = "connecting"
@@ -22,7 +22,7 @@ const (
 	SignalingNone       SignalingState = "none" // no signaling server is configured
 )
 
-// Status is the state of a Mesh.
+// Status is a snapshot of a Mesh's signaling state and links.
 type Status struct {
 	Signaling SignalingState
 	// Started is set once the mesh connects to others. Before that it checks for a duplicate of this server: see

@@ -21,9 +21,9 @@ type Election struct {
 	DurationMs int64 `json:"durationMs"`
 }
 
-// election returns the last change of leader that this server witnessed, or nil. It prefers the winner's record, so
-// that all servers give the same account. If the winner publishes none, as older versions do not, it combines this
-// server's own record with the votes that the members report.
+// election returns the last change of leader that this server witnessed, or nil. It prefers the record that the winner
+// has published, so that all servers give the same account. Older versions publish no record; in that case it combines
+// this server's own record with the votes that the members report.
 func (f *Facts) election(members []Member) *Election {
 	own := f.Run.Election
 	if own == nil || own.Leader == f.ID {

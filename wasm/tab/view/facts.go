@@ -12,7 +12,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// Facts is everything that a server knows at one moment. State is computed from it.
+// Facts is a snapshot of a server's raw internal state, from which the user-facing State is computed.
 type Facts struct {
 	// Now is the real time, also in slow motion.
 	Now   time.Duration
@@ -29,22 +29,22 @@ type Facts struct {
 	Kept       []Kept
 	Outdated   bool        // a newer version of the program shares the storage
 	Node       node.Status // the last known status if the server is stopped
-	// Run is nil if the server is stopped, and then Stopped says why.
+	// Run is the state of the running server. If the server is stopped, Run is nil and Stopped gives the reason.
 	Run     *Run
 	Stopped Stopped
 }
 
-// Tab is what a server knows about its page.
+// Tab describes the browser tab that hosts a server.
 type Tab struct {
 	Hidden bool
-	Host   raft.ID // Standing.Host
+	Host   raft.ID // for an extra server, the ID of the hosting page's own server
 }
 
 // Run is the state of a running server beyond its node's status.
 type Run struct {
 	Began    time.Duration
 	Mesh     mesh.Status
-	NoWebRTC bool // in this browser
+	NoWebRTC bool // this browser lacks WebRTC
 	Offline  bool // the browser knows that there is no network
 	Near     bool // the signaling server is on this device
 	// Isolated is set if the user has cut all links. Cut lists the servers to which single links were cut.
@@ -59,7 +59,7 @@ type Run struct {
 	Refused string
 	// Arrived and Arriving are the received and the total bytes of an incoming snapshot, or 0.
 	Arrived, Arriving uint64
-	// Leaderless is the time since which no leader has been known; negative while one is known.
+	// Leaderless is the time at which the leader was lost. It is negative while a leader is known.
 	Leaderless time.Duration
 	// StartsExtras is set while servers of closed tabs are being started in this page.
 	StartsExtras bool
@@ -73,7 +73,7 @@ type Run struct {
 type Report struct {
 	Standing
 	At   time.Duration // when it arrived
-	Rate float64       // Member.AppliedPerSecond
+	Rate float64       // entries that the sender applies per second
 	Via  raft.ID       // the hub that forwarded it; None if it came directly
 	// Election is the sender's record of the election that it won, or nil.
 	Election *Election
@@ -201,9 +201,9 @@ func votes(st node.Status) *Votes {
 // unreachable members.
 const GoneAfter = 10 * time.Second
 
-// gone returns the members that are probably lost permanently, after GoneAfter without a quorum. It returns none if a
-// link was cut on purpose, if the signaling server still lists one of them, or if this server has lost signaling and
-// may itself be the one that is cut off.
+// gone returns the members that are probably lost permanently, once there has been no quorum for GoneAfter. It returns
+// no members if a link was cut on purpose, if the signaling server still lists an unreachable member, or if this server
+// has lost signaling and so may itself be disconnected.
 func (f *Facts) gone(s *State) []raft.ID {
 	r := f.Run
 	if s.Quorum.Alive >= s.Quorum.Needed || s.Role == RoleJoining || r.Leaderless < 0 ||

@@ -10,10 +10,11 @@ import (
 	"tabraft/raft/node"
 )
 
-// log.go: describes the log and its configurations in words.
+// This file describes log entries and configurations in words.
 
-// Log describes log entries. earlier returns the entries before them; it may copy much, so it is called only for a
-// configuration entry. repeated reports whether the command at an index was a duplicate: see kv.Map.Repeated.
+// Log converts log entries to their displayed form. The callback earlier returns the preceding entries; it is
+// expensive, so Log calls it only for a configuration entry. The callback repeated reports whether the command at an
+// index was a duplicate: see kv.Map.Repeated.
 func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index uint64) bool) []LogEntry {
 	var before *raft.Configuration // the previous configuration; nil until it is needed
 	out := make([]LogEntry, len(entries))
@@ -54,8 +55,8 @@ func commandText(command []byte, repeated bool) string {
 	}
 }
 
-// configurationBefore returns the configuration that the entry at index changes. It is empty for
-// the first entry, and nil if it is in the snapshot only.
+// configurationBefore returns the configuration in force before the entry at index. It returns an empty configuration
+// for the first entry of the log, and nil if the earlier configuration has been compacted.
 func configurationBefore(index uint64, earlier []raft.Entry) *raft.Configuration {
 	if index == 1 {
 		return &raft.Configuration{}
@@ -79,7 +80,7 @@ func changeText(before, c *raft.Configuration) string {
 		return "voters: " + Names(c.Voters)
 	case len(before.Voters) == 0 && len(c.Voters) == 1:
 		return Name(c.Voters[0]) + " bootstraps the cluster"
-	case len(c.Voters) == 1 && !before.IsMember(c.Voters[0]): // see foundation.go
+	case len(c.Voters) == 1 && !before.IsMember(c.Voters[0]): // a forced cluster: see force_cluster.go in package tab
 		return Name(c.Voters[0]) + " forces a new cluster"
 	case before.Joint() && !c.Joint():
 		return "configuration: " + voters(len(c.Voters))

@@ -9,9 +9,10 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// members.go: what a server knows about the members of its cluster.
+// This file computes the displayed state of the cluster's members.
 
-// StaleAfter is the age at which a Report is stale, because at least two later ones must have been lost.
+// StaleAfter is the age at which a server's Report counts as stale. By then at least two newer reports must have been
+// lost.
 const StaleAfter = 5 * time.Second
 
 // members returns the cluster's servers sorted by id, including this server even if it is not a member yet. own is this
@@ -54,7 +55,7 @@ func (f *Facts) roleOf(id raft.ID) string {
 	return raft.Follower.String()
 }
 
-// describe fills in what this server knows about another one.
+// describe fills in another member's connection state and last reported status.
 func (f *Facts) describe(m *Member) {
 	k, st := LinkTo(m.ID, f.Run.Mesh.Links), f.Node
 	report, hasTold := f.Run.Reports[m.ID]
@@ -107,7 +108,8 @@ func (f *Facts) describeProgress(members []Member) {
 	}
 }
 
-// LinkTo returns the link to a server. If there are links to several of its incarnations, it prefers a connected one.
+// LinkTo returns the link to a server. If there are links to several of its incarnations, it prefers a link that is
+// connected.
 func LinkTo(id raft.ID, links []mesh.LinkStatus) (to mesh.LinkStatus) {
 	for _, k := range links {
 		if k.Peer.ID == id && to.Transport == "" {

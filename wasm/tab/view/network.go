@@ -9,7 +9,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// network.go: diagnoses a slow or missing network, and reports the progress of a joining server.
+// This file diagnoses a slow or missing network, and reports the progress of a joining server.
 
 // offlineText is the explanation for a device that has lost its network.
 const offlineText = "This device seems to be offline. It will reconnect automatically."
@@ -25,8 +25,8 @@ func (f *Facts) isOffline() bool {
 	return r.Offline || r.Mesh.Signaling == mesh.SignalingOffline
 }
 
-// missing counts two kinds of unreachable voters: those whose data is not in this browser, and those that the signaling
-// server still lists and to which a connection is being attempted.
+// missing counts unreachable voters. elsewhere is the number whose data is not stored in this browser. listed is the
+// number that the signaling server still lists and to which a connection is being attempted.
 func (f *Facts) missing(members []Member) (elsewhere, listed int) {
 	isSeen := f.Run.Mesh.Signaling == mesh.SignalingConnected
 	for _, m := range members {

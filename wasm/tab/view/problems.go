@@ -64,5 +64,5 @@ const (
 	BadLink Problem = "link"
 )
 
-// KeptSnapshot is Kept.Why of a log that another server's snapshot has replaced.
+// KeptSnapshot is the archive reason (Kept.Why) of a log that another server's snapshot has replaced.
 const KeptSnapshot Problem = "snapshot"

@@ -13,8 +13,8 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// running.go: diagnoses the problems of a running server. Each has a code for scripts, and an explanation that says
-// what the user can do.
+// This file diagnoses the problems of a running server. Each problem has a code for scripts, and an explanation that
+// says what the user can do.
 
 // CalmTime is the grace period in which a newly started server may connect, join and elect a leader before any of that
 // is reported as a problem.
@@ -157,7 +157,7 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	return Joining, "Asking the cluster to admit this server" + f.SlowNetwork() + "." + notYet
 }
 
-// noQuorum explains that this server cannot reach a quorum. The others may still have one without it.
+// noQuorum explains that this server cannot reach a quorum. The other servers may still form a quorum without it.
 func (f *Facts) noQuorum(s *State) (Problem, string) {
 	q := s.Quorum
 	reason := fmt.Sprintf("%d of %d servers connected, %d needed: nothing can commit here.", q.Alive, q.Voters,
@@ -222,7 +222,7 @@ func (f *Facts) reachProblem() (Problem, string) {
 const linkOutdatedAfter = time.Minute
 
 // linkMayBeOld reports whether the room's link may have been replaced without this server's knowledge: it has heard
-// from no peer for nobodyAfter, and a missing member's data is not in this browser.
+// from no peer for linkOutdatedAfter, and a missing member's data is not in this browser.
 func (f *Facts) linkMayBeOld(members []Member) bool {
 	elsewhere := false
 	for _, m := range members {

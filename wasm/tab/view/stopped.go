@@ -8,9 +8,9 @@ import (
 	"tabraft/signaling"
 )
 
-// stopped.go: explains why a server is stopped, and what the user can do. A storage failure stops a server like a
-// crash, so it has acknowledged nothing that is not durable. Storage that merely does not respond has not failed: a
-// running server waits, and a starting one retries, as it does with a full disk.
+// This file explains why a server is stopped, and what the user can do. A storage failure stops a server like a crash,
+// so it has acknowledged nothing that is not durable. Storage that merely does not respond has not failed: a running
+// server waits, and a starting server retries, as it does with a full disk.
 
 // Stopped is the reason why a server is not running.
 type Stopped struct {

@@ -79,7 +79,8 @@ func (to Teaching) Clone() Teaching {
 	return to
 }
 
-// WithRest adds a group with all members that are in no group. It returns no groups if the result is a single one.
+// WithRest completes a partition by adding one group with all members that are in no group. If that leaves only one
+// group, there is no partition, and it returns no groups.
 func WithRest(groups [][]raft.ID, conf raft.Configuration) [][]raft.ID {
 	groups = slices.DeleteFunc(slices.Clone(groups), func(group []raft.ID) bool { return len(group) == 0 })
 	if len(groups) == 0 {

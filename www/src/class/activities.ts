@@ -32,13 +32,13 @@ export interface Lab {
 const quizDuration = 10 * 60_000;
 
 export class Activities {
-  /** Both are empty until they are loaded. */
+  /** The lessons and the lab's description are empty until they have been loaded. */
   lessons: readonly LessonTitle[] = [];
   lab: Lab = { tests: [], gaps: [], rules: {} };
   /** Fires with the outcome of the teacher's last action. */
   readonly outcome = new Emitter<string>();
 
-  /** stage has the lessons and their questions. */
+  /** stage is the simulator, which supplies the lessons and their questions. */
   constructor(
     readonly room: Classroom,
     readonly stage: Promise<Pick<Stage, "lesson">>,
@@ -58,7 +58,7 @@ export class Activities {
     this.room.broadcast("pause", this.paused ? "" : "on");
   }
 
-  /** How much of a failed test the lab shows to students. */
+  /** The disclosure plan, which says how much of a failed test the lab shows to students. */
   get plan(): Plan {
     return readPlan(this.room.broadcastValue("tells"));
   }

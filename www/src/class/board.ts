@@ -38,11 +38,13 @@ export interface Student {
 const reloadGrace = 20_000;
 /** A student counts as stuck after this many milliseconds without progress. */
 export const stuckAfter = 5 * 60_000;
-/** A mistake of fewer students is not shown on the projector, because it could identify them. */
+/** A mistake that fewer students than this have made is not shown on the projector, because it could identify them. */
 const minAnonymousGroup = 2;
 
-/** Returns the board's rows, sorted by name. present has the ids with an open page. opened is when the teacher's page
- * connected: nobody counts as away before they have had time to reconnect. */
+/**
+ * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
+ * when the teacher's page connected; no student counts as away before having had time to reconnect.
+ */
 export function studentsOf(
   { people }: Pick<StoredClass, "people">,
   present: ReadonlySet<string>,
@@ -171,14 +173,17 @@ export function preloadText(people: readonly Student[]): string {
     : `The lab is preloaded on ${ready} of ${count(laptops.length, "laptop")}.`;
 }
 
-/** How many students have completed a step. */
+/** A bar on the projector: a step of the course, and how many students have completed it. */
 export interface Total {
   text: string;
   done: number;
   of: number;
 }
 
-/** A lesson with its permanent number, which links and stored facts use. The pages show its position instead. */
+/**
+ * A lesson's title and its permanent number. Links and stored progress use that number, while the pages show the
+ * lesson's position in the course.
+ */
 export interface LessonTitle {
   number: number;
   title: string;

@@ -14,12 +14,12 @@ import { Signaling } from "./signaling";
 
 /** How long changes are batched before they are stored, in milliseconds. */
 const saveDelay = 1000;
-/** How often the next students are told to preload the lab, in milliseconds. */
+/** The interval at which the next group of students is told to preload the lab, in milliseconds. */
 const preloadInterval = 2000;
-/** The limits on a run that a student sends: its length as JSON, and its number of events. */
+/** The limits on a failed test run that a student's page sends: its length as JSON, and its number of events. */
 const maxRunLength = 2 << 20;
 const maxRunEvents = 20_000;
-/** How many students are asked for a run, and how many milliseconds they have to reply. */
+/** How many students are asked for a failed test run, and how many milliseconds they have to reply. */
 const maxRunRequests = 3;
 const runTimeout = 5000;
 
@@ -131,7 +131,10 @@ export class Classroom {
     this.#sendToAll(true);
   }
 
-  /** Requests a run that violated a rule from the students who have one. show gets undefined if nobody replies. */
+  /**
+   * Requests a test run that violated a rule from the students whose Raft violates it. `show` is called with the run,
+   * or with undefined if no student replies.
+   */
   requestRun(rule: string, show: (story: Story | undefined) => void): void {
     const wanted = (this.#runRequest = { rule, show });
     const present = this.people

@@ -7,7 +7,7 @@ import type { Classroom } from "./classroom";
 
 /** The timeout for the new room to open, in milliseconds. */
 const roomTimeout = 60_000;
-/** How long to wait for students to join it, in milliseconds. */
+/** How long to wait for students to join the new room, in milliseconds. */
 const joinTimeout = 5 * 60_000;
 
 /** Opens a new room, and sends the class there. */

@@ -90,7 +90,7 @@ export function withSender(publicKey: Uint8Array, ciphertext: Uint8Array): Uint8
   return joined([publicKey, ciphertext]);
 }
 
-/** Splits the result of withSender. */
+/** Splits a message into the sender's public key and the ciphertext. It is the inverse of withSender. */
 export function splitSender(message: Uint8Array): { publicKey: Uint8Array; ciphertext: Uint8Array } {
   return { publicKey: message.slice(0, keyBytes), ciphertext: message.subarray(keyBytes) };
 }

@@ -1,4 +1,5 @@
-// The small part of the class that every page includes. It loads student.ts only in a browser that has joined a class.
+// The loader for class support, which every page includes. It loads student.ts only in a browser that has joined a
+// class.
 
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";

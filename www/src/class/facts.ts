@@ -20,7 +20,7 @@ export function getValue(facts: Facts, key: string): string {
   return facts[key]?.[1] ?? "";
 }
 
-/** Returns the merge of both maps. If more has nothing newer, the result is the same object as facts. */
+/** Merges two maps, keeping the newer value of each key. If `more` has no newer value, it returns `facts` itself. */
 export function merge(facts: Facts, more: Facts): Facts {
   const news = Object.entries(more).filter(([key, fact]) => isLater(fact, facts[key]));
   return news.length === 0 ? facts : { ...facts, ...Object.fromEntries(news) };
@@ -30,8 +30,10 @@ function isLater([at, value]: Fact, than: Fact | undefined): boolean {
   return !than || at > than[0] || (at === than[0] && value > than[1]);
 }
 
-/** Validates facts from an untrusted source. It drops those that are malformed, newer than latest, or whose key does
- * not match. */
+/**
+ * Validates facts from an untrusted source. It drops a fact if it is malformed, its timestamp is after `latest`, or its
+ * key does not match `keys`.
+ */
 export function readFacts(given: unknown, keys: RegExp, latest: number, most = maxFacts): Facts {
   if (typeof given !== "object" || given === null) return {};
   const facts: Record<string, Fact> = {};

@@ -13,7 +13,10 @@ export interface Membership {
   /** The student's private key, which is the student's identity. The name is only a label. */
   secret: string;
   facts: Facts;
-  /** The last value of each key that this browser reported. Another device may have reported newer ones. */
+  /**
+   * The value that this browser last reported for each key. Another device of the student may have reported newer
+   * values.
+   */
   noted: Record<string, string>;
   /** The teacher's clock minus ours, in milliseconds, once it is known. */
   ahead?: number;
@@ -24,22 +27,22 @@ export interface Membership {
   tells?: string;
   /** The current quiz, a ClassTest as JSON (lab/exam/paper.ts). */
   exam?: string;
-  /** The room of the class's cluster, if the last navigation command led there. */
+  /** The room of the class's cluster, if the teacher's last navigation command sent the student to that room. */
   room?: string;
 }
 
-/** A student's message always has the student's whole state. */
+/** A message from a student to the teacher. It always contains the student's whole state. */
 export interface StudentMessage {
   told: Facts;
 }
 
-/** The teacher's reply, or a broadcast. */
+/** A message from the teacher to a student: either a reply or a broadcast. */
 export interface TeacherMessage {
   /** The time by the teacher's clock. */
   at: number;
   /** The teacher's broadcast state: see teacherKeys. */
   said: Facts;
-  /** The teacher's facts about the student, if the student's message lacked some of them. */
+  /** The teacher's copy of the student's facts. It is sent only if the student's message lacked some of them. */
   you?: Facts;
   /** The teacher has removed the student. */
   out?: boolean;
@@ -119,8 +122,10 @@ export class Member {
     private readonly clock: () => number,
   ) {}
 
-  /** The stored Membership, or undefined after leaving the class. It is read each time, because other tabs change it
-   * too. */
+  /**
+   * The stored Membership, or undefined after leaving the class. It is read from storage on each access, because other
+   * tabs also change it.
+   */
   get membership(): Membership | undefined {
     try {
       const kept = JSON.parse(this.storage.read() ?? "null") as Membership | null;
@@ -202,8 +207,10 @@ export class Member {
     return where;
   }
 
-  /** The time on the teacher's clock. It is 0 until the offset is known, so that earlier facts lose against all
-   * others. */
+  /**
+   * Returns the time on the teacher's clock. It returns 0 until the clock offset is known, so that facts recorded
+   * before then lose every merge conflict.
+   */
   #now(kept: Membership): number {
     return kept.ahead === undefined ? 0 : this.clock() + kept.ahead;
   }

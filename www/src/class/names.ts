@@ -12,16 +12,16 @@ const animals = (
 
 const maxNameLength = 30;
 
-/** Generates a name from a student's id. Each value of tries gives a different one. */
+/** Generates a name from a student's id. Each value of `tries` gives a different name. */
 export function generatedName(id: string, tries = 0): string {
   const number = Number.parseInt(id.slice(0, 8), 16) + tries * 1009;
   return `${adjectives[number % adjectives.length]} ${animals[Math.floor(number / adjectives.length) % animals.length]}`;
 }
 
-/** Offensive even inside a longer word. */
+/** Strings that are offensive even inside a longer word. */
 const rudeParts =
   /fuck|arsehole|asshole|bitch|nigg(?:er|a)|faggot|wichser|fotze|hurensohn|arschloch|schlampe|missgeburt|hitler|enculer?|connard|salope|mierda|pendejo/;
-/** Offensive only as whole words, because many real names contain these letters. */
+/** Strings that are offensive only as whole words. Many real names contain them. */
 const rudeWords =
   /^(?:shit(?:ty|head|face)?|bullshit|cunts?|cock|dickhead|penis|vagina|sluts?|whores?|wank(?:er)?|porno?|sex|rape[dr]?|nazis?|kkk|ficken?|hure|nutte|schwanz|scheisse|scheiße|puta|putain|merde|cabron|cazzo|stronzo|kurwa|blyat)$/;
 

@@ -5,8 +5,8 @@ import type { ProjectorState } from "./board";
 
 export const projectorChannel = "tabraft.projector";
 
-/** The projector's new state, or a run to show until it is closed. */
+/** A message to the projector: its new state, or a test run to show until the teacher closes it. */
 export type ToProjector = { picture: ProjectorState } | { run: { title: string; story: Story } };
 
-/** The projector has just opened, or it requests a run that violated a rule. */
+/** A message from the projector: it has just opened, or it requests a test run that violated a rule. */
 export type ToTeacher = { opened: true } | { show: string };

@@ -77,7 +77,7 @@ function draw(picture: ProjectorState): void {
   else if (test) content.replaceChildren(h("h1", {}, "Quiz: time left"), clock, sum({ ...test, text: "submitted" }));
   else if (question) content.replaceChildren(...bars(question));
   else {
-    // Each mistake after the first displaces two totals.
+    // Space is limited, so each listed mistake after the first takes the place of two totals.
     content.replaceChildren(
       ...sums.slice(0, 4 - 2 * Math.max(0, mistakes.length - 1)).map(sum),
       ...mistakes.map((one) =>

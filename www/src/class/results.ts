@@ -4,7 +4,7 @@
 import { readResult, readTest, type Result } from "../lab/exam/paper";
 import { merge, getValue, type Facts } from "./facts";
 
-/** The maximum number of quizzes in a class. Their list must fit into one fact. */
+/** The maximum number of quizzes in a class. The list of their start times must fit into one fact's value. */
 export const maxQuizzes = 60;
 
 const prefix = ".exam ";
@@ -34,8 +34,10 @@ export function quizzesOf({ said, people }: { said: Facts; people: Readonly<Reco
   return [...[...earlier].sort((a, b) => a - b), last].slice(-maxQuizzes).map(String);
 }
 
-/** Returns the facts with their latest result copied to its quiz's key. A result of an unknown quiz is ignored, because
- * it comes from another class. */
+/**
+ * Returns a student's facts with the latest quiz result copied to the key for that quiz. A result of an unknown quiz is
+ * ignored, because it comes from another class.
+ */
 export function withResultArchived(facts: Facts, tests: readonly string[]): Facts {
   const latest = facts["exam"],
     test = readResult(getValue(facts, "exam"))?.test;

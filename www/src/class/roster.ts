@@ -27,7 +27,7 @@ export interface StoredClass {
 export const maxStudents = 500;
 /** The maximum number of students in the class's cluster. A room holds 64 servers, including the teacher's tabs. */
 const maxClusterStudents = 60;
-/** How many students preload the lab at once, and after how many milliseconds the next ones start regardless. */
+/** How many students preload the lab at once, and how many milliseconds the next students wait for them at most. */
 const maxPreloaders = 2;
 const preloadTimeout = 90_000;
 /** A student who joined less than this many milliseconds ago is still loading the lessons. */
@@ -92,8 +92,10 @@ export class Roster {
       for (const incarnation of [...pages]) this.left({ id, incarnation }, now);
   }
 
-  /** Returns the message for a student. If has, the facts that the student's page holds, lacks any, the message
-   * includes them. */
+  /**
+   * Returns the teacher's message for a student. `has` is the facts that the student's page holds; if any are missing
+   * there, the message includes the teacher's copy.
+   */
   messageFor(id: string, now: number, has?: Facts): TeacherMessage {
     const known = has && this.#visibleFacts(id);
     const out = getValue(this.people[id] ?? {}, ".out") === "yes",
@@ -185,8 +187,10 @@ export class Roster {
     if (facts !== this.people[id]) this.people = { ...this.people, [id]: facts };
   }
 
-  /** Reports whether another student fits. In a full class, it evicts a disconnected student who was removed or has no
-   * progress. */
+  /**
+   * Reports whether the class has space for another student. If the class is full, it tries to evict a disconnected
+   * student who was removed or has made no progress.
+   */
   #makeRoom(): boolean {
     const all = Object.entries(this.people);
     if (all.length < maxStudents) return true;

@@ -23,7 +23,10 @@ interface Message {
   payload?: string;
 }
 
-/** The server sends something at least every 11 seconds, so this many milliseconds of silence mean it is gone. */
+/**
+ * The connection counts as lost after this many milliseconds of silence. A live server sends a message at least every
+ * 11 seconds.
+ */
 const idleTimeout = 25_000;
 /** The timeout of a ping after a network change or a sleep, in milliseconds. */
 const pingTimeout = 4000;
@@ -48,7 +51,7 @@ export class Signaling {
   #pause = 0;
   #end = new AbortController();
 
-  /** address is empty if the site has no signaling server, in which case it never connects. */
+  /** `address` is empty if the site has no signaling server, in which case this object never connects. */
   constructor(
     readonly address: string,
     readonly token: string,

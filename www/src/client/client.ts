@@ -102,7 +102,7 @@ export class Client implements Tabraft {
       };
     },
   };
-  /** Why the server has stopped permanently, if it has. */
+  /** The reason why the server has stopped permanently, or undefined if it has not. */
   #stopReason: string | undefined;
 
   /** stop terminates the server's Worker and closes its connections. */
@@ -194,7 +194,7 @@ export class Client implements Tabraft {
   log(from = 1, to = Number.MAX_SAFE_INTEGER) {
     return this.#call("log", { from, to }) as ReturnType<Tabraft["log"]>;
   }
-  /** Returns the log entries from..to inclusive, using those sent with the latest state if possible. */
+  /** Returns the log entries from..to inclusive. If they came with the latest state update, it makes no call. */
   async entriesOf(from: number, to: number): Promise<LogEntry[]> {
     const [first] = this.#logTail,
       isHere = first !== undefined && first.index <= from && this.#logTail.at(-1)!.index === to;
@@ -344,7 +344,7 @@ export class Client implements Tabraft {
     for (const fn of this.#listeners.get(kind) ?? []) guarded(() => fn(data as never));
   }
 
-  /** Sends a command. The answer has the value that it found. */
+  /** Sends a key-value command. The answer contains the value that the command found under the key. */
   async #command(name: string, key: unknown, value = "", old: unknown = ""): Promise<Result> {
     if (name !== "get") this.#ephemeral.delete(text(key));
     const { value: found = null, index = 0, term = 0 } = await this.#send(name, text(key), value, text(old));

@@ -20,7 +20,10 @@ export class Extras {
 
   constructor(private parts: Parts) {}
 
-  /** Starts those of the given servers that are not running yet. page is the configuration of the page's own server. */
+  /**
+   * Starts the given servers as extras, skipping any that already run. `page` is the configuration of the page's own
+   * server.
+   */
   run(ids: string[], page: Page): void {
     for (const id of ids) {
       if (this.#running.has(id) || this.#running.size >= (hasLittleMemory() ? maxExtrasOnPhones : maxExtras)) continue;
@@ -52,12 +55,12 @@ export class Extras {
     for (const server of this.#running.values()) server.post(call);
   }
 
-  /** Prepares the extras for the page's main thread blocking until it closes. */
+  /** Tells the extras that the page is closing, and that its main thread is about to block. */
   prepareToClose(): void {
     for (const server of this.#running.values()) server.prepareToClose();
   }
 
-  /** Passes changes of the own server's ID and settings on to the extras. */
+  /** Passes changes to the ID and the settings of the page's own server on to the extras. */
   update({ id, settings }: State): void {
     const now = JSON.stringify([id, settings]);
     if (now === this.#lastSent) return;

@@ -21,7 +21,8 @@ declare global {
 /** Runs a program until it exits. Later calls from its timers and Workers are ignored. */
 export async function runGo(go: GoRuntime, instance: WebAssembly.Instance): Promise<void> {
   await go.run(instance);
-  // Otherwise each such call would log an error, and a timer would repeat its call as long as it is listed.
+  // Otherwise each call into the exited program would log an error, and a timer would repeat its call for as long as it
+  // is in this map.
   go._scheduledTimeouts.clear();
   go._resume = () => {};
 }

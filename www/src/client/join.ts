@@ -9,7 +9,7 @@ interface JoinArguments {
   storage: string;
 }
 
-/** A server of this page. users counts the calls of join() that have no matching leave() yet. */
+/** A server that the page's components share. `users` counts the calls of join() that have no matching leave() yet. */
 interface Shared extends JoinArguments {
   cluster: Promise<Tabraft>;
   room: () => string;
@@ -18,7 +18,7 @@ interface Shared extends JoinArguments {
 
 const all = new Set<Shared>();
 
-/** Resolves when the most recently left server has stopped, and so has released its storage. */
+/** Resolves when the server on which leave() was called last has stopped, and so has released its storage. */
 let ended: Promise<unknown> = Promise.resolve();
 
 /** Returns the page's cluster for these arguments, calling begin to start a server if there is none. */

@@ -1,4 +1,4 @@
-// What testing.ts uses of Node.
+// Type declarations for the parts of Node that testing.ts uses.
 
 declare module "node:fs/promises" {
   export function readFile(file: URL): Promise<Uint8Array<ArrayBuffer>>;

@@ -52,7 +52,7 @@ export class LastLines {
     return [...this.before, ...this.last(this.panic)];
   }
 
-  /** Returns the panic or, without one, the last lines. */
+  /** Returns the lines of the panic or, if there was no panic, the last lines of output. */
   lastWords(): string[] {
     return this.last(this.panic.length > 0 ? this.panic : this.before);
   }

@@ -16,8 +16,8 @@ export function hasWebRTC(): boolean {
 }
 
 /**
- * A connection that gathers for this many milliseconds without a candidate marks its window as broken. mDNS names
- * normally take about 100 ms.
+ * If a connection gathers ICE candidates for this many milliseconds without finding any, its Realm is marked as broken.
+ * mDNS names normally take about 100 ms.
  */
 const stuckAfter = 3000;
 

@@ -6,7 +6,7 @@ import { newWorker } from "./program";
 import type { StartMessage, WorkerEvent } from "./server.worker";
 
 /**
- * What a server is started from: the URL of its Worker's script (loadScript), and the compiled program. The Worker
+ * The files needed to start a server: the URL of its Worker's script (loadScript), and the compiled program. The Worker
  * starts while the program is still loading.
  */
 export interface Parts {
@@ -19,14 +19,14 @@ const blocked =
   "The browser did not start its Worker. " +
   "If the page has a Content-Security-Policy, this must allow worker-src blob:";
 
-/** Message is the type of the program's messages. */
+/** A Go program that runs in a Worker. Message is the type of the program's messages. */
 export class Server<Message extends string | unknown[]> {
   #worker: Worker;
   #connections = new Connections((event, transfer) => this.#worker.postMessage(event, transfer));
 
   /**
-   * page is the program's configuration. onMessage gets its messages, and end the reason why it exited. A failure to
-   * load the program is left to the caller, who owns its promise.
+   * `page` is the program's configuration. `onMessage` is called with each of its messages, and `end` with the reason
+   * why it exited. The caller must handle a failure to load the program.
    */
   constructor(parts: Parts, page: object, onMessage: (message: Message) => void, end: (details: string) => void) {
     this.#worker = newWorker(parts.script);
@@ -52,7 +52,7 @@ export class Server<Message extends string | unknown[]> {
     this.#worker.postMessage(message, transfer);
   }
 
-  /** Prepares the program for the page's main thread blocking until it closes. */
+  /** Tells the program that the page is closing, and that its main thread is about to block. */
   prepareToClose(): void {
     this.#connections.closeRelayed();
   }

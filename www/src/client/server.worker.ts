@@ -19,9 +19,7 @@ export interface StartMessage {
   connects: boolean;
 }
 
-/**
- * What the page receives besides the program's messages: a connection request, or the reason why the program exited.
- */
+/** A message from the Worker itself to the page: a WebRTC connection request, or the reason why the program exited. */
 export type WorkerEvent = { request: ConnectionRequest } | { ended: string };
 
 /** A message between page and program. */

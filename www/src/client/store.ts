@@ -34,7 +34,7 @@ const maxBackoff = 200;
 /** The delay before a failed call is retried, in milliseconds. */
 const retryDelay = 1000;
 
-/** Failures that persist until the user acts. */
+/** The codes of failures that persist until the user acts. */
 const needsUser = ["outdated", "refused"];
 
 export function failure(code: string, message: string): Error {
@@ -67,8 +67,8 @@ export const sleep = (ms: number): Promise<void> =>
   });
 
 /**
- * Retries a call until it succeeds. Rejects with the last failure if that is permanent, or the call is no longer
- * wanted.
+ * Retries a call until it succeeds. Rejects with the last failure if that failure is permanent, or if isWanted returns
+ * false.
  */
 export async function retry<T>(call: () => Promise<T>, isWanted: () => boolean): Promise<T> {
   for (let reported = ""; ;) {
@@ -88,8 +88,8 @@ export async function retry<T>(call: () => Promise<T>, isWanted: () => boolean):
 }
 
 /**
- * Reads keys and writes what fn returns for them, retrying on conflicts. With `held`, it writes only while the page
- * holds that lock.
+ * Reads keys, passes their values to `fn`, and writes its result, retrying on conflicts. With `held`, it writes only
+ * while the page holds that lock.
  */
 export async function updateAll(
   server: Server,
@@ -182,8 +182,8 @@ async function renew(server: Server, key: string): Promise<void> {
 }
 
 /**
- * Calls fn each time this page acquires a lock, and keeps the lock afterwards. If fn throws, the next page gets it.
- * Returns a function that resigns.
+ * Calls `fn` each time this page acquires a lock, and keeps the lock after `fn` returns. If `fn` throws, the lock
+ * passes to the next page. Returns a function that resigns.
  */
 export function lead(server: Server, name: string, fn: (held: Held) => unknown): () => void {
   const end = new AbortController();

@@ -209,7 +209,7 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
   return { client, end };
 }
 
-/** What a server uses of a BroadcastChannel. */
+/** The subset of BroadcastChannel that a server uses. */
 interface Channel {
   onmessage: ((event: { data: unknown }) => void) | null;
   postMessage(data: unknown): void;

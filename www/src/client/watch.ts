@@ -3,15 +3,18 @@
 
 import { guarded } from "./store";
 
-/** A part of a round. `all` means that the round contains all of the watch's keys. */
+/**
+ * The key changes in one message from the server, which may be only part of a round. `all` means that the round
+ * contains all of the watch's keys.
+ */
 export interface Changes {
   of: { id: number; all?: boolean; values: Record<string, string | null> }[];
   more?: boolean;
 }
 
 /**
- * Receives all keys with a prefix, and the changed ones, with null for a deleted key. In the first call all keys
- * count as changed. The maps are valid only during the call.
+ * A callback that receives all keys with a prefix, and the changed keys, with null for a deleted key. In the first call
+ * all keys count as changed. The maps are valid only during the call.
  */
 export type Listener = (values: ReadonlyMap<string, string>, changed: ReadonlyMap<string, string | null>) => void;
 
@@ -87,7 +90,7 @@ export class Watches {
   }
 }
 
-/** Applies a round to a feed. Afterwards changed has just the keys whose values differ. */
+/** Applies a round of changes to a feed. Afterwards `changed` holds only the keys whose values really differ. */
 function apply(feed: Feed, all: boolean, changed: Map<string, string | null>): void {
   const { values } = feed;
   if (all) for (const key of values.keys()) if (!changed.has(key)) changed.set(key, null);

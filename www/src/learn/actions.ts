@@ -37,7 +37,7 @@ export function messageActions(flight: Flight): Action[] {
   ];
 }
 
-/** Returns the greatest n in the entries x=n. */
+/** Returns the greatest number n among the log entries of the form x=n. */
 function lastValue(moment: Moment): number {
   return Math.max(
     0,

@@ -119,9 +119,11 @@ export class LearnLesson extends HTMLElement {
     return tasks;
   }
 
-  /** Checks off the goals that are reached, and returns whether all are. Later goals are hidden because they could
-   * give away the answer, and so are buttons that remove a rule until the first goal is reached. stuck explains why
-   * the next goal is unreachable, if it is. */
+  /**
+   * Checks off the goals that are reached, and returns whether all of them are. Later goals stay hidden because they
+   * could give away the answer. Buttons that disable a rule stay hidden until the first goal is reached. If the next
+   * goal has become unreachable, `stuck` explains why.
+   */
   goals(goals: readonly Goal[], stuck: string): boolean {
     const next = goals.findIndex((goal) => !goal.done);
     this.#goals.forEach((element, i) => {
@@ -142,7 +144,7 @@ export class LearnLesson extends HTMLElement {
     this.#hint.hidden = this.#hinted.hidden = all;
     say(this.#stuck, stuck);
     if (reached !== this.#reached) {
-      // the hints were for another goal
+      // Reset the hints, which were for another goal.
       this.#hints = 0;
       say(this.#hinted, "");
       say(this.#hint, "Hint");

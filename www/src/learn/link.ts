@@ -9,7 +9,10 @@ export async function pack(text: string): Promise<string> {
   return toLink(await deflate(text));
 }
 
-/** Rejects if packed does not begin with a result of pack, or if the text has more than `most` bytes. */
+/**
+ * Decodes a scenario from a link. Rejects if `packed` does not begin with the output of pack, or if the decoded text
+ * has more than `most` bytes.
+ */
 export async function unpack(packed: string, most = longest): Promise<string> {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(await inflate(fromText(/^[\w-]*/.exec(packed)![0]), most));

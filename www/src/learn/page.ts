@@ -11,13 +11,13 @@ import { StageHistory } from "./stage-history";
 import { StageScene } from "./stage-scene";
 
 declare global {
-  /** For user scripts and tests. */
+  /** The simulator is exposed on window for user scripts and tests. */
   interface Window {
     stage?: Stage;
   }
 }
 
-/** hash is the URL fragment that was opened; the URL may have changed since. */
+/** A simulator page that has started. `hash` is the URL fragment that was opened; the URL may have changed since. */
 export interface Page {
   stage: Stage;
   player: Player;

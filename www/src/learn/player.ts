@@ -1,7 +1,6 @@
-// The Player follows the Stage's playhead, computes the cluster's state at that moment, and passes both to everything
-// that draws.
-//
-// Stepping moves the playhead instantly, so short jumps are animated over a quarter of a second to show what happened.
+// The Player follows the simulator's playhead, computes the cluster's state at that moment, and passes both to all
+// views. Stepping moves the playhead instantly, so short jumps are animated over a quarter of a second to show what
+// happened.
 
 import { linkFields } from "../ui/link";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
@@ -25,8 +24,10 @@ export interface Scene {
 export const stepTime = 260;
 const longestStep = 400;
 
-/** The session that a hidden tab saves, because browsers discard hidden tabs under memory pressure and reload them
- * later: the URL fragment, and a result of Stage.link. */
+/**
+ * The session that a hidden tab saves: the URL fragment, and the output of Stage.link. Browsers discard hidden tabs
+ * under memory pressure and reload them later.
+ */
 interface SavedSession {
   hash: string;
   link: string;
@@ -64,9 +65,11 @@ export class Player {
     this.#scheduleDraw();
   }
 
-  /** Opens the scenario or lesson in a URL fragment, or lesson 1 if the link is damaged. It plays, unless the link
-   * names a moment. kept returns the link to a lesson's saved session, which is then resumed. A session saved by
-   * saveWhileHidden takes precedence. */
+  /**
+   * Opens the scenario or lesson in a URL fragment, or lesson 1 if the link is damaged. Playback starts unless the link
+   * names a moment. If the callback returns the link to a saved session of the lesson, that session is resumed. A
+   * session saved by saveWhileHidden takes precedence.
+   */
   async open(hash: string, kept?: (lesson: number) => string | undefined): Promise<Opened> {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
     const left = saved?.hash === hash ? saved : undefined;
@@ -82,7 +85,7 @@ export class Player {
     return opened;
   }
 
-  /** Saves the session if the tab is hidden, and deletes the saved one otherwise. */
+  /** Saves the session if the tab is hidden, and otherwise deletes the saved session. */
   async saveWhileHidden(): Promise<void> {
     const link = document.hidden ? await this.stage.link() : "",
       { playing } = this.stage;
@@ -106,8 +109,10 @@ export class Player {
     this.stage.play();
   }
 
-  /** Runs commands, and puts any error into `trouble`. If the stage was playing or paused at a caption, it then
-   * plays on, unless the commands led to another caption. */
+  /**
+   * Runs simulator commands, and records any error for display. If the simulator was playing or was paused at a
+   * caption, playback then continues, unless the commands led to another caption.
+   */
   async run(commands: string): Promise<void> {
     const resume = this.stage.playing || this.stage.caption !== "";
     this.stage.pause();

@@ -5,8 +5,10 @@ import type { Seek } from "../pictures/diagram";
 import type { Moment, StoryEvent } from "../pictures/story";
 import type { Player } from "./player";
 
-/** The largest fraction of the height for the logs, and their number of rows on a phone, where they are laid out
- * separately. */
+/**
+ * The largest fraction of the height that the logs may take, and the number of log rows on a phone, where the logs are
+ * laid out separately.
+ */
 const logsShare = 0.62;
 const phoneRows = 12;
 

@@ -33,7 +33,7 @@ export class StageScene extends HTMLElement {
   /** While this timer runs, an error is shown. */
   #trouble = 0;
 
-  /** Shows the five servers of the first lesson while its program loads. */
+  /** Draws five placeholder servers for the first lesson while the simulator loads. */
   expect(): void {
     this.append(this.#ring);
     const servers = [0, 1, 2, 3, 4].map((n) => ({ id: `S${n}`, name: `S${n}` }));

@@ -28,7 +28,7 @@ export interface Playhead {
   place: number;
 }
 
-/** An abandoned continuation, and the time at which it diverges from the current one. */
+/** A history that was abandoned by rewinding, and the time at which it diverges from the current history. */
 export interface Branch {
   label: string;
   at: number;
@@ -48,7 +48,7 @@ export interface Flaw {
   on: boolean;
 }
 
-/** A goal of a lesson. Each hint reveals more than the previous one. */
+/** A goal of a lesson, with hints that reveal progressively more. */
 export interface Goal {
   text: string;
   done: boolean;
@@ -60,10 +60,10 @@ export interface Lesson {
   title: string;
   /** Paragraphs. The first is one short sentence. */
   text: string[];
-  /** seen is the number of goals after which the answer is revealed. */
+  /** The lesson's multiple-choice question. `seen` is the number of goals after which the answer is revealed. */
   question: { text: string; choices: string[]; right: number; why: string; seen: number };
   goals: Goal[];
-  /** Buttons for commands that a click on the picture cannot give: `run(commands)`. */
+  /** Buttons for simulator commands that cannot be given by clicking the picture. */
   actions: { label: string; commands: string }[];
   /** A task for real tabs, if the lesson can be seen there. */
   realTabs?: string;
@@ -141,8 +141,10 @@ const fastest = 10;
 /** The cap on real time per frame, in milliseconds, so that the page does not fast-forward after being hidden. */
 const longestFrame = 100;
 
-/** Lessons count servers from S0, as the lab does. Other scenarios count from S1 by default, because their commands and
- * comments, the pages that embed them, and the paper's figures all do. */
+/**
+ * Returns the number of the first server in displayed names. Lessons count from S0, as the lab does. Other scenarios
+ * count from S1, as their commands, the pages that embed them, and the paper's figures do.
+ */
 function defaultFirst(isLesson: boolean): number {
   return isLesson ? 0 : 1;
 }

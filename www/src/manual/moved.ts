@@ -1,4 +1,5 @@
-// Forwards a former address of the manual. The page has a link for itself and one for each section that moved.
+// Redirects from a former URL of the manual. The page contains one link to its new location, and one link for each
+// section that moved elsewhere.
 
 const section = document.getElementById(location.hash.slice(1));
 const target = new URL((section instanceof HTMLAnchorElement ? section : document.links[0]!).href);

@@ -8,9 +8,9 @@ import { loadProgram, loadScript, scriptOf } from "../client/program";
 import { start } from "../client/tabraft";
 import { bytes } from "../ui/labels";
 
-/** How boot reports to the page. */
+/** The callbacks through which boot reports progress and failure to the page. */
 export interface BootReport {
-  /** share is from 0 to 1, or undefined if it is not known. */
+  /** Reports a loading step. `share` is the completed fraction from 0 to 1, or undefined if it is not known. */
   progress(text: string, share?: number): void;
   up(server: Client): void;
   /** The server cannot start, or has ended. text gives the reason and what the user can do. */

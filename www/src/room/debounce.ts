@@ -7,8 +7,10 @@ const minDuration = 250;
 export class TextDebouncer {
   #since = new Map<string, { at: number; mark: number }>();
 
-  /** Returns `now` if the text for `about` has differed from `usual` for long enough, and `usual` otherwise. A
-   * change of `mark` restarts the wait. */
+  /**
+   * Debounces the status text identified by `about`. Returns `now` if the text has differed from `usual` for
+   * minDuration, and `usual` otherwise. A change of `mark` restarts the wait.
+   */
   text(about: string, now: string, usual: string, mark = 0): string {
     if (now === usual) {
       this.#since.delete(about);

@@ -3,7 +3,10 @@
 import type { Election, State } from "../client/api";
 import { duration, nameOf } from "../ui/labels";
 
-/** A previous leader that disconnects later than this after the election did not cause it. In milliseconds. */
+/**
+ * If the previous leader disconnects more than this many milliseconds after an election, its disconnection is not
+ * considered the cause.
+ */
 const causeWindow = 10_000;
 
 export interface ElectionSummary {
@@ -12,7 +15,10 @@ export interface ElectionSummary {
   details: string;
 }
 
-/** Follows a server's states. It has to see all of them, because the previous leader may come back or be removed. */
+/**
+ * Derives a summary of the last election from a server's states. It must see every state, because the previous leader
+ * may come back or be removed.
+ */
 export class ElectionNarrator {
   #term = 0;
   #since = 0;

@@ -60,8 +60,10 @@ export function adviceAfter(
   };
 }
 
-/** True if the tour had ended before this page was opened. All tabs that were open during the tour show its closing
- * text, not only the first one to record the end. */
+/**
+ * True if the tour had ended before this page was opened. Every tab that was open during the tour shows the closing
+ * text, not only the tab that recorded the end.
+ */
 const endedEarlier = lastCompleted() === order.length - 1;
 
 /** Returns the tour's next step, or undefined if no tour is running. */

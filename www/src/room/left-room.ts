@@ -17,7 +17,7 @@ export function openNewRoom(from: Room | undefined): void {
   location.hash = "new";
 }
 
-/** Returns the room that the user left for the current one, if any. */
+/** Returns the room that the user was in before the current room, if any. */
 export function leftRoom({ name, guest }: State["room"]): Room | undefined {
   const left = rememberedAs<Partial<Room>>(key, {});
   return left.link && left.name !== name && !guest ? (left as Room) : undefined;
@@ -33,7 +33,7 @@ export function isClassRoom({ name, guest }: State["room"]): boolean {
   return guest && remembered(classKey) === name;
 }
 
-/** Returns to the previous room. The current one is remembered in turn if it holds any data. */
+/** Returns to the previous room. If the current room holds any data, it is remembered as the new previous room. */
 export function goBack(to: Room, present: Room, isUsed: boolean): void {
   if (isUsed) leave(present);
   else remember(key, "");

@@ -15,7 +15,7 @@ const floodGap = 400;
 /** How long a hidden tab waits before it draws, in milliseconds. */
 const hiddenGap = 1000;
 
-/** Draws a state. Some watchers first ask the server for more data. */
+/** A callback that draws a state. It may be asynchronous, because some watchers first ask the server for more data. */
 type Watcher = (state: State, at: number) => void | Promise<void>;
 
 class Live {
@@ -50,7 +50,7 @@ class Live {
     this.#messageWatchers.add(fn);
   }
 
-  /** Starts when the server is up. */
+  /** Starts distributing the server's states. Call it when the server is up. */
   start(api: Client): void {
     this.api = api;
     api.on("state", (state) => this.#receive(state));

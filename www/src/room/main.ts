@@ -1,5 +1,5 @@
-// The first page. It starts this tab's server and displays its state. Each part of the page is a custom element in
-// elements/.
+// The site's front page. It starts this tab's server and displays its state. Each part of the page is a custom element
+// in elements/.
 
 import { boot } from "./boot";
 import { onKey } from "../ui/dom";
@@ -30,7 +30,7 @@ import { leaveFrames } from "../ui/site";
 import { showInTabStrip } from "../ui/tab-strip";
 import { applyTheme } from "../ui/theme";
 
-/** Joining the cluster comes before storing the page for offline use. In milliseconds. */
+/** The delay in milliseconds before the page is stored for offline use, so that joining the cluster has priority. */
 const offlineDelay = 2000;
 
 leaveFrames();

@@ -19,7 +19,7 @@ export const adds: Record<Step, string> = {
 /** The date from which each level applies. A level without a date applies now, and an empty plan reveals everything. */
 export type Plan = readonly { step: Step; from?: string }[];
 
-/** The plan of `tabraft lab serve`. */
+/** The disclosure plan that `tabraft lab serve` has reported. */
 let served: Plan = [];
 
 export function servePlan(plan: Plan): void {

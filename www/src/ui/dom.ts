@@ -86,8 +86,10 @@ export function set(element: Element, name: string, value: string | number | boo
 /** The text last written to each element. textContent may differ from it after translation. */
 const said = new WeakMap<Node, string>();
 
-/** Sets the text of an element if it differs from the last one. Otherwise live regions would speak
- * again, and selections would be lost. */
+/**
+ * Sets the text of an element, unless the same text was set last time. Rewriting it would make live regions speak
+ * again, and would clear the user's selection.
+ */
 export function say(element: Element, text: string): void {
   if ((said.get(element) ?? element.textContent) === text) return;
   said.set(element, text);
@@ -114,8 +116,10 @@ const renewed = new WeakMap<Element, string[]>();
 /** The data last rendered by drawOnce, as JSON. */
 const drawn = new WeakMap<Element, string>();
 
-/** Rebuilds an element's children only if `shows` has changed, so that a redraw does not remove a button in the
- * middle of a click. */
+/**
+ * Rebuilds an element's children only if the data in `shows` has changed, so that a redraw does not remove a button in
+ * the middle of a click.
+ */
 export function drawOnce(element: Element, shows: unknown, children: () => Child[]): void {
   const now = JSON.stringify(shows ?? "");
   if (now === drawn.get(element)) return;

@@ -87,7 +87,7 @@ export function nameOf(state: State, id: string): string {
   return state.members.find((member) => member.id === id)?.name ?? id.slice(0, 8);
 }
 
-/** "1 server", "3 servers". */
+/** Formats a number with a singular or plural noun: "1 server", "3 servers". */
 export function count(n: number, one: string, many = one + "s"): string {
   return `${n} ${n === 1 ? one : many}`;
 }
@@ -110,12 +110,12 @@ export function teachingText({ slow, preVote, checkQuorum, stickiness }: Teachin
     .join(" · ");
 }
 
-/** 12345 as "12,345". */
+/** Formats a number with thousands separators: 12345 as "12,345". */
 export function grouped(n: number): string {
   return n.toLocaleString("en");
 }
 
-/** Returns 12345 as "12 KB". 1 KB is 1000 bytes. */
+/** Formats a size in bytes: 12345 as "12 KB". 1 KB is 1000 bytes. */
 export function bytes(n: number): string {
   if (n < 1000) return `${n} bytes`;
   for (const [unit, size] of [
@@ -128,7 +128,7 @@ export function bytes(n: number): string {
   return "";
 }
 
-/** 1234 as "1.2 s", 12.3 as "12 ms". */
+/** Formats a duration in milliseconds: 1234 as "1.2 s", 12.3 as "12 ms". */
 export function duration(ms: number): string {
   if (ms < 1) return "<1 ms";
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
@@ -174,7 +174,7 @@ export function staleText(member: Member): string {
   return `silent for ${seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min`}`;
 }
 
-/** Returns when the leader in this tab will remove a member that is away; empty if it will not. */
+/** Says when the leader in this tab will remove an unreachable member. Returns "" if no removal is pending. */
 export function removalText(member: Member): string {
   if (member.removalMs === null) return "";
   return member.removalMs > 0 ? `removed in ${Math.ceil(member.removalMs / 1000)} s` : "being removed";

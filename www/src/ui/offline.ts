@@ -2,7 +2,7 @@
 
 import { at } from "./site";
 
-/** Asks the service worker to store a page. head is the HTML that names the files of the version that is running. */
+/** A request to the service worker to store a page. `head` is the HTML that names the files of the running version. */
 export interface StoreRequest {
   page: string;
   head: string;
@@ -11,7 +11,9 @@ export interface StoreRequest {
 /** Nothing is stored if the origin has fewer free bytes than this, because logs and students' work come first. */
 const minFreeBytes = 300e6;
 
-/** Has this page and its files stored for use without a network. Call it when the page has finished loading. */
+/**
+ * Asks the service worker to store this page and its files for offline use. Call it when the page has finished loading.
+ */
 export async function storeForOffline(): Promise<void> {
   try {
     const { quota = Infinity, usage = 0 } = (await navigator.storage.estimate?.()) ?? {};

@@ -9,7 +9,7 @@ export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 1
 /** For each gap, from gap 1, the id of the lesson that explains its rule. */
 export const lessonOfGap: readonly number[] = [1, 6, 4, 2, 8, 7, 9, 11, 8, 3, 105, 107, 10, 6, 8];
 
-/** Returns the gap that implements a lesson's rule, or 0. If there are several, it prefers the gap `from`. */
+/** Returns the gap that implements a lesson's rule, or 0. If several gaps do, it prefers the gap numbered `from`. */
 export function gapOfLesson(lesson: number, from = 0): number {
   return lessonOfGap[from - 1] === lesson ? from : lessonOfGap.indexOf(lesson) + 1;
 }
@@ -23,7 +23,7 @@ const keys = {
   exam: "tabraft.exam.result",
 };
 
-/** The window event for progress recorded by this page. Other tabs get "storage". */
+/** The window event that this page dispatches when it records progress. Other tabs get a "storage" event instead. */
 export const noted = "tabraft-noted";
 
 /** Progress in the lab: the solved gaps and passed tests, their totals, and whether the student's Raft has run in

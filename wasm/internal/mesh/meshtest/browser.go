@@ -18,7 +18,7 @@ type Browser struct {
 	live      map[string]*liveMark
 }
 
-// liveMark records a call of Tab.Live.
+// A liveMark represents an incarnation that Tab.Live has marked as alive.
 type liveMark struct {
 	tab     *Tab
 	waiting []*func()
@@ -69,7 +69,7 @@ func (t *Tab) Unreachable() bool {
 // Freeze suspends the tab. Messages to it wait until Thaw.
 func (t *Tab) Freeze() { t.set(func() { t.frozen = true }) }
 
-// Thaw endpoints Freeze.
+// Thaw resumes a tab that Freeze has suspended.
 func (t *Tab) Thaw() { t.set(func() { t.frozen = false }) }
 
 // Delay sets the latency of messages to the tab.

@@ -1,5 +1,5 @@
-// States and actions are JSON. A page that loads a snapshot must get exactly the state that the others have
-// computed, so a value that JSON would change is an error.
+// States and actions must be JSON values. A page that loads a snapshot must get exactly the state that the other pages
+// have computed, so a value that would not survive a JSON round trip is an error.
 
 import { failure } from "../store";
 

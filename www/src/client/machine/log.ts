@@ -80,7 +80,7 @@ export class Log {
     return text === null ? undefined : (JSON.parse(text) as Snapshot);
   }
 
-  /** Changes with each command while a page is writing a multi-command snapshot. */
+  /** The progress marker of a page that is writing a snapshot in several commands. It changes with each command. */
   get writer(): string | null {
     return this.#get("writer");
   }

@@ -10,7 +10,7 @@ import { Outbox } from "./outbox";
 import { Replica } from "./replica";
 import { checked } from "./rules";
 
-/** What a machine needs of the page's server. */
+/** The operations of the page's server that a state machine uses. */
 export interface Host {
   id(): string;
   /** Resolves to the number of the new entry. */
@@ -72,7 +72,10 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
     for (const failed of handlers) guarded(() => failed(why));
   }
 
-  /** Starts a replica from the snapshot. Each new server needs this, since its history may differ. */
+  /**
+   * Starts a replica from the snapshot. This is repeated whenever a new server replaces the page's server, since its
+   * log may differ.
+   */
   function open(): () => void {
     const owner = { write: host.write, announce: () => append("", []), publish, fail };
     const replica = new Replica(name, rules, log, outbox, owner);

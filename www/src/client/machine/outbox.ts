@@ -1,6 +1,6 @@
-// A page's dispatched actions, until their outcomes are known. One entry is in flight at a time, and the actions
-// dispatched in the meantime form the next one. This keeps a page's actions in order even if messages are lost, and
-// batches them.
+// Queues a page's dispatched actions until their outcomes are known. Only one log entry is in flight at a time, and the
+// actions dispatched in the meantime form the next entry. This keeps a page's actions in order even if messages are
+// lost, and batches them.
 
 import type { Failure } from "../api";
 import { failure } from "../store";

@@ -14,7 +14,7 @@ import type { Log, Position, Snapshot } from "./log";
 import type { Outbox } from "./outbox";
 import { applyEntry, resultOf, type Outcome } from "./rules";
 
-/** What a replica needs of its page. */
+/** The callbacks through which a replica writes to the cluster and reports to its page. */
 export interface Owner<S> {
   write(update: Update): Promise<unknown>;
   /** Appends an entry without actions. */
@@ -23,7 +23,7 @@ export interface Owner<S> {
   fail(why: Error): void;
 }
 
-/** A replica remembers its latest states and some earlier ones, to compare them with snapshots. */
+/** How many recent states and how many older states a replica remembers, to compare them with snapshots. */
 const recentStates = 32,
   strideStates = 16,
   stride = 64;
@@ -53,9 +53,12 @@ export class Replica<S, A> {
   #stateSize = 0;
   #tailSize = 0;
   #appliedAt = 0;
-  /** This page's latest own entry. Until a snapshot covers it, this page takes one sooner than the others. */
+  /**
+   * The number of the latest entry that this page appended. Until a snapshot covers that entry, this page takes a
+   * snapshot sooner than the other pages.
+   */
   #lastOwnEntry = 0;
-  /** An entry of a newer version follows #now. */
+  /** True if the next entry after #now belongs to a newer version of the state machine. */
   #isRetired = false;
   #isClosed = false;
 
@@ -209,8 +212,8 @@ export class Replica<S, A> {
   }
 
   /**
-   * Schedules a write, replacing any other that is scheduled. If another page is in the middle of a large snapshot,
-   * it gets time to finish.
+   * Schedules a write, replacing any previously scheduled write. If another page is in the middle of writing a large
+   * snapshot, that page gets time to finish.
    */
   #schedule(what: string, delay: number, write: () => Promise<unknown>): void {
     const { writer } = this.log,

@@ -1,4 +1,4 @@
-// Calls the functions of a Definition. Everything here is deterministic if they are.
+// Calls the application's reduce and migrate functions. This file is deterministic if those functions are.
 
 import type { Definition } from "../api";
 import { failure } from "../store";
@@ -44,7 +44,7 @@ export function applyEntry<S, A>(
   return { at: at + 1, seq, state };
 }
 
-/** Checks what reduce or migrate has returned, and freezes it. before is the previous state. */
+/** Validates and freezes the state that reduce or migrate has returned. `before` is the previous state. */
 export function resultOf<S>(call: "reduce" | "migrate", result: S, before?: S): S {
   if (result === undefined) throw failure("invalid", `${call} returned undefined: it must return the next state`);
   if (result instanceof Promise) {

@@ -16,7 +16,7 @@ export class BootProgress extends HTMLElement {
     }, patience);
   }
 
-  /** Shows a step. share is from 0 to 1, or undefined if it is not known. */
+  /** Shows a loading step. `share` is the completed fraction from 0 to 1, or undefined if it is not known. */
   show(text: string, share?: number): void {
     say(this.#text, text);
     if (share === undefined || share === 1) this.#bar.removeAttribute("value");

@@ -128,7 +128,7 @@ export abstract class CommandLine extends HTMLElement {
     this.#showAnswer(item);
   }
 
-  /** Scrolls to an answer, so that a long one is read from its beginning. */
+  /** Scrolls to an answer so that its beginning is visible, even if it is long. */
   #showAnswer(item: HTMLElement): void {
     this.#output.scrollTop += item.getBoundingClientRect().top - this.#output.getBoundingClientRect().top;
   }

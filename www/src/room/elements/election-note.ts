@@ -17,7 +17,7 @@ export class ElectionNote extends HTMLElement {
     );
     this.#draw();
     const narrator = new ElectionNarrator();
-    // live.watch skips states while the tab is hidden.
+    // Listen to the server directly, because live.watch skips states while the tab is hidden.
     addEventListener("tabraft", () =>
       live.api!.on("state", (state) => (this.#summary = narrator.follow(state, performance.now()))),
     );

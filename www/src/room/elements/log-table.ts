@@ -8,8 +8,11 @@ import { compactedText, count, grouped } from "../../ui/labels";
 
 /** The largest number of entries in the table. Older ones are removed. */
 const shown = 200;
-/** The table follows new entries while it is scrolled to within nearEnd pixels of its end. Rendering time grows with
- * the rows, so it then keeps only two screenfuls or, under heavy load, one screenful plus fewBefore rows. */
+/**
+ * The table follows new entries while it is scrolled to within nearEnd pixels of its end. Rendering time grows with the
+ * number of rows, so a table that follows keeps only two screenfuls or, under heavy load, one screenful plus fewBefore
+ * rows.
+ */
 const nearEnd = 24;
 const fewBefore = 3;
 /** The minimum height of a row, in pixels. */
@@ -24,7 +27,7 @@ const explanations: Readonly<Record<string, string>> = {
 /** The number of colours for terms, which repeat. */
 const termTints = 6;
 
-/** final is true if the entry was committed when it was fetched. Then it never changes. */
+/** A row of the table. `final` is true if the entry was already committed when it was fetched, and so cannot change. */
 interface Row {
   entry: string;
   element: HTMLTableRowElement;
@@ -104,7 +107,7 @@ export class LogTable extends HTMLElement {
     if (now === this.#drawn) return;
     this.#drawn = now;
     this.#last = state.lastIndex;
-    // Discard the rows if the cluster has changed, or a name that their texts may contain.
+    // Discard the rows if the cluster has changed, or if a server was renamed, since the rows may contain its name.
     if ((state.cluster && state.cluster !== this.#cluster) || names !== this.#names) {
       this.#cluster = state.cluster || this.#cluster;
       this.#names = names;

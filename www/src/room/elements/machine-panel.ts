@@ -13,7 +13,7 @@ const results = `${name}/`;
 const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=0": () => 0 };
 type Operation = keyof typeof operations;
 
-/** steps holds the most recent operations, each with its result. */
+/** The state of the replicated calculator. `steps` holds the most recent operations, each with its result. */
 interface Calculator {
   value: number;
   seq: number;

@@ -16,7 +16,9 @@ export interface Part {
 
 const bugs = 10;
 
-/** Opens a dialog with all parts. If apart is true, its links open in new tabs. */
+/**
+ * Opens the dialog with the progress in all parts of the curriculum. If `apart` is true, its links open in new tabs.
+ */
 export function openMyProgress(apart: boolean): void {
   const parts = partsOf(progress()),
     next = parts.findIndex(({ done, of }) => done < of);

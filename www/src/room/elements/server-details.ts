@@ -21,7 +21,7 @@ import {
   voteText,
 } from "../../ui/labels";
 
-/** Settings.removeAfterMs if the checkbox is on. */
+/** The value of Settings.removeAfterMs while the checkbox for automatic removal is checked. */
 const removeAfter = 60_000;
 
 export class ServerDetails extends HTMLElement {
@@ -67,7 +67,7 @@ export class ServerDetails extends HTMLElement {
   #trouble = h("p", { class: "trouble", role: "alert" });
   #id = "";
   #opener: Element | null = null;
-  /** True if the next click on the button removes the server. */
+  /** True if the Remove button is waiting for confirmation, so that the next click removes the server. */
   #sure = false;
 
   connectedCallback(): void {

@@ -114,8 +114,10 @@ export class ServerRing extends HTMLElement {
     this.#traffic.show();
   }
 
-  /** Describes a member's catch-up. Under load a healthy follower always lags by a few entries, which is reported
-   * only if its matchIndex stops moving. */
+  /**
+   * Describes how a member is catching up with the leader. Under load a healthy follower always lags by a few entries,
+   * so a small lag is reported only if the follower's matchIndex stops advancing.
+   */
   #progress(member: Member, state: State): string {
     const match = member.matchIndex ?? 0;
     return this.#debouncer.text(
@@ -140,7 +142,7 @@ export class ServerRing extends HTMLElement {
     if (message.dir === "received" && message.type === "AppendEntries") this.#traffic.leaderHeard(self);
     const peer = this.#members.findIndex((member) => member.id === message.peer);
     if (self < 0 || peer < 0) return;
-    // A message without a connection is not shown. On a cut link it is shown, and lost half way.
+    // Do not draw a message to a server that is not connected. A message on a cut link is drawn, and lost halfway.
     if (message.dir === "sent" && !message.lost && this.#members[peer]!.link !== "open") return;
     // In slow motion the message was already drawn at its "coming" event.
     if (message.dir === "received" && message.travelMs > 0) return;
@@ -159,8 +161,10 @@ export class ServerRing extends HTMLElement {
   }
 }
 
-/** Returns a member's newest entries, up to index `last`. An entry's term is known only if it is committed or the
- * leader in this tab knows that it matches, because then it equals this tab's entry. */
+/**
+ * Returns a member's newest entries, up to index `last`. An entry's term is known only if the entry must equal this
+ * tab's entry at that index: it is committed, or this tab leads and knows that it matches.
+ */
 function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, number>): Square[] {
   if (member.ageMs === null) return [];
   const same = member.self ? Infinity : Math.max(member.commitIndex, member.matchIndex ?? 0);
@@ -205,7 +209,7 @@ function describe(member: Member, state: State, progress: string): RingServer {
   };
 }
 
-/** Converts a member for the ring. A tab knows only its own timer. */
+/** Converts a Member to the server state that the ring draws. Only this tab's own server has a known timer. */
 function now(
   member: Member,
   state: State,

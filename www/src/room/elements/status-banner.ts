@@ -37,7 +37,7 @@ const remedies: Readonly<Record<string, readonly [label: string, act: () => void
   outdated: ["Reload this tab", () => location.reload()],
 };
 
-/** Leads a teacher back to the class. */
+/** The banner's button that takes a teacher back to the class page. */
 const toClass = ["Back to the class", () => void window.open(at("class/"), classPage)] as const;
 
 const forceCluster = (label: string) =>
@@ -62,10 +62,10 @@ function resetTeachingRemedy({ teaching }: State): readonly [label: string, act:
   return ["Back to normal", () => void live.api?.teach(defaultTeaching)];
 }
 
-/** How long a returning user is greeted, in milliseconds after the page loaded. */
+/** How long the banner greets a returning user, in milliseconds since the page loaded. */
 const greeting = 60_000;
 
-/** With these problems the cluster still works. */
+/** The problems with which the cluster still works. */
 const harmless = new Set(["signaling", "broadcast", "outdated"]);
 
 /** Returns the button for switching rooms: to a new room for a returning user, and otherwise to the previous room. */

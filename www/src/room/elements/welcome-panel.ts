@@ -71,7 +71,7 @@ function picture(...parts: SVGElement[]): SVGElement {
   return svg("svg", { viewBox: "0 0 96 64", "aria-hidden": "true" }, ...parts);
 }
 
-/** A crashed leader, a follower and a candidate. */
+/** Draws the picture on the card for the lessons: a crashed leader, a follower and a candidate. */
 function learnPicture(): SVGElement {
   return picture(
     svg("circle", { cx: 20, cy: 48, r: 11, class: "follower", "data-tint": 1 }),
@@ -81,7 +81,7 @@ function learnPicture(): SVGElement {
   );
 }
 
-/** Lines of code and two check marks. */
+/** Draws the picture on the card for the lab: lines of code and two check marks. */
 function labPicture(): SVGElement {
   return picture(
     svg("path", { d: "M10 14h34M18 26h38M18 38h24M10 50h12", class: "code" }),

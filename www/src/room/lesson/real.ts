@@ -13,8 +13,10 @@ export interface Step {
   text: string;
   /** A button that does the step from this tab. The page shows the result of the promise. */
   act?: { label: string; run: (api: Tabraft, now: State) => Promise<unknown> };
-  /** Reports whether the step is done. entries is this tab's copy of the map. acted is true if the
-   * button was pressed. */
+  /**
+   * Reports whether the step is done, given the current state and the state at the step's start. `entries` is this
+   * tab's copy of the key-value store. `acted` is true if the step's button was pressed.
+   */
   done: (now: State, then: State, more: { entries: Record<string, string>; acted: boolean }) => boolean;
 }
 
@@ -76,8 +78,10 @@ const slower = (slow: number, why: string): Step => ({
   act: { label: `Slow motion ×${slow}`, run: (api) => api.teach({ slow }) },
   done: (now) => now.teaching.slow >= slow,
 });
-/** A tab's first write also opens its session, which takes a second entry. This step gets that done before slowing
- * down. */
+/**
+ * A tab's first write also opens its client session, which takes a second log entry. This step opens the session before
+ * it turns on slow motion.
+ */
 const slowWrite: Step = {
   text: "Slow time down, so that one write takes seconds.",
   act: { label: "Slow motion ×50", run: (api) => api.put("lesson", "begun").then(() => api.teach({ slow: 50 })) },
@@ -348,7 +352,10 @@ function behind(now: State): string {
   return voters(now).find((m) => m.id !== now.leader && !m.self)?.id ?? "";
 }
 
-/** Writes, and cuts the leader off as soon as another server has the entry, before this tab can have the answer. */
+/**
+ * Starts a write, and partitions the leader as soon as another server has the entry, before this tab can receive the
+ * reply.
+ */
 async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
   const written = api.put("sent", "once"),
     before = committed(now);
@@ -366,8 +373,10 @@ async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
   return written;
 }
 
-/** Causes a split vote within a bare quorum, which pre-vote needs to let an election start. In slow motion, both
- * servers become candidates before either request arrives. */
+/**
+ * Causes a split vote among a bare quorum of servers; with fewer servers, pre-vote would prevent the election. In slow
+ * motion, both servers become candidates before either vote request arrives.
+ */
 async function splitVote(api: Tabraft, now: State): Promise<void> {
   const ids = voters(now).map((m) => m.id),
     [a, b] = ids;
