@@ -42,8 +42,8 @@ void main();
 async function main(): Promise<void> {
   const scripts = ["seeded", "exec", "suite"].map(async (name) => (await fetch(assetUrl(name))).text());
   const sandbox = new Sandbox(Promise.all(scripts), async () => (await fetch(assetUrl("base"))).blob());
-  // The starter code is precompiled and needs the base module first. Code that has passed a test must be the student's
-  // own, and needs the compiler first.
+  // Decide what to download first. The starter code is precompiled, so it needs only the base module. A student who has
+  // passed a test has edited the code, and needs the compiler.
   const own = showsFolder() || progress().tests > 0;
   if (!own) void sandbox.prepare();
   const lab = (await (await fetch(assetUrl("about"))).json()) as Lab;

@@ -19,7 +19,10 @@ export interface Dependencies {
   workers: number;
 }
 
-/** The compiler starts loading once no test has been running at a check made this often, in milliseconds. */
+/**
+ * The interval in milliseconds at which the page checks whether it is idle. The compiler starts loading at the first
+ * check that finds no test running.
+ */
 const idleCheckInterval = 1000;
 
 export class Model {

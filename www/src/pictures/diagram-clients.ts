@@ -9,7 +9,7 @@ const maxWideLanes = 4;
 /** The maximum fraction of the width for client lanes. */
 const share = 0.42;
 
-/** Returns the columns of all clients. Those whose operations belong to the proof are wide. */
+/** Returns the lanes of all clients. A lane is wide if the client's operations are part of the proof of a violation. */
 export function lanesFor(
   bars: readonly Bar[],
   proof: ReadonlySet<number>,
@@ -31,7 +31,7 @@ export function lanesFor(
   });
 }
 
-/** Paints the operations for which shown is true. */
+/** Paints the client operations that the predicate `shown` selects. */
 export function operations(
   pen: Pen,
   layout: DiagramLayout,

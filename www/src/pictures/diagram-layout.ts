@@ -6,7 +6,7 @@
 import type { Entry, Role, Story, StoryEvent } from "./story";
 import { briefEntries, entryText, isHeartbeat } from "./words";
 
-/** The state of a server from one row on: the background of its column. */
+/** A vertical stretch of a server's column in which its state, and so the column's background, is constant. */
 export interface Band {
   y: number;
   term: number;
@@ -26,7 +26,9 @@ export interface Mark {
   term: number;
 }
 
-/** A message. end is the row where it arrived or was lost, or Infinity. */
+/**
+ * The arrow of a message. `end` is the row where the message arrived or was lost, or Infinity while it is in flight.
+ */
 export interface Arrow {
   place: number;
   from: number;

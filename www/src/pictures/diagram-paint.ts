@@ -48,7 +48,7 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Palette)
   pen.restore();
 }
 
-/** Paints the messages for which shown is true. */
+/** Paints the messages that the predicate `shown` selects. */
 function messages(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, shown: (arrow: Arrow) => boolean): void {
   for (const arrow of layout.arrows) {
     if (arrow.y > view.top + view.height) return;
@@ -252,7 +252,9 @@ function cross(pen: Pen, x: number, y: number, size: number, color: string): voi
   line(pen, [x - size, y + size, x + size, y - size], 2.5);
 }
 
-/** Draws the labels that fit beside their rows, for the marks for which shown is true. */
+/**
+ * Draws the labels of the marks that the predicate `shown` selects, omitting labels that do not fit beside their rows.
+ */
 function marks(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, shown: (mark: Mark) => boolean): void {
   const tall = ink.em * 1.05;
   // Labels start below the terms at the top edge.

@@ -10,7 +10,7 @@ export interface Palette {
   background: string;
   error: string;
   font: string;
-  /** The size of the page's text, and of the smallest text. */
+  /** The font size of the page's text, and the smallest font size in the diagram. */
   em: number;
   smallest: number;
 }

@@ -18,7 +18,7 @@ export interface Spot extends Point {
 /** The layout of a ring of servers in a box. */
 export interface Geometry {
   centre: Point;
-  /** Half axes of the ring. */
+  /** The horizontal and vertical radius of the ring, which is an ellipse. */
   rx: number;
   ry: number;
   /** Radius of a server's disc. */
@@ -147,7 +147,7 @@ function discBox({ x, y }: Point, radius: number): Box {
   return { left: x - radius, right: x + radius, top: y - radius, bottom: y + radius };
 }
 
-/** Returns the box that a label with this number of lines fills at most. */
+/** Returns the largest bounding box of a label with the given number of lines. */
 export function labelBox({ x, y, side, room }: Spot, lines: number, radius: number, em: number): Box {
   const away = radius + labelGap * em;
   const tall = lines * lineHeight * em;

@@ -11,13 +11,13 @@ import { standing } from "./words";
 export interface RingServer extends StoryServer {
   /** Overrides the role label: the preferred text, followed by shorter alternatives. An empty list hides the label. */
   standing?: string[];
-  /** A third line. */
+  /** A third line of the label, below the name and the role. */
   note?: string;
   /** The newest entries of its log, oldest first. They are shown unless there is a note. */
   entries?: readonly Square[];
   /** True for a spot without a server. */
   vacant?: boolean;
-  /** The note is urgent. */
+  /** True if the note is a warning. */
   alarm?: boolean;
   /** A sentence about the server, for screen readers. */
   description?: string;
@@ -29,7 +29,7 @@ export type Square = { term: number | null; state: "stored" | "committed" | "app
 /** The size of the word "term" as a share of the radius. */
 const captionShare = 0.3;
 
-/** The side of a square and the distance between two, in units of the text size. */
+/** The side of a log entry's square, and the distance between two squares, in em. */
 const squareSide = 0.85,
   squareStep = 1.1;
 
@@ -149,7 +149,7 @@ export class RingNode {
     }
   }
 
-  /** Makes n squares. */
+  /** Creates the squares for n log entries. */
   #fill(n: number, x: number, y: number, anchor: "middle" | "end" | "start"): void {
     const step = squareStep * this.#em,
       side = squareSide * this.#em;
@@ -167,7 +167,7 @@ export class RingNode {
     );
   }
 
-  /** Colours the squares. */
+  /** Colors each log entry's square by its term and state. */
   #colour(squares: readonly Square[]): void {
     const rects = this.#squares.children;
     for (let i = 0; i < rects.length; i++) {

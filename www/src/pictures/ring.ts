@@ -159,8 +159,7 @@ export class StoryRing extends HTMLElement {
     this.#lines.append(line);
   }
 
-  /** Draws the line from a server to its leader or, without one, to the candidate that it has voted
-   * for. */
+  /** Draws the line from a server to its leader or, if it knows no leader, to the candidate that it has voted for. */
   #connect(line: SVGLineElement, index: number, { servers, cuts }: Moment): void {
     const server = servers[index]!;
     const target = server.leader ?? server.votedFor;

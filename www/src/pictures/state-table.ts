@@ -6,7 +6,7 @@ import { momentOf, tintOf, type ServerNow, type Story } from "./story";
 interface Options {
   /** The number of log indexes to show. */
   columns: number;
-  /** An index that must be among them. Without it, the table shows the end of the longest log. */
+  /** A log index that must be visible. By default, the table shows the end of the longest log. */
   index?: number | undefined;
   /** The server whose row is highlighted. */
   server?: number | null;
@@ -17,7 +17,7 @@ export function stateTable(story: Story, place: number, { columns, index, server
   const { servers } = momentOf(story, place);
   const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));
-  // A service calls Start out of the tester's sight, so its commands and its leader's log are unknown.
+  // A service calls Start directly, so the tester sees neither its commands nor its leader's log.
   const unknown = longest > 0 && servers.every(({ log }) => log.every(({ text }) => text === ""));
   const shown = unknown ? 0 : Math.min(columns, last);
   const indexes = Array.from({ length: shown }, (_, i) => last - shown + 1 + i);

@@ -27,7 +27,7 @@ export function describeStep(
           step.landmark && after.role === "leader" && step.sent.every(isHeartbeat) ? "" : sending(story, step),
         ].filter((clause) => clause !== "")
       : [];
-  // The test's notes repeat the other events in shorthand. They matter only where there is no other event.
+  // The test's notes repeat the other events in shorthand, so they are used only if a step has no other event.
   const notes = events.flatMap((event) =>
     event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
   );

@@ -132,7 +132,7 @@ function group(story: Story): Step[] {
   return steps;
 }
 
-/** Reports whether an event is a step of its own, although the same server has just acted at the same instant. */
+/** Reports whether an event starts a new step, even though the same server has just acted at the same instant. */
 function startsStep(event: StoryEvent, last: Step): boolean {
   if (event.kind === "server") return event.up !== undefined || event.cut !== undefined;
   if (event.kind === "log") return !last.received || last.received.reply === true; // a call of Start
@@ -147,7 +147,7 @@ function initialEvents({ events }: Story): number {
   return servers.size > 1 ? end : 0;
 }
 
-/** Returns the step that contains the event at a place, or else the last step before it. */
+/** Returns the step that contains the event with the given index, or else the last step before that event. */
 export function stepAt(steps: readonly Step[], place: number): Step | undefined {
   return steps.filter(({ start }) => start <= place).at(-1);
 }

@@ -19,7 +19,7 @@ export interface Entry {
   kind?: "command" | "noop" | "configuration";
 }
 
-/** The timer that runs in a server. from and to are times of the story. */
+/** A server's running timer. `from` and `to` are in milliseconds since the story began. */
 export interface Timer {
   kind: "election" | "heartbeat";
   from: number;
@@ -28,7 +28,7 @@ export interface Timer {
   full?: boolean;
 }
 
-/** What changed in a server. Absent fields have not changed. */
+/** A change of a server's state. Absent fields have not changed. */
 export interface ServerChange {
   /** False from a crash to the restart. */
   up?: boolean;
@@ -74,7 +74,10 @@ export interface MessageSent {
   due?: number;
 }
 
-/** A server is given by its index in `servers`, a time in milliseconds since the story began. */
+/**
+ * An event in a cluster. Servers are identified by their index in Story.servers, and times are in milliseconds since
+ * the story began.
+ */
 export type StoryEvent = { at: number } & (
   | ({ kind: "server"; server: number } & ServerChange)
   /** These entries replace the server's log from this index on. */
@@ -95,7 +98,7 @@ export interface Violation {
   server: number | null;
   rule: string;
   text: string;
-  /** The places of the events that prove the violation. */
+  /** The indexes of the events that prove the violation. */
   proof?: number[];
   /** The offending server and the servers that appear in the proof. */
   involved?: number[];
@@ -110,7 +113,7 @@ export interface ShardChange {
   groups: number[];
 }
 
-/** shards is set only for a sharded service. */
+/** The servers and the events of one run of a cluster. `shards` is set only for a sharded service. */
 export interface Story {
   servers: StoryServer[];
   events: StoryEvent[];
@@ -179,8 +182,10 @@ export interface Moment {
 /** How many lost messages a Moment keeps. */
 const maxLost = 12;
 
-/** Returns the cluster after the first `place` events. If earlier is an earlier moment of the same story, it is
- * advanced in place and returned, so playing a story processes each event once. */
+/**
+ * Returns the cluster's state after the first `place` events. If `earlier` is an earlier Moment of the same story, it
+ * is advanced in place and returned, so that playing a story processes each event only once.
+ */
 export function momentOf(story: Story, place: number, earlier?: Moment): Moment {
   const moment =
     earlier && earlier.place <= place && earlier.servers.length === story.servers.length

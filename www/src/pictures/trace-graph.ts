@@ -17,7 +17,7 @@ export interface Geometry {
 
 type Point = readonly [x: number, y: number];
 
-/** Returns the shapes of the track at an index of the rows' slots. */
+/** Returns the SVG shapes of one track. `index` is the track's position within each slot of the rows. */
 export function drawTrack(track: Track, index: number, rows: readonly Row[], geometry: Geometry): SVGElement[] {
   const { lanes, xs, ys, radius } = geometry;
   const rowOf = new Map(rows.flatMap(({ slots }, row) => slots.map((slot) => [slot[index], row] as const)));

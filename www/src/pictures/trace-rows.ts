@@ -26,7 +26,7 @@ export interface Track {
 /** The steps of all tracks at one point of the time axis, indexed by track. */
 export type Slot = readonly (Step | undefined)[];
 
-/** A row is a single slot, or a fold of consecutive slots. */
+/** A row of the trace: either a single slot, or a fold that hides several consecutive slots. */
 export interface Row {
   folded: boolean;
   slots: Slot[];
@@ -35,7 +35,7 @@ export interface Row {
 /** Opening a fold reveals at most this many slots. */
 const revealLimit = 25;
 
-/** A track without a point of interest begins with at most this many steps unfolded. */
+/** A track without a failure to focus on starts with at most this many steps unfolded. */
 const plainLimit = 200;
 
 /** Returns a track in which only routine steps are folded. */
@@ -73,8 +73,10 @@ export function rowsOf(tracks: readonly Track[]): Row[] {
   return rows;
 }
 
-/** Reveals the last steps of a fold, or its first ones if it ends the trace. Heartbeats stay folded until a fold has
- * nothing else. Returns the revealed slots. */
+/**
+ * Reveals the last steps of a fold, or its first steps if the fold ends the trace. Heartbeats stay folded until a fold
+ * contains nothing else. Returns the revealed slots.
+ */
 export function unfold(tracks: readonly Track[], { slots }: Row, isLast: boolean): Slot[] {
   const notable = slots.filter((slot) => !isRoutine(slot));
   const candidates = notable.length > 0 ? notable : slots;
@@ -87,7 +89,10 @@ function isRoutine(slot: Slot): boolean {
   return slot.every((step) => !step || step.routine);
 }
 
-/** Returns the lanes that the visible steps need: those of the actors and of the senders of their messages. */
+/**
+ * Returns the lanes that the visible steps need: the lanes of the acting servers and clients, and of the senders of the
+ * messages that they receive.
+ */
 export function lanesOf(rows: readonly Row[]): Lane[] {
   const steps = rows.filter(({ folded }) => !folded).flatMap(({ slots }) => slots[0]!);
   const lanes = steps.flatMap((step) => [step?.lane ?? null, step?.received?.from ?? null]);

@@ -33,7 +33,7 @@ export function isHeartbeat(message: MessageSent): boolean {
   return message.type === "AppendEntries" && !message.entries?.length && (!message.reply || message.yes !== false);
 }
 
-/** Returns a sentence, without a period, for each event in a range that include accepts. */
+/** Returns a sentence, without a period, for each event in a range that the predicate `include` selects. */
 export function sentences(story: Story, from: number, to: number, include: (event: StoryEvent) => boolean): string[] {
   const flights = new Map(
     story.events
@@ -48,7 +48,10 @@ export function sentences(story: Story, from: number, to: number, include: (even
     .map((line) => line.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()));
 }
 
-/** Returns the last sentence before an event index, or "". Heartbeats and events that include rejects have none. */
+/**
+ * Returns the last sentence before an event index, or "". It skips heartbeats, and events that the predicate `include`
+ * rejects.
+ */
 export function lastSentence(story: Story, place: number, include: (event: StoryEvent) => boolean): string {
   for (; place > 0; place--) {
     const event = story.events[place - 1]!;

@@ -23,8 +23,10 @@ interface Puzzle {
   code: BuggyFunction;
 }
 
-/** The lines of a function. Those from `from` up to, but not including, `to` are wrong, and `right` replaces them. If
- * the range is empty, lines are missing there. */
+/**
+ * The source lines of a function with a bug. The lines from `from` up to, but not including, `to` are wrong, and
+ * `right` is their correction. An empty range means that lines are missing at that position.
+ */
 interface BuggyFunction {
   file: string;
   lines: string[];
@@ -75,7 +77,7 @@ async function main(): Promise<void> {
 class PuzzleView {
   #puzzle: Puzzle;
   #track: Track;
-  /** The steps that prove the violation. The last one is the fault. */
+  /** The steps that prove the violation. The last of them is the faulty step. */
   #proof: Step[];
   #selected: Step | undefined;
   /** False once the reader has asked for a solution. */
@@ -141,7 +143,7 @@ class PuzzleView {
     if (!isFirst) heading.focus(); // the button that had the focus is gone
   }
 
-  /** Gives feedback on a wrong answer. solve answers the question, if the reader asks for that. */
+  /** Gives feedback on a wrong answer. `solve` reveals the solution, and is called if the reader asks for it. */
   #wrong(feedback: string, solve: () => void): void {
     say(this.#feedback, feedback);
     set(this.#feedback, "data-state", "failed");

@@ -50,16 +50,16 @@ export class Builds {
   /** The number of programs that were built. */
   programs = 0;
   readonly changed = new Emitter();
-  /** A program was built. */
+  /** Emitted when a program has been built. */
   readonly built = new Emitter<Program>();
-  /** The current program is about to be replaced. */
+  /** Emitted when the current program is about to be replaced. */
   readonly replacing = new Emitter();
   #loading: CompilerApi | undefined;
   #built: Build | undefined;
   #building: Promise<unknown> = Promise.resolve();
   #compiling = false;
   #checking = false;
-  /** The text of the files that last could not be run, and the reason. */
+  /** The source text of the last build that could not be run, and the reason. */
   #notRun = { text: "", why: "" };
 
   /** load starts loading the compiler. The precompiled program runs without it. */

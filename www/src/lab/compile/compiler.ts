@@ -61,8 +61,10 @@ export interface Service {
   packages?: string[];
 }
 
-/** A statement of Figure 2. A violation is reported as one of its rules. trials lists the situations that exercise the
- * statement, each with a test that produces it. */
+/**
+ * A statement of the paper's Figure 2, with the rules under which its violations are reported. `trials` lists the
+ * situations that exercise the statement, each with a test that produces that situation.
+ */
 export interface Statement {
   part: string;
   text: string;
@@ -150,7 +152,8 @@ export function readProblems(output: string, meanings: readonly ErrorExplanation
   return problems;
 }
 
-// These imports fail only in the browser, so the shared list of explanations does not cover them.
+// Matches the error for a package that is unavailable in the browser. Native builds never report it, so the
+// explanations shared with them do not cover it.
 const unavailableImport = /^could not import (\S+)/;
 
 function explain(message: string, meanings: readonly ErrorExplanation[]): string {

@@ -111,8 +111,10 @@ async function load(order: Load): Promise<void> {
   post({ kind: "done", number: order.number, problems: [], took: 0, modules });
 }
 
-/** Loads the packages that a service needs and the base module lacks. They are linked statically, like the
- * student's. */
+/**
+ * Loads the packages that a service needs and the base module lacks. They are linked statically, like the student's
+ * packages.
+ */
 async function addPackages(names: readonly string[]): Promise<void> {
   const missing = names.filter((name) => !files.get(archiveOf(name)));
   if (missing.length === 0) return;

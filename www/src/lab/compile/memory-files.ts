@@ -15,7 +15,10 @@ const fileMode = 0o100644,
   folderMode = 0o040755;
 /** The minimum capacity of a growing file, in bytes. */
 const minCapacity = 1 << 20;
-/** Opening a file with such a name suspends the program. On resuming, it reads taskFile instead; see tool.ts. */
+/**
+ * The compiler or linker suspends itself by opening a file whose name matches this pattern. When it is resumed, it
+ * reads taskFile instead; see tool.ts.
+ */
 const suspendingName = /^\/(task|exit)\//;
 export const taskFile = "/task";
 

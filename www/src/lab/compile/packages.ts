@@ -5,8 +5,11 @@ import type { SourceFile } from "../editor/source";
 /** The import path of the student's Raft. The package of kvraft/server.go is myraft/kvraft. */
 export const student = "myraft";
 
-/** Returns the folder of the student's key/value service, or "". The folder's name is the course's, and identifies the
- * service's interface. The sharded service depends on an earlier one, so the last matching folder wins. */
+/**
+ * Returns the folder of the student's key/value service, or "". The folder is named as in the course, and its name
+ * identifies the service's interface. The sharded service depends on an earlier service, so the last matching folder
+ * wins.
+ */
 export function serviceIn(files: readonly SourceFile[], folders: readonly string[]): string {
   return [...folders].reverse().find((folder) => files.some(({ name }) => name.startsWith(`${folder}/`))) ?? "";
 }

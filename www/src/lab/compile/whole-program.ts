@@ -4,7 +4,7 @@
 import { joined } from "../../ui/bytes";
 
 const header = 8; // "\0asm" and the version
-/** Sections of a module. */
+/** The ids of the sections of a WebAssembly module. */
 const imports = 2,
   functions = 3,
   elements = 9;

@@ -38,9 +38,9 @@ export class Files {
   readOnly = false;
   /** The folder of the active service, or "". It is the service whose file was open last. */
   service = "";
-  /** All files were replaced. */
+  /** Emitted when all files have been replaced. */
   readonly replaced = new Emitter();
-  /** A text has changed, or another file is shown. */
+  /** Emitted when a file's text has changed, or another file is shown. */
   readonly changed = new Emitter();
   readonly settled = new Emitter();
   /** Asks the editor to reveal a position. */
@@ -130,7 +130,10 @@ export class Files {
     this.changed.emit();
   }
 
-  /** Returns the name of the file that a stack trace means, which may have more or fewer folders. */
+  /**
+   * Returns the student's file to which a path in a stack trace refers. The path may have more or fewer leading folders
+   * than the file's name.
+   */
   resolve(file: string): string | undefined {
     const names = this.active.list.map(({ name }) => name);
     return (

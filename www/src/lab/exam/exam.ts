@@ -64,7 +64,10 @@ class Exam {
     this.#drawRun();
   }
 
-  /** Shows the run of the current question, in full: the answer may depend on any of its steps or log entries. */
+  /**
+   * Shows the whole run that the current question is about, because the answer may depend on any of its steps or log
+   * entries.
+   */
   #drawRun(): void {
     const { story } = this.exam.questions[this.#index]!;
     const track = plainTrack(story);

@@ -19,7 +19,7 @@ export interface Question {
 export interface ExamState {
   /** The start time of the class test, which identifies it, or "" for practice. */
   test: string;
-  /** True if it is about the student's own Raft. */
+  /** True if the questions are about the student's own Raft. */
   own: boolean;
   questions: Question[];
   /** The chosen answers, by question. */
@@ -140,7 +140,7 @@ export function storeExam(paper: ExamState): void {
 }
 
 export function resultOf({ test, done, questions, given }: ExamState): Result {
-  // When time runs out, every exam is marked done. One without any answer does not count as handed in.
+  // When time runs out, every exam is marked done, but an exam without any answer does not count as submitted.
   const isHandedIn = done && given.some((choice) => choice !== null);
   const right = Object.fromEntries(questions.map((question, i) => [question.kind, given[i] === question.right]));
   const open = questions.filter((_, i) => given[i] === null).map(({ kind }) => kind);

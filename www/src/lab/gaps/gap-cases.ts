@@ -37,7 +37,7 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
   const draw = () => {
     const step = gaps.current(),
       all = step ? gaps.cases(step) : [];
-    // A solved gap must not put a green verdict above the failure of an unrelated test.
+    // Hide the cases of a solved gap while a failed test is shown, so that no green verdict appears above the failure.
     element.hidden = all.length === 0 || (step!.done && runs.selected?.state === "failed");
     if (!step || element.hidden) return;
     const wrong = all.find(({ right }) => right === false);
@@ -58,7 +58,7 @@ export function gapCases({ gaps, files, runs }: Model): HTMLElement {
     say(hint, given.length > 0 ? "Show a solution" : "Hint");
     const solution = answer ? [h("p", {}, "One possible solution:"), h("pre", { tabindex: 0 }, answer)] : [];
     renew(hints, ...given.map((text) => h("p", {}, text)), ...solution);
-    // A solved gap folds its table once, to make room for the test result. The student can open it again.
+    // When a gap is solved, its table collapses once to make room for the test result. The student can open it again.
     const folded = step.done && runs.selected !== undefined,
       state = `${step.number} ${folded}`;
     if (state !== lastState) details.open = !folded;

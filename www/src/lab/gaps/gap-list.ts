@@ -51,8 +51,10 @@ function extentOf(file: string, lines: readonly string[], at: number): Pick<Gap,
   return { file, line: at + 1, end, text: code.join("").replace(/\s/g, "") };
 }
 
-/** Recovers gaps whose comment the student has deleted: such a gap spans its whole function. This applies only while
- * another gap in the package still has its comment, because otherwise the package is the student's own design. */
+/**
+ * Recovers gaps whose GAP comment the student has deleted: such a gap spans its whole function. This applies only while
+ * another gap in the package still has its comment, because otherwise the student has rewritten the package.
+ */
 function withoutComment(files: readonly SourceFile[], found: readonly Gap[], given: readonly Gap[]): Gap[] {
   const folder = ({ file }: Gap) => file.slice(0, file.lastIndexOf("/") + 1);
   return given.flatMap((gap) => {
@@ -92,8 +94,10 @@ export class GapList {
     );
   }
 
-  /** Returns the gaps that could have caused a violation, ignoring solved gaps and those after the failed test's own
-   * gap. An untouched gap is the likeliest cause, followed by the gap that the test belongs to. */
+  /**
+   * Returns the gaps that could have caused a violation, ignoring solved gaps and gaps that come after the failed
+   * test's gap. An untouched gap is the likeliest cause, followed by the gap that the test belongs to.
+   */
   suspects({ test, rule }: BrokenRule, isRight: (gap: Gap) => boolean = () => false): Gap[] {
     const last = this.gaps.find((gap) => gap.test === test)?.number ?? Infinity;
     const candidates = this.gaps.filter(

@@ -18,8 +18,10 @@ export interface Step extends Gap {
   rule: string;
 }
 
-/** A case with the answer of the student's code, if the current text of the gap has run. Otherwise previous holds the
- * result of the last run. */
+/**
+ * A test case of a gap, with the result of the student's code. If the gap has been edited since the last run, there is
+ * no current result, and `previous` holds the old result.
+ */
 export interface Case extends Row {
   you?: string;
   why?: string;
@@ -36,7 +38,7 @@ export interface KeptGaps {
   visited?: Record<string, number>;
 }
 
-/** The number of runs at one gap after which the page offers a solution. */
+/** The page offers a gap's solution after the student has run the code this many times at that gap. */
 const triesBeforeSolution = 3;
 
 export class Gaps {
@@ -87,7 +89,7 @@ export class Gaps {
     return this.#cache[key].list;
   }
   #isRight = ({ number, text }: Gap): boolean => this.#right[number] === text;
-  /** Reports whether a gap is judged by its cases. Otherwise its test decides. */
+  /** Reports whether a gap is judged by its own test cases, rather than by a test of the course. */
   #hasCases = ({ number }: Gap): boolean => Boolean(this.helpOf(number)?.rows.length) && !this.#untestable.has(number);
 
   helpOf(number: number): Help | undefined {
@@ -155,7 +157,7 @@ export class Gaps {
     });
   }
 
-  /** Returns the gaps of the service in a folder, active or not. The folder "" enclosing for the Raft. */
+  /** Returns the gaps of the service in a folder, active or not. The folder "" stands for the Raft itself. */
   stepsIn(folder: string): Step[] {
     return this.steps(this.#parse("all", this.files)).filter((gap) => this.folderOf(gap) === folder);
   }
@@ -164,7 +166,9 @@ export class Gaps {
     return this.files.services.find((folder) => file.startsWith(`${folder}/`)) ?? "";
   }
 
-  /** Returns to the gap that the student last visited in a folder or, if that one is solved, to the first unsolved. */
+  /**
+   * Returns to the gap that the student last visited in a folder or, if that gap is solved, to the first unsolved gap.
+   */
   resume(folder: string): void {
     const steps = this.stepsIn(folder),
       last = steps.find(({ number }) => number === this.#visited[folder]);
@@ -292,8 +296,10 @@ export class Gaps {
     return another ? undefined : gap;
   }
 
-  /** Returns the gap to blame for a failed test: one that fails a case, one that contains the panic or the blocked
-   * call, or one that can violate the reported rule. */
+  /**
+   * Returns the gap to blame for a failed test: a gap that fails one of its cases, contains the panic or the blocked
+   * call, or can violate the reported rule.
+   */
   blamed({ test, shown, broken }: Pick<TestRuns, "test" | "shown" | "broken">): Gap | undefined {
     const { wrong } = this,
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);

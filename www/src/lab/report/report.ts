@@ -239,7 +239,7 @@ function studentPage(card: Scorecard, { closed, students }: Report): HTMLElement
   ];
 }
 
-/** Returns a collapsible report for each run, noting if an earlier one violates the same rule. */
+/** Returns a collapsible report for each failed run, with a note if an earlier run violates the same rule. */
 function reports(card: Scorecard, runs: [Test, Run, Failure][]): HTMLDetailsElement[] {
   return runs.map(([test, run, failure]) => {
     const [first] = runs.find(([, , other]) => other.finding && other.finding.rule === failure.finding?.rule) ?? [test];

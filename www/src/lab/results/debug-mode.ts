@@ -21,7 +21,8 @@ export class DebugMode {
   ) {
     runs.started.on(() => this.close());
     runs.failed.on((test) => {
-      // The cases of an unfinished gap explain a failure better, and a student who has typed on is not interrupted.
+      // Do not open the debugger if the cases of an unfinished gap explain the failure better, or if the student has
+      // edited the code since the run.
       const gap = gaps.blamed(test);
       if (!test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
     });

@@ -72,10 +72,10 @@ export class Debugger {
   );
 
   #drawn: (Outcome | undefined)[] = [];
-  /** The current run, and the tracks on display: that run, or it and its "what if" run. */
+  /** The analysis of the current run, and the tracks on display: the run alone, or the run beside its "what if" run. */
   #analysis: Analysis | undefined;
   #tracks: Analysis[] = [];
-  /** The message that "What if" is about. */
+  /** The message that a "what if" run would delay or drop. */
   #message: Message | undefined;
 
   constructor(readonly investigation: Investigation) {

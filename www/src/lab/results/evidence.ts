@@ -6,13 +6,19 @@ import type { Story, StoryEvent } from "../../pictures/story";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
 import type { Change, Outcome } from "../run/program";
 
-/** A failure shows context only while its evidence takes fewer rows than this. */
+/** The debugger adds context steps to a failure only while the evidence takes fewer rows than this. */
 const targetRows = 9;
-/** It shows at most this many landmarks, and as many other steps of the offender. */
+/**
+ * The context has at most this many landmarks (such as elections and crashes), and as many other steps of the server at
+ * fault.
+ */
 const contextLimit = 3;
-/** Without evidence, it shows this many of the last steps. */
+/** For a failure without evidence, the debugger shows this many of the run's last steps. */
 const lastSteps = 12;
-/** A comparison shows this many new steps of the changed message's sender and receiver. */
+/**
+ * When a run is compared with its "what if" run, the debugger shows this many new steps of the changed message's sender
+ * and receiver.
+ */
 const consequences = 3;
 
 export interface Analysis extends Track {
@@ -47,8 +53,10 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   return { story: story!, steps, visible, tags, fault, ...(decisive && { decisive }) };
 }
 
-/** Returns the steps that connect the causes of a fault: landmarks and the offender's own steps between them. If the
- * causes are few, it adds the landmark before them. */
+/**
+ * Returns the context steps that connect the causes of a fault: the landmarks and the offending server's own steps that
+ * lie between them. If there are few causes, it adds the landmark before them.
+ */
 function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Step): Step[] {
   const start = Math.min(...causes.map((step) => step.start));
   const between = notable.filter((step) => step.start > start && !causes.includes(step));
@@ -82,8 +90,10 @@ export function appliedIndex(events: readonly StoryEvent[], { start, end }: Step
   return events.slice(start, end).flatMap((event) => (event.kind === "server" ? (event.lastApplied ?? []) : []))[0];
 }
 
-/** Returns a test for the steps among a set of lanes. Without lanes, every step qualifies. With only clients, the
- * servers' landmarks qualify too, because a change of leader usually explains a wrong reply. */
+/**
+ * Returns a predicate that selects the steps of the given lanes, or all steps if the set is empty. If the set has only
+ * clients, it also selects the servers' landmarks, because a change of leader usually explains a wrong reply.
+ */
 function involvedIn(lanes: ReadonlySet<Lane>): (step: Step) => boolean {
   const onlyClients = [...lanes].every(isClient);
   return ({ lane, received, landmark }) =>
@@ -125,7 +135,7 @@ function addEnding({ end, events }: Story, steps: Step[], text: string): Step {
   return steps.at(-1)!;
 }
 
-/** Returns the message that a change affects, if the track has it. */
+/** Returns the message that a "what if" change delays or drops, if the track contains it. */
 export function changedMessage({ steps }: Track, { call, reply }: Change): Message | undefined {
   return steps.flatMap(({ sent }) => sent).find(({ message }) => message === 2 * call + (reply ? 1 : 0));
 }

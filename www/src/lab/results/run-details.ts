@@ -24,7 +24,7 @@ export class RunDetails {
     this.#report.append(this.#line);
   }
 
-  /** code is the line at fault, unless the files have changed since the run. */
+  /** Draws the details of a run. `code` is the line at fault, or undefined if the files have changed since the run. */
   draw({ story, verdict, line, report, output }: Outcome, code: Code | undefined): void {
     drawOnce(this.#source, code, () => (code ? this.#excerpt(code) : []));
     if (story !== this.#story) this.#drawVariables(story);

@@ -90,7 +90,7 @@ export class TestPanel extends HTMLElement {
     else this.#headline.focus();
   }
 
-  /** Handles a key of debug mode, and reports whether it is one. */
+  /** Handles a keyboard shortcut of debug mode, and reports whether the key is such a shortcut. */
   shortcut(key: string): boolean {
     if (key === "Escape" && this.#investigation.whatIf) this.#investigation.closeWhatIf();
     else if (key === "Escape") this.#model.debug.close();
@@ -136,7 +136,10 @@ export class TestPanel extends HTMLElement {
     this.#investigate(debugging);
   }
 
-  /** Starts the runs that find out more about a failure, if the student is looking at it and no test is waiting. */
+  /**
+   * Starts the background runs that investigate a failure, if the student is looking at the failure and no test is
+   * queued.
+   */
   #investigate(debugging: boolean): void {
     const { runs } = this.#model;
     const test = this.#test;
@@ -177,7 +180,7 @@ export class TestPanel extends HTMLElement {
     say(this.#reason, reason);
     say(this.#rule, rule ? `The rule: ${rule}` : "");
     this.#rule.title = outcome?.finding?.where ?? "";
-    // The two results describe the test's own run, also while a shorter one is shown.
+    // The course's verdict and the lab's findings describe the test's original run, even while a shorter run is shown.
     const { shown } = this.#test;
     const results = shown?.verdict === "failed" && !answer ? twoResults(shown) : [];
     drawOnce(this.#results, results, () =>
@@ -223,7 +226,8 @@ export class TestPanel extends HTMLElement {
     if (gap) say(this.#goToCode, `Go to gap ${gap.number}: ${gap.title}`);
     else if (shown?.code) say(this.#goToCode, `Go to ${functionName(shown.code.func)}, line ${shown.code.line}`);
     say(this.#debug, passed ? "What happened?" : "Debug this run");
-    // A failure with a report but no story, such as a crash of the program, would not have one the next time either.
+    // Repeating a run records its events, except for a failure that left a report but no events, such as a crash of the
+    // program.
     const recordable = shown?.story !== undefined || passed || (shown?.report === "" && shown.seed !== 0);
     this.#debug.hidden = debugging || !isOpen("diagram") || !recordable;
     set(this, "data-debuggable", !this.#debug.hidden);

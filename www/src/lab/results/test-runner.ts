@@ -102,7 +102,7 @@ export class TestRunner extends HTMLElement {
       if (runs.all !== shown) syncPanels();
       shown = runs.all;
       const current = runs.selected && panels.get(runs.selected);
-      // While a gap is wrong, its cases are the verdict, and a passed test would contradict them.
+      // While a gap fails its cases, they give the verdict, so a passed test would seem to contradict them.
       const contradicts = model.gaps.wrong && runs.selected?.state === "passed" && !debug.active;
       const previous = [...panels.values()].find(({ hidden }) => !hidden);
       for (const panel of panels.values()) panel.hidden = panel !== current || Boolean(contradicts);
@@ -225,7 +225,7 @@ export class TestRunner extends HTMLElement {
     this.#bar.hidden = idle;
     const passed = runs.due(chosen).every((test) => test.passedEveryTime && !test.filesChanged);
     this.#drawNext(idle && !compiling && !wrong && passed);
-    // Only one button is primary: the one in "You have written Raft.", or else Next, or else Run.
+    // Only one button is primary: the button in the "You have written Raft." banner, or else Next, or else Run.
     const finished = hasWrittenRaft(this.#model);
     this.#next.classList.toggle("primary", !finished);
     this.#run.classList.toggle("primary", !finished && this.#next.hidden);

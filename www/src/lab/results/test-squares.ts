@@ -22,7 +22,7 @@ export function testSquares({ runs, files, gaps }: Model): HTMLElement {
   };
   const draw = () => {
     if (runs.all !== all) build();
-    // Where the tabs above the editor switch between the Raft and a service, only the tests of one of them are shown.
+    // If the tabs above the editor switch between the Raft and a service, only the tests of the selected tab are shown.
     const hasTabs = !files.readOnly && Boolean(gaps.lab.services[files.service]?.gaps.length),
       ofRaft = (part: string) => runs.raft.some(({ test }) => test.part === part);
     letters.forEach((letter, i) => {

@@ -28,18 +28,18 @@ export function failureVerdict({ finding, line, course }: Outcome): Verdict {
   return [splitSentence(line)[0], `Likely cause: ${splitSentence(finding.text).join(" ")}`.trim()];
 }
 
-/** One of the two results of a failed run. */
+/** One of the two verdicts on a failed run: that of the course's test, or that of the lab's own checks. */
 export interface Result {
   source: string;
   state: "passed" | "failed" | "broken" | "suspected";
   detail: string;
 }
 
-/** Returns what the course's test says and, separately, what the lab's own checks found. */
+/** Returns the verdict of the course's test and, separately, the findings of the lab's own checks. */
 export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
   if (!course) return []; // a result that an earlier version stored
   const message = splitSentence(line).join(" ").trim();
-  // The headline already is the test's message unless a certain finding has taken its place.
+  // The headline already shows the test's message, unless a conclusive finding has replaced it.
   const isNew = course === "failed" && finding?.certain && !line.includes(finding.text);
   const results: Result[] = [{ source: "Course test", state: course, detail: isNew ? message : "" }];
   if (finding || course === "passed") {

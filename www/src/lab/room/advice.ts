@@ -27,7 +27,7 @@ const servers = (seats: readonly number[]) => list(seats.map((seat) => `S${seat}
 const are = ({ length }: readonly unknown[]) => (length === 1 ? "is" : "are");
 const sentences = (...all: (string | false)[]) => all.filter((text) => text).join(" ");
 
-/** Covers startup, and errors in the student's program. */
+/** Returns the banner's advice while the room is starting, or if the student's program has an error. */
 function notRunning(model: RoomModel, state: RoomState): Advice | undefined {
   const { server, loading } = model.parts;
   if (state.ended) return { text: `This tab could not join the room: ${state.ended}.`, tone: "failed" };
@@ -62,7 +62,10 @@ function restart(model: RoomModel, stopped: readonly number[]): Pick<Advice, "ac
     : { action: { label: `Open a tab for S${seat}`, run: () => model.parts.openTab(seat) } };
 }
 
-/** Covers crashes and partitions. A group without a majority is reported before a group that has only lost a server. */
+/**
+ * Returns the banner's advice about crashes and partitions. A group without a majority is reported before a group that
+ * has only lost a server.
+ */
 function fault(model: RoomModel, state: RoomState): Advice | undefined {
   const { groups, sharding } = model,
     stoppedIn = ({ seats, running }: Group) => seats.filter((seat) => !running.includes(seat));

@@ -39,7 +39,7 @@ export interface ClientRequest {
   value: string;
 }
 
-/** A request and its progress. For a get, value is the result. Long values are truncated at the start. */
+/** A client's request and its progress. For a get, `value` is the result. Only the end of a long value is kept. */
 export interface Operation extends ClientRequest {
   number: number;
   done: boolean;

@@ -8,7 +8,10 @@ import { groupOf, type Network, raftOf, silentAfter } from "./quorum";
 /** The reason given for a server that the user has crashed. */
 export const crashedByUser = "you crashed it";
 
-/** On the ring, a key and its value get shortPair characters, of which the value gets at least shortValue. */
+/**
+ * On the ring, a key and its value together take at most shortPair characters, of which at least shortValue are for the
+ * value.
+ */
 const shortPair = 11,
   shortValue = 4;
 

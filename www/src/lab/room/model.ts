@@ -43,7 +43,7 @@ const pause = { plain: 250, sharded: 1200 };
 const maxWrites = 200;
 /** The writer reads its key back after every so many writes. */
 const readEvery = 10;
-/** A fault-free cluster counts as unstable if the term rises this often within this many milliseconds. */
+/** A cluster without faults counts as unstable if its term increases `terms` times within `within` milliseconds. */
 const churn = { terms: 4, within: 20_000 };
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -144,7 +144,9 @@ export class RoomModel {
     return `${accepted}, at S${seat}${isolated.includes(seat) ? ", which cannot commit it without a majority" : ""}`;
   }
 
-  /** The seat whose client the console uses: this tab's own, unless another of its servers is better connected. */
+  /**
+   * The seat whose client the console uses: this tab's own seat, unless another server in this tab is better connected.
+   */
   get #clientSeat(): number {
     const { me, cuts } = this.state!,
       cutsAt = (seat: number) => (cuts ?? []).filter((link) => link.includes(seat)).length;

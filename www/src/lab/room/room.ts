@@ -64,7 +64,9 @@ const model: RoomModel = new RoomModel({
 });
 const groups = drawRoom(model, server);
 
-/** Starts an instance of the room's program. seat is the server that it should be, or -1 for any. */
+/**
+ * Starts an instance of the room's program (wasm/cmd/labroom). `seat` is the seat that it should take, or -1 for any.
+ */
 function connect(seat: number, extra: boolean, handle: (message: FromProgram) => void): Server<FromProgram> {
   const page = {
     signal: signalAddress(),
@@ -92,7 +94,8 @@ function handleFor(local: RoomServer, message: FromProgram): void {
     case "answer":
       return local.answered(message[1], message[2], message[3]);
     case "seen": {
-      // Both ends report a message. Between two servers of this tab, only the sender's report counts.
+      // Both the sender and the receiver report each message. If both run in this tab, only the sender's report is
+      // used.
       const [, ...frame] = message,
         [from] = frame;
       if (from === local.seats().me || !model.local(from)) groups.send(...frame);

@@ -20,7 +20,7 @@ export class SharedProgram {
     this.#sandbox = new Sandbox(scripts);
   }
 
-  /** Loads a program, unless it or a newer one was loaded already. */
+  /** Loads a student's program, unless the same or a newer program has already been loaded. */
   load(number: number, packed: Uint8Array<ArrayBuffer>): Promise<Program> {
     if (this.#latest && this.#latest.number >= number) return this.#latest.loaded;
     const loaded = inflate(packed, maxProgram).then(async ({ buffer }) => {

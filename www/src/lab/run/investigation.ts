@@ -10,19 +10,19 @@ import type { TestRuns } from "./test-runs";
 const delay = 400e6;
 /** A failure within this many milliseconds is short enough already. */
 const shortEnough = 1500;
-/** A run counts as shorter if it takes less than this fraction of the original's time. */
+/** A run counts as shorter if it takes less than this fraction of the original run's time. */
 const shorterFraction = 0.8;
 /** The number of other seeds that the search tries if no short scenario reproduces the failure. */
 const extraSeeds = 12;
 
-/** A run and the means to repeat it. */
+/** The outcome of a run, and the Variant that reproduces it. */
 export interface Replay {
   variant: Variant;
   outcome: Outcome;
 }
 
 export class Investigation {
-  /** A shorter run that fails in the same way as the test's own. */
+  /** A shorter run that fails in the same way as the test's original run. */
   shorter: Replay | undefined;
   /** True if the student has switched to the shorter run. */
   showsShorter = false;
@@ -111,8 +111,10 @@ export class Investigation {
     await this.#runWhatIf({ ...variant, changes: [...variant.changes.filter((other) => other !== same), change] });
   }
 
-  /** Shows the variant that a link names: as a "what if" if it changes the test's own run, or else as the shorter
-   * run. */
+  /**
+   * Shows the Variant in a link: as a "what if" run if it modifies the test's original run, and otherwise as the
+   * shorter run.
+   */
   async open(variant: Variant): Promise<void> {
     const { shown } = this.test;
     if (variant.test === shown?.test && variant.seed === shown.seed) return this.#runWhatIf(variant);

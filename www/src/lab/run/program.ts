@@ -15,7 +15,7 @@ export interface Job {
 export interface RunRequest {
   test?: string;
   seed?: string;
-  /** suite.Mode. Without one, a run stops at the first finding. */
+  /** The suite.Mode of the run. By default, a run stops at the first violation that the lab's checks find. */
   mode?: "complete" | "course";
   /** An earlier result that needs follow-up runs. */
   judge?: object;
@@ -89,17 +89,19 @@ export interface Outcome {
   /** The course's verdict on a failed run. If it is "passed", the other fields describe a finding beyond the course's
    * test. It is missing in runs with changed messages, which stop at the first finding. */
   course?: "passed" | "failed";
-  /** The violation of safety that was observed. Without one, a finding is a suspicion. */
+  /** The safety violation that was observed. If there is none, the finding is only a suspicion. */
   harm?: string;
   /** The kind of failure of a service's test. It is unset if the Raft itself certainly broke a rule. */
   kind?: string;
-  /** The answer to "Service or Raft?", once the student has asked. */
+  /**
+   * Says whether the service or the student's Raft caused the failure, once the student has clicked "Service or Raft?".
+   */
   blame?: string;
   /** The situations that a passed run exercised; see Statement. */
   trials?: string[];
   /** The line that caused the failure, if known. */
   code?: Code;
-  /** True if Program.locate cannot add anything to code. */
+  /** True if Program.locate cannot find a more precise line than `code`. */
   located?: boolean;
 }
 
@@ -128,7 +130,7 @@ export interface Finding {
 
 /** A run is stopped after this many milliseconds without a heartbeat, which indicates a busy loop. */
 export const silenceLimit = 10_000;
-/** The limit for a room's server, which competes with other tabs for the processor. */
+/** Like silenceLimit, but for a room's server, which competes with other tabs for the CPU. */
 const roomSilenceLimit = 40_000;
 /** A run is stopped after this many milliseconds in any case. */
 export const runLimit = 120_000;
@@ -207,7 +209,8 @@ export class Program {
     );
     let result = read<TestResult>(end, "result");
     if (result?.needsJudge)
-      // the course's verdict is still open, or a second run may turn a suspicion into harm
+      // Run again, because the course's verdict is not known yet, or because a second run may confirm a suspected
+      // violation.
       result = read<TestResult>(await this.#start({ ...request, judge: result }, signal), "result") ?? result;
     const outcome: Outcome = {
       test,

@@ -11,7 +11,7 @@ export class Queue {
     readonly changed: () => void,
   ) {}
 
-  /** stop aborts this signal, and tasks must then end. */
+  /** The signal that stop() aborts. Running tasks must then end. */
   get signal(): AbortSignal {
     return this.#stop.signal;
   }

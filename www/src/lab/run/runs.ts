@@ -42,17 +42,17 @@ export class Runs {
   planned = 0;
   done = 0;
   readonly changed = new Emitter();
-  /** The student has pressed Run. */
+  /** Emitted when the student has pressed Run. */
   readonly started = new Emitter();
-  /** A run has ended. */
+  /** Emitted when a run has ended. */
   readonly ended = new Emitter();
-  /** Each test of a batch has run once, and this is the first one that failed. */
+  /** Emitted with the first failed test, once each test of a batch has run once. */
   readonly failed = new Emitter<TestRuns>();
   /** The test whose result is shown, or undefined. */
   selected: TestRuns | undefined;
   /** Filters out the tests that cannot pass yet because of later gaps. */
   due = (tests: readonly TestRuns[]): readonly TestRuns[] => tests;
-  /** The student has asked to see the selected test's result. */
+  /** Emitted when the student asks to see the selected test's result. */
   readonly revealed = new Emitter();
   #files: Files;
   /** The tests of the Raft and of a service, by its folder. */
@@ -130,7 +130,7 @@ export class Runs {
   get looped(): boolean {
     return this.#loops >= maxBusyLoops;
   }
-  /** The part after the selected one. */
+  /** The part of the lab that follows the selected part. */
   get next(): string | undefined {
     return this.part === "" ? undefined : (this.parts[this.parts.indexOf(this.part) + 1] ?? "");
   }
@@ -216,7 +216,10 @@ export class Runs {
     this.revealed.emit();
   }
 
-  /** Runs each due test of the selected part once. Calls made while the program is compiling are ignored. */
+  /**
+   * Runs each test of the selected part once, except for tests that depend on later gaps. Calls made while the program
+   * is compiling are ignored.
+   */
   async runPart(): Promise<Outcome[]> {
     if (this.#waiting) return [];
     this.#waiting = true;
@@ -315,8 +318,10 @@ export class Runs {
     return program;
   }
 
-  /** Runs tests with consecutive seeds, starting at first. If count is true, the runs replace the earlier results.
-   * Otherwise they are only displayed. */
+  /**
+   * Runs tests with consecutive seeds, starting at `first`. If `count` is true, the runs replace the earlier results.
+   * Otherwise they are only displayed.
+   */
   async #run(tests: readonly TestRuns[], times: number, first = this.#nextSeed, count = true): Promise<Outcome[]> {
     const program = await this.#compile();
     if (!program) return [];

@@ -40,7 +40,7 @@ export class Sandbox {
     this.#post({ program });
   }
 
-  /** Swaps in another program while begin starts its runs, and then restores the student's own program. */
+  /** Temporarily replaces the student's program with another program, while the callback `begin` starts its runs. */
   async withProgram<T>(program: ArrayBuffer, own: ArrayBuffer, begin: () => T): Promise<T> {
     await this.prepare();
     this.#post({ program });

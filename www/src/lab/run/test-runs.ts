@@ -206,7 +206,7 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** Calls extend at most once for an outcome, and only if the files are unchanged. */
+  /** Like extend, but runs at most once for each outcome, and only if the files have not changed since the run. */
   async search(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
     if (outcome.located || this.filesChanged) return;
     outcome.located = true;
@@ -238,7 +238,10 @@ export class TestRuns {
   #hinted: string | undefined;
 }
 
-/** Prefers a failure of the course's test to a mere finding, and then the shorter failure, which is easier to read. */
+/**
+ * Reports whether run a is more worth showing than run b. A failure of the course's test beats a finding of the lab's
+ * checks, and otherwise the shorter failure wins, because it is easier to read.
+ */
 function isMoreInformative(a: Outcome, b: Outcome): boolean {
   const failsCourse = ({ verdict, course }: Outcome) => verdict === "failed" && course !== "passed";
   return failsCourse(a) === failsCourse(b) ? length(a) < length(b) : failsCourse(a);

@@ -9,11 +9,13 @@ function declared(files: readonly SourceFile[]): Set<string> {
   return new Set(files.flatMap(({ text }) => namesIn(text)));
 }
 
-/** Up to this many duplicate declarations are treated as a mistake. */
+/** A file with up to this many duplicate declarations is assumed to contain a mistake, rather than a complete Raft. */
 const mistakes = 2;
 
-/** Reports whether found declares Make and duplicates the declarations of the current files that it does not
- * replace. */
+/**
+ * Reports whether the files in `found` are a complete Raft: they declare Make, and they duplicate declarations in files
+ * of `present` that they would not replace.
+ */
 export function isWholeRaft(found: readonly SourceFile[], present: readonly SourceFile[]): boolean {
   const kept = present.filter(({ name }) => !found.some((file) => file.name === name));
   const brought = declared(found),

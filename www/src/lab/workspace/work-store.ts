@@ -50,10 +50,12 @@ interface Stored extends Work {
   page: number;
 }
 
-/** A page's record of the stored work. */
+/** A page's view of the stored work, with which it detects changes by other tabs. */
 export interface Known {
-  /** A random id. An unloading page cannot know whether its last save completed, so its successor recognizes that save
-   * by the id. */
+  /**
+   * The page's random id. An unloading page cannot know whether its last save completed, so the next page in the tab
+   * recognizes that save by this id.
+   */
   page: number;
   /** The text that this page last loaded or saved. */
   text: string;
@@ -139,7 +141,7 @@ export class WorkStore {
     }
   }
 
-  /** Stores a version, unless the newest one is the same. */
+  /** Stores a version of the work, unless it equals the newest stored version. */
   addVersion(version: Version): Promise<void> {
     return this.#database.run("readwrite", (store) => putVersion(store, version));
   }

@@ -46,7 +46,7 @@ export class Workspace {
   #versions: Version[] = [];
   #timer = 0;
   #noticeTimer = 0;
-  /** See Work.replaced. */
+  /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
   #failed = false;
   #introduced = new Set<string>();
@@ -224,7 +224,7 @@ export class Workspace {
     this.#fillMenu();
   }
 
-  /** Shows a notice. A passing notice disappears after a few seconds. */
+  /** Shows a notice. If `passing` is true, the notice disappears after a few seconds. */
   say(words: string, passing = false, ...more: Node[]): void {
     clearTimeout(this.#noticeTimer);
     if (passing)
@@ -382,7 +382,10 @@ export class Workspace {
     else await this.#import(await Promise.all(files.map(read)));
   }
 
-  /** Imports files. A complete Raft replaces the work, as do any files if alone is true. Otherwise they are added. */
+  /**
+   * Imports files. They replace the current work if they are a complete Raft or if `alone` is true, and are otherwise
+   * added to it.
+   */
   async #import(given: readonly InputFile[], alone = false): Promise<void> {
     const { files } = this.model,
       { name } = given[0]!;
