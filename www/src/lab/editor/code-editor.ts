@@ -17,8 +17,8 @@ const fields = { history: cm.historyField };
 const highlighting = cm.HighlightStyle.define([
   { tag: cm.tags["comment"], color: "var(--soft)" },
   { tag: cm.tags["keyword"], color: "var(--accent)", fontWeight: "600" },
-  { tag: [cm.tags["string"], cm.tags["character"]], color: "var(--well)" },
-  { tag: [cm.tags["number"], cm.tags["bool"], cm.tags["null"]], color: "var(--trouble)" },
+  { tag: [cm.tags["string"], cm.tags["character"]], color: "var(--success)" },
+  { tag: [cm.tags["number"], cm.tags["bool"], cm.tags["null"]], color: "var(--warning)" },
   { tag: [cm.tags.function(cm.tags.definition(cm.tags["variableName"]))], fontWeight: "600" },
 ]);
 
