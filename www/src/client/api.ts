@@ -492,11 +492,12 @@ export interface Tabraft {
   snapshot(): Promise<{ index: number }>;
   /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
   newLink(): Promise<void>;
-  /** Forces a new cluster, when the quorum is permanently lost or the room has two clusters. It inherits the log of
-   * the archived server `from` in state().kept, or else the most up-to-date log among the connected servers.
+  /** Forces a new cluster (disaster recovery, like etcd's force-new-cluster), when the quorum is permanently lost or
+   * the room has two clusters. It inherits the log of the archived server `from` in state().kept, or else the most
+   * up-to-date log among the connected servers.
    *
-   * The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise
-   * resolves when this has started. */
+   * The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise resolves
+   * when this has started. */
   found(from?: string): Promise<void>;
   /** Changes the given settings, and returns all of them. On tabraft's own page they apply to all tabs of the
    * browser; with join(), to this page until it reloads. */
