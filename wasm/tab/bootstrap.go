@@ -31,9 +31,9 @@ func newCluster(generation uint64, unique raft.ID) uint64 {
 	return min(generation, maxGeneration)<<generationShift | uint64(unique)>>(64-generationShift)
 }
 
-// replaces reports whether the cluster with the ID other supersedes the cluster with the ID old, whose servers must
-// then join it.
-func replaces(other, old uint64) bool { return other > old && other>>generationShift > 0 }
+// replacesCluster reports whether the cluster with the ID other supersedes the cluster with the ID old, whose servers
+// must then join it.
+func replacesCluster(other, old uint64) bool { return other > old && other>>generationShift > 0 }
 
 // writeForcedCluster copies the log in the store from into the store to, for a new server with the given id. It appends
 // a configuration in which that server is the only voter.

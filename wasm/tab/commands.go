@@ -29,7 +29,7 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 		return
 	}
 	if c = asCAS(c); c.Op == kv.Update && c.Batch != nil {
-		inc.ephemeral.prepare(&c)
+		inc.ephemeral.prepareUpdate(&c)
 	}
 	switch err := c.Check(); {
 	case err != nil:

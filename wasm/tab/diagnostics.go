@@ -69,8 +69,8 @@ func (n *diagnostics) wasMember(id raft.ID) bool {
 	return n.members[id]
 }
 
-// refuse records a refused message, and returns whether to report it.
-func (n *diagnostics) refuse(from raft.ID, why error, now time.Duration) (shouldReport bool) {
+// recordRefusal records a refused message, and returns whether to report it.
+func (n *diagnostics) recordRefusal(from raft.ID, why error, now time.Duration) (shouldReport bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	shouldReport = n.refused == "" || now-n.refusedAt >= refusedInterval
@@ -99,6 +99,6 @@ func (n *diagnostics) setLeader(known bool, now time.Duration) (changed bool) {
 func (n *diagnostics) describe(f *view.Run) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f.Trouble, f.Refused, f.Leaderless, f.Arrived, f.Arriving = n.joinErr, n.refused, n.leaderless,
+	f.JoinError, f.Refused, f.LeaderlessSince, f.SnapshotReceived, f.SnapshotSize = n.joinErr, n.refused, n.leaderless,
 		n.snapshotReceived, n.snapshotSize
 }

@@ -95,8 +95,8 @@ func (p *ephemeralKeys) checkAt(at time.Duration) {
 	}
 }
 
-// applied is called when the key-value store may have changed.
-func (p *ephemeralKeys) applied() {
+// onApplied is called when the key-value store may have changed.
+func (p *ephemeralKeys) onApplied() {
 	changes := p.inc.machine.OwnedChanges()
 	p.mu.Lock()
 	changed := changes != p.changes
@@ -107,8 +107,8 @@ func (p *ephemeralKeys) applied() {
 	}
 }
 
-// down is called when a peer has disconnected.
-func (p *ephemeralKeys) down(e mesh.Event) {
+// onPeerDown is called when a peer has disconnected.
+func (p *ephemeralKeys) onPeerDown(e mesh.Event) {
 	p.mu.Lock()
 	if e.Ended {
 		if len(p.ended) >= maxEnded {
@@ -157,7 +157,7 @@ func (p *ephemeralKeys) expireOwners(now time.Duration, owned []kv.Owned) (again
 		case isUp:
 			delete(p.missing, o.Owner)
 		case hasEnded || p.missing[o.Owner] > 0 && now-p.missing[o.Owner] >= ownerTimeout:
-			p.expire(o.Owner)
+			p.expireOwner(o.Owner)
 		default:
 			if p.missing[o.Owner] == 0 {
 				p.missing[o.Owner] = now
@@ -181,8 +181,8 @@ func (p *ephemeralKeys) ownerStatus(owner string, links []mesh.LinkStatus) (isUp
 	return isUp, hasEnded
 }
 
-// expire deletes an owner's keys.
-func (p *ephemeralKeys) expire(owner string) {
+// expireOwner deletes an owner's keys.
+func (p *ephemeralKeys) expireOwner(owner string) {
 	p.expiring[owner] = true
 	go p.inc.s.Do(kv.Command{Op: kv.End, Owner: owner}, func(Result, *node.Failure) {
 		p.mu.Lock()
@@ -204,9 +204,9 @@ func (p *ephemeralKeys) close() {
 	}
 }
 
-// prepare sorts the keys of a kv.Update command. If the command writes ephemeral keys, prepare also makes this
+// prepareUpdate sorts the keys of a kv.Update command. If the command writes ephemeral keys, prepare also makes this
 // incarnation their owner, and creates its ownerKey if that is missing.
-func (p *ephemeralKeys) prepare(c *kv.Command) {
+func (p *ephemeralKeys) prepareUpdate(c *kv.Command) {
 	c.Batch = c.Batch.Sorted()
 	if !slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return w.Owned }) {
 		return

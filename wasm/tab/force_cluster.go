@@ -68,7 +68,7 @@ func (inc *incarnation) forceNewCluster(from raft.ID) {
 func (inc *incarnation) handleForeignClusters() {
 	st := inc.node.Status()
 	for id, cluster := range st.Foreign {
-		if replaces(cluster, st.Cluster) {
+		if replacesCluster(cluster, st.Cluster) {
 			inc.s.end(inc.number, ErrReplaced)
 			return
 		}

@@ -113,7 +113,7 @@ func (inc *incarnation) sendHubReport(to raft.ID) {
 func (inc *incarnation) handleHubReport(hub raft.ID, frame []byte) {
 	var groups []digestGroup
 	if err := json.Unmarshal(frame[1:], &groups); err != nil {
-		inc.refuse(hub, fmt.Errorf("telemetry: %w", err))
+		inc.reportRefusal(hub, fmt.Errorf("telemetry: %w", err))
 		return
 	}
 	links, digests := inc.mesh.Status().Links, map[raft.ID]digest{}

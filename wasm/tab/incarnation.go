@@ -85,7 +85,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 // open starts delivering messages to the node, and starts the background work.
 func (inc *incarnation) open() {
 	inc.node.SetRemoveAfter(inc.s.Settings().RemoveAfter())
-	inc.enter(inc.s.currentRoom())
+	inc.enterRoom(inc.s.currentRoom())
 	inc.s.applyTeaching()
 	inc.telemetry.open()
 	inc.ephemeral.open()
@@ -154,7 +154,7 @@ func (inc *incarnation) observe(e node.Event) {
 	case node.EventApplied:
 		first, last := e.Entries[0], e.Entries[len(e.Entries)-1]
 		inc.followLink()
-		inc.ephemeral.applied()
+		inc.ephemeral.onApplied()
 		inc.s.emit("apply", view.AppliedEvent{From: first.Index, Index: last.Index, Term: last.Term, Keys: inc.written,
 			Map: inc.machine})
 		inc.written = inc.written[:0]
@@ -174,7 +174,7 @@ func (inc *incarnation) observe(e node.Event) {
 	case node.EventSnapshot, node.EventRestored:
 		inc.diagnostics.setSnapshot(nil)
 		inc.followLink()
-		inc.ephemeral.applied()
+		inc.ephemeral.onApplied()
 		inc.s.emit("snapshot", view.SnapshotEvent{Index: e.Index, Bytes: e.Size,
 			Restored: e.Kind == node.EventRestored})
 	case node.EventExpired:
@@ -187,7 +187,7 @@ func (inc *incarnation) observe(e node.Event) {
 		if inc.diagnostics.wasMember(e.Peer) {
 			go inc.refuseMember(e.Peer, e.Err)
 		} else {
-			inc.refuse(e.Peer, e.Err)
+			inc.reportRefusal(e.Peer, e.Err)
 		}
 	case node.EventForeign:
 		go inc.handleForeignClusters()
@@ -208,16 +208,17 @@ func (inc *incarnation) reportStorage(slow error) {
 	inc.s.emit("error", view.ErrorEvent{Message: slow.Error()})
 }
 
-// refuseMember is like refuse, but ignores a removed member, which is not faulty and merely unaware of its removal.
+// refuseMember is like reportRefusal, but ignores a removed member, which is not faulty and merely unaware of its
+// removal.
 func (inc *incarnation) refuseMember(from raft.ID, why error) {
 	if conf := inc.node.Status().Configuration; conf.IsMember(from) {
-		inc.refuse(from, why)
+		inc.reportRefusal(from, why)
 	}
 }
 
-// refuse reports a refused message, so that users notice outsiders and faulty servers.
-func (inc *incarnation) refuse(from raft.ID, why error) {
-	if inc.diagnostics.refuse(from, why, inc.s.cfg.Clock.Now()) {
+// reportRefusal reports a refused message, so that users notice outsiders and faulty servers.
+func (inc *incarnation) reportRefusal(from raft.ID, why error) {
+	if inc.diagnostics.recordRefusal(from, why, inc.s.cfg.Clock.Now()) {
 		inc.s.cfg.Logger.Warn("refused", "peer", from, "error", why)
 		inc.s.emit("error", view.ErrorEvent{Message: why.Error(), Peer: from})
 	}

@@ -99,7 +99,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 		return nil, err
 	}
 	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
-	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.others,
+	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.otherServers,
 		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
 		Stop: func() { p.Request("no extras", nil) }}
 	c.Ended = func(why error) {
@@ -130,7 +130,7 @@ func (p *Page) OpenExtra() *Server {
 	c.Store = store
 	c.Ended = func(why error) {
 		go func() {
-			if others, _ := store.others(); errors.Is(why, ErrForcedNewCluster) && len(others) > 0 {
+			if others, _ := store.otherServers(); errors.Is(why, ErrForcedNewCluster) && len(others) > 0 {
 				p.Request("extras", others[:1]) // the new cluster's first server, which replaces this one
 			}
 			store.Close()

@@ -85,13 +85,13 @@ func (s *Server) changeRoom(link string) {
 	inc := s.inc
 	s.mu.Unlock()
 	if inc != nil {
-		inc.enter(room)
+		inc.enterRoom(room)
 	}
 	s.emit("peer", view.PeerEvent{Reason: "link"})
 }
 
-// enter moves the mesh to a room on the signaling server, unless the mesh is in that room already.
-func (inc *incarnation) enter(room client.Room) {
+// enterRoom moves the mesh to a room on the signaling server, unless the mesh is in that room already.
+func (inc *incarnation) enterRoom(room client.Room) {
 	conf := inc.node.Status().Configuration
 	inc.mesh.Move(room, conf.IsMember)
 }

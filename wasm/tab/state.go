@@ -42,7 +42,7 @@ func (s *Server) facts() view.Facts {
 func (inc *incarnation) facts(members []raft.ID) *view.Run {
 	f := &view.Run{Began: inc.startedAt, Mesh: inc.mesh.Status(), NoWebRTC: inc.s.cfg.NoWebRTC,
 		Isolated: inc.faults.Isolated(),
-		Reports:  inc.telemetry.reports(), Near: isLoopback(inc.s.cfg.Signal)}
+		Reports:  inc.telemetry.reports(), LocalSignaling: isLoopback(inc.s.cfg.Signal)}
 	if inc.s.cfg.Offline != nil {
 		f.Offline = inc.s.cfg.Offline()
 	}

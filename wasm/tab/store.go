@@ -118,8 +118,8 @@ func (h *logStore) meta() wal.Meta {
 	return h.log.Meta()
 }
 
-// change applies a function to the server's metadata, and stores the result.
-func (h *logStore) change(change func(*wal.Meta)) error {
+// updateMeta applies a function to the server's metadata, and stores the result.
+func (h *logStore) updateMeta(change func(*wal.Meta)) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	meta := h.log.Meta()
@@ -156,16 +156,16 @@ func (h *logStore) SetCluster(cluster uint64) error {
 	if is := h.Cluster(); is != 0 && is != cluster {
 		return node.ErrOtherCluster
 	}
-	return h.change(func(m *wal.Meta) { m.Cluster = cluster })
+	return h.updateMeta(func(m *wal.Meta) { m.Cluster = cluster })
 }
 
 func (h *logStore) SetRoom(room client.Room) error {
-	return h.change(func(m *wal.Meta) { m.Link = room.Fragment() })
+	return h.updateMeta(func(m *wal.Meta) { m.Link = room.Fragment() })
 }
 
 func (h *logStore) Prove(challenge string) ([]byte, error) {
 	// This write fails if another tab has taken the server over.
-	if err := h.change(func(*wal.Meta) {}); err != nil {
+	if err := h.updateMeta(func(*wal.Meta) {}); err != nil {
 		return nil, err
 	}
 	secret := h.meta().Secret

@@ -152,8 +152,8 @@ func (p *Page) openExtraStore(d *disk.Disk, room client.Room, id raft.ID) (*brow
 	return h, err
 }
 
-// others returns the room's other servers in this browser's storage, most recently used first.
-func (h *browserStore) others() (ids []raft.ID, err error) {
+// otherServers returns the room's other servers in this browser's storage, most recently used first.
+func (h *browserStore) otherServers() (ids []raft.ID, err error) {
 	known, err := h.disk.InRoom(h.meta().Room)
 	for _, s := range known {
 		if s.ID != h.ID() {

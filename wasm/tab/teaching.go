@@ -39,7 +39,7 @@ func (s *Server) Teach(to view.Teaching) error {
 	}
 	// otherwise new servers stay in their group
 	if !slices.EqualFunc(to.Groups, s.readTeaching().Groups, slices.Equal) {
-		to.Groups = view.WithRest(to.Groups, inc.node.Status().Configuration)
+		to.Groups = view.CompleteGroups(to.Groups, inc.node.Status().Configuration)
 	}
 	if err := to.Check(); err != nil {
 		return newFailure(CodeInvalid, err.Error())

@@ -155,9 +155,9 @@ func TestSlowElectionAndJoin(t *testing.T) {
 					t.Errorf("a restarted server has pace %d", got)
 				}
 				late.must(put("after", "x"))
-				time.Sleep(view.CalmTime)
+				time.Sleep(view.StartupGrace)
 				if problem := late.State().Problem; problem != w.problem {
-					t.Errorf("after view.CalmTime the problem is %q, want %q", problem, w.problem)
+					t.Errorf("after view.StartupGrace the problem is %q, want %q", problem, w.problem)
 				}
 				w.awaitSame(append(left, late)...)
 			})
@@ -210,7 +210,7 @@ func TestNewestTeachingWins(t *testing.T) {
 		}
 	}
 	parts := view.Teaching{Groups: [][]raft.ID{{1, 2}, {3}}}
-	if !parts.Apart(1, 3) || parts.Apart(2, 1) || parts.Apart(9, 1) {
+	if !parts.Separates(1, 3) || parts.Separates(2, 1) || parts.Separates(9, 1) {
 		t.Error("the wrong servers are apart")
 	}
 }

@@ -48,7 +48,7 @@ func (inc *incarnation) upgrade(version uint8, then func(*node.Failure)) {
 // requestUpgrade upgrades the cluster if this server is the leader, or else asks the leader to. It does nothing while
 // a connected member may be too old.
 func (inc *incarnation) requestUpgrade(version uint8) {
-	old, unknown := inc.outdated(version)
+	old, unknown := inc.outdatedMembers(version)
 	switch st := inc.node.Status(); {
 	case len(old) > 0 || unknown || inc.machine.Version() >= version:
 	case st.Role == raft.Leader:
@@ -68,9 +68,9 @@ func (inc *incarnation) handleUpgrade(frame []byte) {
 	}
 }
 
-// outdated returns the connected members that are too old for a version. unknown is set if a member has not announced
-// its version yet.
-func (inc *incarnation) outdated(version uint8) (old []raft.ID, unknown bool) {
+// outdatedMembers returns the connected members that are too old for a version. unknown is set if a member has not
+// announced its version yet.
+func (inc *incarnation) outdatedMembers(version uint8) (old []raft.ID, unknown bool) {
 	conf := inc.node.Status().Configuration
 	for _, k := range inc.mesh.Status().Links {
 		if k.Transport == "" || !conf.IsMember(k.Peer.ID) {
@@ -87,7 +87,7 @@ func (inc *incarnation) outdated(version uint8) (old []raft.ID, unknown bool) {
 }
 
 func (inc *incarnation) upgradeFailure(version uint8) *node.Failure {
-	old, _ := inc.outdated(version)
+	old, _ := inc.outdatedMembers(version)
 	if len(old) == 0 {
 		return nodeFailure(inc.node.NoLeader())
 	}

@@ -90,7 +90,7 @@ func (t *tab) open() error {
 		t.seat = t.page.Seat
 		t.saved, err = takeExtra(d, stored, own)
 	} else {
-		members := func() []signaling.Peer { return present(t.page.Signal, r) }
+		members := func() []signaling.Peer { return listPeers(t.page.Signal, r) }
 		t.seat, t.saved, err = takeSeat(d, stored, t.ids, own, members)
 	}
 	if err != nil {
@@ -145,7 +145,7 @@ func (t *tab) roomConfig() Config {
 			t.disconnect()
 			t.notify("run", program, browser.Array(packed))
 		},
-		Seen: func(from, to int, f room.Frame, lost bool) {
+		OnFrame: func(from, to int, f room.Frame, lost bool) {
 			t.notify("seen", from, to, f.Method, f.Kind != room.Request, f.Term, f.Entries, lost)
 		},
 	}

@@ -10,11 +10,11 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// presentWait is how long present waits for the signaling server's list of peers.
-const presentWait = 3 * time.Second
+// listPeersTimeout is how long listPeers waits for the signaling server's list of peers.
+const listPeersTimeout = 3 * time.Second
 
-// present asks the signaling server who is in a room, without taking a seat. It returns nil if there is no reply.
-func present(signal string, room client.Room) []signaling.Peer {
+// listPeers asks the signaling server who is in a room, without taking a seat. It returns nil if there is no reply.
+func listPeers(signal string, room client.Room) []signaling.Peer {
 	l := make(peerList, 1)
 	c := client.Start(client.Config{
 		URL: signal, Room: room, Handler: l,
@@ -25,7 +25,7 @@ func present(signal string, room client.Room) []signaling.Peer {
 	select {
 	case peers := <-l:
 		return peers
-	case <-time.After(presentWait):
+	case <-time.After(listPeersTimeout):
 		return nil
 	}
 }

@@ -28,12 +28,12 @@ func TestPresent(t *testing.T) {
 		Peer: signaling.Peer{ID: "000000000000000a", Incarnation: mesh.NewIncarnation(1), Kind: signaling.KindTab}})
 	defer other.Close()
 	<-joined
-	if peers := present(address, room); len(peers) != 1 || peers[0].ID != "000000000000000a" {
+	if peers := listPeers(address, room); len(peers) != 1 || peers[0].ID != "000000000000000a" {
 		t.Errorf("present: %v", peers)
 	}
 	silent := httptest.NewServer(http.NotFoundHandler())
 	defer silent.Close()
-	if peers := present(strings.Replace(silent.URL, "http", "ws", 1), room); peers != nil {
+	if peers := listPeers(strings.Replace(silent.URL, "http", "ws", 1), room); peers != nil {
 		t.Errorf("without signaling: %v", peers)
 	}
 }

@@ -31,8 +31,8 @@ type Config struct {
 	Down    func(seat int)
 	// Run replaces the student's program that this tab runs with the given one.
 	Run func(program uint64, packed []byte)
-	// Seen is called for each frame that the local server sends or receives, for display.
-	Seen func(from, to int, f room.Frame, lost bool)
+	// OnFrame is called for each frame that the local server sends or receives, for display.
+	OnFrame func(from, to int, f room.Frame, lost bool)
 }
 
 // A Digest is the status that each seat periodically sends to the others.
@@ -112,7 +112,7 @@ func (r *Room) Forward(to int, frame []byte) {
 	open := r.seats[to].Up && !r.own.Cuts.has(r.cfg.Me, to)
 	r.mu.Unlock()
 	sent := open && r.send(to, message{kind: msgCall, program: number, body: frame})
-	r.cfg.Seen(r.cfg.Me, to, f, !sent)
+	r.cfg.OnFrame(r.cfg.Me, to, f, !sent)
 	if !sent && f.Kind == room.Request {
 		r.cfg.Deliver(to, refusal(f))
 	}
@@ -145,7 +145,7 @@ func (r *Room) Receive(from int, b []byte) {
 			r.receiveDigest(from, d)
 		}
 	case msgWant:
-		r.reply(from, func() message { return r.share.piece(m) })
+		r.reply(from, func() message { return r.share.serveChunk(m) })
 	case msgPiece:
 		r.receivePiece(from, m)
 	}
@@ -172,7 +172,7 @@ func (r *Room) receiveFrame(from int, number uint64, frame []byte) {
 		(r.own.Raft != nil || f.Kind != room.Request)
 	r.mu.Unlock()
 	if open {
-		r.cfg.Seen(from, r.cfg.Me, f, false)
+		r.cfg.OnFrame(from, r.cfg.Me, f, false)
 		r.cfg.Deliver(from, frame)
 	} else if f.Kind == room.Request {
 		r.send(from, message{kind: msgCall, program: number, body: refusal(f)})
@@ -185,13 +185,13 @@ func (r *Room) receiveDigest(from int, d *Digest) {
 	seat.heard, seat.Digest = time.Now(), d
 	r.mu.Unlock()
 	r.learnCuts(d.Cuts)
-	r.reply(from, func() message { return r.share.want(d.Program) })
+	r.reply(from, func() message { return r.share.requestChunk(d.Program) })
 }
 
 func (r *Room) receivePiece(from int, m message) {
 	var packed []byte
 	r.reply(from, func() (next message) {
-		next, packed = r.share.take(m)
+		next, packed = r.share.storeChunk(m)
 		return next
 	})
 	if packed != nil {

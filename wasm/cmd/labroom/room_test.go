@@ -75,7 +75,7 @@ func openTabs(t *testing.T, seats, loses int) []*openTab {
 				defer this.mu.Unlock()
 				this.runs, this.packed = append(this.runs, program), packed
 			},
-			Seen: func(int, int, room.Frame, bool) {},
+			OnFrame: func(int, int, room.Frame, bool) {},
 		})
 	}
 	for me, this := range tabs {
@@ -225,7 +225,7 @@ func TestDisagreement(t *testing.T) {
 		b := a
 		b.Leader = false
 		c.change(&b)
-		if got := disagreement([]Seat{{Digest: &Digest{Raft: &a}}, {Digest: &Digest{Raft: &b}}}); got == "" != (c.want == "") || !strings.Contains(got, c.want) {
+		if got := safetyViolation([]Seat{{Digest: &Digest{Raft: &a}}, {Digest: &Digest{Raft: &b}}}); got == "" != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	}
@@ -235,10 +235,10 @@ func TestDisagreement(t *testing.T) {
 func TestGroupsDoNotDisagree(t *testing.T) {
 	service := &room.Service{Shards: &room.Shards{Groups: [][]int{{0, 1}, {2}}}}
 	leader := &Digest{Raft: &room.Digest{Term: 1, Leader: true, Database: service}}
-	if got := disagreement([]Seat{{}, {Digest: leader}, {Digest: leader}}); got != "" {
+	if got := safetyViolation([]Seat{{}, {Digest: leader}, {Digest: leader}}); got != "" {
 		t.Error(got)
 	}
-	if got := disagreement([]Seat{{Digest: leader}, {Digest: leader}, {}}); !strings.Contains(got, "both lead") {
+	if got := safetyViolation([]Seat{{Digest: leader}, {Digest: leader}, {}}); !strings.Contains(got, "both lead") {
 		t.Errorf("%q", got)
 	}
 }

@@ -5,8 +5,8 @@ import "time"
 const (
 	// MaxProgram is the maximum size of a packed student's program, in bytes.
 	MaxProgram = 16 << 20
-	// pieceSize is the size of one chunk of a program. Larger chunks would delay Raft's messages.
-	pieceSize = 64 << 10
+	// chunkSize is the size of one chunk of a program. Larger chunks would delay Raft's messages.
+	chunkSize = 64 << 10
 	// retryAfter is how long to wait for a chunk before requesting it again. Requests are made only while some seat
 	// advertises the program, so a transfer without a request for forgetAfter is abandoned.
 	retryAfter  = time.Second
@@ -29,9 +29,9 @@ type share struct {
 	asked    time.Time
 }
 
-// want returns a request for the next chunk of program p, or an empty message if p is not needed or the chunk was just
-// requested.
-func (s *share) want(p Program) (m message) {
+// requestChunk returns a request for the next chunk of program p, or an empty message if p is not needed or the chunk
+// was just requested.
+func (s *share) requestChunk(p Program) (m message) {
 	if p.Number <= s.Number || p.Number < s.incoming.Number && time.Since(s.asked) < forgetAfter ||
 		p.Size < 1 || p.Size > MaxProgram {
 		return m
@@ -49,17 +49,17 @@ func (s *share) ask() message {
 	return message{kind: msgWant, program: s.incoming.Number, offset: len(s.received)}
 }
 
-// piece returns a message with the chunk that a msgWant requests, or an empty message if it is not available.
-func (s *share) piece(want message) (m message) {
+// serveChunk returns a message with the chunk that a msgWant requests, or an empty message if it is not available.
+func (s *share) serveChunk(want message) (m message) {
 	if want.program == s.Number && want.offset < len(s.packed) {
-		m = message{msgPiece, s.Number, want.offset, s.packed[want.offset:min(want.offset+pieceSize, len(s.packed))]}
+		m = message{msgPiece, s.Number, want.offset, s.packed[want.offset:min(want.offset+chunkSize, len(s.packed))]}
 	}
 	return m
 }
 
-// take stores a downloaded chunk. It returns the request for the next chunk or, after the last chunk, the whole packed
-// program.
-func (s *share) take(m message) (next message, packed []byte) {
+// storeChunk stores a downloaded chunk. It returns the request for the next chunk or, after the last chunk, the whole
+// packed program.
+func (s *share) storeChunk(m message) (next message, packed []byte) {
 	if m.program != s.incoming.Number || m.offset != len(s.received) || len(m.body) == 0 ||
 		len(s.received)+len(m.body) > s.incoming.Size {
 		return next, nil
@@ -71,5 +71,7 @@ func (s *share) take(m message) (next message, packed []byte) {
 	return next, s.received
 }
 
-// arrived returns the progress of the download, from 0 to 1.
-func (s *share) arrived() float64 { return float64(len(s.received)) / float64(max(s.incoming.Size, 1)) }
+// progress returns the progress of the download, from 0 to 1.
+func (s *share) progress() float64 {
+	return float64(len(s.received)) / float64(max(s.incoming.Size, 1))
+}

@@ -33,7 +33,7 @@ type Seat struct {
 func (r *Room) View() View {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	v := View{Me: r.cfg.Me, Arrived: r.share.arrived(), Cuts: r.own.Cuts.Links}
+	v := View{Me: r.cfg.Me, Arrived: r.share.progress(), Cuts: r.own.Cuts.Links}
 	for n, seat := range r.seats {
 		if n == r.cfg.Me {
 			own := r.own
@@ -43,13 +43,13 @@ func (r *Room) View() View {
 		}
 		v.Seats = append(v.Seats, seat)
 	}
-	v.Problem = disagreement(v.Seats)
+	v.Problem = safetyViolation(v.Seats)
 	return v
 }
 
-// disagreement compares the servers' digests, and describes a safety violation for View.Problem. It returns "" if it
+// safetyViolation compares the servers' digests, and describes a safety violation for View.Problem. It returns "" if it
 // finds none.
-func disagreement(all []Seat) string {
+func safetyViolation(all []Seat) string {
 	for n, seat := range all {
 		if seat.Digest == nil || seat.Digest.Raft == nil {
 			continue

@@ -219,7 +219,7 @@ var controls = map[string]call{
 	// Any tab may call it.
 	"teach": {do: func(s *tab.Server, a arguments) (any, error) {
 		to := s.Teaching()
-		if err := read(a.Change, &to); err != nil {
+		if err := decodeStrict(a.Change, &to); err != nil {
 			return nil, err
 		}
 		return nil, s.Teach(to)
@@ -280,7 +280,7 @@ var controls = map[string]call{
 		if a.Change == nil {
 			return to, nil
 		}
-		if err := read(a.Change, &to); err != nil {
+		if err := decodeStrict(a.Change, &to); err != nil {
 			return nil, err
 		}
 		s.SetSettings(to)
@@ -325,7 +325,7 @@ var controls = map[string]call{
 
 	// The page makes these calls when its visibility changes, when its own server gets another ID, and when the
 	// network comes back or the page resumes.
-	"hidden": {local: func(p *page, a arguments) { p.hide(a.On) }},
+	"hidden": {local: func(p *page, a arguments) { p.setHidden(a.On) }},
 	"host": {do: func(s *tab.Server, a arguments) (any, error) {
 		s.SetHost(a.ID)
 		return nil, nil

@@ -14,17 +14,17 @@ import (
 
 // This file decodes the page's calls, executes them, and answers.
 
-// callTexts is the number of strings per call in a batch: its ID, its name, and three arguments. For calls other than
-// commands, the first argument is a JSON object with all arguments.
-const callTexts = 5
+// stringsPerCall is the number of strings per call in a batch: its ID, its name, and three arguments. For calls other
+// than commands, the first argument is a JSON object with all arguments.
+const stringsPerCall = 5
 
 // handleBatch executes a batch of calls: see #queue in www/src/client/client.ts.
 func (p *page) handleBatch(batch string) {
-	texts, err := readTexts(batch)
-	for ; err == nil && len(texts) > 0; texts = texts[callTexts:] {
+	texts, err := parseStringArray(batch)
+	for ; err == nil && len(texts) > 0; texts = texts[stringsPerCall:] {
 		var id uint64
 		if id, err = strconv.ParseUint(texts[0], 10, 64); err == nil {
-			p.execute(id, texts[1], texts[2:callTexts])
+			p.execute(id, texts[1], texts[2:stringsPerCall])
 		}
 	}
 	if err != nil {
@@ -32,9 +32,9 @@ func (p *page) handleBatch(batch string) {
 	}
 }
 
-// readTexts parses an array of strings as JSON.stringify writes it. Strings without escapes are sliced from the input,
-// which is much faster than encoding/json.
-func readTexts(list string) (texts []string, err error) {
+// parseStringArray parses an array of strings as JSON.stringify writes it. Strings without escapes are sliced from the
+// input, which is much faster than encoding/json.
+func parseStringArray(list string) (texts []string, err error) {
 	for rest := list[1:]; rest != "" && rest != "]"; rest = strings.TrimPrefix(rest, ",") {
 		end := 1 + strings.IndexAny(rest[1:], `"\\`)
 		text := rest[1:end]
@@ -55,7 +55,7 @@ func (p *page) execute(id uint64, name string, texts []string) {
 		if command.Key, command.Value, command.Old = texts[0], texts[1], texts[2]; command.Op == kv.Update {
 			var err error
 			if command, err = readUpdate(texts[0]); err != nil {
-				p.settle(id, nil, err)
+				p.answerCall(id, nil, err)
 				return
 			}
 		}
@@ -71,7 +71,7 @@ func (p *page) execute(id uint64, name string, texts []string) {
 		if !isQuery {
 			p.requestUpdate()
 		}
-		p.settle(id, result, err)
+		p.answerCall(id, result, err)
 	}
 	if c.blocks {
 		go settle()
@@ -86,7 +86,7 @@ func readUpdate(text string) (kv.Command, error) {
 		Checks, Writes map[string]*string
 		WhileOpen      bool
 	}
-	if err := read([]byte(text), &a); err != nil {
+	if err := decodeStrict([]byte(text), &a); err != nil {
 		return kv.Command{}, err
 	}
 	return kv.Command{Op: kv.Update, Batch: kv.NewBatch(a.Checks, a.Writes, a.WhileOpen)}, nil
@@ -95,7 +95,7 @@ func readUpdate(text string) (kv.Command, error) {
 // command passes a command to the server.
 func (p *page) command(id uint64, c kv.Command) {
 	if p.server == nil {
-		p.settle(id, nil, p.noServer())
+		p.answerCall(id, nil, p.noServer())
 		return
 	}
 	p.server.Do(c, func(r tab.Result, err *node.Failure) { p.answer(answer{ID: id, Result: r, Failure: err}) })
@@ -104,7 +104,7 @@ func (p *page) command(id uint64, c kv.Command) {
 // invoke executes a call that is not a command.
 func (p *page) invoke(c call, text string) (any, error) {
 	var a arguments
-	if err := read([]byte(text), &a); err != nil {
+	if err := decodeStrict([]byte(text), &a); err != nil {
 		return nil, err
 	}
 	switch {
@@ -123,8 +123,8 @@ func (p *page) noServer() error {
 	return &node.Failure{Code: tab.CodeStopped, Message: p.failed.Reason}
 }
 
-// settle answers a call with its result or an error.
-func (p *page) settle(id uint64, result any, err error) {
+// answerCall answers a call with its result or an error.
+func (p *page) answerCall(id uint64, result any, err error) {
 	if err != nil {
 		p.answer(answer{ID: id, Failure: tab.FailureOf(err, tab.CodeFailed)})
 	} else if entries, ok := result.([]kv.Entry); ok {
@@ -134,8 +134,8 @@ func (p *page) settle(id uint64, result any, err error) {
 	}
 }
 
-// read parses JSON that a user may have written, so unknown fields are errors.
-func read(text []byte, to any) error {
+// decodeStrict parses JSON that a user may have written, so unknown fields are errors.
+func decodeStrict(text []byte, to any) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(to); err != nil {

@@ -32,7 +32,7 @@ func changeLink(s *tab.Server, id raft.ID, change json.RawMessage) error {
 	}
 	f := faults.Get(id)
 	to := LinkFault{f.Block, f.Drop, float64(f.Delay) / float64(time.Millisecond), ways[f.Way]}
-	if err := read(change, &to); err != nil {
+	if err := decodeStrict(change, &to); err != nil {
 		return err
 	}
 	way := slices.Index(ways, to.Way)

@@ -244,13 +244,13 @@ func (p *page) observe(e view.Event) {
 		p.batchMessage(event{e.Kind, data})
 		return
 	case view.AppliedEvent:
-		p.watches.written(data.Index, data.Keys, data.Map)
+		p.watches.recordWrites(data.Index, data.Keys, data.Map)
 	case view.SnapshotEvent:
 		if data.Restored {
-			p.watches.restored(data.Index)
+			p.watches.recordSnapshot(data.Index)
 		}
 	case view.RoleEvent:
-		p.role(e, data)
+		p.handleRole(e, data)
 		return
 	}
 	p.mu.Lock()
@@ -263,8 +263,8 @@ func (p *page) observe(e view.Event) {
 	p.event(e.Kind, e.Data)
 }
 
-// role handles a role event, and derives the term and leader events from it.
-func (p *page) role(e view.Event, data view.RoleEvent) {
+// handleRole handles a role event, and derives the term and leader events from it.
+func (p *page) handleRole(e view.Event, data view.RoleEvent) {
 	p.mu.Lock()
 	if data.Term != p.term {
 		p.roles = append(p.roles, event{"term", data})
@@ -297,8 +297,8 @@ func (p *page) wants(kind string) bool {
 	return p.wanted[kind]
 }
 
-// hide records whether the page is hidden.
-func (p *page) hide(hidden bool) {
+// setHidden records whether the page is hidden.
+func (p *page) setHidden(hidden bool) {
 	p.mu.Lock()
 	p.hidden = hidden
 	p.mu.Unlock()

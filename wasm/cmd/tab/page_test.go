@@ -100,7 +100,7 @@ func TestElectionIsToldOnce(t *testing.T) {
 				p.observe(view.Event{Kind: "role", Data: view.RoleEvent{Role: "follower", Term: term, Leader: leader}})
 				synctest.Wait()
 			}
-			p.hide(hidden)
+			p.setHidden(hidden)
 			hear(1, 1)
 			if m := <-messages; m.State == nil || len(m.Events) != 3 {
 				t.Errorf("of its first leader, a page hears %+v", m)

@@ -60,8 +60,8 @@ func (ws *watches) remove(id uint64) {
 	delete(ws.byID, id)
 }
 
-// written records the values of the keys written by the entries up to index. It is called between commands.
-func (ws *watches) written(index uint64, keys []string, values *kv.Map) {
+// recordWrites records the values of the keys written by the entries up to index. It is called between commands.
+func (ws *watches) recordWrites(index uint64, keys []string, values *kv.Map) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.applied = index
@@ -79,8 +79,8 @@ func (ws *watches) written(index uint64, keys []string, values *kv.Map) {
 	}
 }
 
-// restored records that a snapshot up to index has replaced the key-value store.
-func (ws *watches) restored(index uint64) {
+// recordSnapshot records that a snapshot up to index has replaced the key-value store.
+func (ws *watches) recordSnapshot(index uint64) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.applied = index
@@ -107,7 +107,7 @@ func (ws *watches) next(values *kv.Map) *changes {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	if len(ws.round) == 0 {
-		ws.begin(values)
+		ws.beginRound(values)
 	}
 	if len(ws.round) == 0 {
 		return nil
@@ -131,8 +131,8 @@ func (ws *watches) next(values *kv.Map) *changes {
 	return part
 }
 
-// begin starts a round by collecting the pending changes of all watches.
-func (ws *watches) begin(values *kv.Map) {
+// beginRound starts a round by collecting the pending changes of all watches.
+func (ws *watches) beginRound(values *kv.Map) {
 	for id, w := range ws.byID {
 		c := change{ID: id, All: w.changed == nil}
 		if ws.applied < w.shown || c.All && values == nil || !c.All && len(w.changed) == 0 {

@@ -41,7 +41,7 @@ func (m *watchedMap) apply(c kv.Command) {
 	m.index++
 	m.keys = nil
 	m.values.Apply(m.index, command)
-	m.written(m.index, m.keys, m.values)
+	m.recordWrites(m.index, m.keys, m.values)
 }
 
 // write sets keys to one value, in one command.

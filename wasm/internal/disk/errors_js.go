@@ -38,8 +38,8 @@ func (e *storageError) Error() string { return e.text }
 // StorageCause names the cause.
 func (e *storageError) StorageCause() string { return e.cause }
 
-// byName maps the names of DOMExceptions to this package's errors.
-var byName = map[string]error{
+// errorsByName maps the names of DOMExceptions to this package's errors.
+var errorsByName = map[string]error{
 	"QuotaExceededError": ErrQuota,
 	"VersionError":       ErrNewer,
 	"SecurityError":      ErrDenied,
@@ -71,7 +71,7 @@ func domError(v js.Value) error {
 	}
 	name := v.Get("name").String()
 	text := fmt.Sprintf("%s: %.200s", name, v.Get("message").String())
-	if err, ok := byName[name]; ok {
+	if err, ok := errorsByName[name]; ok {
 		return fmt.Errorf("%w (%s)", err, text)
 	}
 	return errors.New(text)

@@ -95,7 +95,7 @@ func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool
 			free = d.claims.unclaimed(free)
 		}
 		waits := false
-		for _, s := range inOrder(known, own) {
+		for _, s := range sortCandidates(known, own) {
 			isFree, isExtra := slices.Contains(free, s), isNewExtra(s)
 			s.Extra = false
 			if isFree {
@@ -122,8 +122,8 @@ func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool
 	return false, err
 }
 
-// inOrder returns servers in the order in which Choose tries them.
-func inOrder(known []Server, own raft.ID) []Server {
+// sortCandidates returns servers in the order in which Choose tries them.
+func sortCandidates(known []Server, own raft.ID) []Server {
 	rank := func(s Server) int {
 		switch {
 		case s.ID == own:

@@ -33,7 +33,7 @@ var claims = []claim{
 	{"The browser's storage is not responding. .*? open one again.", func(f *Facts) bool { return f.Node.StorageSilent > 0 }},
 	{"This server's committed log differs from that of Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Foreign[2] == f.Node.Cluster }},
 	{"This server belongs to a different cluster, so the room's cluster rejects it: .*? site's data first.",
-		func(f *Facts) bool { return f.isNew() && errors.Is(f.Run.Trouble, node.ErrOtherCluster) }},
+		func(f *Facts) bool { return f.isNew() && errors.Is(f.Run.JoinError, node.ErrOtherCluster) }},
 
 	{"This browser has no WebRTC, so only its own tabs can admit this server, and none has yet. If the room is elsewhere, .*? another browser.",
 		func(f *Facts) bool { return f.isNew() && f.Run.NoWebRTC }},
@@ -50,7 +50,7 @@ var claims = []claim{
 		func(f *Facts) bool { return f.isNew() && len(f.Run.RoundTrips) > 0 }},
 	{`This server is joining, and has received (3.2 of 10.0 MB of the snapshot|7 of 9 log entries)` + slowWords480 + `.`,
 		func(f *Facts) bool {
-			return f.isNew() && f.Node.Leader != raft.None && (f.Run.Arriving == 10_000_000 || f.Node.LastIndex == 7)
+			return f.isNew() && f.Node.Leader != raft.None && (f.Run.SnapshotSize == 10_000_000 || f.Node.LastIndex == 7)
 		}},
 	{"The other servers here are also waiting to join, and no member of the cluster is online. .*? address.",
 		func(f *Facts) bool {
@@ -59,7 +59,7 @@ var claims = []claim{
 		}},
 	{"This device seems to be offline. It will reconnect automatically.", func(f *Facts) bool {
 		isAlone := !f.any(func(k mesh.LinkStatus) bool { return k.Transport != "" && !k.SameBrowser })
-		return !f.Run.Near && isAlone && (f.Run.Offline || f.signals(mesh.SignalingOffline))
+		return !f.Run.LocalSignaling && isAlone && (f.Run.Offline || f.signals(mesh.SignalingOffline))
 	}},
 	{"Until then nothing can commit here.", func(f *Facts) bool { return !f.isNew() && !f.commits() }},
 	{"The cluster keeps running in this browser, but no server from elsewhere can join until then. .*? not open again.",
@@ -69,7 +69,7 @@ var claims = []claim{
 			lost := func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }
 			return !f.commits() && f.signals(mesh.SignalingConnected) && f.any(lost)
 		}},
-	{"Not yet: the cluster is full: 64 servers.", func(f *Facts) bool { return f.isNew() && f.Run.Trouble == errFull }},
+	{"Not yet: the cluster is full: 64 servers.", func(f *Facts) bool { return f.isNew() && f.Run.JoinError == errFull }},
 	{"The signaling server cannot be reached, so servers elsewhere cannot be found.", func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingOffline) }},
 	{"The signaling server cannot be reached, so this server cannot find the others. It keeps trying. .*make run.*",
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingOffline) && !f.any(near) }},
@@ -96,7 +96,7 @@ var claims = []claim{
 			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
 		}},
 	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
-		return !f.commits() && f.Now-f.Run.Leaderless >= 10*time.Second && !f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
+		return !f.commits() && f.Now-f.Run.LeaderlessSince >= 10*time.Second && !f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
 	}},
 	{`This server knows no leader at the moment` + slowWords480 + `. Commands wait a few seconds for an election.`,
 		func(f *Facts) bool { return f.Node.Leader == raft.None }},
@@ -172,14 +172,14 @@ func anyFacts(r *rand.Rand) *Facts {
 	}
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == raft.None || !k.Listed && k.Transport == "" })
 	if one(3) {
-		f.Node.Leader, f.Run.Leaderless = raft.None, f.Now-time.Duration(r.IntN(20))*time.Second
+		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-time.Duration(r.IntN(20))*time.Second
 	}
 	if one(4) {
 		f.joins()
-		f.Run.Trouble = []error{nil, errFull, node.ErrOutside, fmt.Errorf("%w: this is 6", node.ErrOtherCluster)}[r.IntN(4)]
+		f.Run.JoinError = []error{nil, errFull, node.ErrOutside, fmt.Errorf("%w: this is 6", node.ErrOtherCluster)}[r.IntN(4)]
 		switch r.IntN(4) {
 		case 0:
-			f.Run.Arrived, f.Run.Arriving, f.Node.Leader = 3_210_000, 10_000_000, 2
+			f.Run.SnapshotReceived, f.Run.SnapshotSize, f.Node.Leader = 3_210_000, 10_000_000, 2
 		case 1:
 			f.Node.LastIndex, f.Node.Leader = 7, 2
 		case 2:
@@ -190,7 +190,7 @@ func anyFacts(r *rand.Rand) *Facts {
 	if one(4) {
 		f.far()
 	}
-	f.Run.Offline, f.Run.Near = one(5), one(4)
+	f.Run.Offline, f.Run.LocalSignaling = one(5), one(4)
 	if one(6) {
 		f.Run.Mesh.Refusal = []error{errOld, errRefused}[r.IntN(2)]
 	}

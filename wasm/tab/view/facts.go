@@ -42,25 +42,25 @@ type Tab struct {
 
 // Run is the state of a running server beyond its node's status.
 type Run struct {
-	Began    time.Duration
-	Mesh     mesh.Status
-	NoWebRTC bool // this browser lacks WebRTC
-	Offline  bool // the browser knows that there is no network
-	Near     bool // the signaling server is on this device
+	Began          time.Duration
+	Mesh           mesh.Status
+	NoWebRTC       bool // this browser lacks WebRTC
+	Offline        bool // the browser knows that there is no network
+	LocalSignaling bool // the signaling server is on this device
 	// Isolated is set if the user has cut all links. Cut lists the servers to which single links were cut.
 	Isolated bool
 	Cut      []raft.ID
 	// RoundTrips are the round-trip times to connected servers; 0 for tabs of the same browser.
 	RoundTrips map[raft.ID]time.Duration
 	Reports    map[raft.ID]Report // of the other servers
-	// Trouble is the reason that a peer gave for not admitting this server, or nil.
-	Trouble error
+	// JoinError is the reason that a peer gave for not admitting this server, or nil.
+	JoinError error
 	// Refused is the sender of the last refused message, and the reason.
 	Refused string
-	// Arrived and Arriving are the received and the total bytes of an incoming snapshot, or 0.
-	Arrived, Arriving uint64
-	// Leaderless is the time at which the leader was lost. It is negative while a leader is known.
-	Leaderless time.Duration
+	// SnapshotReceived and SnapshotSize are the received and the total bytes of an incoming snapshot, or 0.
+	SnapshotReceived, SnapshotSize uint64
+	// LeaderlessSince is the time at which the leader was lost. It is negative while a leader is known.
+	LeaderlessSince time.Duration
 	// StartsExtras is set while servers of closed tabs are being started in this page.
 	StartsExtras bool
 	// StoredHere lists the room's other servers whose data is in this browser, once they have been looked up.
@@ -116,7 +116,7 @@ func (f *Facts) State() State {
 	if s.Role != RoleJoining {
 		s.Timer = f.timer()
 	}
-	s.Gone = f.gone(&s)
+	s.Gone = f.goneMembers(&s)
 	s.Problem, s.Reason = f.problem(&s)
 	if s.Problem == "" && f.Outdated {
 		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+
@@ -201,13 +201,13 @@ func votes(st node.Status) *Votes {
 // unreachable members.
 const GoneAfter = 10 * time.Second
 
-// gone returns the members that are probably lost permanently, once there has been no quorum for GoneAfter. It returns
-// no members if a link was cut on purpose, if the signaling server still lists an unreachable member, or if this server
-// has lost signaling and so may itself be disconnected.
-func (f *Facts) gone(s *State) []raft.ID {
+// goneMembers returns the members that are probably lost permanently, once there has been no quorum for GoneAfter. It
+// returns no members if a link was cut on purpose, if the signaling server still lists an unreachable member, or if
+// this server has lost signaling and so may itself be disconnected.
+func (f *Facts) goneMembers(s *State) []raft.ID {
 	r := f.Run
-	if s.Quorum.Alive >= s.Quorum.Needed || s.Role == RoleJoining || r.Leaderless < 0 ||
-		f.Now-r.Leaderless < GoneAfter ||
+	if s.Quorum.Alive >= s.Quorum.Needed || s.Role == RoleJoining || r.LeaderlessSince < 0 ||
+		f.Now-r.LeaderlessSince < GoneAfter ||
 		r.Isolated || s.Signaling != mesh.SignalingConnected && s.Signaling != mesh.SignalingNone {
 		return []raft.ID{}
 	}

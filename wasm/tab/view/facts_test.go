@@ -18,7 +18,7 @@ import (
 func well(n int) *Facts {
 	f := &Facts{Now: time.Minute, ID: 1, Kind: signaling.KindTab, Room: client.RandomRoom(), Settings: DefaultSettings, Teaching: DefaultTeaching,
 		Storage: "files", Node: node.Status{Status: raft.Status{ID: 1}, Cluster: 5, Now: time.Minute},
-		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Started: true}, Leaderless: -1, Reports: map[raft.ID]Report{}}}
+		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Started: true}, LeaderlessSince: -1, Reports: map[raft.ID]Report{}}}
 	f.Node.Leader, f.Node.Term, f.Node.CommitIndex, f.Node.LastIndex = 2, 3, 9, 9
 	for id := range raft.ID(n + 1) {
 		if id > 0 {
@@ -37,13 +37,13 @@ func (f *Facts) away(id raft.ID, ago time.Duration) {
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == id })
 	f.Run.Reports[id] = Report{At: f.Now - ago}
 	if f.Node.Leader == id {
-		f.Node.Leader, f.Run.Leaderless = raft.None, f.Now-ago
+		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-ago
 	}
 }
 
 // joins makes the server a new one, which no cluster has let in. The others are in the room.
 func (f *Facts) joins() {
-	f.Node, f.Run.Leaderless = node.Status{Status: raft.Status{ID: 1}, Now: f.Now}, 0
+	f.Node, f.Run.LeaderlessSince = node.Status{Status: raft.Status{ID: 1}, Now: f.Now}, 0
 }
 
 // inBrowser moves a server to another tab of this browser.

@@ -31,7 +31,7 @@ func (f *Facts) members(own Standing) []Member {
 		case id == f.ID:
 			m.Standing, m.Self, m.Link, m.Reachable, m.AgeMs = own, true, "self", f.Run != nil, new(int64)
 		case f.Run != nil:
-			f.describe(&m)
+			f.describeMember(&m)
 		}
 		out[i] = m
 	}
@@ -55,8 +55,8 @@ func (f *Facts) roleOf(id raft.ID) string {
 	return raft.Follower.String()
 }
 
-// describe fills in another member's connection state and last reported status.
-func (f *Facts) describe(m *Member) {
+// describeMember fills in another member's connection state and last reported status.
+func (f *Facts) describeMember(m *Member) {
 	k, st := LinkTo(m.ID, f.Run.Mesh.Links), f.Node
 	report, hasTold := f.Run.Reports[m.ID]
 	if k.Transport == "" && k.Listed && !k.Needed && report.Via != raft.None && f.Now-report.At <= StaleAfter {
@@ -67,7 +67,7 @@ func (f *Facts) describe(m *Member) {
 		m.Link = k.State
 	}
 	m.Transport = string(k.Transport)
-	m.Blocked = f.Run.Isolated || slices.Contains(f.Run.Cut, m.ID) || f.Teaching.Apart(f.ID, m.ID) ||
+	m.Blocked = f.Run.Isolated || slices.Contains(f.Run.Cut, m.ID) || f.Teaching.Separates(f.ID, m.ID) ||
 		slices.Contains(OtherHistory(st), m.ID)
 	m.Reachable = k.Transport != "" && !m.Blocked
 	if k.RTT > 0 {

@@ -29,8 +29,8 @@ var givenNames = struct {
 }{names: map[raft.ID]string{}}
 
 const (
-	// maxGiven limits the number of stored names.
-	maxGiven = 128
+	// maxGivenNames limits the number of stored names.
+	maxGivenNames = 128
 	// longestName is the maximum length of a given name in characters. Longer names are ignored.
 	longestName = 40
 )
@@ -52,7 +52,7 @@ func GiveName(id raft.ID, name string) {
 		delete(givenNames.names, id)
 		return
 	}
-	if _, known := givenNames.names[id]; !known && len(givenNames.names) >= maxGiven {
+	if _, known := givenNames.names[id]; !known && len(givenNames.names) >= maxGivenNames {
 		clear(givenNames.names) // the servers resend their names
 	}
 	givenNames.names[id] = name

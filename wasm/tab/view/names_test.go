@@ -21,10 +21,10 @@ func TestGivenNames(t *testing.T) {
 			t.Errorf("%.50q becomes %.50q, not %q", name, got, want)
 		}
 	}
-	for i := range raft.ID(3 * maxGiven) {
+	for i := range raft.ID(3 * maxGivenNames) {
 		GiveName(1+i, "Ann")
 	}
-	if len(givenNames.names) > maxGiven {
+	if len(givenNames.names) > maxGivenNames {
 		t.Errorf("%d names", len(givenNames.names))
 	}
 	clear(givenNames.names)

@@ -18,16 +18,16 @@ const offlineText = "This device seems to be offline. It will reconnect automati
 // as offline if neither the signaling server nor any server outside this browser is reachable.
 func (f *Facts) isOffline() bool {
 	r := f.Run
-	if r.Near || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone ||
+	if r.LocalSignaling || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone ||
 		slices.ContainsFunc(r.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Transport != "" && !k.SameBrowser }) {
 		return false
 	}
 	return r.Offline || r.Mesh.Signaling == mesh.SignalingOffline
 }
 
-// missing counts unreachable voters. elsewhere is the number whose data is not stored in this browser. listed is the
-// number that the signaling server still lists and to which a connection is being attempted.
-func (f *Facts) missing(members []Member) (elsewhere, listed int) {
+// countMissingVoters counts unreachable voters. elsewhere is the number whose data is not stored in this browser.
+// listed is the number that the signaling server still lists and to which a connection is being attempted.
+func (f *Facts) countMissingVoters(members []Member) (elsewhere, listed int) {
 	isSeen := f.Run.Mesh.Signaling == mesh.SignalingConnected
 	for _, m := range members {
 		if m.Reachable || !m.Voter {
@@ -77,8 +77,9 @@ func (f *Facts) transferProgress() string {
 	switch {
 	case f.Node.Leader == raft.None:
 		return ""
-	case f.Run.Arriving > 0:
-		return fmt.Sprintf("%.1f of %.1f MB of the snapshot", float64(f.Run.Arrived)/mega, float64(f.Run.Arriving)/mega)
+	case f.Run.SnapshotSize > 0:
+		return fmt.Sprintf("%.1f of %.1f MB of the snapshot",
+			float64(f.Run.SnapshotReceived)/mega, float64(f.Run.SnapshotSize)/mega)
 	case 0 < has && has < last:
 		return fmt.Sprintf("%d of %d log entries", has, last)
 	}

@@ -47,7 +47,7 @@ func (f *Facts) offline() { f.Run.Offline = true }
 func TestWordsOfFarServers(t *testing.T) {
 	type facts = func(*Facts)
 	const offline = "This device seems to be offline. It will reconnect automatically."
-	outside := func(f *Facts) { f.Run.Trouble = node.ErrOutside }
+	outside := func(f *Facts) { f.Run.JoinError = node.ErrOutside }
 	joins, far, lost := (*Facts).joins, (*Facts).far, (*Facts).lost
 	connecting, noNetwork := (*Facts).connecting, (*Facts).offline
 	for name, c := range map[string]struct {
@@ -58,7 +58,7 @@ func TestWordsOfFarServers(t *testing.T) {
 		"the network is gone":          {[]facts{lost}, NoQuorum, offline, "open the room again"},
 		"the browser knows it at once": {[]facts{connecting, noNetwork}, NoQuorum, offline, "open the room again"},
 		"nobody knows it yet":          {[]facts{connecting}, NoQuorum, "still sees the others", "open the room again"},
-		"the server was on this device": {[]facts{lost, func(f *Facts) { f.Run.Near = true }},
+		"the server was on this device": {[]facts{lost, func(f *Facts) { f.Run.LocalSignaling = true }},
 			NoQuorum, "open the room again", "offline"},
 		"one browser goes on": {[]facts{func(f *Facts) { f.inBrowser(2); f.inBrowser(3) }, noNetwork},
 			Signaling, offline + " The cluster keeps running in this browser", ""},
@@ -72,7 +72,7 @@ func TestWordsOfFarServers(t *testing.T) {
 		"no leader": {[]facts{func(f *Facts) { f.Node.Leader = raft.None }, far},
 			NoLeader, "no leader at the moment (slow network, 480 ms). Commands", ""},
 		"10 MB come": {[]facts{joins, far, func(f *Facts) {
-			f.Node.Leader, f.Run.Arrived, f.Run.Arriving = 2, 3_210_000, 10_000_000
+			f.Node.Leader, f.Run.SnapshotReceived, f.Run.SnapshotSize = 2, 3_210_000, 10_000_000
 		}}, Joining, "3.2 of 10.0 MB of the snapshot (slow network, 480 ms).", "Asking"},
 		"a log comes": {[]facts{joins, func(f *Facts) { f.Node.Leader, f.Node.LastIndex = 2, 4 }},
 			Joining, "4 of 9 log entries.", "Asking"},

@@ -16,9 +16,9 @@ import (
 // This file diagnoses the problems of a running server. Each problem has a code for scripts, and an explanation that
 // says what the user can do.
 
-// CalmTime is the grace period in which a newly started server may connect, join and elect a leader before any of that
-// is reported as a problem.
-const CalmTime = 3 * time.Second
+// StartupGrace is the grace period in which a newly started server may connect, join and elect a leader before any of
+// that is reported as a problem.
+const StartupGrace = 3 * time.Second
 
 // settleTime is how long WebRTC may take to connect tabs before this counts as a problem.
 const settleTime = 5 * time.Second
@@ -34,34 +34,34 @@ func (f *Facts) problem(s *State) (Problem, string) {
 	case st.StorageSilent > 0:
 		return SlowStorage, explainSlowStorage(f.Kind)
 	case len(OtherHistory(st)) > 0:
-		return TwoClusters, twoHistories(OtherHistory(st))
-	case s.Role == RoleJoining && errors.Is(r.Trouble, node.ErrOtherCluster):
+		return TwoClusters, explainTwoHistories(OtherHistory(st))
+	case s.Role == RoleJoining && errors.Is(r.JoinError, node.ErrOtherCluster):
 		anew := "open the link in another browser, or delete this site's data first."
 		if f.Kind == signaling.KindNative {
 			anew = "start it with a new directory."
 		}
 		return OtherCluster, "This server belongs to a different cluster, so the room's cluster rejects it: " +
-			r.Trouble.Error() + ". To join as a new server, " + anew
+			r.JoinError.Error() + ". To join as a new server, " + anew
 	case s.Role == RoleJoining &&
-		(errors.Is(r.Trouble, node.ErrFull) || refusal(r.Mesh.Refusal, signaling.CodeRoomFull) != ""):
+		(errors.Is(r.JoinError, node.ErrFull) || refusal(r.Mesh.Refusal, signaling.CodeRoomFull) != ""):
 		return f.joiningProblem() // waiting does not help
-	case f.Now-r.Began < CalmTime:
+	case f.Now-r.Began < StartupGrace:
 		return "", ""
 	case s.Role == RoleJoining:
 		return f.joiningProblem()
 	case versionMismatch(r.Mesh.Refusal) != "":
 		return Outdated, "The signaling server rejects this server: " + versionMismatch(r.Mesh.Refusal) + "."
 	case len(st.Silent) > 0 && s.Quorum.Alive < s.Quorum.Needed:
-		return NoQuorum, f.recovering(s)
+		return NoQuorum, f.explainRecovery(s)
 	case slices.Contains(st.Silent, f.ID):
-		return NoLeader, f.recovering(s)
+		return NoLeader, f.explainRecovery(s)
 	case s.Quorum.Alive < s.Quorum.Needed:
 		return f.noQuorum(s)
 	case s.Leader == raft.None:
 		return NoLeader, "This server knows no leader at the moment" + f.SlowNetwork() +
 			". Commands wait a few seconds for an election."
 	case len(st.Foreign) > 0:
-		return TwoClusters, twoClusters(s.Cluster, st.Foreign)
+		return TwoClusters, explainTwoClusters(s.Cluster, st.Foreign)
 	}
 	return f.reachProblem()
 }
@@ -103,7 +103,7 @@ func (f *Facts) limitedToBrowser() bool {
 // joiningProblem explains why this server has not been admitted yet.
 func (f *Facts) joiningProblem() (Problem, string) {
 	n, signals, refused, notYet := f.summarizePeers(), f.Run.Mesh.Signaling, f.Run.Mesh.Refusal, ""
-	if t := f.Run.Trouble; t != nil && !errors.Is(t, node.ErrOutside) {
+	if t := f.Run.JoinError; t != nil && !errors.Is(t, node.ErrOutside) {
 		notYet = " Not yet: " + t.Error() + "."
 	}
 	switch received := f.transferProgress(); {
@@ -168,7 +168,7 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 	if f.Run.StartsExtras {
 		return "", ""
 	}
-	switch elsewhere, listed := f.missing(s.Members); {
+	switch elsewhere, listed := f.countMissingVoters(s.Members); {
 	case elsewhere > 0 && f.isOffline():
 		return NoQuorum, offlineText + " Until then nothing can commit here."
 	case elsewhere > 0 && f.Run.Mesh.Refusal != nil:
@@ -249,8 +249,8 @@ func refusal(refused error, code signaling.Code) string {
 	return ""
 }
 
-// recovering explains that servers abstain from voting after losing storage, and what the user can do.
-func (f *Facts) recovering(s *State) string {
+// explainRecovery explains that servers abstain from voting after losing storage, and what the user can do.
+func (f *Facts) explainRecovery(s *State) string {
 	r := f.Node.Recovery
 	text := "The storage of " + Names(f.Node.Silent) + " may have lost changes. " +
 		"Such a server does not vote until it has heard from all other voters."
@@ -269,8 +269,8 @@ func (f *Facts) recovering(s *State) string {
 	return text
 }
 
-// twoClusters explains why a room has two clusters, and what the user can do.
-func twoClusters(own string, foreign map[raft.ID]uint64) string {
+// explainTwoClusters explains why a room has two clusters, and what the user can do.
+func explainTwoClusters(own string, foreign map[raft.ID]uint64) string {
 	other := slices.Min(slices.Collect(maps.Keys(foreign)))
 	return fmt.Sprintf("This room has two clusters: this server's, %s, and %016x, with %s. Neither sees what the "+
 		"other one stores. "+
@@ -291,8 +291,8 @@ func OtherHistory(st node.Status) (ids []raft.ID) {
 	return ids
 }
 
-// twoHistories explains why servers of one cluster have committed different entries, and what the user can do.
-func twoHistories(others []raft.ID) string {
+// explainTwoHistories explains why servers of one cluster have committed different entries, and what the user can do.
+func explainTwoHistories(others []raft.ID) string {
 	return fmt.Sprintf("This server's committed log differs from that of %s. "+
 		"This happens when a server's storage is rolled back: a backup was restored, or a computer resets itself "+
 		"at night. "+

@@ -38,7 +38,7 @@ func TestProblems(t *testing.T) {
 		lacks    string
 	}{
 		"all is well":       {change: func(f *Facts) {}},
-		"earlier trouble":   {change: func(f *Facts) { f.Run.Trouble = errors.New("a frame was refused") }},
+		"earlier trouble":   {change: func(f *Facts) { f.Run.JoinError = errors.New("a frame was refused") }},
 		"leading":           {change: func(f *Facts) { f.Node.Role, f.Node.Leader = raft.Leader, 1 }},
 		"connecting again":  {change: func(f *Facts) { f.Run.Mesh.Signaling = mesh.SignalingConnecting }},
 		"isolated":          {func(f *Facts) { f.Run.Isolated, f.Run.Mesh.Refusal = true, full }, Isolated, "until the partition heals", ""},
@@ -70,19 +70,24 @@ func TestProblems(t *testing.T) {
 			f.Node.Configuration = raft.Configuration{Voters: []raft.ID{2, 3}, Learners: []raft.ID{1}}
 		}},
 
-		"joining without WebRTC":           {func(f *Facts) { f.joins(); beyond(f); f.Run.NoWebRTC = true }, Alone, "open the link in another browser", ""},
-		"joining a room without WebRTC":    {func(f *Facts) { f.joins(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
-		"joining, some without WebRTC":     {func(f *Facts) { f.joins(); f.Run.Mesh.Links[0].Transport, f.Run.Mesh.Links[0].State = "", "down" }, Joining, "Asking the cluster", ""},
-		"joining in one browser":           {func(f *Facts) { f.joins(); oneBrowser(f); offline(f) }, Joining, "Asking the other tabs of this browser to admit this server. The signaling", ""},
-		"joining in one browser, refused":  {func(f *Facts) { f.joins(); oneBrowser(f); offline(f); f.Run.Trouble = errors.New("no leader is known") }, Joining, "Not yet: no leader is known.", ""},
+		"joining without WebRTC":        {func(f *Facts) { f.joins(); beyond(f); f.Run.NoWebRTC = true }, Alone, "open the link in another browser", ""},
+		"joining a room without WebRTC": {func(f *Facts) { f.joins(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
+		"joining, some without WebRTC":  {func(f *Facts) { f.joins(); f.Run.Mesh.Links[0].Transport, f.Run.Mesh.Links[0].State = "", "down" }, Joining, "Asking the cluster", ""},
+		"joining in one browser":        {func(f *Facts) { f.joins(); oneBrowser(f); offline(f) }, Joining, "Asking the other tabs of this browser to admit this server. The signaling", ""},
+		"joining in one browser, refused": {func(f *Facts) {
+			f.joins()
+			oneBrowser(f)
+			offline(f)
+			f.Run.JoinError = errors.New("no leader is known")
+		}, Joining, "Not yet: no leader is known.", ""},
 		"joining":                          {func(f *Facts) { f.joins() }, Joining, "Asking the cluster", ""},
-		"joining a full one":               {func(f *Facts) { f.joins(); f.Run.Trouble = node.ErrFull }, Joining, "Not yet: the cluster is full: 64 servers", ""},
+		"joining a full one":               {func(f *Facts) { f.joins(); f.Run.JoinError = node.ErrFull }, Joining, "Not yet: the cluster is full: 64 servers", ""},
 		"joining and alone":                {func(f *Facts) { f.joins(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
 		"joining, connecting":              {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting }, Joining, "Connecting to the signaling server", ""},
 		"joining, offline":                 {func(f *Facts) { f.joins(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
 		"joining, refused":                 {func(f *Facts) { f.joins(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
-		"joining another cluster":          {func(f *Facts) { f.joins(); f.Run.Trouble = fmt.Errorf("%w: this is 1", node.ErrOtherCluster) }, OtherCluster, "open the link in another browser", ""},
-		"of another cluster, and isolated": {func(f *Facts) { f.joins(); f.Run.Trouble, f.Run.Isolated = node.ErrOtherCluster, true }, Isolated, "until the partition heals", ""},
+		"joining another cluster":          {func(f *Facts) { f.joins(); f.Run.JoinError = fmt.Errorf("%w: this is 1", node.ErrOtherCluster) }, OtherCluster, "open the link in another browser", ""},
+		"of another cluster, and isolated": {func(f *Facts) { f.joins(); f.Run.JoinError, f.Run.Isolated = node.ErrOtherCluster, true }, Isolated, "until the partition heals", ""},
 	} {
 		f := well(3)
 		c.change(f)
@@ -92,7 +97,7 @@ func TestProblems(t *testing.T) {
 		}
 		checkWords(t, s.Problem, s.Reason)
 		// In the first seconds of a run, only certain problems are shown.
-		f.Run.Began = f.Now - CalmTime + 1
+		f.Run.Began = f.Now - StartupGrace + 1
 		certain := slices.Contains([]Problem{Isolated, SlowStorage, OtherCluster}, s.Problem) || len(OtherHistory(f.Node)) > 0 || f.Outdated ||
 			s.Role == RoleJoining && strings.Contains(s.Reason, "is full")
 		if s := f.State(); (s.Problem != "") != certain || (s.Reason != "") != certain {

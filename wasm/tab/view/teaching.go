@@ -67,8 +67,8 @@ func (to Teaching) group(id raft.ID) int {
 	return largest
 }
 
-// Apart reports whether the partition separates two servers.
-func (to Teaching) Apart(a, b raft.ID) bool { return to.group(a) != to.group(b) }
+// Separates reports whether the partition separates two servers.
+func (to Teaching) Separates(a, b raft.ID) bool { return to.group(a) != to.group(b) }
 
 // Clone returns a copy, whose lists are [] in JSON, not null.
 func (to Teaching) Clone() Teaching {
@@ -79,9 +79,9 @@ func (to Teaching) Clone() Teaching {
 	return to
 }
 
-// WithRest completes a partition by adding one group with all members that are in no group. If that leaves only one
-// group, there is no partition, and it returns no groups.
-func WithRest(groups [][]raft.ID, conf raft.Configuration) [][]raft.ID {
+// CompleteGroups completes a partition by adding one group with all members that are in no group. If that leaves only
+// one group, there is no partition, and it returns no groups.
+func CompleteGroups(groups [][]raft.ID, conf raft.Configuration) [][]raft.ID {
 	groups = slices.DeleteFunc(slices.Clone(groups), func(group []raft.ID) bool { return len(group) == 0 })
 	if len(groups) == 0 {
 		return [][]raft.ID{}
