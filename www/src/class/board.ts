@@ -174,7 +174,7 @@ export function preloadText(people: readonly Student[]): string {
 }
 
 /** A bar on the projector: a step of the course, and how many students have completed it. */
-export interface Total {
+export interface StepTotal {
   text: string;
   done: number;
   of: number;
@@ -198,11 +198,11 @@ export function commonLesson(people: readonly Student[]): number {
 }
 
 /** Returns the totals for the projector: the most common lesson, the one before it, and the progress in the lab. */
-export function totals(people: readonly Student[], lessons: readonly LessonTitle[], tests: number): Total[] {
+export function totals(people: readonly Student[], lessons: readonly LessonTitle[], tests: number): StepTotal[] {
   const of = people.length,
     common = commonLesson(people),
     index = lessons.findIndex(({ number }) => number === common);
-  const all: Total[] = lessons.slice(Math.max(0, index - 1), index + 1).map(({ number, title }, i) => ({
+  const all: StepTotal[] = lessons.slice(Math.max(0, index - 1), index + 1).map(({ number, title }, i) => ({
     text: `finished lesson ${Math.max(0, index - 1) + i + 1}: ${title}`,
     done: people.filter((one) => one.lessons.includes(number)).length,
     of,
@@ -252,7 +252,7 @@ export interface ProjectorState {
   link: string;
   here: number;
   paused: boolean;
-  totals: Total[];
+  totals: StepTotal[];
   mistakes: Mistake[];
   question?: Poll;
   /** During a quiz: when it ends, and how many of the students have submitted. */

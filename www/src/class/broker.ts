@@ -31,7 +31,7 @@ const connect = 0x10,
   ping = 0xc0,
   pong = 0xd0;
 /** A clean session with a will, a user name and a password. */
-const flags = 0x02 | 0x04 | 0x40 | 0x80;
+const connectFlags = 0x02 | 0x04 | 0x40 | 0x80;
 const keepAliveSeconds = 15;
 const announceEvery = 10_000;
 const goneAfter = 35_000;
@@ -43,7 +43,7 @@ const maxPeers = 1024;
 const utf8 = (text: string): number[] => [...new TextEncoder().encode(text)];
 
 /** Encodes a length-prefixed MQTT string. */
-function field(text: string): number[] {
+function encodeString(text: string): number[] {
   const bytes = utf8(text);
   return [bytes.length >> 8, bytes.length & 255, ...bytes];
 }
@@ -77,7 +77,7 @@ const isPeer = (peer: Peer | undefined, kind: string): peer is Peer =>
 
 /** Calls fn at an interval until the returned function is called. The timer runs in a Worker, because Chrome throttles
  * a hidden page's timers to once a minute, and the broker would drop the connection. */
-function every(ms: number, fn: () => void): () => void {
+function workerInterval(ms: number, fn: () => void): () => void {
   const script = scriptOf(`setInterval(() => postMessage(0), ${ms})`),
     worker = newWorker(script);
   worker.onmessage = fn;
@@ -104,7 +104,9 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
     gather = 0;
 
   const publishTo = (to: string, type: string, payload?: string) =>
-    socket.send(packet(publish, [...field(`${topic}/${to}`), ...utf8(JSON.stringify({ type, peer: me, payload }))]));
+    socket.send(
+      packet(publish, [...encodeString(`${topic}/${to}`), ...utf8(JSON.stringify({ type, peer: me, payload }))]),
+    );
   const emit = (message: object) =>
     broker.onmessage?.call(socket, new MessageEvent("message", { data: JSON.stringify(message) }));
   const welcome = () => {
@@ -131,7 +133,9 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
   };
   const onPacket = (first: number, body: Uint8Array) => {
     if (first === connack && body[1] === 0) {
-      socket.send(packet(subscribe, [0, 1, ...field(`${topic}/${me.kind}`), 0, ...field(`${topic}/${me.id}`), 0]));
+      socket.send(
+        packet(subscribe, [0, 1, ...encodeString(`${topic}/${me.kind}`), 0, ...encodeString(`${topic}/${me.id}`), 0]),
+      );
     } else if (first === connack || (first === suback && (body[2]! | body[3]!) !== 0)) {
       console.warn(
         "tabraft: the MQTT broker refuses this page: the password is wrong, or the user may not read",
@@ -159,8 +163,8 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
   socket.binaryType = "arraybuffer";
   socket.onopen = () => {
     const will = JSON.stringify({ type: "left", peer: me });
-    const who = [`tabraft${me.incarnation}`, `${topic}/${kind}`, will, user, password].flatMap(field);
-    socket.send(packet(connect, [...field("MQTT"), 4, flags, 0, keepAliveSeconds, ...who]));
+    const who = [`tabraft${me.incarnation}`, `${topic}/${kind}`, will, user, password].flatMap(encodeString);
+    socket.send(packet(connect, [...encodeString("MQTT"), 4, connectFlags, 0, keepAliveSeconds, ...who]));
   };
   socket.onmessage = ({ data }) => {
     stream = joined([stream, new Uint8Array(data as ArrayBuffer)]);
@@ -173,7 +177,7 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       socket.close();
     }
   };
-  const endAlive = every(announceEvery, () => {
+  const endAlive = workerInterval(announceEvery, () => {
     if (!asked) return;
     for (const { peer, heard } of peers.values()) if (performance.now() - heard > goneAfter) removePeer(peer);
     publishTo(kind, "joined");

@@ -26,7 +26,7 @@ const rudeWords =
   /^(?:shit(?:ty|head|face)?|bullshit|cunts?|cock|dickhead|penis|vagina|sluts?|whores?|wank(?:er)?|porno?|sex|rape[dr]?|nazis?|kkk|ficken?|hure|nutte|schwanz|scheisse|scheiße|puta|putain|merde|cabron|cazzo|stronzo|kurwa|blyat)$/;
 
 /** Substitutions that are used to evade a filter. */
-const disguises: Record<string, string> = {
+const letterSubstitutions: Record<string, string> = {
   "0": "o",
   "1": "i",
   "3": "e",
@@ -43,7 +43,7 @@ export function isRude(name: string): boolean {
     .normalize("NFKD")
     .toLowerCase()
     .replace(/\p{M}/gu, "")
-    .replace(/[013457@$!]/g, (sign) => disguises[sign]!)
+    .replace(/[013457@$!]/g, (sign) => letterSubstitutions[sign]!)
     .replace(/(.)\1{2,}/gu, "$1");
   const words = plain.split(/[^\p{L}]+/u),
     whole = words.join("");

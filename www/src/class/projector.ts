@@ -7,7 +7,7 @@ import { Trace } from "../pictures/trace";
 import type { Story } from "../pictures/story";
 import { qrCode } from "../ui/qr";
 import { applyTheme } from "../ui/theme";
-import { mistakeText, type Poll, type ProjectorState, type Total } from "./board";
+import { mistakeText, type Poll, type ProjectorState, type StepTotal } from "./board";
 import { projectorChannel, type ToProjector, type ToTeacher } from "./projector-channel";
 
 applyTheme();
@@ -90,7 +90,7 @@ function draw(picture: ProjectorState): void {
   }
 }
 
-function sum({ text, done, of }: Total): HTMLElement {
+function sum({ text, done, of }: StepTotal): HTMLElement {
   return h(
     "p",
     { class: "sum" },

@@ -7,8 +7,8 @@
 import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
 import { Requests } from "./requests";
 import { machine, type Host } from "./machine/machine";
-import { failure, guarded, lead, lock, retry, text, update, updateAll, type Server, type Update } from "./store";
-import { sorted, Watches, type Changes } from "./watch";
+import { failure, callGuarded, lead, lock, retry, toText, update, updateAll, type Server, type Update } from "./store";
+import { toSortedObject, Watches, type Changes } from "./watch";
 
 /** One message from the server. */
 interface Batch {
@@ -215,9 +215,9 @@ export class Client implements Tabraft {
   }
   async cas(key: unknown, old: unknown, value: unknown, { whileOpen = false } = {}): Promise<Result> {
     if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
-    const name = text(key),
-      kept: EphemeralKey = { value: text(value), isSet: true };
-    const checks = { [name]: old == null ? null : text(old) };
+    const name = toText(key),
+      kept: EphemeralKey = { value: toText(value), isSet: true };
+    const checks = { [name]: old == null ? null : toText(old) };
     const result = await this.#server.write({ checks, writes: { [name]: kept.value }, whileOpen });
     this.#ephemeral.set(name, kept);
     return { ...result, value: kept.value };
@@ -226,20 +226,20 @@ export class Client implements Tabraft {
     return this.#command("delete", key);
   }
   update(key: unknown, fn: Parameters<Tabraft["update"]>[1]) {
-    return update(this.#server, text(key), fn);
+    return update(this.#server, toText(key), fn);
   }
   updateAll(keys: unknown[], fn: Parameters<Tabraft["updateAll"]>[1]) {
-    return updateAll(this.#server, keys.map(text), fn);
+    return updateAll(this.#server, keys.map(toText), fn);
   }
   lock<T>(name: unknown, fn: (held: Held) => T | Promise<T>, { waitMs }: { waitMs?: number } = {}) {
-    return lock(this.#server, text(name), fn, { waitMs });
+    return lock(this.#server, toText(name), fn, { waitMs });
   }
   lead(name: unknown, fn: (held: Held) => unknown) {
-    return lead(this.#server, text(name), fn);
+    return lead(this.#server, toText(name), fn);
   }
   async putWhileOpen(given: unknown, is: unknown): Promise<Result> {
-    const key = text(given),
-      value = text(is),
+    const key = toText(given),
+      value = toText(is),
       kept: EphemeralKey = { value, isSet: false };
     this.#ephemeral.set(key, kept);
     const isWanted = () => this.#ephemeral.get(key) === kept && this.#stopReason === undefined;
@@ -307,7 +307,9 @@ export class Client implements Tabraft {
 
   watch(prefix: unknown, fn: (entries: never) => void, { changes = false } = {}): () => void {
     if (typeof fn !== "function") throw failure("invalid", "write watch(prefix, fn), with a function");
-    return this.#watches.add(text(prefix), (values, changed) => fn(sorted(changes ? changed : values) as never));
+    return this.#watches.add(toText(prefix), (values, changed) =>
+      fn(toSortedObject(changes ? changed : values) as never),
+    );
   }
 
   machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> {
@@ -341,13 +343,13 @@ export class Client implements Tabraft {
   }
 
   #emit(kind: string, data: unknown): void {
-    for (const fn of this.#listeners.get(kind) ?? []) guarded(() => fn(data as never));
+    for (const fn of this.#listeners.get(kind) ?? []) callGuarded(() => fn(data as never));
   }
 
   /** Sends a key-value command. The answer contains the value that the command found under the key. */
   async #command(name: string, key: unknown, value = "", old: unknown = ""): Promise<Result> {
-    if (name !== "get") this.#ephemeral.delete(text(key));
-    const { value: found = null, index = 0, term = 0 } = await this.#send(name, text(key), value, text(old));
+    if (name !== "get") this.#ephemeral.delete(toText(key));
+    const { value: found = null, index = 0, term = 0 } = await this.#send(name, toText(key), value, toText(old));
     return { value: found, index, term };
   }
 
@@ -360,7 +362,7 @@ export class Client implements Tabraft {
 
   /** Sends a command that stores a value. */
   async #write(name: string, key: unknown, given: unknown, old?: unknown): Promise<Result> {
-    const value = text(given);
+    const value = toText(given);
     const result = await this.#command(name, key, value, old);
     this.#noteStored();
     return { ...result, value };

@@ -2,7 +2,7 @@
 // wasm/tab/extras.go.
 
 import type { Page, State } from "./api";
-import { Server, type Parts } from "./server";
+import { Server, type ServerFiles } from "./server";
 
 /** The maximum number of extras. Together with the page's own server, that covers all five voters. */
 const maxExtras = 4;
@@ -18,7 +18,7 @@ export class Extras {
   #running = new Map<string, Server<string>>();
   #lastSent = "";
 
-  constructor(private parts: Parts) {}
+  constructor(private parts: ServerFiles) {}
 
   /**
    * Starts the given servers as extras, skipping any that already run. `page` is the configuration of the page's own

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State, Tabraft } from "./api";
-import { share } from "./join";
+import { shareCluster } from "./join";
 
 /** Starts a server of which only the state, the event "end" and leave() are needed. */
 class Servers {
@@ -25,9 +25,16 @@ const asked = (fragment = "") => ({ fragment, storage: "tabraft" });
 
 test("two parts of a page share one server, which ends when both have left", async () => {
   const servers = new Servers();
-  const [first, second] = await Promise.all([share(asked(), servers.begin), share(asked(), servers.begin)]);
+  const [first, second] = await Promise.all([
+    shareCluster(asked(), servers.begin),
+    shareCluster(asked(), servers.begin),
+  ]);
   assert.equal(first, second);
-  assert.equal(await share(asked("room=1&key=k"), servers.begin), first, "the invitation leads to the same room");
+  assert.equal(
+    await shareCluster(asked("room=1&key=k"), servers.begin),
+    first,
+    "the invitation leads to the same room",
+  );
   await first.leave();
   await first.leave();
   assert.equal(servers.running, 1);
@@ -38,7 +45,7 @@ test("two parts of a page share one server, which ends when both have left", asy
 test("React's strict mode joins, leaves and joins again, and has one server", async () => {
   const servers = new Servers();
   const mount = () => {
-    const joined = share(asked(), servers.begin);
+    const joined = shareCluster(asked(), servers.begin);
     return { joined, unmount: () => joined.then((cluster) => cluster.leave()) };
   };
   const left = mount().unmount();
@@ -55,17 +62,17 @@ test("React's strict mode joins, leaves and joins again, and has one server", as
 
 test("a page that has left can join again", async () => {
   const servers = new Servers();
-  const left = (await share(asked(), servers.begin)).leave();
+  const left = (await shareCluster(asked(), servers.begin)).leave();
   await new Promise((resolve) => setTimeout(resolve, 1));
-  await (await share(asked(), servers.begin)).leave();
+  await (await shareCluster(asked(), servers.begin)).leave();
   await left;
   assert.deepEqual([servers.begun, servers.running], [2, 0]);
 });
 
 test("a page that could not join can try again", async () => {
   const servers = new Servers();
-  const failed = share(asked(), () => Promise.reject(new Error("no network")));
+  const failed = shareCluster(asked(), () => Promise.reject(new Error("no network")));
   await assert.rejects(failed, /no network/);
-  await (await share(asked(), servers.begin)).leave();
+  await (await shareCluster(asked(), servers.begin)).leave();
   assert.equal(servers.begun, 1);
 });

@@ -10,19 +10,19 @@ interface JoinArguments {
 }
 
 /** A server that the page's components share. `users` counts the calls of join() that have no matching leave() yet. */
-interface Shared extends JoinArguments {
+interface SharedServer extends JoinArguments {
   cluster: Promise<Tabraft>;
   room: () => string;
   users: number;
 }
 
-const all = new Set<Shared>();
+const all = new Set<SharedServer>();
 
 /** Resolves when the server on which leave() was called last has stopped, and so has released its storage. */
 let ended: Promise<unknown> = Promise.resolve();
 
 /** Returns the page's cluster for these arguments, calling begin to start a server if there is none. */
-export async function share(args: JoinArguments, begin: () => Promise<Tabraft>): Promise<Tabraft> {
+export async function shareCluster(args: JoinArguments, begin: () => Promise<Tabraft>): Promise<Tabraft> {
   const { fragment, storage } = args;
   let shared = [...all].find((s) => s.storage === storage && (s.fragment === fragment || s.room() === fragment));
   if (!shared) {
@@ -40,7 +40,7 @@ export async function share(args: JoinArguments, begin: () => Promise<Tabraft>):
 }
 
 /** Makes leave() reference-counted. */
-function refCounted(shared: Shared, cluster: Tabraft): Tabraft {
+function refCounted(shared: SharedServer, cluster: Tabraft): Tabraft {
   const leave = cluster.leave.bind(cluster);
   shared.room = () => cluster.state().room.link.split("#")[1] ?? "";
   cluster.on("end", () => all.delete(shared));

@@ -104,7 +104,7 @@ type RealChannel = Pick<RTCDataChannel, "bufferedAmount" | "onopen" | "onclose" 
 };
 
 /** Stands in for a channel that the page could not transfer, and whose messages it relays instead. */
-function relayed(port: MessagePort): RealChannel {
+function relayedChannel(port: MessagePort): RealChannel {
   const channel: RealChannel = {
     bufferedAmount: 0,
     onopen: null,
@@ -122,7 +122,7 @@ function relayed(port: MessagePort): RealChannel {
 }
 
 /** The properties that the program sets on a channel, possibly before it has been transferred. */
-const settable = [
+const channelProperties = [
   "binaryType",
   "bufferedAmountLowThreshold",
   "onopen",
@@ -137,7 +137,7 @@ class Channel {
   #early = new Map<string, unknown>();
 
   constructor() {
-    for (const name of settable) {
+    for (const name of channelProperties) {
       Object.defineProperty(this, name, {
         set: (value: unknown) => {
           if (this.#real) Object.assign(this.#real, { [name]: value });
@@ -148,7 +148,7 @@ class Channel {
   }
 
   attach(transferred: RTCDataChannel | MessagePort): void {
-    const real = (this.#real = transferred instanceof MessagePort ? relayed(transferred) : transferred);
+    const real = (this.#real = transferred instanceof MessagePort ? relayedChannel(transferred) : transferred);
     Object.assign(real, Object.fromEntries(this.#early));
   }
 

@@ -1,7 +1,7 @@
 // Loads the files of a server: its compiled program, and the script of its Worker.
 
 /** Progress is reported only for downloads that take longer than this, in milliseconds. */
-export const patience = 250;
+export const progressDelay = 250;
 
 /**
  * Downloads and compiles a program. From `after` milliseconds on, `arrived` is called with the bytes received so far.
@@ -9,7 +9,7 @@ export const patience = 250;
 export async function loadProgram(
   address: string,
   arrived?: (bytes: number) => void,
-  after = patience,
+  after = progressDelay,
 ): Promise<WebAssembly.Module> {
   const response = await fetchFile(address);
   if (response.headers.get("Content-Type")?.startsWith("text/html")) {

@@ -9,13 +9,13 @@ import type { StartMessage, WorkerEvent } from "./server.worker";
  * The files needed to start a server: the URL of its Worker's script (loadScript), and the compiled program. The Worker
  * starts while the program is still loading.
  */
-export interface Parts {
+export interface ServerFiles {
   script: string;
   program: Promise<WebAssembly.Module> | WebAssembly.Module;
 }
 
 /** The likely reason if a Worker fails to start from a blob URL. */
-const blocked =
+const workerBlockedReason =
   "The browser did not start its Worker. " +
   "If the page has a Content-Security-Policy, this must allow worker-src blob:";
 
@@ -28,13 +28,13 @@ export class Server<Message extends string | unknown[]> {
    * `page` is the program's configuration. `onMessage` is called with each of its messages, and `end` with the reason
    * why it exited. The caller must handle a failure to load the program.
    */
-  constructor(parts: Parts, page: object, onMessage: (message: Message) => void, end: (details: string) => void) {
+  constructor(parts: ServerFiles, page: object, onMessage: (message: Message) => void, end: (details: string) => void) {
     this.#worker = newWorker(parts.script);
     const ended = (details: string) => {
       this.stop();
       end(details);
     };
-    this.#worker.onerror = (event) => ended(event.message || blocked);
+    this.#worker.onerror = (event) => ended(event.message || workerBlockedReason);
     this.#worker.onmessage = ({ data }: MessageEvent<string | unknown[] | WorkerEvent>) => {
       if (typeof data === "string" || Array.isArray(data)) onMessage(data as Message);
       else if ("request" in data) this.#connections.handleRequest(data.request);

@@ -42,7 +42,7 @@ export function failure(code: string, message: string): Error {
 }
 
 /** Keys and values are text. Numbers and booleans are converted. */
-export function text(v: unknown): string {
+export function toText(v: unknown): string {
   if (typeof v !== "string" && typeof v !== "number" && typeof v !== "boolean") {
     throw failure("invalid", "keys and values are text");
   }
@@ -53,7 +53,7 @@ export function text(v: unknown): string {
 }
 
 /** Calls application code, and logs its exceptions instead of propagating them. */
-export function guarded(call: () => void): void {
+export function callGuarded(call: () => void): void {
   try {
     call();
   } catch (error) {
@@ -103,7 +103,7 @@ export async function updateAll(
     const before = Object.fromEntries(keys.map((key, i) => [key, found[i]!.value]));
     const writes = Object.fromEntries(
       Object.entries((await fn({ ...before })) ?? {})
-        .map(([key, value]) => [text(key), value === null ? null : text(value)] as const)
+        .map(([key, value]) => [toText(key), value === null ? null : toText(value)] as const)
         .filter(([key, value]) => !(key in before) || before[key] !== value),
     );
     const values = { ...before, ...writes };

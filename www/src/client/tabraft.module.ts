@@ -2,7 +2,7 @@
 // nothing until join() is called.
 
 import type { Options, State, Tabraft } from "./api";
-import { share } from "./join";
+import { shareCluster } from "./join";
 import { loadProgram, scriptOf } from "./program";
 import { failure } from "./store";
 import { start } from "./tabraft";
@@ -31,7 +31,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
   const { room, key = "", signal = SIGNAL && new URL(SIGNAL, import.meta.url).href } = options;
   const { storage = "tabraft", program } = options;
   const fragment = room === undefined ? "" : `room=${room}&key=${key}`;
-  return share({ fragment, storage }, async () => {
+  return shareCluster({ fragment, storage }, async () => {
     const loading = loadProgram(program?.toString() ?? programURL());
     loading.catch(() => {}); // start may throw first
     const cluster = start(
@@ -45,7 +45,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
         fragment,
       },
     );
-    const runs = running(cluster, loading);
+    const runs = waitUntilRunning(cluster, loading);
     await Promise.race([loading, runs]); // a load error is more informative than the server's
     return runs;
   });
@@ -63,7 +63,7 @@ const startTimeout = 30_000;
 /**
  * Resolves when the server is running, and rejects if it cannot start. Its Worker may fail before the program loads.
  */
-function running(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> {
+function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> {
   return new Promise((resolve, reject) => {
     let timer = setTimeout(() => refuse(lost, "failed"), loadTimeout);
     const over = () => {

@@ -5,7 +5,7 @@ import type { Page, State } from "./api";
 import { Client } from "./client";
 import { Extras } from "./extras";
 import { rememberedInTab, rememberInTab } from "./web-storage";
-import { Server, type Parts } from "./server";
+import { Server, type ServerFiles } from "./server";
 
 /**
  * How long a closing page blocks, in milliseconds, so that its servers can notify their peers. A leader also
@@ -15,7 +15,7 @@ const closeGrace = 10;
 const leaderCloseGrace = 30;
 
 /** Starts the server. The first "state" event shows that it is up, and an "end" event that it cannot run. */
-export function start(parts: Parts, page: Omit<Page, "hidden" | "memory">): Client {
+export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">): Client {
   let stop = (): void => {};
   let server: Server<string>;
   const extras = new Extras(parts);

@@ -1,7 +1,7 @@
 // The page's copies of the keys that it watches. The server's end is wasm/cmd/tab/watch.go, which sends changes in
 // rounds of whole commands.
 
-import { guarded } from "./store";
+import { callGuarded } from "./store";
 
 /**
  * The key changes in one message from the server, which may be only part of a round. `all` means that the round
@@ -85,13 +85,13 @@ export class Watches {
     if (more) return;
     const round = this.#round;
     this.#round = new Map();
-    for (const [feed, { all, changed }] of round) apply(feed, all, changed);
+    for (const [feed, { all, changed }] of round) applyRound(feed, all, changed);
     for (const [feed, { changed }] of round) notify(feed, changed);
   }
 }
 
 /** Applies a round of changes to a feed. Afterwards `changed` holds only the keys whose values really differ. */
-function apply(feed: Feed, all: boolean, changed: Map<string, string | null>): void {
+function applyRound(feed: Feed, all: boolean, changed: Map<string, string | null>): void {
   const { values } = feed;
   if (all) for (const key of values.keys()) if (!changed.has(key)) changed.set(key, null);
   for (const [key, value] of changed) {
@@ -107,12 +107,12 @@ function notify(feed: Feed, changed: ReadonlyMap<string, string | null>): void {
     const { listener, called } = entry;
     if (!feed.loaded || !feed.listeners.has(entry) || (called && changed.size === 0)) continue;
     entry.called = true;
-    guarded(() => listener(feed.values, called ? changed : feed.values));
+    callGuarded(() => listener(feed.values, called ? changed : feed.values));
   }
 }
 
 /** Returns entries as an object with sorted keys. */
-export function sorted<V>(entries: ReadonlyMap<string, V>): Record<string, V> {
+export function toSortedObject<V>(entries: ReadonlyMap<string, V>): Record<string, V> {
   const all = Object.create(null) as Record<string, V>; // so that "__proto__" is an ordinary key
   for (const key of [...entries.keys()].sort()) all[key] = entries.get(key)!;
   return Object.setPrototypeOf(all, Object.prototype) as typeof all;

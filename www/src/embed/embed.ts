@@ -1,7 +1,7 @@
 // /embed/ is the simulator alone, for iframes in other sites. The URL fragment selects the scenario.
 
 import { at } from "../ui/site";
-import { failed, startPage } from "../learn/page";
+import { showStartFailure, startPage } from "../learn/page";
 
 startPage().then(
   ({ stage }) => {
@@ -17,6 +17,6 @@ startPage().then(
   },
   (error) => {
     if (origin === "null") document.querySelector(".locked")!.className = "notice";
-    else failed(error);
+    else showStartFailure(error);
   },
 );

@@ -9,7 +9,7 @@ import { at } from "../ui/site";
 import { applyTheme } from "../ui/theme";
 import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
-import { failed, startPage, type Page } from "./page";
+import { showStartFailure, startPage, type Page } from "./page";
 import { share } from "./share";
 import type { Opened } from "./stage";
 import { StageRules } from "./stage-rules";
@@ -19,10 +19,10 @@ customElements.define("tabraft-header", PageHeader);
 customElements.define("learn-lesson", LearnLesson);
 customElements.define("stage-rules", StageRules);
 if (location.hash !== "") say(document.querySelector(".say h1")!, "Loading…"); // the static HTML shows lesson 1
-startPage(kept).then(runLessons, failed);
+startPage(savedSessionLink).then(runLessons, showStartFailure);
 
 /** Returns the link to the saved session of a partly completed lesson. */
-function kept(lesson: number): string | undefined {
+function savedSessionLink(lesson: number): string | undefined {
   return lessonProgress()[lesson]?.story;
 }
 
@@ -106,7 +106,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
   const follow = () => {
     number = 0; // until the next lesson is shown, no goal counts
-    void player.open(location.hash, kept).then(show);
+    void player.open(location.hash, savedSessionLink).then(show);
   };
   addEventListener("hashchange", follow);
   if (sent) follow();

@@ -3,7 +3,7 @@
 import { deflate, fromText, inflate, toLink } from "../ui/bytes";
 
 /** The limit on the decoded text in bytes, because links are untrusted. It equals maxText in raft/stage/story.go. */
-const longest = 64 * 1024;
+const maxScenarioBytes = 64 * 1024;
 
 export async function pack(text: string): Promise<string> {
   return toLink(await deflate(text));
@@ -13,7 +13,7 @@ export async function pack(text: string): Promise<string> {
  * Decodes a scenario from a link. Rejects if `packed` does not begin with the output of pack, or if the decoded text
  * has more than `most` bytes.
  */
-export async function unpack(packed: string, most = longest): Promise<string> {
+export async function unpack(packed: string, most = maxScenarioBytes): Promise<string> {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(await inflate(fromText(/^[\w-]*/.exec(packed)![0]), most));
   } catch {

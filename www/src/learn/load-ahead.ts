@@ -3,7 +3,7 @@
 import { inClass } from "../class/entry";
 
 /** After this many lessons a user will probably go on to /lab/. */
-const enough = 3;
+const minLessonsDone = 3;
 
 interface Connection {
   saveData?: boolean;
@@ -19,7 +19,7 @@ export function loadAhead(lessonsDone: number): void {
   if (
     begun ||
     inClass() ||
-    lessonsDone < enough ||
+    lessonsDone < minLessonsDone ||
     saveData ||
     type === "cellular" ||
     matchMedia("(pointer: coarse)").matches

@@ -57,7 +57,7 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
 }
 
 /** Shows why the simulator could not start. */
-export function failed(error: unknown): void {
+export function showStartFailure(error: unknown): void {
   const said = document.createElement("p");
   said.className = "notice";
   said.textContent = `The simulator could not start: ${(error as Error).message ?? error}. It needs a browser with WebAssembly; reloading may help.`;

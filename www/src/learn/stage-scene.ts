@@ -8,7 +8,7 @@ import { messageActions, serverActions, type Action } from "./actions";
 import type { Player, Scene } from "./player";
 
 /** How long an error is shown, in milliseconds. */
-const troubleTime = 6000;
+const errorDuration = 6000;
 
 export class StageScene extends HTMLElement {
   #ring = h("story-ring");
@@ -82,7 +82,7 @@ export class StageScene extends HTMLElement {
         this.#trouble = 0;
         this.#last = -1;
         this.#player.redraw();
-      }, troubleTime);
+      }, errorDuration);
     }
     const first = place > this.#last ? Math.max(this.#last, place - 40) : place - 1;
     const { stage } = this.#player,

@@ -7,7 +7,7 @@ import { truncate, font, type Palette, type Pen } from "./pen";
 /** If no violation is shown, up to this many clients get wide lanes. */
 const maxWideLanes = 4;
 /** The maximum fraction of the width for client lanes. */
-const share = 0.42;
+const maxLanesFraction = 0.42;
 
 /** Returns the lanes of all clients. A lane is wide if the client's operations are part of the proof of a violation. */
 export function lanesFor(
@@ -20,7 +20,7 @@ export function lanesFor(
   const wide = (client: number) => (proving.size > 0 ? proving.has(client) : clients.length <= maxWideLanes);
   const many = clients.filter(wide).length,
     few = clients.length - many,
-    all = (room.to - room.from) * share;
+    all = (room.to - room.from) * maxLanesFraction;
   const thin = Math.min(room.em * 0.7, (all * (many > 0 ? 0.3 : 1)) / Math.max(1, few));
   const broad = Math.min(room.em * 7.5, (all - few * thin) / Math.max(1, many));
   let x = room.from;

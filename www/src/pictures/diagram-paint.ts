@@ -6,7 +6,7 @@ import type { View } from "./diagram-view";
 import { truncate, font, line, type Palette, type Pen } from "./pen";
 
 /** The opacity of events outside the proof of a violation. */
-const faded = 0.4;
+const fadedOpacity = 0.4;
 
 export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Palette): void {
   const playhead = layout.yAt(view.playhead);
@@ -23,13 +23,13 @@ export function paint(pen: Pen, layout: DiagramLayout, view: View, ink: Palette)
   const { proof } = view,
     fades = proof.size > 0,
     stands = ({ place, kind }: Mark) => proof.has(place) || kind === "broken";
-  if (fades) pen.globalAlpha = faded;
+  if (fades) pen.globalAlpha = fadedOpacity;
   messages(pen, layout, view, ink, ({ place }) => !proof.has(place));
   marks(pen, layout, view, ink, (mark) => !fades || !stands(mark));
   operations(pen, layout, view, ink, ({ place }) => !proof.has(place));
   pen.globalAlpha = 1;
   stickyTerms(pen, layout, view, ink);
-  times(pen, layout, view, ink, playhead);
+  drawTimeLabels(pen, layout, view, ink, playhead);
   if (fades) {
     playheadLine(pen, playhead, view, ink);
     messages(pen, layout, view, ink, ({ place }) => proof.has(place));
@@ -104,12 +104,12 @@ function stickyTerms(pen: Pen, layout: DiagramLayout, view: View, ink: Palette):
       return;
     const x = view.left + (server + 0.5) * view.column,
       text = `term ${band.term}`;
-    outlined(pen, text, x, y, ink.terms[band.term % 6]!.tint, ink.soft);
+    drawOutlinedText(pen, text, x, y, ink.terms[band.term % 6]!.tint, ink.soft);
   });
 }
 
 /** Writes a text with an outline, which separates it from the messages behind it. */
-function outlined(pen: Pen, text: string, x: number, y: number, ground: string, color: string): void {
+function drawOutlinedText(pen: Pen, text: string, x: number, y: number, ground: string, color: string): void {
   pen.strokeStyle = ground;
   pen.lineWidth = 4;
   pen.lineJoin = "round";
@@ -306,7 +306,7 @@ function write(pen: Pen, mark: Mark, y: number, view: View, ink: Palette): void 
     pen.fill();
     pen.fillStyle = mark.kind === "entry" ? colors.on : ink.background;
     pen.fillText(text, center, y + 0.5);
-  } else outlined(pen, text, center, y + 0.5, wordy ? ink.background : colors.tint, ink.text);
+  } else drawOutlinedText(pen, text, center, y + 0.5, wordy ? ink.background : colors.tint, ink.text);
 }
 
 /** Returns a shorter text for a narrow column. */
@@ -332,7 +332,7 @@ function proofOutline(pen: Pen, mark: Mark, y: number, view: View, ink: Palette)
 }
 
 /** Draws the time labels, skipping duplicates and any that would overlap. */
-function times(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, playhead: number): void {
+function drawTimeLabels(pen: Pen, layout: DiagramLayout, view: View, ink: Palette, playhead: number): void {
   let free = -Infinity,
     said = "";
   const now = clock(view.playhead),

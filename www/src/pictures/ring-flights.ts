@@ -2,16 +2,16 @@
 // the page does not repaint while it travels.
 
 import { h, set, svg } from "../ui/dom";
-import { messageSize, picture } from "./ring-messages";
+import { messageSize, messageShapes } from "./ring-messages";
 import { way, type Geometry, type Point } from "./ring-geometry";
 import type { Flight, Moment } from "./story";
 import { isHeartbeat } from "./words";
 
 /** The interval between animation steps, in milliseconds. All messages step in sync. */
-const step = 50;
+const stepInterval = 50;
 /** How long an animation holds at its destination, in milliseconds. The message is normally removed before that,
  * which saves the repaint at the animation's end. */
-const rest = 300;
+const holdDuration = 300;
 
 export class RingFlights {
   readonly layer = h("div", { class: "flights", "aria-hidden": "true" });
@@ -49,21 +49,21 @@ export class RingFlights {
     const element = svg(
       "svg",
       { class: "message", "data-tint": flight.term % 6, "data-reply": flight.reply === true },
-      ...picture(flight, size, isHeartbeat(flight)),
+      ...messageShapes(flight, size, isHeartbeat(flight)),
     );
     this.layer.append(element);
     const at = ({ x, y }: Point): Keyframe => ({ transform: `translate(${x.toFixed(1)}px, ${y.toFixed(1)}px)` });
-    const steps = Math.ceil(time / step),
-      duration = steps * step + rest;
+    const steps = Math.ceil(time / stepInterval),
+      duration = steps * stepInterval + holdDuration;
     const motion = element.animate(
       [
         { ...at(path.from), easing: `steps(${steps})` },
-        { ...at(path.to), offset: (steps * step) / duration },
+        { ...at(path.to), offset: (steps * stepInterval) / duration },
         at(path.to),
       ],
       duration,
     );
-    motion.startTime = Math.floor(flight.at / step) * step;
+    motion.startTime = Math.floor(flight.at / stepInterval) * stepInterval;
     this.#drawn.set(flight.message, { element, motion });
   }
 }

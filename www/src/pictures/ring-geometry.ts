@@ -27,7 +27,7 @@ export interface Geometry {
 }
 
 /** The maximum and the default number of label lines. */
-const mostLines = 3;
+const maxLabelLines = 3;
 const usualLines = 2;
 /** In units of the text size: the height of a line, the space between disc and label, and the largest
  * width of a label. */
@@ -35,7 +35,7 @@ export const lineHeight = 1.25;
 export const labelGap = 1;
 const widest = 11;
 /** In boxes narrower than this many em, labels are only above or below the discs. */
-const narrow = 27;
+const narrowWidth = 27;
 
 interface Box {
   left: number;
@@ -47,7 +47,7 @@ interface Box {
 /** Lays out n servers in a box. em is the font size, and name the width of the longest name in em. Labels never
  * leave the box or overlap, so with many servers they get fewer lines, or none. */
 export function layOut(n: number, width: number, height: number, em: number, name = 0, wanted = usualLines): Geometry {
-  const beside = width >= narrow * em;
+  const beside = width >= narrowWidth * em;
   const spots = Array.from({ length: n }, (_, i) => {
     // An odd number of servers begins at the top. An even number is turned by half a step: then two
     // servers are side by side, and four have their labels at the sides.
@@ -99,7 +99,7 @@ function sideOf(cos: number, sin: number, beside: boolean): Side {
 /** Gives each label as many lines as possible. All labels have the same number of lines. If even
  * one line does not fit everywhere, only some labels have a line. */
 function label(discs: (Point & { side: Side })[], radius: number, width: number, height: number, em: number): Spot[] {
-  const spots = discs.map((disc) => ({ ...disc, lines: 0, room: roomOf(disc, discs, radius, width, em) }));
+  const spots = discs.map((disc) => ({ ...disc, lines: 0, room: maxLabelWidth(disc, discs, radius, width, em) }));
   const free = (spot: Spot, lines: number, others: readonly Spot[]): boolean => {
     const box = labelBox(spot, lines, radius, em);
     return (
@@ -113,7 +113,7 @@ function label(discs: (Point & { side: Side })[], radius: number, width: number,
       )
     );
   };
-  for (let lines = mostLines; lines > 0; lines--) {
+  for (let lines = maxLabelLines; lines > 0; lines--) {
     for (const spot of spots) spot.lines = lines;
     if (spots.every((spot) => free(spot, lines, spots))) return spots;
   }
@@ -124,7 +124,7 @@ function label(discs: (Point & { side: Side })[], radius: number, width: number,
 
 /** Returns the largest width of a label. It ends at the box's edge, or half way to a neighbour at
  * the same height. */
-function roomOf(
+function maxLabelWidth(
   disc: Point & { side: Side },
   discs: readonly (Point & { side: Side })[],
   radius: number,

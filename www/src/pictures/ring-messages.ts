@@ -8,13 +8,13 @@ import type { Flight, Moment } from "./story";
 import { isHeartbeat, kindOf } from "./words";
 
 /** The largest number of messages that are drawn at a time. */
-const most = 80;
+const maxMessages = 80;
 /** The latency of a message whose arrival time is unknown, in milliseconds. */
-const travel = 10;
+const defaultLatency = 10;
 /** Phones need larger touch targets. */
 const phone = matchMedia("(max-width: 60rem)");
 /** The largest number of entries that are drawn for one message. */
-const mostBlocks = 4;
+const maxEntryBlocks = 4;
 
 export class RingMessages {
   readonly layer = svg("g", { class: "messages" });
@@ -30,11 +30,11 @@ export class RingMessages {
     const show = (flight: Flight, now: number | null, lost: boolean) => {
       const from = geometry.spots[flight.from];
       const to = geometry.spots[flight.to];
-      if (!from || !to || seen.size >= most) return;
+      if (!from || !to || seen.size >= maxMessages) return;
       seen.add(flight.message);
       const element = this.#drawn.get(flight.message) ?? this.#make(flight, size);
       const path = way(from, to, geometry.radius + size, size * 0.8);
-      const { x, y } = between(path.from, path.to, now === null ? 0.5 : share(flight, now));
+      const { x, y } = between(path.from, path.to, now === null ? 0.5 : fractionTraveled(flight, now));
       this.#positions.set(flight.message, { x, y });
       set(element, "transform", `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
       set(element, "data-lost", lost);
@@ -43,7 +43,7 @@ export class RingMessages {
     };
     for (const flight of moment.flights.values()) show(flight, at, false);
     for (const { flight, at: end } of moment.lost)
-      if (at === null || at - end < (flight.due ?? flight.at + travel) - flight.at) show(flight, end, true);
+      if (at === null || at - end < (flight.due ?? flight.at + defaultLatency) - flight.at) show(flight, end, true);
     for (const [message, element] of this.#drawn) {
       if (seen.has(message)) continue;
       element.remove();
@@ -69,7 +69,7 @@ export class RingMessages {
         "aria-label": `${kindOf(flight)}, term ${flight.term}, in flight`,
       },
       svg("circle", { class: "grip" }),
-      ...picture(flight, size, heartbeat),
+      ...messageShapes(flight, size, heartbeat),
     );
     const clicked = () => this.clicked(flight.message);
     element.addEventListener("click", clicked);
@@ -92,7 +92,7 @@ export function messageSize({ radius }: Geometry): number {
 
 /** Returns a message's shapes, centered on the origin. The last one is the cross, which is visible only if the
  * message is lost. */
-export function picture(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
+export function messageShapes(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
   return [
     ...shape(flight, size, heartbeat),
     svg("path", { class: "cross", d: `M${-size} ${-size}L${size} ${size}M${size} ${-size}L${-size} ${size}` }),
@@ -102,7 +102,7 @@ export function picture(flight: Flight, size: number, heartbeat: boolean): SVGEl
 function shape(flight: Flight, size: number, heartbeat: boolean): SVGElement[] {
   if (heartbeat) return [svg("circle", { class: "body", r: size * 0.42 })];
   if (flight.entries?.length) {
-    const terms = flight.entries.slice(0, mostBlocks);
+    const terms = flight.entries.slice(0, maxEntryBlocks);
     const wide = size * 1.15;
     return terms.map((term, i) =>
       svg("rect", {
@@ -128,8 +128,8 @@ function signOf(flight: Flight): string {
 }
 
 /** Returns the fraction of its path that a message has traveled, from 0 to 1. */
-function share(flight: Flight, at: number): number {
-  return clamp((at - flight.at) / ((flight.due ?? flight.at + travel) - flight.at || 1), 0, 1);
+function fractionTraveled(flight: Flight, at: number): number {
+  return clamp((at - flight.at) / ((flight.due ?? flight.at + defaultLatency) - flight.at || 1), 0, 1);
 }
 
 function between(from: Point, to: Point, share: number): Point {

@@ -18,7 +18,7 @@ export type { RingServer } from "./ring-node";
 export type Pick = { server: number } | { message: number };
 
 /** The width of a letter, in units of the text size. */
-const letter = 0.58;
+const letterWidth = 0.58;
 /** The minimum label width, in characters, for a server whose label also shows its role. */
 const minLabelWidth = 13;
 
@@ -132,7 +132,7 @@ export class StoryRing extends HTMLElement {
     const now = `${n} ${longest} ${width} ${height} ${em} ${lines}`;
     if (now === this.#laidOut) return this.#geometry;
     this.#laidOut = now;
-    const geometry = (this.#geometry = layOut(n, width, height, em, longest * letter, lines));
+    const geometry = (this.#geometry = layOut(n, width, height, em, longest * letterWidth, lines));
     set(this.#picture, "viewBox", `0 0 ${width} ${height}`);
     for (const [key, value] of Object.entries({
       cx: geometry.centre.x,

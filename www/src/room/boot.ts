@@ -18,7 +18,7 @@ export interface BootReport {
 }
 
 /** The required browser features, each with its description for the error message. */
-const needs: readonly [has: () => boolean, missing: string][] = [
+const requiredFeatures: readonly [has: () => boolean, missing: string][] = [
   [
     () => typeof WebAssembly === "object" && typeof WebAssembly.instantiate === "function",
     "WebAssembly, which runs the server (some browsers switch it off in a strict security mode)",
@@ -39,7 +39,7 @@ function hasIndexedDB(): boolean {
 
 /** Starts the server in this tab. It never calls report synchronously. */
 export async function boot(report: BootReport): Promise<void> {
-  const missing = needs.filter(([has]) => !has()).map(([, what]) => what);
+  const missing = requiredFeatures.filter(([has]) => !has()).map(([, what]) => what);
   if (missing.length > 0) {
     await null; // the page has no elements yet
     report.failed(

@@ -12,10 +12,10 @@ const order = ["begun", "sent", "seen"] as const;
 type Step = (typeof order)[number];
 
 /** The smallest cluster that tolerates one failure. */
-const faultTolerant = 3;
+const minFaultTolerantSize = 3;
 
 /** The slow-motion factor at which an election can be followed by eye. */
-const slow = 10;
+const slowMotionFactor = 10;
 
 /** Reports whether the tour has not begun in this browser. */
 export function isFirstVisit(): boolean {
@@ -43,7 +43,7 @@ export function adviceAfter(
   { quorum: { voters, alive }, election }: Pick<State, "quorum" | "election">,
   completed: Exclude<Step, "seen">,
 ): Advice {
-  if (voters < faultTolerant)
+  if (voters < minFaultTolerantSize)
     return { text: `Open ${voters === 1 ? "two more tabs" : "one more tab"}: three servers tolerate one failure.` };
   if (election && alive < voters)
     return {
@@ -56,7 +56,7 @@ export function adviceAfter(
     return { text: "A server is down, and the others still form a quorum. Open another tab to bring it back." };
   return {
     text: "Now close the leader's tab. Who takes over?",
-    help: ["In slow motion", () => void live.api?.teach({ slow })],
+    help: ["In slow motion", () => void live.api?.teach({ slow: slowMotionFactor })],
   };
 }
 

@@ -7,9 +7,11 @@ import type { MessageEvent, State } from "../client/api";
 import type { Client } from "../client/client";
 import { keepNames } from "../ui/dom";
 
-/** If more than `flood` entries arrive between two frames, the next frame waits floodGap milliseconds, which leaves
- * the CPU to the commands. */
-const flood = 4;
+/**
+ * If more than floodEntries entries arrive between two frames, the next frame waits floodGap milliseconds, which leaves
+ * the CPU to the commands.
+ */
+const floodEntries = 4;
 const floodGap = 400;
 
 /** How long a hidden tab waits before it draws, in milliseconds. */
@@ -121,7 +123,7 @@ class Live {
     const before = this.#drawn?.lastIndex ?? state.lastIndex;
     this.#drawn = state;
     await Promise.all([...this.#watchers].map((fn) => fn(state, at)));
-    this.#notBefore = state.lastIndex - before > flood ? performance.now() + floodGap : 0;
+    this.#notBefore = state.lastIndex - before > floodEntries ? performance.now() + floodGap : 0;
   }
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findServer, lookalike, parse, words } from "./console-syntax";
+import { findServer, lookalike, parse, splitWords } from "./console-syntax";
 
 test("a slash before a command is ignored", () => {
   assert.deepEqual(parse("/get a"), { name: "get", key: "a" });
@@ -9,13 +9,13 @@ test("a slash before a command is ignored", () => {
 });
 
 test("spaces separate words, but not inside quotes", () => {
-  const texts = (line: string) => words(line).map((word) => word.text);
+  const texts = (line: string) => splitWords(line).map((word) => word.text);
   assert.deepEqual(texts("  put  a b "), ["put", "a", "b"]);
   assert.deepEqual(texts(`put "a key" 'it is "so"'`), ["put", "a key", 'it is "so"']);
   assert.deepEqual(texts(String.raw`put a "say \"hi\" \\"`), ["put", "a", String.raw`say "hi" \ `.trim()]);
   assert.deepEqual(texts(`put a ""`), ["put", "a", ""]);
   assert.deepEqual(texts(`put a b"c d"e`), ["put", "a", "bc de"]);
-  assert.throws(() => words(`put a "b`), /not closed/);
+  assert.throws(() => splitWords(`put a "b`), /not closed/);
 });
 
 test("every command is understood", () => {
@@ -82,7 +82,7 @@ test("the quotes of phones and slides are quotes", () => {
 });
 
 test("an apostrophe is part of its word", () => {
-  const texts = (line: string) => words(line).map((word) => word.text);
+  const texts = (line: string) => splitWords(line).map((word) => word.text);
   assert.deepEqual(texts("put note it’s"), ["put", "note", "it’s"]);
   assert.deepEqual(texts("put era ’90s"), ["put", "era", "’90s"]);
   assert.deepEqual(texts("put note ‘it’s fine’"), ["put", "note", "it’s fine"]);
@@ -91,7 +91,7 @@ test("an apostrophe is part of its word", () => {
   assert.deepEqual(texts("put era '90s"), ["put", "era", "'90s"]);
   assert.deepEqual(texts("put note 'it's fine'"), ["put", "note", "it's fine"]);
   assert.deepEqual(texts("put note ''"), ["put", "note", ""]);
-  assert.throws(() => words("put a “b"), /a quote “ is not closed/);
+  assert.throws(() => splitWords("put a “b"), /a quote “ is not closed/);
 });
 
 test("wide letters and spaces of a Japanese keyboard are understood", () => {

@@ -45,19 +45,19 @@ const doubleQuotes = '"“”„‟«»＂',
 
 /** Splits a line into words. Single and double quotes both work, and either can contain the other. Inside double
  * quotes, a backslash escapes the next character. An apostrophe inside a word is not a quote. */
-export function words(line: string): Word[] {
+export function splitWords(line: string): Word[] {
   const found: Word[] = [];
   let current: Word | undefined;
   let quote = "";
   for (let i = 0; i < line.length; i++) {
     const c = line[i]!;
     if (quote) {
-      if (closes(line, i, quote)) {
+      if (closesQuote(line, i, quote)) {
         if (quote === "«") current!.text = current!.text.replace(/^\s|\s$/g, ""); // French has a space on both sides
         quote = "";
       } else if (c === "\\" && doubleQuotes.includes(quote) && i + 1 < line.length) current!.text += line[++i]!;
       else current!.text += c;
-    } else if (c === '"' || (!current && opens(line, i))) {
+    } else if (c === '"' || (!current && opensQuote(line, i))) {
       current ??= { text: "", quoted: true };
       current.quoted = true;
       quote = c;
@@ -75,16 +75,16 @@ export function words(line: string): Word[] {
 }
 
 /** Reports whether a quote opens a quoted word. An unmatched single quote is an apostrophe, as in ’90s. */
-function opens(line: string, at: number): boolean {
+function opensQuote(line: string, at: number): boolean {
   const c = line[at]!;
   let end = at + 1;
-  while (end < line.length && !closes(line, end, c)) end++;
+  while (end < line.length && !closesQuote(line, end, c)) end++;
   return doubleQuotes.includes(c) || (singleQuotes.includes(c) && end < line.length);
 }
 
 /** Reports whether the character at an index closes a quoted word. A straight double quote always does; other quotes
  * only at the end of a word, because they may also occur inside it. */
-function closes(line: string, at: number, quote: string): boolean {
+function closesQuote(line: string, at: number, quote: string): boolean {
   const c = line[at]!,
     straight = quote === '"';
   if (straight && c === quote) return true;
@@ -95,7 +95,7 @@ function closes(line: string, at: number, quote: string): boolean {
 /** Parses a line, and returns undefined if it is empty. For an invalid line, the Error gives the correct syntax. A
  * leading "/" is ignored, because that key focuses the console and is often pressed twice. */
 export function parse(line: string): Command | undefined {
-  const [first, ...rest] = words(line.replace(/^\s*\//, ""));
+  const [first, ...rest] = splitWords(line.replace(/^\s*\//, ""));
   if (!first) return undefined;
   const name = first.text.normalize("NFKC").toLowerCase(); // Japanese input methods produce full-width letters
   const args = rest.map((word) => word.text);

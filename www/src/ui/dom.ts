@@ -7,7 +7,7 @@ type Attributes = Record<string, string | number | boolean>;
 type Child = Node | string;
 
 /** Elements that contain code or data, and must not be translated. */
-const data = new Set(["code", "kbd", "pre"]);
+const untranslatableTags = new Set(["code", "kbd", "pre"]);
 
 /** Matches the server names; undefined if there are none. */
 let names: RegExp | undefined;
@@ -22,7 +22,7 @@ export function keepNames(all: readonly string[]): void {
 }
 
 /** Splits a text into strings and untranslatable elements for the server names. */
-function parts(text: string): Child[] {
+function splitAtServerNames(text: string): Child[] {
   if (!names?.test(text)) return [text];
   return text.split(names).map((part, i) => {
     if (i % 2 === 0) return part;
@@ -34,11 +34,13 @@ function parts(text: string): Child[] {
 }
 
 function fill<E extends Element>(element: E, attributes: Attributes, children: Child[]): E {
-  if (data.has(element.localName)) set(element, "translate", "no");
+  if (untranslatableTags.has(element.localName)) set(element, "translate", "no");
   for (const [name, value] of Object.entries(attributes)) set(element, name, value);
   const plain = element instanceof SVGElement || element instanceof HTMLOptionElement; // these cannot contain <bdi>
   element.append(
-    ...(plain ? children : children.flatMap((child) => (typeof child === "string" ? parts(child) : [child]))),
+    ...(plain
+      ? children
+      : children.flatMap((child) => (typeof child === "string" ? splitAtServerNames(child) : [child]))),
   );
   return element;
 }
@@ -84,37 +86,37 @@ export function set(element: Element, name: string, value: string | number | boo
 }
 
 /** The text last written to each element. textContent may differ from it after translation. */
-const said = new WeakMap<Node, string>();
+const lastText = new WeakMap<Node, string>();
 
 /**
  * Sets the text of an element, unless the same text was set last time. Rewriting it would make live regions speak
  * again, and would clear the user's selection.
  */
 export function say(element: Element, text: string): void {
-  if ((said.get(element) ?? element.textContent) === text) return;
-  said.set(element, text);
+  if ((lastText.get(element) ?? element.textContent) === text) return;
+  lastText.set(element, text);
   if (element instanceof SVGElement) element.textContent = text;
-  else element.replaceChildren(...parts(text));
+  else element.replaceChildren(...splitAtServerNames(text));
 }
 
 /** Replaces an element's children, starting at the first whose text has changed. Earlier children keep their focus
  * and any click in progress. */
 export function renew(element: Element, ...children: Child[]): void {
   const old = [...element.childNodes],
-    before = renewed.get(element) ?? [];
+    before = lastChildTexts.get(element) ?? [];
   const now = children.map((child) => (typeof child === "string" ? child : (child.textContent ?? "")));
   const differs = now.findIndex((text, i) => text !== before[i] || !old[i]),
     same = differs < 0 ? children.length : differs;
-  renewed.set(element, now);
+  lastChildTexts.set(element, now);
   for (const gone of old.slice(same)) gone.remove();
   element.append(...children.slice(same));
 }
 
 /** The texts of the children last passed to renew, by parent. */
-const renewed = new WeakMap<Element, string[]>();
+const lastChildTexts = new WeakMap<Element, string[]>();
 
 /** The data last rendered by drawOnce, as JSON. */
-const drawn = new WeakMap<Element, string>();
+const lastDrawnData = new WeakMap<Element, string>();
 
 /**
  * Rebuilds an element's children only if the data in `shows` has changed, so that a redraw does not remove a button in
@@ -122,8 +124,8 @@ const drawn = new WeakMap<Element, string>();
  */
 export function drawOnce(element: Element, shows: unknown, children: () => Child[]): void {
   const now = JSON.stringify(shows ?? "");
-  if (now === drawn.get(element)) return;
-  drawn.set(element, now);
+  if (now === lastDrawnData.get(element)) return;
+  lastDrawnData.set(element, now);
   element.replaceChildren(...children());
 }
 

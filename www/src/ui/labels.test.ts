@@ -7,7 +7,7 @@ import {
   compactedText,
   count,
   duration,
-  grouped,
+  formatThousands,
   hostText,
   linkText,
   logSentence,
@@ -374,7 +374,7 @@ test("removal, votes and the snapshot, in words", () => {
     compactedText(state({ snapshotIndex: 7 })),
     "Entries 1–7 are in the snapshot, and kept in the log for followers that lag slightly.",
   );
-  assert.equal(grouped(1234567), "1,234,567");
+  assert.equal(formatThousands(1234567), "1,234,567");
 });
 
 test("members are in the same order on every tab, this server among them", () => {

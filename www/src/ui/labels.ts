@@ -111,7 +111,7 @@ export function teachingText({ slow, preVote, checkQuorum, stickiness }: Teachin
 }
 
 /** Formats a number with thousands separators: 12345 as "12,345". */
-export function grouped(n: number): string {
+export function formatThousands(n: number): string {
   return n.toLocaleString("en");
 }
 
@@ -157,13 +157,13 @@ export function progressText(member: Member, state: State): string {
 
 /** Returns the length of a member's log in few words; empty if it is not known. */
 export function logText(member: Member): string {
-  return member.ageMs === null ? "" : `log ${grouped(member.lastIndex)}`;
+  return member.ageMs === null ? "" : `log ${formatThousands(member.lastIndex)}`;
 }
 
 /** Describes a member's log for screen readers. */
 export function logSentence(member: Member): string {
   if (member.ageMs === null) return "";
-  return `log of ${count(member.lastIndex, "entry", "entries")}, ${grouped(member.commitIndex)} committed`;
+  return `log of ${count(member.lastIndex, "entry", "entries")}, ${formatThousands(member.commitIndex)} committed`;
 }
 
 /** Says that the last report of a member is old; empty if it is not. The text changes only every
@@ -193,11 +193,12 @@ export function voteText(member: Member, state: State): string {
 export function compactedText(state: State): string {
   const { firstIndex, snapshotIndex } = state;
   if (snapshotIndex === 0) return "";
-  const entries = (last: number) => (last === 1 ? "Entry 1 is" : `Entries 1–${grouped(last)} are`);
+  const entries = (last: number) => (last === 1 ? "Entry 1 is" : `Entries 1–${formatThousands(last)} are`);
   const kept = "for followers that lag slightly";
   if (firstIndex === 1) return `${entries(snapshotIndex)} in the snapshot, and kept in the log ${kept}.`;
   if (snapshotIndex < firstIndex) return `${entries(firstIndex - 1)} in the snapshot.`;
-  return `${entries(firstIndex - 1)} in the snapshot. It goes up to ${grouped(snapshotIndex)}; the newest are kept ${kept}.`;
+  const lastIncluded = formatThousands(snapshotIndex);
+  return `${entries(firstIndex - 1)} in the snapshot. It goes up to ${lastIncluded}; the newest are kept ${kept}.`;
 }
 
 /** Describes the quorum. For a stopped server it gives the last known number of voters. */

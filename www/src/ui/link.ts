@@ -2,7 +2,7 @@
 // chat and shells add to links. raft/util/input does the same in Go.
 
 /** Punctuation that may surround a link or value without being part of it. */
-const around = /^["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+|["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+$/g;
+const surroundingPunctuation = /^["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+|["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+$/g;
 
 /** Returns the fields of the part of an address after # or ?. */
 export function linkFields(part: string): Map<string, string> {
@@ -22,8 +22,8 @@ export function linkFields(part: string): Map<string, string> {
   const fields = new Map<string, string>();
   for (const field of text.split("&")) {
     const [name = "", ...value] = field.split("=");
-    const known = name.replace(around, "").toLowerCase();
-    if (!fields.has(known)) fields.set(known, value.join("=").replace(around, ""));
+    const known = name.replace(surroundingPunctuation, "").toLowerCase();
+    if (!fields.has(known)) fields.set(known, value.join("=").replace(surroundingPunctuation, ""));
   }
   return fields;
 }

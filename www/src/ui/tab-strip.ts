@@ -18,7 +18,7 @@ export function showInTabStrip(state: { name: string; role: Role; term: number; 
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
   if (!icon) return;
   icon.type = "image/svg+xml";
-  icon.href = `data:image/svg+xml,${encodeURIComponent(drawing(state.role, colourOf(state.term)))}`;
+  icon.href = `data:image/svg+xml,${encodeURIComponent(drawIcon(state.role, colourOf(state.term)))}`;
 }
 
 /** Returns a term's colour from the style sheet. */
@@ -32,7 +32,7 @@ function colourOf(term: number): string {
 }
 
 /** Draws the icon like the server on the ring: solid for the leader, gray for a stopped server. */
-function drawing(role: Role, colour: string): string {
+function drawIcon(role: Role, colour: string): string {
   const inside =
     role === "leader"
       ? '<path d="M16 6.5l2.9 6.2 6.6.8-4.9 4.6 1.3 6.6-5.9-3.3-5.9 3.3 1.3-6.6-4.9-4.6 6.6-.8z" fill="#fff"/>'

@@ -8,15 +8,15 @@ type Fields = Record<string, unknown>;
 /** Values nested deeper than this are assumed to be circular. */
 const maxDepth = 256;
 
-/** The objects that frozen() has returned. */
-const known = new WeakSet<object>();
+/** The objects that frozenCopy() has returned. */
+const frozenObjects = new WeakSet<object>();
 
 /**
  * Returns a deeply frozen copy of a JSON value, or throws an error that names the invalid part. Parts that are
  * already such copies are shared, so only the changes in a new state are copied; `before`, the previous state, speeds
  * this up. Undefined properties are omitted, as in JSON.
  */
-export function frozen<T>(name: string, value: T, before?: unknown): T {
+export function frozenCopy<T>(name: string, value: T, before?: unknown): T {
   const path: (string | number)[] = [];
   const refuse = (what: string) => {
     const where = path
@@ -36,7 +36,7 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
     if (typeof value === "number" && Number.isFinite(value)) return value + 0; // JSON has no -0
     if (typeof value === "number" || value === undefined) throw refuse(String(value));
     if (typeof value !== "object") throw refuse(`a ${typeof value}`);
-    if (known.has(value)) return value;
+    if (frozenObjects.has(value)) return value;
     if (path.length > maxDepth) throw refuse(`circular, or more than ${maxDepth} levels deep`);
     let result: object;
     if (Array.isArray(value)) {
@@ -60,7 +60,7 @@ export function frozen<T>(name: string, value: T, before?: unknown): T {
     } else {
       throw refuse(`an instance of ${value.constructor?.name || "a class"}`);
     }
-    known.add(Object.freeze(result));
+    frozenObjects.add(Object.freeze(result));
     return result;
   };
   return copy(value, before) as T;

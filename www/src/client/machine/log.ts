@@ -98,7 +98,7 @@ export class Log {
   commands({ at, seq, state }: Position, version: number, seed: number): Update[] {
     const previous = this.snapshot,
       slot = previous?.slot === 0 ? 1 : 0,
-      parts = split(JSON.stringify(state));
+      parts = splitIntoValues(JSON.stringify(state));
     const [head, writer, part] = [`${this.prefix}snapshot`, `${this.prefix}writer`, `${this.prefix}part/${slot}/`];
     const writes: [string, string | null][] = [];
     for (const key of this.values.keys()) {
@@ -111,7 +111,7 @@ export class Log {
     writes.push([head, JSON.stringify({ at, seq, version, seed, slot, parts: parts.length } satisfies Snapshot)]);
 
     const token = newToken(),
-      all = group(writes);
+      all = groupWrites(writes);
     return all.map((some, i) => ({
       checks: i === 0 ? { [head]: this.#get("snapshot"), [writer]: this.writer } : { [writer]: token + (i - 1) },
       writes: { ...Object.fromEntries(some), [writer]: i === all.length - 1 ? null : token + i },
@@ -124,7 +124,7 @@ export class Log {
 }
 
 /** Splits a string into values, at character boundaries. */
-function split(text: string): string[] {
+function splitIntoValues(text: string): string[] {
   const parts: string[] = [],
     buffer = new Uint8Array(60_000);
   for (let at = 0; at < text.length;) {
@@ -135,7 +135,7 @@ function split(text: string): string[] {
 }
 
 /** Divides writes into commands. */
-function group(writes: [string, string | null][]): [string, string | null][][] {
+function groupWrites(writes: [string, string | null][]): [string, string | null][][] {
   const all: (typeof writes)[] = [];
   let bytes = Infinity;
   for (const write of writes) {

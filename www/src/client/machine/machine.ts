@@ -3,12 +3,12 @@
 //   dispatch -> outbox.ts -> Append -> Raft -> the watch of log.ts -> replica.ts -> rules.ts -> subscribers
 
 import type { Definition, Machine } from "../api";
-import { failure, guarded, type Update } from "../store";
+import { failure, callGuarded, type Update } from "../store";
 import type { Listener } from "../watch";
 import { encodeEntry, Log } from "./log";
 import { Outbox } from "./outbox";
 import { Replica } from "./replica";
-import { checked } from "./rules";
+import { checkDefinition } from "./rules";
 
 /** The operations of the page's server that a state machine uses. */
 export interface Host {
@@ -29,7 +29,7 @@ interface Subscriber<S> {
 
 /** Creates a replica. Its methods do not use `this`, so they work through a Proxy and when destructured. */
 export function machine<S, A>(host: Host, name: string, definition: Definition<S, A>): Machine<S, A> {
-  const rules = checked(name, definition),
+  const rules = checkDefinition(name, definition),
     subscribers = new Set<Subscriber<S>>(),
     log = new Log(name);
   let state = rules.initial,
@@ -52,7 +52,7 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
   function notify(subscriber: Subscriber<S>): void {
     if (!subscribers.has(subscriber)) return;
     subscriber.called = true;
-    guarded(() => subscriber.changed(state));
+    callGuarded(() => subscriber.changed(state));
   }
 
   function publish(next: S): void {
@@ -69,7 +69,7 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
     notLoaded(why);
     const handlers = [...subscribers].flatMap(({ failed }) => failed ?? []);
     if (handlers.length === 0 && !isExpected) console.error(why);
-    for (const failed of handlers) guarded(() => failed(why));
+    for (const failed of handlers) callGuarded(() => failed(why));
   }
 
   /**
@@ -125,7 +125,7 @@ export function machine<S, A>(host: Host, name: string, definition: Definition<S
       subscribers.add(subscriber);
       queueMicrotask(() => {
         if (isLoaded && !subscriber.called) notify(subscriber);
-        if (earlier && subscribers.has(subscriber)) guarded(() => failed?.(earlier));
+        if (earlier && subscribers.has(subscriber)) callGuarded(() => failed?.(earlier));
       });
       return () => void subscribers.delete(subscriber);
     },

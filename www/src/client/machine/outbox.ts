@@ -4,7 +4,7 @@
 
 import type { Failure } from "../api";
 import { failure } from "../store";
-import { frozen } from "./json";
+import { frozenCopy } from "./json";
 import { byteLength, maxActions, newToken } from "./log";
 import type { Outcome } from "./rules";
 
@@ -16,7 +16,7 @@ interface Pending<S> {
 }
 
 /** An entry in flight. `at` is its number, once it is committed. */
-interface Sent<S> {
+interface InFlightEntry<S> {
   token: string;
   actions: Pending<S>[];
   at?: number;
@@ -28,7 +28,7 @@ const maxWaiting = 16 << 20;
 export class Outbox<S> {
   #waiting: Pending<S>[] = [];
   #bytes = 0;
-  #sent: Sent<S> | undefined;
+  #sent: InFlightEntry<S> | undefined;
   #isFlushing = false;
   #token = newToken();
   #count = 0;
@@ -47,7 +47,7 @@ export class Outbox<S> {
 
   add(action: unknown): Promise<S> {
     return new Promise((resolve, reject) => {
-      const text = JSON.stringify(frozen("action", action)),
+      const text = JSON.stringify(frozenCopy("action", action)),
         bytes = byteLength(text) + 1;
       if (bytes > maxActions + 1) {
         throw failure(
@@ -126,7 +126,7 @@ export class Outbox<S> {
     }
     this.#bytes -= bytes;
     const token = this.#token + (++this.#count).toString(36);
-    const sent: Sent<S> = { token, actions: this.#waiting.splice(0, count) };
+    const sent: InFlightEntry<S> = { token, actions: this.#waiting.splice(0, count) };
     this.#sent = sent;
     try {
       sent.at = await this.append(

@@ -9,10 +9,10 @@
 
 import type { Definition, Failure } from "../api";
 import { failure, type Update } from "../store";
-import { frozen } from "./json";
+import { frozenCopy } from "./json";
 import type { Log, Position, Snapshot } from "./log";
 import type { Outbox } from "./outbox";
-import { applyEntry, resultOf, type Outcome } from "./rules";
+import { applyEntry, checkState, type Outcome } from "./rules";
 
 /** The callbacks through which a replica writes to the cluster and reports to its page. */
 export interface Owner<S> {
@@ -150,7 +150,7 @@ export class Replica<S, A> {
     [this.#checked, this.#stateSize, this.#tailSize, this.#seed] = [at, text.length, 0, seed];
     if (!this.#now || this.#now.at < at) {
       this.#history.clear();
-      this.#moveTo({ at, seq, state: frozen("state", JSON.parse(text) as S) });
+      this.#moveTo({ at, seq, state: frozenCopy("state", JSON.parse(text) as S) });
     } else if (mine && (mine.seq !== seq || JSON.stringify(mine.state) !== text)) {
       throw this.#failure(
         "diverged",
@@ -204,7 +204,7 @@ export class Replica<S, A> {
 
   #migrate(old: unknown, from: number): S {
     try {
-      return resultOf("migrate", this.rules.migrate(old, from));
+      return checkState("migrate", this.rules.migrate(old, from));
     } catch (cause) {
       const why = this.#failure("failed", `cannot migrate its state from version ${from}: ${cause}`);
       throw Object.assign(why, { cause });

@@ -2,14 +2,14 @@
 
 import type { Definition } from "../api";
 import { failure } from "../store";
-import { frozen } from "./json";
+import { frozenCopy } from "./json";
 import type { Entry, Position } from "./log";
 
 /** The outcome of an action: the resulting state, or the reason why it was rejected. */
 export type Outcome<S> = { state: S } | { error: Error };
 
 /** Checks the arguments of machine(), and returns the definition with its defaults. */
-export function checked<S, A>(name: unknown, definition: Definition<S, A>): Required<Definition<S, A>> {
+export function checkDefinition<S, A>(name: unknown, definition: Definition<S, A>): Required<Definition<S, A>> {
   if (typeof name !== "string" || !/^[^\0\p{Surrogate}]{1,100}$/u.test(name)) {
     throw failure("invalid", "the name of a machine is a text of 1 to 100 characters");
   }
@@ -20,7 +20,7 @@ export function checked<S, A>(name: unknown, definition: Definition<S, A>): Requ
   if (!Number.isSafeInteger(version) || version < 0) {
     throw failure("invalid", "the version of a machine is a whole number, such as 1");
   }
-  return { initial: frozen("initial", initial), reduce, version, migrate };
+  return { initial: frozenCopy("initial", initial), reduce, version, migrate };
 }
 
 /** Applies the actions of the entry that follows a position, appending each one's outcome to `outcomes`. */
@@ -34,32 +34,32 @@ export function applyEntry<S, A>(
   for (const action of actions) {
     try {
       const next = reduce(state, action as A, { by, seq: seq + 1, version, random: randomOf(seed, seq + 1) });
-      state = resultOf("reduce", next, state);
+      state = checkState("reduce", next, state);
       seq++;
       outcomes?.push({ state });
     } catch (error) {
-      outcomes?.push({ error: rejection(error) });
+      outcomes?.push({ error: toRejection(error) });
     }
   }
   return { at: at + 1, seq, state };
 }
 
 /** Validates and freezes the state that reduce or migrate has returned. `before` is the previous state. */
-export function resultOf<S>(call: "reduce" | "migrate", result: S, before?: S): S {
+export function checkState<S>(call: "reduce" | "migrate", result: S, before?: S): S {
   if (result === undefined) throw failure("invalid", `${call} returned undefined: it must return the next state`);
   if (result instanceof Promise) {
     result.catch(() => {}); // otherwise every page would get an unhandled rejection, which terminates Node
     throw failure("invalid", `${call} returned a Promise: it must not be async`);
   }
-  return frozen("state", result, before);
+  return frozenCopy("state", result, before);
 }
 
 /** Matches the messages of JavaScript engines about modifying a frozen object. */
-const mutation = /read.?only|not extensible|non-configurable|(Cannot|Unable to) delete|non-writable/i;
+const frozenObjectError = /read.?only|not extensible|non-configurable|(Cannot|Unable to) delete|non-writable/i;
 
 /** Converts whatever a reducer has thrown to an Error with a code. */
-function rejection(thrown: unknown): Error {
-  if (thrown instanceof TypeError && mutation.test(thrown.message)) {
+function toRejection(thrown: unknown): Error {
+  if (thrown instanceof TypeError && frozenObjectError.test(thrown.message)) {
     const advice = "reduce must not change the state: return a new one, such as { ...state, n: state.n + 1 }";
     return Object.assign(failure("invalid", `${advice} (${thrown.message})`), { cause: thrown });
   }

@@ -3,14 +3,15 @@
 import type { Problem, SourceFile } from "./source";
 
 /** The lab's packages that student code may import. */
-const ofTheLab = /^tabraft\/raft\/lab\/(labrpc|labgob|raftapi|tester|service\/rpc|service\/kvtest)$/;
+const labPackagePattern = /^tabraft\/raft\/lab\/(labrpc|labgob|raftapi|tester|service\/rpc|service\/kvtest)$/;
 
 /** Maps package names to the import paths available to student code. The shorter path wins: math/rand, not
  * crypto/rand. */
 export function packagesByName(paths: readonly string[]): Map<string, string> {
   const byName = new Map<string, string>();
   for (const path of paths) {
-    if (/(^|\/)internal(\/|$)|\/v\d+$/.test(path) || (path.startsWith("tabraft/") && !ofTheLab.test(path))) continue;
+    if (/(^|\/)internal(\/|$)|\/v\d+$/.test(path) || (path.startsWith("tabraft/") && !labPackagePattern.test(path)))
+      continue;
     const name = path.slice(path.lastIndexOf("/") + 1),
       other = byName.get(name);
     if (!other || path.length < other.length) byName.set(name, path);

@@ -5,7 +5,7 @@ import type { Model } from "../model";
 import type { Case } from "./gaps";
 
 /** Keeps a log such as "1 1 2", or a count such as "group 2: 6", on one line. */
-const unbroken = (text: string) => text.replace(/(\d|\d:|group) (?=\d)/g, "$1\u00a0");
+const withNonBreakingSpaces = (text: string) => text.replace(/(\d|\d:|group) (?=\d)/g, "$1\u00a0");
 
 function caseRow(row: Case): HTMLElement {
   const { you, right } = row.previous ?? row;
@@ -13,9 +13,9 @@ function caseRow(row: Case): HTMLElement {
   return h(
     "tr",
     { "data-right": right === undefined ? false : String(right) },
-    h("td", {}, unbroken(row.case)),
-    h("td", {}, unbroken(row.paper)),
-    ...(right === undefined ? [] : [h("td", {}, mark, `\u00a0${unbroken(you!)}`)]),
+    h("td", {}, withNonBreakingSpaces(row.case)),
+    h("td", {}, withNonBreakingSpaces(row.paper)),
+    ...(right === undefined ? [] : [h("td", {}, mark, `\u00a0${withNonBreakingSpaces(you!)}`)]),
   );
 }
 

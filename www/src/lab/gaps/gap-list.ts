@@ -55,7 +55,7 @@ function extentOf(file: string, lines: readonly string[], at: number): Pick<Gap,
  * Recovers gaps whose GAP comment the student has deleted: such a gap spans its whole function. This applies only while
  * another gap in the package still has its comment, because otherwise the student has rewritten the package.
  */
-function withoutComment(files: readonly SourceFile[], found: readonly Gap[], given: readonly Gap[]): Gap[] {
+function gapsWithoutComment(files: readonly SourceFile[], found: readonly Gap[], given: readonly Gap[]): Gap[] {
   const folder = ({ file }: Gap) => file.slice(0, file.lastIndexOf("/") + 1);
   return given.flatMap((gap) => {
     if (found.some(({ number }) => number === gap.number)) return [];
@@ -80,7 +80,7 @@ export class GapList {
     readonly rules: readonly (readonly string[])[],
   ) {
     const found = findGaps(files);
-    this.gaps = [...found, ...withoutComment(files, found, given)].sort((a, b) => a.number - b.number);
+    this.gaps = [...found, ...gapsWithoutComment(files, found, given)].sort((a, b) => a.number - b.number);
   }
 
   changed({ number, text }: Gap): boolean {

@@ -18,7 +18,7 @@ export interface Advice {
 
 export function advise(model: RoomModel, state: RoomState): Advice {
   const details = (model.own?.raft?.complaints ?? []).join("\n");
-  return { details, ...(notRunning(model, state) ?? fault(model, state) ?? withoutFault(model, state)) };
+  return { details, ...(startupAdvice(model, state) ?? faultAdvice(model, state) ?? withoutFault(model, state)) };
 }
 
 /** Joins names: "S0, S1 and S2". */
@@ -28,7 +28,7 @@ const are = ({ length }: readonly unknown[]) => (length === 1 ? "is" : "are");
 const sentences = (...all: (string | false)[]) => all.filter((text) => text).join(" ");
 
 /** Returns the banner's advice while the room is starting, or if the student's program has an error. */
-function notRunning(model: RoomModel, state: RoomState): Advice | undefined {
+function startupAdvice(model: RoomModel, state: RoomState): Advice | undefined {
   const { server, loading } = model.parts;
   if (state.ended) return { text: `This tab could not join the room: ${state.ended}.`, tone: "failed" };
   if (!server.canRun && !server.why.line && !model.own?.program.number) {
@@ -66,7 +66,7 @@ function restart(model: RoomModel, stopped: readonly number[]): Pick<Advice, "ac
  * Returns the banner's advice about crashes and partitions. A group without a majority is reported before a group that
  * has only lost a server.
  */
-function fault(model: RoomModel, state: RoomState): Advice | undefined {
+function faultAdvice(model: RoomModel, state: RoomState): Advice | undefined {
   const { groups, sharding } = model,
     stoppedIn = ({ seats, running }: Group) => seats.filter((seat) => !running.includes(seat));
   const group =
@@ -95,7 +95,9 @@ function fault(model: RoomModel, state: RoomState): Advice | undefined {
   if (missing > 0) {
     const text = `${size} and needs ${missing} more for a majority.`;
     const recovery = restart(model, stopped),
-      where = recovery.action ? unreachable(model, state) : `Restart ${servers(stopped.slice(0, missing))} in its tab.`;
+      where = recovery.action
+        ? unreachableReason(model, state)
+        : `Restart ${servers(stopped.slice(0, missing))} in its tab.`;
     return { text: sentences(text, outage(sharding, number), remarks, where), tone: "warning", ...recovery };
   }
   if (!available) {
@@ -113,7 +115,7 @@ function fault(model: RoomModel, state: RoomState): Advice | undefined {
       ...heal,
     };
   return {
-    text: sentences(`${size}, which is enough.`, lead, remarks, unreachable(model, state)),
+    text: sentences(`${size}, which is enough.`, lead, remarks, unreachableReason(model, state)),
     ...restart(model, stopped),
   };
 }
@@ -127,7 +129,7 @@ function outage(sharding: Sharding | undefined, group: number): string | false {
 }
 
 /** Explains why tabs of other browsers cannot fill a vacant seat, if the room is meant for them. */
-function unreachable({ parts, seats }: RoomModel, { beyond, signaling }: RoomState): string | false {
+function unreachableReason({ parts, seats }: RoomModel, { beyond, signaling }: RoomState): string | false {
   if (parts.startExtra || seats.every(({ up }) => up)) return false;
   if (!parts.signaling) return "This site has no signaling server, so only tabs of this browser can join.";
   if (!parts.webRTC) return "This browser has no WebRTC, so only its own tabs can join.";

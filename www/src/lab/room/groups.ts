@@ -8,7 +8,7 @@ import { RoomRing } from "./ring";
 import type { Shard, ShardGroup, Sharding } from "./sharding";
 
 /** The duration of a shard's animation, and the delay between two shards, in milliseconds. */
-const flight = 900;
+const shardMoveDuration = 900;
 const stagger = 90;
 
 /** The callbacks for clicks in the picture. */
@@ -83,7 +83,7 @@ export class RoomGroups extends HTMLElement {
           { translate: `${from.x - to.x}px ${from.y - to.y}px`, zIndex: 1 },
           { translate: "0 0", zIndex: 1 },
         ],
-        { duration: flight, delay: i * stagger, easing: "ease-in-out", fill: "backwards" },
+        { duration: shardMoveDuration, delay: i * stagger, easing: "ease-in-out", fill: "backwards" },
       );
     }
   }

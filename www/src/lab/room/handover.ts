@@ -24,7 +24,7 @@ interface EditorMessage {
 }
 
 /** How long to wait for "here", in milliseconds. This is needed only on plain HTTP, which has no Web Locks. */
-const answerWithin = 400;
+const replyTimeout = 400;
 
 const database = new Database("tabraft-program", "program");
 const openChannel = () => new BroadcastChannel("tabraft-lab");
@@ -69,7 +69,7 @@ async function isOpen(room: string): Promise<boolean> {
     channel.onmessage = ({ data }) => {
       if (data === "here") resolve(true);
     };
-    setTimeout(() => resolve(false), answerWithin);
+    setTimeout(() => resolve(false), replyTimeout);
   });
   channel.postMessage({ room, sent: false } satisfies EditorMessage);
   try {

@@ -1,6 +1,6 @@
 // The texts of a lab room about servers and operations, and the syntax of its console.
 
-import { words } from "../../ui/console-syntax";
+import { splitWords } from "../../ui/console-syntax";
 import { duration } from "../../ui/labels";
 import type { ClientRequest, Operation, Raft, Seat } from "./api";
 import { groupOf, type Network, raftOf, silentAfter } from "./quorum";
@@ -67,7 +67,7 @@ export function helpText(sharded: boolean): string {
 
 /** Parses a console line into a request for the student's Clerk or controller. */
 export function parseRequest(line: string, sharded = false): ClientRequest {
-  const [first = "", ...rest] = words(line).map(({ text }) => text),
+  const [first = "", ...rest] = splitWords(line).map(({ text }) => text),
     kind = first.normalize("NFKC").toLowerCase();
   const known: Partial<Record<string, string>> = sharded ? shardForms : forms;
   const form = known[kind],

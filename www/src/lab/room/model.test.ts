@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
 import type { ClientRequest, Configuration, Operation, RoomState, Seat, ToProgram } from "./api";
-import { RoomModel, type Parts } from "./model";
+import { RoomModel, type RoomDependencies } from "./model";
 
 const seat = (term: number, leader: boolean, operations?: Partial<Operation>[], ageMs = 0) =>
   ({
@@ -20,7 +20,10 @@ const vacant: Seat = { up: false, ageMs: 0, digest: null };
 /** A room whose state has these seats. Its server answers as given. */
 function begin(
   seats: Seat[],
-  { answer = () => "", ...parts }: Partial<Parts> & { answer?: (word: string, command: string) => string } = {},
+  {
+    answer = () => "",
+    ...parts
+  }: Partial<RoomDependencies> & { answer?: (word: string, command: string) => string } = {},
 ) {
   const told: ToProgram[] = [];
   const server = {

@@ -17,7 +17,7 @@ export interface ClientOperation extends Operation {
 export type LocalServer = Pick<RoomServer, "runs" | "canRun" | "why" | "ask" | "crash" | "start">;
 
 /** The model's dependencies on the page. */
-export interface Parts {
+export interface RoomDependencies {
   /** This tab's own server, and the others that it runs, by seat. */
   server: LocalServer;
   extras: ReadonlyMap<number, LocalServer>;
@@ -38,7 +38,7 @@ const operationsShown = 5,
   pendingShown = 3;
 /** The continuous writer pauses for this many milliseconds between two writes to a key. With shards it writes twelve
  * keys, and pauses longer so that the load does not delay heartbeats. */
-const pause = { plain: 250, sharded: 1200 };
+const writePause = { plain: 250, sharded: 1200 };
 /** The writer stops after this many writes to a key, because people leave tabs open. */
 const maxWrites = 200;
 /** The writer reads its key back after every so many writes. */
@@ -65,7 +65,7 @@ export class RoomModel {
   /** For each group, its highest term and the times at which the term rose while there was no fault. */
   #terms: { term: number; rose: number[] }[] = [];
 
-  constructor(readonly parts: Parts) {}
+  constructor(readonly parts: RoomDependencies) {}
 
   get seats(): readonly Seat[] {
     return this.state?.seats ?? [];
@@ -215,7 +215,7 @@ export class RoomModel {
         await sleep(every);
       }
     };
-    const { plain, sharded } = pause;
+    const { plain, sharded } = writePause;
     const loops = keys?.map((key, i) => repeat((i * sharded) / keys.length, sharded, (n) => this.#put(key, n)));
     await Promise.allSettled(loops ?? [repeat(0, plain, (n) => this.#append(`S${seat}`, n))]); // failures are listed
     if (this.#writer === writer) this.#writer = undefined;

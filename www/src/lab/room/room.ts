@@ -7,7 +7,7 @@
 
 import { hasWebRTC } from "../../client/peer-connection-host";
 import { loadProgram, loadScript } from "../../client/program";
-import { type Parts, Server } from "../../client/server";
+import { type ServerFiles, Server } from "../../client/server";
 import { rememberedInTab, rememberInTab } from "../../client/web-storage";
 import { deflate } from "../../ui/bytes";
 import { linkFields } from "../../ui/link";
@@ -39,7 +39,7 @@ const hostKey = "tabraft/lab/host";
 const roomId = () => location.hash.slice(1);
 const hosts = demo || fields.has("all") || rememberedInTab()[hostKey] === roomId();
 
-let parts: Parts;
+let parts: ServerFiles;
 let connection: Server<FromProgram> | undefined;
 /** The program that the room runs now. */
 let current: [number: number, packed: Uint8Array<ArrayBuffer>] | undefined;

@@ -12,7 +12,7 @@ const heartbeatInterval = 250;
 const outputInterval = 100;
 /** The number of characters kept from the end of the output. */
 const maxOutput = 64 * 1024;
-/** The number of characters kept from the end of the output for a crash report. */
+/** The number of characters kept from the start of a panic, even when later output displaces it. */
 const crashKept = 16 * 1024;
 
 type Call = (...args: unknown[]) => unknown;

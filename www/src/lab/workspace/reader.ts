@@ -21,7 +21,7 @@ export interface Imported {
 export const maxFileSize = 16 << 20;
 
 /** The URLs of the program's files. */
-interface Parts {
+interface ReaderFiles {
   exec: string;
   worker: string;
   program: string;
@@ -30,7 +30,7 @@ interface Parts {
 export class Reader {
   #loaded: Promise<[string, WebAssembly.Module]> | undefined;
 
-  constructor(readonly parts: Parts) {}
+  constructor(readonly parts: ReaderFiles) {}
 
   /** Loads the program. After that, files can also be read without a network. */
   load(): Promise<[string, WebAssembly.Module]> {

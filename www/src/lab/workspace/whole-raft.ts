@@ -3,14 +3,14 @@
 import type { SourceFile } from "../editor/source";
 
 /** Returns the top-level names that files declare, each as "Type.name" or ".name". */
-function declared(files: readonly SourceFile[]): Set<string> {
+function declaredNames(files: readonly SourceFile[]): Set<string> {
   const names = /^(?:func (?:\(\w+ \*?(\w+)\) )?|type |var |const )(\w+)/gm;
   const namesIn = (text: string) => [...text.matchAll(names)].map(([, type = "", name]) => `${type}.${name}`);
   return new Set(files.flatMap(({ text }) => namesIn(text)));
 }
 
 /** A file with up to this many duplicate declarations is assumed to contain a mistake, rather than a complete Raft. */
-const mistakes = 2;
+const maxAccidentalDuplicates = 2;
 
 /**
  * Reports whether the files in `found` are a complete Raft: they declare Make, and they duplicate declarations in files
@@ -18,7 +18,7 @@ const mistakes = 2;
  */
 export function isWholeRaft(found: readonly SourceFile[], present: readonly SourceFile[]): boolean {
   const kept = present.filter(({ name }) => !found.some((file) => file.name === name));
-  const brought = declared(found),
-    others = declared(kept);
-  return brought.has(".Make") && [...others].filter((name) => brought.has(name)).length > mistakes;
+  const brought = declaredNames(found),
+    others = declaredNames(kept);
+  return brought.has(".Make") && [...others].filter((name) => brought.has(name)).length > maxAccidentalDuplicates;
 }

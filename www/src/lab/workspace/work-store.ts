@@ -51,7 +51,7 @@ interface Stored extends Work {
 }
 
 /** A page's view of the stored work, with which it detects changes by other tabs. */
-export interface Known {
+export interface KnownWork {
   /**
    * The page's random id. An unloading page cannot know whether its last save completed, so the next page in the tab
    * recognizes that save by this id.
@@ -62,7 +62,7 @@ export interface Known {
 }
 
 /** Reports which text has changed since the page last loaded or saved: the page's, the stored one, or both. */
-export function newer(mine: string, known: Known, stored: Stored): "mine" | "theirs" | "both" {
+export function whichChanged(mine: string, known: KnownWork, stored: Stored): "mine" | "theirs" | "both" {
   const theirs = writeArchive(stored.files);
   if (stored.page === known.page || theirs === known.text || theirs === mine) return "mine";
   return mine === known.text ? "theirs" : "both";
@@ -78,7 +78,7 @@ const versions = () => IDBKeyRange.bound(["version"], ["version", []]);
 
 export class WorkStore {
   #database = new Database("tabraft-work", "work");
-  #known: Known = { page: Math.random(), text: "" };
+  #known: KnownWork = { page: Math.random(), text: "" };
 
   /** Returns the work to show when the page loads or returns from the back/forward cache. That is the work stashed by
    * this tab's previous page, unless only another tab has made changes since. */
@@ -90,8 +90,8 @@ export class WorkStore {
     });
     this.#known = { page: Math.random(), text: stored ? writeArchive(stored.files) : "" };
     if (!left) return stored;
-    const { work, known } = JSON.parse(left) as { work: Work; known: Known };
-    const choice = stored ? newer(writeArchive(work.files), known, stored) : "mine";
+    const { work, known } = JSON.parse(left) as { work: Work; known: KnownWork };
+    const choice = stored ? whichChanged(writeArchive(work.files), known, stored) : "mine";
     if (choice === "theirs") return stored;
     if (choice === "both" || !stored) this.#known.text = known.text; // the next save keeps the other text as a version
     return work;
@@ -105,7 +105,7 @@ export class WorkStore {
   /** Returns the stored work if another tab has changed it, and this page has changed nothing. */
   async changedElsewhere(text: () => string): Promise<Work | undefined> {
     const stored = await this.#read();
-    if (!stored || newer(text(), this.#known, stored) !== "theirs") return undefined;
+    if (!stored || whichChanged(text(), this.#known, stored) !== "theirs") return undefined;
     this.#known.text = writeArchive(stored.files);
     return stored;
   }
@@ -119,7 +119,7 @@ export class WorkStore {
       const request = store.get("now");
       request.onsuccess = () => {
         const stored = request.result as Stored | undefined;
-        if (stored) choice = newer(text, this.#known, stored);
+        if (stored) choice = whichChanged(text, this.#known, stored);
         if (!changed && stored?.page !== this.#known.page) choice = "theirs";
         if (choice === "theirs") return;
         if (choice === "both")

@@ -1,7 +1,7 @@
 // <tabraft-boot> shows the progress of loading the server program.
 
 import { h, say } from "../../ui/dom";
-import { patience } from "../../client/program";
+import { progressDelay } from "../../client/program";
 
 export class BootProgress extends HTMLElement {
   #text = h("p", {}, "Loading the server program");
@@ -13,7 +13,7 @@ export class BootProgress extends HTMLElement {
     this.append(this.#text, this.#bar);
     this.#timer = window.setTimeout(() => {
       this.hidden = false;
-    }, patience);
+    }, progressDelay);
   }
 
   /** Shows a loading step. `share` is the completed fraction from 0 to 1, or undefined if it is not known. */

@@ -5,9 +5,9 @@ import type { Failure } from "../../client/api";
 import { button, h, onKey, renew, say, set } from "../../ui/dom";
 
 /** The largest number of answers on the page. */
-const answersKept = 100;
+const maxAnswers = 100;
 /** The largest number of lines that the arrow keys can bring back. */
-const historyKept = 200;
+const maxHistoryLines = 200;
 
 export abstract class CommandLine extends HTMLElement {
   #input = h("input", {
@@ -99,7 +99,7 @@ export abstract class CommandLine extends HTMLElement {
 
   #enter(line: string): void {
     if (this.#history.at(-1) !== line) this.#history.push(line);
-    if (this.#history.length > historyKept) this.#history.shift();
+    if (this.#history.length > maxHistoryLines) this.#history.shift();
     this.#recalled = this.#history.length;
     void this.show(line, this.carryOut(line));
   }
@@ -114,7 +114,7 @@ export abstract class CommandLine extends HTMLElement {
       text,
     );
     this.#output.append(item);
-    while (this.#output.childElementCount > answersKept) this.#output.firstElementChild!.remove();
+    while (this.#output.childElementCount > maxAnswers) this.#output.firstElementChild!.remove();
     this.#showAnswer(item);
     try {
       const answer = await coming;

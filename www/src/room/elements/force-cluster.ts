@@ -11,10 +11,10 @@ import { count, nameOf } from "../../ui/labels";
 const key = "tabraft.kept";
 
 /** Reasons for archiving that need no notice, because the cluster still has all of the server's data. */
-const quiet = new Set(["removed", "copied", "restored"]);
+const reasonsWithoutNotice = new Set(["removed", "copied", "restored"]);
 
 /** With these problems an archived server may hold the best remaining data, so the notice is always shown. */
-const needed = new Set(["no-quorum", "alone", "two-clusters"]);
+const problemsNeedingArchive = new Set(["no-quorum", "alone", "two-clusters"]);
 
 const reasons: Readonly<Record<string, string>> = {
   removed: "The cluster removed a server of this browser",
@@ -73,8 +73,14 @@ export class ForceCluster extends HTMLElement {
   }
 
   #draw(state: State): void {
-    const newest = needed.has(state.problem) ? state.kept[0] : state.kept.find(({ why }) => !quiet.has(why));
-    set(this.#note, "hidden", newest === undefined || (remembered(key) === newest.id && !needed.has(state.problem)));
+    const newest = problemsNeedingArchive.has(state.problem)
+      ? state.kept[0]
+      : state.kept.find(({ why }) => !reasonsWithoutNotice.has(why));
+    set(
+      this.#note,
+      "hidden",
+      newest === undefined || (remembered(key) === newest.id && !problemsNeedingArchive.has(state.problem)),
+    );
     if (!newest || this.#note.hidden) return;
     this.#newest = newest.id;
     say(this.#happened, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);

@@ -4,10 +4,10 @@
 import type { LogEntry, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
-import { compactedText, count, grouped } from "../../ui/labels";
+import { compactedText, count, formatThousands } from "../../ui/labels";
 
 /** The largest number of entries in the table. Older ones are removed. */
-const shown = 200;
+const maxRows = 200;
 /**
  * The table follows new entries while it is scrolled to within nearEnd pixels of its end. Rendering time grows with the
  * number of rows, so a table that follows keeps only two screenfuls or, under heavy load, one screenful plus fewBefore
@@ -98,8 +98,8 @@ export class LogTable extends HTMLElement {
     if (this.hidden) return;
     const unread = state.lastIndex - this.#last,
       many = unread > this.#inView / 2;
-    const following = Math.min(shown, this.#inView + this.#hiddenRows + (many ? fewBefore : this.#inView));
-    const most = !this.#newer.hidden && unread <= shown ? shown : following;
+    const following = Math.min(maxRows, this.#inView + this.#hiddenRows + (many ? fewBefore : this.#inView));
+    const most = !this.#newer.hidden && unread <= maxRows ? maxRows : following;
     const names = state.members.map((member) => member.name).join("\n");
     const { cluster, role, term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied } = state;
     const marks = [term, snapshotIndex, firstIndex, lastIndex, commitIndex, lastApplied];
@@ -241,7 +241,7 @@ export class LogTable extends HTMLElement {
     );
     const hidden =
       first > Math.max(1, state.firstIndex)
-        ? `Entries ${grouped(state.firstIndex)}–${grouped(first - 1)} are not shown.`
+        ? `Entries ${formatThousands(state.firstIndex)}–${formatThousands(first - 1)} are not shown.`
         : "";
     say(this.#before, [compactedText(state), hidden].filter(Boolean).join(" "));
     set(this.#before, "hidden", this.#before.textContent === "");

@@ -8,7 +8,7 @@ import { Log } from "../../client/machine/log";
 
 const name = "calculator";
 /** The prefix of the keys in which tabs report their results. */
-const results = `${name}/`;
+const resultKeyPrefix = `${name}/`;
 
 const operations = { "+1": (n: number) => n + 1, "×2": (n: number) => n * 2, "=0": () => 0 };
 type Operation = keyof typeof operations;
@@ -83,9 +83,10 @@ export class MachinePanel extends HTMLElement {
     this.#machine.subscribe(({ value, seq, steps }) => {
       say(this.#value, String(value));
       say(this.#steps, (seq > steps.length ? "…, " : "") + steps.join(", "));
-      api.putWhileOpen(results + api.state().name, `${value} after ${seq}`).catch(() => {}); // a newer one replaces it
+      // A failed write is harmless, because the next result replaces it.
+      api.putWhileOpen(resultKeyPrefix + api.state().name, `${value} after ${seq}`).catch(() => {});
     }, this.#report);
-    api.watch(results, (all) => {
+    api.watch(resultKeyPrefix, (all) => {
       set(this.#table, "hidden", false);
       renew(
         this.#body,
@@ -94,7 +95,7 @@ export class MachinePanel extends HTMLElement {
           return h(
             "tr",
             {},
-            h("th", { scope: "row", translate: "no" }, key.slice(results.length)),
+            h("th", { scope: "row", translate: "no" }, key.slice(resultKeyPrefix.length)),
             h("td", {}, seq),
             h("td", {}, value),
           );

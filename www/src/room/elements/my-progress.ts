@@ -5,7 +5,7 @@ import { progress, lessons, type Progress } from "../../ui/progress";
 import { at } from "../../ui/site";
 
 /** One part of the curriculum: its name, description and progress, and the label and URL of its next step. */
-export interface Part {
+export interface CurriculumPart {
   what: string;
   is: string;
   done: number;
@@ -56,15 +56,15 @@ export function openMyProgress(apart: boolean): void {
 }
 
 /** Returns the smallest number, from 1, that is not in done. */
-function firstOpen(done: readonly number[], of: number): number {
+function firstUnfinished(done: readonly number[], of: number): number {
   return Array.from({ length: of }, (_, i) => i + 1).find((n) => !done.includes(n)) ?? 1;
 }
 
 /** Returns all parts, the lessons first and then the gaps. */
-export function partsOf(now: Progress): Part[] {
+export function partsOf(now: Progress): CurriculumPart[] {
   const lesson = lessons.find((number) => !now.lessons.includes(number)) ?? 1,
-    gap = firstOpen(now.gaps, now.gapsOf),
-    bug = firstOpen(now.bugs, bugs);
+    gap = firstUnfinished(now.gaps, now.gapsOf),
+    bug = firstUnfinished(now.bugs, bugs);
   return [
     {
       what: "Lessons",

@@ -9,7 +9,7 @@ import {
   bytes,
   count,
   duration,
-  grouped,
+  formatThousands,
   hostText,
   linkText,
   membersOf,
@@ -177,7 +177,7 @@ function factsOf(member: Member, state: State): [string, string][] {
   if (member.self) {
     facts.push(
       ["log", logText(state)],
-      ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${grouped(state.snapshotIndex)}`],
+      ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${formatThousands(state.snapshotIndex)}`],
       ["members", state.configuration.text],
       ["cluster", state.cluster.slice(0, 8) || "none yet"],
       ["signaling", state.signaling === "none" ? "none: tabs of this browser only" : state.signaling],
@@ -212,14 +212,15 @@ function removalLabel(state: State): string {
  * snapshot only. */
 function logText(state: State): string {
   const entries = count(state.lastIndex - state.firstIndex + 1, "entry", "entries");
-  const from = state.firstIndex > 1 ? `, from ${grouped(state.firstIndex)} on` : "";
-  return `${entries}${from}; ${grouped(state.commitIndex)} committed`;
+  const from = state.firstIndex > 1 ? `, from ${formatThousands(state.firstIndex)} on` : "";
+  return `${entries}${from}; ${formatThousands(state.commitIndex)} committed`;
 }
 
 /** Describes the log of another server in numbers. */
 function entriesText(member: Member): string {
-  const rate = member.appliedPerSecond ? `, ${grouped(member.appliedPerSecond)} per second` : "";
-  return `up to ${grouped(member.lastIndex)}; ${grouped(member.commitIndex)} committed, ${grouped(member.lastApplied)} applied${rate}`;
+  const rate = member.appliedPerSecond ? `, ${formatThousands(member.appliedPerSecond)} per second` : "";
+  const counts = `${formatThousands(member.commitIndex)} committed, ${formatThousands(member.lastApplied)} applied`;
+  return `up to ${formatThousands(member.lastIndex)}; ${counts}${rate}`;
 }
 
 /** Describes how the leader sends its log to a member. */

@@ -29,9 +29,9 @@ import {
 /** The smallest cluster that tolerates one failure. */
 const minSlots = 3;
 /** A follower that lags by fewer entries than this counts as keeping up. */
-const few = 10;
+const tolerableLag = 10;
 /** The number of entries that are shown for each server. */
-const newest = 6;
+const entriesPerServer = 6;
 
 const vacant: RingServer = {
   id: "",
@@ -92,9 +92,9 @@ export class ServerRing extends HTMLElement {
     set(this, "data-tint", state.leader !== "" && !lostLeader(state) && state.term % 6);
     this.#members = membersOf(state);
     const last = Math.max(...this.#members.map((member) => member.lastIndex));
-    await this.#readTerms(state, last - newest + 1);
+    await this.#readTerms(state, last - entriesPerServer + 1);
     this.#servers = this.#members.map((member) => ({
-      ...describe(member, state, this.#progress(member, state)),
+      ...serverLabels(member, state, this.#progress(member, state)),
       entries: squaresOf(member, last, this.#terms),
     }));
     const free = state.role === "stopped" ? 0 : Math.max(0, minSlots - this.#members.length);
@@ -108,7 +108,7 @@ export class ServerRing extends HTMLElement {
     const isCut = (i: number) =>
       cuts.filter((link) => link.includes(i)).length >= Math.max(1, this.#members.length / 2);
     this.#traffic.moment.servers = [
-      ...this.#members.map((member, i) => now(member, state, at, isCut(i), indexOf)),
+      ...this.#members.map((member, i) => toServerState(member, state, at, isCut(i), indexOf)),
       ...new Array<ServerNow>(free).fill(emptySlot),
     ];
     this.#traffic.show();
@@ -124,7 +124,7 @@ export class ServerRing extends HTMLElement {
       member.id,
       progressText(member, state),
       "",
-      state.commitIndex - match < few ? match : 0,
+      state.commitIndex - match < tolerableLag ? match : 0,
     );
   }
 
@@ -168,8 +168,8 @@ export class ServerRing extends HTMLElement {
 function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, number>): Square[] {
   if (member.ageMs === null) return [];
   const same = member.self ? Infinity : Math.max(member.commitIndex, member.matchIndex ?? 0);
-  return Array.from({ length: Math.min(newest, last) }, (_, i): Square => {
-    const index = last - Math.min(newest, last) + 1 + i;
+  return Array.from({ length: Math.min(entriesPerServer, last) }, (_, i): Square => {
+    const index = last - Math.min(entriesPerServer, last) + 1 + i;
     if (index > Math.max(member.lastIndex, member.matchIndex ?? 0)) return null;
     const state = index <= member.lastApplied ? "applied" : index <= member.commitIndex ? "committed" : "stored";
     return { term: index <= same ? (terms.get(index) ?? null) : null, state };
@@ -177,7 +177,7 @@ function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, numb
 }
 
 /** Returns the texts beside a server: its role, and then the most important fact. */
-function describe(member: Member, state: State, progress: string): RingServer {
+function serverLabels(member: Member, state: State, progress: string): RingServer {
   const votes = voteText(member, state);
   const removal = removalText(member);
   const stale = staleText(member);
@@ -210,7 +210,7 @@ function describe(member: Member, state: State, progress: string): RingServer {
 }
 
 /** Converts a Member to the server state that the ring draws. Only this tab's own server has a known timer. */
-function now(
+function toServerState(
   member: Member,
   state: State,
   at: number,

@@ -38,7 +38,7 @@ const remedies: Readonly<Record<string, readonly [label: string, act: () => void
 };
 
 /** The banner's button that takes a teacher back to the class page. */
-const toClass = ["Back to the class", () => void window.open(at("class/"), classPage)] as const;
+const backToClassRemedy = ["Back to the class", () => void window.open(at("class/"), classPage)] as const;
 
 const forceCluster = (label: string) =>
   [label, () => document.querySelector<ForceCluster>("tabraft-anew")?.ask()] as const;
@@ -63,14 +63,14 @@ function resetTeachingRemedy({ teaching }: State): readonly [label: string, act:
 }
 
 /** How long the banner greets a returning user, in milliseconds since the page loaded. */
-const greeting = 60_000;
+const greetingDuration = 60_000;
 
 /** The problems with which the cluster still works. */
-const harmless = new Set(["signaling", "broadcast", "outdated"]);
+const harmlessProblems = new Set(["signaling", "broadcast", "outdated"]);
 
 /** Returns the button for switching rooms: to a new room for a returning user, and otherwise to the previous room. */
 function switchRoomRemedy({ room }: State, welcome: boolean): readonly [label: string, act: () => void] | undefined {
-  if (isClassRoom(room)) return toClass;
+  if (isClassRoom(room)) return backToClassRemedy;
   if (welcome) return ["New room", () => openNewRoom(room)];
   const left = leftRoom(room);
   return left && [`Back to room ${left.name}`, () => void hasValues().then((isUsed) => goBack(left, room, isUsed))];
@@ -134,7 +134,10 @@ export class StatusBanner extends HTMLElement {
       const busy =
         state.role === "joining" || state.role === "learner" || state.leader === "" || lostLeader(state) !== undefined;
       const isNew =
-        this.#greets && performance.now() < greeting && state.lastOpened < performance.timeOrigin && !reloaded();
+        this.#greets &&
+        performance.now() < greetingDuration &&
+        state.lastOpened < performance.timeOrigin &&
+        !reloaded();
       const welcome = isNew && !busy ? welcomeBackText(state, new Date()) : "";
       if (!busy) this.#greets = welcome !== "";
       const more = busy ? "" : this.#debouncer.text("replication", replicationText(state), allCommitted);
@@ -149,13 +152,13 @@ export class StatusBanner extends HTMLElement {
       return;
     }
     if (classHasLeft(state)) {
-      this.#show("note", "The class has left this room.", "", "Your own room is unchanged.", toClass);
+      this.#show("note", "The class has left this room.", "", "Your own room is unchanged.", backToClassRemedy);
       return;
     }
-    const works = harmless.has(state.problem) && state.leader !== "";
+    const works = harmlessProblems.has(state.problem) && state.leader !== "";
     const reason = state.reason.replace(` (${state.storage.error})`, ""); // the footer shows the error
     const mood = state.role === "stopped" ? "stopped" : works ? "note" : "trouble";
-    const back = isClassRoom(state.room) ? toClass : undefined;
+    const back = isClassRoom(state.room) ? backToClassRemedy : undefined;
     const remedy = remedies[state.problem] ?? forceClusterRemedy(state) ?? resetTeachingRemedy(state) ?? back;
     this.#show(mood, works ? healthyStatus(state) : "", works ? "" : reason, works ? reason : "", remedy);
   }

@@ -7,7 +7,7 @@ import { at } from "../../ui/site";
 import { completeStep, isFirstVisit } from "../first-steps";
 import { openAnotherTab } from "../invitation";
 import { live } from "../live";
-import { partsOf, type Part } from "./my-progress";
+import { partsOf, type CurriculumPart } from "./my-progress";
 import { headline } from "./room-tools";
 
 export class WelcomePanel extends HTMLElement {
@@ -16,7 +16,7 @@ export class WelcomePanel extends HTMLElement {
       this.remove();
       return;
     }
-    const [lessons, gaps] = partsOf(progress()) as [Part, Part];
+    const [lessons, gaps] = partsOf(progress()) as [CurriculumPart, CurriculumPart];
     this.append(
       h("h1", {}, headline),
       h(
@@ -56,7 +56,12 @@ export class WelcomePanel extends HTMLElement {
 }
 
 /** Returns a link to the next step of a part. `description` is shown until the part has been started. */
-function card(picture: SVGElement, title: string, description: string, { done, of, next, page }: Part): HTMLElement {
+function card(
+  picture: SVGElement,
+  title: string,
+  description: string,
+  { done, of, next, page }: CurriculumPart,
+): HTMLElement {
   const begun = done > 0 && done < of;
   return h(
     "a",

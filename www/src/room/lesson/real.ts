@@ -58,9 +58,9 @@ const most = (members: readonly Member[], of: (member: Member) => number | null)
 const term = (state: State) => most(state.members, (m) => m.term);
 const committed = (state: State) => most(state.members, (m) => m.commitIndex);
 /** Reports whether there is a leader of a newer term. */
-const succeeded = (now: State, then: State) => leaders(now).some((m) => (m.term ?? 0) > term(then));
+const hasNewerLeader = (now: State, then: State) => leaders(now).some((m) => (m.term ?? 0) > term(then));
 /** Reports whether all servers reach one another and follow the same leader. */
-const whole = (state: State) =>
+const isFullyConnected = (state: State) =>
   state.teaching.groups.length === 0 &&
   state.leader !== "" &&
   voters(state).every((m) => m.reachable && m.leader === state.leader);
@@ -93,12 +93,12 @@ const heal = (text: string): Step => ({
     label: "Heal the partition",
     run: (api, now) => api.teach({ ...defaultTeaching, slow: now.teaching.slow, groups: [] }),
   },
-  done: whole,
+  done: isFullyConnected,
 });
 const cutLeader = (text: string): Step => ({
   text,
   act: { label: "Cut the leader off", run: (api, now) => api.partition([[now.leader]]) },
-  done: succeeded,
+  done: hasNewerLeader,
 });
 
 /** The lessons, by their numbers. */
@@ -148,7 +148,7 @@ export const realLessons: Record<number, RealLesson> = {
           run: (api, now) =>
             api.transfer(voters(now).find((m) => !m.self && m.reachable && m.id !== now.leader)?.id ?? ""),
         },
-        done: (now, then) => succeeded(now, then) && now.quorum.alive < then.quorum.alive,
+        done: (now, then) => hasNewerLeader(now, then) && now.quorum.alive < then.quorum.alive,
       },
       { text: "Is it still there?", done: (now, _, more) => now.leader !== "" && more.entries["kept"] === "yes" },
     ],
@@ -174,7 +174,7 @@ export const realLessons: Record<number, RealLesson> = {
       {
         text: "Nobody has a majority. What ends this? Make time faster again and see.",
         act: { label: "Slow motion ×10", run: (api) => api.teach({ slow: 10 }) },
-        done: succeeded,
+        done: hasNewerLeader,
       },
       heal(
         "Randomness ended it: each server picks its own election timeout, so one of them was first. Now heal the partition.",
@@ -232,7 +232,7 @@ export const realLessons: Record<number, RealLesson> = {
       three,
       {
         text: "Leave one server behind: cut it off.",
-        act: { label: "Cut one follower off", run: (api, now) => api.partition([[behind(now)]]) },
+        act: { label: "Cut one follower off", run: (api, now) => api.partition([[laggingServer(now)]]) },
         done: (now) => now.teaching.groups.length > 1,
       },
       {
@@ -315,7 +315,7 @@ export const realLessons: Record<number, RealLesson> = {
       {
         text: "Write something, and lose the leader before it answers. Nobody is that fast, so the button does both. What will this tab do without an answer?",
         act: { label: "Write sent = once, and cut the leader off", run: writeUnanswered },
-        done: succeeded,
+        done: hasNewerLeader,
       },
       heal(
         "It did not know whether the write was committed, so it retried with the next leader. Heal the partition, and look for the write in the log.",
@@ -348,7 +348,7 @@ export const realLessons: Record<number, RealLesson> = {
 };
 
 /** Returns the server that lesson 7 leaves behind: neither the leader nor this tab's server. */
-function behind(now: State): string {
+function laggingServer(now: State): string {
   return voters(now).find((m) => m.id !== now.leader && !m.self)?.id ?? "";
 }
 
