@@ -1,21 +1,24 @@
 // Package lab has the labs of MIT 6.5840 (6.824) and Princeton COS-418: Raft, a key/value service, and shards. Its
 // folders are grouped by audience.
 //
-// What students import or read:
+// Three names are easily confused: suite has the Raft tests, tester has the types that a student's code uses (such as
+// Persister), and harness has the code that runs those tests on a student's program and explains their failures.
+//
+// Packages that students import or read:
 //
 //	labrpc, labgob, raftapi, tester   the course's support packages
 //	suite                             the 28 Raft tests, in virtual time
-//	skeleton                          the package to begin with
+//	skeleton                          the empty Raft that a student starts from
 //	textbook                          a plain, correct Raft in the course's style
 //	service                           key/value services on that Raft, in the form of each year
 //
-// What is linked into a student's program, in harness:
+// Packages that are linked into a student's program, in harness:
 //
 //	runner       the main function around the student's package
 //	rules        checks a run against Figure 2, and explains a violation
 //	kvsuite      the tests of services; kvsuite/causes explains their failures
 //	probe        feeds the same rules from a course's own tests
-//	gapcases     the cases that test an answer to a gap; shardcases has those of shards
+//	gapcases     unit tests for the answer to each gap; shardcases has the tests for the sharded service
 //	exam         questions about a run
 //	room         runs the student's Raft as one server among browser tabs
 //	course       the courses' years, and the kinds of their labs
@@ -23,7 +26,7 @@
 //	loopcheck    detects endless loops in a program with one thread
 //	toolchain    patches Go for virtual time and seeded runs; seeded does the same for a JavaScript host
 //
-// What tabraft runs, in tool:
+// Packages that the tabraft command and the build use, in tool:
 //
 //	submission   reads a student's folder, archive, file or link
 //	builder      makes a module of a submission, and builds and runs its program
@@ -33,7 +36,12 @@
 //	mutants      Rafts with one bug each, which the suite must detect
 //	compiler     makes Go's compiler and the lab's packages loadable by a page
 //
-// The fixtures of the lab's own tests are in internal.
+// Fixtures for the lab's own tests, in internal:
+//
+//	variants     correct Rafts in many styles, which the suite must accept
+//	reference    tabraft's own core behind the course's interface
+//	kvmutants    key/value services, correct or with one bug each, for testing kvsuite
+//	forms        tests that import and run a Raft in the interface of each course year
 package lab
 
 import (
@@ -55,12 +63,12 @@ import (
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 
-// probe has the package that is linked into a course's own tests, beside the library.
+// probe has the package that is linked into a course's own tests, in addition to library.
 //
 //go:embed harness/probe
 var probe embed.FS
 
-// Textbook has the files of the textbook's Raft, in the folder textbook. The gaps are in it.
+// Textbook has the files of the textbook's Raft, in the folder textbook. Package gaps cuts its gaps out of them.
 //
 //go:embed textbook/apply.go textbook/election.go textbook/follower.go textbook/leader.go textbook/log.go
 //go:embed textbook/persist.go textbook/raft.go textbook/snapshot.go
@@ -71,8 +79,8 @@ var Textbook embed.FS
 //go:embed skeleton/raft.go skeleton/util.go skeleton/persister.go skeleton/raft_test.go
 var Skeleton embed.FS
 
-// Text returns a file of Textbook or Skeleton. In a student's module our module is called
-// tabraft, but a release has the path of its repository, also in these files.
+// Text returns a file of Textbook or Skeleton, with imports of this module rewritten to begin with "tabraft/". A
+// student's module expects that path, whereas a release uses the path of its repository.
 func Text(files embed.FS, name string) (string, error) {
 	type here struct{}
 	module := strings.TrimSuffix(reflect.TypeFor[here]().PkgPath(), "raft/lab")

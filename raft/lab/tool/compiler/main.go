@@ -9,7 +9,7 @@
 //
 // All files must be built by one Go release, because a compiler reads only the export data of its own release.
 //
-// Read overlay.go and the patches for the compiler, then packages.go, first.go and shards.go for the base program.
+// Read overlay.go and the patches for the compiler, then packages.go, prelink.go and shards.go for the base program.
 package main
 
 import (
@@ -66,7 +66,7 @@ func writePlaceholders(step, out string, why error) error {
 	return nil
 }
 
-// makeProgram compiles Go's compiler and linker.
+// makeProgram builds Go's compiler and linker as one WebAssembly program, and writes it to out.
 func makeProgram(out string) error {
 	temp, err := os.MkdirTemp("", "tabraft-compiler-")
 	if err != nil {

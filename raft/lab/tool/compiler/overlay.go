@@ -23,7 +23,7 @@ var patches embed.FS
 // half of its build time. The removals work on syntax trees, because they span thousands of generated lines.
 type overlay struct{ *toolchain.Source }
 
-// patchCompiler applies the overlay to a source.
+// patchCompiler patches Go's compiler and linker in source, and removes the code for other architectures.
 func patchCompiler(source *toolchain.Source) error {
 	o := &overlay{source}
 	for _, step := range []func() error{

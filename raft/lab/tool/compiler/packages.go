@@ -30,7 +30,7 @@ import (
 // runner is the package that runs a student's Raft. It contains the suite.
 const runner = "tabraft/raft/lab/harness/runner"
 
-// serviceTests is the package with the tests of key/value services.
+// serviceTests is the import path of the tests of key/value services.
 const serviceTests = "tabraft/raft/lab/harness/kvsuite"
 
 // textbook is the Raft on which the page repeats a service's failed test, to find out whether the service or the
@@ -60,7 +60,7 @@ type Lab struct {
 	// Starts are the sets of starter files that a student can choose from.
 	Starts []Start             `json:"starts"`
 	Figure []mutants.Statement `json:"figure"`
-	// Gaps are the rules that a mistake in each gap can break.
+	// Gaps lists, for each gap, the Raft rules that a wrong answer can violate.
 	Gaps [][]rules.Rule `json:"gaps"`
 	// Help has the hints for all gaps. Offered has, by folder, the functions that the gaps' test cases call in the
 	// student's package: see gapcases.File.
@@ -68,7 +68,7 @@ type Lab struct {
 	Offered map[string][]string `json:"offered"`
 	// Rules has the statement of each rule.
 	Rules map[rules.Rule]string `json:"rules"`
-	// Meanings are hints for common compile errors.
+	// Meanings has the hints that explain common compile errors.
 	Meanings []submission.ErrorHint `json:"meanings"`
 }
 
@@ -92,19 +92,19 @@ type ServiceGap struct {
 // servicePart is the part letter under which the page lists the tests of an unsharded service.
 const servicePart = "E"
 
-// A Start is a set of starter files.
+// A Start is a set of starter files, with the title under which the page offers it.
 type Start struct {
 	Title string `json:"title"`
 	Files []File `json:"files"`
 }
 
-// A File is a file of a Start.
+// A File is the name and the content of a starter file.
 type File struct {
 	Name string `json:"name"`
 	Text string `json:"text"`
 }
 
-// A Test describes a suite.Case.
+// A Test holds the fields of a suite.Case that the page shows.
 type Test struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
@@ -272,7 +272,7 @@ func emptyService() (Service, error) {
 		if err != nil {
 			return s, err
 		}
-		// The skeleton imports the skeleton of a Raft.
+		// Rewrite the imports of the skeleton packages to point to the student's module.
 		own := strings.NewReplacer(`"tabraft/raft/lab/skeleton/`+folder, `"`+at,
 			`"tabraft/raft/lab/skeleton"`, `"`+submission.Module+`"`).Replace(string(text))
 		formatted, err := format.Source([]byte(own)) // sorts the imports

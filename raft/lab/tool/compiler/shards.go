@@ -72,7 +72,7 @@ func shardsFile(archives map[string]string, base []string) (names []string, cont
 	return names, file, nil
 }
 
-// shardsWithGaps returns the sharded service with gaps. packages are the names in shards.wasm.
+// shardsWithGaps returns the sharded service with gaps. packages lists the import paths in shards.wasm.
 func shardsWithGaps(packages []string) (Service, error) {
 	files, err := gaps.ShardFiles(".")
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-// A Gap is a part of the textbook that the student must write.
+// A Gap is a few lines of a reference implementation that are removed for the student to write.
 type Gap struct {
 	Title string
 	// File contains the gap. Text is the reference code, and Guess the code that the student finds in its place.
@@ -28,7 +28,7 @@ type Gap struct {
 	Rule string
 	// Task gives the names and details needed to write the code. It becomes the gap's comment.
 	Task string
-	// Test passes once this gap and all earlier ones are filled.
+	// Test names the test that passes once this gap and all earlier gaps are filled.
 	Test string
 	// Rules lists the Raft rules that a mistake in this gap can violate. The unfilled gap violates the first.
 	Rules []rules.Rule
@@ -233,10 +233,11 @@ func Helps() []Help {
 	return all
 }
 
-// Patches returns the patches that open the Raft's gaps, leaving the first from gaps filled.
+// Patches returns the patches that cut the gaps out of the textbook Raft. The gaps before index from stay filled.
 func Patches(from int) []mutants.Patch { return open(All(), from, 0) }
 
-// open returns the patches that open gaps[from:]. The gaps are numbered from before+1.
+// openGaps returns the patches that replace the reference code of gaps[from:] with a task comment and the gap's Guess.
+// gaps[0] has the number before+1.
 func open(gaps []Gap, from, before int) []mutants.Patch {
 	var patches []mutants.Patch
 	for i, g := range gaps[from:] {

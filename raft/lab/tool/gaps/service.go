@@ -13,8 +13,7 @@ import (
 // Plain is the folder of the unsharded key/value service, both in raft/lab/service and in the student's files.
 const Plain = "kvraft"
 
-// Service returns the gaps in a key/value service on the student's Raft. Their numbers follow those of
-// the Raft's.
+// Service returns the gaps in a key/value service on the student's Raft. They are numbered after the Raft's gaps.
 func Service() []Gap {
 	return []Gap{
 		{

@@ -24,7 +24,7 @@ const (
 	controller = "shardctrler/shardctrler.go"
 )
 
-// Shards returns the gaps in the sharded service. Their numbers follow those of Service.
+// Shards returns the gaps in the sharded service. They are numbered after the gaps of Service.
 func Shards() []Gap {
 	return []Gap{
 		{

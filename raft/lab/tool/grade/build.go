@@ -24,7 +24,7 @@ const importPath = "your/raft"
 
 // build compiles a submission into a program for Host. If onTextbook is set, a service runs on the textbook Raft.
 func (g *grading) build(ctx context.Context, s *staged, program string, onTextbook bool) error {
-	// With an empty build cache, concurrent builds would each compile the standard library.
+	// The first build runs alone. With an empty build cache, concurrent builds would each compile the standard library.
 	var err error
 	first := false
 	g.firstBuild.Do(func() { first, err = true, g.compile(ctx, s, program, onTextbook) })
@@ -37,7 +37,7 @@ func (g *grading) build(ctx context.Context, s *staged, program string, onTextbo
 	return errors.Join(optimize(program), toolchain.WriteFiles(program+dataSuffix, s.data))
 }
 
-// optimize rewrites a program's jumps, which saves a third of the time of its runs.
+// optimize rewrites the jumps in a WebAssembly program file, so that wazero runs it in two thirds of the time.
 func optimize(program string) error {
 	linked, err := os.ReadFile(program)
 	if err != nil {

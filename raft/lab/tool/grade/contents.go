@@ -45,16 +45,17 @@ const (
 
 var errTooLarge = fmt.Errorf("it has more than %d MiB or %d Go files", maxBytes>>20, maxFiles)
 
-// A tree is a set of files that can form a Raft: the unarchived files of an attempt, or the files of one archive.
+// A tree is a group of files that can be compiled together: the files of one archive, or the files of one attempt that
+// are in no archive.
 type tree struct {
-	prefix  string // of its paths in the submission
+	prefix  string // the folder or archive that contains the files, as a path in the submission
 	attempt string
-	files   fstest.MapFS // Go's files
+	files   fstest.MapFS // .go files, go.mod and go.sum
 	small   fstest.MapFS // the other files that were read
 	skipped fstest.MapFS // the files and hidden folders that were not read, without content
 }
 
-// An unreadable is an archive or a symbolic link that could not be read.
+// An unreadable records an archive or a symbolic link that could not be read, and the reason.
 type unreadable struct {
 	name, attempt string
 	why           error
@@ -71,13 +72,13 @@ type contents struct {
 	misnamed   []string // non-Go files that contain a Raft
 	hasLink    bool     // some text file contains a URL
 
-	wanted map[string]*byteBudget // the files to read although they are large or hidden: see referenced.go
+	wanted map[string]*byteBudget // files to read despite being large or hidden: see referenced.go
 
 	goFiles, skippedFiles       int
 	goBytes, smallBytes, packed int64
 }
 
-// readContents reads a submission.
+// readContents reads the files of a submission. If the code refers to a file that was skipped, it makes a second pass.
 func readContents(s *Submission) (*contents, error) {
 	c, err := readPass(s, nil)
 	if err != nil {
@@ -117,7 +118,7 @@ func (c *contents) newTree(prefix, attempt string) *tree {
 	return t
 }
 
-// addPart adds a file, or all files of a folder. all has the parts of the same attempt.
+// addPart adds a submitted file, or all files of a submitted folder, to t. all lists every part of the same attempt.
 func (c *contents) addPart(t *tree, p part, all []part) error {
 	if p.receipt {
 		text, _ := readFile(p.path, maxSmallFile)
@@ -195,7 +196,7 @@ func (c *contents) addLink(t *tree, name string) {
 
 var errLink = errors.New("it is a symbolic link, which is not followed")
 
-// addFile adds a file of a tree. depth is the number of archives around it.
+// addFile adds a file to t, and unpacks it if it is an archive. depth is the number of archives that enclose the file.
 func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Reader, error), depth int) error {
 	whole, base := path.Join(t.prefix, name), path.Base(name)
 	isGo := path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum"
@@ -389,7 +390,7 @@ func entryName(name string) string {
 	return strings.TrimPrefix(path.Clean("/"+strings.NewReplacer(`\`, "/", ":", "_").Replace(name)), "/")
 }
 
-// A budgeted reader fails once all readers that share its counter have read maxUnpacked bytes.
+// A budgeted is a reader that fails once all readers that share its counter have read maxUnpacked bytes in total.
 type budgeted struct {
 	io.Reader
 	used *int64

@@ -29,7 +29,7 @@ type Course struct {
 	cases []suite.Case
 }
 
-// partSuffix matches the part at the end of a test's name: 3A.
+// partSuffix matches the lab part at the end of a test's name, such as the 3A in TestReElection3A.
 var partSuffix = regexp.MustCompile(`\d[A-D]$`)
 
 // OpenCourse opens the folder with a lab's tests, or a checkout with one Raft. It downloads the modules that the tests
@@ -129,7 +129,7 @@ func (c *Course) partsOf(letter string) (parts []string) {
 	return parts
 }
 
-// with returns the course's package with a submission's files.
+// withSubmission returns the course's package with the student's files in place of the skeleton.
 func (c *Course) with(s *staged) (*checkout.Package, error) {
 	folder, err := filepath.Rel(s.top, s.dir)
 	if err != nil {

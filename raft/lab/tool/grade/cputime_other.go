@@ -4,5 +4,5 @@ package grade
 
 import "time"
 
-// cpuTime returns 0, because this system does not tell how much CPU time a process has used.
+// cpuTime returns 0, because this system does not report the CPU time of a process.
 func cpuTime() time.Duration { return 0 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// cpuTime returns the CPU time that this process has used, or 0 if the system does not tell.
+// cpuTime returns the CPU time that this process has used, or 0 if the system call fails.
 func cpuTime() time.Duration {
 	var created, exited, kernel, user syscall.Filetime
 	process, err := syscall.GetCurrentProcess()

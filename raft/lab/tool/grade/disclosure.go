@@ -15,8 +15,8 @@ import (
 // StudentsFolder is the folder in Options.Folder with the students' versions of their pages.
 const StudentsFolder = "for-students"
 
-// disclosed returns a copy with only the details that a disclosure step allows. Compile errors are always included,
-// because they reveal nothing about the tests.
+// disclosed returns a copy of the scorecard with only the details that students may see at the given disclosure step.
+// Compile errors are always included, because they reveal nothing about the tests.
 func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 	cut := *m
 	if m.Remedy != "" {
@@ -52,7 +52,8 @@ func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 	return &cut
 }
 
-// forStudent returns the details that a student may see today, and a sentence about the withheld ones.
+// forStudent returns the scorecard as its student may see it today, and a sentence that says which details are
+// withheld.
 func (o Options) forStudent(m *Scorecard) (shown *Scorecard, closed string) {
 	now := time.Now()
 	return m.disclosed(o.Disclosure.At(now)), o.Disclosure.Words(now)

@@ -19,7 +19,7 @@ import (
 const (
 	// workDir is the working directory of a submission.
 	workDir = "/home/student/src/raft"
-	// executable is the result of os.Executable: see the toolchain's patches/sandbox.
+	// executable is the path that os.Executable returns in the sandbox: see the toolchain's patches/sandbox.
 	executable = "/tmp/raft.test"
 	// dataSuffix is appended to a program's path to name the folder with its data files.
 	dataSuffix = ".data"
@@ -129,7 +129,7 @@ func (d *disk) add(folder *node, name string) (*node, sys.Errno) {
 	return n, 0
 }
 
-// find returns the node at a path. If create is set, a missing one becomes an empty file.
+// find returns the node at a path. If the path does not exist and create is set, find creates an empty file there.
 func (d *disk) find(path string, create bool) (*node, sys.Errno) {
 	folder, name, errno := d.locate(path, create)
 	switch {
@@ -342,7 +342,7 @@ func (f *openFile) Truncate(size int64) sys.Errno {
 	return 0
 }
 
-// fileOffset keeps vet from expecting the results of io.Seeker.
+// fileOffset is an alias that stops go vet from complaining that Seek's signature differs from io.Seeker's.
 type fileOffset = int64
 
 func (f *openFile) Seek(offset fileOffset, whence int) (int64, sys.Errno) {

@@ -18,7 +18,8 @@ import (
 // ExamFile is the page in Options.Folder with all exams.
 const ExamFile = "exam.html"
 
-// minQuestions is the number of questions that a Raft's runs must yield. A Raft that never elects a leader yields none.
+// minQuestions is the least number of questions for an exam about the student's own Raft. A Raft that never elects a
+// leader yields no questions.
 const minQuestions = 6
 
 // A Sheet is the exam of one student.

@@ -17,11 +17,11 @@ import (
 // FeedbackFile is the archive of feedback pages in OutFolder.
 const FeedbackFile = "feedback.zip"
 
-// feedbackPage is the name under which a student gets the page.
+// feedbackPage is the file name of the feedback page that a student receives.
 const feedbackPage = "feedback.html"
 
-// Feedback returns a zip with each student's feedback page, and the students whose page the platform cannot assign.
-// table is the filled table, or nil.
+// Feedback returns a zip with each student's feedback page, and the names of the students to whom the platform cannot
+// deliver a page. table is the gradebook with the grades filled in, or nil.
 func Feedback(
 	submissions []*Submission, all []*Scorecard, table *Filled, o Options, page func(any) ([]byte, error),
 ) (archive []byte, undelivered []string, err error) {
@@ -65,8 +65,9 @@ func addToZip(z *zip.Writer, name string, content []byte) error {
 	return err
 }
 
-// moodleFeedback returns the paths that make Moodle assign a file to a submission's authors. Moodle uses the number
-// after the first underscore. A team's folder has the team's number, so the worksheet's numbers take precedence.
+// moodleFeedback returns the paths in the feedback zip that make Moodle deliver a page to a submission's authors.
+// Moodle identifies the recipient by the number after the first underscore. A team's submission has the team's number,
+// so the members' numbers are taken from the grading worksheet if there is one.
 func moodleFeedback(m *Scorecard, table *Filled) (names []string) {
 	numbers := []string{m.ID}
 	if table != nil && table.Platform == Moodle {

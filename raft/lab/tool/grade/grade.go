@@ -47,7 +47,7 @@ type Options struct {
 	Points *Points
 	// Folder receives the results. Results that an earlier call saved there are reused.
 	Folder string
-	// Host is the command that calls Host, without its arguments.
+	// Host is the command line that starts a sandbox process, up to but excluding HostCommand.
 	Host []string
 	// Parallel is how many builds and sandboxes run at the same time.
 	Parallel int
@@ -69,8 +69,9 @@ type Options struct {
 	OnGraded func(*Scorecard)
 }
 
-// Grade grades submissions in parallel, so that a slow one does not delay the others. The results are in the order of
-// the submissions. After an error, such as the cancellation of ctx, the unfinished ones are nil.
+// Grade grades submissions in parallel, so that a slow submission does not delay the rest. The scorecards are in the
+// order of the submissions. After an error, such as the cancellation of ctx, the scorecards of unfinished submissions
+// are nil.
 func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorecard, error) {
 	g, err := newGrading(o)
 	if err != nil {
@@ -112,8 +113,8 @@ func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorec
 type grading struct {
 	Options
 	temp string
-	// slots is a semaphore with one slot per CPU. Each running submission holds one, and once allStarted is closed it
-	// may also take free slots to run its tests in parallel.
+	// slots is a semaphore of size Parallel. Each submission that is being graded holds a slot. Once allStarted is
+	// closed, a submission may also take free slots to run its tests in parallel.
 	slots      chan struct{}
 	allStarted chan struct{}
 	// slowdown is the last observed ratio of real time to CPU time of a sandbox, in percent, with a margin.
@@ -124,10 +125,11 @@ type grading struct {
 
 	mu          sync.Mutex
 	duplicates  map[string]*duplicates // by Scorecard.Key
-	done, total int                    // tests
+	done, total int                    // numbers of tests, for OnProgress
 }
 
-// duplicates is shared by submissions with identical source. Only the first of them is tested.
+// A duplicates holds the test results that submissions with identical source share, so that the source is tested only
+// once.
 type duplicates struct {
 	sync.Mutex
 	tests []*Test

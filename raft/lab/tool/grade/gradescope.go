@@ -75,7 +75,7 @@ type Autograder struct {
 	Program string
 	// Points is the content of points.txt.
 	Points []byte
-	// Course, if not nil, is copied into the autograder, and its tests decide.
+	// Course, if not nil, is copied into the autograder, and its tests determine the grades.
 	Course *Course
 	// Runs is the number of runs of each test, and Limit the time for one submission.
 	Runs  int

@@ -32,7 +32,8 @@ type grid struct {
 	utf8      bool
 	// hasFormula reports whether a cell is computed.
 	hasFormula func(row, column int) bool
-	// write returns the file with the edits, which are sorted by row. For CSV, rows before first are dropped.
+	// write returns the file's content with the edits applied. The edits must be sorted by row. For CSV, the rows
+	// before the row with index first are dropped.
 	write func(first int, edits []edit) ([]byte, error)
 }
 
@@ -68,17 +69,17 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 	return all, nil
 }
 
-// A textFile is a text in some encoding.
+// A textFile is the content of a text file, with the encoding that is needed to write it back.
 type textFile struct {
 	bom  string
 	text string // in UTF-8 or in the code page, with its own line ends
-	// wide is set for UTF-16, and page for a code page, which is what Excel's plain "CSV" has.
+	// wide is set if the file is UTF-16. page is set if it uses a legacy code page, as Excel's plain "CSV" format does.
 	wide encoding.Encoding
 	page *charmap.Charmap
 }
 
-// codePages are the common legacy encodings. A file does not declare its encoding, so the one that decodes the most
-// student names wins. A wrong guess never misplaces a grade: unmatched students are reported.
+// codePages are the common legacy encodings. A file does not declare its encoding, so readText picks the code page that
+// decodes the most student names. A wrong guess never misplaces a grade: unmatched students are reported.
 var codePages = []*charmap.Charmap{
 	charmap.Windows1252, charmap.Windows1250, charmap.Windows1251, charmap.Windows1254, charmap.Macintosh,
 }
@@ -125,7 +126,7 @@ func readText(file []byte, names []string) (*textFile, error) {
 	return t, nil
 }
 
-// A span is a cell of a text: text[from:to], with its quotes.
+// A span is the position of a CSV cell in the text, including the cell's quotes: text[from:to].
 type span struct{ from, to int }
 
 func (t *textFile) grid(separator byte) *grid {
@@ -186,7 +187,7 @@ func split(text string, separator byte) (rows [][]span) {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '"' && (quoted || mayQuote):
-			quoted, mayQuote = !quoted, true // two quotes stand for one
+			quoted, mayQuote = !quoted, true // "" is an escaped quote
 		case quoted:
 		case c == separator:
 			row, from, mayQuote = append(row, span{from, i}), i+1, true

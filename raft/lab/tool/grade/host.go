@@ -33,7 +33,7 @@ const (
 	memoryPages = 448 << 20 >> 16
 	// clockStep is how far the clock advances on each read, in nanoseconds.
 	clockStep = int64(time.Millisecond) / 1024
-	// epoch is the year 2000, at which virtual time begins, in seconds since 1970.
+	// epoch is the start of virtual time, 1 January 2000, in Unix seconds.
 	epoch = 946684800
 	// heartbeatReads is the number of clock reads between two heartbeats. Go's scheduler reads the clock at each
 	// goroutine switch, so a correct Raft sends several heartbeats a second, and an endless loop sends none.

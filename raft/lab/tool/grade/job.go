@@ -51,7 +51,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	return m, save(j.file, m)
 }
 
-// test runs the submission's tests until none needs another run.
+// test builds the submission and runs its tests until no test needs another run.
 func (j *job) test(ctx context.Context) error {
 	m, group := j.card, j.duplicatesOf(j.card.Key)
 	group.Lock()
@@ -96,7 +96,7 @@ func (j *job) test(ctx context.Context) error {
 	return nil
 }
 
-// record replaces t by its updated copy, and saves the scorecard.
+// record overwrites the test t with its updated copy done, saves the scorecard and reports progress.
 func (j *job) record(t, done *Test) error {
 	first := t.Runs == 0
 	*t = *done
@@ -119,7 +119,8 @@ func (j *job) runTests(
 ) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	// The first process compiles the program to native code, which the others load from wazero's cache.
+	// The first sandbox process compiles the program to native code. Later processes load that code from wazero's
+	// cache.
 	first, err := j.startHost(ctx, program)
 	if err != nil {
 		return err

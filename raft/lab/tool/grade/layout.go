@@ -23,14 +23,14 @@ type table struct {
 	head     []string // that row
 	people   []int    // the indexes of the students' rows
 	target   int      // the column for the grades
-	maxGrade float64  // the column's maximum grade, or 0 if the table has none
+	maxGrade float64  // the maximum grade in the target column, or 0 if the table states none
 
 	platform Platform // empty for a teacher's own list
-	// id is the column with the platform's number or login, and names are the columns that together have a student's name.
-	// Without them, id is -1 and names is empty.
+	// id is the index of the column with the platform's student number or login, or -1. names has the indexes of the
+	// columns that together form a student's name, if any.
 	id    int
 	names []int
-	// identifying has the columns that may identify a student, and teams those that may name a team.
+	// identifying lists the columns that may identify a student, and teams the columns that may name a team.
 	identifying, teams []int
 }
 
@@ -85,7 +85,8 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	return t, err
 }
 
-// chooseGrid returns the separator or the sheet that has the most plausible header.
+// chooseGrid picks, among the interpretations of a file (one per CSV separator or sheet), the grid with the most
+// plausible header row.
 func chooseGrid(grids []*grid, o TableOptions) (*table, error) {
 	var best *table
 	var bestRank int
@@ -188,14 +189,14 @@ func (t *table) matching(pattern *regexp.Regexp) (found []int) {
 	return found
 }
 
-// amount captures a number, which may have separators of thousands.
+// amount is a regular expression that captures a number, with optional thousands separators.
 const amount = `(\d+(?:[ '’]\d{3}\b)*(?:[.,]\d+)*)`
 
-// The names of columns, in some languages.
+// These patterns recognize column names in several languages.
 var (
 	gradeName = regexp.MustCompile(`(?i)^(grade|marks?|points|score|punkte|bewertung|calificación|valutazione|voto|` +
 		`avaliação|beoordeling|cijfer|ocena|známka|оценка|评分|成绩|成績|評定|評点)( ?[(\[/].*)?$`)
-	// These mean "grade" in Moodle, but could be a column for remarks in a teacher's own list.
+	// "Note" and "nota" mean "grade" in a Moodle table, but may head a column of remarks in a teacher's own list.
 	moodleGradeName = regexp.MustCompile(`(?i)^(note|nota)$`)
 	maxColumnName   = regexp.MustCompile(`(?i)(^| )(max(\b|im)|máx|massim|maksym|bestwert|nejvyšší|макс|最高|最大|` +
 		`out of$|points (available|possible)$|possible points$)`)
@@ -231,7 +232,7 @@ func isGradeName(name string) bool {
 	return gradeName.MatchString(name) || moodleGradeName.MatchString(name)
 }
 
-// findPlatform sets platform and id.
+// findPlatform detects which platform exported the table, and sets t.platform and t.id.
 func (t *table) findPlatform(all []*Scorecard) {
 	students, ids := t.matching(canvasStudent), t.matching(canvasID)
 	switch {
@@ -249,13 +250,14 @@ func (t *table) findPlatform(all []*Scorecard) {
 	}
 }
 
-// isExport reports whether a platform has made the table. A teacher's own list may have the columns Student and ID too.
+// isExport reports whether the table was exported by a platform. The columns Student and ID alone do not prove that it
+// is from Canvas, because a teacher's own list may have them too.
 func (t *table) isExport() bool {
 	return t.platform != "" && (t.platform != Canvas || slices.ContainsFunc(t.head, columnSuffix.MatchString))
 }
 
-// hasParticipants reports whether a column has Moodle's identifiers. In an unknown language they must also be the
-// numbers of submissions from Moodle.
+// hasParticipants reports whether a column holds Moodle's identifiers, such as "Participant 123". If the word is in an
+// unknown language, one of the numbers must also be the ID of a Moodle submission.
 func (t *table) hasParticipants(at int, all []*Scorecard) bool {
 	labels, known := map[string]int{}, false
 	for _, cell := range t.column(at) {
@@ -274,7 +276,8 @@ func (t *table) hasParticipants(at int, all []*Scorecard) bool {
 	return false
 }
 
-// named returns the columns that -column names: those with exactly this title, or else those that begin with it.
+// columnsNamed returns the columns that the -column flag selects: the columns with exactly that title or, if there are
+// none, the columns whose titles begin with it.
 func (t *table) named(column string) []int {
 	var exact, begun []int
 	column = strings.ToLower(normalize(column))
@@ -328,7 +331,7 @@ func (t *table) isMoodleMax(at int) bool {
 	return len(cells) == 1 && twoDecimals.MatchString(cells[0])
 }
 
-// findPeople sets the columns in names, identifying and teams.
+// findPeople finds the columns that identify students and teams, and sets t.names, t.identifying and t.teams.
 func (t *table) findPeople() {
 	others := append(t.matching(otherPersonColumn), t.target)
 	except := func(columns, without []int) []int {
@@ -416,7 +419,7 @@ const digits = "0123456789"
 var (
 	// thousandOrOne matches numbers such as 1,000, whose value depends on the language.
 	thousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
-	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator is certainly one of thousands.
+	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator can only be a thousands separator.
 	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)
 )
 

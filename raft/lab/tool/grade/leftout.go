@@ -51,8 +51,8 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 // undefined matches the compiler's errors about a missing name.
 var undefined = regexp.MustCompile(`(?m)undefined: (\w+)$|no field or method (\w+)`)
 
-// declarer looks for an identifier that the compiler reports as undefined and that a left-out file declares. It returns
-// both, or empty strings.
+// findMissingDeclaration looks for an identifier that the compiler reports as undefined and that a left-out file
+// declares. It returns that file and the identifier, or empty strings.
 func (s *staged) declarer(errors string) (file, name string) {
 	missing := map[string]bool{}
 	for _, m := range undefined.FindAllStringSubmatch(errors, -1) {

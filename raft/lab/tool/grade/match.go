@@ -79,7 +79,7 @@ type matchQuality int
 
 const (
 	noMatch  matchQuality = iota
-	doubtful              // the name is the same and the number is not, or the other way round
+	doubtful              // either the name or the ID matches, but not both
 	byName                // the name is the same, and there is no number to compare
 	byLogin               // a login or a student number is the same
 	certain
@@ -92,8 +92,9 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 	switch {
 	case p.platform != "" && p.platform != t.platform, t.platform == "":
 	case t.platform == Moodle:
-		// A row has "Participant 123" and, unless the grading is anonymous, the name. A team has a number of its own, which
-		// is nobody's. Older versions write a folder "Team A-Jane Doe" for each member instead.
+		// A Moodle row has an identifier such as "Participant 123" and, unless grading is anonymous, the student's
+		// name. A team's submission has the team's own number, which matches no row. Older Moodle versions write a
+		// folder such as "Team A-Jane Doe" for each member instead.
 		label := strings.TrimRight(l.id, digits)
 		number := hasNumber && l.id == label+p.ID
 		member := len(l.name) > 0 && len(p.name) > len(l.name) && slices.Equal(p.name[len(p.name)-len(l.name):], l.name)
@@ -102,7 +103,8 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 		}
 		return compare(number, name, hasNumber)
 	case t.platform == Canvas:
-		// A team's submission has the name of the team and the number of one member. Canvas gives the others the same grade.
+		// A team's submission has the name of the team and the ID of one member. Canvas copies that member's grade to
+		// the rest of the team.
 		number := hasNumber && l.id == p.ID
 		ambiguous := slices.ContainsFunc(p.otherIDs, func(id string) bool { return ids[id] })
 		return compare(number, name || number && !ambiguous, hasNumber)
@@ -139,7 +141,8 @@ func compare(number, name, hasNumber bool) matchQuality {
 	return noMatch
 }
 
-// match returns the scorecard of each student row, or nil. For an ambiguous row, doubts has the possible scorecards.
+// match returns the matching scorecard for each student row, or nil. For an ambiguous row, doubts lists the scorecards
+// that might match.
 func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scorecard) {
 	people, ids := peopleOf(all), map[string]bool{}
 	var lines []rowKeys
@@ -184,7 +187,8 @@ func (t *table) match(all []*Scorecard) (found []*Scorecard, doubts [][]*Scoreca
 	return found, doubts
 }
 
-// sameName reports whether the words of two names are of one person: "Doe, Jane", "Jane Doe" and Canvas's "doejane".
+// sameName reports whether two names, split into words, denote the same person, as "Doe, Jane", "Jane Doe" and Canvas's
+// "doejane" do.
 func sameName(one, other []string) bool {
 	if len(one) < len(other) {
 		one, other = other, one

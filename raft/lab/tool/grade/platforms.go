@@ -24,7 +24,7 @@ import (
 // A Platform is the origin of a submission or a table.
 type Platform string
 
-// The platforms. Folders stands for all others: each folder or archive has the name of a student.
+// The supported platforms. Folders means no known platform: each folder or archive is named after a student.
 const (
 	Moodle     Platform = "Moodle"
 	Canvas     Platform = "Canvas"
@@ -84,9 +84,9 @@ func newSubmission(platform Platform, name, id string, p part) *Submission {
 	return &Submission{Identity: Identity{Name: cmp.Or(name, id), ID: id, platform: platform}, parts: []part{p}}
 }
 
-// canvasSubmissions returns a submission for each name in Canvas's scheme. A name is ambiguous if the team's or file's
-// name also has numbers between underscores. Canvas numbers files sequentially, so the reading whose file ID is closest
-// to those of the unambiguous names wins.
+// canvasSubmissions returns a submission for each file name in Canvas's scheme. A name can be parsed in several ways if
+// the team's name or the uploaded file's name also has numbers between underscores. Canvas numbers files sequentially,
+// so this picks the parse whose file ID is closest to the file IDs in the unambiguous names.
 func canvasSubmissions(names []string) map[string]*Submission {
 	readings := map[string][]*Submission{}
 	var typical []float64
@@ -151,7 +151,7 @@ func magnitude(number string) float64 {
 	return math.Log10(x)
 }
 
-// receipt is the first line of the text that Blackboard writes beside each attempt: "Name: Jane Doe (jdoe)".
+// receipt matches the first line of the text file that Blackboard writes for each attempt: "Name: Jane Doe (jdoe)".
 var receipt = regexp.MustCompile(`^[^:]+:\s*(.+) \((.+)\)\s*(?:\n|$)`)
 
 // receipts returns the names of Blackboard's students by their logins.
@@ -183,7 +183,8 @@ func (s *rubyString) UnmarshalYAML(n *yaml.Node) error {
 	return n.Decode((*string)(s))
 }
 
-// gradescopeSubmissions returns the submissions by folder, if the folder is Gradescope's.
+// gradescopeSubmissions returns the submissions in a Gradescope download, by folder name. For any other download it
+// returns an empty map.
 func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	found := map[string]*Submission{}
 	text, err := readFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // large, because it has every attempt
@@ -238,7 +239,7 @@ func nameAnonymous(all []*Submission) {
 	}
 }
 
-// nameRepositories derives logins from folder names with a common prefix, such as lab3-anna and lab3-ben from GitHub
+// deriveLogins derives logins from folder names with a common prefix, such as lab3-anna and lab3-ben from GitHub
 // Classroom.
 func nameRepositories(all []*Submission) {
 	all = slices.DeleteFunc(slices.Clone(all), func(s *Submission) bool { return s.platform != Folders })

@@ -36,7 +36,7 @@ type Points struct {
 	// Reliable is the fraction of runs that must pass for a test to count. If it is 0, points are proportional to
 	// the passed runs.
 	Reliable float64
-	// Findings makes a run fail if it has a finding, even though the course's test passes.
+	// Findings makes a run fail if the lab's own checks find a violation, even though the course's test passes.
 	Findings bool
 	// ByTest has the points of each test, by ID. Other tests do not run.
 	ByTest map[string]float64
@@ -148,7 +148,7 @@ func Example(of string) (string, error) {
 // ParsePoints reads points.txt. Its errors name the line.
 func ParsePoints(file []byte) (*Points, error) { return ParsePointsOf(nil, file) }
 
-// ParsePointsOf is like ParsePoints, for the tests of a course if it is not nil.
+// ParsePointsOf is like ParsePoints, but if c is not nil, the test names refer to that course's tests.
 func ParsePointsOf(c *Course, file []byte) (*Points, error) {
 	lines, err := readPointsLines(file)
 	if err != nil {
@@ -213,7 +213,7 @@ func isSetting(name string) bool {
 	return slices.Contains([]string{"service", "year", "raft", "runs", "reliable", "findings"}, strings.ToLower(name))
 }
 
-// setting parses the line of a setting.
+// parseSetting applies a line of points.txt that holds a setting, such as "runs 20".
 func (p *Points) setting(name, value string) error {
 	value = strings.ToLower(value)
 	switch name {
@@ -261,7 +261,8 @@ func (p *Points) setting(name, value string) error {
 	return nil
 }
 
-// wholeNumber matches an integer that a spreadsheet wrote as 20.0 or 20,00. Three zeros could mean a thousand.
+// wholeNumber matches an integer that a spreadsheet wrote as 20.0 or 20,00. It excludes 20.000, which could mean twenty
+// thousand.
 var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
 
 func parseNumber(value string) (x float64, percent bool, err error) {
@@ -286,7 +287,7 @@ func (p *Points) Cases() (cases []suite.Case) {
 	return cases
 }
 
-// key returns the settings that invalidate saved results when they change.
+// key encodes the settings that affect test results, so that saved results are discarded when those settings change.
 func (p *Points) key() (key string) {
 	if p.Service != "" {
 		key = fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.UseTextbook)
@@ -310,7 +311,7 @@ func (p *Points) newest() (year course.Year) {
 	return year
 }
 
-// partOf returns the part of a test as the course calls it: B of TestBasic4B.
+// partOf returns the letter of a test's lab part, such as B for TestBasic4B.
 func partOf(c suite.Case) byte {
 	if n := len(c.Name); n > 2 && c.Name[n-2] >= '0' && c.Name[n-2] <= '9' && c.Name[n-1] >= 'A' && c.Name[n-1] <= 'D' {
 		return c.Name[n-1]
@@ -318,8 +319,8 @@ func partOf(c suite.Case) byte {
 	return c.Part
 }
 
-// set parses the line of a part or a test, and returns the part's letter or the test's ID. A part's points are stored
-// in parts.
+// parseWorth parses a line that gives points to a lab part or a test, and returns the part's letter or the test's ID.
+// It stores a part's points in parts, and a test's in p.ByTest.
 func (p *Points) set(name, value string, parts map[byte]float64) (string, error) {
 	x, _, err := parseNumber(value)
 	if err != nil {
@@ -348,7 +349,7 @@ func (p *Points) find(name string) (suite.Case, error) {
 	return suite.FindIn(p.Cases(), name)
 }
 
-// Worth returns the points for a test of which some runs have passed.
+// Worth returns the points that a test earns, given the numbers of its passed runs and of all its runs.
 func (p *Points) Worth(test string, passed, runs int) float64 {
 	return p.ByTest[test] * p.share(passed, runs)
 }

@@ -71,7 +71,8 @@ func (e *embedError) Error() string {
 	return fmt.Sprintf("it embeds %s, but embedded files may have only %d MiB in total", e.name, maxEmbedded>>20)
 }
 
-// addReferenced sets s.data, and returns an *embedError if one of the compiled files embeds a skipped file.
+// addReferenced copies the data files that the code names into s.data. It returns an *embedError if a compiled file
+// embeds a file that was skipped.
 func (s *staged) addReferenced(c candidate) error {
 	quoted := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {

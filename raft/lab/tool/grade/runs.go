@@ -22,7 +22,7 @@ const (
 	// such as ReliableChurn with thousands of entries, stop at maxSampleCost.
 	sampleRuns                   = 3
 	minSampleCost, maxSampleCost = 800 * time.Millisecond, 12 * time.Second
-	// These replace sampleRuns and maxSampleCost if there is a sign of flakiness.
+	// suspectRuns and suspectCost replace sampleRuns and maxSampleCost if a test may be flaky.
 	suspectRuns = 10
 	suspectCost = 40 * time.Second
 )
@@ -57,9 +57,10 @@ func (p *Points) settled(t *Test) bool {
 	return t.Runs > 0 && p.share(t.Passed, p.Runs) == p.share(t.Passed+p.Runs-t.Runs, p.Runs)
 }
 
-// estimateCost estimates the CPU time of a run from figures that depend only on the seed. RealSeconds qualifies,
-// because the sandbox's clock counts goroutine switches. Commits are squared because a Raft persists its whole log for
-// each entry. The weights were fitted to the textbook Raft and a public one, and overestimate today's sandbox.
+// estimateCost estimates the CPU time of a run from figures that depend only on the seed, so that the estimate is the
+// same on every computer. RealSeconds is such a figure, because the sandbox's clock counts goroutine switches. Commits
+// are squared because a Raft persists its whole log for each entry. The weights were fitted to the textbook Raft and a
+// public Raft, and tend to overestimate.
 func estimateCost(r suite.Result) time.Duration {
 	switches := time.Duration(r.RealSeconds * float64(time.Second))
 	rpcs, commits := time.Duration(r.RPCs), time.Duration(min(r.Commits, 10_000))

@@ -21,7 +21,7 @@ type Scorecard struct {
 	// TextbookPoints is the score of a service on the textbook Raft, if that is higher than Points.
 	TextbookPoints float64 `json:"ours,omitempty"`
 	Tests          []*Test `json:"tests"`
-	// Lines has the text of the lines that failures point to, by file and number, such as "your/raft/raft.go:12".
+	// Lines has the text of the source lines that failures point to, keyed by location, such as "your/raft/raft.go:12".
 	Lines map[string]string `json:"lines,omitempty"`
 	// Key identifies the source, the settings and the tabraft version. Saved results are reused while it is unchanged.
 	Key string `json:"key,omitempty"`
@@ -47,7 +47,7 @@ type Test struct {
 	Beyond *builder.Result `json:"beyond,omitempty"`
 	// Untested is set if the lab or the sandbox could not run the test, and gives the reason.
 	Untested string `json:"untested,omitempty"`
-	// Cost is the estimated CPU time of the runs, and NearDeadline is set if one of them nearly timed out: see runs.go.
+	// Cost is the estimated CPU time of all runs. NearDeadline is set if a run nearly timed out. See runs.go.
 	Cost         time.Duration `json:"work,omitempty"`
 	NearDeadline bool          `json:"close,omitempty"`
 
@@ -83,7 +83,7 @@ func (t *Test) Rule() string {
 	return ""
 }
 
-// tests returns the tests that are worth points, with the saved results in known where those still apply.
+// tests returns a Test for each test that is worth points. It reuses the saved results in known that are still valid.
 func (p *Points) tests(known []*Test) (all []*Test) {
 	for _, c := range p.Cases() {
 		if _, counts := p.ByTest[c.ID()]; !counts {

@@ -46,24 +46,24 @@ type Selection struct {
 	Remedy string `json:"decide,omitempty"`
 }
 
-// staged is the chosen Raft or service, copied to a temporary folder.
+// A staged is the Raft or service that will be graded, copied to a temporary folder.
 type staged struct {
-	top   string            // a temporary copy of the tree that contains it
-	dir   string            // its folder below top
+	top   string            // the root of the temporary copy
+	dir   string            // the folder of the Raft or service, below top
 	key   string            // a hash of its files
 	files map[string]string // the student's own Go files
 	data  map[string]string // the files that the code names, for the sandbox's working directory
-	// embedded has the files that go:embed lines name, and leftOut the Go code that is not compiled. Both are by their
-	// paths in the submission.
+	// embedded has the files that go:embed directives name, and leftOut the Go files that are not compiled. Both are
+	// keyed by their paths in the submission.
 	embedded, leftOut map[string]string
 	renamed           map[string]string // see selectPlatformFiles
 }
 
-// A candidate is one of the Rafts of a submission.
+// A candidate is a Raft or service found in a submission, which may contain several.
 type candidate struct {
 	*tree
 	folder string
-	// If several files in the folder declare Make, file is the one to use, and excluded lists the others.
+	// If several files in the folder declare Make, file is this candidate's, and excluded lists the other such files.
 	file     string
 	excluded []string
 }
@@ -83,7 +83,7 @@ func (c candidate) syntaxError() error {
 	return nil
 }
 
-// maxCandidates bounds the Rafts of a submission that are compared and named.
+// maxCandidates limits how many Rafts of one submission are compared with each other and listed for the teacher.
 const maxCandidates = 12
 
 // Select returns the Selection of a submission without grading it.
@@ -97,8 +97,8 @@ func Select(s *Submission, service course.Kind) (Selection, error) {
 	return selection, nil
 }
 
-// stage copies the Raft that counts, or the service of the given kind, to a folder below dir. The first result is nil
-// if there is nothing to test.
+// stage chooses the Raft to grade, or the service of the given kind, and copies it to a folder below dir. The first
+// result is nil if there is nothing to test.
 func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) {
 	if len(s.parts) == 0 {
 		return nil, Selection{Problem: "its folder is missing from the download", Remedy: "download the submissions again"}
@@ -234,7 +234,7 @@ func (ch *chooser) explainMissing() Selection {
 	return s
 }
 
-// choose returns the candidate that counts, or a Selection with a Remedy.
+// choose returns the candidate to grade. If the teacher must choose, the Selection has a Remedy.
 func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 	if choice := ch.submission.Choice; choice != "" {
 		i := slices.IndexFunc(all, func(c candidate) bool { return samePath(c.name(), choice) })
@@ -296,7 +296,7 @@ func pathWords(name string) (all []string) {
 	return all
 }
 
-// isBackup reports whether a path looks like a backup, ignoring the words in common.
+// isBackup reports whether a path looks like a backup. The words listed in common are ignored.
 func isBackup(name string, common []string) bool {
 	has := func(words []string) bool {
 		return slices.ContainsFunc(pathWords(name), func(word string) bool {
@@ -306,7 +306,7 @@ func isBackup(name string, common []string) bool {
 	return has(backupWords) && !has(finalWords)
 }
 
-// withoutBackups leaves out the candidates that are named like backups, unless all are.
+// withoutBackups removes the candidates that are named like backups, unless that would remove every candidate.
 func withoutBackups(all []candidate) []candidate {
 	common := pathWords(all[0].name())
 	for _, c := range all {
@@ -447,7 +447,7 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 // maxUnused bounds Selection.Unused.
 const maxUnused = 200
 
-// collapse returns the unused files, abbreviating a folder without any used file to its name.
+// collapse returns the names that are not in used. A folder without any used file is listed once, instead of its files.
 func collapse(names []string, used map[string]bool) []string {
 	open := map[string]bool{}
 	for name, is := range used {

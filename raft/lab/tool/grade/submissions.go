@@ -36,7 +36,7 @@ type Identity struct {
 // A Submission has the files of one student or team.
 type Submission struct {
 	Identity
-	// Choice is the path of the Raft that counts, if the teacher has named one: see ReadChoices.
+	// Choice is the path of the Raft to grade, if the teacher has chosen it: see ReadChoices.
 	Choice string
 
 	parts  []part
@@ -56,7 +56,7 @@ type part struct {
 type Download struct {
 	// Submissions are sorted by name.
 	Submissions []*Submission
-	// Skipped has the files and folders that belong to nobody, relative to the folder.
+	// Skipped lists the files and folders that belong to no student, relative to the download's folder.
 	Skipped []string
 }
 
@@ -133,7 +133,7 @@ func (f *finder) read(dir string, depth int) (*Download, error) {
 		wrappers, kept = append(wrappers, s), append(kept, inside.Submissions...)
 		d.Skipped = append(d.Skipped, inside.Skipped...)
 	}
-	d.Submissions = slices.DeleteFunc(kept, func(s *Submission) bool { // the archive from which a wrapper was unpacked
+	d.Submissions = slices.DeleteFunc(kept, func(s *Submission) bool { // drop archives already unpacked as a folder
 		packed := s.platform == Folders && filepath.Dir(s.parts[0].path) == filepath.Clean(dir) &&
 			slices.ContainsFunc(wrappers, func(w *Submission) bool { return w.Name == s.Name })
 		if packed {
@@ -144,7 +144,7 @@ func (f *finder) read(dir string, depth int) (*Download, error) {
 	return d, nil
 }
 
-// list returns a submission for each entry of a folder that can be one.
+// list returns a submission for each entry of a folder that looks like a student's work, without descending.
 func (f *finder) list(dir string) (*Download, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -264,7 +264,7 @@ func isFolder(at string) bool {
 	return err == nil && info.IsDir()
 }
 
-// holdsCode reports whether a folder is a single submission, judging by the files and folders of a checkout.
+// holdsCode reports whether a folder is one student's code, as opposed to a folder of submissions.
 func holdsCode(dir string) bool {
 	entries, _ := os.ReadDir(dir)
 	named, _ := recognize(dir, entries)
@@ -280,7 +280,7 @@ func holdsCode(dir string) bool {
 			}
 		}
 	}
-	return goFiles > 0 && (rafts < goFiles || rafts < 3) // three or more complete Rafts are a class, one file per student
+	return goFiles > 0 && (rafts < goFiles || rafts < 3) // three or more complete Rafts are a class, one file each
 }
 
 // madeByTabraft reports whether -similar or -gradescope has written a folder.

@@ -26,7 +26,8 @@ type TableOptions struct {
 
 // Filled is a table with grades, and a summary of the changes for the teacher.
 type Filled struct {
-	// Table is the file to keep or upload. If it is a workbook and the platform takes only CSV, CSV is the one to upload.
+	// Table is the filled file, in its original format. If that is a workbook and the platform accepts only CSV, the
+	// teacher uploads CSV instead.
 	Table, CSV []byte
 	// Platform is empty for a teacher's own list. Format describes the file.
 	Platform Platform
@@ -40,7 +41,8 @@ type Filled struct {
 	Missing, Unknown []string
 	// Doubts lists the students who got no grade because the match with a submission is ambiguous.
 	Doubts []string
-	// Kept and Replaced list the students whose cell already held a different value, without and with Overwrite.
+	// Kept and Replaced list the students whose cell already held a different grade. The old grade is kept by default,
+	// and replaced with TableOptions.Overwrite.
 	Kept, Replaced []string
 
 	participants map[*Scorecard][]string // the numbers of Moodle's rows that belong to a submission
@@ -102,7 +104,7 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 // placeholders are what platforms write into a cell that has no grade yet.
 var placeholders = []string{"", "-", "–", "—", "needs grading", "needs marking", "in progress"}
 
-// fill returns the edit that puts a grade into a row, if there is to be one.
+// fill returns the edit that puts a grade into a row, or nil if the cell must stay as it is.
 func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
 	if m.Remedy != "" {
 		return nil
@@ -187,7 +189,7 @@ func (t *table) plainCSV(edits []edit) ([]byte, error) {
 			row[t.target], edits = formatNumber(edits[0].points), edits[1:]
 		}
 		if countFilled(row) > 0 {
-			w.Write(row) // Error reports it
+			w.Write(row) // w.Error, below, reports a failure
 		}
 	}
 	w.Flush()

@@ -31,8 +31,8 @@ type worker struct {
 	host     *host     // nil if the next run needs a new process
 }
 
-// timeouts counts the killed runs of a submission. Each halves the limit that it exceeded, down to an eighth, because a
-// bug that hangs one test usually hangs many.
+// timeouts counts the runs of a submission that were killed, for each of the two time limits. Every kill halves that
+// limit, down to an eighth, because a bug that hangs one test usually hangs many.
 type timeouts struct{ stalled, overlong atomic.Int32 }
 
 // limits returns the CPU time that the next run may use between two heartbeats, and in total.
@@ -52,7 +52,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 		r, err := w.judge(ctx, t, seed)
 		switch noResult := (*noResultError)(nil); {
 		case errors.As(err, &noResult) && w.Points.Course != nil:
-			// With several threads, the course's tests tolerate a loop that never waits.
+			// go test has several threads, so the course's tests tolerate a busy loop that hangs the sandbox.
 			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + noResult.why
 		case errors.As(err, &noResult):
 			t.add(builder.CrashResult(t.ID, seed, noResult.why, ""))
@@ -70,7 +70,8 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 	return nil
 }
 
-// judge returns the course's verdict for one seed, together with any finding of the lab.
+// judge runs a test with one seed. It returns the verdict of the course's test, together with any violation that only
+// the lab's own checks found.
 func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Result, error) {
 	r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed})
 	if w.Points.Course != nil {
@@ -154,7 +155,7 @@ func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, 
 			}
 		}
 		h, wait := w.host, time.Duration(float64(stall)*max(1.2, float64(w.slowdown.Load())/100))
-		json.NewEncoder(h.in).Encode(o) // if the process has exited, answer reports it
+		json.NewEncoder(h.in).Encode(o) // if the process has exited, readReply reports it
 		if answer, err = h.answer(wait, total); err == nil {
 			return answer, nil
 		}
@@ -199,7 +200,7 @@ var (
 	errOverlong    = errors.New("the run exceeded its CPU time")
 )
 
-// A host is a process that calls Host.
+// A host is a running sandbox process: see Host.
 type host struct {
 	ctx     context.Context
 	stop    context.CancelCauseFunc
@@ -242,8 +243,8 @@ func (g *grading) startHost(ctx context.Context, program string) (*host, error) 
 	return h, nil
 }
 
-// answer reads heartbeats until the reply arrives. wait limits the real time for each line, and total the CPU time of
-// the run.
+// readReply reads heartbeats until the reply to a request arrives. wait limits the real time between two lines, and
+// total limits the CPU time of the run.
 func (h *host) answer(wait, total time.Duration) ([]byte, error) {
 	for start := time.Duration(-1); ; {
 		line, err := h.line(wait)
@@ -263,7 +264,7 @@ func (h *host) answer(wait, total time.Duration) ([]byte, error) {
 	}
 }
 
-// line returns the next line of the process. If none comes within the limit, it kills the process.
+// readLine returns the next line of the process's output. It kills the process if no line arrives within limit.
 func (h *host) line(limit time.Duration) ([]byte, error) {
 	silence := time.AfterFunc(limit, func() { h.stop(errNoHeartbeat) })
 	defer silence.Stop()

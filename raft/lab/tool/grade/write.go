@@ -27,7 +27,7 @@ const (
 // outFiles are the files in OutFolder.
 var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile}
 
-// tableStart is the first bytes of TableFile, by which tabraft recognizes its own.
+// tableStart is the beginning of TableFile. It shows that an existing file was written by tabraft and may be replaced.
 const tableStart = "name,points,of,"
 
 // CheckOutputs returns an error if writing the results into dir would overwrite an input, or a file that tabraft did
@@ -136,7 +136,7 @@ func (m *Scorecard) Remark() string {
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 }
 
-// beyond returns the distinct findings beyond the course's tests.
+// findingsSummary lists the distinct violations that the lab found and the course's tests do not check.
 func (m *Scorecard) beyond() string {
 	var all []string
 	for _, t := range m.Tests {

@@ -12,7 +12,7 @@ import (
 // workbook need not be closed.
 const maxWorkbook = 128 << 20
 
-// maxCells bounds the cells that are read of a sheet, including the empty ones between others.
+// maxCells limits the number of cells read from a sheet, including empty cells.
 const maxCells = 5_000_000
 
 func openWorkbook(file []byte) (*excelize.File, error) {
@@ -89,6 +89,6 @@ func writeWorkbook(book *excelize.File, sheet string, edits []edit) ([]byte, err
 
 // cellName returns a name such as B3, from indexes that start at 0.
 func cellName(row, column int) string {
-	name, _ := excelize.CoordinatesToCellName(column+1, row+1) // a cell that was read has one
+	name, _ := excelize.CoordinatesToCellName(column+1, row+1) // cannot fail for a cell that was read
 	return name
 }

@@ -36,8 +36,8 @@ func run(makeRaft any, services ...any)
 func main() { run(student.Make) }
 `
 
-// baseMain is the end of the base program's main.go. The linker stores the address of the added module's main function
-// in entry.
+// baseMain is the part of the base program's main.go that follows the imports. When a module is linked against the base
+// program, the linker stores the address of that module's main function in entry.
 const baseMain = `)
 
 var entry uintptr
@@ -67,10 +67,10 @@ func shardsProgram() string {
 // programs has the output of makePrograms: the base program, its symbol table, and two modules linked against it.
 type programs struct{ base, symbols, first, shards []byte }
 
-// makePrograms links the base program, and then two modules against it, with the same steps as compiler.worker.ts. One
-// is the starter Raft in files, which gives students a first result while the compiler still loads. The other is the
-// reference sharded service, for the demo. archives and plain map the packages of the base and of that service to their
-// archive files.
+// makePrograms links the base program, and then two modules against it, with the same steps as compiler.worker.ts. The
+// first module is the starter Raft in files, which gives students a result while the compiler is still loading. The
+// second is the reference sharded service, for the demo. archives maps the base program's packages to their archive
+// files, and plain does the same for the sharded service.
 func makePrograms(files []File, goVersion string, archives, plain map[string]string,
 	temp string) (made programs, err error) {
 	tools, err := goEnv("GOTOOLDIR")
