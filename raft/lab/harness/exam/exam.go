@@ -32,7 +32,7 @@ import (
 type Question struct {
 	// Kind identifies the kind of question. Every exam draws from the same kinds.
 	Kind string `json:"kind"`
-	// Story is the run up to the moment of the question.
+	// Story is the timeline of the run, up to the moment that the question asks about.
 	Story   *rules.Timeline `json:"story"`
 	Text    string          `json:"text"`
 	Choices []string        `json:"choices"`
@@ -45,11 +45,11 @@ type Question struct {
 	place int // the number of events of the run that precede the question
 }
 
-// A kind is a template for questions. ask returns every such question that a run allows.
+// A kind is a type of question. ask returns all questions of this type that can be asked about a run.
 type kind struct {
 	name string
 	ask  func(*run) []Question
-	own  bool // see Question
+	own  bool // copied to Question.Own
 }
 
 // kinds lists the kinds in exam order. The names appear in stored results.
@@ -66,7 +66,7 @@ var kinds = []kind{
 	{name: "own variable", ask: ownVariable, own: true},
 }
 
-// scenes selects the scenarios that exams run. They have three or five servers.
+// scenes is the pattern that selects the suite's scenarios for exams. Those scenarios have three or five servers.
 const scenes = "SceneCut|SceneRestart|SceneLeaders|SceneMinority"
 
 // Make returns an exam, with at most one question of each kind, about the Raft that makeRaft creates. An unfinished
@@ -103,8 +103,8 @@ func choose(stories []*rules.Timeline, seed uint64) []Question {
 	return chosen
 }
 
-// chooseOne selects a correct answer uniformly and then a question with that answer. Selecting the question directly
-// would make "yes" a good guess, because most requests succeed.
+// chooseOne picks a question so that each distinct correct answer is equally likely. Picking uniformly among the
+// questions would make "yes" a good guess, because most requests succeed.
 func chooseOne(all []Question, rng *rand.Rand) Question {
 	byAnswer := map[string][]Question{}
 	for _, q := range all {
@@ -132,7 +132,8 @@ type choice struct {
 	right bool
 }
 
-// question returns a question, or false unless the choices are distinct and exactly one is correct.
+// question builds a Question. It returns false unless there are several distinct choices, of which exactly one is
+// correct.
 func question(place int, text, why string, choices ...choice) (Question, bool) {
 	q := Question{Text: text, Why: why, Right: -1, place: place}
 	for _, c := range choices {
@@ -150,7 +151,8 @@ func question(place int, text, why string, choices ...choice) (Question, bool) {
 	return q, q.Right >= 0 && len(q.Choices) > 1
 }
 
-// numbers returns up to four numeric choices in ascending order: right, and the first distinct values of others.
+// numberChoices returns up to four numeric choices in ascending order: the correct number right, and the first
+// distinct, non-negative numbers from others.
 func numbers(right int, others ...int) []choice {
 	const maxChoices = 4
 	all := []int{right}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// appendAnswer asks how a server replies to AppendEntries.
+// askAppendReply generates questions about how a server replies to AppendEntries.
 func appendAnswer(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		if a.entries == 0 && a.yes {
@@ -42,8 +42,8 @@ func terms(log []entry) string {
 	return strings.Join(all, " ")
 }
 
-// logAfter asks for a follower's log after it accepts entries. The reply confirms the log only up to the last new
-// entry, so the question is limited to logs that end there.
+// askLogAfterAppend generates questions about a follower's log after it accepts entries. The reply confirms the log
+// only up to the last new entry, so only logs that end there are used.
 func logAfter(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		old, now := r.before[a.arrived][a.to].log, r.before[a.sent][a.to].log
@@ -72,7 +72,8 @@ func logAfter(r *run) (all []Question) {
 	return all
 }
 
-// commitNow asks for a leader's commitIndex after a reply. The leader's next AppendEntries confirms the answer.
+// askCommitIndex generates questions about a leader's commitIndex after it receives a reply. The leader's next
+// AppendEntries must confirm the answer.
 func commitNow(r *run) (all []Question) {
 	matchedInTerm, senders := map[int]map[int]int{}, map[uint64]request{}
 	for _, a := range r.requests("AppendEntries") {
@@ -149,7 +150,7 @@ func (r *run) nextCommit(from, leader int) int {
 	return -1
 }
 
-// whichCommand asks which of two entries with the same index is applied.
+// askAppliedCommand generates questions about which of two conflicting entries at the same index is applied.
 func whichCommand(r *run) (all []Question) {
 	asked := map[int]bool{}
 	for i := range r.Events {
@@ -180,8 +181,8 @@ func whichCommand(r *run) (all []Question) {
 	return all
 }
 
-// winners returns, by index, the entries that are on a majority but not yet applied before event i, and that the run
-// goes on to apply.
+// winners returns, by index, the entries that a majority stores before event i and that are applied only later in the
+// run.
 func (r *run) winners(i int) map[int]entry {
 	count, won := map[int]map[entry]int{}, map[int]entry{}
 	for _, s := range r.before[i] {
@@ -202,7 +203,7 @@ func (r *run) winners(i int) map[int]entry {
 	return won
 }
 
-// holders names the servers that have an entry.
+// holders returns the names of the servers that store entry e at the given index before event i.
 func (r *run) holders(i, index int, e entry) string {
 	var names []string
 	for id, s := range r.before[i] {
@@ -217,7 +218,8 @@ func (r *run) isApplied(i, index int) bool {
 	return slices.ContainsFunc(r.before[i], func(s server) bool { return s.applied >= index })
 }
 
-// appliesOnly reports whether some server applies an entry, and no server applies another one at its index.
+// appliesOnly reports whether some server applies entry e at the given index, and no server applies a different entry
+// there.
 func (r *run) appliesOnly(index int, e entry) bool {
 	applied := false
 	for _, now := range r.before {

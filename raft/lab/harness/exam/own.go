@@ -11,8 +11,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// sendingLine asks for the line that sends a message. The wrong choices are lines that send or handle other
-// messages.
+// askSendingLine generates questions about which source line sends a message. The wrong choices are lines that send or
+// handle other messages.
 func sendingLine(r *run) (all []Question) {
 	asked := map[rules.Code]bool{}
 	for i, e := range r.Events {
@@ -49,7 +49,7 @@ func sendingLine(r *run) (all []Question) {
 // decoration matches the receiver prefix and the closure suffix that Go adds to function names.
 var decoration = regexp.MustCompile(`^\(?\*?\w+\)?\.|\.(func|gowrap)?\d+`)
 
-// location names a line and its function, because nobody remembers line numbers.
+// location formats a source line together with its function's name, because students do not remember line numbers.
 func location(c rules.Code) string {
 	return fmt.Sprintf("%s, line %d, in %s", path.Base(c.File), c.Line, decoration.ReplaceAllString(c.Func, ""))
 }
@@ -69,7 +69,7 @@ func (r *run) isInAllRequests(c rules.Code) bool {
 	return true
 }
 
-// lines returns all lines that sent or received something, in the order of the messages.
+// messageLines returns the source lines that sent a request or a reply, in the order of the messages.
 func (r *run) lines() (all []rules.Code) {
 	for _, e := range r.Events {
 		message, _ := e["message"].(uint64)
@@ -80,7 +80,8 @@ func (r *run) lines() (all []rules.Code) {
 	return all
 }
 
-// ownVariable asks for the final value of a variable that equals the term, or the last applied index, on every server.
+// askVariableValue generates questions about the final value of a student's variable. It uses only variables that equal
+// the term on every server, or the last applied index on every server.
 func ownVariable(r *run) (all []Question) {
 	end := slices.IndexFunc(r.Events, func(e rules.TimelineEvent) bool { return e["variables"] != nil })
 	if end < 0 {
@@ -130,7 +131,8 @@ func (r *run) variables(end int) map[string]map[int]int {
 	return all
 }
 
-// follows reports whether a variable equals the observed value on every running server.
+// matchesEverywhere reports whether, on every running server, a variable's value equals the result of seen for that
+// server.
 func follows(values map[int]int, now []server, seen func(server) int) bool {
 	for id, s := range now {
 		if value, ok := values[id]; s.up && (!ok || value != seen(s)) {

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A run is a recorded story with each server's state before each event.
+// A run is the timeline of a scenario, together with each server's state before each event.
 type run struct {
 	*rules.Timeline
 	before [][]server // indexed by event; the extra last element is the final state
@@ -90,8 +90,8 @@ func (s *server) termAt(index int) int {
 	return s.log[index-1].term
 }
 
-// until returns the first place events of the run. It omits accepted heartbeats and messages that never arrive, which
-// would bury the rest, except for the message that the last event sends.
+// timelineUntil returns the timeline of the run's events before index place. For readability it omits accepted
+// heartbeats and messages that never arrive, unless the last event sends them.
 func (r *run) until(place int) *rules.Timeline {
 	story := &rules.Timeline{Servers: r.Servers}
 	arrives, refused, hidden := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}

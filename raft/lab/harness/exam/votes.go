@@ -2,7 +2,7 @@ package exam
 
 import "fmt"
 
-// nextTerm asks for the term of a candidate.
+// askCandidateTerm generates questions about the term in which a new candidate requests votes.
 func nextTerm(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "candidate" {
@@ -10,7 +10,8 @@ func nextTerm(r *run) (all []Question) {
 		}
 		id, term := number(e, "server"), number(e, "term")
 		s, newest := r.before[i][id], newest(r.before[i])
-		// A leader has no election timer. It steps down on a reply, which the story does not reveal.
+		// Skip former leaders. A leader must step down before it can time out, and the timeline does not show that
+		// step.
 		if i == 0 || !s.up || s.leads || term != s.term+1 {
 			continue
 		}
@@ -23,7 +24,7 @@ func nextTerm(r *run) (all []Question) {
 	return all
 }
 
-// voteAnswer asks how a server replies to RequestVote.
+// askVoteReply generates questions about how a server replies to RequestVote.
 func voteAnswer(r *run) (all []Question) {
 	for _, v := range r.requests("RequestVote") {
 		s := r.before[v.arrived][v.to]
@@ -57,7 +58,7 @@ func describeLast(index, term int) string {
 	return fmt.Sprintf("ends at index %d with term %d", index, term)
 }
 
-// decidingVote asks whose vote made a candidate the leader.
+// askDecidingVote generates questions about whose vote completed a candidate's majority.
 func decidingVote(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "leader" {
@@ -87,8 +88,8 @@ func decidingVote(r *run) (all []Question) {
 	return all
 }
 
-// votesFor returns, in order of arrival, the servers whose votes for its current term a candidate received before an
-// event.
+// votesFor returns the servers that granted a candidate their vote in its current term, in order of arrival. Only votes
+// that arrived before the event with index before are included.
 func (r *run) votesFor(candidate, before int) (voters []int) {
 	term, sent := r.before[before][candidate].term, map[uint64]int{}
 	for _, e := range r.Events[:before] {
@@ -104,7 +105,7 @@ func (r *run) votesFor(candidate, before int) (voters []int) {
 	return voters
 }
 
-// twoLeaders asks which of two leaders can still commit something.
+// askTwoLeaders generates questions about which of two simultaneous leaders can still commit an entry.
 func twoLeaders(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "leader" {

@@ -69,7 +69,8 @@ var added []Table
 // A Finder returns a function of the student's service by name. It panics with Missing if there is none.
 type Finder func(name string) any
 
-// Add registers a table from another package. ask runs the case with the given index and describes the outcome.
+// Add registers a table that another package defines. ask must run the case with the given index and describe the
+// outcome.
 func Add(t Table, ask func(find Finder, row int) string) {
 	for i := range t.Rows {
 		t.Rows[i].input = i
@@ -109,7 +110,7 @@ func Ask(student any, report func(Answers), gaps ...int) {
 	}
 }
 
-// repeat runs a case once or, in a randomized table, until it fails or has passed 20 times.
+// runCase runs a case once or, in a randomized table, until it fails or has passed 20 times.
 func (t Table) repeat(p *program, r Row) (a Answer, ok bool) {
 	const tries = 20
 	for range tries {

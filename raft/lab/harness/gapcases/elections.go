@@ -126,7 +126,7 @@ var elections = []Table{
 	},
 }
 
-// last is the last entry of a candidate's log.
+// A lastEntry is the term and the index of the last entry in a candidate's log.
 type last struct{ term, index int }
 
 var threeEntries = state{currentTerm: 4, votedFor: nobody, log: []int{0, 1, 1, 2}}

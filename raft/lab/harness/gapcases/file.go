@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Mark begins the comment of a gap; its number follows.
+// Mark is the beginning of the comment that marks a gap in the student's code. The gap's number follows it.
 const Mark = "// GAP "
 
 // FileName is the name of the file that the lab adds to a student's package.

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// prev is the PrevLogIndex and PrevLogTerm of an AppendEntries. If log is set, a leader with that log searches for the
-// matching index instead.
+// prev is the input of a case for the consistency check: the PrevLogIndex and PrevLogTerm of an AppendEntries. If log
+// is set instead, a leader with that log backs up until the follower accepts its request.
 type prev struct {
 	index, term int
 	log         []int
@@ -175,7 +175,8 @@ func (s server) append(index, term int) reflect.Value {
 	return s.request("AppendEntries", appendEntries{Term: 4, PrevLogIndex: index, PrevLogTerm: term})
 }
 
-// search lets a leader with the given log back up, using the student's code, until s accepts its request.
+// backUpUntilAccepted lets a leader with the given log send AppendEntries to s, and back up with the student's code
+// after each rejection. It describes whether s finally accepts a request.
 func (s server) search(p *program, log []int) string {
 	from := p.server(state{role: leader, currentTerm: 4, log: log})
 	defer from.kill()

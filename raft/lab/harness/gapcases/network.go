@@ -24,7 +24,7 @@ const slowDelay = 120 * time.Millisecond
 // fakePeers is the transport to all peers of the server under test.
 type fakePeers struct{ answer peerBehavior }
 
-// reply has the fields of both replies of Figure 2.
+// reply has the fields of the replies to both RequestVote and AppendEntries.
 type reply struct {
 	Term                 int
 	VoteGranted, Success bool

@@ -31,7 +31,7 @@ type Missing string
 // endless is the panic value that ends an infinite loop.
 type endless struct{}
 
-// try runs a case in virtual time. It returns false if the case panics with Missing.
+// runInVirtualTime runs a case, and converts a hang into an Answer. It returns false if the case panics with Missing.
 func try(row func() string) (a Answer, ok bool) {
 	defer func() {
 		// synctest reports goroutines that are still blocked, which is expected here.
@@ -79,8 +79,8 @@ func answer(row func() string) (a Answer, ok bool) {
 	return Answer{You: row()}, true
 }
 
-// panicked returns the location of the current panic. It prefers a frame in a function with a gap to the innermost
-// frame, which may be in given code.
+// panicLocation returns the line of the student's code at which the current panic occurred. It prefers a function that
+// has a gap to the innermost function, which may be code that the student did not write.
 func panicked() *rules.Code {
 	var inner *rules.Code
 	calls := make([]uintptr, 64)
@@ -100,7 +100,7 @@ func panicked() *rules.Code {
 	}
 }
 
-// ended returns the Answer for code that panicked or hung.
+// abortedAnswer returns the Answer for code that panicked or hung.
 func ended(you string, code *rules.Code, why string) Answer {
 	if code != nil {
 		why = fmt.Sprintf("At %s:%d %s", code.File, code.Line, why)
@@ -148,7 +148,7 @@ func stuck() Answer {
 	return ended("hangs", nil, "Your code returned without releasing the lock")
 }
 
-// hasGap reports whether the cases call a function, or the function that encloses it.
+// hasGap reports whether a function from a stack trace is listed in Offered, or is a closure inside such a function.
 func hasGap(function string) bool {
 	for _, names := range Offered {
 		if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(function, name) }) {

@@ -63,7 +63,8 @@ func read(id, client int64) op { return op{Id: id, Client: client, Number: 1, Ki
 // write appends 2 to x.
 func write(number int) op { return op{Client: 3, Number: number, Kind: "Append", Key: "x", Value: "2"} }
 
-// waiting holds the ids that requests are waiting for, and the op that is applied.
+// waiting is the input of a case for gap 11: the IDs of the operations that requests wait for, and the operation to
+// apply.
 type waiting struct {
 	ids []int64
 	op  op
@@ -208,10 +209,10 @@ var service = []Table{
 	},
 }
 
-// size holds maxraftstate and the actual size of Raft's state.
+// size is the input of a case for gap 15: maxraftstate, and the actual size of Raft's state.
 type size struct{ limit, state int }
 
-// service returns a function of the student's service.
+// serviceFunc returns the function of the student's service with the given name.
 func (p *program) service(name string) reflect.Value { return reflect.ValueOf(p.find(name)) }
 
 // find returns a registered function from a subpackage of the student's Raft.

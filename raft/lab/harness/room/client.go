@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// operationsKept is how many operations of a client are shown.
+// operationsKept is the number of a client's most recent operations that are kept for display.
 const operationsKept = 16
 
 // An Operation is one request of this server's client, with its progress.
@@ -21,9 +21,9 @@ type Operation struct {
 	// Done is set once the Clerk has returned. Failed is the error if the operation failed or its outcome is unknown.
 	Done   bool   `json:"done"`
 	Failed string `json:"failed,omitempty"`
-	// By is the server that answered last, or -1.
+	// By is the seat of the server that last replied to the Clerk, or -1.
 	By int `json:"by"`
-	// Shard is the key's shard, or -1.
+	// Shard is the key's shard, or -1 for a configuration change or a service without shards.
 	Shard int `json:"shard"`
 	// AgeMs is the time since the operation began. WaitedMs is its latency, or equal to AgeMs while it is pending.
 	AgeMs    int64 `json:"ageMs"`
@@ -32,7 +32,7 @@ type Operation struct {
 	took     time.Duration
 }
 
-// client runs operations through the student's Clerks, and keeps the latest ones for display.
+// A client runs operations through the student's Clerks, and keeps the most recent operations for display.
 type client struct {
 	clerks []*clerk
 	// shard returns the shard of a key, which selects its Clerk. It is nil for a service without shards.
@@ -100,7 +100,7 @@ func (c *client) begin(op *Operation) {
 	c.operations = append(c.operations, op)
 }
 
-// now returns a copy of the operation with its times updated.
+// withTimes returns a copy of the operation with AgeMs and WaitedMs brought up to date.
 func (op Operation) now() Operation {
 	op.AgeMs = time.Since(op.began).Milliseconds()
 	op.WaitedMs = op.AgeMs
@@ -110,7 +110,7 @@ func (op Operation) now() Operation {
 	return op
 }
 
-// last returns copies of the latest operations.
+// recentOperations returns copies of the operations that are kept for display.
 func (c *client) last() []Operation {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ type Database interface {
 	// Services returns the RPC receivers: the service and its Raft.
 	Services() []any
 	Service() any
-	// Raft returns nil if the student's Raft was not found.
+	// Raft returns the student's Raft below the service, or nil if it was not found.
 	Raft() any
 	// Contents returns the keys and values that this server has.
 	Contents() map[string]string
@@ -31,9 +31,9 @@ type Database interface {
 	Client(ends []*labrpc.ClientEnd) (func(operation, key, value string) (string, error), error)
 }
 
-// A Service is the visible state of a student's service, and of the client in its tab.
+// A Service is the part of a Digest that describes a student's key/value service and the client in the same tab.
 type Service struct {
-	// Keys is the number of keys. Latest lists the most recently changed ones, newest first.
+	// Keys is the number of keys. Latest lists the most recently changed keys with their values, newest first.
 	Keys   int    `json:"keys"`
 	Latest []Pair `json:"latest"`
 	// Variables holds the service's variables, in the format of Digest.Variables.
@@ -44,7 +44,8 @@ type Service struct {
 	Shards *Shards `json:"shards,omitempty"`
 }
 
-// A Pair is a key and its value, shortened for display. A long value keeps its end, where text is appended.
+// A Pair is a key and its value, shortened for display. A long value is cut at the start, so that appended text stays
+// visible.
 type Pair struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
@@ -130,7 +131,7 @@ func (d *database) trackChanges(now map[string]string) (keys int, latest []Pair)
 	return len(now), latest
 }
 
-// newest returns the most recently changed key for which of returns true, or nil.
+// latestMatching returns the most recently changed key that satisfies the predicate, with its value, or nil.
 func (d *database) newest(of func(key string) bool) *Pair {
 	d.mu.Lock()
 	defer d.mu.Unlock()

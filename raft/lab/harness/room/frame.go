@@ -15,7 +15,7 @@ const (
 const (
 	// MaxFrame is the largest frame, in bytes.
 	MaxFrame = 255 << 10
-	// maxMethod is the longest name of a method.
+	// maxMethod is the maximum length of a method name, in bytes.
 	maxMethod = 255
 	headSize  = 1 + 8 + 4 + 1 + 1
 )
@@ -25,13 +25,13 @@ var (
 	errLarge = errors.New("a call does not fit into a frame of 255 KiB")
 )
 
-// A Frame is a request or its reply.
+// A Frame is an RPC request, reply or refusal, as it travels between two servers.
 type Frame struct {
 	Kind   byte
 	Call   uint64
 	Method string // "Raft.AppendEntries"
-	// Term is the sender's term. Entries is the number of entries, at most 255. Both are 0 if they
-	// cannot be read.
+	// Term is the sender's term, and Entries the number of log entries in the request, capped at 255. Both are for
+	// display only, and are 0 if the student's message has no recognizable fields for them.
 	Term    uint32
 	Entries byte
 	Body    []byte

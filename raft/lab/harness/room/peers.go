@@ -17,7 +17,7 @@ const (
 	callLimit = 7 * time.Second
 	// failDelay is how long a refused call takes, so that code that retries at once does not spin.
 	failDelay = 50 * time.Millisecond
-	// maxCalls is how many calls of a server may wait for replies. Further calls are lost.
+	// maxCalls limits the outgoing calls that wait for a reply. Further calls fail as if they were lost.
 	maxCalls = 1 << 12
 	// maxHandlers is how many requests of other servers may be handled at a time. Further requests
 	// are refused.
@@ -33,7 +33,7 @@ type Count struct {
 	Handled  int `json:"handled"`  // calls received from other servers
 }
 
-// peers carries calls between this server and the others.
+// peers carries RPCs between this server and the other servers of the room.
 type peers struct {
 	seats, me int
 	send      func(seat int, frame []byte)
@@ -48,8 +48,8 @@ type peers struct {
 	handlers int
 	counts   map[string]*Count
 	bytes    int64 // total size of the arguments and replies sent
-	// campaignTerm is the last term in which this server requested votes, and leaderTerm the last one in which it heard
-	// from a leader.
+	// campaignTerm is the last term in which this server requested votes, and leaderTerm the last term in which it
+	// received a leader's request.
 	campaignTerm, leaderTerm uint32
 }
 
@@ -141,7 +141,7 @@ func (t transport) RoundTrip(req labrpc.Request) ([]byte, bool) {
 	}
 }
 
-// post sends a frame. The receiver may be this server. It returns false if the frame is too large.
+// post sends a frame to a seat, which may be this server's own. It returns false if the frame is too large.
 func (p *peers) post(seat int, f Frame) bool {
 	b, err := f.Encode()
 	if err != nil {
@@ -184,7 +184,7 @@ func (p *peers) receive(seat int, f Frame) {
 	}
 }
 
-// handle calls the student's method.
+// handle runs the student's RPC handler for a request in a new goroutine, and sends the reply or a refusal.
 func (p *peers) handle(seat int, f Frame) {
 	p.mu.Lock()
 	call := p.handlerFor(f.Method, seat)
@@ -229,7 +229,7 @@ func (p *peers) handlerFor(name string, seat int) func(args []byte) (reply []byt
 	return nil
 }
 
-// down fails the pending calls to a seat whose connection was lost.
+// failCallsTo fails the pending calls to a seat whose connection was lost.
 func (p *peers) down(seat int) {
 	p.mu.Lock()
 	var lost []*pendingCall
@@ -248,14 +248,15 @@ func (p *peers) down(seat int) {
 // isVote reports whether a method requests votes. Students choose the names of their methods.
 func isVote(method string) bool { return strings.Contains(strings.ToLower(method), "vote") }
 
-// campaigning reports whether this server has requested votes in a term, and has not heard from its leader.
+// campaigning reports whether this server has requested votes in the given term, and has not heard from a leader of
+// that term.
 func (p *peers) campaigning(term int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return int(p.campaignTerm) == term && int(p.leaderTerm) < term
 }
 
-// count returns the counter of a method. p.mu is held.
+// count returns the call statistics of a method. The caller holds p.mu.
 func (p *peers) count(method string) *Count {
 	_, name, ok := strings.Cut(method, ".")
 	if !ok || len(p.counts) >= maxMethods && p.counts[name] == nil || len(name) > maxMethod/4 {

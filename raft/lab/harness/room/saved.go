@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// saved is a tester.Store that also persists the configuration store, on the seat that runs it. It prepends the
-// configurations to the snapshot, after their length as a uvarint.
+// saved is a tester.Store that persists the contents of the configuration store along with the Raft's data. It writes
+// their length as a uvarint, then the contents, then the Raft's snapshot, as one snapshot of the underlying Store.
 type saved struct {
 	store tester.Store
 
@@ -67,7 +67,7 @@ func (s *saved) save() {
 	s.store.Save(s.state, append(append(all, s.configs...), s.snapshot...))
 }
 
-// counted returns the number of saves, and the sizes of the last one in bytes.
+// stats returns the number of saves, and the sizes in bytes of the last saved state and snapshot.
 func (s *saved) counted() (saves, state, snapshot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

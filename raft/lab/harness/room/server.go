@@ -14,14 +14,14 @@ import (
 
 const (
 	// pollInterval is the time between calls of GetState, and reportInterval the time between calls of Config.Report.
-	// They are no shorter because one tab may run six servers.
+	// Shorter intervals would cost too much CPU, because one tab may run six servers.
 	pollInterval   = 100 * time.Millisecond
 	reportInterval = 200 * time.Millisecond
 	// blockedAfter is the time after which a call of GetState counts as blocked.
 	blockedAfter = 2 * time.Second
 	// maxCommand limits a command, or a key and its value together, in bytes.
 	maxCommand = 4 << 10
-	// maxComplaints is the maximum number of different complaints that are kept.
+	// maxComplaints limits the number of distinct messages in Digest.Complaints.
 	maxComplaints = 8
 )
 
@@ -44,7 +44,7 @@ type Config struct {
 	// Database starts the student's key/value service, which starts its own Raft, and returns a Database. If it is nil,
 	// the server is a bare Raft. maxState is the service's maxraftstate.
 	Database func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
-	// State and Snapshot are the data in Store from an earlier run.
+	// State and Snapshot are the data that Store held when the server started.
 	State, Snapshot []byte
 	Store           tester.Store
 	// Send sends a frame to a seat without blocking, and may lose it. If the sender knows that a request was lost, it
@@ -57,7 +57,7 @@ type Config struct {
 	Variables func(student any) json.RawMessage
 }
 
-// A Digest is the visible state of a server.
+// A Digest summarizes a server's current state for display on the page.
 type Digest struct {
 	Term    int              `json:"term"`
 	Leader  bool             `json:"leader"`
@@ -84,7 +84,8 @@ type Digest struct {
 	Complaints []string `json:"complaints"`
 }
 
-// A Server runs a student's server. Its methods are safe for concurrent use, and do not block unless noted.
+// A Server runs a student's Raft or key/value service as one member of a room. Its methods are safe for concurrent use,
+// and do not block unless noted.
 type Server struct {
 	cfg       Config
 	persister *tester.Persister
@@ -106,7 +107,7 @@ type program interface {
 	GetState() (term int, leader bool)
 	// raft returns the student's own Raft, or nil if it is not known.
 	raft() any
-	// describe fills in the program's part of a digest.
+	// describe fills in the fields of a Digest that depend on the kind of program.
 	describe(*Digest)
 }
 
@@ -162,7 +163,7 @@ func (s *Server) report(ctx context.Context) {
 	}
 }
 
-// pause waits. It returns false if ctx has ended.
+// pause sleeps for d. It returns false early if ctx is canceled.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -188,7 +189,7 @@ func (s *Server) digest() Digest {
 	return d
 }
 
-// Receive handles a frame from a seat.
+// Receive handles an encoded RPC frame that the server in the given seat has sent.
 func (s *Server) Receive(seat int, frame []byte) {
 	if f, err := Decode(frame); err != nil {
 		s.complain(fmt.Sprintf("S%d sent a malformed frame", seat))
@@ -223,7 +224,8 @@ func (s *Server) Snapshot() (int, error) {
 	return rf.takeSnapshot(s.persister.ReadSnapshot())
 }
 
-// Ask runs an operation through the student's Clerk. It blocks until this and all earlier operations complete.
+// Ask runs an operation through the student's Clerk. It blocks until the operation, and all operations queued before
+// it, have completed.
 func (s *Server) Ask(kind, key, value string) (Operation, error) {
 	db, ok := s.program.(*database)
 	switch {

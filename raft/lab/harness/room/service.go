@@ -18,7 +18,7 @@ const (
 	maxText = 80
 )
 
-// Applied is a command that was applied.
+// Applied is the log index and the shortened text of a command that the state machine has applied.
 type Applied struct {
 	Index int    `json:"index"`
 	Text  string `json:"text"`
@@ -108,7 +108,7 @@ func decodeSnapshot(data []byte) (state serviceState, err error) {
 	return state, err
 }
 
-// shown returns a copy of the state, and the first error.
+// view returns a copy of the state, and the first Raft error that the state machine detected.
 func (s *stateMachine) shown() (state serviceState, problem string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 // queryInterval is the time between two queries of the current configuration.
 const queryInterval = 250 * time.Millisecond
 
-// A Sharded is a Database whose servers form groups, each serving some of the shards. The end functions take server
-// names as the course's tester formats them.
+// A Sharded is a Database whose servers form groups, each serving some of the shards. The parameter end of its methods
+// maps a server's name, in the format of tester.ServerName, to a ClientEnd.
 type Sharded interface {
 	Database
 	// Groups returns the seats of each group. The first is group 1.
@@ -27,20 +27,20 @@ type Sharded interface {
 	Store() []any
 	// Controller makes a student's ShardCtrler, which is a shardcfg.Controller.
 	Controller(end func(server string) *labrpc.ClientEnd) any
-	// ClientOfAll is like Client, for a client of all groups.
+	// ClientOfAll is like Client, but creates a Clerk that can reach every group.
 	ClientOfAll(end func(server string) *labrpc.ClientEnd) (func(operation, key, value string) (string, error), error)
 }
 
-// Shards is one server's view of the shards.
+// Shards is the part of a Digest that describes a sharded service, as one server sees it.
 type Shards struct {
 	// Groups has the seats of each group. The first is group 1.
 	Groups [][]int `json:"groups"`
-	// Keys has one short key in each shard, reserved for this seat's continuous writer.
+	// Keys has one short key in each shard. This seat uses them when it generates continuous writes.
 	Keys [shardcfg.NShards]string `json:"keys"`
 	// Latest has the most recently changed key of each shard that this server stores.
 	Latest [shardcfg.NShards]*Pair `json:"latest"`
-	// Now is the current configuration, and Next the one that shards are moving to, or nil. Only the server that runs
-	// the configuration store reports them.
+	// Now is the current configuration. Next is the configuration that shards are moving to, or nil. Only the server
+	// that runs the configuration store reports them.
 	Now  *Configuration `json:"now,omitempty"`
 	Next *Configuration `json:"next,omitempty"`
 }
@@ -48,7 +48,7 @@ type Shards struct {
 // A Configuration says which group has which shard.
 type Configuration struct {
 	Number int `json:"number"`
-	// Shards has the group of each shard, from 1, or 0.
+	// Shards has the number of each shard's group, from 1, or 0 if the shard is unassigned.
 	Shards [shardcfg.NShards]int `json:"shards"`
 	// Joined are the groups that have joined.
 	Joined []int `json:"joined"`
@@ -57,7 +57,7 @@ type Configuration struct {
 type shards struct {
 	Sharded
 	peers *peers
-	store *store // nil on all other seats
+	store *store // the configuration store; nil unless this is storeSeat
 	keys  [shardcfg.NShards]string
 
 	mu        sync.Mutex
@@ -110,7 +110,8 @@ func (s *shards) controller(answered func(seat int)) (shardcfg.Controller, error
 	return c, nil
 }
 
-// watch polls the current configuration. In a new room it first stores one that gives all shards to group 1.
+// watch polls the current configuration. In a new room it first stores an initial configuration that gives all shards
+// to group 1.
 func (s *shards) watch(ctx context.Context) {
 	c, err := s.controller(nil)
 	if err != nil {
@@ -150,7 +151,7 @@ func configurationOf(cfg *shardcfg.ShardConfig) *Configuration {
 	return c
 }
 
-// describe returns the Shards of a digest. newest is database.newest.
+// describe returns the state of the shards for a Digest. newest is database.latestMatching.
 func (s *shards) describe(newest func(of func(key string) bool) *Pair) *Shards {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,8 +177,8 @@ func keysOf(seat int) (keys [shardcfg.NShards]string) {
 	return keys
 }
 
-// client creates this server's client. Each shard has its own Clerk, so that an unavailable group does not block the
-// others. The first clerk is the controller.
+// client creates this server's client. Each shard has its own Clerk, so that an unavailable group does not block
+// operations on other shards. clerks[0] runs configuration changes through the controller.
 func (s *shards) client() *client {
 	c := &client{shard: func(kind, key string) int {
 		if changes(kind) {
@@ -213,7 +214,7 @@ func (s *shards) client() *client {
 	return c
 }
 
-// changes reports whether an operation changes the configuration.
+// changesConfig reports whether a kind of operation changes the configuration.
 func changes(kind string) bool { return kind == "join" || kind == "leave" || kind == "move" }
 
 // Errors of a configuration change.
@@ -222,7 +223,7 @@ var (
 	errFaster = errors.New("another controller changed the configuration first: try again")
 )
 
-// alreadyError means that the configuration already is as requested.
+// An alreadyError reports that a join, leave or move cannot be made because its effect is already in the configuration.
 type alreadyError string
 
 func (e alreadyError) Error() string { return string(e) }
@@ -245,7 +246,7 @@ func (s *shards) change(c shardcfg.Controller, kind, key, value string) error {
 	return nil
 }
 
-// plan applies a join, leave or move to cfg.
+// editConfig applies a join, leave or move to cfg.
 func (s *shards) plan(cfg *shardcfg.ShardConfig, kind, key, value string) error {
 	name := key
 	if kind == "move" {

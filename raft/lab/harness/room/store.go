@@ -14,7 +14,8 @@ import (
 const (
 	// storeSeat is the seat that also runs the configuration store.
 	storeSeat = 0
-	// storePrefix marks calls to the store, whose type has the same name as a group's server.
+	// storePrefix marks the method names of calls to the configuration store, because both the store and a group's
+	// server are called KVServer.
 	storePrefix = "store/"
 	// putMethod is the store's write RPC in the course's labs since 2025.
 	putMethod = "KVServer.Put"
@@ -33,7 +34,7 @@ type store struct {
 	values map[string]stored
 }
 
-// stored is the value of a key. Version is the number of Puts.
+// stored is the value of a key in the configuration store, and its version, which counts the Puts.
 type stored struct {
 	Value   string
 	Version rpc.Tversion
@@ -93,8 +94,8 @@ func (s *store) handle(method string, args []byte) ([]byte, error) {
 	return reply, err
 }
 
-// later returns a stored configuration that is newer than number, which means that shards are moving. It returns nil if
-// there is none, or if the student stores it in another format.
+// newerConfig returns a stored configuration whose number is above the given number, which means that shards are
+// moving. It returns nil if there is none, or if the student stores it in another format.
 func (s *store) later(number shardcfg.Tnum) *shardcfg.ShardConfig {
 	s.mu.Lock()
 	defer s.mu.Unlock()

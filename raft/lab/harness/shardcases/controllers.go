@@ -21,7 +21,7 @@ import (
 const (
 	// timeout is how long a controller may run, in virtual time.
 	timeout = 5 * time.Second
-	// never is a request budget that no controller exhausts.
+	// never is a value of cluster.budget that is so large that the controller never crashes.
 	never = 1 << 20
 )
 
@@ -121,7 +121,7 @@ func (e end) answer(request any) any {
 	return nil
 }
 
-// spend counts one request, and crashes the controller when its budget is used up.
+// countRequest counts one request against the budget, and crashes the controller when the budget is used up.
 func (w *cluster) spend() {
 	if w.budget == 0 {
 		runtime.Goexit()
@@ -161,7 +161,7 @@ func (w *cluster) installed() string {
 	return fmt.Sprint(*w.published)
 }
 
-// leftovers describes how many copies the old group still stores of the shards that should have moved.
+// leftovers describes how many frozen copies of the moved shards their previous group still stores.
 func (w *cluster) leftovers() string {
 	n := w.count(oldGroup, stored) - shardcfg.NShards/2
 	if w.leave {
@@ -224,7 +224,7 @@ func (w *cluster) wait(f func()) {
 	}
 }
 
-// changes are the cases of gap 16.
+// changes lists the cases of gap 16, in which the controller changes the configuration.
 var changes = []struct {
 	situation, right string
 	cluster          cluster

@@ -22,10 +22,10 @@ const key = "x"
 
 var shard = shardcfg.Key2Shard(key)
 
-// A member is a server of a group. The first group begins with all shards, the second one with none.
+// A member is a student's server in a shard group. Group 1 begins with all shards, and group 2 with none.
 type member struct {
 	machine interface{ DoOp(request any) any }
-	version rpc.Tversion // of key
+	version rpc.Tversion // the current version of the key x
 	moved   []byte       // the state returned by the last freeze
 }
 
@@ -56,7 +56,7 @@ func withServer(find gapcases.Finder, gid tester.Tgid, do func(*member) string) 
 	return do(m)
 }
 
-// nobody is a server that never answers.
+// unreachable is a labrpc.Transport on which every call fails.
 type nobody struct{}
 
 func (nobody) RoundTrip(labrpc.Request) ([]byte, bool) { return nil, false }
@@ -82,7 +82,7 @@ func errorName(err rpc.Err) string {
 	return cmp.Or(string(err), "an empty Err")
 }
 
-// freeze reports whether the server agreed to freeze the shard.
+// freeze asks the server to freeze the shard for configuration num, and reports whether it agreed.
 func (m *member) freeze(num shardcfg.Tnum) bool {
 	reply, _ := m.machine.DoOp(shardrpc.FreezeShardArgs{Shard: shard, Num: num}).(shardrpc.FreezeShardReply)
 	m.moved = reply.State
@@ -106,7 +106,7 @@ type groupCase struct {
 	steps               func(m *member, other others) string
 }
 
-// others simulates the shard's previous and next owners, with the student's code.
+// otherGroups simulates the groups that own the shard before and after the server under test, using the student's code.
 type others struct{ find gapcases.Finder }
 
 // frozenWith returns the frozen state of a shard in which x has the given value.

@@ -21,8 +21,8 @@ import (
 // noDWARF omits debug information, which takes a sixth of the compile time. Stack traces do not need it.
 const noDWARF = "-gcflags=all=-dwarf=false"
 
-// goEnv returns variables that override the user's own Go settings. Each has a value, because an empty one would not
-// override `go env -w`.
+// goEnv returns the environment variables that override the user's own Go settings. None is left empty, because an
+// empty variable would not override a setting made with `go env -w`.
 func goEnv() []string {
 	flags := "GOFLAGS=-buildvcs=false"
 	for flag := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
@@ -54,8 +54,8 @@ func Executable(dir, name string) string {
 	return filepath.Join(dir, name)
 }
 
-// Before returns the variables that the user must put before a go command in a shell, because their own settings would
-// make it fail: "GO111MODULE=on ", for example, or "".
+// Before returns the variable assignments, such as "GO111MODULE=on ", that the user must type before a go command
+// because their own Go settings would make it fail. It returns "" if none are needed.
 func Before(ctx context.Context) string {
 	c := exec.CommandContext(ctx, "go", "env", "GO111MODULE", "GOOS", "GOHOSTOS", "GOARCH", "GOHOSTARCH", "GOFLAGS")
 	out, err := Output(ctx, c)

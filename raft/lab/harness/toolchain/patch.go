@@ -23,8 +23,8 @@ func ForRafts(ctx context.Context, dir, temp string) (*Source, error) {
 	return s, s.Apply(patches, "patches/virtualtime")
 }
 
-// ForCourses is like ForRafts, with the patches in patches/course. Package probe needs them to run a course's
-// unchanged test binary in virtual time, and to observe how it ends.
+// ForCourses is like ForRafts, but also applies the patches in patches/course. Package probe needs them to run a
+// course's unchanged test binary in virtual time, and to observe how that binary exits.
 func ForCourses(ctx context.Context, dir, temp string) (*Source, error) {
 	s, err := ForRafts(ctx, dir, temp)
 	if err != nil {
@@ -85,7 +85,7 @@ type fileDiff struct {
 	hunks []hunk
 }
 
-// A hunk replaces old by new. Both are whole lines, and include the context.
+// A hunk replaces the text old with the text new. Both consist of whole lines, and include the context lines.
 type hunk struct {
 	line     int // of its header in the patch file
 	old, new string

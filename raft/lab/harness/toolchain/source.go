@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// Known lists the tested release of each supported Go version, oldest first. go.mod names the first one, so an older Go
-// downloads it. CONTRIBUTING.md explains how to add a version.
+// Known lists the tested release of each supported Go version, oldest first. go.mod requires the oldest of them, so an
+// even older Go downloads that release. CONTRIBUTING.md explains how to add a version.
 var Known = []string{"go1.26.8", "go1.27.4"}
 
 // Unknown is the beginning of an UnknownError's text.
@@ -44,7 +44,7 @@ type Source struct {
 	env       []string // additional variables for the go command
 }
 
-// Open returns the source of the Go toolchain that builds in dir, whose go.mod may select one. Patched files are
+// Open returns the source of the Go toolchain that is used in dir, taking dir's go.mod into account. Patched files are
 // written to temp. If the release is not supported, the error is an *UnknownError.
 func Open(ctx context.Context, dir, temp string) (*Source, error) {
 	s, err := Unchanged(ctx, dir, temp)
@@ -83,8 +83,8 @@ func checkRelease(release string) error {
 	return &UnknownError{Release: release}
 }
 
-// AddsPackages returns an *UnknownError if this release ignores packages that an overlay adds to GOROOT, as those
-// before go1.26.5 do.
+// AddsPackages returns an *UnknownError if this Go release is older than go1.26.5. Those releases ignore packages that
+// an overlay adds to GOROOT.
 func (s *Source) AddsPackages() error {
 	if number, _, _ := strings.Cut(s.release, " "); version.Compare(number, "go1.26.5") < 0 {
 		return &UnknownError{s.release, ", which cannot build the lab's page"}
@@ -97,8 +97,8 @@ func (s *Source) Changed(file string) error {
 	return &UnknownError{s.release, ", whose " + file + " has changed"}
 }
 
-// linkGOROOT makes the go command use a link to its GOROOT. A downloaded toolchain is in the module cache, where the go
-// command refuses overlays.
+// linkGOROOT makes the go command reach its GOROOT through a symbolic link. A downloaded toolchain is in the module
+// cache, where the go command refuses overlays.
 func (s *Source) linkGOROOT() error {
 	link := filepath.Join(s.temp, "go")
 	if _, err := os.Lstat(link); err != nil {

@@ -12,7 +12,7 @@ import (
 	raft "tabraft/raft/lab/textbook"
 )
 
-// checkInterval is how often a request that waits looks whether this server still leads.
+// checkInterval is how often a waiting request checks whether this server is still the leader.
 const checkInterval = 50 * time.Millisecond
 
 // Op is a command in Raft's log.
@@ -23,7 +23,7 @@ type Op struct {
 	Key, Value string
 }
 
-// KVServer is one of the servers.
+// A KVServer is one replica of the key/value service, on top of its own Raft peer.
 type KVServer struct {
 	rf           *raft.Raft
 	persister    *raft.Persister
@@ -77,7 +77,7 @@ func (kv *KVServer) PutAppend(args *PutAppendArgs, reply *PutAppendReply) {
 func (kv *KVServer) execute(op Op) (string, Err) {
 	op.Id = rand.Int63()
 	result := make(chan string, 1)
-	// The op may be applied before Start returns, so we wait for it from now on.
+	// Register the channel first, because the op may be applied before Start returns.
 	kv.wait(op.Id, result)
 	defer kv.wait(op.Id, nil)
 	_, term, leads := kv.rf.Start(op)
@@ -121,10 +121,9 @@ func (kv *KVServer) applier() {
 	}
 }
 
-// apply executes an op, and replies to the request that waits for it. A retried
-// request can be in the log several times, but changes the data only once. Each
-// client has one request in flight, so its last number is enough to detect
-// duplicates.
+// apply executes an op, and replies to the request that waits for it. A retried request can be in the log several
+// times, but changes the data only once. Each client has one request in flight, so its last sequence number is enough
+// to detect duplicates.
 func (kv *KVServer) apply(op Op) {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -153,8 +152,8 @@ func (kv *KVServer) snapshot() []byte {
 	return buf.Bytes()
 }
 
-// restore loads a snapshot. It includes last, because a retry of a request in
-// the snapshot would otherwise be applied again.
+// restore loads a snapshot. The snapshot includes kv.last, so that duplicates of the requests that it covers are still
+// detected.
 func (kv *KVServer) restore(snapshot []byte) {
 	data, last := map[string]string{}, map[int64]int{}
 	d := labgob.NewDecoder(bytes.NewReader(snapshot))

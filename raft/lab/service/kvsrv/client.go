@@ -6,11 +6,11 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// Clerk is a client.
+// A Clerk is a client of the key/value server. It numbers its writes, so that the server can detect duplicates.
 type Clerk struct {
 	server *labrpc.ClientEnd
 	id     int64
-	number int // of its last write
+	number int // the sequence number of this client's last write
 }
 
 func MakeClerk(server *labrpc.ClientEnd) *Clerk { return &Clerk{server: server, id: rand.Int63()} }
@@ -34,5 +34,5 @@ func (ck *Clerk) write(method, key, value string) string {
 
 func (ck *Clerk) Put(key, value string) { ck.write("KVServer.Put", key, value) }
 
-// Append adds a text to the end of a value, and returns the value before.
+// Append appends value to a key's value, and returns the previous value.
 func (ck *Clerk) Append(key, value string) string { return ck.write("KVServer.Append", key, value) }

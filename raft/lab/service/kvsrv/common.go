@@ -11,7 +11,7 @@ type GetReply struct {
 }
 
 type PutAppendArgs struct {
-	// A client has one request at a time. It keeps its number when it is retried.
+	// Client and Number identify the request. A client has one request in flight, and a retry has the same Number.
 	Client int64
 	Number int
 
@@ -19,7 +19,7 @@ type PutAppendArgs struct {
 	Value string
 }
 
-// PutAppendReply has the value before an Append.
+// A PutAppendReply holds the value that the key had before an Append.
 type PutAppendReply struct {
 	Value string
 }

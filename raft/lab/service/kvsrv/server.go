@@ -2,7 +2,7 @@ package kvsrv
 
 import "sync"
 
-// KVServer is the server. It never restarts.
+// A KVServer stores keys and values in memory. It never restarts, so it persists nothing.
 type KVServer struct {
 	mu   sync.Mutex
 	data map[string]string
@@ -12,7 +12,7 @@ type KVServer struct {
 // A write records a client's last write, so that a retry gets the same reply.
 type write struct {
 	number int
-	before string // an Append has returned it
+	before string // the previous value, which an Append returns
 }
 
 func StartKVServer() *KVServer {

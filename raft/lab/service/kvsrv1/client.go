@@ -11,7 +11,7 @@ import (
 // retryInterval is the pause before a request is sent again.
 const retryInterval = 10 * time.Millisecond
 
-// Clerk is a client of the server.
+// A Clerk is a client of the key/value server. It retries each RPC until a reply arrives.
 type Clerk struct {
 	clnt   *tester.Clnt
 	server string
@@ -21,7 +21,7 @@ func MakeClerk(clnt *tester.Clnt, server string) kvtest.IKVClerk {
 	return &Clerk{clnt: clnt, server: server}
 }
 
-// Get returns the value and the version of a key. It asks until it gets an answer.
+// Get returns the value and the version of a key. It retries until the server replies.
 func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	args := rpc.GetArgs{Key: key}
 	for {

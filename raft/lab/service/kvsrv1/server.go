@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// KVServer has a value and a version for each key.
+// A KVServer stores a value and a version for each key, in memory.
 type KVServer struct {
 	mu   sync.Mutex
 	data map[string]Entry
@@ -40,8 +40,8 @@ func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) {
 	reply.Value, reply.Version, reply.Err = entry.Value, entry.Version, rpc.OK
 }
 
-// Put writes args.Value if args.Version is the key's version. So a request that
-// arrives a second time changes nothing: the first one has changed the version.
+// Put writes args.Value if args.Version is the key's version. A duplicate request therefore changes nothing, because
+// the original request has incremented the version.
 func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -61,8 +61,7 @@ func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) {
 // to stop.
 func (kv *KVServer) Kill() {}
 
-// Snapshot returns all data, and Restore replaces it. They are for a replicated
-// service.
+// Snapshot encodes all keys, values and versions, and Restore loads them. Replicated services use both methods.
 func (kv *KVServer) Snapshot() []byte {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
@@ -83,7 +82,7 @@ func (kv *KVServer) Restore(snapshot []byte) {
 	kv.data = data
 }
 
-// StartKVServer starts the server. The arguments are for replicated services.
+// StartKVServer creates the server. It ignores its arguments, which only replicated services need.
 func StartKVServer(ends []*labrpc.ClientEnd, gid tester.Tgid, srv int, persister *tester.Persister) []tester.IService {
 	return []tester.IService{MakeKVServer()}
 }

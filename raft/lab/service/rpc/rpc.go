@@ -21,8 +21,8 @@ const (
 // A Tversion is the number of times that a key was written.
 type Tversion uint64
 
-// PutArgs asks to write a value if the key has the version. Version 0 means that the key does not
-// exist.
+// PutArgs requests a write that succeeds only if the key's current version is Version. Version 0 means that the key
+// must not exist yet.
 type PutArgs struct {
 	Key     string
 	Value   string

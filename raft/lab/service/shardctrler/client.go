@@ -10,7 +10,7 @@ import (
 // retryInterval is the pause before the next server is asked.
 const retryInterval = 10 * time.Millisecond
 
-// Clerk is a client of the servers.
+// A Clerk is a client of the shard controller. It retries each request until it reaches the leader.
 type Clerk struct {
 	servers []*labrpc.ClientEnd
 	leader  int // the server that answered last
@@ -27,8 +27,8 @@ func (ck *Clerk) next() Request {
 	return ck.request
 }
 
-// ask asks one server after another until the leader answers.
-func (ck *Clerk) ask(method string, args any) Config {
+// call sends an RPC to one server after another until the leader replies.
+func (ck *Clerk) call(method string, args any) Config {
 	for {
 		var reply Reply
 		if ck.servers[ck.leader].Call("ShardCtrler."+method, args, &reply) && !reply.WrongLeader {
@@ -39,9 +39,9 @@ func (ck *Clerk) ask(method string, args any) Config {
 	}
 }
 
-// Query returns a configuration, or the newest one if there is none with this number.
-func (ck *Clerk) Query(num int) Config { return ck.ask("Query", &QueryArgs{num}) }
+// Query returns the configuration with the given number, or the newest configuration if that number does not exist.
+func (ck *Clerk) Query(num int) Config { return ck.call("Query", &QueryArgs{num}) }
 
-func (ck *Clerk) Join(servers map[int][]string) { ck.ask("Join", &JoinArgs{ck.next(), servers}) }
-func (ck *Clerk) Leave(gids []int)              { ck.ask("Leave", &LeaveArgs{ck.next(), gids}) }
-func (ck *Clerk) Move(shard int, gid int)       { ck.ask("Move", &MoveArgs{ck.next(), shard, gid}) }
+func (ck *Clerk) Join(servers map[int][]string) { ck.call("Join", &JoinArgs{ck.next(), servers}) }
+func (ck *Clerk) Leave(gids []int)              { ck.call("Leave", &LeaveArgs{ck.next(), gids}) }
+func (ck *Clerk) Move(shard int, gid int)       { ck.call("Move", &MoveArgs{ck.next(), shard, gid}) }

@@ -12,7 +12,7 @@ import (
 // NShards is the number of shards.
 const NShards = 10
 
-// A Config is a configuration. The first has the number 0 and no groups. A shard without a group has group 0.
+// A Config assigns each shard to a replica group. Configuration 0 has no groups. An unassigned shard has group 0.
 type Config struct {
 	Num    int
 	Shards [NShards]int     // by shard: its group

@@ -11,14 +11,14 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// ShardCtrler is one of the servers.
+// A ShardCtrler is one replica of the shard controller, which stores the sequence of configurations.
 type ShardCtrler struct {
 	rsm *rsm.RSM
 	rf  raftapi.Raft
 
 	// The replicated state.
-	configs []Config      // by number. They never change
-	last    map[int64]int // by client: the number of its last change that was carried out
+	configs []Config      // indexed by number; never modified once added
+	last    map[int64]int // by client: the sequence number of its last applied change
 }
 
 // DoOp applies a request from the log.
@@ -46,7 +46,7 @@ func (sc *ShardCtrler) DoOp(req any) any {
 	return Reply{Config: sc.configs[len(sc.configs)-1]}
 }
 
-// change adds a configuration that differs from the newest one, unless the request was applied before.
+// change appends a copy of the newest configuration, modified by edit, unless request r is a duplicate.
 func (sc *ShardCtrler) change(r Request, edit func(*Config)) {
 	if r.Number <= sc.last[r.Client] {
 		return
@@ -78,7 +78,7 @@ func (sc *ShardCtrler) Leave(args *LeaveArgs, reply *Reply) { sc.submit(*args, r
 func (sc *ShardCtrler) Move(args *MoveArgs, reply *Reply)   { sc.submit(*args, reply) }
 func (sc *ShardCtrler) Query(args *QueryArgs, reply *Reply) { sc.submit(*args, reply) }
 
-// Kill stops the server. The tests call Raft to get its Raft instance.
+// Kill stops the server's Raft.
 func (sc *ShardCtrler) Kill()              { sc.rf.(raftapi.Killer).Kill() }
 func (sc *ShardCtrler) Raft() raftapi.Raft { return sc.rf }
 

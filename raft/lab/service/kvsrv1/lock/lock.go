@@ -23,17 +23,17 @@ type Lock struct {
 	me  string
 }
 
-// MakeLock returns access to the lock with the name l.
+// MakeLock returns a handle on the lock that is stored under the key l.
 func MakeLock(ck kvtest.IKVClerk, l string) *Lock {
 	return &Lock{ck: ck, key: l, me: kvtest.RandValue(8)}
 }
 
-// Acquire returns when this client holds the lock.
+// Acquire blocks until this client holds the lock.
 func (lk *Lock) Acquire() {
 	for {
 		holder, version, _ := lk.ck.Get(lk.key)
 		if holder == lk.me {
-			return // a Put that answered ErrMaybe was carried out
+			return // an earlier Put that returned ErrMaybe did succeed
 		}
 		if holder == free && lk.ck.Put(lk.key, lk.me, version) == rpc.OK {
 			return
@@ -42,7 +42,7 @@ func (lk *Lock) Acquire() {
 	}
 }
 
-// Release gives the lock back. Only the client that holds it may call Release.
+// Release releases the lock. Only the client that holds the lock may call it.
 func (lk *Lock) Release() {
 	for {
 		holder, version, _ := lk.ck.Get(lk.key)
