@@ -54,16 +54,16 @@ type kind struct {
 
 // kinds lists the kinds in exam order. The names appear in stored results.
 var kinds = []kind{
-	{name: "term of a candidate", ask: nextTerm},
-	{name: "answer to a candidate", ask: voteAnswer},
-	{name: "deciding vote", ask: decidingVote},
-	{name: "two leaders", ask: twoLeaders},
-	{name: "answer to a leader", ask: appendAnswer},
-	{name: "log after a message", ask: logAfter},
-	{name: "what can be committed", ask: commitNow},
-	{name: "which command wins", ask: whichCommand},
-	{name: "line that sends", ask: sendingLine, own: true},
-	{name: "own variable", ask: ownVariable, own: true},
+	{name: "term of a candidate", ask: askCandidateTerm},
+	{name: "answer to a candidate", ask: askVoteReply},
+	{name: "deciding vote", ask: askDecidingVote},
+	{name: "two leaders", ask: askTwoLeaders},
+	{name: "answer to a leader", ask: askAppendReply},
+	{name: "log after a message", ask: askLogAfterAppend},
+	{name: "what can be committed", ask: askCommitIndex},
+	{name: "which command wins", ask: askAppliedCommand},
+	{name: "line that sends", ask: askSendingLine, own: true},
+	{name: "own variable", ask: askVariableValue, own: true},
 }
 
 // scenes is the pattern that selects the suite's scenarios for exams. Those scenarios have three or five servers.
@@ -121,7 +121,7 @@ func questions(k kind, story *rules.Timeline) []Question {
 	r := newRun(story)
 	all := k.ask(r)
 	for i := range all {
-		all[i].Kind, all[i].Own, all[i].Story = k.name, k.own, r.until(all[i].place)
+		all[i].Kind, all[i].Own, all[i].Story = k.name, k.own, r.timelineUntil(all[i].place)
 	}
 	return all
 }
@@ -153,7 +153,7 @@ func question(place int, text, why string, choices ...choice) (Question, bool) {
 
 // numberChoices returns up to four numeric choices in ascending order: the correct number right, and the first
 // distinct, non-negative numbers from others.
-func numbers(right int, others ...int) []choice {
+func numberChoices(right int, others ...int) []choice {
 	const maxChoices = 4
 	all := []int{right}
 	for _, n := range others {

@@ -7,7 +7,7 @@ import (
 )
 
 // askAppendReply generates questions about how a server replies to AppendEntries.
-func appendAnswer(r *run) (all []Question) {
+func askAppendReply(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		if a.entries == 0 && a.yes {
 			continue // a heartbeat, which the picture leaves out
@@ -44,7 +44,7 @@ func terms(log []entry) string {
 
 // askLogAfterAppend generates questions about a follower's log after it accepts entries. The reply confirms the log
 // only up to the last new entry, so only logs that end there are used.
-func logAfter(r *run) (all []Question) {
+func askLogAfterAppend(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		old, now := r.before[a.arrived][a.to].log, r.before[a.sent][a.to].log
 		if !a.yes || a.entries == 0 || len(now) != a.index+a.entries || len(old) > len(now) || slices.Equal(old, now) {
@@ -74,7 +74,7 @@ func logAfter(r *run) (all []Question) {
 
 // askCommitIndex generates questions about a leader's commitIndex after it receives a reply. The leader's next
 // AppendEntries must confirm the answer.
-func commitNow(r *run) (all []Question) {
+func askCommitIndex(r *run) (all []Question) {
 	matchedInTerm, senders := map[int]map[int]int{}, map[uint64]request{}
 	for _, a := range r.requests("AppendEntries") {
 		message, _ := r.Events[a.sent]["message"].(uint64)
@@ -109,7 +109,7 @@ func commitNow(r *run) (all []Question) {
 		text := fmt.Sprintf("%s is leader of term %d. After the reply of %s, its matchIndex is %s. "+
 			"Up to which index can it commit?", name(a.from), s.term, name(a.to), strings.Join(known, ", "))
 		why := fmt.Sprintf("A majority, the leader included, has entry %d, which is from the leader's own term.", n)
-		if q, ok := question(i+1, text, why, numbers(n, before, len(s.log), n+1, n-1)...); ok {
+		if q, ok := question(i+1, text, why, numberChoices(n, before, len(s.log), n+1, n-1)...); ok {
 			all = append(all, q)
 		}
 	}
@@ -151,7 +151,7 @@ func (r *run) nextCommit(from, leader int) int {
 }
 
 // askAppliedCommand generates questions about which of two conflicting entries at the same index is applied.
-func whichCommand(r *run) (all []Question) {
+func askAppliedCommand(r *run) (all []Question) {
 	asked := map[int]bool{}
 	for i := range r.Events {
 		for index, wins := range r.winners(i) {

@@ -13,7 +13,7 @@ import (
 
 // askSendingLine generates questions about which source line sends a message. The wrong choices are lines that send or
 // handle other messages.
-func sendingLine(r *run) (all []Question) {
+func askSendingLine(r *run) (all []Question) {
 	asked := map[rules.Code]bool{}
 	for i, e := range r.Events {
 		message, _ := e["message"].(uint64)
@@ -27,7 +27,7 @@ func sendingLine(r *run) (all []Question) {
 			continue
 		}
 		lines := []rules.Code{calls[k]}
-		for _, other := range r.lines() {
+		for _, other := range r.messageLines() {
 			if !slices.Contains(calls, other) && len(lines) < 5 {
 				lines = append(lines, other)
 			}
@@ -70,7 +70,7 @@ func (r *run) isInAllRequests(c rules.Code) bool {
 }
 
 // messageLines returns the source lines that sent a request or a reply, in the order of the messages.
-func (r *run) lines() (all []rules.Code) {
+func (r *run) messageLines() (all []rules.Code) {
 	for _, e := range r.Events {
 		message, _ := e["message"].(uint64)
 		if calls := r.Calls[message]; e["kind"] == "sent" && len(calls) > 0 && !slices.Contains(all, calls[0]) {
@@ -82,7 +82,7 @@ func (r *run) lines() (all []rules.Code) {
 
 // askVariableValue generates questions about the final value of a student's variable. It uses only variables that equal
 // the term on every server, or the last applied index on every server.
-func ownVariable(r *run) (all []Question) {
+func askVariableValue(r *run) (all []Question) {
 	end := slices.IndexFunc(r.Events, func(e rules.TimelineEvent) bool { return e["variables"] != nil })
 	if end < 0 {
 		return nil
@@ -99,12 +99,12 @@ func ownVariable(r *run) (all []Question) {
 	} {
 		for variable, values := range r.variables(end) {
 			for id, value := range values {
-				if !seen.name.MatchString(variable) || !follows(values, now, seen.of) || !now[id].up {
+				if !seen.name.MatchString(variable) || !matchesEverywhere(values, now, seen.of) || !now[id].up {
 					continue
 				}
 				text := fmt.Sprintf("The run ends here. What is the value of the variable %s on %s?", variable, name(id))
 				why := fmt.Sprintf(seen.why, value)
-				choices := numbers(value, now[id].term, now[id].applied, value+1, value-1, value+2)
+				choices := numberChoices(value, now[id].term, now[id].applied, value+1, value-1, value+2)
 				if q, ok := question(end, text, why, choices...); ok {
 					all = append(all, q)
 				}
@@ -133,7 +133,7 @@ func (r *run) variables(end int) map[string]map[int]int {
 
 // matchesEverywhere reports whether, on every running server, a variable's value equals the result of seen for that
 // server.
-func follows(values map[int]int, now []server, seen func(server) int) bool {
+func matchesEverywhere(values map[int]int, now []server, seen func(server) int) bool {
 	for id, s := range now {
 		if value, ok := values[id]; s.up && (!ok || value != seen(s)) {
 			return false

@@ -92,7 +92,7 @@ func (s *server) termAt(index int) int {
 
 // timelineUntil returns the timeline of the run's events before index place. For readability it omits accepted
 // heartbeats and messages that never arrive, unless the last event sends them.
-func (r *run) until(place int) *rules.Timeline {
+func (r *run) timelineUntil(place int) *rules.Timeline {
 	story := &rules.Timeline{Servers: r.Servers}
 	arrives, refused, hidden := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}
 	for _, e := range r.Events {

@@ -3,7 +3,7 @@ package exam
 import "fmt"
 
 // askCandidateTerm generates questions about the term in which a new candidate requests votes.
-func nextTerm(r *run) (all []Question) {
+func askCandidateTerm(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "candidate" {
 			continue
@@ -17,7 +17,7 @@ func nextTerm(r *run) (all []Question) {
 		}
 		text := fmt.Sprintf("The election timeout of %s expires now. For which term does it request votes?", name(id))
 		why := fmt.Sprintf("%s is in term %d, and a candidate increments its own term.", name(id), s.term)
-		if q, ok := question(i, text, why, numbers(term, term-1, term+1, newest+1, newest, term+2)...); ok {
+		if q, ok := question(i, text, why, numberChoices(term, term-1, term+1, newest+1, newest, term+2)...); ok {
 			all = append(all, q)
 		}
 	}
@@ -25,7 +25,7 @@ func nextTerm(r *run) (all []Question) {
 }
 
 // askVoteReply generates questions about how a server replies to RequestVote.
-func voteAnswer(r *run) (all []Question) {
+func askVoteReply(r *run) (all []Question) {
 	for _, v := range r.requests("RequestVote") {
 		s := r.before[v.arrived][v.to]
 		ownIndex, ownTerm := s.last()
@@ -59,7 +59,7 @@ func describeLast(index, term int) string {
 }
 
 // askDecidingVote generates questions about whose vote completed a candidate's majority.
-func decidingVote(r *run) (all []Question) {
+func askDecidingVote(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "leader" {
 			continue
@@ -106,7 +106,7 @@ func (r *run) votesFor(candidate, before int) (voters []int) {
 }
 
 // askTwoLeaders generates questions about which of two simultaneous leaders can still commit an entry.
-func twoLeaders(r *run) (all []Question) {
+func askTwoLeaders(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "leader" {
 			continue

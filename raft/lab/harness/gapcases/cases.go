@@ -111,10 +111,10 @@ func Ask(student any, report func(Answers), gaps ...int) {
 }
 
 // runCase runs a case once or, in a randomized table, until it fails or has passed 20 times.
-func (t Table) repeat(p *program, r Row) (a Answer, ok bool) {
+func (t Table) runCase(p *program, r Row) (a Answer, ok bool) {
 	const tries = 20
 	for range tries {
-		a, ok = try(func() string { return t.run(p, r.given, r.input) })
+		a, ok = runInVirtualTime(func() string { return t.run(p, r.given, r.input) })
 		if !ok || a.You != r.Expected || !t.randomized {
 			break
 		}
@@ -127,7 +127,7 @@ func (t Table) answers(student any) []Answer {
 	p := &program{make: student}
 	var all []Answer
 	for _, r := range t.Rows {
-		a, ok := t.repeat(p, r)
+		a, ok := t.runCase(p, r)
 		if !ok {
 			return nil
 		}

@@ -59,7 +59,7 @@ var elections = []Table{
 		},
 		run: func(p *program, given state, input any) string {
 			s := p.server(given)
-			return s.locked("observeTerm", []any{input}, func(result []reflect.Value) string {
+			return s.callLocked("observeTerm", []any{input}, func(result []reflect.Value) string {
 				role, voted := s.number("role"), "no vote"
 				if vote := s.number("votedFor"); vote != nobody {
 					voted = "voted for " + nameOf(vote)
@@ -88,7 +88,7 @@ var elections = []Table{
 		run: func(p *program, given state, input any) string {
 			given.role, given.currentTerm, given.votedFor, given.log = candidate, 4, given.size-1, []int{0}
 			s := p.server(given)
-			return s.locked("becomeLeaderWith", []any{input}, func([]reflect.Value) string {
+			return s.callLocked("becomeLeaderWith", []any{input}, func([]reflect.Value) string {
 				if s.number("role") == leader {
 					return "become leader"
 				}
@@ -100,23 +100,23 @@ var elections = []Table{
 		Gap: 6, Question: "Is the log of S1 at least as up-to-date as yours?",
 		Rows: []Row{
 			{"Your log ends with entry 3 of term 2. So does the log of S1.", "yes",
-				threeEntries, last{2, 3}},
+				threeEntries, lastEntry{2, 3}},
 			{"The log of S1 ends with entry 4 of term 2, yours with entry 3 of term 2.",
-				"yes", threeEntries, last{2, 4}},
+				"yes", threeEntries, lastEntry{2, 4}},
 			{"The log of S1 ends with entry 2 of term 2, yours with entry 3 of term 2.",
-				"no", threeEntries, last{2, 2}},
+				"no", threeEntries, lastEntry{2, 2}},
 			{"The log of S1 ends with entry 1 of term 3. Yours is longer, but ends in term 2.",
-				"yes", threeEntries, last{3, 1}},
+				"yes", threeEntries, lastEntry{3, 1}},
 			{"The log of S1 ends with entry 9 of term 1. Yours is shorter, but ends in term 2.",
-				"no", threeEntries, last{1, 9}},
+				"no", threeEntries, lastEntry{1, 9}},
 			{"You have a snapshot of entries 1 to 5, ending in term 2. The log of S1 ends with entry 4 of term 2.",
 				"no",
-				state{currentTerm: 4, votedFor: nobody, snapshotIndex: 5, log: []int{2}}, last{2, 4}},
+				state{currentTerm: 4, votedFor: nobody, snapshotIndex: 5, log: []int{2}}, lastEntry{2, 4}},
 		},
 		run: func(p *program, given state, input any) string {
 			s := p.server(given)
-			args := []any{input.(last).term, input.(last).index}
-			return s.locked("upToDate", args, func(result []reflect.Value) string {
+			args := []any{input.(lastEntry).term, input.(lastEntry).index}
+			return s.callLocked("upToDate", args, func(result []reflect.Value) string {
 				if len(result) != 1 || result[0].Kind() != reflect.Bool {
 					panic(Missing("upToDate"))
 				}
@@ -127,7 +127,7 @@ var elections = []Table{
 }
 
 // A lastEntry is the term and the index of the last entry in a candidate's log.
-type last struct{ term, index int }
+type lastEntry struct{ term, index int }
 
 var threeEntries = state{currentTerm: 4, votedFor: nobody, log: []int{0, 1, 1, 2}}
 

@@ -73,7 +73,7 @@ var logs = []Table{
 			if from.log == nil {
 				return yes(field(s.append(from.index, from.term), "Success").Bool())
 			}
-			return s.search(p, from.log)
+			return s.backUpUntilAccepted(p, from.log)
 		},
 	},
 	{
@@ -115,7 +115,7 @@ var logs = []Table{
 		},
 		run: func(p *program, given state, _ any) string {
 			s := p.server(given)
-			s.locked("persist", nil, func([]reflect.Value) string { return "" })
+			s.callLocked("persist", nil, func([]reflect.Value) string { return "" })
 			return restarted(p, s)
 		},
 	},
@@ -143,7 +143,7 @@ var logs = []Table{
 			given.currentTerm, given.votedFor = 4, nobody
 			s := p.server(given)
 			s.persister.Save([]byte("old"), nil)
-			return s.locked("merge", []any{input.(entries).first, input.(entries).terms}, func([]reflect.Value) string {
+			return s.callLocked("merge", []any{input.(entries).first, input.(entries).terms}, func([]reflect.Value) string {
 				text, saved := s.terms(), s.persister.ReadRaftState()
 				s.call("persist")
 				if now := s.persister.ReadRaftState(); text != terms(given.log) && !bytes.Equal(saved, now) {
@@ -160,7 +160,7 @@ func committed(p *program, given state) string {
 	given.role, given.votedFor = leader, max(1, given.size)-1
 	s := p.server(given)
 	before := s.number("commitIndex")
-	return s.locked("advanceCommit", nil, func([]reflect.Value) string {
+	return s.callLocked("advanceCommit", nil, func([]reflect.Value) string {
 		if n := s.number("commitIndex"); n != before {
 			return fmt.Sprintf("up to %d", n)
 		}
@@ -177,7 +177,7 @@ func (s server) append(index, term int) reflect.Value {
 
 // backUpUntilAccepted lets a leader with the given log send AppendEntries to s, and back up with the student's code
 // after each rejection. It describes whether s finally accepts a request.
-func (s server) search(p *program, log []int) string {
+func (s server) backUpUntilAccepted(p *program, log []int) string {
 	from := p.server(state{role: leader, currentTerm: 4, log: log})
 	defer from.kill()
 	for next := len(log); ; {
@@ -188,7 +188,7 @@ func (s server) search(p *program, log []int) string {
 		}
 		f := from.function("backUp", 2)
 		args := reflect.New(f.Type().In(1).Elem())
-		put(field(args.Elem(), "PrevLogIndex"), reflect.ValueOf(index))
+		setValue(field(args.Elem(), "PrevLogIndex"), reflect.ValueOf(index))
 		back := int(f.Call([]reflect.Value{from.value, args, reply.Addr()})[0].Int())
 		if back >= next {
 			return fmt.Sprintf("no: it retries entry %d forever", index)

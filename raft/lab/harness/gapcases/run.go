@@ -32,7 +32,7 @@ type Missing string
 type endless struct{}
 
 // runInVirtualTime runs a case, and converts a hang into an Answer. It returns false if the case panics with Missing.
-func try(row func() string) (a Answer, ok bool) {
+func runInVirtualTime(row func() string) (a Answer, ok bool) {
 	defer func() {
 		// synctest reports goroutines that are still blocked, which is expected here.
 		if v := recover(); v != nil && !strings.HasPrefix(fmt.Sprint(v), "deadlock: ") {
@@ -69,11 +69,12 @@ func answer(row func() string) (a Answer, ok bool) {
 		case Missing:
 			ok = false
 		case endless:
-			a, ok = ended("hangs", panicked(),
+			a, ok = abortedAnswer("hangs", panicLocation(),
 				"this loop never ends. If it should run only once, use if instead of for"), true
 		default:
 			text, _, _ := strings.Cut(fmt.Sprint(v), "\n")
-			a, ok = ended("panics", panicked(), "your code panics: "+strings.TrimPrefix(text, "runtime error: ")), true
+			why := "your code panics: " + strings.TrimPrefix(text, "runtime error: ")
+			a, ok = abortedAnswer("panics", panicLocation(), why), true
 		}
 	}()
 	return Answer{You: row()}, true
@@ -81,7 +82,7 @@ func answer(row func() string) (a Answer, ok bool) {
 
 // panicLocation returns the line of the student's code at which the current panic occurred. It prefers a function that
 // has a gap to the innermost function, which may be code that the student did not write.
-func panicked() *rules.Code {
+func panicLocation() *rules.Code {
 	var inner *rules.Code
 	calls := make([]uintptr, 64)
 	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls)])
@@ -101,7 +102,7 @@ func panicked() *rules.Code {
 }
 
 // abortedAnswer returns the Answer for code that panicked or hung.
-func ended(you string, code *rules.Code, why string) Answer {
+func abortedAnswer(you string, code *rules.Code, why string) Answer {
 	if code != nil {
 		why = fmt.Sprintf("At %s:%d %s", code.File, code.Line, why)
 	}
@@ -137,15 +138,15 @@ func stuck() Answer {
 			number, _ := strconv.Atoi(line)
 			code := codeOf(function, file, number)
 			if hasGap(code.Func) {
-				return ended("hangs", code, why)
+				return abortedAnswer("hangs", code, why)
 			}
 			inner = cmp.Or(inner, code)
 		}
 		if inner != nil {
-			return ended("hangs", inner, why)
+			return abortedAnswer("hangs", inner, why)
 		}
 	}
-	return ended("hangs", nil, "Your code returned without releasing the lock")
+	return abortedAnswer("hangs", nil, "Your code returned without releasing the lock")
 }
 
 // hasGap reports whether a function from a stack trace is listed in Offered, or is a closure inside such a function.

@@ -109,7 +109,7 @@ func (s server) setState(given state) {
 	given.lastApplied = given.commitIndex
 	for i := range reflect.TypeFor[state]().NumField() {
 		if name := reflect.TypeFor[state]().Field(i).Name; name != "size" {
-			put(s.variable(name), reflect.ValueOf(given).Field(i))
+			setValue(s.variable(name), reflect.ValueOf(given).Field(i))
 		}
 	}
 }
@@ -150,7 +150,7 @@ func (s server) call(name string, args ...any) []reflect.Value {
 	all := []reflect.Value{s.value}
 	for i, arg := range args {
 		v := reflect.New(f.Type().In(i + 1)).Elem()
-		put(v, reflect.ValueOf(arg))
+		setValue(v, reflect.ValueOf(arg))
 		all = append(all, v)
 	}
 	return f.Call(all)
@@ -158,7 +158,7 @@ func (s server) call(name string, args ...any) []reflect.Value {
 
 // callLocked calls a student's method with the server's lock held, passes the results to describe, and kills the
 // server. It returns describe's text.
-func (s server) locked(name string, args []any, describe func(result []reflect.Value) string) string {
+func (s server) callLocked(name string, args []any, describe func(result []reflect.Value) string) string {
 	s.Lock()
 	text := describe(s.call(name, args...))
 	s.kill()
@@ -183,7 +183,7 @@ func (s server) request(name string, args any) reflect.Value {
 func fill(to reflect.Value, from any) {
 	given := reflect.ValueOf(from)
 	for i := range given.NumField() {
-		put(field(to, given.Type().Field(i).Name), given.Field(i))
+		setValue(field(to, given.Type().Field(i).Name), given.Field(i))
 	}
 }
 
@@ -197,7 +197,7 @@ func field(of reflect.Value, name string) reflect.Value {
 }
 
 // setValue assigns a value to a student's variable, converting terms to log entries where needed.
-func put(to, from reflect.Value) {
+func setValue(to, from reflect.Value) {
 	switch {
 	case from.Kind() == reflect.Slice && to.Kind() == reflect.Slice:
 		if from.IsNil() {
@@ -205,12 +205,12 @@ func put(to, from reflect.Value) {
 		}
 		to.Set(reflect.MakeSlice(to.Type(), from.Len(), from.Len()))
 		for i := range from.Len() {
-			put(to.Index(i), from.Index(i))
+			setValue(to.Index(i), from.Index(i))
 		}
 	case from.CanInt() && to.CanInt():
 		to.SetInt(from.Int())
 	case from.CanInt() && to.Kind() == reflect.Struct:
-		put(field(to, "Term"), from)
+		setValue(field(to, "Term"), from)
 	case from.Kind() == reflect.String && to.Kind() == reflect.String:
 		to.SetString(from.String())
 	default:

@@ -27,9 +27,9 @@ var clients = []Table{{
 	},
 	run: func(p *program, given state, input any) string {
 		servers := reflect.ValueOf(ends(given.size, silent))
-		clerk := server{value: p.service("MakeClerk").Call([]reflect.Value{servers})[0]}
+		clerk := server{value: p.serviceFunc("MakeClerk").Call([]reflect.Value{servers})[0]}
 		asked, leader := map[int]bool{}, clerk.variable("leader")
-		put(leader, reflect.ValueOf(input))
+		setValue(leader, reflect.ValueOf(input))
 		const often = 200 // enough even for a client that chooses at random
 		for range often {
 			clerk.call("next")
@@ -213,7 +213,7 @@ var service = []Table{
 type size struct{ limit, state int }
 
 // serviceFunc returns the function of the student's service with the given name.
-func (p *program) service(name string) reflect.Value { return reflect.ValueOf(p.find(name)) }
+func (p *program) serviceFunc(name string) reflect.Value { return reflect.ValueOf(p.find(name)) }
 
 // find returns a registered function from a subpackage of the student's Raft.
 func (p *program) find(name string) any {
@@ -229,7 +229,7 @@ func (p *program) find(name string) any {
 
 // startService starts a server of the service, in which x is 1 and the last write of client 3 had the number 5.
 func (p *program) startService(maxraftstate int, answer peerBehavior) server {
-	start, persister := p.service("StartKVServer"), tester.MakePersister()
+	start, persister := p.serviceFunc("StartKVServer"), tester.MakePersister()
 	if t := start.Type(); t.NumIn() != 4 || t.In(0) != reflect.TypeFor[[]*labrpc.ClientEnd]() ||
 		t.In(2) != reflect.TypeFor[*tester.Persister]() {
 		panic(Missing("StartKVServer"))
@@ -262,7 +262,7 @@ func (p *program) reply(given state, answer peerBehavior, method string, args an
 	rf := kv.raft()
 	if given.role == leader {
 		rf.setState(state{role: leader, currentTerm: 4, votedFor: 2, log: []int{0}, matchIndex: []int{0, 0, 0}})
-		put(rf.variable("nextIndex"), reflect.ValueOf([]int{1, 1, 1}))
+		setValue(rf.variable("nextIndex"), reflect.ValueOf([]int{1, 1, 1}))
 		rf.variable("awaiting").Set(reflect.ValueOf(make([]bool, 3)))
 	}
 	text := make(chan string, 1)
@@ -280,7 +280,7 @@ func (p *program) reply(given state, answer peerBehavior, method string, args an
 	synctest.Wait()
 	if given.currentTerm > 0 {
 		rf.Lock()
-		put(rf.variable("currentTerm"), reflect.ValueOf(given.currentTerm))
+		setValue(rf.variable("currentTerm"), reflect.ValueOf(given.currentTerm))
 		rf.Unlock()
 	}
 	defer rf.kill()

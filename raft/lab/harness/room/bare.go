@@ -35,7 +35,7 @@ func (a *bareRaft) services() []any { return []any{a.Raft} }
 func (a *bareRaft) raft() any       { return tester.Inner(a.Raft) }
 
 func (a *bareRaft) describe(d *Digest) {
-	state, problem := a.service.shown()
+	state, problem := a.service.view()
 	d.Index, d.Hash, d.Recent, d.Problem, d.Snapshots = state.Index, state.Hash, state.Recent, problem, a.form.Snapshots
 }
 

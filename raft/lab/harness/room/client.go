@@ -82,7 +82,7 @@ func (c *client) ask(kind, key, value string) (Operation, error) {
 		value = got
 		op.Value = shortenStart(got)
 	}
-	answered := op.now()
+	answered := op.withTimes()
 	answered.Key, answered.Value = key, value
 	return answered, err
 }
@@ -101,7 +101,7 @@ func (c *client) begin(op *Operation) {
 }
 
 // withTimes returns a copy of the operation with AgeMs and WaitedMs brought up to date.
-func (op Operation) now() Operation {
+func (op Operation) withTimes() Operation {
 	op.AgeMs = time.Since(op.began).Milliseconds()
 	op.WaitedMs = op.AgeMs
 	if op.Done {
@@ -111,12 +111,12 @@ func (op Operation) now() Operation {
 }
 
 // recentOperations returns copies of the operations that are kept for display.
-func (c *client) last() []Operation {
+func (c *client) recentOperations() []Operation {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	all := make([]Operation, 0, len(c.operations))
 	for _, op := range c.operations {
-		all = append(all, op.now())
+		all = append(all, op.withTimes())
 	}
 	return all
 }

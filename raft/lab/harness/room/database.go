@@ -97,13 +97,13 @@ func (d *database) GetState() (term int, leader bool) {
 }
 
 func (d *database) describe(digest *Digest) {
-	s := &Service{Operations: d.client.last()}
+	s := &Service{Operations: d.client.recentOperations()}
 	if d.cfg.Variables != nil {
 		s.Variables = d.cfg.Variables(d.Service())
 		s.Keys, s.Latest = d.trackChanges(d.Contents())
 	}
 	if d.shards != nil {
-		s.Shards = d.shards.describe(d.newest)
+		s.Shards = d.shards.describe(d.latestMatching)
 	}
 	digest.Database = s
 }
@@ -132,7 +132,7 @@ func (d *database) trackChanges(now map[string]string) (keys int, latest []Pair)
 }
 
 // latestMatching returns the most recently changed key that satisfies the predicate, with its value, or nil.
-func (d *database) newest(of func(key string) bool) *Pair {
+func (d *database) latestMatching(of func(key string) bool) *Pair {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if i := slices.IndexFunc(d.latest, of); i >= 0 {

@@ -230,7 +230,7 @@ func (p *peers) handlerFor(name string, seat int) func(args []byte) (reply []byt
 }
 
 // failCallsTo fails the pending calls to a seat whose connection was lost.
-func (p *peers) down(seat int) {
+func (p *peers) failCallsTo(seat int) {
 	p.mu.Lock()
 	var lost []*pendingCall
 	for call, w := range p.calls {
@@ -270,7 +270,7 @@ func (p *peers) count(method string) *Count {
 	return c
 }
 
-func (p *peers) counted() (map[string]Count, int64) {
+func (p *peers) stats() (map[string]Count, int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := make(map[string]Count, len(p.counts))

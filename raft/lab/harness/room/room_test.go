@@ -382,7 +382,7 @@ func TestCalls(t *testing.T) {
 		begun = time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			pair[0].down(1)
+			pair[0].failCallsTo(1)
 		}()
 		if end.Call("echo.Hang", &word, &reply) || time.Since(begun) != time.Second+failDelay {
 			t.Errorf("a call whose connection ended after 1 s took %v", time.Since(begun))
@@ -411,11 +411,11 @@ func TestService(t *testing.T) {
 	}
 	other.apply(raftapi.ApplyMsg{SnapshotValid: true, Snapshot: data, SnapshotIndex: 60})
 	other.apply(raftapi.ApplyMsg{})
-	if _, problem := other.shown(); problem != "" {
+	if _, problem := other.view(); problem != "" {
 		t.Error(problem)
 	}
 	other.apply(raftapi.ApplyMsg{CommandValid: true, CommandIndex: 63, Command: strings.Repeat("y", 1000)})
-	if _, problem := other.shown(); problem != "index 63 was applied after index 60" {
+	if _, problem := other.view(); problem != "index 63 was applied after index 60" {
 		t.Errorf("problem %q", problem)
 	}
 	if err := other.restore([]byte("{")); err == nil {

@@ -68,7 +68,7 @@ func (s *saved) save() {
 }
 
 // stats returns the number of saves, and the sizes in bytes of the last saved state and snapshot.
-func (s *saved) counted() (saves, state, snapshot int) {
+func (s *saved) stats() (saves, state, snapshot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.saves, s.sizes[0], s.sizes[1]

@@ -176,8 +176,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 func (s *Server) digest() Digest {
 	var d Digest
 	s.program.describe(&d)
-	d.RPCs, d.Bytes = s.peers.counted()
-	d.Saves, d.State, d.Snap = s.saved.counted()
+	d.RPCs, d.Bytes = s.peers.stats()
+	d.Saves, d.State, d.Snap = s.saved.stats()
 	if raft := s.program.raft(); raft != nil && s.cfg.Variables != nil {
 		d.Variables = s.cfg.Variables(raft)
 	}
@@ -199,7 +199,7 @@ func (s *Server) Receive(seat int, frame []byte) {
 }
 
 // Down fails the pending calls to a seat whose connection was lost.
-func (s *Server) Down(seat int) { s.peers.down(seat) }
+func (s *Server) Down(seat int) { s.peers.failCallsTo(seat) }
 
 // Start calls Start on a bare Raft, and blocks until it returns.
 func (s *Server) Start(command string) (index, term int, leader bool, err error) {

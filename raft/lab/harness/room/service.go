@@ -109,7 +109,7 @@ func decodeSnapshot(data []byte) (state serviceState, err error) {
 }
 
 // view returns a copy of the state, and the first Raft error that the state machine detected.
-func (s *stateMachine) shown() (state serviceState, problem string) {
+func (s *stateMachine) view() (state serviceState, problem string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state = s.serviceState

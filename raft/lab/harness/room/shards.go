@@ -129,7 +129,7 @@ func (s *shards) watch(ctx context.Context) {
 		if cfg == nil {
 			continue
 		}
-		now, next := configurationOf(cfg), configurationOf(s.store.later(cfg.Num))
+		now, next := configurationOf(cfg), configurationOf(s.store.newerConfig(cfg.Num))
 		s.mu.Lock()
 		s.now, s.next = now, next
 		s.mu.Unlock()
@@ -181,7 +181,7 @@ func keysOf(seat int) (keys [shardcfg.NShards]string) {
 // operations on other shards. clerks[0] runs configuration changes through the controller.
 func (s *shards) client() *client {
 	c := &client{shard: func(kind, key string) int {
-		if changes(kind) {
+		if changesConfig(kind) {
 			return -1
 		}
 		return int(shardcfg.Key2Shard(key))
@@ -215,12 +215,12 @@ func (s *shards) client() *client {
 }
 
 // changesConfig reports whether a kind of operation changes the configuration.
-func changes(kind string) bool { return kind == "join" || kind == "leave" || kind == "move" }
+func changesConfig(kind string) bool { return kind == "join" || kind == "leave" || kind == "move" }
 
 // Errors of a configuration change.
 var (
-	errLast   = errors.New("the last group cannot leave: let another group join first")
-	errFaster = errors.New("another controller changed the configuration first: try again")
+	errLastGroup        = errors.New("the last group cannot leave: let another group join first")
+	errConcurrentChange = errors.New("another controller changed the configuration first: try again")
 )
 
 // An alreadyError reports that a join, leave or move cannot be made because its effect is already in the configuration.
@@ -233,7 +233,7 @@ func (s *shards) change(c shardcfg.Controller, kind, key, value string) error {
 	before := c.Query().Num
 	c.InitController() // finishes any interrupted change, which may be this same one
 	cfg := c.Query().Copy()
-	if err := s.plan(cfg, kind, key, value); err != nil {
+	if err := s.editConfig(cfg, kind, key, value); err != nil {
 		if already := alreadyError(""); errors.As(err, &already) && cfg.Num > before {
 			return nil
 		}
@@ -241,13 +241,13 @@ func (s *shards) change(c shardcfg.Controller, kind, key, value string) error {
 	}
 	c.ChangeConfigTo(cfg)
 	if now := c.Query(); now.Num < cfg.Num || now.Num == cfg.Num && now.String() != cfg.String() {
-		return errFaster
+		return errConcurrentChange
 	}
 	return nil
 }
 
 // editConfig applies a join, leave or move to cfg.
-func (s *shards) plan(cfg *shardcfg.ShardConfig, kind, key, value string) error {
+func (s *shards) editConfig(cfg *shardcfg.ShardConfig, kind, key, value string) error {
 	name := key
 	if kind == "move" {
 		name = value
@@ -267,7 +267,7 @@ func (s *shards) plan(cfg *shardcfg.ShardConfig, kind, key, value string) error 
 	case !joined:
 		return alreadyError(fmt.Sprintf("group %d has not joined: run join %[1]d first", group))
 	case kind == "leave" && len(cfg.Groups) == 1:
-		return errLast
+		return errLastGroup
 	case kind == "leave":
 		cfg.LeaveBalance([]tester.Tgid{gid})
 		return nil

@@ -96,7 +96,7 @@ func (s *store) handle(method string, args []byte) ([]byte, error) {
 
 // newerConfig returns a stored configuration whose number is above the given number, which means that shards are
 // moving. It returns nil if there is none, or if the student stores it in another format.
-func (s *store) later(number shardcfg.Tnum) *shardcfg.ShardConfig {
+func (s *store) newerConfig(number shardcfg.Tnum) *shardcfg.ShardConfig {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, now := range s.values {

@@ -80,7 +80,7 @@ func (e end) answer(request any) any {
 		return rpc.GetReply{Value: found.text, Version: found.version, Err: rpc.OK}
 	case *rpc.PutArgs:
 		if args.Key == e.current {
-			e.spend()
+			e.countRequest()
 		}
 		if e.store[args.Key].version != args.Version {
 			return rpc.PutReply{Err: rpc.ErrVersion}
@@ -92,7 +92,7 @@ func (e end) answer(request any) any {
 		e.store[args.Key] = entry{args.Value, args.Version + 1}
 		return rpc.PutReply{Err: rpc.OK}
 	}
-	e.spend()
+	e.countRequest()
 	switch args := request.(type) {
 	case *shardrpc.FreezeShardArgs:
 		s := &e.groups[e.server][args.Shard]
@@ -122,7 +122,7 @@ func (e end) answer(request any) any {
 }
 
 // countRequest counts one request against the budget, and crashes the controller when the budget is used up.
-func (w *cluster) spend() {
+func (w *cluster) countRequest() {
 	if w.budget == 0 {
 		runtime.Goexit()
 	}

@@ -38,7 +38,7 @@ func withServer(find gapcases.Finder, gid tester.Tgid, do func(*member) string) 
 		panic(gapcases.Missing("StartServerShardGrp"))
 	}
 	alone := []*labrpc.ClientEnd{
-		labrpc.NewClientEnd(nobody{}), labrpc.NewClientEnd(nobody{}), labrpc.NewClientEnd(nobody{}),
+		labrpc.NewClientEnd(unreachable{}), labrpc.NewClientEnd(unreachable{}), labrpc.NewClientEnd(unreachable{}),
 	}
 	services := start(alone, gid, 0, tester.MakePersister(), -1)
 	defer func() {
@@ -57,9 +57,9 @@ func withServer(find gapcases.Finder, gid tester.Tgid, do func(*member) string) 
 }
 
 // unreachable is a labrpc.Transport on which every call fails.
-type nobody struct{}
+type unreachable struct{}
 
-func (nobody) RoundTrip(labrpc.Request) ([]byte, bool) { return nil, false }
+func (unreachable) RoundTrip(labrpc.Request) ([]byte, bool) { return nil, false }
 
 func (m *member) write(value string) string {
 	reply, _ := m.machine.DoOp(rpc.PutArgs{Key: key, Value: value, Version: m.version}).(rpc.PutReply)
@@ -103,14 +103,14 @@ func (m *member) delete(num shardcfg.Tnum) {
 type groupCase struct {
 	situation, expected string
 	gid                 tester.Tgid
-	steps               func(m *member, other others) string
+	steps               func(m *member, other otherGroups) string
 }
 
 // otherGroups simulates the groups that own the shard before and after the server under test, using the student's code.
-type others struct{ find gapcases.Finder }
+type otherGroups struct{ find gapcases.Finder }
 
 // frozenWith returns the frozen state of a shard in which x has the given value.
-func (o others) frozenWith(value string) (state []byte) {
+func (o otherGroups) frozenWith(value string) (state []byte) {
 	withServer(o.find, first, func(m *member) string {
 		m.write(value)
 		m.freeze(shardcfg.NumFirst)
@@ -121,7 +121,7 @@ func (o others) frozenWith(value string) (state []byte) {
 }
 
 // receive freezes the shard at m, and describes the state that the next owner receives.
-func (o others) receive(m *member, num shardcfg.Tnum) string {
+func (o otherGroups) receive(m *member, num shardcfg.Tnum) string {
 	if !m.freeze(num) {
 		return "an error"
 	}
@@ -141,7 +141,7 @@ func addGroup(gap int, needs []int, cases []groupCase) {
 		t.Rows = append(t.Rows, gapcases.Row{Case: c.situation, Expected: c.expected})
 	}
 	gapcases.Add(t, func(find gapcases.Finder, row int) string {
-		return withServer(find, cases[row].gid, func(m *member) string { return cases[row].steps(m, others{find}) })
+		return withServer(find, cases[row].gid, func(m *member) string { return cases[row].steps(m, otherGroups{find}) })
 	})
 }
 
@@ -150,36 +150,36 @@ const first, second = shardcfg.Gid1, shardcfg.Gid1 + 1
 func init() {
 	addGroup(17, []int{19}, []groupCase{
 		{"You serve the shard of x, and x is 1. What does Get(x) return?",
-			"1", first, func(m *member, _ others) string {
+			"1", first, func(m *member, _ otherGroups) string {
 				m.write("1")
 				return m.read()
 			}},
 		{"You serve the shard of x. What does Put(x) return?", "OK", first,
-			func(m *member, _ others) string { return m.write("1") }},
+			func(m *member, _ otherGroups) string { return m.write("1") }},
 		{"You have frozen the shard of x, where x is 1. What does Get(x) return?", "ErrWrongGroup", first,
-			func(m *member, _ others) string {
+			func(m *member, _ otherGroups) string {
 				m.write("1")
 				m.freeze(2)
 				return m.read()
 			}},
 		{"You have frozen the shard of x. What does Put(x) return?", "ErrWrongGroup", first,
-			func(m *member, _ others) string {
+			func(m *member, _ otherGroups) string {
 				m.freeze(2)
 				return m.write("1")
 			}},
 		{"You have never had the shard of x. What does Get(x) return?", "ErrWrongGroup", second,
-			func(m *member, _ others) string { return m.read() }},
+			func(m *member, _ otherGroups) string { return m.read() }},
 		{"You have never had the shard of x. What does Put(x) return?", "ErrWrongGroup", second,
-			func(m *member, _ others) string { return m.write("1") }},
+			func(m *member, _ otherGroups) string { return m.write("1") }},
 	})
 	addGroup(18, []int{17, 19}, []groupCase{
 		{"You install a shard with x=1 for configuration 2. What does Get(x) return?", "1", second,
-			func(m *member, other others) string {
+			func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("1"))
 				return m.read()
 			}},
 		{"You install x=1, a client writes x=2, and the install request is repeated. What does Get(x) return?",
-			"2", second, func(m *member, other others) string {
+			"2", second, func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("1"))
 				m.version = 1
 				m.write("2")
@@ -187,25 +187,25 @@ func init() {
 				return m.read()
 			}},
 		{"Your reply is lost, and the install request is repeated. Do you acknowledge it?", "yes", second,
-			func(m *member, other others) string {
+			func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("1"))
 				return yes(m.install(2, other.frozenWith("1")))
 			}},
 		{"You install x=4 for configuration 4. A late request for configuration 2 brings x=2. What does Get(x) return?",
-			"4", second, func(m *member, other others) string {
+			"4", second, func(m *member, other otherGroups) string {
 				m.install(4, other.frozenWith("4"))
 				m.install(2, other.frozenWith("2"))
 				return m.read()
 			}},
 		{"The shard left in configuration 3, and returns in configuration 4 with x=4. What does Get(x) return?",
-			"4", second, func(m *member, other others) string {
+			"4", second, func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("2"))
 				m.freeze(3)
 				m.install(4, other.frozenWith("4"))
 				return m.read()
 			}},
 		{"The shard left in configuration 3. A late install for configuration 2 arrives. What does Get(x) return?",
-			"ErrWrongGroup", second, func(m *member, other others) string {
+			"ErrWrongGroup", second, func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("2"))
 				m.freeze(3)
 				m.install(2, other.frozenWith("2"))
@@ -215,31 +215,31 @@ func init() {
 	addGroup(19, []int{17, 18}, []groupCase{
 		{"You serve the shard of x, and x is 1. A controller freezes it. What do you return?",
 			"the shard with x=1", first,
-			func(m *member, other others) string {
+			func(m *member, other otherGroups) string {
 				m.write("1")
 				return other.receive(m, 2)
 			}},
 		{"Your reply is lost, and the controller repeats the freeze. What do you return?", "the shard with x=1", first,
-			func(m *member, other others) string {
+			func(m *member, other otherGroups) string {
 				m.write("1")
 				m.freeze(2)
 				return other.receive(m, 2)
 			}},
 		{"You got the shard in configuration 3. A late freeze for configuration 2 arrives. What do you return?",
 			"an error",
-			second, func(m *member, other others) string {
+			second, func(m *member, other otherGroups) string {
 				m.install(3, other.frozenWith("1"))
 				return other.receive(m, 2)
 			}},
 		{"You have frozen and deleted the shard. The freeze is repeated. What do you return?", "an error",
-			first, func(m *member, other others) string {
+			first, func(m *member, other otherGroups) string {
 				m.write("1")
 				m.freeze(2)
 				m.delete(2)
 				return other.receive(m, 2)
 			}},
 		{"You have frozen the shard. Can a client still read x?", "no", first,
-			func(m *member, _ others) string {
+			func(m *member, _ otherGroups) string {
 				m.write("1")
 				m.freeze(2)
 				return yes(m.read() == "1")

@@ -298,14 +298,13 @@ func (ck *Clerk) next() {
 				{File: ofRSM, Old: "	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result\n",
 					New: "	waiting map[int]*waiter[any] // by index\n"},
 				{File: ofRSM, Old: "map[int64]chan any{}", New: "map[int]*waiter[any]{}"},
-				{File: ofRSM, Old: "// RSM is one server.\n", New: `// A waiter is a call of Submit.
+				{File: ofRSM, Old: "// An RSM connects", New: `// A waiter is a call of Submit.
 type waiter[T any] struct {
 	id     int64
 	result chan T // closed if another Op came
 }
 
-// RSM is one server.
-`},
+// An RSM connects`},
 				{File: ofRSM, Old: `	result := make(chan any, 1)
 	// The op may be applied before Start returns, so we wait for it from now on.
 	rsm.wait(op.Id, result)

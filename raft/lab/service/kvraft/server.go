@@ -23,7 +23,8 @@ type Op struct {
 	Key, Value string
 }
 
-// A KVServer is one replica of the key/value service, on top of its own Raft peer.
+// KVServer is one of the servers.
+// Each server has its own Raft peer, and applies the committed ops to its own copy of the data.
 type KVServer struct {
 	rf           *raft.Raft
 	persister    *raft.Persister
@@ -77,7 +78,7 @@ func (kv *KVServer) PutAppend(args *PutAppendArgs, reply *PutAppendReply) {
 func (kv *KVServer) execute(op Op) (string, Err) {
 	op.Id = rand.Int63()
 	result := make(chan string, 1)
-	// Register the channel first, because the op may be applied before Start returns.
+	// The op may be applied before Start returns, so we wait for it from now on.
 	kv.wait(op.Id, result)
 	defer kv.wait(op.Id, nil)
 	_, term, leads := kv.rf.Start(op)

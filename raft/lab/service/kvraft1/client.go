@@ -11,7 +11,7 @@ import (
 // retryInterval is the pause before the next server is asked.
 const retryInterval = 10 * time.Millisecond
 
-// Clerk is a client of the servers.
+// A Clerk is a client of the replicated key/value service. It retries each request until it reaches the leader.
 type Clerk struct {
 	clnt    *tester.Clnt
 	servers []string
@@ -37,9 +37,9 @@ func (ck *Clerk) Get(key string) (string, rpc.Tversion, rpc.Err) {
 	}
 }
 
-// Put writes a value if the key's version matches. After a retry, ErrVersion is
-// ambiguous: an earlier attempt may have been applied, even one that got
-// ErrWrongLeader, because the next leader can still commit it.
+// Put writes a value if the key's version matches. After a retry, ErrVersion is ambiguous, so Put returns ErrMaybe: an
+// earlier attempt may have been applied. That includes an attempt that got ErrWrongLeader, because the next leader can
+// still commit it.
 func (ck *Clerk) Put(key, value string, version rpc.Tversion) rpc.Err {
 	args := rpc.PutArgs{Key: key, Value: value, Version: version}
 	for first := true; ; first = false {

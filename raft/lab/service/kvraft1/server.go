@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// KVServer is one of the servers. Each has the map of the service with one server, and changes it in
-// the order of Raft's log.
+// A KVServer is one replica of the service. It embeds the single-server store of package kvsrv, and applies requests to
+// that store in the order of Raft's log.
 type KVServer struct {
 	rsm *rsm.RSM
 	*kvsrv.KVServer

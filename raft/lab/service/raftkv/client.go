@@ -10,7 +10,7 @@ import (
 // retryInterval is the pause before the next server is asked.
 const retryInterval = 10 * time.Millisecond
 
-// Clerk is a client of the servers.
+// A Clerk is a client of the replicated key/value service. It retries each request until it reaches the leader.
 type Clerk struct {
 	servers []*labrpc.ClientEnd
 	leader  int // the server that answered last
@@ -34,7 +34,7 @@ func (ck *Clerk) Get(key string) string {
 	}
 }
 
-// PutAppend writes a value, or adds it to the end of the current one.
+// PutAppend sets a key's value if op is "Put", and appends to the value if op is "Append".
 func (ck *Clerk) PutAppend(key string, value string, op string) {
 	ck.request.Number++
 	args := PutAppendArgs{Request: ck.request, Key: key, Value: value, Op: op}

@@ -21,7 +21,7 @@ type Op struct {
 	Key, Value string
 }
 
-// RaftKV is one of the servers.
+// A RaftKV is one replica of the key/value service, on top of its own Raft peer.
 type RaftKV struct {
 	rf      *raft.Raft
 	applyCh chan raft.ApplyMsg
@@ -63,8 +63,8 @@ func (kv *RaftKV) PutAppend(args *PutAppendArgs, reply *PutAppendReply) {
 	reply.Err = OK
 }
 
-// execute gives an op to Raft and waits until it is applied. If wrongLeader is set, it may still be
-// applied.
+// execute submits an op to Raft and waits until it is applied. Even if wrongLeader is true, the op may still be applied
+// later.
 func (kv *RaftKV) execute(op Op) (value string, wrongLeader bool) {
 	op.Id = rand.Int63()
 	result := make(chan string, 1)

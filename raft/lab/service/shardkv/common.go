@@ -27,7 +27,8 @@ type GetArgs struct {
 }
 
 type PutAppendArgs struct {
-	// A client has one request at a time. It keeps its number when it is retried, also to another group.
+	// Client and Number identify the request. A client has one request in flight, and a retry has the same Number, even
+	// if it goes to another group.
 	Client int64
 	Number int
 
@@ -36,7 +37,7 @@ type PutAppendArgs struct {
 	Op    string // "Put" or "Append"
 }
 
-// InstallArgs has a shard that moves with a configuration.
+// InstallArgs carries a shard's state to the group that owns the shard in configuration Num.
 type InstallArgs struct {
 	Num   int
 	Shard int

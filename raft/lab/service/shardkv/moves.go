@@ -12,11 +12,11 @@ const moveInterval = 50 * time.Millisecond
 // Moved is a log entry that records that another group has received a shard.
 type Moved struct{ Num, Shard int }
 
-// Begin is a no-op log entry.
+// Begin is a no-op log entry, which a new leader appends so that entries of earlier terms get committed.
 type Begin struct{}
 
-// moves makes the leader process the configurations in order. Its progress is part of the replicated state, so a new
-// leader continues where the old one stopped.
+// moves is the loop in which a group's leader fetches the configurations in order, and sends shards to their new
+// groups. Its progress is part of the replicated state, so a new leader continues where the previous leader stopped.
 func (kv *ShardKV) moves() {
 	begun := 0 // the last term in which this server has led
 	for ; !kv.killed.Load(); time.Sleep(moveInterval) {
@@ -25,8 +25,8 @@ func (kv *ShardKV) moves() {
 			continue
 		}
 		if begun < term {
-			// A leader commits entries of earlier terms only together with one of its own (section 5.4.2). If no client
-			// asked for anything, it would never learn that they are committed.
+			// A leader commits entries of earlier terms only together with an entry of its own term (section 5.4.2).
+			// Without client requests, it would never learn that the earlier entries are committed.
 			begun = term
 			kv.submit(Begin{})
 		}

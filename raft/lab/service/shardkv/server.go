@@ -21,20 +21,21 @@ type Phase int
 
 const (
 	Elsewhere Phase = iota // another group has it
-	Arriving               // the configuration gives it to this group, and its data is not here yet
+	Arriving               // assigned to this group, but the data has not arrived yet
 	Serving
-	Leaving // the configuration gives it to another group, which has not got the data yet
+	Leaving // assigned to another group, which has not received the data yet
 )
 
 // A Shard is a group's state for one shard.
 type Shard struct {
 	Phase Phase
 	Data  map[string]string
-	// Last has the number of each client's last write. It moves with the data: the client may ask the next group again.
+	// Last has the sequence number of each client's last write. It moves with the data, because a client may retry a
+	// write at the shard's next group.
 	Last map[int64]int
 }
 
-// ShardKV is one of the servers of a group.
+// A ShardKV is one replica in a group of the sharded service.
 type ShardKV struct {
 	gid     int
 	ctrler  *shardctrler.Clerk
@@ -44,7 +45,7 @@ type ShardKV struct {
 	killed  atomic.Bool
 
 	// The replicated state.
-	mu     sync.Mutex // moves reads it
+	mu     sync.Mutex // the goroutine moves also reads this state
 	config shardctrler.Config
 	shards [shardctrler.NShards]Shard
 }
@@ -104,7 +105,7 @@ func (kv *ShardKV) adopt(next shardctrler.Config) {
 		s, from, to := &kv.shards[i], kv.config.Shards[i], next.Shards[i]
 		switch {
 		case from == to:
-		case to == kv.gid && from == 0: // nobody has had it
+		case to == kv.gid && from == 0: // the shard has had no owner yet
 			*s = Shard{Phase: Serving, Data: map[string]string{}, Last: map[int64]int{}}
 		case to == kv.gid:
 			s.Phase = Arriving
@@ -131,7 +132,7 @@ func (kv *ShardKV) install(args InstallArgs) Reply {
 		return Reply{Err: ErrWrongGroup}
 	}
 	if s := &kv.shards[args.Shard]; args.Num == kv.config.Num && s.Phase == Arriving {
-		// Raft still has the maps of the request, and may encode them at any time.
+		// Clone the maps, because the request is still in Raft's log, and Raft may encode it at any time.
 		*s = Shard{Phase: Serving, Data: maps.Clone(args.State.Data), Last: maps.Clone(args.State.Last)}
 	}
 	return Reply{Err: OK}
@@ -161,7 +162,7 @@ func (kv *ShardKV) Restore(snapshot []byte) {
 	kv.config, kv.shards = s.Config, s.Shards
 }
 
-// submit applies a request on all servers of the group.
+// submit replicates a request through Raft, and returns the result of applying it on this server.
 func (kv *ShardKV) submit(req any) Reply {
 	err, result := kv.rsm.Submit(req)
 	if err != rpc.OK {
@@ -181,8 +182,8 @@ func (kv *ShardKV) Kill() {
 	kv.rf.(raftapi.Killer).Kill()
 }
 
-// StartServer starts a server of group gid and returns at once. ctrlers lead to the servers of the shardctrler, and
-// make_end to any other one.
+// StartServer starts a server of group gid and returns at once. ctrlers are the ends of the shard controller's servers,
+// and make_end returns the end of another group's server, given its name.
 func StartServer(servers []*labrpc.ClientEnd, me int, persister *tester.Persister, maxraftstate int, gid int,
 	ctrlers []*labrpc.ClientEnd, make_end func(string) *labrpc.ClientEnd) *ShardKV {
 	for _, request := range []any{rsm.Op{}, GetArgs{}, PutAppendArgs{}, shardctrler.Config{}, InstallArgs{}, Moved{},

@@ -17,12 +17,12 @@ import (
 // retryInterval is the pause before the configuration is read again.
 const retryInterval = 10 * time.Millisecond
 
-// Clerk is a client of all groups.
+// A Clerk is a client of the sharded service. It sends each request to the group that owns the key's shard.
 type Clerk struct {
 	clnt   *tester.Clnt
 	sck    *shardctrler.ShardCtrler
-	config *shardcfg.ShardConfig           // the last one that it has read
-	groups map[tester.Tgid]*shardgrp.Clerk // they remember which server leads
+	config *shardcfg.ShardConfig           // the most recently fetched configuration
+	groups map[tester.Tgid]*shardgrp.Clerk // kept, since each remembers its group's leader
 }
 
 func MakeClerk(clnt *tester.Clnt, sck *shardctrler.ShardCtrler) kvtest.IKVClerk {
@@ -46,8 +46,8 @@ func (ck *Clerk) groupOf(key string) *shardgrp.Clerk {
 	}
 }
 
-// readConfig rereads the configuration after a pause, because the old one stays
-// current while a shard is moving.
+// readConfig pauses and then rereads the configuration. The pause is needed because the configuration does not change
+// until the shards have moved.
 func (ck *Clerk) readConfig() {
 	time.Sleep(retryInterval)
 	old := ck.groups

@@ -234,11 +234,11 @@ func Helps() []Help {
 }
 
 // Patches returns the patches that cut the gaps out of the textbook Raft. The gaps before index from stay filled.
-func Patches(from int) []mutants.Patch { return open(All(), from, 0) }
+func Patches(from int) []mutants.Patch { return openGaps(All(), from, 0) }
 
 // openGaps returns the patches that replace the reference code of gaps[from:] with a task comment and the gap's Guess.
 // gaps[0] has the number before+1.
-func open(gaps []Gap, from, before int) []mutants.Patch {
+func openGaps(gaps []Gap, from, before int) []mutants.Patch {
 	var patches []mutants.Patch
 	for i, g := range gaps[from:] {
 		patches = append(patches, mutants.Patch{File: g.File, Old: g.Text, New: g.comment(before+from+i+1) + g.Guess})

@@ -118,7 +118,7 @@ the index of the op that was just applied.`,
 }
 
 // ServicePatches is like Patches, for the gaps of the service.
-func ServicePatches(from int) []mutants.Patch { return open(Service(), from, len(All())) }
+func ServicePatches(from int) []mutants.Patch { return openGaps(Service(), from, len(All())) }
 
 // textbookImport is the reference service's import of the textbook Raft, with the preceding line as context.
 const textbookImport = `	"tabraft/raft/lab/labrpc"

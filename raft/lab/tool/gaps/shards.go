@@ -165,7 +165,7 @@ change with sck.change.`,
 
 // ShardPatches is like Patches, for the sharded service.
 func ShardPatches(from int) []mutants.Patch {
-	return open(Shards(), from, len(All())+len(Service()))
+	return openGaps(Shards(), from, len(All())+len(Service()))
 }
 
 // shardSources maps each file in the student's folder to its source below raft/lab/service. The last three are the

@@ -52,7 +52,7 @@ func optimize(program string) error {
 
 func (g *grading) compile(ctx context.Context, s *staged, program string, onTextbook bool) error {
 	if g.Points != nil && g.Points.Course != nil {
-		p, err := g.Points.Course.with(s)
+		p, err := g.Points.Course.withSubmission(s)
 		if err == nil {
 			p.Download = g.Download
 			_, err = p.Build(ctx, target, program)
@@ -95,7 +95,7 @@ var (
 // left empty instead of 0.
 func (m *Scorecard) setBuildError(err error, s *staged) {
 	m.Problem, m.Tests = err.Error(), nil
-	switch file, name := s.declarer(m.Problem); {
+	switch file, name := s.findMissingDeclaration(m.Problem); {
 	case missingModule.MatchString(m.Problem):
 		m.Problem = "it needs a Go module that is not on the grading computer\n" + m.Problem
 		m.Remedy = "grade again with -download, which lets Go fetch the modules that submissions require"

@@ -130,7 +130,7 @@ func (c *Course) partsOf(letter string) (parts []string) {
 }
 
 // withSubmission returns the course's package with the student's files in place of the skeleton.
-func (c *Course) with(s *staged) (*checkout.Package, error) {
+func (c *Course) withSubmission(s *staged) (*checkout.Package, error) {
 	folder, err := filepath.Rel(s.top, s.dir)
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (c *Course) keyOf(s *staged) string {
 	if c == nil {
 		return ""
 	}
-	p, err := c.with(s)
+	p, err := c.withSubmission(s)
 	if err != nil {
 		return " " + c.Hash()
 	}

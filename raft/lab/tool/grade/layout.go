@@ -134,7 +134,7 @@ func findHeader(g *grid, column string) (best *table, bestRank int) {
 		if rank < 2 || 2*rank < widest {
 			continue
 		}
-		if column != "" && len(t.named(column)) > 0 || column == "" && slices.ContainsFunc(t.head, isGradeName) {
+		if column != "" && len(t.columnsNamed(column)) > 0 || column == "" && slices.ContainsFunc(t.head, isGradeName) {
 			rank += targetBonus
 		}
 		if rank > bestRank || rank == bestRank && rank >= targetBonus && !slices.Equal(t.head, best.head) {
@@ -278,7 +278,7 @@ func (t *table) hasParticipants(at int, all []*Scorecard) bool {
 
 // columnsNamed returns the columns that the -column flag selects: the columns with exactly that title or, if there are
 // none, the columns whose titles begin with it.
-func (t *table) named(column string) []int {
+func (t *table) columnsNamed(column string) []int {
 	var exact, begun []int
 	column = strings.ToLower(normalize(column))
 	for i, name := range t.head {
@@ -303,7 +303,7 @@ func (t *table) findTarget(column string) (int, error) {
 	found := t.matching(gradeName)
 	switch {
 	case column != "":
-		found = t.named(column)
+		found = t.columnsNamed(column)
 	case t.platform == Moodle && len(found) == 0:
 		found = t.matching(moodleGradeName)
 		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ { // an unknown language

@@ -53,7 +53,7 @@ var undefined = regexp.MustCompile(`(?m)undefined: (\w+)$|no field or method (\w
 
 // findMissingDeclaration looks for an identifier that the compiler reports as undefined and that a left-out file
 // declares. It returns that file and the identifier, or empty strings.
-func (s *staged) declarer(errors string) (file, name string) {
+func (s *staged) findMissingDeclaration(errors string) (file, name string) {
 	missing := map[string]bool{}
 	for _, m := range undefined.FindAllStringSubmatch(errors, -1) {
 		missing[m[1]+m[2]] = true

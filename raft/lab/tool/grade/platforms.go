@@ -241,7 +241,7 @@ func nameAnonymous(all []*Submission) {
 
 // deriveLogins derives logins from folder names with a common prefix, such as lab3-anna and lab3-ben from GitHub
 // Classroom.
-func nameRepositories(all []*Submission) {
+func deriveLogins(all []*Submission) {
 	all = slices.DeleteFunc(slices.Clone(all), func(s *Submission) bool { return s.platform != Folders })
 	if len(all) < 2 {
 		return

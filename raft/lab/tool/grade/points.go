@@ -169,9 +169,9 @@ func ParsePointsOf(c *Course, file []byte) (*Points, error) {
 			case l.value == "" || strings.Contains(l.value, " "):
 				err = errors.New("expected a name and a number, such as 3A 25; comments begin with #")
 			case settings:
-				err = p.setting(key, l.value)
+				err = p.parseSetting(key, l.value)
 			default:
-				key, err = p.set(l.name, l.value, parts)
+				key, err = p.parseWorth(l.name, l.value, parts)
 			}
 			if err == nil && seen[key] > 0 {
 				err = fmt.Errorf("line %d already sets this; delete one of the two", seen[key])
@@ -214,7 +214,7 @@ func isSetting(name string) bool {
 }
 
 // parseSetting applies a line of points.txt that holds a setting, such as "runs 20".
-func (p *Points) setting(name, value string) error {
+func (p *Points) parseSetting(name, value string) error {
 	value = strings.ToLower(value)
 	switch name {
 	case "service":
@@ -321,7 +321,7 @@ func partOf(c suite.Case) byte {
 
 // parseWorth parses a line that gives points to a lab part or a test, and returns the part's letter or the test's ID.
 // It stores a part's points in parts, and a test's in p.ByTest.
-func (p *Points) set(name, value string, parts map[byte]float64) (string, error) {
+func (p *Points) parseWorth(name, value string, parts map[byte]float64) (string, error) {
 	x, _, err := parseNumber(value)
 	if err != nil {
 		return "", err

@@ -90,7 +90,7 @@ func Find(dir string, own ...string) (*Download, error) {
 	}
 	d.Submissions = merged(d.Submissions)
 	nameAnonymous(d.Submissions)
-	nameRepositories(d.Submissions)
+	deriveLogins(d.Submissions)
 	slices.SortFunc(d.Submissions, func(a, b *Submission) int {
 		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)),
 			strings.Compare(a.ID, b.ID), strings.Compare(a.Name, b.Name))

@@ -156,7 +156,7 @@ func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, 
 		}
 		h, wait := w.host, time.Duration(float64(stall)*max(1.2, float64(w.slowdown.Load())/100))
 		json.NewEncoder(h.in).Encode(o) // if the process has exited, readReply reports it
-		if answer, err = h.answer(wait, total); err == nil {
+		if answer, err = h.readReply(wait, total); err == nil {
 			return answer, nil
 		}
 		w.stopHost()
@@ -232,7 +232,7 @@ func (g *grading) startHost(ctx context.Context, program string) (*host, error) 
 	if err := h.process.Start(); err != nil {
 		return nil, err
 	}
-	if _, err := h.line(compileLimit); err != nil {
+	if _, err := h.readLine(compileLimit); err != nil {
 		h.stop(nil)
 		h.process.Wait()
 		if errors.Is(err, errNoHeartbeat) {
@@ -245,9 +245,9 @@ func (g *grading) startHost(ctx context.Context, program string) (*host, error) 
 
 // readReply reads heartbeats until the reply to a request arrives. wait limits the real time between two lines, and
 // total limits the CPU time of the run.
-func (h *host) answer(wait, total time.Duration) ([]byte, error) {
+func (h *host) readReply(wait, total time.Duration) ([]byte, error) {
 	for start := time.Duration(-1); ; {
-		line, err := h.line(wait)
+		line, err := h.readLine(wait)
 		if err != nil {
 			return nil, err
 		}
@@ -265,7 +265,7 @@ func (h *host) answer(wait, total time.Duration) ([]byte, error) {
 }
 
 // readLine returns the next line of the process's output. It kills the process if no line arrives within limit.
-func (h *host) line(limit time.Duration) ([]byte, error) {
+func (h *host) readLine(limit time.Duration) ([]byte, error) {
 	silence := time.AfterFunc(limit, func() { h.stop(errNoHeartbeat) })
 	defer silence.Stop()
 	if h.out.Scan() {

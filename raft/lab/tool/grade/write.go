@@ -90,7 +90,7 @@ func Table(all []*Scorecard) ([]byte, error) {
 				row = append(row, formatNumber(m.Tests[i].Points))
 			}
 		}
-		w.Write(append(row, escapeFormula(m.Remark()), escapeFormula(m.ID), escapeFormula(m.beyond())))
+		w.Write(append(row, escapeFormula(m.Remark()), escapeFormula(m.ID), escapeFormula(m.findingsSummary())))
 	}
 	w.Flush()
 	return out.Bytes(), w.Error()
@@ -137,7 +137,7 @@ func (m *Scorecard) Remark() string {
 }
 
 // findingsSummary lists the distinct violations that the lab found and the course's tests do not check.
-func (m *Scorecard) beyond() string {
+func (m *Scorecard) findingsSummary() string {
 	var all []string
 	for _, t := range m.Tests {
 		if t.Beyond != nil && !slices.Contains(all, t.Beyond.Beyond.Summary()) {
@@ -369,7 +369,7 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 			brief.Tests = append(brief.Tests, &short)
 		}
 		overviewReport.People = append(overviewReport.People, &brief)
-		overviewReport.Rows = append(overviewReport.Rows, Row{m.Remark(), m.beyond()})
+		overviewReport.Rows = append(overviewReport.Rows, Row{m.Remark(), m.findingsSummary()})
 		overviewReport.Pages = append(overviewReport.Pages, folder+"/index.html")
 	}
 	overview, err := page(overviewReport)

@@ -23,8 +23,8 @@ type Op struct {
 	Req any
 }
 
-// StateMachine is the service. All its methods are called by one goroutine, in the same order on all
-// servers.
+// A StateMachine is the service that is replicated. Its methods are called by one goroutine, and DoOp receives the same
+// requests in the same order on every server.
 type StateMachine interface {
 	// DoOp applies a request and returns the result.
 	DoOp(req any) any
@@ -33,7 +33,8 @@ type StateMachine interface {
 	Restore(snapshot []byte)
 }
 
-// RSM is one server.
+// An RSM connects one server's StateMachine to its Raft peer. It submits requests to Raft, and applies them to the
+// state machine once they are committed.
 type RSM struct {
 	rf           raftapi.Raft
 	applyCh      chan raft.ApplyMsg
@@ -63,9 +64,8 @@ func MakeRSM(servers []*labrpc.ClientEnd, me int, persister *tester.Persister, m
 
 func (rsm *RSM) Raft() raftapi.Raft { return rsm.rf }
 
-// Submit applies a request on all servers, and returns the result of this one.
-// ErrWrongLeader means that the client should ask another server. The request
-// may still be applied.
+// Submit replicates a request through Raft, and returns the result of applying it on this server. ErrWrongLeader means
+// that the client should try another server, although the request may still be applied.
 func (rsm *RSM) Submit(req any) (rpc.Err, any) {
 	op := Op{Id: rand.Int63(), Req: req}
 	result := make(chan any, 1)

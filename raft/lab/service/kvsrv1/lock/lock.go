@@ -33,7 +33,7 @@ func (lk *Lock) Acquire() {
 	for {
 		holder, version, _ := lk.ck.Get(lk.key)
 		if holder == lk.me {
-			return // an earlier Put that returned ErrMaybe did succeed
+			return // a Put that answered ErrMaybe was carried out
 		}
 		if holder == free && lk.ck.Put(lk.key, lk.me, version) == rpc.OK {
 			return

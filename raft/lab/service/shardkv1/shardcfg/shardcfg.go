@@ -35,7 +35,7 @@ func Key2Shard(key string) Tshid {
 	return Tshid(h.Sum32()) % NShards
 }
 
-// A ShardConfig is a configuration.
+// A ShardConfig is a numbered configuration: it lists the groups, and assigns each shard to a group.
 type ShardConfig struct {
 	Num    Tnum
 	Shards [NShards]tester.Tgid     // by shard: the group that has it, or 0
@@ -64,7 +64,7 @@ func FromString(text string) *ShardConfig {
 	return cfg
 }
 
-// Copy returns a configuration that shares nothing with this one.
+// Copy returns a deep copy of the configuration.
 func (cfg *ShardConfig) Copy() *ShardConfig {
 	c := &ShardConfig{Num: cfg.Num, Shards: cfg.Shards, Groups: map[tester.Tgid][]string{}}
 	for gid, servers := range cfg.Groups {
@@ -73,7 +73,8 @@ func (cfg *ShardConfig) Copy() *ShardConfig {
 	return c
 }
 
-// Join adds groups, which have no shards yet. It returns false and changes nothing if one of them is there already.
+// Join adds groups without giving them shards. It returns false and changes nothing if any of the groups already
+// exists.
 func (cfg *ShardConfig) Join(groups map[tester.Tgid][]string) bool {
 	for gid := range groups {
 		if cfg.Groups[gid] != nil {
@@ -128,7 +129,7 @@ func Balance[Gid ~int](shards, groups []Gid) {
 	}
 }
 
-// has returns the number of shards of a group.
+// has returns the number of shards that are assigned to a group.
 func has[Gid ~int](shards []Gid, gid Gid) (n int) {
 	for _, g := range shards {
 		if g == gid {
@@ -165,7 +166,7 @@ func (cfg *ShardConfig) GidServers(shard Tshid) (gid tester.Tgid, servers []stri
 // IsMember reports whether a group has a shard.
 func (cfg *ShardConfig) IsMember(gid tester.Tgid) bool { return slices.Contains(cfg.Shards[:], gid) }
 
-// A Controller changes the configuration: a student's ShardCtrler.
+// Controller is the interface of a student's ShardCtrler, which stores and changes the configuration.
 type Controller interface {
 	InitController()
 	InitConfig(*ShardConfig)

@@ -14,9 +14,8 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// The keys in the configuration store. A controller writes the next
-// configuration first. While that is newer than the current one, shards are
-// moving, and any controller can finish the change.
+// The keys in the configuration store. A controller writes the next configuration first. As long as the next
+// configuration is newer than the current configuration, shards are moving, and any controller can finish the change.
 const (
 	currentKey = "current"
 	nextKey    = "next"
@@ -25,8 +24,8 @@ const (
 // retryInterval is the pause before a group is asked again.
 const retryInterval = 50 * time.Millisecond
 
-// ShardCtrler is a controller. It keeps its state in a single-server key/value
-// store.
+// A ShardCtrler changes the configuration, and moves shards accordingly. It keeps its state in a single-server
+// key/value store.
 type ShardCtrler struct {
 	clnt  *tester.Clnt
 	store kvtest.IKVClerk
@@ -107,8 +106,8 @@ func (sck *ShardCtrler) change(old, cfg *shardcfg.ShardConfig, version rpc.Tvers
 	}
 }
 
-// move moves a shard. It returns false if a later configuration has replaced
-// this one.
+// move freezes a shard at its old group and installs it at its new group. It returns false if another controller has
+// already completed the change to cfg.
 func (sck *ShardCtrler) move(shard shardcfg.Tshid, old, cfg *shardcfg.ShardConfig) bool {
 	_, from, _ := old.GidServers(shard)
 	_, to, _ := cfg.GidServers(shard)

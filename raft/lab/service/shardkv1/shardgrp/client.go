@@ -22,7 +22,7 @@ const (
 	rounds = 5
 )
 
-// Clerk is a client of one group.
+// A Clerk sends requests to the leader of one replica group.
 type Clerk struct {
 	clnt    *tester.Clnt
 	servers []string
@@ -36,9 +36,8 @@ func MakeClerk(clnt *tester.Clnt, servers []string) *Clerk {
 // Leader returns the index of the server that answered last.
 func (ck *Clerk) Leader() int { return ck.leader }
 
-// ask calls a method on one server after another until the leader replies.
-// failed is the error in the reply. It returns the number of attempts, or 0 if
-// no leader replied.
+// ask calls a method on one server after another until the leader replies. failed must point to the Err field of reply.
+// ask returns the number of attempts, or 0 if no leader replied.
 func (ck *Clerk) ask(method string, args any, reply any, failed *rpc.Err) (asked int) {
 	for asked = 1; asked <= rounds*len(ck.servers); asked++ {
 		if ck.clnt.Call(ck.servers[ck.leader], method, args, reply) && *failed != rpc.ErrWrongLeader {

@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// KVServer is one of the servers. It changes its shards in the order of Raft's log.
+// A KVServer is one replica in a group. It applies requests to its shards in the order of Raft's log.
 type KVServer struct {
 	rsm    *rsm.RSM
 	shards [shardcfg.NShards]shard
@@ -28,7 +28,7 @@ type shard struct {
 	// A request with a lower number comes from an outdated controller.
 	num    shardcfg.Tnum
 	serves bool
-	data   *kvsrv.KVServer // the map of the service with one server
+	data   *kvsrv.KVServer // the shard's keys and values; nil if this group has no copy
 }
 
 // DoOp applies a request from the log.
@@ -80,8 +80,7 @@ func (s *shard) install(num shardcfg.Tnum, state []byte) rpc.Err {
 	return rpc.OK
 }
 
-// delete forgets the state of a frozen shard. Its num stays, so that old moves
-// are still refused.
+// delete discards the data of a frozen shard. It keeps s.num, so that outdated requests are still refused.
 func (s *shard) delete(num shardcfg.Tnum) rpc.Err {
 	if num != s.num || s.serves {
 		return rpc.ErrWrongGroup
@@ -90,7 +89,7 @@ func (s *shard) delete(num shardcfg.Tnum) rpc.Err {
 	return rpc.OK
 }
 
-// saved is a shard in a snapshot.
+// saved is the form in which a shard is stored in a snapshot.
 type saved struct {
 	Num    shardcfg.Tnum
 	Serves bool
@@ -140,7 +139,7 @@ func submit[Reply any](kv *KVServer, req any, reply *Reply, failed *rpc.Err) {
 	*reply = result.(Reply)
 }
 
-// Clients call Get and Put, and the controller calls the others.
+// These methods are RPC handlers. Clients call Get and Put, and the controller calls the three that move shards.
 func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) { submit(kv, *args, reply, &reply.Err) }
 func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) { submit(kv, *args, reply, &reply.Err) }
 
