@@ -18,7 +18,7 @@ const (
 	maxCachedSlices = 64
 )
 
-// A sliceCache holds the most recently encoded slices of one type, the latest at the end.
+// A sliceCache holds the encodings of recently encoded slices of one type, in order of last use.
 type sliceCache struct {
 	slice reflect.Type
 
@@ -35,11 +35,13 @@ type cachedSlice struct {
 	section        // of encoded
 	begin   int    // how many types were described before
 	after   []mark // by element
-	// steady is the index of the first element whose command is mutable in place, such as one with a slice.
+	// steady is the index of the first element whose command can change in place, for example because it contains a
+	// slice.
 	steady int
 }
 
-// A mark records the lengths in a cachedSlice after one element.
+// A mark records the lengths of a cachedSlice's buffers after one element, so that the cached encoding can be truncated
+// there.
 type mark struct{ encoded, ends, sent, types int }
 
 // cut truncates the cached slice to its first elements.
@@ -55,8 +57,8 @@ func (p *cachedSlice) cut(elements int) {
 	p.steady = maxCached
 }
 
-// attach prepares the cached slice for a section. It returns false if its encoding is not valid there, because
-// different types were described before it.
+// attach prepares the cached encoding for use in a section. It returns false if the encoding is not valid there,
+// because the section's stream has described different types so far.
 func (p *cachedSlice) attach(in *section) bool {
 	if in == nil || in.stream == nil {
 		fits := p.stream == nil
@@ -92,7 +94,8 @@ func (r *sliceCache) put(p *cachedSlice) {
 	r.all = append(r.all, p)
 }
 
-// write appends the elements of the slice at an address. elem writes one.
+// write appends the encoded elements of the slice at an address, reusing the cached encoding where possible. elem
+// encodes a single element.
 func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]byte, bool) {
 	v := reflect.NewAt(r.slice, at).Elem()
 	p, again := r.take(v.Pointer())
@@ -135,7 +138,7 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 	return append(b, p.encoded...), true
 }
 
-// equalElements returns how many of n elements are equal in both arrays, from the first one on.
+// equalElements returns the length of the common prefix of two arrays with n elements of the given size.
 func equalElements(a, b unsafe.Pointer, n int, size uintptr) int {
 	part := func(array unsafe.Pointer, from, to int) []byte {
 		return unsafe.Slice((*byte)(unsafe.Add(array, uintptr(from)*size)), uintptr(to-from)*size)

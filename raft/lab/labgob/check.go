@@ -11,8 +11,8 @@ var (
 	binaryMarshaler = reflect.TypeFor[encoding.BinaryMarshaler]()
 )
 
-// encodesItself reports whether a type has its own methods for gob, such as time.Time. Then its
-// fields do not matter.
+// encodesItself reports whether a type has its own encoding methods, as time.Time does. gob does not look at the fields
+// of such a type.
 func encodesItself(t reflect.Type) bool {
 	for _, m := range []reflect.Type{gobEncoder, binaryMarshaler} {
 		if t.Implements(m) || reflect.PointerTo(t).Implements(m) {

@@ -12,14 +12,15 @@ import (
 // name, its description if the stream does not have it yet, its number, and the value with its length. It starts a new
 // message after each description.
 
-// A section is the state of a value being encoded: its stream, and the offsets at which its messages end.
+// A section holds the state of a value that is being encoded: its stream, and the offsets at which its gob messages
+// end.
 type section struct {
 	*stream
 	ends []int
 }
 
-// A stream tracks the types that have been described in a gob stream. Without one, structs in interfaces are left to
-// gob.
+// A stream tracks the types that have been described in a gob stream. If no stream is available, encoding/gob must
+// encode any struct in an interface.
 type stream struct {
 	sent    []string // the prefixes of the descriptions, which hold the type numbers
 	types   []reflect.Type
@@ -35,7 +36,7 @@ type command struct {
 
 var commands sync.Map // of *command by reflect.Type
 
-// commandFor returns the command for a type, or nil if gob must write it.
+// commandFor returns the encoding plan for a struct type in an interface, or nil if encoding/gob must encode that type.
 func commandFor(t reflect.Type) *command {
 	if c, ok := commands.Load(t); ok {
 		return c.(*command)
@@ -47,7 +48,8 @@ func commandFor(t reflect.Type) *command {
 	if p == nil {
 		return nil
 	}
-	// Only gob knows the name under which a type is registered. It is the first text after the descriptions.
+	// Only gob knows the name under which a type is registered. Encode a value, and read the name from the first string
+	// after the type descriptions.
 	var buf pieces
 	if gob.NewEncoder(&buf).Encode([]any{reflect.Zero(t).Interface()}) != nil {
 		return nil // it is not registered yet
@@ -64,7 +66,7 @@ func commandFor(t reflect.Type) *command {
 	return c
 }
 
-// described returns the descriptions of a plan's types, each without its length.
+// described returns the gob type descriptions of a plan, each without its length prefix.
 func (p *plan) described() (all []string) {
 	for rest := p.descriptions; len(rest) > 0; {
 		size, n := gobUint(rest)
@@ -113,7 +115,7 @@ func (s *section) writeCommand(b []byte, v any) ([]byte, bool) {
 	return b, ok
 }
 
-// join appends the messages of a section, each with its length.
+// join appends the gob messages of a section to b, each with a length prefix.
 func (s *section) join(b, value []byte) []byte {
 	from := 0
 	for _, end := range append(s.ends, len(value)) {

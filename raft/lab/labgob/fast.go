@@ -34,8 +34,8 @@ type op struct {
 	offset uintptr // of a field in its struct
 	fields []op    // of a struct: the fields that are sent
 	elem   *op     // of a slice or a pointer
-	// fixed is set if equal memory means equal values: the value has neither slices nor pointers, and
-	// all of it is sent.
+	// fixed is set if two values are equal exactly when their memory is. That holds if the type has neither slices nor
+	// pointers, and gob sends all of its fields.
 	fixed bool
 	cache *sliceCache // of a slice with fixed elements
 }
@@ -56,11 +56,11 @@ const (
 	opAny
 )
 
-// maxFields is the maximum number of fields in a struct that this file can write. Up to this
-// number, the difference between the numbers of two fields fits into one byte.
+// maxFields is the maximum number of fields in a struct that the fast encoder supports. Up to this number, the
+// difference between two field numbers fits into one byte.
 const maxFields = 127
 
-// maxPlans is the maximum number of types with a plan. gob encodes others.
+// maxPlans limits the number of types with a plan. Further types are encoded by encoding/gob.
 const maxPlans = 1024
 
 var plans = struct {
@@ -106,7 +106,7 @@ func newPlan(t reflect.Type) *plan {
 	return &plan{descriptions: buf[:split], id: message[skip : skip+size], op: o}
 }
 
-// pieces collects the output of an encoder.
+// pieces is an io.Writer that collects the output of an encoder in memory.
 type pieces []byte
 
 func (p *pieces) Write(b []byte) (int, error) {
@@ -114,8 +114,8 @@ func (p *pieces) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// compile returns the op for a type. within has the types that contain it. compile returns false if
-// gob must write the type, for example because it contains itself.
+// compile returns the op for a type. within holds the types that enclose t. compile returns false if encoding/gob must
+// encode the type, for example because it is recursive.
 func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 	o := op{size: t.Size(), fixed: true}
 	if within[t] || encodesItself(t) {
@@ -177,11 +177,12 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 	return o, true
 }
 
-// lengthRoom is the maximum length of a message's length, in bytes.
+// lengthRoom is the maximum size of a message's length prefix, in bytes.
 const lengthRoom = 9
 
 // message returns the gob message for v, which must have the plan's type. It uses buf if that is large enough. It
-// returns false if gob must encode the value, which includes structs in interfaces if to is nil.
+// returns false if encoding/gob must encode the value, as it must for a struct in an interface when the stream to is
+// nil.
 func (p *plan) message(buf []byte, v reflect.Value, to *stream) ([]byte, bool) {
 	var at unsafe.Pointer
 	if v.CanAddr() {
@@ -274,7 +275,7 @@ func (o *op) write(b []byte, at unsafe.Pointer, s *section) ([]byte, bool) {
 }
 
 func (o *op) writeSlice(b []byte, at unsafe.Pointer, to *section) ([]byte, bool) {
-	// Length and data have the same place in memory for all types of elements.
+	// A slice header has the same layout for every element type.
 	s := *(*[]struct{})(at)
 	b = appendUint(b, uint64(len(s)))
 	if o.cache != nil && minCached <= len(s) && len(s) <= maxCached {

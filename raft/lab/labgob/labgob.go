@@ -13,7 +13,7 @@ import (
 type LabEncoder struct {
 	w   io.Writer
 	gob *gob.Encoder // nil as long as the stream needs no gob: see stream
-	// gob writes to descriptions if it is not nil, otherwise to w.
+	// The gob encoder's output goes to descriptions if that is not nil, and otherwise to w.
 	descriptions *pieces
 	described    []reflect.Type // types whose descriptions describe has written
 }
@@ -21,9 +21,9 @@ type LabEncoder struct {
 // NewEncoder returns an encoder that writes to w.
 func NewEncoder(w io.Writer) *LabEncoder { return &LabEncoder{w: w} }
 
-// Encode writes e. It returns the errors of gob: for a value in an interface whose type is not
-// registered, for a type that gob cannot encode, and for an error of the writer. For a nil pointer
-// it returns an error, too. gob would panic.
+// Encode writes e to the stream. Like gob, it returns an error for an unregistered type in an interface, for a type
+// that cannot be encoded, and for a failure of the writer. It also returns an error for a nil pointer, where gob would
+// panic.
 func (enc *LabEncoder) Encode(e any) error {
 	return enc.EncodeValue(reflect.ValueOf(e))
 }
@@ -79,8 +79,8 @@ func indirect(v reflect.Value) (reflect.Value, error) {
 	return v, nil
 }
 
-// describe writes the descriptions of a type that the stream does not have yet. all has the
-// descriptions at the beginning of a stream.
+// describe writes those of t's type descriptions that the stream does not have yet. all is the complete set of
+// descriptions, as it would appear at the beginning of a stream.
 func (enc *LabEncoder) describe(t reflect.Type, all []byte) (err error) {
 	if len(all) == 0 || slices.Contains(enc.described, t) {
 		return nil
@@ -95,8 +95,8 @@ func (enc *LabEncoder) describe(t reflect.Type, all []byte) (err error) {
 	return err
 }
 
-// missing returns the descriptions of a type that the stream does not have yet. gob knows which ones
-// these are. So missing encodes a zero value with gob, and drops the value after the descriptions.
+// missingDescriptions returns those of t's type descriptions that the stream does not have yet. Only gob knows which
+// they are, so it encodes a zero value with gob, and keeps the descriptions that precede the value.
 func (enc *LabEncoder) missing(t reflect.Type) ([]byte, error) {
 	to, all := enc.stream(), pieces{}
 	enc.descriptions = &all
@@ -105,7 +105,8 @@ func (enc *LabEncoder) missing(t reflect.Type) ([]byte, error) {
 	return all[:descriptions(all)], err
 }
 
-// stream returns gob's encoder for the stream. It knows which types the stream has described.
+// stream returns the gob.Encoder for the stream, after bringing it up to date with the types that the stream has
+// already described.
 func (enc *LabEncoder) stream() *gob.Encoder {
 	if enc.gob == nil {
 		enc.gob = gob.NewEncoder((*gobOut)(enc))

@@ -112,9 +112,8 @@ func poolFor(b poolKey) *sync.Pool {
 	return p
 }
 
-// descriptions returns the length of the descriptions at the beginning of a stream. Each message
-// begins with its length and the number of a type. The number is negative if the message describes
-// the type.
+// descriptions returns the length, in bytes, of the type descriptions at the beginning of a gob stream. Each message
+// begins with its length and a type number, which is negative if the message is a type description.
 func descriptions(data []byte) int {
 	at := 0
 	for {

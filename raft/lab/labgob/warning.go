@@ -15,10 +15,10 @@ const (
 	NonDefault
 )
 
-// A Warning is a likely mistake. labgob encodes or decodes in spite of it.
+// A Warning reports a likely mistake in a student's type or variable. It does not stop encoding or decoding.
 type Warning struct {
 	Kind Kind
-	// Type is the type with the field, or of the variable.
+	// Type is the struct type that has the field or, if Field is empty, the type of the variable.
 	Type string
 	// Field is the field's name, or empty if the warning is about the variable itself.
 	Field string
@@ -40,7 +40,7 @@ func (w Warning) String() string {
 	return "labgob: " + where
 }
 
-// maxSeen is how many different warnings are given. Further ones are dropped.
+// maxSeen limits the number of distinct warnings. Further warnings are dropped.
 const maxSeen = 4096
 
 var (
@@ -52,9 +52,9 @@ var (
 
 func toLog(w Warning) { log.Print(w.String()) }
 
-// SetSink makes fn the receiver of warnings, and returns the receiver before it. A nil fn means the
-// standard log. Warnings that were given before are given again. fn is called from the goroutine
-// that encodes or decodes. It must not encode or decode itself, and must be quick.
+// SetSink makes fn the receiver of warnings, and returns the previous receiver. A nil fn selects the standard log.
+// SetSink also forgets which warnings have been reported, so they are reported again. fn is called from the goroutine
+// that encodes or decodes. It must return quickly, and must not encode or decode.
 func SetSink(fn func(Warning)) (old func(Warning)) {
 	mu.Lock()
 	defer mu.Unlock()

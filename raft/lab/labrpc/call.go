@@ -2,7 +2,7 @@ package labrpc
 
 import "time"
 
-// A netEnd is the network's side of a ClientEnd. The network's lock guards the fields from enabled on.
+// A netEnd is the network's side of a ClientEnd. The network's lock guards the field enabled and all fields after it.
 type netEnd struct {
 	net      *Network
 	name     any
@@ -13,7 +13,7 @@ type netEnd struct {
 	server       any // the name of the server that it is connected to
 	calls        uint64
 	dropsReplies bool // its replies are lost
-	// The messages that Hold and HoldReplies delay.
+	// These gates delay the end's requests and replies: see Hold and HoldReplies.
 	requests, replies gate
 }
 
@@ -91,7 +91,7 @@ func (n *Network) begin(e *netEnd, req Request) (*call, Reason) {
 	return c, 0
 }
 
-// end is called when a call is over and its method, if it ran, has returned.
+// end is called when a call has finished and its handler, if it ran, has returned.
 func (n *Network) end() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -132,7 +132,8 @@ func (c *call) deliverRequest() (*host, Reason) {
 	return h, 0
 }
 
-// pass waits until a gate of the call's end is open. After deadLongDelay it returns dropped.
+// passGate waits until a gate of the call's end opens. If the gate stays closed for deadLongDelay, it returns the
+// reason dropped.
 func (c *call) pass(g *gate, dropped Reason) Reason {
 	n := c.end.net
 	n.mu.Lock()
@@ -155,7 +156,7 @@ func (c *call) pass(g *gate, dropped Reason) Reason {
 	}
 }
 
-// unreachable waits for the time after which a call to an unreachable server fails.
+// unreachable sleeps for as long as a call to an unreachable server takes to fail.
 func (c *call) unreachable() Reason {
 	limit := deadDelay
 	if c.longDelays {
@@ -217,7 +218,7 @@ func (c *call) execute(h *host) result {
 	}
 }
 
-// run calls the method and fills in r.
+// run calls the handler and stores the outcome in r.
 func (c *call) run(s *Server, r *result) {
 	n := c.end.net
 	if n.cfg.Panicked != nil {
@@ -262,7 +263,8 @@ func (c *call) deliverReply(h *host, size int) Reason {
 	return n.wait(late, 0)
 }
 
-// wait sleeps for d and returns then, or Closed if the network shuts down first.
+// wait sleeps for d, and returns the reason given in the parameter then. If the network shuts down first, it returns
+// Closed.
 func (n *Network) wait(d time.Duration, then Reason) Reason {
 	if d <= 0 {
 		return then

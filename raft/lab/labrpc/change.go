@@ -2,10 +2,11 @@ package labrpc
 
 import "time"
 
-// A Change delays or drops one message of a run. The seed still decides about all other messages, so the run is
-// unchanged up to that message.
+// A Change delays or drops one message of a run. The seed still determines the fate of all other messages, so the run
+// is unchanged up to that message.
 type Change struct {
-	// Call is the number of the call in the network: see Event. Reply is set for its reply.
+	// Call is the number of the affected call: see Event.Call. If Reply is set, the change affects the call's reply
+	// instead of its request.
 	Call  uint64 `json:"call"`
 	Reply bool   `json:"reply,omitempty"`
 	// Late is the added delay.

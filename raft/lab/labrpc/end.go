@@ -14,16 +14,15 @@ type Request struct {
 	Method string
 	// Args are the arguments in labgob encoding.
 	Args []byte
-	// Value is the value that Args encode, for traces. It belongs to the caller. RoundTrip must not
-	// change it, and may read it only at the beginning.
+	// Value is the unencoded form of Args, for traces. It belongs to the caller: RoundTrip must not change it, and may
+	// read it only before it first blocks.
 	Value any
 }
 
 // A Transport carries calls to one server.
 type Transport interface {
-	// RoundTrip sends a request, waits for the reply, and returns it in labgob encoding. It returns
-	// false if no reply can come any more. It must return in the end. Many goroutines may call it
-	// at once.
+	// RoundTrip sends a request, waits for the reply, and returns it in labgob encoding. It returns false if no reply
+	// will arrive. It must return eventually, and must be safe for concurrent use.
 	RoundTrip(req Request) (reply []byte, ok bool)
 }
 

@@ -2,7 +2,7 @@ package labrpc
 
 import "time"
 
-// A Step is a step of a call.
+// A Step is a stage in the life of a call, from sending the request to receiving or losing the reply.
 type Step int
 
 const (
@@ -10,7 +10,7 @@ const (
 	Sent Step = iota + 1
 	// Delivered: the server is about to call the method.
 	Delivered
-	// Handled: the method has returned. From now on its effects exist, such as a promised vote.
+	// Handled: the method has returned, so its effects, such as a granted vote, have taken place.
 	Handled
 	// Replied: the reply has reached the caller, and Call returns true.
 	Replied
@@ -62,7 +62,7 @@ func (r Reason) String() string {
 	return names[r]
 }
 
-// An Event is a step of a call, for Config.Observe.
+// An Event describes one Step of a call. It is passed to Config.Observe.
 type Event struct {
 	Step Step
 	Why  Reason // of a Lost call
@@ -70,15 +70,14 @@ type Event struct {
 	// Call is the number of the call in the network, from 1. All steps of a call have the same
 	// number.
 	Call uint64
-	// End is the name of the caller's end. If it is a Link, From and To are those of the Link.
-	// Otherwise both are -1.
+	// End is the name of the caller's end. If that name is a Link, From and To are copied from it. Otherwise both are
+	// -1.
 	End      any
 	From, To int
 	Method   string
-	// Args are the caller's arguments when Sent, and a pointer to the server's copy when Delivered.
-	// Reply points to the method's reply when Handled. Otherwise they are nil. After Observe
-	// returns, the student's code may change them, so Observe must format or copy the data that it
-	// needs.
+	// Args holds the caller's arguments in step Sent, and a pointer to the server's copy in step Delivered. Reply
+	// points to the method's reply in step Handled. In other steps they are nil. After Observe returns, the student's
+	// code may change them, so Observe must format or copy the data that it needs.
 	Args, Reply any
 	// Code is the address of the method when Handled, otherwise 0.
 	Code uintptr
@@ -86,7 +85,7 @@ type Event struct {
 	Bytes int
 }
 
-// A Link can be the name of an end. It says which server calls which.
+// A Link is a name for an end that states which server calls which. It can be passed to MakeEnd.
 type Link struct {
 	From, To int
 	// Group distinguishes several groups of servers, each numbered from 0.

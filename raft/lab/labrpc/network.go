@@ -13,18 +13,18 @@ import (
 const (
 	// An unreliable network delays each request by less than unreliableDelay.
 	unreliableDelay = 27 * time.Millisecond
-	// It loses lossPerMille of 1000 requests, and the same share of replies.
+	// An unreliable network loses lossPerMille out of 1000 requests, and the same share of replies.
 	lossPerMille = 100
 
-	// With long reordering, reorderShare of reorderOf replies are delayed.
+	// With long reordering, reorderShare out of reorderOf replies are delayed.
 	reorderShare, reorderOf = 2, 3
-	// They are delayed by reorderMin and up to a random part of reorderSpread more.
+	// Reordered replies are delayed by reorderMin, plus a random time of up to reorderSpread.
 	reorderMin    = 200 * time.Millisecond
 	reorderSpread = 2200 * time.Millisecond
 
 	// A call to a server that cannot be reached fails after less than deadDelay.
 	deadDelay = 100 * time.Millisecond
-	// With long delays, it fails after less than deadLongDelay.
+	// With long delays, a call to an unreachable server fails after less than deadLongDelay.
 	deadLongDelay = 7 * time.Second
 
 	// heldGap is the interval at which held messages are released.
@@ -42,11 +42,11 @@ const maxComplaints = 64
 type Config struct {
 	// Seed decides what happens to each call.
 	Seed uint64
-	// Cost is how long a server needs for each RPC. It handles them one after another. In virtual
-	// time, this limits the work in a second. In real time, work takes time anyway, so use 0.
+	// Cost is the time that a server needs for each RPC. A server handles one RPC at a time, so in virtual time Cost
+	// limits the RPCs per second. In real time, work takes time anyway, so use 0.
 	Cost time.Duration
-	// Jitter is the limit of a random delay for each request and each reply. With it, runs differ
-	// by seed even on a reliable network.
+	// Jitter is the upper limit of a random delay that is added to each request and each reply. It makes runs differ by
+	// seed even on a reliable network.
 	Jitter time.Duration
 	// Changes delay or drop individual messages.
 	Changes []Change
@@ -86,7 +86,7 @@ type Network struct {
 	done           chan struct{} // closed by Cleanup
 }
 
-// A host is a server in the network, from AddServer until it is deleted or replaced.
+// A host is the network's record of a Server, from AddServer until the server is deleted or replaced.
 type host struct {
 	server *Server
 	gone   chan struct{} // closed when it is deleted or replaced
@@ -120,8 +120,8 @@ func (n *Network) Cleanup() {
 	}
 }
 
-// MakeEnd returns an end with the name endname, which can be any value that can be a map's key.
-// Connect and Enable must be called for it. A second end with the same name replaces the first.
+// MakeEnd returns a new end with the name endname, which can be any comparable value. The end is usable after calls of
+// Connect and Enable. A second end with the same name replaces the first.
 func (n *Network) MakeEnd(endname any) *ClientEnd {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -219,7 +219,7 @@ func (n *Network) removeLocked(servername any) {
 // Reliable(true) turns short delays and losses off, and Reliable(false) turns them on.
 func (n *Network) Reliable(yes bool) { n.set(&n.unreliable, !yes) }
 
-// LongReordering delays two of three replies, most by 200 ms and more.
+// LongReordering turns reordering on or off. While it is on, two of three replies are delayed by 200 ms or more.
 func (n *Network) LongReordering(yes bool) { n.set(&n.longReordering, yes) }
 
 // LongDelays makes calls to servers that cannot be reached take up to 7 s.

@@ -2,8 +2,8 @@ package labrpc
 
 import "time"
 
-// A splitmix is the random source of one call (SplitMix64). Each call has its own, so that its fate does not depend on
-// other calls.
+// A splitmix is the random source of one call (SplitMix64). Each call has its own source, so that its delays and losses
+// do not depend on other calls.
 type splitmix uint64
 
 func newSplitmix(seed, end, call uint64) splitmix {

@@ -43,7 +43,7 @@ func (s *Server) Handle(method string, args []byte) (reply []byte, err error) {
 	return s.handle(method, args, nil, nil)
 }
 
-// handle is like Handle. It also calls before and after just before and after the method runs.
+// handle is like Handle, but also calls the functions before and after around the method.
 func (s *Server) handle(
 	method string, args []byte, before func(args any), after func(reply any, code uintptr),
 ) ([]byte, error) {
@@ -101,7 +101,7 @@ func list(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// A Service has the callable methods of a value.
+// A Service holds the RPC handlers of one receiver, such as a Raft.
 type Service struct {
 	name    string
 	methods map[string]*method
@@ -114,8 +114,8 @@ type method struct {
 	code        uintptr
 }
 
-// An Unwrapper is an adapter for another value, for example for a student's Raft. The methods of
-// that value are callable.
+// An Unwrapper is an adapter around another value, such as a student's Raft. MakeService exposes the methods of the
+// wrapped value instead of the adapter's.
 type Unwrapper interface {
 	Unwrap() any
 }

@@ -16,7 +16,7 @@ type ApplyMsg struct {
 	SnapshotIndex int
 }
 
-// Raft is one server, as the service sees it.
+// Raft is the interface through which a service uses its server's Raft peer.
 type Raft interface {
 	// Start begins agreement on a command and returns at once. isLeader is false if this server is
 	// not the leader. Otherwise index is the index that the command will have if it is ever
@@ -35,15 +35,15 @@ type Raft interface {
 	PersistBytes() int
 }
 
-// A Killer can be shut down. Every Raft of the course has Kill, but the interface of 2025 does not
+// A Killer is a Raft that can be shut down. Every Raft of the course has Kill, but the interface of 2025 does not
 // require it.
 type Killer interface {
 	// Kill ends the server: its goroutines return soon.
 	Kill()
 }
 
-// A CondInstaller must be asked before the service installs a snapshot that arrived on applyCh.
-// This was so in 2021 and 2022. If the result is false, the snapshot is old and the service must
+// A CondInstaller is a Raft with the interface of 2021 and 2022. The service must call CondInstallSnapshot before it
+// installs a snapshot that arrived on applyCh. If the result is false, the snapshot is stale and the service must
 // ignore it.
 type CondInstaller interface {
 	CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int, snapshot []byte) bool

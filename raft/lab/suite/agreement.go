@@ -23,7 +23,8 @@ func basicAgree(l *lab) {
 	}
 }
 
-// rpcBytesSlack is how many bytes ten commands may need beyond one copy for each server.
+// rpcBytesSlack is the overhead, in bytes, that the test RPCBytes allows in addition to one copy of each command per
+// server.
 const rpcBytesSlack = 50_000
 
 // rpcBytes checks that each command is sent to each follower only once.
@@ -136,7 +137,7 @@ func failNoAgree(l *lab) {
 	l.agree(1000, l.n, true)
 }
 
-// tries is the number of attempts of a test that needs the term to stay the same.
+// tries is the number of attempts that a test gets if it must start over whenever the term changes.
 const tries = 5
 
 // concurrentStarts checks that all commands of concurrent Start calls are applied.
@@ -240,7 +241,7 @@ func backup(l *lab) {
 		l.agree(l.rand(), 3, true)
 	}
 
-	// Their leader and one follower take many commands that cannot be committed.
+	// The new leader and one of its followers receive many commands that cannot be committed.
 	second := l.oneLeader()
 	other := at(2)
 	if second == other {
@@ -349,8 +350,8 @@ func (l *lab) countRPCs(leader int) int {
 // awaitSteps is the number of checks that await makes. The interval doubles from 10 ms up to a second.
 const awaitSteps = 30
 
-// await waits until n servers have applied an index, and returns the command. If term is not
-// negative and a server is in another term, it returns false.
+// await waits until n servers have applied an index, and returns the command at that index. If term is not negative,
+// await returns false as soon as a server is in a different term.
 func (l *lab) await(index, n, term int) (cmd any, ok bool) {
 	wait := 10 * time.Millisecond
 	for range awaitSteps {

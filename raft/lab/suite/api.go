@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// These methods are for the subjects of other packages. Unless noted, only goroutines of the test may call them, and
-// they end the calling goroutine if the test has failed.
+// These methods are for implementations of Subject in other packages. Unless noted, only goroutines of the test may
+// call them, and they end the calling goroutine if the test has failed.
 
 // Net returns the test's network. Watch returns the observer of the Rafts.
 func (l *Base) Net() *labrpc.Network   { return l.net }
@@ -17,13 +17,13 @@ func (l *Base) Watch() *rules.Observer { return l.observer }
 // Failed returns a channel that is closed when the test has failed. Any goroutine may call it.
 func (l *Base) Failed() <-chan struct{} { return l.failed }
 
-// Fail fails the test. Any goroutine may call it, also the student's.
+// Fail marks the test as failed. Any goroutine may call it, including the student's goroutines.
 func (l *Base) Fail(kind rules.Kind, format string, args ...any) {
 	l.fail(kind, fmt.Sprintf(format, args...))
 }
 
-// FailWaiting is like Failf, for a reply that never arrives. If goroutines are waiting for a lock, the report names the
-// likely holder.
+// FailWaiting is like Failf, for a test that fails because a reply never arrives. If goroutines are waiting for a lock,
+// the report names the likely holder of the lock.
 func (l *Base) FailWaiting(kind rules.Kind, format string, args ...any) {
 	l.failWaiting(kind, fmt.Sprintf(format, args...))
 	panic(stopped{})
@@ -41,8 +41,8 @@ func (l *Base) CallAsClient(client int, what string, f func()) {
 	l.check()
 }
 
-// AddServers registers more servers under the next numbers. It must be called before they start. The names appear in
-// reports: "1 of group 2".
+// AddServers registers more servers, which get the next free numbers. It must be called before they start. The names
+// appear in reports, such as "1 of group 2".
 func (l *Base) AddServers(names ...string) {
 	for _, name := range names {
 		l.serverLabels = append(l.serverLabels, l.label(name))
@@ -58,7 +58,8 @@ func (l *Base) WatchGroup(group int, name string, servers int) (w *rules.Observe
 	return w
 }
 
-// ExplainWith selects the observer whose group the report of a failure shows. Only the first call counts.
+// ExplainWith selects the observer, and thus the Raft group, that explains a failure in the report. Only the first call
+// has an effect.
 func (l *Base) ExplainWith(w *rules.Observer) { l.explainer.CompareAndSwap(nil, w) }
 
 // HasExplainer reports whether ExplainWith was called.

@@ -34,8 +34,9 @@ const (
 	maxWarnings = 20
 )
 
-// A Base holds the state that every test run needs, whatever it tests: the clock, the random source, the network,
-// pending calls into the student's code, and the first failure. Only goroutines in its bubble may use it.
+// A Base holds the state that every test run needs, whether it tests a Raft or a service: the clock, the random source,
+// the network, pending calls into the student's code, and the first failure. Only goroutines in the run's synctest
+// bubble may use it.
 type Base struct {
 	Case
 	subject      Subject
@@ -67,10 +68,11 @@ type Base struct {
 	opened atomic.Bool // set once the fields above are initialized
 
 	coursePassed, inExtraSteps atomic.Bool
-	// In a Complete run, hasFinding is set at the first finding, and finding once that has been explained.
+	// In a run of mode Complete, hasFinding is set when the first finding occurs, and finding is set once its
+	// explanation is ready.
 	hasFinding atomic.Bool
 	finding    atomic.Pointer[Failure]
-	harm       atomic.Pointer[string] // the first safety violation that a watch has seen
+	harm       atomic.Pointer[string] // the first safety violation that an observer has seen
 
 	// The statistics of the result line, taken by measure.
 	measured bool
@@ -102,14 +104,14 @@ type Subject interface {
 	Observe(e labrpc.Event)
 	// ServerOf returns the server to which a network end leads, or -1.
 	ServerOf(end any) int
-	// Kills returns a shutdown function for each running server. The Base's lock is held.
+	// Kills returns a shutdown function for each running server. It is called with the Base's lock held.
 	Kills() []func()
-	// Variables returns the variables of the servers, for the report. The Base's lock is held.
+	// Variables returns the variables of the servers, for the report. It is called with the Base's lock held.
 	Variables() []rules.Variables
-	// Commits returns the number of applied indexes. The Base's lock is held.
+	// Commits returns the number of applied indexes. It is called with the Base's lock held.
 	Commits() int
-	// RaftFailureKind translates a failure to the kind that a Raft test would report, which selects the Raft rules that
-	// may explain it. Like Report, it may be called while goroutines of the test are running.
+	// RaftFailureKind returns the kind that a Raft test would report for this failure. That kind determines which Raft
+	// rules may explain the failure. Like Report, the method may be called while goroutines of the test are running.
 	RaftFailureKind(f *Failure) rules.Kind
 	// Report adds the subject's own details to a result.
 	Report(r *Result)
@@ -188,8 +190,8 @@ func (l *Base) open() {
 	l.observer = rules.New(l.observerConfig)
 }
 
-// observe is called at each step of each RPC. It labels a handler's goroutine, and all goroutines
-// that it starts, with the server.
+// observe is called at each step of each RPC. It labels a handler's goroutine with the server's name. Goroutines that
+// the handler starts inherit the label.
 func (l *Base) observe(e labrpc.Event) {
 	if e.Step == labrpc.Delivered {
 		if to := l.subject.ServerOf(e.End); to >= 0 {
@@ -243,7 +245,8 @@ func (l *Base) Text(n int) string {
 // stopped is the panic value that unwinds a test's goroutines after the test has failed.
 type stopped struct{}
 
-// recoverStopped is deferred in each goroutine of a test. It recovers from a stopped panic only.
+// recoverStopped is deferred in each goroutine of a test. It recovers from a panic with the value stopped, and from no
+// other panic.
 func recoverStopped() {
 	if v := recover(); v != nil {
 		if _, ok := v.(stopped); !ok {
@@ -252,7 +255,7 @@ func recoverStopped() {
 	}
 }
 
-// fail records the first reason why the test failed. It ignores later ones.
+// fail records why the test failed. Only the first call has an effect.
 func (l *Base) fail(kind rules.Kind, message string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -344,8 +347,8 @@ func (l *Base) captureVariables() {
 	}
 }
 
-// recordTimeline keeps the timeline of a passed run, with the final variables. It reads them only while all other
-// goroutines are blocked.
+// recordTimeline stores the timeline of a passed run, with the servers' final variables. It reads the variables only
+// while all other goroutines are blocked.
 func (l *Base) recordTimeline() {
 	canWait := runtime.GOOS != "js" && !l.real
 	if canWait {
@@ -388,7 +391,8 @@ type studentCall struct {
 // slack.
 const callLimit = 5 * time.Second
 
-// killLimit is the limit for Kill, which may wait for RPCs to unreachable servers. These take up to 7 s.
+// killLimit is the time limit for a call of Kill, which may wait for RPCs to unreachable servers. Such RPCs take up to
+// 7 s.
 const killLimit = 7*time.Second + callLimit
 
 // Call calls the student's code on behalf of a server, within callLimit. A panic fails the test and ends the calling

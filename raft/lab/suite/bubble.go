@@ -35,7 +35,8 @@ func inBubble(t *testing.T, f func()) (clean bool) {
 	return true
 }
 
-// markBubble records the number of the caller's bubble, as it appears in stacks.
+// markBubble records the number of the caller's synctest bubble, by which the run's goroutines are recognized in stack
+// dumps.
 func (l *Base) markBubble() {
 	buf := make([]byte, 200)
 	buf = buf[:runtime.Stack(buf, false)]

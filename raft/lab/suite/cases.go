@@ -19,13 +19,13 @@ const (
 	TestLimit = 120 * time.Second
 	// agreementLimit is the total time allowed for enough servers to apply a command, over all attempts.
 	agreementLimit = 10 * time.Second
-	// attemptLimit is the same limit for one attempt, which begins with a call of Start.
+	// attemptLimit is the time allowed for one attempt to reach agreement, which begins with a call of Start.
 	attemptLimit = 2 * time.Second
-	// leaderPolls is how often a test looks for a leader, about every half second.
+	// leaderPolls is the number of times that a test looks for a leader, at intervals of about half a second.
 	leaderPolls = 10
 )
 
-// A Case is one of the 28 tests, or a test of another Lab.
+// A Case describes one test: one of the 28 Raft tests, or a test of a service.
 type Case struct {
 	// Name is the course's name without "Test" and without the part: "InitialElection".
 	Name string

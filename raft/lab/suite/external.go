@@ -16,7 +16,8 @@ func NewExternal(test string, seed uint64) External {
 	return External{newBase(Case{Name: test, Service: true}, seed, false)}
 }
 
-// Begin labels the calling goroutine as the tester's, and calls each at every tick.
+// Begin labels the calling goroutine as the tester's, and arranges for the function each to be called at every tick of
+// virtual time.
 func (g External) Begin(each func()) {
 	g.l.markBubble()
 	g.AsTester()
@@ -29,8 +30,8 @@ func (g External) Begin(each func()) {
 	}()
 }
 
-// Server returns a function that labels the calling goroutine, and those that it starts, with a server's or client's
-// name.
+// Server returns a function that labels its calling goroutine with a server's or client's name. Goroutines that it
+// starts later inherit the label.
 func (g External) Server(name string) (mark func()) {
 	labels := g.l.label(name)
 	return func() { pprof.SetGoroutineLabels(labels) }
@@ -45,7 +46,8 @@ func (g External) Watchdog() *Failure { return g.l.watchdog(nil, RealLimit, Spin
 // ProcessorTime returns how much processor time the process has used.
 func (External) ProcessorTime() time.Duration { return processorTime() }
 
-// Elapsed returns the approximate duration of the run on its own clock. It may be called outside the bubble.
+// Elapsed returns the approximate duration of the run, in virtual time if the run uses it. It may be called outside the
+// run's bubble.
 func (g External) Elapsed() time.Duration { return g.l.ticked() }
 
 // Hangs returns the failure of a test that does not end. If goroutines are waiting for a lock, it names the likely

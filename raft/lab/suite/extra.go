@@ -86,7 +86,7 @@ type serverState struct {
 	leads bool
 }
 
-// until polls the states of all servers until done returns true or the timeout passes. The observer also sees these
+// waitUntil polls the states of all servers until done returns true or the timeout passes. The observer also sees these
 // states, and so learns when a leader steps down.
 func (l *lab) until(timeout time.Duration, done func(all []serverState) bool) {
 	for waited := time.Duration(0); waited < timeout; waited += 20 * time.Millisecond {
@@ -101,21 +101,21 @@ func (l *lab) until(timeout time.Duration, done func(all []serverState) bool) {
 	}
 }
 
-// never makes until wait for its whole timeout.
+// never is a condition for waitUntil that is never met, so that waitUntil waits for its whole timeout.
 func never([]serverState) bool { return false }
 
-// leads returns the condition that a server is the leader.
+// leads returns a condition for waitUntil: the given server is the leader.
 func leads(server int) func([]serverState) bool {
 	return func(all []serverState) bool { return all[server].leads }
 }
 
-// termAbove returns the condition that a server has passed a term.
+// termAbove returns a condition for waitUntil: the given server's term is higher than term.
 func termAbove(server, term int) func([]serverState) bool {
 	return func(all []serverState) bool { return all[server].term > term }
 }
 
-// lateRequests lets a server that receives nothing start several elections. Its vote requests then reach another server
-// together, the newest first. Only the newest may be granted.
+// lateRequests blocks all requests to a server, so that it starts several elections. Its vote requests then reach
+// another server together, the newest first. Only the newest request may be granted.
 func lateRequests(l *lab) {
 	leader, voter, candidate := l.threeServers()
 	l.annotate(candidate, "it receives no requests, and its own are delayed")
@@ -127,7 +127,7 @@ func lateRequests(l *lab) {
 	l.Sleep(electionTimeout / 10)
 }
 
-// fewVotes lets a candidate reach one server too few for a majority.
+// fewVotes lets a candidate reach so few servers that it is one vote short of a majority.
 func fewVotes(l *lab) {
 	candidate := (l.oneLeader() + 1) % l.n
 	l.annotate(candidate, "it receives no requests, and reaches %d other servers", l.n/2-1)
@@ -175,7 +175,8 @@ func oldRequest(l *lab) {
 	l.Sleep(electionTimeout / 10)
 }
 
-// rivals lets two servers start elections in the same term. One wins, and then the other's requests arrive.
+// rivals lets two servers start elections in the same term. The vote requests of the loser arrive after the winner has
+// been elected.
 func rivals(l *lab) {
 	voter, one, other := l.threeServers()
 	l.annotate(other, "it and server %d receive no requests, and its own are delayed", one)
@@ -232,8 +233,8 @@ func entryOfLastTerm(l *lab) {
 	l.until(electionWait/2, never)
 }
 
-// laterConflict gives a server an uncommitted entry of a later term than the leader's entry at that index. It must be
-// overwritten.
+// laterConflict gives a follower an uncommitted entry whose term is higher than that of the leader's entry at the same
+// index. The leader must still overwrite it.
 func laterConflict(l *lab) {
 	first := l.oneLeader()
 	l.disconnect(first)
@@ -248,8 +249,8 @@ func laterConflict(l *lab) {
 	l.agree(l.rand(), l.n, true)
 }
 
-// lateReplies replicates a leader's entries to one server, where the next leader overwrites them. The first leader
-// receives the replies when it leads again, and must not count them for its new term.
+// lateReplies replicates a leader's entries to one follower, where the next leader overwrites them. The follower's
+// replies reach the first leader only after it has been elected again, and it must not count them for its new term.
 func lateReplies(l *lab) {
 	leader := l.oneLeader()
 	follower, helper := (leader+1)%l.n, (leader+2)%l.n
@@ -307,8 +308,8 @@ func slowService(l *lab) {
 // timeouts.
 const heartbeatWait = electionTimeout / 9
 
-// lateAppends delivers a leader's requests to a follower in reverse order, first only ones with entries, then also a
-// heartbeat. The follower must keep the entries that arrived first.
+// lateAppends delivers a leader's AppendEntries to a follower in reverse order: first only requests with entries, and
+// then a heartbeat as well. The follower must not truncate its log when an older request arrives.
 func lateAppends(l *lab) {
 	leader, follower, _ := l.threeServers()
 	l.annotate(leader, "its requests to server %d are delayed", follower)

@@ -29,7 +29,7 @@ var (
 	runFlag    *anyYear // the flag -run of go test
 )
 
-// testsOf is the year whose lab Test runs.
+// testsOf is the course year whose tests the function Test runs: see TestsOf.
 var testsOf course.Year
 
 // TestsOf selects the course year for Test, which then prints that year's result lines and skips the tests that the
@@ -131,7 +131,8 @@ func Test(t *testing.T, mk any) {
 	}
 }
 
-// judge runs a test, and its follow-up runs, in this process. running reports whether a goroutine was left spinning.
+// judge runs a test in this process, including the follow-up runs of Judge. running reports whether a goroutine was
+// left in an endless loop.
 func judge(t *testing.T, c Case, lab Lab, seed uint64) (r Result, running bool) {
 	run := func(mode Mode) (Result, error) {
 		o := Options{Real: *realFlag, Year: testsOf, Mode: mode, OnFinding: func(r Result) {

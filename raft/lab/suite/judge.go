@@ -9,25 +9,27 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// A Mode selects the checks that end a run. A finding is the failure of a check that the lab has and the course does
-// not: a rule of the paper, or an extra step.
+// A Mode selects which failed checks end a run. The lab has checks that the course does not have: the rules of the
+// paper, and the extra steps. The failure of such a check is called a finding.
 type Mode string
 
 const (
-	// StopAtFinding ends a run at the first failed check of either kind. It is the fastest way to detect a bug, but
-	// may leave the course's verdict open. Searches and the lab's own mutation tests use it.
+	// StopAtFinding ends a run at the first failed check, the course's or the lab's. It is the fastest way to detect a
+	// bug, but may leave the course's verdict undecided. Searches and the lab's own mutation tests use it.
 	StopAtFinding Mode = ""
 	// Complete records the first finding and continues to the end of the course's steps. Students' tests use it.
 	Complete Mode = "complete"
 	// CourseOnly runs the course's steps with the course's checks, and nothing else.
 	CourseOnly Mode = "course"
-	// Aimed replaces the steps of a Raft test with steps that turn a broken rule into a safety violation.
+	// Aimed replaces the steps of a Raft test with steps that are designed to turn a rule violation into an observable
+	// safety violation.
 	Aimed Mode = "aimed"
 )
 
-// Judge makes the follow-up runs that a result needs, if any: a CourseOnly run if the course's verdict is still open,
-// and an Aimed run if a finding is only a suspicion. In the returned result, Verdict and Failure are the course's
-// alone, and Beyond has the finding. rerun repeats the test with the same seed in another mode.
+// Judge completes a result with follow-up runs, if it needs any: a CourseOnly run if the course's verdict is undecided,
+// and an Aimed run if a rule was violated without an observed safety violation. In the returned result, Verdict and
+// Failure reflect only the course's checks, and Beyond has the lab's finding. rerun must repeat the test with the same
+// seed in the given mode.
 func Judge(first Result, rerun func(Mode) (Result, error)) (r Result, err error) {
 	if r = first.separated(); r.verdictIsOpen() {
 		if r, err = rerun(CourseOnly); err != nil {
@@ -54,12 +56,14 @@ func (r Result) NeedsJudge() bool { return r.verdictIsOpen() || r.isSuspicion() 
 
 func (r Result) verdictIsOpen() bool { return r.Verdict == Failed && r.Course == "" }
 
-// isSuspicion reports whether a Raft has broken a rule without observed harm. Services have no Aimed run.
+// isSuspicion reports whether a Raft has violated a rule without an observed safety violation. It is false for
+// services, which have no Aimed run.
 func (r Result) isSuspicion() bool {
 	return r.Beyond != nil && r.Beyond.Finding != nil && r.Beyond.Harm == "" && !r.Service
 }
 
-// separated moves a failure in the extra steps, which run after the course's test has passed, to Beyond.
+// withFindingSeparated returns the result with a failure in the extra steps moved to Beyond. Such a failure does not
+// fail the course's test, which has already passed when the extra steps run.
 func (r Result) separated() Result {
 	if r.Verdict == Failed && r.Course == Passed {
 		r.Verdict, r.Failure, r.Beyond = Passed, nil, r.Failure
@@ -67,7 +71,8 @@ func (r Result) separated() Result {
 	return r
 }
 
-// ExplainBy gives a failure of the course's test the rule, line and diagram of an earlier finding.
+// ExplainBy copies the rule, the source line and the diagram of an earlier finding into f, a failure of the course's
+// test.
 func (f *Failure) ExplainBy(found *Failure) {
 	f.Finding, f.Also, f.Code, f.Trace, f.Story = found.Finding, found.Also, found.Code, found.Trace, found.Story
 	if f.Harm == "" {
@@ -75,20 +80,20 @@ func (f *Failure) ExplainBy(found *Failure) {
 	}
 }
 
-// TakeHarm copies the harm that an Aimed run observed, if that run broke the same rule.
+// TakeHarm copies into f the safety violation that an Aimed run observed, if that run violated the same rule.
 func (f *Failure) TakeHarm(aimed Result) {
 	if other := aimed.Failure; other != nil && other.Harm != "" && other.Names(f.Finding.Rule) {
 		f.Harm = "in a second run that was aimed at it, " + other.Harm
 	}
 }
 
-// Names reports whether a rule is among the findings of the failure.
+// Names reports whether any of the failure's findings is a violation of the given rule.
 func (f *Failure) Names(rule rules.Rule) bool {
 	return f.Finding != nil && f.Finding.Rule == rule ||
 		slices.ContainsFunc(f.Also, func(also rules.Finding) bool { return also.Rule == rule })
 }
 
-// Label returns "Broken" if harm was observed, and otherwise "Suspected".
+// Label returns "Broken" if a safety violation was observed, and otherwise "Suspected".
 func (f *Failure) Label() string {
 	if f.Harm != "" {
 		return "Broken"
@@ -125,7 +130,8 @@ func (f *Failure) FindHarm() {
 	}
 }
 
-// runsExtraSteps reports whether the steps that the lab adds to a test should run. One finding is enough.
+// runsExtraSteps reports whether the lab's extra steps should run after the course's steps. They are skipped once the
+// run has a finding.
 func (l *Base) runsExtraSteps() bool {
 	return l.mode == StopAtFinding || l.mode == Complete && !l.hasFinding.Load()
 }
@@ -186,8 +192,8 @@ func (l *Base) recordFinding(text string) {
 	}()
 }
 
-// courseVerdict returns the course's verdict for a run that fails now, or "" if the lab has cut the course's steps
-// short.
+// courseVerdict returns the verdict that the course would give a run that fails now. It returns "" if the verdict is
+// unknown, because the lab ended the run during the course's steps.
 func (l *Base) courseVerdict(kind rules.Kind) Verdict {
 	switch {
 	case l.coursePassed.Load():
@@ -201,7 +207,8 @@ func (l *Base) courseVerdict(kind rules.Kind) Verdict {
 // HasExtraSteps reports whether the test continues after the course's steps.
 func (c Case) HasExtraSteps() bool { return c.extra != nil }
 
-// aimedServers is the cluster size of an Aimed run. With three servers, one wrong vote or lost entry decides.
+// aimedServers is the cluster size of an Aimed run. With three servers, a single wrong vote or lost entry is enough to
+// violate safety.
 const aimedServers = 3
 
 // aim is the body of an Aimed run. Each step sets up a situation in which a wrong vote, a truncated log or unsaved
@@ -217,7 +224,8 @@ func aim(l *lab) {
 	}
 }
 
-// isolatedLeader gives a command to a partitioned leader, while the others commit another command at that index.
+// isolatedLeader submits a command to a partitioned leader, while the remaining servers commit a different command at
+// the same index.
 func isolatedLeader(l *lab) {
 	leader := l.oneLeader()
 	l.disconnect(leader)
@@ -225,7 +233,8 @@ func isolatedLeader(l *lab) {
 	l.agree(l.rand(), l.n-1, true)
 }
 
-// forgetfulMajority lets two servers commit a command. One of them restarts and forms a majority with the third.
+// forgetfulMajority lets two of three servers commit a command. One of the two then restarts, and forms a majority with
+// the third server, which lacks the command.
 func forgetfulMajority(l *lab) {
 	for _, leaderRestarts := range []bool{false, true} {
 		leaves, restarts, third := l.threeServers()

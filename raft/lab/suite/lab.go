@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// raftLab is the lab with the 28 tests of a Raft.
+// raftLab is the Lab with the 28 Raft tests.
 type raftLab struct{ form tester.Form }
 
 // labOf returns the Lab for Options.Make.
@@ -36,8 +36,8 @@ func (r raftLab) Subject(b *Base) Subject {
 	return &lab{Base: b, form: r.form, chosen: []any{nil}}
 }
 
-// A lab is one run of a Raft test: the servers and the service on each of them. Only goroutines in its bubble may use
-// it. The Base's lock guards its fields.
+// A lab is the state of one run of a Raft test: the servers, and the test's service on each server. Only goroutines in
+// the run's synctest bubble may use it. The Base's lock guards its fields.
 type lab struct {
 	*Base
 	form     tester.Form
@@ -124,7 +124,8 @@ func (l *lab) Report(r *Result) {
 	}
 }
 
-// note adds a student's annotation to the timeline. Its tag usually ends with the server's number, as in "Server 2".
+// addAnnotation adds a student's annotation to the timeline. The annotation's tag usually ends with the server's
+// number, as in "Server 2".
 func (l *lab) note(n tester.Note) {
 	words := strings.Fields(n.Tag)
 	server := -1

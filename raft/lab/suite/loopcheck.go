@@ -14,7 +14,7 @@ type loopWatchdog struct {
 	clock func() time.Duration // the real time
 	found func(*Failure)       // does not return
 
-	ticks         int64 // the lab's tick count, unchanged since the time since
+	ticks         int64 // the tick count of the run at the time since
 	since, looked time.Duration
 	running       loopFinder
 }
@@ -42,7 +42,7 @@ func (w *loopWatchdog) check() {
 	}
 	w.looked = now
 	all := w.lab.stacks()
-	// All other goroutines wait for the only thread.
+	// The program has a single thread, so no other goroutine can be running.
 	w.running.sample(slices.DeleteFunc(slices.Clone(all), func(g goroutine) bool { return g.state != "running" }))
 	w.outermost(all)
 	if still > SpinLimit {
@@ -50,7 +50,8 @@ func (w *loopWatchdog) check() {
 	}
 }
 
-// outermost keeps the lowest line at which the loop's function was seen, because nested loops are on later lines.
+// outermost records the smallest line number at which the looping function was sampled. That line belongs to the
+// outermost loop, because nested loops begin on later lines.
 func (w *loopWatchdog) outermost(s stacks) {
 	for _, g := range s {
 		at, calls := w.running.seen[g.id], g.calls()

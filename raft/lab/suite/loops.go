@@ -21,11 +21,11 @@ type loopFinder struct {
 	seen    map[string]*loop // by goroutine
 }
 
-// A loop is a goroutine that may be in an endless loop.
+// A loop holds the stack samples of a goroutine that may be in an endless loop.
 type loop struct {
 	server        string
 	calls         []frame // the calls common to all its samples, the outermost first
-	samples, runs int     // the number of samples with this goroutine, and of those in which it was running
+	samples, runs int     // how often the goroutine was sampled, and how often it was running
 }
 
 // sample adds one stack dump.
@@ -66,7 +66,7 @@ func (g goroutine) calls() []frame {
 	return calls
 }
 
-// commonPrefix returns the calls with which both lists begin.
+// commonPrefix returns the longest common prefix of two call stacks.
 func commonPrefix(a, b []frame) []frame {
 	for i := range a {
 		if i == len(b) || a[i].function != b[i].function {
@@ -76,7 +76,8 @@ func commonPrefix(a, b []frame) []frame {
 	return a
 }
 
-// found returns a goroutine that was in the same calls in every sample and running in most of them, or nil.
+// found returns the goroutine that appears to loop endlessly: it was in the same calls in every sample, and running in
+// most samples. It returns nil if there is none.
 func (l *loopFinder) found() *loop {
 	var found *loop
 	for _, at := range l.seen {
@@ -91,8 +92,8 @@ func (l *loopFinder) found() *loop {
 // A Loop is an endless loop in the student's code that never blocks.
 type Loop struct {
 	Server string `json:"server"`
-	// Calls are the calls in which the loop was found, the innermost first. The loop is in one of
-	// them: the innermost may be a function like rf.killed, which the loop calls.
+	// Calls is the call stack of the looping goroutine, innermost first. The loop is in one of these functions, not
+	// necessarily the innermost, which may be a function such as rf.killed that the loop calls.
 	Calls []rules.Code `json:"calls"`
 	// Still is how long virtual time has been stopped, in real seconds.
 	Still float64 `json:"still"`
@@ -106,8 +107,8 @@ func (l Loop) Message(where string) string {
 		"time passes for the others only while a server waits", l.Server, where, l.Still)
 }
 
-// loopFailure returns the failure of a run in which virtual time was stopped for the given duration. at is the loop
-// that caused it, or nil if none was found.
+// loopFailure returns the failure of a run in which virtual time did not advance for the real duration still. at is the
+// loop that caused this, or nil if no loop was identified.
 func (l *Base) loopFailure(at *loop, s stacks, still time.Duration) *Failure {
 	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?",
 		still.Round(time.Second))

@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// panicked fails the test because the student's code panicked in a call from the tester or the
-// network. who is the label of its goroutine: see Base.label.
+// panicked fails the test because the student's code panicked in a call from the tester or the network. who is the
+// label of the panicking goroutine: see Base.label.
 func (l *Base) panicked(who, what string, v any, stack []byte) {
 	if _, ok := v.(stopped); ok {
 		return
@@ -60,7 +60,7 @@ type Crash struct {
 	Message string `json:"message"` // "panic: runtime error: index out of range [5] with length 5"
 	Where   string `json:"where"`   // the innermost call of the student's code
 	Stack   string `json:"stack"`
-	// Code is the same as Where, for the page.
+	// Code is the location in Where, in structured form for the page.
 	Code *rules.Code `json:"code,omitempty"`
 }
 

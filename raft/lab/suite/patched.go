@@ -22,8 +22,8 @@ const resultTo = "TABRAFT_LAB_RESULT"
 // announced is set once the user has been told about the child process.
 var announced atomic.Bool
 
-// runPatched runs a test function with a seed in the child process. If that is impossible, it prints the reason and
-// returns false, and the result of this process stands.
+// runPatched runs a test function with a seed in a child process that has the patched runtime. If that is impossible,
+// it prints the reason and returns false, and the caller keeps its own result.
 func runPatched(function string, seed uint64) (r Result, ok bool) {
 	if os.Getenv(resultTo) != "" {
 		return r, false // this is the child process

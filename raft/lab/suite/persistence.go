@@ -34,7 +34,8 @@ func persist1(l *lab) {
 	l.agree(16, l.n, true)
 }
 
-// persist2 forms two majorities whose only common server has crashed and restarted in between.
+// persist2 checks that entries survive when two successive majorities have only one server in common, and that server
+// crashes and restarts in between.
 func persist2(l *lab) {
 	cmd := 10
 	next := func(expected int) {
@@ -207,7 +208,7 @@ func churn(l *lab) {
 				l.crash(i)
 			}
 		}
-		// Sometimes long enough for an election, sometimes not.
+		// This pause is sometimes long enough for an election, and sometimes not.
 		l.Sleep(electionTimeout * 7 / 10)
 	}
 

@@ -49,10 +49,10 @@ type Result struct {
 	Gauges      []Gauge  `json:"gauges,omitempty"`
 	Warnings    []string `json:"warnings,omitempty"`
 	Failure     *Failure `json:"failure,omitempty"`
-	// Course is the course's verdict on a run with a failure or a finding. It is empty if the lab ended the run before
-	// the course's steps were through: see Judge.
+	// Course is the verdict of the course's own checks, for a run with a failure or a finding. It is empty if the lab
+	// ended the run before the course's steps had finished: see Judge.
 	Course Verdict `json:"course,omitempty"`
-	// Beyond is the lab's finding in a run that passes the course's test.
+	// Beyond is a violation that only the lab's checks found, in a run that passes the course's test.
 	Beyond *Failure `json:"beyond,omitempty"`
 	// Trials lists the coverage points that a passed run has exercised.
 	Trials []rules.CoveragePoint `json:"trials,omitempty"`
@@ -85,7 +85,7 @@ type Failure struct {
 	// Harm describes the violation of safety that was observed, if there was one: two leaders in a term, different
 	// commands at an index, a lost or misordered command, or a history that is not linearizable.
 	Harm string `json:"harm,omitempty"`
-	// Finding is the rule that was broken first, as far as known. Also has the other findings.
+	// Finding is the first known violation of a rule. The field Also lists further violations.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
 	// Trace is the end of the timeline as text, with one column per server. Story is the timeline for the page's
@@ -96,15 +96,14 @@ type Failure struct {
 	Code *rules.Code `json:"code,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.
 	Loop *Loop `json:"loop,omitempty"`
-	// Stacks has the stacks of the student's code, if they matter.
+	// Stacks has the goroutine stacks of the student's code, if they help to explain the failure.
 	Stacks string `json:"stacks,omitempty"`
-	// Running is set if a goroutine of the student's cannot be stopped. Then the process should
-	// end.
+	// Running is set if one of the student's goroutines cannot be stopped, in which case the process should exit.
 	Running bool `json:"running,omitempty"`
 }
 
-// Head returns the line that the course of that year prints before a test, or the whole output of a course's own
-// tester.
+// Head returns the line that the course's tester in r.Year prints before a test. For a run of a course's own tester, it
+// returns that tester's whole output.
 func (r Result) Head() string {
 	c, err := Find(r.Test)
 	labs := r.Year.Labs()
@@ -127,8 +126,8 @@ func (r Result) Head() string {
 	return fmt.Sprintf("Test (3%c): %s (reliable network)...\n", c.Part, r.Title)
 }
 
-// Line returns the line that the course of that year prints after a passed test, and the gauges. In years whose graders
-// parse every column of that line, the gauges get a separate line.
+// Line returns the line that the course's tester in r.Year prints after a passed test, followed by the gauges. In years
+// whose grading scripts parse every column of that line, the gauges get a separate line.
 func (r Result) Line() string {
 	own := fmt.Sprintf("\n      seed %d", r.Seed) + r.gaugesText("; ")
 	form, ops := r.Year.Labs().Lines, r.Agreed
@@ -221,7 +220,7 @@ func (f *Failure) BeyondText(replay string) string {
 	return b.String()
 }
 
-// explain writes the rule, the line and the diagram.
+// explain writes the violated rule, the source line and the diagram of a failure to b.
 func (f *Failure) explain(b *strings.Builder) {
 	if f.Finding != nil {
 		b.WriteString(f.Finding.Report(f.Harm != ""))
@@ -304,8 +303,8 @@ func (l *Base) result(stuck *Failure) Result {
 	return r.separated()
 }
 
-// explain adds the details that the observer and the subject have to a result: for a failure, the rule, the line and
-// the diagram.
+// explain adds the observer's and the subject's details to a result. For a failure, these are the violated rule, the
+// source line and the diagram.
 func (l *Base) explain(r *Result) {
 	f := r.Failure
 	if f != nil {
@@ -320,7 +319,7 @@ func (l *Base) explain(r *Result) {
 		e := watch.Explain(kind)
 		if f.Finding == nil {
 			f.Finding, f.Code = e.Finding, cmp.Or(f.Code, e.Code)
-		} else { // the stacks have shown the rule
+		} else { // the goroutine stacks have already identified the rule
 			e.Timeline = watch.Timeline(f.Finding)
 		}
 		f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline

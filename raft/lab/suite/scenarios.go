@@ -80,7 +80,8 @@ func sceneLeaders(l *lab) {
 		leader := l.oneLeader()
 		l.start(leader, l.rand())
 		l.disconnect(leader)
-		// One of the other two often has the shorter log, and its vote requests can delay the election for a long time.
+		// One of the two remaining servers often has a shorter log, and its vote requests can delay the election for a
+		// long time.
 		l.Sleep(2 * electionTimeout)
 		l.connect(leader)
 	}

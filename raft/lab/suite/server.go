@@ -22,11 +22,12 @@ type server struct {
 	// before them.
 	log         []any // command by index; [0] is unused
 	lastApplied int
-	// kept is the longest log before a crash. Until 2020, a restarted Raft could continue applying after it.
+	// kept is the longest list of applied commands before any crash. Until 2020, the course let a restarted Raft resume
+	// applying after the end of this list.
 	kept []any
 }
 
-// An incarnation is a server from one start until its next crash.
+// An incarnation is one lifetime of a server, from a start until the next crash.
 type incarnation struct {
 	number int
 	rf     raftapi.Raft
@@ -136,7 +137,7 @@ func (l *lab) restartAll() {
 func (l *lab) connect(i int)    { l.link(i, true) }
 func (l *lab) disconnect(i int) { l.link(i, false) }
 
-// link connects a server with all connected servers, or disconnects it from all.
+// link connects a server to all connected servers if up is true, and otherwise disconnects it from all servers.
 func (l *lab) link(i int, up bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -72,7 +72,8 @@ func (l *lab) applyCommand(s *server, lf *incarnation, m raftapi.ApplyMsg) bool 
 	return true
 }
 
-// checkCommand returns the error in a command that is about to be applied, or "".
+// checkCommand checks a command that is about to be applied. It returns the kind of failure and a message, or empty
+// values if the command is correct.
 func (s *server) checkCommand(watch *rules.Observer, chosen []any, m raftapi.ApplyMsg) (rules.Kind, string) {
 	index := m.CommandIndex
 	switch want := s.lastApplied + 1; {
@@ -103,8 +104,8 @@ func same(a, b any) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// snapshot gives Raft the service's state up to an index. The goroutine that receives from applyCh
-// calls it, as in a real service.
+// snapshot passes the service's state up to an index to Raft's Snapshot. It is called by the goroutine that receives
+// from applyCh, as in a real service.
 func (l *lab) snapshot(s *server, lf *incarnation, index int) {
 	l.mu.Lock()
 	state := encodeState(s.log[:index+1])

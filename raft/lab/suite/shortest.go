@@ -13,16 +13,18 @@ import (
 const (
 	// shortRuns is the maximum number of runs that Shortest makes.
 	shortRuns = 400
-	// singleRuns is the number of these runs that change one message. The others change two.
+	// singleRuns is the number of Shortest's runs that delay or drop one message. Its remaining runs change two
+	// messages.
 	singleRuns = 250
 	// shortResults is the maximum number of runs that Shortest returns.
 	shortResults = 2
-	// maxDistance is the maximum distance between two messages that are changed together. Messages further apart belong
-	// to other elections or entries, and rarely interact.
+	// maxDistance is the maximum distance, in the order of sending, between two messages that are changed together.
+	// Messages further apart belong to different elections or entries, and rarely interact.
 	maxDistance = 8
 )
 
-// delays are the delays tried for a message: until the next election has begun, or until several have. 0 drops it.
+// delays lists the delays that Shortest tries for a message: long enough for one election to begin, or for several. The
+// value 0 means that the message is dropped.
 var delays = []time.Duration{400 * time.Millisecond, 1200 * time.Millisecond, 0}
 
 // A ShortRun identifies a short run that breaks a rule: a test, a seed, and changes to its messages.
@@ -64,7 +66,7 @@ func Shortest(mk any, rule rules.Rule, progress func(tried int)) []ShortRun {
 	return s.found
 }
 
-// A shortener is a search for short runs.
+// A shortener holds the state of a call of Shortest.
 type shortener struct {
 	lab      Lab
 	rule     rules.Rule
@@ -74,7 +76,7 @@ type shortener struct {
 	found    []ShortRun
 }
 
-// A message is a candidate for a change.
+// A message identifies a request or reply that Shortest may delay or drop.
 type message struct {
 	test  string
 	call  uint64
@@ -93,8 +95,8 @@ func (s *shortener) servers(short ShortRun) int {
 	return c.Servers
 }
 
-// try runs a test and keeps the run if it breaks the rule. If note is set, it also collects candidate messages.
-// Timelines with many servers are hard to read, so at most one such run is kept.
+// try runs a test, and keeps the run if it violates the rule. If note is set, try also collects the messages that later
+// runs may change. Timelines with many servers are hard to read, so at most one run with many servers is kept.
 func (s *shortener) try(short ShortRun, note bool) {
 	if s.done() || len(s.found) > 0 && s.servers(short) > 3 {
 		return

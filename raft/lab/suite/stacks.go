@@ -96,7 +96,7 @@ func firstWord(s string) string {
 	return s
 }
 
-// labelOf returns a label from the first line of a goroutine's stack.
+// labelOf returns the value of a profiler label, given the first line of a goroutine's stack trace.
 func labelOf(head, key string) string {
 	_, labels, _ := strings.Cut(head, "{")
 	labels, _, _ = strings.Cut(labels, "}")
@@ -277,9 +277,9 @@ func (s stacks) text(wanted func(goroutine) bool) string {
 	return b.String()
 }
 
-// explainLock returns a description of the goroutine that probably holds a lock for which others wait, with a finding
-// and the goroutine. This is a guess, because a mutex does not record its holder. The description is "" if no goroutine
-// is waiting for a lock.
+// explainLock guesses which goroutine holds a lock that other goroutines are waiting for. It returns a description, a
+// finding and that goroutine. It can only guess, because a mutex does not record its holder. The description is "" if
+// no goroutine is waiting for a lock.
 func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 	lockers := map[string]stacks{} // by server
 	for _, g := range s {
@@ -296,8 +296,8 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 			"is blocked forever on a nil channel"},
 		{rules.ApplyUnderLock, sendsWhileServiceWaits, "waits to send on a channel, probably applyCh,"},
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
-		// A handler usually takes the lock first, so it is a likelier holder than a goroutine that waits for other
-		// goroutines.
+		// An RPC handler usually takes the lock first, so it is more likely to hold the lock than a goroutine that
+		// waits for other goroutines.
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handles() && g.onChannel() },
 			"is blocked on a channel"},
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" },
@@ -360,7 +360,7 @@ func callsWithLock(g goroutine, lockers stacks) bool {
 	return false
 }
 
-// handles reports whether the goroutine handles an RPC, of the lab's labrpc or of a course's.
+// handlesRPC reports whether the goroutine is running an RPC handler, under the lab's labrpc or a course's.
 func (g goroutine) handles() bool {
 	return g.has("labrpc.(*call).run") || g.has("probe.(*Call).Handle")
 }
@@ -375,7 +375,8 @@ func (f frame) line() int {
 	return n
 }
 
-// ofLockers returns the goroutines of all servers in which a goroutine is waiting for a lock, the waiting ones first.
+// ofLockers returns all goroutines of the servers in which some goroutine is waiting for a lock. The waiting goroutines
+// come first.
 func (s stacks) ofLockers() stacks {
 	var first, rest stacks
 	servers := map[string]bool{}

@@ -36,8 +36,9 @@ type Options struct {
 	Past time.Duration
 	// Changes delay or drop individual messages.
 	Changes []labrpc.Change
-	// Lines locates the line of the student's code that broke a rule. Native programs always do this. In WebAssembly it
-	// is slow and may change the run of a seed, because Go draws random numbers while it resolves stack frames.
+	// Lines makes a report name the line of the student's code that violated a rule. Native programs always do this. In
+	// WebAssembly it is slow and may change the run of a seed, because Go draws random numbers while it resolves stack
+	// frames.
 	Lines bool
 	// Story includes the timeline in the result of a passed run.
 	Story bool
@@ -55,8 +56,8 @@ type Options struct {
 	// Before and After, if not nil, are called around each run of a test.
 	Before func(c Case, seed uint64)
 	After  func(Result)
-	// OnFinding, if not nil, gets the first finding of a Complete run at once, as the result of a run that ends there.
-	// So the finding is not lost if the process crashes later.
+	// OnFinding, if not nil, is called as soon as a run in mode Complete has its first finding, with the result that
+	// the run would have if it ended there. This preserves the finding if the process crashes later.
 	OnFinding func(Result)
 	// KeepGoing reports whether to continue after a failed test. nil means always.
 	KeepGoing func(Result) bool

@@ -15,12 +15,12 @@ import (
 // A report shows the student's own variables at the moment of the failure.
 
 const (
-	// maxVariables is the maximum number of variables shown of a server, maxValue the maximum
-	// number of characters of each.
+	// maxVariables is the maximum number of variables shown per server, and maxValue the maximum number of characters
+	// per variable.
 	maxVariables = 40
 	maxValue     = 120
-	// maxElements is the maximum number of elements shown of a slice or map. Of a longer slice the
-	// last ones are shown, since a log is read from its end.
+	// maxElements is the maximum number of elements shown for a slice or map. A longer slice is cut at the start,
+	// because the end of a log matters most.
 	maxElements = 8
 	// maxDepth is the maximum depth of structs in structs.
 	maxDepth = 5
@@ -138,8 +138,8 @@ func structText(v reflect.Value, depth int) (string, bool) {
 	return "{" + strings.Join(texts, " ") + "}", len(texts) > 0
 }
 
-// isData reports whether values of a type say something about the state of a Raft. Locks, timers,
-// channels and the lab's own types do not.
+// isData reports whether values of a type are worth showing as part of a Raft's state. Locks, timers, channels and the
+// lab's own types are not.
 func isData(t reflect.Type) bool {
 	for range maxDepth {
 		switch t.Kind() {

@@ -16,7 +16,7 @@ const (
 	// deadlockAfter is how long no goroutine may run before the watchdog reports a deadlock.
 	deadlockAfter = 2 * time.Second
 	// SpinLimit is how long a goroutine may stay in one loop, without virtual time passing, before it is reported. On
-	// an overloaded machine the watchdog also waits until the process has used half of this as processor time.
+	// an overloaded machine, the watchdog also waits until the process has used half of SpinLimit in processor time.
 	SpinLimit = 5 * time.Second
 	// spinFactor multiplies SpinLimit if virtual time has stopped but no loop is identified.
 	spinFactor = 4
@@ -29,8 +29,8 @@ const (
 
 var started = time.Now()
 
-// spins reports whether the process is in a busy loop. still is how long virtual time has been stopped, and had is the
-// processor time used meanwhile.
+// spins reports whether the process is in a busy loop. still is the real time for which virtual time has not advanced,
+// and had is the processor time used in that period.
 func spins(still, had, limit time.Duration) bool { return still > limit && had > limit/2 }
 
 // watchdog waits for the end of a run, in real time. It returns nil if the run ends, and otherwise the reason for

@@ -24,8 +24,8 @@ func YearOf(function string) course.Year {
 	return 0
 }
 
-// SelectOf is like Select, but returns separately the matching tests that a year did not have. A pattern that names
-// such a test selects it anyway: "FollowerFailure" does, "3B" does not.
+// SelectOf is like Select, but returns the matching tests that did not exist in year y as missing. Such a test is still
+// chosen if the pattern matches its name, as "FollowerFailure" does, rather than only its part, as "3B" does.
 func SelectOf(y course.Year, pattern string) (chosen, missing []Case, err error) {
 	all, err := Select(pattern)
 	if err != nil {

@@ -9,10 +9,11 @@ import (
 	"tabraft/raft/lab/raftapi"
 )
 
-// A MakeFunc starts a Raft server: Make in the form of 2025.
+// A MakeFunc starts a Raft server. It has the signature that Make has had since 2025.
 type MakeFunc func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan raftapi.ApplyMsg) raftapi.Raft
 
-// A Form is a student's Make of any year, adapted to one signature.
+// A Form is a student's Make function of any year, adapted to MakeFunc, together with the features that the Raft
+// supports.
 type Form struct {
 	// Make starts a server. It returns the student's Raft or an adapter for it: labrpc.MakeService
 	// accepts both, and Inner returns the student's Raft. It returns nil if the student's Make
@@ -22,7 +23,7 @@ type Form struct {
 	// Snapshot, or the snapshot fields that ApplyMsg has had since 2021.
 	Snapshots bool
 	Lacks     string
-	// Old reports whether ApplyMsg has the form until 2020. In the tests of that time, a service kept
+	// Old reports whether ApplyMsg has the fields that it had until 2020. In the tests of those years, a service kept
 	// its state when the server crashed, and a Persister returned nil if nothing was saved.
 	Old bool
 	// Kills reports whether the Raft has Kill. If it does not, its goroutines never end.

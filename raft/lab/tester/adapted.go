@@ -12,8 +12,8 @@ type (
 	stateFunc = func() (term int, isLeader bool)
 )
 
-// An adapted implements raftapi.Raft for a Raft of any year. The function for an optional method is nil if the Raft
-// does not have it.
+// An adapted wraps a student's Raft of any year so that it implements raftapi.Raft. The function field for an optional
+// method is nil if the Raft lacks that method.
 type adapted struct {
 	raft     any
 	start    startFunc
@@ -42,8 +42,9 @@ func adaptRaft(raft any, persister *Persister, killed chan struct{}) *adapted {
 	return a
 }
 
-// has reports whether a type has a method that can be called like an F: F's arguments are assignable to its parameters,
-// and its results to F's. If F has no results, the method's results are ignored.
+// has reports whether type t has a method with the given name that can be called like a function of type F: F's
+// arguments must be assignable to the method's parameters, and the method's results to F's. If F has no results, the
+// method's results are ignored.
 func has[F any](t reflect.Type, name string) bool { return hasAs(t, name, reflect.TypeFor[F]()) }
 
 func hasAs(t reflect.Type, name string, want reflect.Type) bool {
@@ -68,7 +69,7 @@ func hasAs(t reflect.Type, name string, want reflect.Type) bool {
 	return ok
 }
 
-// method returns a method as an F, or nil.
+// method returns the named method of a value as a function of type F, or nil if there is no compatible method.
 func method[F any](of any, name string) F {
 	f, _ := methodAs(of, name, reflect.TypeFor[F]()).(F)
 	return f

@@ -2,9 +2,9 @@ package tester
 
 import "sync/atomic"
 
-// A Note is a note that a Raft added to the trace with Annotate.
+// A Note is an annotation that a student's Raft adds to the trace of a test by calling Annotate.
 type Note struct {
-	// Tag names the line of the trace: "Server 2" or any other name.
+	// Tag names the row of the trace in which the note appears, such as "Server 2".
 	Tag string
 	// Text is short, Details may be long.
 	Text, Details string

@@ -24,7 +24,7 @@ type msgForm struct {
 	// fields has, for each field of raftapi.ApplyMsg, the index of the student's
 	// field, or -1.
 	fields []int
-	// commandsOnly is set if there is no CommandValid, as in the first years. Then each message is
+	// commandsOnly is set if the student's type has no field CommandValid, as in the first years. Every message is then
 	// a command.
 	commandsOnly bool
 	// lacks names the missing snapshot fields. If there are any, no message counts as a snapshot.
@@ -35,7 +35,7 @@ type msgForm struct {
 
 var apiMsg = reflect.TypeFor[raftapi.ApplyMsg]()
 
-// olderNames has the earlier names of fields.
+// olderNames maps fields of raftapi.ApplyMsg to their names in earlier years.
 var olderNames = map[string]string{"CommandIndex": "Index", "SnapshotValid": "UseSnapshot"}
 
 func adaptMsg(msg reflect.Type) (msgForm, error) {
@@ -79,7 +79,7 @@ func adaptMsg(msg reflect.Type) (msgForm, error) {
 	return f, nil
 }
 
-// channel returns a channel of the student's messages that leads to applyCh.
+// channel returns a channel of the student's ApplyMsg type whose messages arrive on applyCh.
 func (f msgForm) channel(applyCh chan raftapi.ApplyMsg, killed <-chan struct{}) reflect.Value {
 	if f.same {
 		// Reinterpret applyCh itself, which is safe because both element types have the same memory layout. A
@@ -92,7 +92,7 @@ func (f msgForm) channel(applyCh chan raftapi.ApplyMsg, killed <-chan struct{}) 
 	return ch
 }
 
-// pump converts messages until DrainTime after Kill.
+// pump converts the student's messages and forwards them. It exits DrainTime after the Raft was killed.
 func (f msgForm) pump(from reflect.Value, to chan<- raftapi.ApplyMsg, killed <-chan struct{}) {
 	var over <-chan time.Time
 	for {

@@ -19,7 +19,7 @@ func ServerName(gid Tgid, server int) string {
 	return "server-" + strconv.Itoa(int(gid)) + "-" + strconv.Itoa(server)
 }
 
-// An IService is a part of a server whose methods can be called: the service, or its Raft.
+// An IService is an RPC receiver of a server: the key/value service, or its Raft.
 type IService any
 
 // A Clnt lets a client call servers by their names.
@@ -32,7 +32,8 @@ func MakeClnt(ends map[string]*labrpc.ClientEnd) *Clnt {
 	return ClntTo(func(server string) *labrpc.ClientEnd { return ends[server] })
 }
 
-// ClntTo returns a Clnt for servers that come and go. end returns the end that leads to a server, or nil.
+// ClntTo returns a Clnt for a set of servers that may change. The function end returns the ClientEnd for a server's
+// name, or nil.
 func ClntTo(end func(server string) *labrpc.ClientEnd) *Clnt { return &Clnt{end} }
 
 // unknownServerDelay is how long a call to a nonexistent server takes to fail.
@@ -52,7 +53,7 @@ func (c *Clnt) Call(server, method string, args any, reply any) bool {
 // that such code compiles; the lab calls StartKVServer instead.
 type TesterClnt struct{}
 
-// MaxRaftState and UseRaftStateMachine are flags of these processes.
+// MaxRaftState and UseRaftStateMachine are the flags of the server processes in the lab of 2026.
 var (
 	MaxRaftState        = -1
 	UseRaftStateMachine bool

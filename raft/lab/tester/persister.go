@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// A Store keeps a Persister's state after the process has ended, for example in a database of the
-// browser or a file.
+// A Store keeps a Persister's state durably, beyond the end of the process, for example in a file or a browser's
+// database.
 type Store interface {
 	// Save atomically replaces the saved state and snapshot, and returns once they are durable. It is never called
 	// concurrently, and must not keep or modify the slices. Raft relies on the state after Save returns, so a store
@@ -39,8 +39,8 @@ func NewPersister(raftstate, snapshot []byte, store Store) *Persister {
 	return &Persister{raftstate: bytes.Clone(raftstate), snapshot: bytes.Clone(snapshot), store: store}
 }
 
-// As converts the Persister to type t, which is either a type that it is assignable to, or a pointer to a struct whose
-// first field is a *Persister. Students use the latter to add methods. ok is false for any other type.
+// As converts the Persister to type t. t must be a type to which a *Persister is assignable, or a pointer to a struct
+// whose first field is a *Persister, which students use to add methods. ok is false for any other type.
 func (ps *Persister) As(t reflect.Type) (value reflect.Value, ok bool) {
 	value = reflect.ValueOf(ps)
 	if value.Type().AssignableTo(t) {

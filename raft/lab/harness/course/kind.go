@@ -1,6 +1,7 @@
 package course
 
-// A Kind is a kind of service, by the name of its folder in the course.
+// A Kind identifies one of the services that students build in the course's labs, such as the key/value server or the
+// shard controller. Its value is the name of that lab's folder in the course's repository.
 type Kind string
 
 const (
@@ -16,7 +17,7 @@ const (
 	ShardKV     Kind = "shardkv"     // the key/value service with shards until 2024
 )
 
-// Parts returns the kinds that are tested together with this one, including itself, in the order of the course.
+// Parts returns the kinds of service whose tests form one lab together with k, including k, in the order of the course.
 func (k Kind) Parts() []Kind {
 	first := map[Kind]Kind{KVRaft1: RSM, ShardKV: ShardCtrler}[k]
 	switch {

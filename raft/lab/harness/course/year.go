@@ -19,7 +19,7 @@ const (
 	COS418    Year = firstYear
 )
 
-// Labs describes the labs of a year.
+// Labs describes how the labs of one course year differ from those of other years.
 type Labs struct {
 	Year Year
 	// Interface identifies the year's Raft interface, by a field of ApplyMsg or the last element of an import path.
@@ -30,15 +30,16 @@ type Labs struct {
 	// Go is the language version of the course's go.mod.
 	Go    string
 	Lines Lines
-	// Tests lists the tests that were added in this year, and Gone those that were removed.
+	// Tests lists the tests that were added in this year, and Gone the tests that were removed.
 	Tests, Gone string
-	// Only lists identifiers that occur in the course's files of this year alone.
+	// Only lists identifiers that occur in the course's files of no other year.
 	Only string
-	// Since 2025 the values of the key/value service have versions. Since 2026 each server is a process.
+	// Versions is set if the key/value service has versioned values, as since 2025. Processes is set if each server is
+	// a process, as since 2026.
 	Versions, Processes bool
 }
 
-// Lines is the form of the result lines.
+// Lines is the format of the line that the course's tester prints after a passed test.
 type Lines int
 
 const (
@@ -77,7 +78,8 @@ var years = []Labs{
 // Years returns the labs of all years, the oldest first.
 func Years() []Labs { return slices.Clone(years) }
 
-// Newest returns the newest year whose key/value service has versions, or has none.
+// Newest returns the newest year whose key/value service has versioned values if versions is true, or unversioned
+// values otherwise.
 func Newest(versions bool) (year Year) {
 	for _, l := range years {
 		if l.Versions == versions {
@@ -87,13 +89,13 @@ func Newest(versions bool) (year Year) {
 	return year
 }
 
-// First returns the first year whose key/value service has versions, or has none.
+// First is like Newest, but returns the oldest such year.
 func First(versions bool) Year {
 	return years[slices.IndexFunc(years, func(l Labs) bool { return l.Versions == versions })].Year
 }
 
-// Labs returns the labs of the year. Future years have those of the last known year, and 0 has those of the last year
-// without versioned values.
+// Labs returns the labs of the year. A future year gets the labs of the last known year, and year 0 gets the labs of
+// the last year without versioned values.
 func (y Year) Labs() Labs {
 	if y == 0 {
 		y = Newest(false)
@@ -110,8 +112,8 @@ func (y Year) Labs() Labs {
 // numbered finds the number of the lab in the name of a test's function.
 var numbered = regexp.MustCompile(`^Test.*(\d)[A-D]$`)
 
-// YearOfNumber returns the first year in which a lab had the number in a test function's name, such as 2 in
-// TestBasicAgree2B, or 0. lab selects the lab.
+// YearOfNumber returns the first year in which a lab had the number that appears in a test function's name, such as 2
+// in TestBasicAgree2B. It returns 0 if no year did. The function lab returns the number of the lab in question.
 func YearOfNumber(function string, lab func(Labs) int) Year {
 	for _, l := range years {
 		if found := numbered.FindStringSubmatch(function); found != nil && found[1] == strconv.Itoa(lab(l)) {
@@ -140,7 +142,7 @@ func (y Year) String() string {
 	return strconv.Itoa(int(y))
 }
 
-// Has reports whether the labs of the year had a test, by its name without number and part.
+// Has reports whether the year's labs included a test. name is the test's name without lab number and part.
 func (y Year) Has(name string) bool {
 	has := true
 	for _, l := range years {

@@ -9,13 +9,14 @@ import (
 	"time"
 )
 
-// An Opening reveals a step from a given time on. The zero time means from the start.
+// An Opening says from which time on students may see a level of detail. The zero time means from the start.
 type Opening struct {
 	Step Step      `json:"step"`
 	From time.Time `json:"from,omitzero"`
 }
 
-// A Plan lists openings, ordered by step and by time. An empty plan reveals everything.
+// A Plan is the schedule by which students see more details of their results. Its openings are ordered by step and by
+// time. An empty plan reveals everything.
 type Plan []Opening
 
 // example is appended to every error message.
@@ -87,7 +88,7 @@ func parseOpening(item string, zone *time.Location) (o Opening, err error) {
 	return o, nil
 }
 
-// names returns the names of the steps in words.
+// names lists the names of all steps, for error messages.
 func names() string { return "result, seed, diagram, rule and everything" }
 
 // String returns a plan in the form that Parse reads, with times that mean the same in every time zone.
@@ -103,7 +104,7 @@ func (p Plan) String() string {
 	return strings.Join(all, ",")
 }
 
-// At returns the step that is open at a time.
+// At returns the level of detail that students may see at the given time.
 func (p Plan) At(now time.Time) Step {
 	step := Everything
 	for i, o := range p {

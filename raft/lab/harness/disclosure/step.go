@@ -18,7 +18,7 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// A Step is a level of detail. Each step includes the ones before it.
+// A Step is a level of detail of a test result. Each step includes all lower steps.
 type Step string
 
 const (
@@ -37,7 +37,7 @@ var (
 		"the diagram of what happened", "the rule that was broken", "the line of code, and hints"}
 )
 
-// index returns the position of a step. An unset step counts as the last one.
+// index returns the position of s in steps. The empty Step counts as Everything.
 func (s Step) index() int {
 	if i := slices.Index(steps, s); i >= 0 {
 		return i
@@ -110,7 +110,7 @@ func cutFinding(f rules.Finding) rules.Finding {
 // location matches a file and line of the student's code in a message.
 var location = regexp.MustCompile(`[\w./\\-]*\w\.go:\d+`)
 
-// withoutLines returns the first line of a text, because stacks may follow it, with code locations removed.
+// withoutLines removes code locations from a text. It keeps only the first line, because stack traces may follow.
 func withoutLines(text string) string {
 	text, _, _ = strings.Cut(text, "\n")
 	return location.ReplaceAllString(text, "your code")

@@ -20,13 +20,13 @@ type client struct {
 	// outside is the connection to all groups of a sharded service.
 	outside *connection
 	plain   stringClerk
-	// Since 2025, each value has a version that a client must name in order to write.
+	// versioned is the Clerk of a service since 2025, in which a write must name the key's current version.
 	versioned kvtest.IKVClerk
 	known     map[string]uint64 // the last version of each key that this client has seen
 }
 
-// client creates a client that can reach the given servers of the group, or by default all. It may reuse the ID of a
-// client that has finished.
+// client creates a client that can reach the given servers of the group, or all of them if none are given. It may reuse
+// the ID of a client that has finished.
 func (l *testRun) client(id int, some ...int) *client {
 	c := &client{l: l, id: id, known: map[string]uint64{}}
 	made := l.clientCount.Add(1)
@@ -59,7 +59,7 @@ func (l *testRun) client(id int, some ...int) *client {
 	return c
 }
 
-// reach sets the servers that the client can reach, by default all.
+// reach sets the servers that the client can reach. Without arguments, it can reach all servers.
 func (c *client) reach(some ...int) {
 	for i, w := range c.ends {
 		c.l.Net().Enable(w, len(some) == 0 || slices.Contains(some, i))

@@ -9,9 +9,9 @@ import (
 const (
 	// maxKeys is the size of the largest map that contents reads.
 	maxKeys = 1000
-	// maxShards is the length of the longest slice or map in which it searches for nested maps.
+	// maxShards is the maximum length of a slice or map in which contents searches for nested maps.
 	maxShards = 100
-	// maxDepth is how many levels of structs, slices and maps it searches.
+	// maxDepth is the number of levels of nested structs, slices and maps that contents searches.
 	maxDepth = 6
 )
 

@@ -33,7 +33,7 @@ type server struct {
 	name   string
 
 	current   atomic.Pointer[incarnation] // nil while it is down
-	present   atomic.Int64                // its incarnation number, set already while it starts; 0 while it is down
+	present   atomic.Int64                // the incarnation number, set before startup ends; 0 while down
 	submits   atomic.Int64                // calls of Submit that have not returned
 	persister *tester.Persister
 	links     []labrpc.Link // to the servers of its group, for the current or last incarnation
@@ -42,11 +42,11 @@ type server struct {
 	inMinority bool
 }
 
-// An incarnation lasts from a server's start to its crash.
+// An incarnation is one lifetime of a server, from a start to the next crash.
 type incarnation struct {
 	number  int
 	program program
-	process chan struct{} // closed by a crash since 2026, when calls into a server end with its process
+	process chan struct{} // closed on a crash since 2026, so that calls into the server end
 	outside *connection   // to other groups, in a ShardKV
 }
 
@@ -64,7 +64,7 @@ func (g *group) names() (names []string) {
 	return names
 }
 
-// A disk passes an incarnation's saves on to the observers.
+// A disk is the store behind an incarnation's Persister. It reports each save to the observers.
 type disk struct {
 	g   *group
 	of  *server
@@ -184,8 +184,8 @@ func (g *group) updateLinks() {
 	}
 }
 
-// leader waits for a leader, and returns it and the other servers. If several claim to be leader, the highest term
-// wins.
+// leader waits until the group has a leader, and returns the leader and the remaining servers. If several servers claim
+// to be leader, it picks the server with the highest term.
 func (g *group) leader() (leader int, others []int) {
 	const polls = 100
 	l := g.l

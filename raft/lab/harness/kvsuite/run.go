@@ -59,7 +59,8 @@ func newTestRun(b *suite.Base, t test, f functions) *testRun {
 		waits: map[clientEnd]time.Duration{}}
 }
 
-// A shardObserver replaces the field calls for a sharded service: it observes client RPCs and explains failures.
+// A shardObserver observes the client RPCs of a sharded service, and explains its failures. It takes the place of
+// testRun.calls.
 type shardObserver interface {
 	step(clientEnd, labrpc.Event)
 	asOfRaft(*suite.Failure) rules.Kind
@@ -300,8 +301,8 @@ func formatCounterexample(ops []linearizability.Op, v linearizability.Verdict) s
 // answerLimit is how long an operation may take while a majority of the servers is up and connected.
 const answerLimit = 30 * time.Second
 
-// stallLimit is how long clients wait for a shard that nobody is moving. They poll meanwhile, and every poll grows a
-// Raft log, so waiting for the whole answerLimit would take much real time and memory.
+// stallLimit is how long clients wait for a shard that no controller is moving. It is shorter than answerLimit because
+// the clients poll meanwhile and every poll grows a Raft log, which costs much real time and memory.
 const stallLimit = 3 * time.Second
 
 // await waits for clients to finish their last calls, and fails the test if they take too long.
@@ -346,8 +347,9 @@ func (l *testRun) availability() string {
 // groupNamed matches the first group that the text of a failure mentions.
 var groupNamed = regexp.MustCompile(`\bgroups? (\d+)`)
 
-// drawGroup replaces the diagram of the configuration store with that of the group at fault: the one that the failure
-// mentions, or else the last one that was asked for the affected key.
+// drawGroup replaces a failure's diagram, which by default shows the configuration store, with the diagram of the group
+// at fault. That is the group that the failure mentions, or else the group that last received a request for the
+// affected key.
 func (l *testRun) drawGroup(f *suite.Failure, why *rules.Finding, ops []linearizability.Op, v linearizability.Verdict) {
 	text := f.Message
 	if why != nil {

@@ -11,13 +11,14 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// A Running is one server of a student's key/value service, outside the tests.
+// A Running is one server of a student's key/value service that runs in a room of browser tabs, rather than in a test.
 type Running struct {
 	functions functions
 	program   program
 }
 
-// Replicated returns the first key/value service that runs on Raft, or nil. Only such a service can run across tabs.
+// ReplicatedService returns the first key/value service in the Lab that runs on Raft, or nil. Only such a service can
+// run across browser tabs.
 func (all Lab) Replicated() *Service {
 	for i, s := range all {
 		if s.Kind == course.KVRaft || s.Kind == course.KVRaft1 || s.Kind == course.Shards {
@@ -30,9 +31,9 @@ func (all Lab) Replicated() *Service {
 // CanRun reports whether Run can start a server.
 func (all Lab) CanRun() bool { return all.Replicated() != nil }
 
-// Run starts server me of the Replicated service. ends lead to all servers, and maxState is the student's maxraftstate.
-// The result is a *Running or a *RunningShards. The signature avoids this package's types, so that package runner can
-// call it without linking all service tests.
+// Run starts server me of the Lab's ReplicatedService. ends has a ClientEnd for each server, and maxState is the
+// student's maxraftstate. The result is a *Running or a *RunningShards. The signature avoids this package's types, so
+// that package runner can call Run without linking all service tests.
 func (all Lab) Run(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error) {
 	f, err := all.Replicated().adapt()
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// RunningShards is one server of a student's sharded service, outside the tests.
+// RunningShards is one server of a student's sharded service that runs in a room of browser tabs, rather than in a
+// test.
 type RunningShards struct {
 	*Running
 	groups [][]int

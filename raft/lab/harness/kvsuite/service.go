@@ -26,7 +26,7 @@ type Service struct {
 	Clerk any
 	// Lock is MakeLock.
 	Lock any
-	// Op is a value of the type Op of an RSM. The course's tests register it with labgob.
+	// Op is a value of the student's type rsm.Op, which the course's tests register with labgob.
 	Op any
 	// In a sharded service, Start starts the configuration store. Controller is MakeShardCtrler, or the shardctrler's
 	// MakeClerk until 2024. Group is StartServerShardGrp, or shardkv's StartServer until 2024. GroupClerk is shardgrp's
@@ -202,8 +202,8 @@ type raftPeer interface {
 // A submitter is the method Submit of an RSM.
 type submitter func(req any) (rpc.Err, any)
 
-// rsmOf returns the method Submit and the Raft of an RSM. It finds the methods by name, because their result types
-// belong to the checkout: raftapi.Raft differs by year, and students add to it and to rpc.Err.
+// rsmOf returns the method Submit and the Raft of a student's RSM. It finds the methods by name, because their result
+// types are defined in the student's checkout: raftapi.Raft differs by year, and students extend both it and rpc.Err.
 func rsmOf(rsm any) (submitter, any) {
 	submit, raft := reflect.ValueOf(rsm).MethodByName("Submit"), reflect.ValueOf(rsm).MethodByName("Raft")
 	if !submit.IsValid() || !raft.IsValid() {
@@ -250,8 +250,8 @@ func (f functions) run(group int, ends []*labrpc.ClientEnd, me int, persister *t
 	return p
 }
 
-// raftIn returns the Raft in a field of a service, or nil. Until 2024 the course's tests took it from
-// the private field rf.
+// raftIn returns the Raft that a student's service keeps in one of its fields, or nil. Until 2024 the course's tests
+// read the Raft from the private field rf.
 func raftIn(service any) any {
 	v := reflect.Indirect(reflect.ValueOf(service))
 	if v.Kind() != reflect.Struct || !v.CanAddr() {

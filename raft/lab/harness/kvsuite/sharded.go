@@ -28,7 +28,7 @@ const (
 	maxGroups = 200
 )
 
-// The ways in which only the tests of sharded services fail.
+// The kinds of failure that occur only in the tests of sharded services.
 const (
 	WrongConfig rules.Kind = "a wrong configuration"
 	NotSharded  rules.Kind = "a group answers for others"
@@ -62,7 +62,7 @@ func newShardRun(l *testRun, groups int) *shardRun {
 	return s
 }
 
-// withShards wraps the steps of a test, which start with one group that owns all shards.
+// withShards turns the steps of a sharded test into a test body. The steps begin with one group that owns all shards.
 func withShards(steps func(*shardRun)) func(*testRun) {
 	return func(l *testRun) {
 		s := newShardRun(l, maxGroups)
@@ -194,7 +194,7 @@ func (s *shardRun) newGid() tester.Tgid {
 	return gid
 }
 
-// A ctrler is a student's ShardCtrler.
+// ctrler is the interface of a student's ShardCtrler.
 type ctrler = shardcfg.Controller
 
 // A controller is a student's ShardCtrler with its connection.
@@ -229,8 +229,8 @@ func (c *connection) construct(by function, more ...any) any {
 
 func (c *controller) name() string { return fmt.Sprintf("controller %d", c.id) }
 
-// call calls a method of the student's controller, and fails the test if it takes too long. All groups that it needs
-// must be up.
+// call calls a method of the student's controller, and fails the test if the method takes too long. All groups that the
+// method contacts must be up.
 func (c *controller) call(what string, f func(ctrler)) {
 	var done sync.WaitGroup
 	c.l.Go(&done, func() { c.wait(what, f) })
@@ -271,7 +271,8 @@ func (s *shardRun) client(id int) *client {
 	return c
 }
 
-// checkShards checks shard ownership, where single requests do not reveal it, and then the history.
+// checkShards checks for violations of shard ownership that no single request reveals, and then checks the history for
+// linearizability.
 func (s *shardRun) checkShards() {
 	if s.shardKV != nil {
 		s.shardKV.checkOwnership(s.history.Ops())
@@ -280,7 +281,7 @@ func (s *shardRun) checkShards() {
 }
 
 // probeWrongGroups asks each group for keys that other groups own, as a client with a stale configuration would. If a
-// group serves one, step fails the test.
+// group serves such a key, shardRun.step fails the test.
 func (s *shardRun) probeWrongGroups(groups ...tester.Tgid) {
 	s.ExtraSteps(func() { s.sendMisdirectedReads(groups) })
 }

@@ -68,10 +68,11 @@ func tests(kind course.Kind, year course.Year) []test {
 	return replicatedTests(year)
 }
 
-// shardTests lists the tests of sharded services. It is empty in the page's base program, which leaves them out.
+// shardTests lists the tests of sharded services. It is empty in the browser lab's base program, which is built without
+// those tests.
 var shardTests map[course.Kind]func(course.Year) []test
 
-// A row describes a test of the replicated service.
+// A row is one line in the table of tests for the replicated key/value service.
 type row struct {
 	name string
 	part byte // 'A', or 'B' with snapshots
@@ -152,7 +153,7 @@ func (r row) suffix(year course.Year) string {
 		return ""
 	}
 	if labs.Versions {
-		part++ // A is the rsm
+		part++ // part A is the rsm lab
 	}
 	return fmt.Sprintf("%d%c", labs.Service, part)
 }

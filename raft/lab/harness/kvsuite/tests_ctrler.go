@@ -45,7 +45,8 @@ func fakeGroups(gids ...int) map[int][]string {
 	return groups
 }
 
-// joins and leaves change the set of groups. hasGroups checks the latest configuration and returns it.
+// joins adds groups to the configuration, and leaves removes groups. hasGroups checks the groups of the latest
+// configuration, and returns that configuration.
 func (s *shardRun) joins(gids ...int) {
 	s.change("Join", func(c ctrlerClerk) { c.changes.Join(fakeGroups(gids...)) })
 }
@@ -93,7 +94,7 @@ func (s *shardRun) checkMinimalMoves(before, after *shardcfg.ShardConfig, unless
 	}
 }
 
-// checkUnchanged checks that earlier configurations are the same on whichever server answers.
+// checkUnchanged checks that querying earlier configurations still returns the same results, whichever server answers.
 func (s *shardRun) checkUnchanged(before []*shardcfg.ShardConfig, down int) {
 	for _, was := range before {
 		var is *shardcfg.ShardConfig

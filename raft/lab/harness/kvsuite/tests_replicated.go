@@ -18,13 +18,14 @@ const (
 	calm = time.Second
 	// down is how long crashed servers stay down.
 	down = time.Second
-	// Each client makes burst calls and then waits for a common tick, so that calls overlap and total about perSecond.
-	// In virtual time, clients could otherwise make any number of calls, and a Raft without snapshots persists its
-	// whole log for each. Without a Raft, the rate is aloneFactor times higher.
+	// Each client makes burst calls and then waits for a tick that all clients share, so that their calls overlap and
+	// total about perSecond calls a second. Without this limit, clients could make any number of calls in virtual time,
+	// and a Raft without snapshots persists its whole log for each call. For a service without Raft, the rate is
+	// aloneFactor times higher.
 	burst       = 6
 	perSecond   = 50
 	aloneFactor = 20
-	// stateFactor times maxState is the limit for Raft's saved state.
+	// Raft's persisted state may be at most stateFactor times as large as maxState.
 	stateFactor = 8
 )
 
@@ -116,7 +117,8 @@ func (l *testRun) pace(n int) {
 // randomKeyCount is the number of keys from which versioned clients choose.
 const randomKeyCount = 100
 
-// race writes the same keys as the other clients, and reads the current version after each attempt.
+// race runs a client that competes with the other clients for the same keys, until over is set. It reads the key's
+// current version after each attempt to write.
 func (c *client) race(over *atomic.Bool) {
 	for n := 1; !over.Load(); n += 2 {
 		k := "k"
@@ -238,7 +240,7 @@ func onePartition(l *testRun) {
 	l.Go(&wrote, func() { writer.put("1", "15", version) })
 	l.Go(&read, func() { reader.get("1") })
 	// The majority will overwrite this command's log entry, and no other client writes its key. So the final check
-	// shows whether its client was told the truth.
+	// shows whether the reply to this command was correct.
 	l.Go(&wroteToo, func() { other.write("2", "17") })
 	what := []string{"Put", "Get", "Put"}
 	if done := l.within(time.Second, &wrote, &read, &wroteToo); done >= 0 {
@@ -293,14 +295,15 @@ func rejectedButExecuted(l *testRun) {
 	}
 	split(0, 0)
 	if l.within(time.Second, &wrote) < 0 {
-		other.write("4", "20") // some services never reject, and wait for the Put's fate
+		other.write("4", "20") // some services never reject, but wait until the Put's index is applied
 	}
 	g.heal()
 	l.await(&wrote)
 	l.verify()
 }
 
-// within waits for the first of the wait groups to finish and returns its index, or -1 if the limit passes.
+// within waits until any of the wait groups finishes, and returns its index. It returns -1 if none finishes within
+// limit.
 func (l *testRun) within(limit time.Duration, all ...*sync.WaitGroup) int {
 	ended := make(chan int, len(all))
 	for i, some := range all {

@@ -31,7 +31,7 @@ func rsmTests(year course.Year) []test {
 	}
 }
 
-// A Step is an operation of the counter. It is exported for gob.
+// A Step is the operation that the tests submit: it increases the counter by By. It is exported for gob.
 type Step struct{ By int }
 
 // Sum is the result of a Step.
@@ -42,12 +42,12 @@ type counter struct {
 	l  *testRun
 	mu sync.Mutex
 	n  int
-	// For package causes:
+	// These statistics help package causes to explain a failure.
 	done     int
 	restored bool
 }
 
-// machines returns the statistics of the running counters.
+// machines returns the call statistics of the state machines on the running servers.
 func (l *testRun) machines() []causes.Machine {
 	var all []causes.Machine
 	for _, s := range l.group().servers {
@@ -100,8 +100,8 @@ func (c *counter) value() int {
 // submitLimit is how long a test tries to find a server that accepts an operation.
 const submitLimit = 10 * time.Second
 
-// submit tries the given servers in turn, by default all, until one has executed an operation. It returns the counter's
-// new value, or -1 after submitLimit.
+// submit submits an operation to the given servers in turn, or to all if none are given, until a server has executed
+// it. It returns the counter's new value, or -1 after submitLimit.
 func (l *testRun) submit(by int, some ...int) int {
 	if len(some) == 0 {
 		some = []int{0, 1, 2}
@@ -220,7 +220,8 @@ func (l *testRun) begin(all *sync.WaitGroup, n int, f func()) {
 	}
 }
 
-// rsmLeaderFailure checks that the others continue without the leader, and that it catches up afterwards.
+// rsmLeaderFailure checks that the remaining servers continue without the leader, and that the old leader catches up
+// afterwards.
 func rsmLeaderFailure(l *testRun) {
 	l.increment(1)
 	l.awaitCount(1, l.Servers)

@@ -53,7 +53,8 @@ func newShardKV(l *testRun, groups, keys int) *shardRun {
 	return s
 }
 
-// A ctrlerClerk adapts a student's shardctrler Clerk. Of the methods of later years, it only has Query.
+// A ctrlerClerk adapts the Clerk of a student's shardctrler, as it was until 2024, to the controller interface of later
+// years. It implements only Query of that interface.
 type ctrlerClerk struct {
 	ctrler
 	changes interface {
@@ -145,7 +146,7 @@ type shardKVRow struct {
 	part        byte
 	unreliable  bool
 	maxState    int
-	// Clients run concurrently with the script during, if there is one.
+	// before and during are scripts. Clients run concurrently with the script in during, if it is not empty.
 	before, during string
 }
 
@@ -359,7 +360,8 @@ var scriptSteps = map[string]func(s *shardRun, n []int){
 	"refused": (*shardRun).checkRejected,
 	"sizes":   func(s *shardRun, _ []int) { s.checkSizes(stateFactor * s.maxState) },
 	"small": func(s *shardRun, _ []int) {
-		// 27 values are stored once, and 3 also in the deduplication tables. The rest allows for the logs.
+		// The limit covers 27 values of 1000 bytes, 3 more values that are also in the deduplication tables, and the
+		// Raft logs.
 		const most = perGroup * (27_000 + 2*3000 + 6000)
 		total := 0
 		for _, g := range s.all()[1:] {

@@ -98,7 +98,7 @@ func (s *shardRun) fill(size int) {
 	})
 }
 
-// inTime runs the client calls in f, and fails the test if they take too long. All groups must be up.
+// inTime runs f, which makes client calls, and fails the test if f takes too long. All groups must be up.
 func (s *shardRun) inTime(f func()) {
 	var asks sync.WaitGroup
 	s.Go(&asks, f)
@@ -115,7 +115,8 @@ func (s *shardRun) check() {
 	s.checkShards()
 }
 
-// join and leave add or remove one group. They report whether that succeeded, because another controller may win.
+// join and leave add or remove one group. They report whether the change succeeded, because a competing controller may
+// make its own change first.
 func (s *shardRun) join(c *controller, gid tester.Tgid) bool {
 	cfg := c.query().Copy()
 	if !cfg.JoinBalance(map[tester.Tgid][]string{gid: s.of(gid).names()}) {
@@ -159,7 +160,8 @@ func (s *shardRun) leaveAndEnd(c *controller, gid tester.Tgid) bool {
 	return true
 }
 
-// must makes configuration changes that have to succeed, because all groups involved are up and there is no rival.
+// mustChange applies a configuration change to each of the groups, and fails the test unless all succeed. All groups
+// involved must be up, and no other controller may be active.
 func (s *shardRun) must(change func(*controller, tester.Tgid) bool, groups ...tester.Tgid) {
 	for _, gid := range groups {
 		var done sync.WaitGroup
@@ -178,8 +180,9 @@ func (s *shardRun) must(change func(*controller, tester.Tgid) bool, groups ...te
 	}
 }
 
-// awaitArrival reads one shard that the published configuration assigns to a group which has not installed it, if there
-// is one. A single client finds a lost shard quickly. The dozens in later steps would all poll, which takes minutes.
+// awaitArrival looks for a shard that the published configuration assigns to a group which has not installed it, and
+// reads that shard with a single client. This detects a lost shard quickly. Later steps would detect it too, but their
+// dozens of polling clients would take minutes.
 func (s *shardRun) awaitArrival() {
 	cfg := s.published.Load()
 	for shard := 0; cfg != nil && shard < shardcfg.NShards; shard++ {
@@ -208,7 +211,8 @@ func (s *shardRun) readers() (readers []*client) {
 	return readers
 }
 
-// tryAll has each client read its key. After a while it returns which reads have finished; the others keep running.
+// tryAllReads lets each client read its key, and waits for a limited time. It returns the keys whose reads have
+// finished. The other reads keep running.
 func (s *shardRun) tryAll(readers []*client) (answered map[string]bool, reads *sync.WaitGroup) {
 	const patience = 2 * time.Second
 	reads = &sync.WaitGroup{}
@@ -227,7 +231,7 @@ func (s *shardRun) tryAll(readers []*client) (answered map[string]bool, reads *s
 	return answered, reads
 }
 
-// without shuts a group down and reads all keys. Reads of its shards must block until it restarts.
+// checkWithGroupDown shuts a group down and reads all keys. Reads of that group's shards must block until it restarts.
 func (s *shardRun) without(gid tester.Tgid) {
 	s.of(gid).crashAll()
 	answered, reads := s.tryAll(s.readers())
@@ -548,8 +552,8 @@ func partitionDuringJoin(s *shardRun) {
 	s.check()
 }
 
-// replaced returns a test that repeatedly partitions a controller in the middle of a change. If returns is set, each
-// controller is reconnected after its successor has finished the change.
+// replacedController returns a test that repeatedly partitions a controller in the middle of a configuration change. If
+// returns is set, each controller is reconnected after its successor has finished the change.
 func replaced(times int, returns bool) func(*shardRun) {
 	return func(s *shardRun) {
 		if s.clients == 0 {
@@ -566,7 +570,7 @@ func replaced(times int, returns bool) func(*shardRun) {
 	}
 }
 
-// A change is a controller's current configuration change.
+// A change is the configuration change that a controller is in the middle of.
 type change struct {
 	gid   tester.Tgid
 	joins bool
@@ -603,7 +607,7 @@ func (s *shardRun) replace(returns bool) {
 	})
 	s.Sleep(works + time.Duration(s.Intn(400))*time.Millisecond)
 	s.of(shardcfg.Gid1).crashAll()
-	// Every change needs this group, so the controller soon blocks in the middle of one.
+	// Every change involves this group, so the controller soon blocks in the middle of a change.
 	was := present.Load()
 	for ; was == nil || s.Now()-was.since < surely; was = present.Load() {
 		s.Sleep(10 * time.Millisecond)

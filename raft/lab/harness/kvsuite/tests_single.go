@@ -179,7 +179,8 @@ func kvsrvTests(year course.Year) []test {
 	}
 }
 
-// checkRetained checks that the server retains less than most MiB after the calls of two clients.
+// checkRetained runs calls with two clients, and checks that the server's heap has grown by less than the given number
+// of MiB.
 func (l *testRun) checkRetained(most int, calls func(a, b stringClerk)) {
 	a, b := l.client(0), l.client(1)
 	before := heap()
@@ -209,7 +210,8 @@ func (l *testRun) checkRetainedPerClient(most float64, call func(stringClerk)) {
 	l.checkMemory(all, before, most)
 }
 
-// checkMemory checks how much the heap has grown per client since it had the size before.
+// checkMemory checks that the heap has grown by at most the given number of bytes per client. before is the initial
+// size of the heap.
 func (l *testRun) checkMemory(all []*client, before, most float64) {
 	used := (heap() - before) / float64(len(all))
 	runtime.KeepAlive(all)

@@ -2,8 +2,8 @@
 // The compiler of the lab's page (raft/lab/tool/compiler) inserts a call of Turn into each loop of a student's code.
 package loopcheck
 
-// interval is the number of iterations between two calls of Look. It is prime, so that Look is called from each of
-// several nested loops.
+// interval is the number of loop iterations between two calls of Look. It is prime, so that the calls do not always
+// fall into the same one of several nested loops.
 const interval = 4099
 
 var count uint32

@@ -9,17 +9,20 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// Computation takes no virtual time, so without these costs a test that runs clients for some seconds would never end.
+// These constants charge virtual time for work. Computation itself takes no virtual time, so without them a test that
+// runs clients for a few seconds would never end.
 const (
 	// latency and jitter make up the delay of each request and reply, which is about that of labrpc on a laptop.
 	latency, jitter = 200 * time.Microsecond, 50 * time.Microsecond
 	// messageCost is the minimum interval between two messages. It keeps messages in order unless the course's network
 	// reorders them, and makes a flood slow the network down, as it does in real time.
 	messageCost = 40 * time.Microsecond
-	// operationCost paces the clients of a replicated service: together they start one operation per interval. The
-	// courses' speed tests allow 33 ms, and a service that is slower anyway is not delayed further.
+	// operationCost limits the rate of a replicated service's clients: together they start one operation per
+	// operationCost. The courses' speed tests allow 33 ms per operation, and a service that is slower than this rate is
+	// not delayed further.
 	operationCost = 20 * time.Millisecond
-	// operationCredit is how much unused time the clients may catch up on, and maxPause is a client's longest wait.
+	// operationCredit limits how much unused time the clients can save up for a burst of operations. maxPause is the
+	// longest that a client is delayed.
 	operationCredit, maxPause = 1500 * time.Millisecond, 300 * time.Millisecond
 	// stepsPerMillisecond is the speed of the linearizability checker, whose time limit must be able to expire.
 	stepsPerMillisecond = 1000
@@ -34,8 +37,8 @@ type network struct {
 	arrival  time.Duration // of the last message
 
 	operations int
-	// Waiting clients start together at the time round, so that their operations overlap. The next round starts at
-	// free.
+	// round is the time at which the waiting clients start their next operations, all together so that the operations
+	// overlap. free is the earliest time for the round after that.
 	round, free time.Duration
 }
 
@@ -183,8 +186,8 @@ func travel() {
 	time.Sleep(arrival - now)
 }
 
-// pace is called before the Get, Put or Append of a service's client, and after a Start in the churn tests. It pauses
-// there because that is outside the timeouts of the code under test.
+// pace delays a client to limit its rate. It is called before a Clerk's Get, Put or Append, and after Start in the
+// churn tests, because a pause at those points does not count toward any timeout of the code under test.
 func pace() {
 	now := now()
 	run.mu.Lock()

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// maxKept is the number of bytes kept from the end of the tester's output, and of the student's.
+// maxKept is the number of bytes kept from the end of each of two outputs: the tester's and the student's.
 const maxKept = 32 << 10
 
 // output buffers what the program prints. This avoids a system call per line, during which Go could reorder goroutines,
@@ -28,7 +28,8 @@ func newOutput() output {
 	return output{stdout: os.Stdout, stderr: os.Stderr, direct: os.NewFile(os.Stdout.Fd(), "stdout")}
 }
 
-// Written is called for each write to a file. It reports whether it has consumed the bytes.
+// Written is the hook for each write to a file. It returns true if it has buffered the bytes, in which case the real
+// write is skipped.
 func (r *Run) Written(f *os.File, b []byte) bool {
 	o := &r.out
 	if f != o.stdout && f != o.stderr {
@@ -49,8 +50,8 @@ func (r *Run) Written(f *os.File, b []byte) bool {
 	return true
 }
 
-// writer reports whether the innermost non-library frame on the caller's stack is the tester's or the student's. It is
-// neither for the output of package testing itself.
+// writer reports whether the current write comes from the tester's code or from the student's, judging by the innermost
+// frame outside the standard library. Both results are false for the output of package testing itself.
 func writer() (tester, student bool) {
 	var calls [16]uintptr
 	frames := runtime.CallersFrames(calls[:runtime.Callers(4, calls[:])])

@@ -37,7 +37,8 @@ type Settings struct {
 	Tester []string
 	// Limit is how long a test may take before it counts as hanging.
 	Limit time.Duration
-	// Watched is set if the hooks for the rules could be placed, and Saves if the Persister's hook could be too.
+	// Watched is set if package checkout could insert the hooks that package rules needs. Saves is set if it could also
+	// hook the Persister.
 	Watched, Saves bool
 	// Service is set if the tests are those of a service, not of the Raft itself.
 	Service bool
@@ -133,7 +134,7 @@ func (r *Run) Start() {
 	})
 }
 
-// TooSlow is Result.Why of a run in which virtual time passes, but more slowly than real time.
+// TooSlow is the Result.Why of a run that was abandoned because virtual time passed more slowly than real time.
 const TooSlow = "the servers compute so much that real time is faster"
 
 // watchLimits ends a run that uses too much memory, or that would be faster in real time.
@@ -196,7 +197,7 @@ func (r *Run) Panicked(value any) {
 	r.finish(suite.Failed, f)
 }
 
-// labPanic matches a stack, starting at the call of panic, whose innermost frame outside the runtime is the lab's.
+// labPanic matches the stack trace of a panic in the lab's own code. The trace must start at the call of panic.
 var labPanic = regexp.MustCompile(`^\npanic\(.*\n.*\n(runtime\..*\n.*\n)*tabraft/`)
 
 // kinds maps the testers' usual error messages to kinds of failure. A kind affects only the explanation.
@@ -242,7 +243,8 @@ func (r *Run) fail(f *suite.Failure) {
 	}
 }
 
-// finish emits the result and exits. f is the reason, unless the test has already failed.
+// finish emits the result and exits the process. f is the failure to report, unless an earlier failure has been
+// recorded.
 func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	if verdict == suite.Failed {
 		r.fail(f)

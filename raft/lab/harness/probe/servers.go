@@ -31,7 +31,7 @@ type cluster struct {
 	found   *suite.Failure // the first certain finding, explained when it occurred
 }
 
-// A group is the servers of one Raft.
+// A group holds the servers that run one Raft together.
 type group struct {
 	observer *rules.Observer
 	servers  []server
@@ -42,7 +42,8 @@ type group struct {
 	first   int      // the number of server 0 in the service
 }
 
-// recordsLog reports whether the service also needs the group's log and snapshots. The rules for shards do not.
+// recordsLog reports whether the group's log and snapshots are recorded for package causes. They are not for the groups
+// of a sharded service, whose rules do not need them.
 func (g *group) recordsLog() bool { return g.service != nil && g.name == "" }
 
 func (g *group) serverNamed(name any) int {
@@ -57,7 +58,7 @@ type server struct {
 	snapshot int  // the last index of its newest snapshot
 }
 
-// An incarnation is a server from a call of Make until its next crash.
+// An incarnation is one lifetime of a server, from a call of Make until the next crash.
 type incarnation struct {
 	group      *group
 	id, number int
@@ -102,8 +103,8 @@ func running(v any) *incarnation {
 // maxServers is the size of the largest group that an observer can draw.
 const maxServers = 64
 
-// Make is called at the beginning of the student's Make, with its arguments in whatever order the course has them. The
-// function that it returns gets a pointer to Make's result.
+// Make is called at the beginning of the student's Make, with its arguments in any order. The hook must call the
+// returned function at the end, with a pointer to Make's result.
 func Make(args ...any) (made func(raft any)) {
 	if !run.Real {
 		time.Sleep(rand.N(latency)) // servers that start at the same instant would stay in step
@@ -157,8 +158,8 @@ func (c *cluster) own(l *incarnation, values ...any) {
 	}
 }
 
-// readArguments picks from Make's arguments the names of the peers' ends, the server's index, whether the Persister is
-// empty, and its snapshot.
+// readArguments extracts from Make's arguments the names of the peers' ends, the server's index, whether the Persister
+// is empty, and the Persister's snapshot.
 func readArguments(args []any) (ends []any, me int, fresh bool, snapshot []byte) {
 	me = -1
 	for _, arg := range args {
@@ -224,8 +225,8 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 // serverName matches the courses' name for a server of a group: server-100-0.
 var serverName = regexp.MustCompile(`^server-(\d+)-\d+$`)
 
-// groupName returns the name and the number of a group by the name of its first server. The only group of a test has
-// neither.
+// groupName returns the name and the number of a group, given the name of its first server. It returns "" and 0 in a
+// test with only one group.
 func groupName(first any) (name string, id int) {
 	name, isText := first.(string)
 	if parts := serverName.FindStringSubmatch(name); parts != nil && parts[1] != "0" {
@@ -266,7 +267,8 @@ func Saved(persister any, state, snapshot []byte) {
 	}
 }
 
-// Start is called at the beginning of the student's Start. The function that it returns gets the results.
+// Start is called at the beginning of the student's Start. The hook must call the returned function at the end, with
+// pointers to Start's results.
 func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 	l := running(raft)
 	if l == nil {
@@ -337,8 +339,8 @@ func Applied(applyCh, message any) {
 	c.applied, c.commits, l.applied = applyEvent{l, index, l.applied}, max(c.commits, index), index
 }
 
-// onViolation handles a certain finding. It explains the first one at once, while the observer still has the events
-// that led to it.
+// onViolation handles a certain finding. It explains the first finding immediately, while the observer still has the
+// events that led to it.
 func (g *group) onViolation(found rules.Finding) {
 	f := &suite.Failure{Kind: rules.RuleBroken, Message: found.Text, At: found.At.Seconds()}
 	run.mu.Lock()
@@ -359,7 +361,8 @@ func (g *group) onViolation(found rules.Finding) {
 	}
 }
 
-// take adds an explanation to a failure. A finding from the stacks takes precedence.
+// addExplanation copies an observer's explanation into a failure. A finding that was derived from the goroutine stacks
+// takes precedence.
 func take(f *suite.Failure, e rules.Explanation) {
 	if f.Finding == nil && e.Finding != nil {
 		finding := *e.Finding // the observer continues
@@ -368,9 +371,9 @@ func take(f *suite.Failure, e rules.Explanation) {
 	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
 }
 
-// explain adds the rule, the line and the diagram to a failure of the course's test. A rule that a Raft has certainly
-// broken comes first, then a rule of services. With several groups, the diagram shows the group at fault or, if that is
-// not known, the group that was called last.
+// explain adds the violated rule, the source line and the diagram to a failure of the course's test. A certain
+// violation by the Raft takes precedence over a violation by the service. With several groups, the diagram shows the
+// group at fault or, if that is unknown, the group that was called last.
 func (r *Run) explain(f *suite.Failure) {
 	defer f.FindHarm()
 	r.mu.Lock()

@@ -121,7 +121,8 @@ var outcomes = map[string]linearizability.Err{
 	"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey, "ErrVersion": linearizability.WrongVersion,
 }
 
-// readResults reads the results of a Clerk's method. An unknown error leaves open whether a write took effect.
+// readResults reads the results of a Clerk's method. An unrecognized error counts as an unknown outcome: the write may
+// or may not have taken effect.
 func readResults(pointers []any) (value string, version uint64, err linearizability.Err) {
 	err = linearizability.OK
 	for _, p := range pointers {
@@ -146,7 +147,7 @@ type clientCall struct {
 	server int
 }
 
-// newClientCall attributes an RPC of the calling goroutine. The caller holds Run.mu.
+// newClientCall determines which client, if any, sends the calling goroutine's RPC. The caller holds Run.mu.
 func (c *cluster) newClientCall(server any) clientCall {
 	call := clientCall{service: c.service, op: -1, to: c.byName[server]}
 	if call.service == nil {
@@ -189,7 +190,8 @@ func (c clientCall) step(e labrpc.Event) {
 	}
 }
 
-// readConfiguration records the next configuration, if a reply of the shard controller until 2024 has it.
+// readConfiguration records the next configuration if it appears in a reply of the shard controller. It applies to the
+// sharded service until 2024.
 func (s *service) readConfiguration(reply any) {
 	config := fieldOf(reflect.ValueOf(reply), "Config")
 	num, shards := fieldOf(config, "Num"), fieldOf(config, "Shards")
@@ -218,8 +220,8 @@ func fieldOf(v reflect.Value, name string) reflect.Value {
 	return v.FieldByName(name)
 }
 
-// explain looks for the rule of services that explains a failure, and returns it with the group at fault. Either may be
-// nil. If the clients' history is not linearizable, it records that as harm.
+// explain looks for a violation by the service that explains a failure, and returns it with the group at fault. Either
+// may be nil. If the clients' history is not linearizable, explain also records that in f.Harm.
 func (s *service) explain(f *suite.Failure) (*rules.Finding, *group) {
 	run.mu.Lock()
 	defer run.mu.Unlock()

@@ -1,8 +1,8 @@
 package rules
 
-// A CoveragePoint describes a situation that exercises a rule. It is recorded when a Raft behaves correctly where a
-// Raft that violates the rule would have behaved differently. The page calls a statement of Figure 2 kept only after
-// all of its points are covered.
+// A CoveragePoint describes a situation that exercises a rule. It is recorded when a Raft behaves correctly in a
+// situation in which a Raft that violates the rule would have behaved differently. The page marks a statement of Figure
+// 2 as satisfied only after all of its coverage points have been recorded.
 type CoveragePoint string
 
 // Coverage points for persistence.

@@ -134,7 +134,7 @@ var ResendsMatched = define("resends-what-matched", ruleInfo{
 	}},
 })
 
-// The rules about locks. Package suite finds violations of these in goroutine stacks.
+// The rules about locks. Package suite detects their violations by inspecting goroutine stacks.
 
 var RPCUnderLock = define("rpc-under-lock", ruleInfo{
 	statement: "A server does not hold its lock during an RPC.",

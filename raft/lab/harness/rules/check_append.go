@@ -5,17 +5,18 @@ import (
 	"time"
 )
 
-// maxRejections is how many unjustified rejections make a finding. A few are normal, because some Rafts reject
-// entries that they already have.
+// maxRejections is the number of unjustified rejections of AppendEntries at which a finding is reported. A few are
+// normal, because some Rafts reject entries that they already have.
 const maxRejections = 3
 
-// An appendChecker checks how followers handle AppendEntries, and what servers say about their logs.
+// An appendChecker checks how followers handle AppendEntries, and whether RPCs describe their sender's log correctly.
 type appendChecker struct {
 	*cluster
-	// Both tables are indexed by leader and follower. awaiting has the last answered request with new entries, until
-	// the leader's next request shows how it read the reply. rejected has the first rejection with deferred findings.
+	// Both tables are indexed by leader and follower. awaiting holds the last answered request with new entries, until
+	// the leader's next request shows how the leader interpreted the reply. rejected holds the first rejected request
+	// that has deferred findings.
 	awaiting, rejected [][]*call
-	newestSentAt       []time.Duration // by follower: when the newest request that has reached it was sent
+	newestSentAt       []time.Duration // by follower: the latest send time of any request that it has received
 
 	heartbeatsSucceed                     bool // some heartbeat was answered positively
 	rejectedAsCandidate, rejectedMatching int
@@ -26,7 +27,7 @@ func (k *appendChecker) onRestart(s *server) {
 	clear(k.rejected[s.id])
 }
 
-// checkClaim checks that an entry which s names in a request can be in its log.
+// checkClaim checks that an entry which s mentions in a request, by index and term, can really be in the log of s.
 func (k *appendChecker) checkClaim(s *server, id entryID, rpc rpcKind) {
 	if s.mayHave(id) {
 		return
@@ -63,7 +64,8 @@ func (k *appendChecker) onElection(c *call, s *server) {
 	s.proven = newer(s.proven, c.logPosition())
 }
 
-// truncationRule returns the rule that is violated if a follower truncated its log at the first non-nil request.
+// truncationRule returns the rule that a follower violated if it truncated its log while handling the first non-nil
+// request. It returns "" if all requests are nil.
 func truncationRule(requests ...*call) Rule {
 	for _, c := range requests {
 		if c != nil && c.count == 0 {
@@ -166,9 +168,9 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	}
 }
 
-// acknowledge records that s has the entries of a request and all entries before them. A positive reply is enough if
-// s was known to have the entry at prevLogIndex. Otherwise the leader must first continue after the new entries,
-// because some Rafts report a mismatch in another field of the reply.
+// acknowledge records that s has the entries of a request, and all entries before them. The checker calls it after a
+// positive reply if s was known to have the entry at prevLogIndex. Otherwise the checker waits until the leader sends
+// the following entries, because some Rafts report a mismatch in another field of a positive reply.
 func (k *appendChecker) acknowledge(c *call, s *server) {
 	if s.log.termAt(c.index) == unknownTerm {
 		s.log.set(c.logPosition(), false, k.now)
@@ -212,7 +214,8 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 		truncationCauses[rule], c.from, c.index, seconds(s.ackedAt), c.term)
 }
 
-// countUnjustified is called when s rejects a request of the current leader that matches its log.
+// countUnjustified counts a rejection by s of a request from the current leader that matches the log of s, and reports
+// a suspected cause after maxRejections of them.
 func (k *appendChecker) countUnjustified(c *call, s *server) {
 	if c.term == s.campaignTerm && s.electedTerm < c.term {
 		if k.rejectedAsCandidate++; k.rejectedAsCandidate >= maxRejections {
@@ -227,14 +230,15 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 	}
 }
 
-// deferViolation attaches a violation to a reply. It is only reported once the leader acts on the reply, by advancing
-// or backing up, or once the follower repeats its rejection. Some Rafts put the real outcome in another field.
+// deferViolation attaches a violation to a call instead of reporting it, because some Rafts put the real outcome of a
+// request in an unrecognized field of the reply. The violation is reported once the leader acts on the reply, by
+// advancing or decrementing nextIndex, or once the follower repeats its rejection.
 func (k *appendChecker) deferViolation(c *call, rule Rule, format string, args ...any) {
 	c.deferred = append(c.deferred, k.draft(rule, indexes|acks, c.to, format, args...))
 }
 
 // onReply is called when a reply to AppendEntries reaches the leader. known is the newest entry that the leader knew
-// the follower to have before.
+// the follower to have before this reply.
 func (k *appendChecker) onReply(c *call, known entryID) {
 	awaiting, rejected := &k.awaiting[c.from][c.to], &k.rejected[c.from][c.to]
 	if *awaiting = nil; len(c.entries) > 0 && known.olderThan(c.lastEntry()) {
@@ -247,7 +251,7 @@ func (k *appendChecker) onReply(c *call, known entryID) {
 	}
 }
 
-// onSent infers from a leader's next AppendEntries how it read the previous reply.
+// onSent infers from a leader's next AppendEntries whether the leader treated the previous reply as a success.
 func (k *appendChecker) onSent(c *call) {
 	if old := k.rejected[c.from][c.to]; old != nil && old.term == c.term && c.hasLog && c.index < old.index {
 		k.add(old.deferred...)
@@ -274,7 +278,8 @@ func (k *appendChecker) onSent(c *call) {
 	}
 }
 
-// onPanic looks for a missing bounds check in the requests that s was handling.
+// onPanic is called when s has panicked. It reports a suspected missing bounds check if s was handling an AppendEntries
+// whose previous entry it never had.
 func (k *appendChecker) onPanic(s *server) {
 	for c := range s.handling {
 		if p := &s.possible; c.kind == appendEntries && c.hasLog && !p.entries[c.logPosition()] &&

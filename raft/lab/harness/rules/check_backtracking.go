@@ -5,12 +5,12 @@ import "time"
 const (
 	// reactionTime is how long a server may take to act on new information, such as a rejection or a commit.
 	reactionTime = 500 * time.Millisecond
-	// maxSingleSteps is how many consecutive decrements of nextIndex by one make a finding.
+	// maxSingleSteps is the number of consecutive decrements of nextIndex by one at which a finding is reported.
 	maxSingleSteps = 12
-	// maxRepeats is how many consecutive rejections at the same index make a finding.
+	// maxRepeats is the number of consecutive rejections at the same index at which a finding is reported.
 	maxRepeats = 5
-	// maxResends is how many consecutive requests for acknowledged entries make a finding. A few are normal, because
-	// they may have been sent before the acknowledgment arrived.
+	// maxResends is the number of consecutive requests with already acknowledged entries at which a finding is
+	// reported. A few are normal, because they may have been sent before the acknowledgment arrived.
 	maxResends = 4
 )
 
@@ -22,12 +22,12 @@ type backtrackChecker struct {
 	resends       []int         // by leader
 }
 
-// A backtrack is a series of rejections by one follower.
+// A backtrack tracks consecutive rejections of AppendEntries by one follower, while the leader decrements nextIndex.
 type backtrack struct {
 	term, index int // of the last rejected request
 	singleSteps int
 	repeats     int           // the number of rejections at this index
-	since       time.Duration // the first of them
+	since       time.Duration // the time of the first rejection at this index
 }
 
 func (k *backtrackChecker) onRestart(s *server) { clear(k.searches[s.id]) }

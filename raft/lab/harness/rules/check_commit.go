@@ -17,17 +17,17 @@ type commitChecker struct {
 // A commitState is a commitChecker's state for one server.
 type commitState struct {
 	received int // the highest leaderCommit that it has received
-	// As leader:
+	// The remaining fields apply while the server is leader.
 	committable   int // the last index that it may commit by counting replicas
 	committableAt time.Duration
 	announced     int // the highest leaderCommit that it has sent
 	firstUnsaved  int // the first index from Start that it has not persisted, or 0
-	// oldTermCommits are held back for one instant. If the leader also commits an entry of its own term without a
-	// majority, that is the real bug.
+	// oldTermCommits holds OldTermCommit findings that are delayed until virtual time advances. If the leader meanwhile
+	// commits an entry of its own term without a majority, that violation is reported instead.
 	oldTermCommits []Finding
 }
 
-// A firstApply names the server that applied an index first, and the term of its entry.
+// A firstApply records which server was the first to apply an index, and the term of the entry that it applied.
 type firstApply struct{ server, term int }
 
 func (k *commitChecker) onRestart(s *server) {
@@ -62,7 +62,8 @@ func (k *commitChecker) resultsOf(cmd any) []entryID {
 	return k.startResults[cmd]
 }
 
-// onDelivered is called when AppendEntries reaches s. It tests the assumption indexes on the last command.
+// onDelivered is called when AppendEntries reaches s. It confirms or refutes assumeIndexes, by comparing the index of
+// the request's last command with the index that Start returned for that command.
 func (k *commitChecker) onDelivered(c *call, s *server, lastCommand any) {
 	if results := k.resultsOf(lastCommand); slices.Contains(results, c.lastEntry()) {
 		k.confirm(indexes)
@@ -111,11 +112,11 @@ func (k *commitChecker) onReply(c *call, s *server) {
 	}
 	s.knows.commit = max(s.knows.commit, index)
 	if c.reply.term <= c.term && s.mayBeLeader() {
-		s.commitLimit = max(s.commitLimit, s.knows.commit) // a leader's own log needs no verification
+		s.commitLimit = max(s.commitLimit, s.knows.commit) // a leader's log needs no consistency check
 	}
 }
 
-// onMessage is called when any message reaches s. It releases the findings that were held back.
+// onMessage is called when any message reaches s. It reports the delayed findings in oldTermCommits.
 func (k *commitChecker) onMessage(s *server) {
 	if state := &k.states[s.id]; len(state.oldTermCommits) > 0 && k.now > state.oldTermCommits[0].At {
 		k.add(state.oldTermCommits...)
@@ -123,7 +124,8 @@ func (k *commitChecker) onMessage(s *server) {
 	}
 }
 
-// onApplied checks that s can know that an index is committed, and that the command belongs there.
+// onApplied checks that s had enough information to know that the applied index is committed, and that the command
+// belongs at that index.
 func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 	if index <= max(s.knows.commit, s.storage.snapshotIndex) {
 		k.checkCommitted(s, index)
@@ -143,7 +145,8 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 	}
 }
 
-// checkCommitted checks an applied index that s can know to be committed.
+// checkCommitted is called when s applies an index that is committed. It checks that a leader has persisted the entry
+// before counting its own copy, and that a follower's log is known to match the leader's up to the index.
 func (k *commitChecker) checkCommitted(s *server, index int) {
 	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
 		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false, true) {
@@ -168,7 +171,8 @@ func (k *commitChecker) checkCommitted(s *server, index int) {
 	}
 }
 
-// reportUncommitted finds out why s has applied an index that it cannot know to be committed.
+// reportUncommitted is called when s applies an index without evidence that it is committed. It determines which rule
+// was violated, and by which server.
 func (k *commitChecker) reportUncommitted(s *server, index int) {
 	state, term := &k.states[s.id], s.log.termAt(index)
 	switch {
@@ -197,7 +201,8 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 	}
 }
 
-// onBadApply names the rule behind an apply that the test has rejected. previous is the last index that s had applied.
+// onBadApply determines which rule s violated when it applied a command or snapshot that failed the test. previous is
+// the last index that s had applied before.
 func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	report := func(rule Rule, format string, args ...any) { k.violation(rule, none, s.id, format, args...) }
 	var last eventKind

@@ -23,7 +23,8 @@ type coverageState struct {
 	mustNotApply  []pendingPoint
 }
 
-// A pendingPoint is covered if the server has still not applied index at its first message after the deadline.
+// A pendingPoint is a coverage point that depends on an entry not being applied. It is recorded if the server has still
+// not applied index when it receives its first message after the deadline.
 type pendingPoint struct {
 	point    CoveragePoint
 	index    int
@@ -31,7 +32,8 @@ type pendingPoint struct {
 }
 
 const (
-	// applyDelay is how long a buggy server would take to apply an entry.
+	// applyDelay is the time within which a buggy server is expected to apply an entry that it wrongly considers
+	// committed.
 	applyDelay = 20 * time.Millisecond
 	maxPending = 8
 )
@@ -130,7 +132,7 @@ func (k *coverageChecker) onAppendHandled(c *call, s *server) {
 	}
 }
 
-// onElection is called when s starts an election, while the model still describes its previous one.
+// onElection is called when s starts an election, before the model of s is updated for the new election.
 func (k *coverageChecker) onElection(c *call, s *server) {
 	t := s.timer
 	k.coverIf(t.cause == byAppend && k.now-t.resetAt >= minTimeout, CampaignsAfterTimeout)

@@ -20,14 +20,14 @@ type leaderChecker struct {
 	candidates []candidate
 	elected    map[voteRequest]election // by term and server, across restarts
 	claimed    map[int]int              // by term: the first server that said it was leader
-	// The variant and the term of the first RequestVote in the run.
+	// The request.variant and the term of the first RequestVote in the run.
 	firstVariant uint64
 	firstTerm    int
 }
 
 // A candidate is a leaderChecker's state for one server.
 type candidate struct {
-	// In the current incarnation:
+	// The next fields are reset when the server restarts.
 	firstTerm   int // the first term in which it asked for votes
 	elections   int // how many elections it has started
 	claimedTerm int // the highest term in which it said it was leader
@@ -36,10 +36,10 @@ type candidate struct {
 
 	startedAt   time.Duration // when it started its last election
 	lastGranted bool          // the last reply in that election granted the vote
-	wasted      victory       // a victory after which it never became leader
+	wasted      victory       // a majority of votes after which it never became leader
 }
 
-// An election holds a server's votes at the moment when it first acted as leader of a term.
+// An election records the votes that a server had received when it first acted as leader of a term.
 type election struct {
 	term, incarnation int
 	replies, votes    int  // both include the server itself
@@ -50,7 +50,7 @@ type election struct {
 	previousTerm      int // the last term in which it had acted as leader
 }
 
-// A victory is a majority of votes for a candidate.
+// A victory records when, and in which term, a candidate had received votes from a majority.
 type victory struct {
 	termAt
 	votes  int
@@ -154,7 +154,8 @@ func (k *leaderChecker) onLeaderClaim(s *server, term int) {
 	}
 }
 
-// actsAsLeader records the election of s when it first acts as leader of a term.
+// actsAsLeader is called whenever s behaves as the leader of a term. The first call for a term records the votes that s
+// had received.
 func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	if term <= s.electedTerm {
 		return
@@ -189,8 +190,9 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	k.checkOwnVote(s, term)
 }
 
-// checkOwnVote checks the vote that the leader of a term gave to itself, if its majority needed that vote. A candidate
-// that loses may still vote for another server, because nobody else counts its own vote.
+// checkOwnVote checks that the leader of a term persisted its vote for itself, and did not also vote for another
+// server. It applies only if the majority depended on that vote: a candidate that loses may still vote for another
+// server, because nobody else counts its vote for itself.
 func (k *leaderChecker) checkOwnVote(s *server, term int) {
 	e := k.elected[voteRequest{term, s.id}]
 	if e.term == 0 || e.campaignTerm != term || k.isMajority(e.votes-1) {
@@ -226,8 +228,9 @@ func staleReplyHint(replyTerm, term int) string {
 // isInitial reports whether a term precedes the first election. Some Rafts start with a predetermined leader.
 func (k *leaderChecker) isInitial(term int) bool { return k.firstVariant == 0 || term < k.firstTerm }
 
-// checkElection checks that a leader had a majority. It also confirms the assumption votes if the last reply completed
-// the majority: a second kind of positive reply, such as a pre-vote, would have produced more votes than necessary.
+// checkElection checks that a leader had a majority. It also confirms assumeVotes if the leader took office on exactly
+// the reply that completed its majority. If some positive replies were not votes, but for example pre-votes, the leader
+// would have needed more replies than a majority.
 func (k *leaderChecker) checkElection(s *server, e election) {
 	if k.isMajority(e.votes) {
 		if !k.isMajority(e.votes-1) && e.lastGranted && !e.duplicate {

@@ -7,10 +7,12 @@ const (
 	minTimeout = 90 * time.Millisecond
 	// maxTimeout is the longest plausible election timeout.
 	maxTimeout = 2500 * time.Millisecond
-	// lateFactor times the longest timeout so far is too late. A ticker that sleeps and then checks for a heartbeat
-	// can legitimately take twice as long. minSamples timeouts must have been measured first.
+	// An election counts as late if the server waited more than lateFactor times the longest timeout measured so far.
+	// The factor is above 2 because a ticker that sleeps and then checks for a heartbeat can legitimately take twice as
+	// long. minSamples timeouts must have been measured first.
 	lateFactor, minSamples = 2.5, 16
-	// Two elections within splitWindow count as simultaneous. maxSplits such terms in a row make a finding.
+	// Two elections that start within splitWindow of each other count as simultaneous. A finding is reported after
+	// maxSplits consecutive terms with simultaneous elections.
 	splitWindow, maxSplits = 2 * time.Millisecond, 4
 	// maxHeartbeats is the tolerated number of heartbeats per second and follower. The lab allows ten.
 	maxHeartbeats = 13
@@ -21,11 +23,13 @@ type timingChecker struct {
 	*cluster
 	links [][]linkTiming // by leader and follower
 
-	// The election timeouts measured so far, from a reset of the timer to the election with no event in between.
+	// The number and the range of the election timeouts measured so far. A timeout is measured from a reset of the
+	// timer to the next election, if no other event came in between.
 	samples           int
 	shortest, longest time.Duration
 
-	// The first election in the highest term, whether another was simultaneous, and how many terms in a row had that.
+	// These fields detect repeated split votes: the first election in the highest term, its candidate, whether another
+	// election was simultaneous with it, and the number of consecutive terms with simultaneous elections.
 	firstElection  termAt
 	firstCandidate int
 	isSplit        bool
@@ -69,7 +73,7 @@ func (k *timingChecker) onElection(c *call, s *server) {
 	if waited := k.now - t.resetAt; t.cause != byLeadership && t.maybeResetAt <= t.resetAt {
 		switch undisturbed := t.staleAppends == 0 && t.refusedVotes == 0; {
 		case undisturbed && (t.cause == byAppend && s.campaigned[t.term] || t.cause == byHigherTerm):
-			// The timer may not have been reset at all, so this is no measurement.
+			// The timer may not have been reset at all, so the waiting time is not a valid sample.
 		case undisturbed && t.cause == byRestart:
 			k.shortest = min(k.shortest, waited) // some Rafts use a shorter first timeout
 		case undisturbed && (t.cause == byElection || waited >= minTimeout):
@@ -101,7 +105,7 @@ func (k *timingChecker) checkSilentLeader(s *server) {
 	}
 }
 
-// canReach reports whether a server is still leader of a term and connected to s.
+// canReach reports whether leader is still the leader of the given term, and is connected to s.
 func (k *timingChecker) canReach(leader, s *server, term int) bool {
 	return leader.up && leader.connected && s.connected && leader.leaderTerm == term
 }
@@ -130,7 +134,8 @@ func (k *timingChecker) reportEarly(s *server, term int, waited time.Duration) {
 	}
 }
 
-// checkLate finds an election that was delayed by requests that must not reset the timer.
+// checkLate detects an election that started late because the timer was reset by a stale AppendEntries or a refused
+// vote, neither of which may reset it.
 func (k *timingChecker) checkLate(s *server, waited time.Duration) {
 	sinceIgnored := k.now - s.timer.ignoredAt
 	if !k.cfg.Virtual || k.samples < minSamples || float64(waited) < lateFactor*float64(k.longest) ||

@@ -10,8 +10,8 @@ const (
 	stickiness = 300 * time.Millisecond
 	// restoreTime is how long GetState may return a stale term after a restart.
 	restoreTime = 100 * time.Millisecond
-	// maxInventedTerms is how many replies with a term that has had no election make a finding. A few are normal,
-	// because a server may increment its term shortly before it asks for votes.
+	// maxInventedTerms is the number of replies with a term that has had no election at which a finding is reported. A
+	// few are normal, because a server may increment its term shortly before it requests votes.
 	maxInventedTerms = 3
 )
 
@@ -68,8 +68,8 @@ func (k *voteChecker) onHandled(c *call, s *server) {
 	}
 }
 
-// checkSecondVote is called when s votes for a second candidate in a term. That is harmless only if s has already heard
-// from the term's leader, and the leader is not its first choice.
+// checkSecondVote is called when s votes for a second candidate in a term. It reports a violation, unless s has already
+// heard from the term's leader and its first vote went to a different server, which has therefore lost.
 func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 	if leader, known := k.leaders[c.term]; known && s.heardLeader.term >= c.term && leader != first.candidate {
 		return
@@ -94,7 +94,7 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 		k.violation(OldTermVote, votes, s.id, "voted for server %d in the stale term %d; it had been in term %d since %s",
 			c.from, c.term, s.term, seconds(s.termSince))
 	}
-	// Only an entry that s has shown in this incarnation counts, because a restart may have lost its log.
+	// Consider only entries that s has shown it has since its last restart, because a restart may have lost its log.
 	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
 		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
 		k.violation(StaleLogVote, all, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+

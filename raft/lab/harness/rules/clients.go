@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// NotLinearizable is the value of "rule" at the end of a timeline whose client history is not linearizable.
+// NotLinearizable is the value of the key "rule" in the last event of a timeline whose client history is not
+// linearizable.
 const NotLinearizable = "not linearizable"
 
 // AddClientOps adds the operations of a service's clients to the timeline. If the history is not linearizable, it adds
@@ -59,7 +60,7 @@ func (e TimelineEvent) at() float64 {
 	return at
 }
 
-// A mergedEvent is a timeline event while two lists are being merged.
+// A mergedEvent is a timeline event with the bookkeeping that Timeline.merge needs.
 type mergedEvent struct {
 	TimelineEvent
 	isEvidence bool
@@ -94,7 +95,8 @@ func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, sta
 	return events
 }
 
-// merge inserts events in time order, and returns the indexes of those that are evidence.
+// merge inserts the added events into the timeline in time order. It returns the new indexes of the added events that
+// are evidence.
 func (t *Timeline) merge(added []mergedEvent) (proof []int) {
 	var merged []mergedEvent
 	for i, e := range t.Events {
@@ -120,8 +122,8 @@ func (t *Timeline) merge(added []mergedEvent) (proof []int) {
 	return proof
 }
 
-// whyStale explains why a server could not know the latest state at the given time, and returns the index of the event
-// that shows it. The text is empty if there is no such event.
+// whyStale explains why a server had stale state at the given time: it was partitioned, or another server was leader.
+// It also returns the index of the event that shows this. The text is empty if there is no such event.
 func (t *Timeline) whyStale(server int, until float64) (text string, index int) {
 	terms := map[int]int{}
 	partitioned, elected, leaderTerm := -1, -1, 0 // the first two are indexes of events

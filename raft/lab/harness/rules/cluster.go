@@ -5,7 +5,8 @@ import "time"
 // Config holds the settings of an Observer.
 type Config struct {
 	Servers int
-	// Group selects the RPCs to observe by labrpc.Link.Group. Name, if set, is the prefix of every finding's text.
+	// Group selects the RPCs to observe: their labrpc.Link.Group must be equal to it. Name, if set, is the prefix of
+	// every finding's text.
 	Group int
 	Name  string
 	// StartTime is the start of the test. All times are relative to it.
@@ -32,7 +33,8 @@ type cluster struct {
 	covered      map[CoveragePoint]bool
 }
 
-// before reports whether time a is certainly earlier than time b.
+// before reports whether time a is certainly earlier than time b. In real time it requires a margin, because events are
+// observed with some delay.
 func (c *cluster) before(a, b time.Duration) bool {
 	const realTimeMargin = 50 * time.Millisecond
 	if c.cfg.Virtual {

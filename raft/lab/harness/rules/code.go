@@ -18,7 +18,8 @@ type Code struct {
 	Func string `json:"func"`
 }
 
-// labPackages and standardPackages are the packages that can appear on a Raft's stacks and are not the student's.
+// labPackages and standardPackages list the packages of the lab and of Go that can appear in a Raft's stack traces.
+// Frames in all other packages count as the student's code.
 var (
 	labPackages = []string{
 		"suite.", "labrpc.", "labgob.", "tester.", "service/rpc.", "service/kvtest.",

@@ -79,8 +79,8 @@ func (e *event) leaderTerm() int {
 	return 0
 }
 
-// maxLastIndex returns the highest index at which the server's log can end, given that the event is a RequestVote
-// that it sent or an AppendEntries that it rejected.
+// maxLastIndex returns an upper bound on the last index of the server's log. The event must be a RequestVote that the
+// server sent, or an AppendEntries that it rejected.
 func (e *event) maxLastIndex() int {
 	if e.kind == sent {
 		return e.args.index
@@ -99,7 +99,7 @@ type eventLog struct {
 	names  commandNames
 
 	// The model counts indexes and terms from 1, and uses 0 for none. Some Rafts count from 0, so these offsets are
-	// added to their numbers. The first request reveals both, because all logs are still empty then.
+	// added to their numbers. The offsets are derived from the first request of the run, when all logs are still empty.
 	indexShift, termShift int
 	shiftsKnown           bool
 }

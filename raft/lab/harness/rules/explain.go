@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// maxAlso is the maximum number of findings that are shown after the main one.
+// maxAlso is the maximum number of secondary findings in an Explanation.
 const maxAlso = 3
 
-// An Explanation is everything that an Observer can say about a failed test.
+// An Explanation holds an Observer's findings about a failed test, and the events that led to the failure.
 type Explanation struct {
 	Finding  *Finding
 	Also     []Finding
@@ -69,14 +69,15 @@ func (o *Observer) FullTimeline() *Timeline {
 	return o.timeline(nil, maxEvents, o.variables)
 }
 
-// isPlausible reports whether a finding may be shown. The assumption votes may be unconfirmed, because the bug may
-// prevent every election. The other assumptions are confirmed as soon as entries flow, unless they are wrong.
+// isPlausible reports whether a finding may be shown, which requires its assumptions to be confirmed. assumeVotes is
+// exempt, because the bug may prevent the election that would confirm it. The other assumptions, if true, are confirmed
+// as soon as entries are replicated.
 func (o *Observer) isPlausible(f Finding) bool {
 	return f.Certain || f.assumes&^votes&^o.confirmed == 0
 }
 
-// mainFinding returns the root cause of the first certain finding, or else the suspected cause with the best rank, or
-// else a violation whose assumptions are unconfirmed.
+// mainFinding selects the finding that best explains a failure. In order of preference, that is the root cause of the
+// first certain finding, the suspected cause with the best rank, or a violation whose assumptions are unconfirmed.
 func (o *Observer) mainFinding(kind Kind) *Finding {
 	first := func(matches func(Finding) bool) *Finding {
 		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return o.isPlausible(f) && matches(f) }); i >= 0 {
@@ -133,8 +134,8 @@ func (o *Observer) codeOf(f *Finding) *Code {
 	return f.goStatement
 }
 
-// saveInHandler returns the line at which a handler persisted its state before it returned at the given position, or
-// else the handler itself.
+// saveInHandler returns the line at which an RPC handler persisted its state. position is the event in which the
+// handler returned. If the handler did not persist, saveInHandler returns the handler's own location.
 func (o *Observer) saveInHandler(handler Code, position int) *Code {
 	returned := o.events.at(position)
 	i := o.events.lastBefore(position, func(e *event) bool {

@@ -43,7 +43,8 @@ var (
 	snapTermName  = namePattern{[][]string{termWords, snapshotWords}, nil}
 	entryTermName = namePattern{[][]string{termWords}, snapshotWords}
 	preVoteName   = namePattern{[][]string{prevWords}, nil}
-	// harmlessName matches fields that do not change the meaning of a request.
+	// harmlessName matches the names of extra fields, such as IDs and timestamps, that do not change the meaning of a
+	// request.
 	harmlessName = namePattern{[][]string{{"id", "index", "idx", "me", "from", "to", "commit", "len", "size", "time",
 		"seq", "trace", "ts", "term", "leader", "candi"}}, nil}
 )
@@ -110,7 +111,8 @@ var containerKinds = []reflect.Kind{
 	reflect.Slice, reflect.Map, reflect.Array, reflect.Struct, reflect.Pointer, reflect.Interface,
 }
 
-// findEntries records the slice field i as the entries if its elements look like log entries.
+// findEntries records field i, a slice with the element type elem, as the field with the log entries if elem is a
+// struct with a term.
 func (l *layout) findEntries(i int, elem reflect.Type) {
 	if elem.Kind() == reflect.Pointer {
 		elem = elem.Elem()

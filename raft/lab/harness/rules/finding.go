@@ -18,29 +18,29 @@ import (
 type assumptions uint8
 
 const (
-	// votes assumes that a positive reply to RequestVote is a vote in the request's term. It is confirmed when a
-	// server becomes leader on exactly the reply that completes its majority.
+	// assumeVotes is the assumption that a positive reply to RequestVote is a vote in the request's term. It is
+	// confirmed when a server becomes leader on exactly the reply that completes its majority.
 	votes assumptions = 1 << iota
-	// indexes assumes that AppendEntries has entries, their terms, and the index before them. It is confirmed when a
-	// command is sent at the index that Start returned for it.
+	// assumeIndexes is the assumption that the entries of AppendEntries, their terms, and prevLogIndex are decoded
+	// correctly. It is confirmed when a command is sent at the index that Start returned for it.
 	indexes
-	// acks assumes that a positive reply to AppendEntries means that the entries are in the log. It is confirmed when
-	// a leader continues with the next entries after such a reply.
+	// assumeAcks is the assumption that a positive reply to AppendEntries means that the entries are in the log. It is
+	// confirmed when a leader continues with the next entries after such a reply.
 	acks
 
 	none assumptions = 0
 	all              = votes | indexes | acks
 )
 
-// A Finding is a violation of a rule by a server, or a suspected one.
+// A Finding reports that a server has violated a rule, or is suspected of having done so.
 type Finding struct {
 	Rule   Rule          `json:"rule"`
 	At     time.Duration `json:"at"`     // nanoseconds since the start of the test
 	Server int           `json:"server"` // -1 if unknown
 	// Text says what happened. The page shows the part before the first "; " as a headline.
 	Text string `json:"text"`
-	// Certain is set if the run has confirmed how messages are decoded, and no Raft that follows the paper behaves
-	// like this. It is still only a suspicion until harm is observed.
+	// Certain is set if the run has confirmed that the messages are decoded correctly, and no Raft that follows the
+	// paper behaves like this. Reports still label the finding "Suspected" until a safety violation is observed.
 	Certain bool `json:"certain"`
 	// Service is set if the rule is for a service, not for the Raft underneath it.
 	Service  bool   `json:"service,omitempty"`
@@ -53,7 +53,7 @@ type Finding struct {
 	provable    bool // it becomes certain when its assumptions are confirmed
 	assumes     assumptions
 	position    int   // the number of events when it was found
-	firstSeen   int   // the same for the first violation of this rule
+	firstSeen   int   // position of the first finding for this rule
 	evidence    []int // positions of the events that show it, the trigger last
 	goStatement *Code // where the offending goroutine was started, if the trigger is a request
 }
@@ -81,7 +81,8 @@ func (f Finding) IsHarm() bool {
 	return f.Certain && (f.Rule == TwoLeadersInTerm || f.Rule == StateMachineSafety)
 }
 
-// Report formats the finding as a few lines of a test report. harmed says whether harm was observed.
+// Report formats the finding as a few lines of a test report. harmed says whether the run also showed a safety
+// violation.
 func (f Finding) Report(harmed bool) string {
 	const newline = "\n            "
 	title, text := "Perhaps:", f.Text
@@ -128,7 +129,8 @@ type reporter struct {
 	pending            []Finding // certain findings that have not been passed to Config.OnViolation yet
 }
 
-// violation reports that a server broke a rule, provided that the assumptions hold. The text follows "server 2 ".
+// violation reports that a server broke a rule, provided that the assumptions hold. The formatted text is prefixed with
+// the server's name, as in "server 2 voted twice".
 func (r *reporter) violation(rule Rule, assumes assumptions, server int, format string, args ...any) {
 	r.add(r.draft(rule, assumes, server, format, args...))
 }
@@ -160,7 +162,7 @@ func (r *reporter) draft(rule Rule, assumes assumptions, server int, format stri
 	return f
 }
 
-// add records findings, except those for which the same rule already has a finding that is at least as strong.
+// add records findings. It skips a finding if its rule already has a finding that is at least as certain.
 func (r *reporter) add(findings ...Finding) {
 	for _, f := range findings {
 		if f.assumes&r.refuted != 0 || len(r.findings) >= maxFindings {
@@ -177,7 +179,7 @@ func (r *reporter) add(findings ...Finding) {
 			slices.SortStableFunc(r.findings, func(a, b Finding) int { return cmp.Compare(a.firstSeen, b.firstSeen) })
 		} else if old := &r.findings[i]; old.provable == f.provable && !old.Certain &&
 			f.position-old.position > maxEvents-maxShown {
-			// The events of the earlier occurrence are about to be overwritten, so show this one instead.
+			// The events of the earlier finding are about to leave the event log, so replace it with the new finding.
 			f.firstSeen, f.assumes = old.firstSeen, old.assumes
 			r.findEvidence(&f)
 			*old = f
@@ -211,14 +213,15 @@ func (r *reporter) refute(a assumptions) {
 	}
 }
 
-// abandon refutes assumptions even if they were confirmed. An unknown kind of message may carry any information, and
-// may change the meaning of the other messages.
+// abandon refutes assumptions even if they were confirmed. It is used when a Raft sends an unknown kind of message,
+// which may carry any information and change the meaning of other messages.
 func (r *reporter) abandon(a assumptions) {
 	r.confirmed &^= a
 	r.refute(a)
 }
 
-// findEvidence sets the evidence of a finding. It stays empty if the trigger has been overwritten.
+// findEvidence sets f.evidence to the positions of the events that demonstrate the finding. The evidence stays empty if
+// the triggering event is no longer in the event log.
 func (r *reporter) findEvidence(f *Finding) {
 	log, info, position := &r.events, catalog[f.Rule], f.position-1
 	if info.trigger != nil {

@@ -38,7 +38,8 @@ type knownEntry struct {
 
 func (l *knownLog) lastIndex() int { return l.base + len(l.entries) - 1 }
 
-// lastPromised returns the last entry that the server has acknowledged. A deposed leader may drop later ones.
+// lastPromised returns the last entry that the server has acknowledged to another server. A deposed leader may drop the
+// entries after it.
 func (l *knownLog) lastPromised() entryID {
 	n := len(l.entries) - 1
 	for n > 0 && l.entries[n].local {
@@ -91,8 +92,8 @@ func (l *knownLog) set(id entryID, local bool, now time.Duration) {
 	*e, l.changedAt = knownEntry{id.term, local}, now
 }
 
-// truncateStale deletes the entries after index that are not from the leader's term. The leader's log may end at index,
-// in which case a follower is allowed to delete them.
+// truncateStale deletes the first entry after index that is not from the leader's term, and all entries after it. The
+// leader's log may end at index, in which case a follower is allowed to delete these entries.
 func (l *knownLog) truncateStale(index, leaderTerm int, now time.Duration) {
 	for i := max(index, l.base) + 1; i <= l.lastIndex(); i++ {
 		if l.termAt(i) != leaderTerm {
@@ -113,7 +114,7 @@ func (l *knownLog) compact(index int, now time.Duration) {
 // forget drops all entries from the model, because the server may have deleted any of them.
 func (l *knownLog) forget(now time.Duration) { l.entries, l.changedAt = l.entries[:1], now }
 
-// dropLocal drops the entries that a crash is allowed to lose.
+// dropLocal drops the entries that came from Start and were never acknowledged, because a crash may lose them.
 func (l *knownLog) dropLocal() { l.entries = l.entries[:l.lastPromised().index-l.base+1] }
 
 // A possibleLog is an upper bound on a server's log: every entry that the server has received without rejecting it, or
@@ -124,7 +125,7 @@ type possibleLog struct {
 	overwritten map[int]bool // the indexes that have received entries from several terms
 	ownTerms    map[int]bool // the terms in which the server may have created entries that were not observed
 	newest      entryID      // the end of the most up-to-date log that the server can have had
-	compacted   int          // the last index in its snapshots, whose entries it may never have received one by one
+	compacted   int          // the last index covered by its snapshots
 }
 
 func (p *possibleLog) add(id entryID) {
@@ -182,13 +183,15 @@ type call struct {
 
 	handled bool
 	reply   reply
-	// unverified is set if the reply was positive although the receiver was not known to have the preceding entry.
+	// unverified is set if the reply was positive although the receiver was not known to have the entry at
+	// prevLogIndex.
 	unverified bool
-	// deferred are violations that only count if the leader acts on the reply.
+	// deferred holds the violations that are reported only if the leader acts on the reply: see deferViolation.
 	deferred []Finding
 }
 
-// logPosition returns the entry that the request names: the last one of a log or a snapshot, or the previous one.
+// logPosition returns the index and the term in the request's arguments: lastLogIndex and lastLogTerm of RequestVote,
+// prevLogIndex and prevLogTerm of AppendEntries, or lastIncludedIndex and lastIncludedTerm of InstallSnapshot.
 func (c *call) logPosition() entryID { return entryID{c.index, c.logTerm} }
 
 func (c *call) entry(i int) entryID { return entryID{c.index + 1 + i, c.entries[i]} }

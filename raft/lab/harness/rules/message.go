@@ -41,8 +41,8 @@ type request struct {
 	hasCommit bool
 	opaque    bool // the entries cannot be decoded
 
-	// variant is a hash of the method name and the unknown fields of a RequestVote. If a Raft sends two variants,
-	// one of them may be something else, such as a pre-vote.
+	// variant is a hash of a RequestVote's method name and unrecognized fields. If a Raft sends RequestVote with two
+	// different hashes, one of the two forms may not be a real vote request, but for example a pre-vote.
 	variant uint64
 }
 
@@ -150,7 +150,8 @@ func ReadEntries(method string, args any) (Entries, bool) {
 	return e, true
 }
 
-// A reply holds the decoded result of an RPC. An all-zero reply is neither yes nor no, because killed servers send it.
+// A reply holds the decoded result of an RPC. If all fields of the student's reply are zero, neither yes nor no is set,
+// because that is how killed servers reply.
 type reply struct {
 	term    int // 0 if the reply has no term
 	yes, no bool

@@ -68,8 +68,8 @@ func (o *Observer) Now() time.Duration {
 	return o.instant
 }
 
-// observe runs f for an event that is happening now. It does nothing after Stop, because servers with an empty Kill
-// keep running.
+// observe runs f, which processes an event that is happening now. It does nothing after Stop, because servers with an
+// empty Kill method keep running after the test has failed.
 func (o *Observer) observe(f func()) {
 	now := o.Now()
 	o.check(func() {
@@ -80,7 +80,8 @@ func (o *Observer) observe(f func()) {
 	})
 }
 
-// checkAtEnd runs f at the time of the last event. It may be called from outside the bubble.
+// checkAtEnd is like runChecks, with the current time set to that of the last event. Unlike observe, it may be called
+// from outside the test's synctest bubble.
 func (o *Observer) checkAtEnd(f func()) {
 	o.check(func() {
 		o.now = o.lastEventAt
@@ -88,8 +89,8 @@ func (o *Observer) checkAtEnd(f func()) {
 	})
 }
 
-// check runs f with the lock held, and then reports new certain findings. f inspects values of unknown types, so it
-// may panic, which only disables the Observer.
+// runChecks runs f with the lock held, and then passes new certain findings to Config.OnViolation. f inspects values of
+// unknown types, so it may panic. A panic disables the Observer, but does not affect the test.
 func (o *Observer) check(f func()) {
 	o.mu.Lock()
 	if o.panicked == nil {
@@ -108,7 +109,7 @@ func (o *Observer) check(f func()) {
 	}
 }
 
-// record adds an event at the given server to the log.
+// record adds an event of the given server to the event log.
 func (o *Observer) record(server, peer int, e event) {
 	e.at, e.server, e.peer = o.now, int8(server), int8(peer)
 	o.events.add(e)
@@ -122,7 +123,7 @@ func (o *Observer) callers() stack {
 	return callers()
 }
 
-// hear records that a message with the given term has reached s.
+// onTermReceived records that a message with the given term has reached s.
 func (o *Observer) hear(s *server, term int) {
 	if s.timer.cause == byLeadership && term > s.leaderTerm {
 		s.timer.reset(o.now, byLeadership) // it steps down
@@ -135,7 +136,7 @@ func (o *Observer) hear(s *server, term int) {
 	}
 }
 
-// adopt records that s has shown that it is in the given term or a higher one.
+// onTermAdopted records that the behavior of s shows that it is in the given term or a higher term.
 func (o *Observer) adopt(s *server, term int) {
 	if term > s.term {
 		s.term, s.termSince = term, o.now
@@ -143,7 +144,8 @@ func (o *Observer) adopt(s *server, term int) {
 	o.hear(s, term)
 }
 
-// Stop ignores all further events. It is called within the test's bubble when the test has failed.
+// Stop makes the Observer ignore all further events. It is called within the test's synctest bubble when the test has
+// failed.
 func (o *Observer) Stop() { o.observe(func() { o.stopped = true }) }
 
 // Digest returns a hash of all events and their times.

@@ -35,29 +35,34 @@ const (
 	Stalled Kind = "the Raft below stands still"
 )
 
-// A Rule is the code of a rule of Raft or of the lab. Codes appear in reports and links, and must not change.
+// A Rule identifies a rule of Raft or of the lab by a short code, such as "double-vote". Codes appear in reports and
+// links, and must not change.
 type Rule string
 
 // ruleInfo describes a rule. The code that detects a violation is in a checker.
 type ruleInfo struct {
 	statement string
 	source    string // where the paper or the course states the rule
-	// question and tip are two hints that lead to the bug without giving the solution.
+	// hint1 and hint2 lead the student to the bug without giving the solution. hint1 is a question, and hint2 is more
+	// specific.
 	question, tip string
 	service       bool // the rule is for a service on top of Raft
 	// certain is set if a violation is reported even when the course's test passes.
 	certain bool
 
-	// explains lists the kinds of failure that a violation can explain. The lowest rank is shown first.
+	// explains maps each kind of test failure that a violation can cause to a rank. Among several suspected causes, the
+	// rule with the lowest rank is shown.
 	explains ranks
-	// causes lists rules whose violation may be a mere consequence of this one.
+	// causes lists the rules whose violation may be merely a consequence of violating this rule.
 	causes []Rule
 
-	// trigger is set if a violation is only detected later. It matches the server's event that violated the rule.
+	// trigger is set for a rule whose violation is detected only some time after it happens. It matches the event in
+	// which the server violated the rule.
 	trigger func(*event) bool
-	// atTermStart moves the trigger back to the server's first action as leader of that term.
+	// atTermStart moves the triggering event back to the server's first action as leader of that term.
 	atTermStart bool
-	// evidence finds the earlier events that made the trigger wrong, going back in time.
+	// evidence finds the earlier events that show why the triggering event is a violation. Each function searches
+	// backward from the event that the previous function found.
 	evidence []evidenceFunc
 }
 
@@ -81,7 +86,7 @@ func (r Rule) IsForService() bool { return catalog[r].service }
 // Statement returns the rule as a sentence, and where the paper or the course states it.
 func (r Rule) Statement() (sentence, source string) { return catalog[r].statement, catalog[r].source }
 
-// Hints returns two hints for finding the bug behind a violation, the weaker one first.
+// Hints returns two hints for finding the bug behind a violation, the less specific hint first.
 func (r Rule) Hints() []string { return []string{catalog[r].question, catalog[r].tip} }
 
 // All returns every rule, sorted by code.
@@ -134,7 +139,8 @@ func acknowledgedMore(trigger, e *event) bool {
 		max(e.index, e.args.index+e.args.count) > trigger.maxLastIndex()
 }
 
-// acceptedShorter matches an accepted AppendEntries that ended before the log did. Some Rafts truncate after it.
+// acceptedShorter matches an accepted AppendEntries whose entries end at or before the end of the follower's log. Some
+// Rafts wrongly truncate their log after such a request.
 func acceptedShorter(trigger, e *event) bool {
 	return e.server == trigger.server && e.is(handled, appendEntries) && e.reply.yes &&
 		e.args.index+e.args.count <= trigger.maxLastIndex()

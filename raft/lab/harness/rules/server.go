@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// A server is the model of one Raft server. It has the facts that several checkers need; each checker keeps the rest.
+// A server is the Observer's model of one Raft server. It holds the facts that several checkers need. Facts that only
+// one checker needs are kept by that checker.
 type server struct {
 	id          int
 	incarnation int // changes with each restart
@@ -25,38 +26,39 @@ type server struct {
 	volatile
 }
 
-// durable has the facts that outlive a restart, because the server may have persisted them.
+// durable holds the facts about a server that remain valid after a restart, because the server may have persisted them.
 type durable struct {
 	heard        termAt        // the highest term that has reached it
 	heardLeader  termAt        // the highest term of a leader that has reached it
 	lastContact  time.Duration // when it last heard from any leader, or was leader itself
 	revealedTerm int           // the highest term that it has sent to others
-	// accepted is when it last accepted a request, which shows that it was in that term. acceptedBefore is the same
-	// for the previous such term.
+	// accepted is the term and the time of the last request that the server accepted, which shows that it was in that
+	// term then. acceptedBefore is the last such request in a lower term.
 	accepted, acceptedBefore termAt
 	lastState                getState
 
 	votes     map[int]vote // by term
 	lastVoted int          // the term of its last vote
-	// voteRequestAt is when each candidate first asked it for a vote.
+	// voteRequestAt is the time at which each candidate first asked the server for its vote in a term.
 	voteRequestAt map[voteRequest]time.Duration
 	campaigned    map[int]bool // the terms in which it asked for votes, and so may have voted for itself
 	tallies       map[int]tally
 
 	lastAppended entryID // the newest entry that it may have appended
-	// verified is the last index up to which a leader has checked its log, with that leader's term.
+	// verified holds the last index up to which the server's log has passed a leader's consistency check, and that
+	// leader's term.
 	verified    entryID
 	commitLimit int // the last index that it may treat as committed
 
 	appliedAt, knownCommitAt time.Duration // when lastApplied and knownCommit last changed
 }
 
-// volatile has the facts about the current incarnation.
+// volatile holds the facts about a server that are reset when it restarts.
 type volatile struct {
 	term          int // the highest term that it has shown it knows
 	termSince     time.Duration
 	termAtRestart int  // revealedTerm when it restarted
-	forgotTerm    bool // it restarted in a lower term than that
+	forgotTerm    bool // it restarted in a term below termAtRestart
 
 	campaignTerm int // the last term in which it asked for votes
 	electedTerm  int // the last term in which it acted as leader, which includes saying so in GetState or Start
@@ -65,14 +67,16 @@ type volatile struct {
 	leaderSince time.Duration
 	match       []int // by follower: the last index acknowledged in leaderTerm
 
-	// acked is the last index that it acknowledged, with the leader's term. It must accept that leader's next entries.
+	// acked holds the last index that the server acknowledged, and the term of the leader to which it did so. The
+	// server must accept the entries that this leader sends next.
 	acked   entryID
 	ackedAt time.Duration
-	proven  entryID // the newest entry that it has shown it has
-	// The last accepted requests that ended before acked and before the end of the log. A bug may truncate there.
+	proven  entryID // the newest entry that its messages have shown it to have
+	// beforeAcked is the last accepted request whose entries end before acked, and beforeEnd the last whose entries end
+	// before the end of the log. A buggy follower truncates its log after such a request.
 	beforeAcked, beforeEnd *call
 
-	// knownCommit is the last index that it has in its log and knows to be committed.
+	// knownCommit is the highest index that is in the server's log and that the server knows to be committed.
 	knownCommit int
 	lastApplied int
 }
@@ -154,7 +158,7 @@ func (s *server) acceptedIn(term int, at time.Duration) {
 	}
 }
 
-// lastSeenBelow returns the last time at which the server was certainly in a lower term, or -1.
+// lastSeenBelow returns the last time at which the server was certainly in a term below the given term, or -1.
 func (s *server) lastSeenBelow(term int) time.Duration {
 	if s.accepted.term < term {
 		return s.accepted.at
@@ -205,7 +209,7 @@ func (s *server) mayAccept(c *call) {
 	s.commitLimit = max(s.commitLimit, min(s.knows.commit, s.verified.index))
 }
 
-// verifiedAfter returns the value of s.verified after the server has accepted a request.
+// verifiedIfAccepted returns the value that s.verified has once the server has accepted request c.
 func (s *server) verifiedAfter(c *call) entryID {
 	end := entryID{c.index + len(c.entries), c.term}
 	if s.verified.term >= c.term {
@@ -214,8 +218,8 @@ func (s *server) verifiedAfter(c *call) entryID {
 	return end
 }
 
-// savedSinceRequest reports whether the persistent state has changed since c arrived, or since any request that the
-// server is still handling arrived. The entries of c may have been saved on behalf of such a request.
+// savedSinceRequest reports whether the persistent state has changed since the arrival of c, or of any request that the
+// server is still handling. The handler of such a concurrent request may have persisted the entries of c.
 func (s *server) savedSinceRequest(c *call) bool {
 	earliest := c.deliveredAt
 	for other := range s.handling {
@@ -224,7 +228,7 @@ func (s *server) savedSinceRequest(c *call) bool {
 	return s.storage.changedAt >= earliest
 }
 
-// outgoingKnowledge returns the knowledge that a message from the server can carry.
+// outgoingKnowledge returns an upper bound on the information that the server can put into a message that it sends now.
 func (s *server) outgoingKnowledge() knowledge {
 	k := knowledge{s.knows.commit, slices.Clone(s.knows.newest)}
 	k.newest[s.id] = s.lastAppended
@@ -234,8 +238,9 @@ func (s *server) outgoingKnowledge() knowledge {
 	return k
 }
 
-// majorityIndex returns the highest index that a majority may have received from this leader in a term. withOwn counts
-// the leader's own log. withLater counts servers with entries from a later term, which may have had all entries before.
+// majorityIndex returns the highest index that a majority may have received from the leader s in a term. If withOwn is
+// set, the leader counts toward the majority. If withLater is set, so do servers with entries from a later term,
+// because they may have had all of this leader's entries before.
 func (s *server) majorityIndex(term int, withOwn, withLater bool) int {
 	has := make([]int, len(s.knows.newest))
 	for id, entry := range s.knows.newest {

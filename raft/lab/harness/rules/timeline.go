@@ -16,7 +16,7 @@ type Timeline struct {
 	End     float64          `json:"end"`
 	// Calls maps each message to the student's calls that sent it, innermost first. Only a full timeline has them.
 	Calls map[uint64][]Code `json:"calls,omitempty"`
-	// Commands has the values of the commands that the events call a, b, c, and so on.
+	// Commands maps the short names of commands in the events (a, b, c, and so on) to their values.
 	Commands Legend `json:"commands,omitempty"`
 	// Shards covers the whole test, and is set only for a sharded service.
 	Shards []ShardChange `json:"shards,omitempty"`
@@ -102,8 +102,9 @@ func (c *cluster) timeline(f *Finding, limit int, variables []Variables) *Timeli
 	return b.Timeline
 }
 
-// decisiveDelivery returns the delivery of the message that led to a finding: the last one in the evidence, or else the
-// last one at the offending server. It also returns the index of the RPC's request, or nil if that is no longer kept.
+// decisiveDelivery returns the delivery of the message that led to a finding: the last delivery in the evidence, or
+// else the last delivery at the offending server. It also returns the index of the event that sent the RPC's request.
+// The delivery is nil if that event is no longer kept.
 func decisiveDelivery(f *Finding, events []event, evidence []int) (delivery *event, request int) {
 	isDelivery := func(i int) bool { return events[i].kind == handled || events[i].kind == replied }
 	for _, i := range evidence {
@@ -189,8 +190,8 @@ func (b *timelineBuilder) startRecording(at time.Duration) {
 	}
 }
 
-// visibleEvent returns the index of a timeline event that shows e, among those from index from on. The page hides
-// heartbeats and saves, so for these it adds a note.
+// visibleEvent returns the index of a timeline event that displays e, searching from index from on. The page hides
+// heartbeats and saves, so for those events it adds a note and returns the note's index.
 func (b *timelineBuilder) visibleEvent(from int, e *event) int {
 	for i := len(b.Events) - 1; i >= from; i-- {
 		if kind := b.Events[i]["kind"]; !e.isHeartbeat() || kind != "sent" && kind != "received" {
@@ -208,7 +209,7 @@ func (b *timelineBuilder) visibleEvent(from int, e *event) int {
 	return len(b.Events) - 1
 }
 
-// update adds an event with those of the given values that differ from the server's current state.
+// update changes a server's state, and adds a "server" event with the values that have changed.
 func (b *timelineBuilder) update(at time.Duration, id int, values TimelineEvent) {
 	state, changed := b.states[id], TimelineEvent{}
 	_, setsVote := values["votedFor"]

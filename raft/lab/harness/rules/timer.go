@@ -16,14 +16,15 @@ const (
 
 // An electionTimer is the model of a server's election timer.
 type electionTimer struct {
-	resetAt      time.Duration // the last time that the server was required to reset it
+	resetAt      time.Duration // the last time at which Raft required a reset
 	cause        resetCause
 	term         int           // byAppend, byVote: the term of the request
 	request      *call         // byAppend: the request
-	idleSince    time.Duration // byAppend: only heartbeats have reset it since then
-	maybeResetAt time.Duration // the last event that resets it only in some Rafts
+	idleSince    time.Duration // byAppend: since when only heartbeats have reset the timer
+	maybeResetAt time.Duration // the time of the last event that resets the timer in some Rafts only
 
-	// The requests since resetAt that must not reset the timer, and the time of the last one:
+	// staleAppends and refusedVotes count the requests since resetAt that must not reset the timer. ignoredAt is the
+	// time of the last such request.
 	staleAppends, refusedVotes int
 	ignoredAt                  time.Duration
 }

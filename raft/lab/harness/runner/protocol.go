@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// A Request tells the program what to do. Unless one of the fields from Judge on is set, it runs a test.
+// A Request tells the program what to do. By default it runs a test. Each field from Judge on selects a different task
+// instead.
 type Request struct {
 	// Test names the test. It runs Count times, at least once, with the seeds Seed, Seed+1, and so on.
 	Test  string `json:"test,omitempty"`
@@ -23,7 +24,7 @@ type Request struct {
 	Changes []labrpc.Change `json:"changes,omitempty"`
 	Lines   bool            `json:"lines,omitempty"`
 	Story   bool            `json:"story,omitempty"`
-	// Replay tells the reader of a report how to repeat the run.
+	// Replay is the instruction, printed in a report, for repeating the run.
 	Replay string `json:"replay,omitempty"`
 	// Disclosure is how much the teacher lets students see. Withheld details never leave the program.
 	Disclosure disclosure.Step `json:"tells,omitempty"`
@@ -31,13 +32,16 @@ type Request struct {
 	// standard output, which the student's code also writes to.
 	Events uintptr `json:"events,omitempty"`
 
-	// Judge is an earlier Result of Test and Seed with NeedsJudge set. The program makes the follow-up runs.
+	// Judge is an earlier Result of Test and Seed that has NeedsJudge set. It asks the program to make the follow-up
+	// runs that complete this result: see suite.Judge.
 	Judge json.RawMessage `json:"judge,omitempty"`
-	// Shorten is a broken rule. The program searches for short runs that break it.
+	// Shorten names a rule that the Raft violates. It asks the program to search for short runs with the same
+	// violation.
 	Shorten rules.Rule `json:"shorten,omitempty"`
-	// Explain is the standard error of a program that crashed. The program finds the cause in it.
+	// Explain is the standard error of a program that crashed. It asks the program to find the cause of that crash.
 	Explain string `json:"explain,omitempty"`
-	// Gaps lists the gaps whose cases the program tries, and AllGaps selects all of them. See package gapcases.
+	// Gaps asks the program to run the test cases of the listed gaps, and AllGaps those of all gaps. See package
+	// gapcases.
 	Gaps    []int `json:"rows,omitempty"`
 	AllGaps bool  `json:"allGaps,omitempty"`
 	// Exam asks for questions about short runs, chosen by Seed.

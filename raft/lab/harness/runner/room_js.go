@@ -63,7 +63,7 @@ func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) 
 	select {}
 }
 
-// startService is room.Config.Database.
+// startService is the type of room.Config.Database.
 type startService = func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
 
 // serviceIn returns the function that starts a server of the student's key/value service, or nil if there
@@ -80,7 +80,7 @@ func serviceIn(services []suite.Lab) startService {
 	return nil
 }
 
-// receive takes a message for the server. It must not wait.
+// receive passes a message from the page to the server. It must not block.
 func (p port) receive(s *room.Server, kind string, message js.Value) {
 	switch kind {
 	case "frame":

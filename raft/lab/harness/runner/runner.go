@@ -31,7 +31,7 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// Misused is the exit status of a program that was not started by a host.
+// Misused is the exit status of the program if it was run directly, without a host that sends a Request.
 const Misused = 10
 
 const (
@@ -46,11 +46,12 @@ const (
 	softMemoryLimit = 512 << 20
 )
 
-// A Host is the program's connection to whoever started it.
+// A Host is the program's connection to the process or Worker that started it.
 type Host struct {
 	Request
 	send func(kind string, value []byte)
-	// Only a Worker has these: a clock for suite.Options, and a function that handles Request.Room.
+	// These two fields are set only in a Worker: the real-time clock for suite.Options, and the handler of
+	// Request.Room.
 	clock    func() time.Duration
 	joinRoom func(makeRaft any, services []suite.Lab) error
 }
@@ -64,7 +65,7 @@ func (h *Host) Emit(kind string, value any) {
 	h.send(kind, text)
 }
 
-// Connect returns the host with its request. It exits if there is none.
+// Connect returns the connection to the host, including the host's request. It exits the program if there is no host.
 func Connect() *Host {
 	h, err := connect()
 	if err != nil {
@@ -191,7 +192,8 @@ func limitProcess() {
 		debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // the grader's sandbox sets a lower limit
 		return
 	}
-	// Ctrl-C reaches all processes of a terminal. The host stops this one, and must not see that as a crash.
+	// Ctrl-C reaches all processes of a terminal. Ignore it, so that the host stops this process itself and does not
+	// mistake its exit for a crash.
 	signal.Ignore(os.Interrupt)
 	go func() {
 		WaitForMaxMemory()

@@ -44,7 +44,7 @@ type Service struct {
 	Rule rules.Rule
 }
 
-// labs lists the course labs that each service implements, by directory.
+// labs lists, by the directory of each reference service, the course labs that the service implements.
 var labs = map[string]struct {
 	kinds []course.Kind
 	year  course.Year
@@ -57,8 +57,8 @@ var labs = map[string]struct {
 	older:     {[]course.Kind{course.ShardCtrler, course.ShardKV}, 2023},
 }
 
-// shards and older are the directories of the sharded services. The services that they depend on are copied along as
-// subdirectories, so that patches can change those too.
+// shards and older are the directories of the sharded services since 2025 and until 2024. The services that they depend
+// on are copied into subdirectories, so that patches can change those services too.
 const (
 	shards = "shardkv1"
 	older  = "shardkv"
@@ -78,7 +78,8 @@ func (s Service) Cases() []suite.Case {
 	return cases
 }
 
-// value returns Go source for the service's imports and its kvsuite.Lab. n makes the import names unique.
+// value returns Go source for the service's imports and for its kvsuite.Lab. The number n makes the import names
+// unique.
 func (s Service) value(n int) (imports, lab string) {
 	at := cmp.Or(s.Package, mutants.ImportPrefix+s.Name)
 	imports = fmt.Sprintf("\ts%d %q\n", n, at)

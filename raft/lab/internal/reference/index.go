@@ -16,25 +16,25 @@ type indexes struct {
 	last  uint64   // the last entry that apply or reset has seen
 }
 
-// reset restarts the numbering after a snapshot.
+// reset restarts the numbering of commands after a snapshot.
 func (x *indexes) reset(s *raft.Snapshot) {
 	*x = indexes{first: int(binary.BigEndian.Uint64(s.Data)), last: s.Index}
 }
 
-// covers reports whether reset or apply has reached the end of a snapshot.
+// covers reports whether all entries in a snapshot have already been passed to reset or apply.
 func (x *indexes) covers(s *raft.Snapshot) bool { return s.Index <= x.last }
 
 // applied returns the number of the last applied command.
 func (x *indexes) applied() int { return x.first + len(x.where) }
 
-// apply returns the number of a command that is applied.
+// apply records that the command at a log index is applied, and returns the command's number.
 func (x *indexes) apply(entry uint64) int {
 	x.where = append(x.where, entry)
 	x.last = entry
 	return x.applied()
 }
 
-// ahead returns the number that a command in the log will have once it is applied.
+// ahead returns the number that the command at a log index will have once it is applied.
 func (x *indexes) ahead(core *raft.Core, entry uint64) int {
 	n := x.applied()
 	for _, e := range core.Entries(x.last+1, entry) {
@@ -67,7 +67,7 @@ func withIndex(command int, state []byte) []byte {
 
 func serviceState(s *raft.Snapshot) []byte { return s.Data[8:] }
 
-// buffer is memory that labgob writes to and reads from.
+// buffer is an in-memory io.Writer and io.Reader for labgob.
 type buffer []byte
 
 func (b *buffer) Write(p []byte) (int, error) {

@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// heartbeatInterval is the shortest that the lab allows: ten heartbeats a second.
+	// heartbeatInterval is the shortest interval that the lab allows: ten heartbeats a second.
 	heartbeatInterval = 100 * time.Millisecond
-	// electionTimeout is the shortest timeout. Each timeout is a random time from one to two times
-	// as long.
+	// electionTimeout is the minimum election timeout. Each actual timeout is chosen at random, between one and two
+	// times this value.
 	electionTimeout = 350 * time.Millisecond
 	// inflight is how many AppendEntries may be in flight to one follower. The lab's network reorders calls, and a
 	// request that arrives too early is rejected, so a larger window would be slower.
 	inflight = 2
 )
 
-// Raft is one server.
+// A Raft adapts one raft.Core to the course's Raft interface.
 type Raft struct {
 	mu        sync.Mutex
 	core      *raft.Core
@@ -90,8 +90,8 @@ func (rf *Raft) wakeLoop() {
 	}
 }
 
-// run handles deadlines, and the core's output after a Start. So commands that arrive at about the
-// same time share one AppendEntries.
+// run is the loop that handles the core's deadlines, and its output after calls of Start. Because Start only wakes the
+// loop, commands that arrive at about the same time share one AppendEntries.
 func (rf *Raft) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -116,8 +116,8 @@ func (rf *Raft) run() {
 	}
 }
 
-// handleReady processes the core's output: it saves, and then sends requests. It returns the replies, which the RPC
-// handlers pass to their callers. The caller holds the lock.
+// handleReady processes the core's output: it persists the state, and then sends the requests. It returns the core's
+// replies, which the RPC handlers pass to their callers. The caller holds the lock.
 func (rf *Raft) handleReady() (replies []raft.Message) {
 	for {
 		rd, ok := rf.core.Ready()
@@ -240,7 +240,7 @@ func (rf *Raft) Kill() {
 	rf.hasApply.Broadcast()
 }
 
-// Commands can have any type. labgob stores the type with the value.
+// encode encodes a command of any type, together with that type.
 func encode(command any) []byte {
 	var w buffer
 	if err := labgob.NewEncoder(&w).Encode(&command); err != nil {

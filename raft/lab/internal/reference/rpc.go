@@ -6,7 +6,7 @@ import (
 
 // The core's messages are sent as RPCs with the fields of Figures 2 and 13.
 
-// RequestVoteArgs and RequestVoteReply: section 5.2. PreVote is from section 9.6 of the
+// RequestVoteArgs and RequestVoteReply follow section 5.2 of the paper. PreVote is from section 9.6 of the
 // dissertation.
 type RequestVoteArgs struct {
 	Term, CandidateId, LastLogIndex, LastLogTerm int
@@ -19,8 +19,8 @@ type RequestVoteReply struct {
 	VoteGranted bool
 }
 
-// AppendEntriesArgs and AppendEntriesReply: section 5.3. A refusal names the
-// largest index at which the logs may still match, and the term there.
+// AppendEntriesArgs and AppendEntriesReply follow section 5.3 of the paper. A rejection carries the largest index at
+// which the logs may still match, and the term at that index.
 type AppendEntriesArgs struct {
 	Term, LeaderId, PrevLogIndex, PrevLogTerm int
 	Entries                                   []Entry
@@ -41,7 +41,7 @@ type AppendEntriesReply struct {
 	ConflictIndex, ConflictTerm int
 }
 
-// InstallSnapshotArgs and InstallSnapshotReply: Figure 13.
+// InstallSnapshotArgs and InstallSnapshotReply follow Figure 13 of the paper.
 type InstallSnapshotArgs struct {
 	Term, LeaderId, LastIncludedIndex, LastIncludedTerm int
 	Offset, Size                                        int

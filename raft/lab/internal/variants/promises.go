@@ -3,7 +3,7 @@ package variants
 import "tabraft/raft/lab/tool/mutants"
 
 // promiseVariants vote, persist and acknowledge in ways that look like violations, but are safe because no other server
-// relies on them.
+// relies on the behavior in question.
 var promiseVariants = []Variant{
 	{Name: "saves-its-snapshot-with-the-index",
 		Belief: "Only my Raft reads the snapshot that it saves, and the service gets it on applyCh. So it was in 2021.",

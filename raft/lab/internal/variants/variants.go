@@ -13,7 +13,8 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-// A Variant is built like a mutant, but has no Rule. Its Test, if set, names a test for which it is too slow.
+// A Variant is a correct Raft. It is built like a mutant, but has no Rule. Its field Test, if set, names a test that
+// the variant is too slow to pass.
 type Variant = mutants.Mutant
 
 // Patch is an alias that keeps the tables short.

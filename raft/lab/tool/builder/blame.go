@@ -40,7 +40,7 @@ const (
 const (
 	// blameRuns is the number of times that the test is repeated on each of the two Rafts.
 	blameRuns = 10
-	// minFailures is the number of these runs that must fail on the student's Raft, while all pass on the textbook
+	// minFailures is the number of repeated runs that must fail on the student's Raft, while all pass on the textbook
 	// Raft, for the student's Raft to be blamed.
 	minFailures = 3
 )
@@ -93,9 +93,9 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	return b, nil
 }
 
-// Explain is Blame for a failure of a checkout's own test, which cannot run on another Raft. It uses the lab's version
-// of the test instead, and returns nil if that version passes or does not exist. If the failure has no rule yet, as
-// with an rsm, the text begins with the report of the lab's version.
+// Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain uses
+// the lab's version of the test instead. It returns nil if that version passes or does not exist. If the failure names
+// no violated rule yet, as happens with an rsm, the text begins with the report of the lab's version.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
 	if b := BlameFromReport(failed); b != nil {
 		return b, nil
@@ -114,7 +114,7 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	return b, err
 }
 
-// BlameFromReport returns the Blame that the report of a failure proves, or nil.
+// BlameFromReport returns a Blame if the failure's report alone proves which component is at fault, and otherwise nil.
 func BlameFromReport(failed Result) *Blame {
 	switch f := failed.Failure.Finding; {
 	case (f == nil || !f.Service) && strings.Contains(failed.Failure.Message, " panicked in Raft."):
@@ -130,8 +130,9 @@ func BlameFromReport(failed Result) *Blame {
 	}
 }
 
-// BlameFromRuns compares runs on the textbook Raft with runs of the same seeds on the student's Raft, of which failed
-// have failed. If the latter are needed and of is 0, Fault is empty.
+// BlameFromRuns assigns blame by comparing runs on the textbook Raft with runs of the same seeds on the student's Raft.
+// of is the number of runs on the student's Raft, and failed is how many of them failed. If of is 0 and the textbook's
+// runs do not decide on their own, the result's Fault is empty.
 func BlameFromRuns(textbooks []Result, failed, of int) *Blame {
 	if n := (&Report{Results: textbooks}).count(suite.Failed); n > 0 {
 		if expectsSnapshot(textbooks) {
@@ -153,8 +154,8 @@ func BlameFromRuns(textbooks []Result, failed, of int) *Blame {
 	return &Blame{Fault: Unknown, Text: text + ", which is too rare to tell which of the two is at fault."}
 }
 
-// expectsSnapshot reports whether most failures come from a service that does not read its snapshot at startup. Some
-// students' Rafts send it on applyCh instead.
+// expectsSnapshot reports whether most failures come from a service that does not read its snapshot at startup. Such a
+// service relies on its own Raft to send the snapshot on applyCh, which the textbook Raft does not do.
 func expectsSnapshot(results []Result) bool {
 	failed, unread := 0, 0
 	for _, r := range results {
@@ -173,7 +174,8 @@ func (p *Package) RaftBelow() string {
 	return submission.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
 }
 
-// raftPath returns the path of that Raft among the student's own files. A copy keeps the checkout's folder names.
+// raftPath returns the path of RaftBelow among the student's original files. It relies on a copy keeping the checkout's
+// folder names.
 func (p *Package) raftPath() string {
 	root := p.Root
 	if p.copied {
@@ -182,7 +184,7 @@ func (p *Package) raftPath() string {
 	return filepath.Join(root, filepath.FromSlash(p.RaftBelow()))
 }
 
-// ErrNoRaftBelow means that a package has no Raft that could be replaced.
+// ErrNoRaftBelow means that a package is not a service on a Raft, so there is no Raft to replace with the textbook's.
 var ErrNoRaftBelow = errors.New("there is no Raft below it")
 
 // buildOnTextbook is like Build, with the textbook's Raft in place of the student's.
@@ -214,8 +216,8 @@ func (p *Package) module() string {
 	return p.Import
 }
 
-// interfaceEdits adapts the textbook Raft to the interface of a year (course.Labs). Each pair is a text that occurs
-// exactly once, and its replacement.
+// interfaceEdits adapts the textbook Raft to the Raft interface of a year (course.Labs.Interface). Each list consists
+// of pairs: a text that occurs exactly once in the textbook, and its replacement.
 var interfaceEdits = map[string][]string{
 	// Until 2017 a service reads an entry's index from Index.
 	"Index": {

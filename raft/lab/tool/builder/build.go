@@ -36,7 +36,8 @@ type Package struct {
 	Dir, Root string
 	// Import is the package's import path. Name is the name in its package clause.
 	Import, Name string
-	// Work describes the import if the package is tested as a copy, and is nil otherwise.
+	// Work describes how the package was imported if it is tested as a copy. It is nil if the package is tested in
+	// place.
 	Work *submission.Work
 	// TestYear is the year whose tests Build selects for a service, or 0 for the year that the service was written for.
 	TestYear course.Year
@@ -55,7 +56,7 @@ type Package struct {
 // runnerPackage provides the main function of the test program.
 const runnerPackage = "tabraft/raft/lab/harness/runner"
 
-// inPlace returns the package in dir, which is in a module and needs no import.
+// inPlace returns the Package for dir, which must be in a module that builds without rewriting.
 func inPlace(ctx context.Context, dir string) (*Package, error) {
 	command := toolchain.Command(ctx, dir, "list", "-e", "-json=Dir,ImportPath,Name,Module,Error", ".", runnerPackage)
 	out, err := toolchain.Output(ctx, command)
@@ -116,7 +117,7 @@ func (p *Package) folder() string {
 	return filepath.ToSlash(folder)
 }
 
-// Parts returns the parts of a service. A Raft has none.
+// Parts returns the packages that make up a service. It returns nil for a Raft.
 func (p *Package) Parts() []submission.Part {
 	return submission.PartsOf(os.DirFS(p.Root), p.folder(), p.Import)
 }
@@ -181,7 +182,8 @@ func (p *Package) build(ctx context.Context, out string, overlay map[string]stri
 	if parts := p.Parts(); len(parts) > 0 {
 		imports, tested = submission.Program(parts, cmp.Or(p.TestYear, p.Year()))
 	}
-	// The main package must be inside the module to import the student's, but must leave no file there.
+	// The main package must be inside the student's module to import the student's package. It exists only in the
+	// overlay, so that the build leaves no files behind.
 	const folder = "tabraft_lab_program"
 	overlay[folder+"/main.go"] = fmt.Sprintf("package main\n\nimport (\n\t%q\n%s)\n\nfunc main() { runner.Main(%s) }\n",
 		runnerPackage, imports, tested)

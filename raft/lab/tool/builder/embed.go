@@ -46,7 +46,8 @@ func Embedded(files fs.FS, folder, source string) map[string]string {
 	return found
 }
 
-// embeddedBy returns the files that the sources of a submission.Work embed, by their paths in the Work.
+// embeddedBy returns the files that the go:embed directives of a submission.Work refer to, keyed by their paths in the
+// Work.
 func embeddedBy(sources map[string]string, checkout fs.FS, folder string) map[string]string {
 	all := map[string]string{}
 	for name, source := range sources {

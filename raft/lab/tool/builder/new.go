@@ -74,10 +74,10 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 	return work, checkTests(ctx, dir, work)
 }
 
-// serviceTestFile is testFile for a service.
+// serviceTestFile is the generated file with a service's functions for go test.
 const serviceTestFile = "service_test.go"
 
-// folderOf returns the files of a module as a file system.
+// folderOf returns the given files as an in-memory file system.
 func folderOf(files map[string]string) fs.FS {
 	all := fstest.MapFS{}
 	for name, text := range files {
@@ -189,8 +189,8 @@ type module struct {
 	work     *submission.Work // nil for the skeleton
 }
 
-// create writes the module that fill returns into an empty folder, together with the lab's
-// packages.
+// create writes a new module into the empty folder dir, together with the lab's packages. fill returns the module's
+// files, given its name.
 func create(dir string, fill func(name string) (module, error)) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -238,7 +238,7 @@ func (m module) write(dir, name string) error {
 	return toolchain.WriteFiles(dir, files)
 }
 
-// inWorkspace reports whether a folder above has a go.work.
+// inWorkspace reports whether any parent folder of dir has a go.work file.
 func inWorkspace(dir string) bool {
 	for above := filepath.Dir(dir); above != dir; dir, above = above, filepath.Dir(above) {
 		if _, err := os.Stat(filepath.Join(above, "go.work")); err == nil {
@@ -260,7 +260,8 @@ func writeLibrary(dir string) error {
 	return toolchain.WriteFiles(dir, files)
 }
 
-// ownLibrary returns the go.mod in root if the module has its own copy of the lab's packages, and otherwise nil.
+// ownLibrary returns the parsed go.mod in root if that module has its own copy of the lab's packages, and otherwise
+// nil.
 func ownLibrary(root string) *modfile.File {
 	text, _ := os.ReadFile(filepath.Join(root, "go.mod")) // the go command reports errors
 	mod, err := modfile.Parse("go.mod", text, nil)
@@ -272,8 +273,9 @@ func ownLibrary(root string) *modfile.File {
 	return mod
 }
 
-// withCurrentLibrary writes the lab's packages into dir, and returns the text of a go.mod that uses them. The module's
-// own copy is as old as the module, so its runner may speak another protocol. Only go test uses that copy.
+// withCurrentLibrary writes the current lab packages into dir, and returns the text of a go.mod that uses them. The
+// module's own copy of those packages may be outdated, and its runner may speak an older protocol, so only go test uses
+// that copy.
 func withCurrentLibrary(mod *modfile.File, dir string) (string, error) {
 	err := errors.Join(writeLibrary(dir), mod.AddReplace("tabraft", "", dir, ""))
 	return string(modfile.Format(mod.Syntax)), err

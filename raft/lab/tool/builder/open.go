@@ -35,8 +35,8 @@ func Open(ctx context.Context, at string) (*Package, error) {
 	return Copy(at, moduleName(strings.TrimSuffix(Name(at), filepath.Ext(Name(at)))))
 }
 
-// Copy imports the package at a result of Locate into a temporary module with the given path and the current lab
-// packages. Close deletes it.
+// Copy imports the package at a location from Locate into a temporary module, which has the given module path and the
+// current lab packages. Close deletes that module.
 func Copy(at, module string) (*Package, error) {
 	temp, err := os.MkdirTemp("", "tabraft-raft-")
 	if err != nil {
@@ -57,9 +57,9 @@ func unreadableGoMod(files fs.FS) bool {
 	return err == nil && (bad != nil || text != strings.ReplaceAll(string(saved), "\r\n", "\n"))
 }
 
-// Locate returns the absolute path of a Raft or a service, or its link. The user may also name one of its Go files, or
-// a folder with exactly one Raft below it, such as the whole checkout. A service in an archive is named like a
-// subfolder: myraft.txtar/kvraft.
+// Locate resolves a user's argument to the absolute path of a Raft or a service, or to a link. The argument may also be
+// one of the package's Go files, or a folder with exactly one Raft below it, such as the whole checkout. A service in
+// an archive is named like a subfolder: myraft.txtar/kvraft.
 func Locate(at string) (string, error) {
 	// A shell does not expand the tilde in -from=~/src.
 	if rest, ok := strings.CutPrefix(at, "~"); ok && (rest == "" || os.IsPathSeparator(rest[0])) {
@@ -89,7 +89,7 @@ func Locate(at string) (string, error) {
 	case "":
 	case course.Lock: // its tests need the enclosing service
 		return filepath.Dir(at), nil
-	case course.Shards: // so do those of a group or the controller
+	case course.Shards: // the tests of a group or a controller also need the enclosing service
 		if above := filepath.Dir(at); submission.ServiceIn(os.DirFS(above), ".") == course.Shards {
 			return above, nil
 		}
@@ -121,7 +121,8 @@ func Locate(at string) (string, error) {
 
 func isLink(at string) bool { return input.FindLink(at, "work").Field("work") != "" }
 
-// inArchive returns the archive and the folder in it that a path names, or "".
+// inArchive splits a path such as myraft.txtar/kvraft into the archive and the folder inside it. It returns empty
+// strings if the path does not lead into an archive.
 func inArchive(at string) (archive, folder string) {
 	for file := filepath.Clean(at); file != filepath.Dir(file); file = filepath.Dir(file) {
 		info, err := os.Stat(file)
@@ -136,7 +137,7 @@ func inArchive(at string) (archive, folder string) {
 	return "", ""
 }
 
-// Name returns the base name of a result of Locate.
+// Name returns the base name of a location that Locate returned.
 func Name(at string) string {
 	if isLink(at) {
 		return submission.Module
@@ -186,7 +187,8 @@ func Files(at string) (map[string]string, error) {
 	return m.files, err
 }
 
-// PageFiles is like Files, but for the lab's page. It returns both the Raft and the service on it, whichever was named.
+// PageFiles is like Files, but returns the files in the layout of the lab's page. They include both the Raft and the
+// service on it, whichever of the two at refers to.
 func PageFiles(at string) (map[string]string, error) {
 	files, folder, err := Source(at)
 	if err != nil {
@@ -200,8 +202,8 @@ func PageFiles(at string) (map[string]string, error) {
 	return work.Files, nil
 }
 
-// keepLines adds a line directive so that errors and stacks show the line numbers of the student's original file.
-// Package submission has shifted them by inserting a build constraint.
+// keepLines adds a line directive to a file, so that errors and stack traces show the student's original line numbers.
+// Package submission has shifted the lines by inserting a build constraint.
 func keepLines(name, text, version string) string {
 	own, ok := strings.CutPrefix(text, version+"\n\n")
 	if !ok || version == "" {
@@ -210,7 +212,7 @@ func keepLines(name, text, version string) string {
 	return version + "\n//line " + filepath.Base(name) + ":1:1\n" + own
 }
 
-// importModule imports the package at a result of Locate for a module with the given name.
+// importModule imports the package at a location from Locate into a new module with the given name.
 func importModule(from, name string) (module, error) {
 	files, folder, err := Source(from)
 	if err != nil {
@@ -232,7 +234,7 @@ func importModule(from, name string) (module, error) {
 	return m, nil
 }
 
-// Source returns the checkout or archive that contains a result of Locate, and the package's folder in it.
+// Source returns the checkout or archive that contains a location from Locate, and the package's folder in it.
 func Source(at string) (files fs.FS, folder string, err error) {
 	info, err := os.Stat(at)
 	if err == nil && info.IsDir() {
@@ -273,7 +275,7 @@ func Root(at string) string {
 	return rootOf(dir)
 }
 
-// rootOf is submission.Root for a folder of this computer.
+// rootOf is like submission.Root, for a folder on disk.
 func rootOf(dir string) string {
 	return submission.Root(dir, filepath.Dir, func(name string) bool {
 		_, err := os.Stat(name)

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// maxOutput is the minimum number of bytes that a Tail keeps.
+	// maxOutput is the number of bytes at the end of its input that a Tail is guaranteed to keep.
 	maxOutput = 64 << 10
 	// maxEvent is the maximum length of an event, in bytes.
 	maxEvent = 64 << 20
@@ -86,12 +86,12 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 // Output returns the last lines that the program has printed so far.
 func (p *Process) Output() string { return LastLines(p.Stdout.String() + p.Stderr.String()) }
 
-// Crash returns the result of a run during which the program ended.
+// Crash returns the result for a test run during which the program exited.
 func (p *Process) Crash(test string, seed uint64) Result {
 	return CrashResult(test, seed, cmp.Or(p.Stderr.String(), p.status), p.Stdout.String())
 }
 
-// CrashResult returns the result of a run during which the program ended: by a panic, by log.Fatal or by os.Exit.
+// CrashResult returns the result for a test run during which the program exited, by a panic, log.Fatal or os.Exit.
 func CrashResult(test string, seed uint64, stderr, stdout string) Result {
 	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed, Course: suite.Failed}}
 	if c, err := suite.Find(test); err == nil {
@@ -146,7 +146,7 @@ func (t *Tail) Write(p []byte) (int, error) {
 		if i := bytes.IndexByte(t.buf[cut:], '\n'); i >= 0 {
 			cut += i + 1
 		}
-		var crash []byte // the beginning of a crash report has the cause, and may be followed by thousands of stacks
+		var crash []byte // keep a crash report's beginning, which has the cause; thousands of stacks may follow
 		if at := crashStart.FindIndex(t.buf[:cut]); at != nil {
 			crash = t.buf[at[0]:min(cut, at[0]+maxOutput/4)]
 			crash = crash[:bytes.LastIndexByte(crash, '\n')+1]

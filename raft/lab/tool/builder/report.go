@@ -14,13 +14,13 @@ import (
 
 // A Report is the result of Run.
 type Report struct {
-	// Tests is BuiltinTests or CheckoutTests.
+	// Tests says whose tests ran: BuiltinTests or CheckoutTests.
 	Tests   string      `json:"tests"`
 	Seed    uint64      `json:"seed"`
 	Real    bool        `json:"real"`
 	Year    course.Year `json:"year,omitempty"`
 	Results []Result    `json:"results"`
-	// Of is the number of requested runs. If fewer were made, Stopped says why.
+	// Of is the number of requested runs. If fewer runs were made, Stopped gives the reason.
 	Of      int    `json:"of"`
 	Stopped string `json:"stopped,omitempty"`
 	// Blame says whether a service or its Raft is at fault, if that was investigated.
@@ -49,7 +49,8 @@ func (r *Report) UseCommonNames() {
 	}
 }
 
-// Aim makes a suite.Aimed run for each rule that is only suspected. program runs the lab's own tests on the same Raft.
+// Aim makes a run in mode suite.Aimed for each rule that was violated without an observed safety violation. program
+// must run the lab's own tests on the same Raft.
 func (r *Report) Aim(ctx context.Context, program string) {
 	aimed := map[rules.Rule]suite.Result{}
 	for _, x := range r.Results {
@@ -173,7 +174,7 @@ func (r *Report) source() string {
 	return fmt.Sprintf("These were %s tests, in %s.", tests, time)
 }
 
-// Found reports whether the lab has found anything beyond the course's tests.
+// Found reports whether the lab's own checks found a violation that the course's tests do not check.
 func (r *Report) Found() bool {
 	return slices.ContainsFunc(r.Results, func(x Result) bool { return x.Beyond != nil })
 }

@@ -24,7 +24,7 @@ const (
 	maxLoops = 2
 )
 
-// ErrLoops means that Run stopped after maxLoops such runs.
+// ErrLoops means that Run stopped after maxLoops consecutive runs with an endless loop.
 var ErrLoops = fmt.Errorf("%d runs in a row ended in a loop that never waits", maxLoops)
 
 // Options are the settings of Run.
@@ -38,10 +38,10 @@ type Options struct {
 	Count    int
 	Real     bool
 	Parallel int
-	// Judge runs the course's steps to their end and reports findings separately: see suite.Judge. Otherwise the first
-	// finding fails a run.
+	// Judge lets the course's steps run to their end, and reports the lab's findings separately: see suite.Judge.
+	// Without it, the first finding fails a run.
 	Judge bool
-	// Once, if not nil, is called for each run instead of starting the program.
+	// Once, if not nil, performs each run in place of the test program.
 	Once func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
 	// Done, if not nil, is called after each run, never concurrently and in no particular order. done is the number of
 	// runs so far, and of is the total.
@@ -56,14 +56,15 @@ type Options struct {
 // A Result is the result of a run, with the output of the student's code.
 type Result struct {
 	suite.Result
-	// Output is the end of what the process printed, including during its earlier runs. It is kept only for failures.
+	// Output is the end of the process's output, which may include earlier runs in the same process. It is kept only
+	// for failures.
 	Output string `json:"output,omitempty"`
 	// Function is the name of the test function in a checkout. RealTime is set if that test ran in real time.
 	Function string `json:"function,omitempty"`
 	RealTime bool   `json:"realTime,omitempty"`
 }
 
-// A task is the work of one process.
+// A task is a test and the seeds with which one process runs it.
 type task struct {
 	test  suite.Case
 	seed  uint64
@@ -225,7 +226,7 @@ func (o Options) runTask(ctx context.Context, program string, t task, done func(
 	return nil
 }
 
-// Judge is suite.Judge for results with output.
+// Judge is like suite.Judge, for results that include the program's output.
 func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err error) {
 	r = first
 	r.Result, err = suite.Judge(first.Result, func(mode suite.Mode) (suite.Result, error) {
@@ -238,9 +239,9 @@ func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err 
 	return r, err
 }
 
-// staleBubble matches the crash of a program whose package variables hold a channel, timer or WaitGroup of an earlier
-// run, for example that of a logging goroutine. Go forbids using it in another bubble. This is not the student's
-// mistake, so the run is repeated in a new process.
+// staleBubble matches the crash of a program that uses a channel, timer or WaitGroup from an earlier run, which it kept
+// in a package variable, for example for a logging goroutine. Go forbids using such a value in another synctest bubble.
+// This is not the student's mistake, so the run is repeated in a new process.
 var staleBubble = regexp.MustCompile(`(?m)^fatal error: .*synctest`)
 
 // runProgram starts the program once and returns the number of runs that it made, at least one.

@@ -43,8 +43,8 @@ func (p *Package) Fetch(ctx context.Context) error {
 	return p.run(ctx, "", nil, "list", "-e", "-deps", "-test")
 }
 
-// run runs a go command on a copy of the package. If fits is not nil, the copy has hooks, and fits records which ones
-// were placed.
+// run runs a go command on a copy of the package. If fits is not nil, hooks are inserted into the copy, and fits
+// records which hooks could be placed.
 func (p *Package) run(ctx context.Context, target string, fits map[string]bool, command string, args ...string) error {
 	temp, err := os.MkdirTemp("", "tabraft-checkout-")
 	if err != nil {
@@ -96,14 +96,14 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 	return files
 }
 
-// courseLimit matches the message with which a tester fails a test that took too long. The tester checks this only when
-// the test ends, so the probe stops a hanging test shortly after that limit.
+// courseLimit matches the message with which a course's tester fails a test that took too long. The tester checks its
+// limit only when the test ends, so package probe stops a hanging test shortly after that limit.
 var courseLimit = regexp.MustCompile(`took longer than (\d{1,4}) seconds`)
 
 const (
 	// grace is how long after the course's limit a test is stopped.
 	grace = 10 * time.Second
-	// defaultLimit is for testers without a limit, whose tests take a minute at most.
+	// defaultLimit is the time limit if the course's tester has none. The tests of those courses take a minute at most.
 	defaultLimit = 5 * time.Minute
 )
 
@@ -164,7 +164,7 @@ func addProbe(source *toolchain.Source, s probe.Settings) error {
 	if err != nil {
 		return err
 	}
-	// gotest.go would add the lab's flags to the course's test binary, and patched.go serves only it.
+	// gotest.go would add the lab's flags to the course's test binary, and only gotest.go uses patched.go.
 	delete(files, "raft/lab/suite/gotest.go")
 	delete(files, "raft/lab/suite/patched.go")
 	for name, text := range files {

@@ -46,7 +46,8 @@ var (
 	ErrProcesses = errors.New("its tester starts processes, which cannot run in virtual time")
 )
 
-// A Package is a package of a checkout with its tests, and all packages of the checkout that they import.
+// A Package is one package of a course's checkout, together with its tests and all the checkout's packages that they
+// import.
 type Package struct {
 	// Folder is the package's folder in the checkout.
 	Folder string
@@ -57,7 +58,7 @@ type Package struct {
 	isStd    func(importPath string) bool
 	module   string
 	mod, sum []byte
-	// submission, if not nil, has a student's files in place of the checkout's. See With.
+	// submission, if not nil, holds a student's files, which replace the checkout's files. See With.
 	submission *studentWork
 	folders    map[string][]*file // the packages that the tests need
 }
@@ -70,7 +71,7 @@ type file struct {
 	base token.Pos // the position of its first byte
 	// tester is set if the file belongs to the course's tester, and not to the student's work.
 	tester bool
-	// embedded has the files that its go:embed lines name, by their paths in its folder.
+	// embedded holds the files that this file's go:embed directives name, by their paths relative to its folder.
 	embedded map[string]string
 }
 
@@ -105,8 +106,8 @@ func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) 
 	return p, nil
 }
 
-// Parts returns the folders whose tests belong to the same lab as the package's: the rsm or the lock below a service,
-// and the controller beside a service with shards.
+// Parts returns the other folders whose tests belong to the same lab: the rsm or the lock of a service, and the
+// controller of a sharded service.
 func (p *Package) Parts() (folders []string) {
 	below, _ := fs.Glob(p.checkout, path.Join(p.Folder, "*"))
 	for _, folder := range below {
@@ -159,7 +160,7 @@ func (p *Package) readModule() {
 	p.sum, _ = fs.ReadFile(p.checkout, "go.sum") // if it is missing, the go command writes one
 }
 
-// load reads the package and all that it imports from the checkout.
+// load reads the package, and all of the checkout's packages that it imports.
 func (p *Package) load() error {
 	p.folders = map[string][]*file{}
 	for todo := []string{p.Folder}; len(todo) > 0; todo = todo[1:] {
@@ -197,8 +198,8 @@ func (p *Package) files(yield func(*file) bool) {
 	}
 }
 
-// resolve returns the folder of an imported package, or "" if it is not in the checkout. Before modules, a path was
-// relative, or began at a GOPATH that may be anywhere above the checkout.
+// resolve returns the folder of an imported package, or "" if the package is not in the checkout. Before Go modules, an
+// import path was relative, or began at a GOPATH that may be anywhere above the checkout.
 func (p *Package) resolve(at, from string) string {
 	if p.isStd(at) {
 		return ""
@@ -238,7 +239,8 @@ func hasGo(files fs.FS, folder string) bool {
 // coursePackages lists the packages that belong entirely to the course.
 var coursePackages = strings.Fields("labrpc labgob tester1 kvtest1 models models1 porcupine linearizability shardcfg")
 
-// readFolder returns the files of a folder that Go compiles, with their paths moved to the folder as.
+// readFolder returns the files of a folder that Go would compile. Their paths are rewritten as if they were in the
+// folder named by as.
 func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 	if !hasGo(from, folder) {
 		return nil, nil
@@ -284,7 +286,8 @@ func (f *file) imports() (paths []string) {
 	return paths
 }
 
-// function returns the file's function with a name, or the method of a type, or nil.
+// function returns the declaration of the named function in the file, or nil. If of is not empty, it looks for a method
+// of that type.
 func (f *file) function(of, name string) *ast.FuncDecl {
 	for _, d := range f.tree.Decls {
 		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && fn.Name.Name == name && submission.Receiver(fn) == of {

@@ -53,7 +53,8 @@ func (e *editor) String() string {
 	return b.String() + e.text[done:] + "\n" + e.tail
 }
 
-// copyOf returns the text that is compiled for a file. If fits is not nil, the text has hooks, and fits records them.
+// copyOf returns the text that is compiled for a file. If fits is not nil, hooks are inserted into the text, and fits
+// records which hooks could be placed.
 func (p *Package) copyOf(f *file, fits map[string]bool) string {
 	e := &editor{file: f, fits: fits}
 	if fits != nil {
@@ -76,7 +77,7 @@ func (p *Package) copyOf(f *file, fits map[string]bool) string {
 	return e.String()
 }
 
-// names returns the names of a receiver, of parameters or of results, and gives one to each that has none.
+// names returns the names in a list of receivers, parameters or results. It inserts a name for each unnamed element.
 func (e *editor) names(list *ast.FieldList) (names []string) {
 	if list == nil {
 		return nil
@@ -115,9 +116,9 @@ func typesOf(list *ast.FieldList) string {
 	return strings.Join(all, ",")
 }
 
-// hook inserts a statement at the beginning of a method, if its parameters and results have the given types. The
-// statement is a format whose operands are the receiver, the parameters and the results. hook returns the method, or
-// nil.
+// hook inserts a statement at the beginning of a method, if the method's parameters and results have the given types.
+// statement is a format string, whose operands are the names of the receiver, the parameters and the results. hook
+// returns the method's declaration, or nil if nothing was inserted.
 func (e *editor) hook(of, name, params, results, statement string) *ast.FuncDecl {
 	fn := e.function(of, name)
 	if fn == nil || typesOf(fn.Type.Params) != params || typesOf(fn.Type.Results) != results {
@@ -132,7 +133,8 @@ func (e *editor) hook(of, name, params, results, statement string) *ast.FuncDecl
 	return fn
 }
 
-// structWith returns the fields of a struct type that the file declares, if it has all the named ones, or nil.
+// structWith returns the fields of the named struct type, or nil unless the file declares that type with all of the
+// given fields.
 func (e *editor) structWith(name string, fields ...string) (found *ast.FieldList) {
 	ast.Inspect(e.tree, func(n ast.Node) bool {
 		if spec, ok := n.(*ast.TypeSpec); ok && spec.Name.Name == name {
@@ -152,7 +154,7 @@ func (e *editor) structWith(name string, fields ...string) (found *ast.FieldList
 	return found
 }
 
-// hookNetwork hooks the course's labrpc, whatever its package is called.
+// hookNetwork inserts hooks into the course's labrpc, whatever that package is called.
 func (e *editor) hookNetwork() {
 	makeNetwork := e.function("", "MakeNetwork")
 	if makeNetwork == nil || e.structWith("ClientEnd", "endname") == nil {

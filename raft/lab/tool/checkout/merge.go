@@ -64,7 +64,7 @@ func (p *Package) Relative(file string) string {
 	return strings.TrimPrefix(file, path.Join(p.module, p.Folder)+"/")
 }
 
-// place returns the folder in the submission for a folder of the course.
+// place maps a folder of the course to the corresponding folder in the submission.
 func (s *studentWork) place(folder string) string {
 	relative, _ := filepath.Rel(s.courseFolder, folder) // both are clean and relative
 	return path.Join(s.folder, filepath.ToSlash(relative))
@@ -74,7 +74,7 @@ func (s *studentWork) has(folder string) bool {
 	return s != nil && fs.ValidPath(folder) && hasGo(s.files, s.place(folder))
 }
 
-// read returns the files of a folder, with those of the submission if there is one.
+// read returns the course's files in a folder, merged with the submission's files if there is a submission.
 func (p *Package) read(folder string) ([]*file, error) {
 	files, err := readFolder(p.checkout, folder, folder)
 	isGiven := len(files) > 0 && !slices.ContainsFunc(files, func(f *file) bool { return !f.tester })
@@ -107,7 +107,8 @@ func (p *Package) read(folder string) ([]*file, error) {
 	return files, nil
 }
 
-// hasRaft reports whether the submission has a Raft in a folder, where a clean copy may have nothing but its tester.
+// hasRaft reports whether the submission has a Raft in a folder. The teacher's clean copy of that folder may contain
+// only the tester.
 func (s *studentWork) hasRaft(folder string) bool {
 	own, _ := readFolder(s.files, s.place(folder), folder)
 	return slices.ContainsFunc(own, func(f *file) bool { return !f.tester && f.function("", "Make") != nil }) &&

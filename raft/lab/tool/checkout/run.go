@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// A Program is a result of Build for this computer.
+// A Program is a test binary that Build has compiled for this computer.
 type Program struct {
 	Path string
 	// Dir is the folder in which the tests run, as with go test.

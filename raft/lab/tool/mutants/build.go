@@ -50,8 +50,9 @@ func functions(text string) []string {
 	return strings.Split(strings.NewReplacer("\nfunc ", "\n\x00func ", "\n}\n", "\n}\x00\n").Replace(text), "\x00")
 }
 
-// Build compiles one program that contains the given mutants and the textbook, and returns a link to it for each of
-// their names. The links are in dir, which must exist. root is the directory of the module tabraft.
+// Build compiles one program that contains the given mutants and the textbook. It creates a hard link to the program
+// for each Raft's name, and returns the links by name. The links are in dir, which must exist. root is the directory of
+// the module tabraft.
 func Build(ctx context.Context, root, dir string, mutants []Mutant) (map[string]string, error) {
 	textbook, err := TextbookFiles(root)
 	if err != nil {
@@ -115,7 +116,7 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 	return paths, nil
 }
 
-// program returns the source of the program.
+// program returns the source of the main package that runs one of the mutants.
 func program(mutants []Mutant) string {
 	var imports, makes strings.Builder
 	for i, m := range mutants {

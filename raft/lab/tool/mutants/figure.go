@@ -13,13 +13,13 @@ type Statement struct {
 	Coverage []CoverageTest `json:"trials"`
 }
 
-// A CoverageTest names a test that covers a point with almost every seed.
+// A CoverageTest pairs a coverage point with a test that covers it with almost every seed.
 type CoverageTest struct {
 	Point rules.CoveragePoint `json:"trial"`
 	Test  string              `json:"test"`
 }
 
-// Figure2 returns the figure, statement by statement.
+// Figure2 returns the statements of the paper's Figure 2.
 func Figure2() []Statement {
 	return []Statement{
 		{"State", "Persist currentTerm, votedFor, the log and its first index before you reply.",

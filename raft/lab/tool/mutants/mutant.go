@@ -50,7 +50,7 @@ func (p Patch) Apply(text string) (string, error) {
 	return strings.Replace(text, p.Old, p.New, 1), nil
 }
 
-// emptyKill is a change that the course allows: servers keep running after Kill.
+// emptyKill empties the method Kill, so that servers keep running after it. The course allows this.
 var emptyKill = Patch{"raft.go", `func (rf *Raft) Kill() {
 `, `func (rf *Raft) Kill() {}
 

@@ -2,7 +2,8 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// EmptyHeartbeats is a correct change: heartbeats never carry entries. Missing entries are sent after the reply.
+// EmptyHeartbeats patches the textbook, without introducing a bug, so that heartbeats never carry entries. Missing
+// entries are sent after the reply.
 var EmptyHeartbeats = []Patch{
 	{"leader.go", "			rf.replicate(peer)", "			rf.heartbeat(peer)"},
 	{"leader.go", "// sendEntries carries out", `func (rf *Raft) heartbeat(peer int) {
@@ -23,8 +24,8 @@ var EmptyHeartbeats = []Patch{
 // sendEntries carries out`},
 }
 
-// MatchedHeartbeats is a correct change: a heartbeat's prevLogIndex is the follower's matchIndex, which is 0 for a new
-// leader.
+// MatchedHeartbeats patches the textbook, without introducing a bug, so that a heartbeat's prevLogIndex is the
+// follower's matchIndex, which is 0 for a new leader.
 var MatchedHeartbeats = []Patch{
 	EmptyHeartbeats[0],
 	{"leader.go", "// sendEntries carries out", `func (rf *Raft) heartbeat(peer int) {
@@ -45,7 +46,7 @@ var MatchedHeartbeats = []Patch{
 // sendEntries carries out`},
 }
 
-// The follower's side of AppendEntries.
+// appendMutants have bugs in how a follower handles AppendEntries.
 var appendMutants = []Mutant{
 	{Name: "log-not-compared", Belief: "The leader knows where its entries go.",
 		Patches: []Patch{{"follower.go", "if rf.termAt(prev) != prevTerm {", "if prevTerm < 0 {"}},

@@ -2,7 +2,7 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// Applying.
+// applyMutants have bugs in how committed entries are applied.
 var applyMutants = []Mutant{
 	{Name: "applied-by-several-goroutines",
 		Belief: "Each entry gets a goroutine that applies it, so that nobody waits.",

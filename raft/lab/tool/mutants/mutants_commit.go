@@ -2,7 +2,7 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// Leaders: counting replies, and committing.
+// commitMutants have bugs in how a leader counts replies and commits entries.
 var commitMutants = []Mutant{
 	{Name: "old-term-committed-by-counting", Belief: "Any entry that is on a majority is committed.",
 		Patches: []Patch{{"leader.go", "if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {",

@@ -2,7 +2,7 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// Leaders: Start, sending, and backing up.
+// leaderMutants have bugs in Start, and in how a leader sends entries and decrements nextIndex.
 var leaderMutants = []Mutant{
 	{Name: "backs-up-one-by-one",
 		Belief: "\"Decrement nextIndex and retry\": with the next heartbeat, four times a second.",

@@ -2,7 +2,7 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// Locks, goroutines, and panics.
+// lockMutants misuse locks or goroutines, or panic.
 var lockMutants = []Mutant{
 	{Name: "applies-under-lock", Belief: "applyCh is read by somebody, so sending does not take long.",
 		Patches: []Patch{{"apply.go", `CommandIndex: rf.lastApplied,

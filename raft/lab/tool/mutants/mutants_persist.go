@@ -16,7 +16,8 @@ const (
 `
 )
 
-// Persistent state: "updated on stable storage before responding to RPCs".
+// persistMutants violate Figure 2's rule that persistent state is "updated on stable storage before responding to
+// RPCs".
 var persistMutants = []Mutant{
 	{Name: "nothing-saved", Belief: "Parts A and B pass without it.",
 		Patches: []Patch{{"persist.go", saveNow, ``}},

@@ -2,11 +2,11 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// SnapshotFirst is a correct change: a new leader first sends its snapshot.
+// SnapshotFirst patches the textbook, without introducing a bug, so that a new leader first sends its snapshot.
 var SnapshotFirst = Patch{"election.go", "rf.nextIndex[peer] = rf.lastIndex() + 1",
 	"rf.nextIndex[peer] = max(1, rf.snapshotIndex)"}
 
-// Snapshots.
+// snapshotMutants have bugs in taking, sending or installing snapshots.
 var snapshotMutants = []Mutant{
 	{Name: "snapshot-rolls-back", Belief: "A snapshot of the leader is newer than what I have.",
 		Patches: []Patch{

@@ -2,13 +2,13 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// ShortTimeouts is a correct change: shorter timeouts, so that a run has more elections.
+// ShortTimeouts shortens the textbook's election timeouts, without introducing a bug, so that a run has more elections.
 var ShortTimeouts = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 	`electionTimeoutMin   = 400 * time.Millisecond
 	electionTimeoutRange = 400 * time.Millisecond`}}
 
-// All servers: "If RPC request or response contains term T > currentTerm: set
+// termMutants violate Figure 2's rule for all servers: "If RPC request or response contains term T > currentTerm: set
 // currentTerm = T, convert to follower".
 var termMutants = []Mutant{
 	{Name: "vote-checked-before-term", Belief: "A server that has voted refuses; the term can be checked afterwards.",

@@ -2,13 +2,14 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// narrowTimeouts is a correct change that makes split votes frequent.
+// narrowTimeouts narrows the range of the textbook's election timeouts, without introducing a bug, so that split votes
+// are frequent.
 var narrowTimeouts = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 	`electionTimeoutMin   = 300 * time.Millisecond
 	electionTimeoutRange = 30 * time.Millisecond`}}
 
-// Election timers and heartbeats.
+// timerMutants have bugs in election timers and heartbeats.
 var timerMutants = []Mutant{
 	{Name: "timer-reset-by-old-append",
 		Belief: "Any AppendEntries shows that there is a leader; \"reply false\" is what an empty reply says.",

@@ -2,7 +2,7 @@ package mutants
 
 import "tabraft/raft/lab/harness/rules"
 
-// RequestVote, and counting votes.
+// voteMutants have bugs in RequestVote, and in how a candidate counts votes.
 var voteMutants = []Mutant{
 	{Name: "votes-counted-across-terms", Belief: "A yes is a yes while I am a candidate.",
 		Patches: []Patch{{"election.go", "rf.role != Candidate || rf.currentTerm != args.Term || !reply.VoteGranted",

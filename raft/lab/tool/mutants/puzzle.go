@@ -19,7 +19,7 @@ import (
 type Puzzle struct {
 	// Test describes the test.
 	Test string `json:"test"`
-	// Story is the run. Its last event, "broken", is the answer to the first question.
+	// Story is the timeline of the run. Its last event, of kind "broken", reveals which server made the mistake.
 	Story   *rules.Timeline `json:"story"`
 	Finding *rules.Finding  `json:"finding"`
 	Belief  string          `json:"belief"`
@@ -30,7 +30,8 @@ type Puzzle struct {
 type FaultyFunc struct {
 	File  string   `json:"file"`
 	Lines []string `json:"lines"`
-	// Lines[From:To] are wrong, and Right has the textbook's lines instead. If From equals To, lines are missing there.
+	// Lines[From:To] are the faulty lines, and Right has the textbook's correct lines. If From equals To, the bug is
+	// that lines are missing at that position.
 	From  int      `json:"from"`
 	To    int      `json:"to"`
 	Right []string `json:"right"`
@@ -51,7 +52,7 @@ var puzzles = [][2]string{
 }
 
 const (
-	// puzzleSeeds is the number of runs for each puzzle. The shortest is taken.
+	// puzzleSeeds is the number of runs that are made for each puzzle. The puzzle uses the shortest of them.
 	puzzleSeeds = 10
 	// past is how long a run continues after the violation, so that the answer is not simply the last event.
 	past = 400 * time.Millisecond

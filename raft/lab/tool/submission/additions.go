@@ -139,8 +139,8 @@ func typeName(of ast.Expr) string {
 // major matches the major version suffix of an import path.
 var major = regexp.MustCompile(`^v\d+$`)
 
-// only returns the text of a file with everything but the selected declarations blanked out, which preserves line
-// numbers. It returns "" if nothing was selected.
+// textWithOnly returns the text of the file with everything blanked out except the selected declarations, which
+// preserves line numbers. It returns "" if nothing was selected.
 func (f *file) only(parts []*declaration) string {
 	text, uses := slices.Clone(f.text), map[string]bool{}
 	clear := func(from, to token.Pos) {

@@ -18,8 +18,8 @@ var sharedTypes = map[string]map[string]reflect.Type{
 	"raftapi": {"ApplyMsg": reflect.TypeFor[raftapi.ApplyMsg](), "Raft": reflect.TypeFor[raftapi.Raft]()},
 }
 
-// aliasSharedTypes turns the shared types in a file into aliases of the lab's, if they have the same fields or methods.
-// It skips a type on which the package's files, own, declare methods.
+// aliasSharedTypes turns each of the sharedTypes in a file into an alias of the lab's type, if the two have the same
+// fields or methods. It skips a type that has methods in own, the files of the package.
 func (t *importer) aliasSharedTypes(f *file, own []*file) {
 	at := ""
 	f.types(func(s *ast.TypeSpec) {

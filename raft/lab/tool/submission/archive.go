@@ -45,8 +45,8 @@ func Unpack(archive []byte) (fs.FS, error) {
 	return txtar.FS(&txtar.Archive{Files: files})
 }
 
-// readArchive also reports whether the archive is text. In that case the files are exactly those of the lab's page, in
-// the same order.
+// readArchive returns the files in an archive, and reports whether the archive is in the text format that the lab's
+// page saves. In that case the files are exactly the page's, in the same order.
 func readArchive(archive []byte) (files []txtar.File, text bool, err error) {
 	archive = unwrap(archive)
 	switch {
@@ -66,8 +66,8 @@ func readArchive(archive []byte) (files []txtar.File, text bool, err error) {
 	return files, text, err
 }
 
-// unwrap returns the inner archive if a .zip contains nothing else, and otherwise its argument. Mail programs and
-// learning platforms wrap uploads in this way.
+// unwrap returns the inner archive if a .zip contains only another archive, and otherwise returns its argument. Mail
+// programs and learning platforms wrap uploads in this way.
 func unwrap(archive []byte) []byte {
 	if len(archive) > MaxArchive {
 		return archive
@@ -213,14 +213,14 @@ func untar(archive io.Reader) ([]txtar.File, error) {
 	}
 }
 
-// wanted reports whether a Raft may need a file.
+// wanted reports whether a file in an archive may be needed to build a Raft, judging by its name.
 func wanted(name string) bool {
 	base := path.Base(name)
 	return !hidden(name) && (path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum")
 }
 
-// hidden reports whether any element of a path begins with a dot. Archives made on macOS have such a metadata file for
-// each file.
+// hidden reports whether any element of a path begins with a dot. Archives made on macOS contain a hidden metadata file
+// for each real file.
 func hidden(name string) bool {
 	for part := range strings.SplitSeq(path.Clean(name), "/") {
 		if part != ".." && strings.HasPrefix(part, ".") {
@@ -230,8 +230,8 @@ func hidden(name string) bool {
 	return false
 }
 
-// inUTF8 returns a valid UTF-8 name unchanged. Older programs use unspecified encodings, which it reads as Latin-1, so
-// that distinct names stay distinct.
+// inUTF8 converts a file name to UTF-8. Older programs use unspecified encodings, so an invalid name is decoded as
+// Latin-1, which keeps different names distinct.
 func inUTF8(name string) string {
 	if utf8.ValidString(name) {
 		return name

@@ -40,8 +40,8 @@ var testerNames = []string{
 	"make_config", "rfsrv", "newRfsrv", "NewRfsrv", "makeRsmSrv", "NewRSMSrv", "TesterClnt", "TesterProxy", "DaemonClnt",
 }
 
-// isTester reports whether the file is part of the course's tester. A file that declares an entry point is always the
-// student's.
+// isTester reports whether the file is part of the course's tester. A file that declares one of the entryPoints always
+// counts as the student's.
 func (f *file) isTester() bool {
 	if f.hasEntryPoint() {
 		return false
@@ -105,7 +105,8 @@ func YearOf(files fs.FS, folder string) course.Year {
 	return min(max(year, first), last)
 }
 
-// exclusiveYear returns the year if the file has an identifier that occurs in only that year, or 0.
+// exclusiveYear returns a course year if the file uses an identifier that occurs only in that year's course files.
+// Otherwise it returns 0.
 func (f *file) exclusiveYear() (year course.Year) {
 	for _, l := range course.Years() {
 		if slices.ContainsFunc(strings.Fields(l.Only), func(name string) bool { return f.names[name] }) {

@@ -9,8 +9,8 @@ import (
 
 // An ErrorHint explains an error message of the compiler or the go command to a beginner.
 type ErrorHint struct {
-	// Pattern is a regular expression, for Go and for JavaScript. It matches the error's text after
-	// the file and line. Text is the explanation, in which $1 is the first group.
+	// Pattern is a regular expression that must be valid in both Go and JavaScript. It matches the error's text after
+	// the file and line. Text is the explanation, in which $1 stands for the first capture group.
 	Pattern string `json:"pattern"`
 	Text    string `json:"text"`
 }

@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// A file is a Go file. Its edits are applied last, so that the positions in tree stay valid.
+// A file is a parsed Go file with pending edits. The edits are applied last, so that the positions in tree stay valid.
 type file struct {
 	name  string
 	text  []byte
@@ -45,14 +45,14 @@ func (f *file) replace(n ast.Node, text string) {
 // isTest reports whether only go test compiles the file.
 func (f *file) isTest() bool { return strings.HasSuffix(f.name, "_test.go") }
 
-// read parses the Go files of a folder that its build constraints include.
+// read parses the Go files of a folder, except for files that a build constraint excludes.
 func read(files fs.FS, folder string) ([]*file, error) {
 	all, _, err := readWithExcluded(files, folder)
 	return all, err
 }
 
-// readWithExcluded also returns the texts of the files that a build constraint excludes, by name, such as an earlier
-// attempt with "//go:build ignore".
+// readWithExcluded is like read, but also returns the text of each file that a build constraint excludes, such as an
+// earlier attempt with "//go:build ignore".
 func readWithExcluded(files fs.FS, folder string) (all []*file, excluded map[string]string, err error) {
 	excluded = map[string]string{}
 	err = ReadSources(files, folder, func(name, text string, saved []byte) {
@@ -71,8 +71,8 @@ func readWithExcluded(files fs.FS, folder string) (all []*file, excluded map[str
 	return all, excluded, nil
 }
 
-// ReadSources calls each for the Go files of a folder, with the text converted to UTF-8 and with the bytes as saved.
-// Like the go command, it skips names that begin with a dot or an underscore.
+// ReadSources calls the function each for every Go file of a folder, passing the text converted to UTF-8 and the
+// original bytes. Like the go command, it skips names that begin with a dot or an underscore.
 func ReadSources(files fs.FS, folder string, each func(name, text string, saved []byte)) error {
 	entries, err := fs.ReadDir(files, folder)
 	for _, entry := range entries {

@@ -17,8 +17,8 @@ var ErrNoRaft = errors.New("there is no package with a function Make, which star
 // maxFolders is the maximum number of folders that Rafts and Services read.
 const maxFolders = 1000
 
-// Rafts returns the folders that contain a Raft, or only the top folder if it has a function Make. program reports
-// whether the top folder has Go files.
+// Rafts returns the folders that contain a Raft. If the top folder has a function Make, it returns only that folder.
+// program reports whether the top folder has Go files.
 func Rafts(files fs.FS) (found []string, program bool) {
 	top, _ := read(files, ".") // opening the Raft reports the error
 	if slices.ContainsFunc(top, (*file).declaresMake) {
@@ -102,7 +102,7 @@ func Root(folder string, parent func(string) string, exists func(string) bool) s
 // declaresMake reports whether the file has the student's function Make.
 func (f *file) declaresMake() bool { return f.declares("Make") && !f.isTest() }
 
-// isRaft reports whether the file has a Make, and declares the type Raft or imports labrpc, the course's or the lab's.
+// isRaft reports whether the file declares Make, and also declares the type Raft or imports a package labrpc.
 func (f *file) isRaft() bool {
 	return f.declaresMake() && (f.declares("Raft") || f.imports(func(at string) bool { return path.Base(at) == "labrpc" }))
 }

@@ -25,8 +25,8 @@ const MaxFile = 4 << 20
 type Work struct {
 	// Package is the name in its package clause.
 	Package string
-	// Files has the package's files by name. It also has the files of the student's other packages
-	// that it imports, by their path in the checkout.
+	// Files holds the package's files, by name. It also holds the files of the student's other packages that the
+	// package imports, by their paths in the checkout.
 	Files map[string]string
 	// Version is the build constraint that was inserted at the top of the files to keep their Go version, or empty.
 	Version string
@@ -107,8 +107,8 @@ func (t *importer) run() (*Work, error) {
 	return t.work, nil
 }
 
-// languageOf returns the Go version of a course's checkout: that of its go.mod, or else the one that the course used in
-// that year. It ignores the go.mod of an unrelated enclosing project.
+// languageOf returns the Go language version for a course's checkout: the version in its go.mod, or else the version
+// that the course used in that year. It ignores the go.mod of an unrelated enclosing project.
 func (t *importer) languageOf(found []*file) string {
 	const oldest = "go1.21" // build constraints cannot select an older one
 	if t.mod != nil && t.mod.Module != nil && t.mod.Go != nil {
@@ -167,7 +167,7 @@ func (t *importer) separate(found []*file) ([]*file, error) {
 	for _, f := range found {
 		switch name := strings.TrimSuffix(f.tree.Name.Name, "_test"); {
 		case f.isTest() && f.imports(func(at string) bool { return at == suitePackage }):
-			// These are the lab's tests, which every new module gets anyway.
+			// The file contains the lab's tests, which every new module gets anyway.
 		case f.isTester(), f.isTest() && intersects(f.uses, harness):
 			t.work.Omitted = append(t.work.Omitted, f.name)
 		case name == t.work.Package:
@@ -177,7 +177,7 @@ func (t *importer) separate(found []*file) ([]*file, error) {
 	return own, nil
 }
 
-// rename gives a package main another name, since no test can import it.
+// rename changes the name of a package main, because tests cannot import such a package.
 func (t *importer) rename(own []*file) {
 	if t.work.Package != "main" {
 		return
@@ -254,7 +254,8 @@ func (t *importer) find(at string) (folder string, ok bool) {
 	return folder, err == nil && len(found) > 0
 }
 
-// root returns the import path of the checkout's top folder, which a service in a subfolder uses to import its Raft.
+// root returns the import path of the checkout's top folder. A service in a subfolder uses this path to import its
+// Raft.
 func (t *importer) root() string {
 	if t.mod != nil && t.mod.Module != nil {
 		return t.mod.Module.Mod.Path
@@ -276,7 +277,7 @@ func (t *importer) destination(folder string) string {
 	return folder
 }
 
-// add rewrites files of the student's and adds them to a folder of the Work.
+// add rewrites the student's files in own, and adds them to a folder of the Work.
 func (t *importer) add(folder string, own []*file) error {
 	for _, f := range own {
 		t.rewritePrivateFields(f)
@@ -336,8 +337,8 @@ func (t *importer) advise(format string, a ...any) {
 	}
 }
 
-// modern is the oldest Go version that treats files as the lab's own module does. Loop variables changed in 1.22, and
-// vet's check of log.Printf(text) in 1.24.
+// modern is the oldest Go version whose language semantics and vet checks match those of the lab's own module. Loop
+// variables changed in 1.22, and vet's check of log.Printf(text) in 1.24.
 const modern = "go1.24"
 
 // text returns the file with its edits applied, and with a build constraint that keeps the checkout's Go version.

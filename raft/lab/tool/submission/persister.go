@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/lab"
 )
 
-// persisterFile replaces the course's file of that name. Until 2024, a Raft had a Persister in its
-// own package.
+// persisterFile is the file that the import generates in place of the course's persister.go. Until 2024, a Raft had a
+// Persister in its own package.
 const persisterFile = "persister.go"
 
 // addPersister adds persisterFile to a folder if the student's files there need it.

@@ -107,7 +107,7 @@ func readSaved(text string) ([]txtar.File, error) {
 	return files, nil
 }
 
-// fileName returns the name in a line of the form -- NAME --, or "".
+// fileName returns NAME if the line is a txtar file marker of the form -- NAME --, and otherwise "".
 func fileName(line string) string {
 	name, ok := strings.CutPrefix(strings.TrimRightFunc(line, unicode.IsSpace), "-- ")
 	name, end := strings.CutSuffix(name, " --")
@@ -117,14 +117,14 @@ func fileName(line string) string {
 	return strings.TrimSpace(name)
 }
 
-// beginsGoFile reports whether a file of this name begins like a Go file.
+// beginsGoFile reports whether text looks like the beginning of a Go file with the given name.
 func beginsGoFile(name, text string) bool {
 	const longest = 8 << 10 // of the comments before its package clause
 	_, err := parser.ParseFile(token.NewFileSet(), "", text[:min(len(text), longest)], parser.PackageClauseOnly)
 	return path.Ext(name) == ".go" && err == nil
 }
 
-// unescape removes one backslash from each line that looks like an escaped name.
+// unescape removes the leading backslash from each line that is an escaped file marker.
 func unescape(text []byte) []byte {
 	lines := bytes.SplitAfter(text, []byte("\n"))
 	for i, line := range lines {
@@ -136,9 +136,9 @@ func unescape(text []byte) []byte {
 	return bytes.Join(lines, nil)
 }
 
-// literals returns a function that reports whether an offset is inside a comment or a string of a Go file. Offsets must
-// increase from call to call. Early versions of the page did not escape lines that look like markers, and in valid Go
-// such lines occur only in comments and strings.
+// literals returns a function that reports whether an offset is inside a comment or a string literal of a Go file.
+// Offsets must increase from call to call. It is needed because early versions of the page did not escape lines that
+// look like file markers. In valid Go, such lines occur only in comments and strings.
 func literals(name, source string) func(offset int) bool {
 	if path.Ext(name) != ".go" {
 		return func(int) bool { return false }

@@ -30,7 +30,7 @@ func (f *file) hasHandler() bool {
 	})
 }
 
-// A Part is a package with functions that the tests of a service call.
+// A Part is one package of a service, with functions that the service's tests call.
 type Part struct {
 	Kind course.Kind
 	// Import is its import path.
@@ -39,7 +39,7 @@ type Part struct {
 	Below map[string]string
 }
 
-// shardPackages are the packages of a sharded service, apart from the one with its client.
+// shardPackages lists the subpackages that a sharded service needs in addition to the package with its client.
 var shardPackages = []string{"shardctrler", "shardgrp", string(course.KVSrv1)}
 
 // ServiceIn returns the kind of the service in a folder, or "".
@@ -145,8 +145,8 @@ func PartsOf(module fs.FS, folder, at string) []Part {
 	return parts
 }
 
-// subfolders returns the folders with a given name inside a service's folder. In a module of `lab new -from` they are
-// one level deeper, below the service's name in the checkout.
+// subfolders returns the folders with the given name inside a service's folder. In a module made by `lab new -from`,
+// they are one level deeper, inside a folder named after the service.
 func subfolders(module fs.FS, folder, name string) []string {
 	return append(glob(module, path.Join(folder, name)), glob(module, path.Join(folder, "*", name))...)
 }
@@ -202,7 +202,7 @@ func hasMake(files fs.FS) func(folder string) bool {
 	}
 }
 
-// below is searchImports for a module with the given path.
+// searchModuleImports is like searchImports, for the packages of a module with the given path.
 func below(files fs.FS, folder, module string, wanted func(folder string) bool) string {
 	return searchImports(files, folder, func(importPath, _ string) (string, bool) {
 		inside, ok := strings.CutPrefix(importPath+"/", module+"/")
@@ -210,8 +210,8 @@ func below(files fs.FS, folder, module string, wanted func(folder string) bool) 
 	}, wanted)
 }
 
-// searchImports returns the first wanted folder among the direct and indirect imports of a package, or "". resolve
-// returns the folder for an import path in a folder.
+// searchImports searches the direct and indirect imports of a package, and returns the first folder that satisfies
+// wanted, or "". resolve returns the folder of an import path, as seen from the importing folder.
 func searchImports(files fs.FS, folder string, resolve func(importPath, from string) (string, bool),
 	wanted func(folder string) bool,
 ) string {
@@ -260,7 +260,8 @@ func yearOfService(kind course.Kind, found []*file) (year course.Year) {
 	return cmp.Or(max(year, yearOfTests(kind, tests)), course.Newest(false))
 }
 
-// groupFile declares Gid, which the services of 2026 use and the course declares in its tester.
+// groupFile is the generated file that declares Gid. The services of 2026 use Gid, and the course declares it in its
+// tester, which the import omits.
 const groupFile = "group.go"
 
 // addGid adds groupFile if the student's files need it.

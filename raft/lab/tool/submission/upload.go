@@ -14,10 +14,10 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// A Bundle is the result of an upload to the lab's page.
+// A Bundle holds the files that were read from an upload to the lab's page.
 type Bundle struct {
 	Files []txtar.File
-	// Whole is set if the files are a complete Raft, as opposed to individual files.
+	// Whole is set if the upload is a complete Raft, as opposed to individual files.
 	Whole bool
 	// Notes lists the omitted files and the changes that the student must make by hand.
 	Notes []string

@@ -32,7 +32,7 @@ func (r *Recorder) analyze(ops []linearizability.Op) *analysis {
 	return l
 }
 
-// answer returns the call whose reply the client took as the result of an operation, or nil.
+// answer returns the call whose reply the client used as the result of an operation, or nil.
 func (l *analysis) answer(op int) *call {
 	for _, c := range slices.Backward(l.callsOf[op]) {
 		if c.ended > 0 && c.why == 0 && outcomeOf(c.reply) != refused && c.ended <= l.ops[op].Return {
@@ -47,7 +47,8 @@ func (l *analysis) delivered(op int) []*call {
 	return slices.DeleteFunc(slices.Clone(l.callsOf[op]), func(c *call) bool { return c.delivered == 0 })
 }
 
-// belongsTo reports whether a log entry holds a request of an operation. Clients may reuse a value in a later round.
+// belongsTo reports whether a log entry holds the request of an operation. A client may write the same value again
+// later, so the entry must also have been created before any such later operation began.
 func (l *analysis) belongsTo(e *entry, op int) bool {
 	o := &l.ops[op]
 	if e.sent < o.Call || !isCommandOf(l.leaves[e.entryID], o) {

@@ -80,8 +80,8 @@ func (l *analysis) executedTwice(write, read int) *rules.Finding {
 	return newFinding(DuplicateExecuted, at, id, "", "server %d executed %v twice; the client sent it only once", id, o)
 }
 
-// retryWithoutID finds a retry that servers cannot recognize: no field is both the same in all attempts and different
-// from other requests.
+// retryWithoutID finds a retry that servers cannot recognize as a duplicate, because the request has no fields that
+// stay the same in all attempts and also distinguish it from other requests.
 func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
 	o := &l.ops[op]
 	first := identity(calls[0].args, o)
@@ -129,7 +129,8 @@ func (l *analysis) detectsOtherDuplicates(except int) bool {
 	return false
 }
 
-// duplicateIDs finds two clients that use the same request ID. The ID must be unique among one client's own requests.
+// duplicateIDs finds another client that uses the same request ID as the client of an operation. It reports nothing
+// unless that client's own requests all have distinct IDs.
 func (l *analysis) duplicateIDs(op int) *rules.Finding {
 	if len(l.callsOf[op]) == 0 {
 		return nil

@@ -12,7 +12,7 @@ var OnceForEachEntry = rules.Define("operation-without-entry",
 	"Does anything call DoOp besides the loop that reads applyCh?",
 	"Submit should only wait for the result that this loop gets from DoOp.")
 
-// A Machine describes a replicated state machine since its server last started.
+// A Machine holds the call statistics of one server's replicated state machine, since that server last started.
 type Machine struct {
 	Server   int
 	Done     int  // calls of DoOp

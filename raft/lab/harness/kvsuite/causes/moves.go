@@ -87,7 +87,7 @@ var NotDeleted = define("moved-shard-not-deleted",
 	"The new group has the shard now. Who tells the old group to delete its copy?",
 	"Look at what DoOp does for DeleteShard, and at what is in the snapshot afterwards.")
 
-// CheckStore reports if the history of the configuration store is not linearizable.
+// CheckStore returns a finding if the history of the configuration store is not linearizable, and otherwise nil.
 func (r *Shards) CheckStore() *rules.Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -169,8 +169,8 @@ func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability
 	return cmp.Or(r.lostStateInMove(moves), r.staleInstall(moves), r.missingMaybe(ops, verdict))
 }
 
-// lostStateInMove finds a repeated freeze that returned less state than the first, or an install with less state than
-// was frozen.
+// lostStateInMove finds a repeated FreezeShard that returned less state than the first, or an InstallShard with less
+// state than FreezeShard returned.
 func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 	for i, q := range moves {
 		for _, before := range slices.Backward(moves[:i]) {
@@ -193,8 +193,8 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 	return nil
 }
 
-// staleInstall finds an install that repeats an earlier one after clients have written, or that arrives after a newer
-// move.
+// staleInstall finds an InstallShard that a group executed although it was a duplicate and clients had written
+// meanwhile, or although the group had already seen a newer configuration.
 func (r *Shards) staleInstall(moves []*request) *rules.Finding {
 	for i, q := range moves {
 		if q.method != install {
@@ -325,7 +325,8 @@ func (r *Shards) lastRefusal(client string, shard int) *request {
 	return nil
 }
 
-// NeverArrived reports whether a group is neither the one that installed a shard last nor the one that gave it away.
+// NeverArrived reports whether a shard has not reached a group: the group is not the shard's latest owner, and has not
+// frozen the shard in a move that is still under way.
 func (r *Shards) NeverArrived(shard, group int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -344,7 +345,7 @@ func (r *Shards) neverArrived(shard, group int) bool {
 	})
 }
 
-// Stalled reports whether a client with the current configuration is still refused after the given time, during which
+// Stalled reports whether a client with the current configuration has been refused for the duration limit, during which
 // no controller has sent a request. Waiting any longer would not change the outcome.
 func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) bool {
 	r.mu.Lock()
@@ -481,7 +482,8 @@ func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
 	return r.rejectedMove(now)
 }
 
-// wasCompleted reports whether any controller has completed this move, or one for a later configuration.
+// wasCompleted reports whether any controller has completed the same step of a shard's move as q, for the same
+// configuration or a later one.
 func (r *Shards) wasCompleted(q *request) bool {
 	return slices.ContainsFunc(r.moves[q.shard], func(p *request) bool {
 		return p.ok() && p.method == q.method && p.num >= q.num

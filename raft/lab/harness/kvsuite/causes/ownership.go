@@ -11,9 +11,9 @@ import (
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 )
 
-// Ownership returns which groups served each shard over time, for the band above the diagram. A group serves a shard
-// from its install to its freeze. A buggy group that answers at another time also counts until it rejects a request, so
-// a shard can have two groups.
+// Ownership returns which groups served each shard over time, for display above the page's diagram. A group serves a
+// shard from InstallShard until FreezeShard. A buggy group that answers requests outside that interval also counts as
+// serving until it rejects a request, so a shard can have two groups at once.
 func (r *Shards) Ownership() (all []rules.ShardChange) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

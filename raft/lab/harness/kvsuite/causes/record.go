@@ -49,7 +49,7 @@ type entry struct {
 	before       entryID // the preceding entry
 	command      any
 	from         int             // the server that sent it first
-	sent         time.Duration   // when it did
+	sent         time.Duration   // when it was first sent
 	got          []time.Duration // by server: when it first arrived, or 0
 	replicatedAt time.Duration   // when a majority had replied to the first leader that sent it, or 0
 	has          uint64          // a bit set of the servers that have replied
@@ -65,7 +65,8 @@ type server struct {
 	heard         []time.Duration // by peer: when its last message arrived
 	partitionedAt time.Duration   // since when it has been partitioned from the majority, or 0
 	startedAt     time.Duration
-	// The snapshot from which it started, and the last one that it installed from a leader.
+	// initialSnapshot is the snapshot from which the server started, and installedSnapshot the last snapshot that it
+	// received from a leader.
 	initialSnapshot, installedSnapshot []byte
 	lastSnapshot                       []byte          // the last snapshot saved
 	snapshotDroppedAt                  time.Duration   // when a save first omitted the snapshot, or 0; survives restarts
@@ -82,7 +83,8 @@ func NewRecorder(servers int) *Recorder {
 	return r
 }
 
-// SetOperation records that a Clerk starts the operation with the given number. After -1, its calls are not recorded.
+// SetOperation records that a Clerk starts the operation with the given number. If op is -1, the Clerk's further calls
+// are not recorded.
 func (r *Recorder) SetOperation(clerk int64, op int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -63,7 +63,8 @@ func rejectionText(c *call) string {
 	return "wrong leader"
 }
 
-// anyReturnedWithoutResult checks the given operations first, and then all others.
+// anyReturnedWithoutResult applies returnedWithoutResult to the operations in first, and then to all operations. It
+// returns the first finding.
 func (l *analysis) anyReturnedWithoutResult(first []int) *rules.Finding {
 	for _, op := range first {
 		if f := l.returnedWithoutResult(op); f != nil {

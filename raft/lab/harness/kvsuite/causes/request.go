@@ -72,8 +72,8 @@ func isCommandOf(command []leaf, op *linearizability.Op) bool {
 	return texts(op.Key) && (op.Kind == linearizability.Get || op.Value != "" && texts(op.Value))
 }
 
-// identity returns the fields that identify a request, which are all except the key, the value and the operation name.
-// A number is always kept, even if it equals the key.
+// identity returns the fields that identify a request: all fields except the key, the value and the operation name. A
+// numeric field is always kept, even if it equals the key.
 func identity(args any, op *linearizability.Op) []leaf {
 	parts := slices.DeleteFunc(leaves(args), func(l leaf) bool {
 		return !l.number && slices.Contains([]string{"", "true", "false", "put", "append", "get"}, strings.ToLower(l.text))
@@ -100,7 +100,7 @@ func describe(all []leaf) string {
 	return strings.Join(words, ", ")
 }
 
-// An outcome classifies a reply by its fields.
+// An outcome says whether a server's reply is a result or a rejection, as far as its fields show.
 type outcome int
 
 const (

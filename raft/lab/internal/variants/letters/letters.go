@@ -19,7 +19,7 @@ type Raft struct {
 	outbox [][]machine.Message // by peer
 }
 
-// A Letter has all messages from one server to another.
+// A Letter is the argument of the only RPC: a batch of all pending messages from one server to another.
 type Letter struct{ Messages []machine.Message }
 
 func Make(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyCh chan raftapi.ApplyMsg) *Raft {

@@ -41,7 +41,7 @@ func (rf *Raft) run() {
 	}
 }
 
-// do lets the loop call f, and reports whether it did.
+// do runs f on the loop's goroutine, and reports whether f ran.
 func (rf *Raft) do(f func()) bool {
 	done := make(chan struct{})
 	select {

@@ -4,7 +4,7 @@ package machine
 
 import "slices"
 
-// A Kind is the kind of a message. Each request has a reply of the same kind.
+// A Kind says which of Raft's three RPCs a Message belongs to. A reply has the same Kind as its request.
 type Kind int
 
 const (
@@ -19,8 +19,8 @@ type Message struct {
 	Reply    bool
 	From, To int
 	Term     int
-	// In a request: the candidate's last entry, the entry before Entries, or the snapshot's last
-	// entry. In a reply: the last index at which the logs match, or the next index to try.
+	// In a request, Index and IndexTerm identify the candidate's last entry, the entry before Entries, or the
+	// snapshot's last entry. In a reply, Index is the last index at which the logs match, or the next index to try.
 	Index, IndexTerm int
 	Entries          []Entry
 	Commit           int
