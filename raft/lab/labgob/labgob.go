@@ -86,7 +86,7 @@ func (enc *LabEncoder) describe(t reflect.Type, all []byte) (err error) {
 		return nil
 	}
 	if enc.gob != nil || len(enc.described) > 0 {
-		if all, err = enc.missing(t); err != nil {
+		if all, err = enc.missingDescriptions(t); err != nil {
 			return err
 		}
 	}
@@ -97,7 +97,7 @@ func (enc *LabEncoder) describe(t reflect.Type, all []byte) (err error) {
 
 // missingDescriptions returns those of t's type descriptions that the stream does not have yet. Only gob knows which
 // they are, so it encodes a zero value with gob, and keeps the descriptions that precede the value.
-func (enc *LabEncoder) missing(t reflect.Type) ([]byte, error) {
+func (enc *LabEncoder) missingDescriptions(t reflect.Type) ([]byte, error) {
 	to, all := enc.stream(), pieces{}
 	enc.descriptions = &all
 	defer func() { enc.descriptions = nil }()
@@ -111,7 +111,7 @@ func (enc *LabEncoder) stream() *gob.Encoder {
 	if enc.gob == nil {
 		enc.gob = gob.NewEncoder((*gobOut)(enc))
 		for _, t := range enc.described {
-			enc.missing(t) // gob has described it before: see newPlan
+			enc.missingDescriptions(t) // gob has described it before: see newPlan
 		}
 	}
 	return enc.gob

@@ -116,7 +116,7 @@ func (c *call) deliverRequest() (*host, Reason) {
 	if why := n.wait(delay, 0); why != 0 {
 		return nil, why
 	}
-	if why := c.pass(&c.end.requests, RequestDropped); why != 0 {
+	if why := c.passGate(&c.end.requests, RequestDropped); why != 0 {
 		return nil, why
 	}
 	if why := n.wait(late, 0); why != 0 {
@@ -134,7 +134,7 @@ func (c *call) deliverRequest() (*host, Reason) {
 
 // passGate waits until a gate of the call's end opens. If the gate stays closed for deadLongDelay, it returns the
 // reason dropped.
-func (c *call) pass(g *gate, dropped Reason) Reason {
+func (c *call) passGate(g *gate, dropped Reason) Reason {
 	n := c.end.net
 	n.mu.Lock()
 	if !g.closed {
@@ -257,7 +257,7 @@ func (c *call) deliverReply(h *host, size int) Reason {
 	if why := n.wait(delay, 0); why != 0 {
 		return why
 	}
-	if why := c.pass(&c.end.replies, ReplyDropped); why != 0 {
+	if why := c.passGate(&c.end.replies, ReplyDropped); why != 0 {
 		return why
 	}
 	return n.wait(late, 0)

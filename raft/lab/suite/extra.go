@@ -88,7 +88,7 @@ type serverState struct {
 
 // waitUntil polls the states of all servers until done returns true or the timeout passes. The observer also sees these
 // states, and so learns when a leader steps down.
-func (l *lab) until(timeout time.Duration, done func(all []serverState) bool) {
+func (l *lab) waitUntil(timeout time.Duration, done func(all []serverState) bool) {
 	for waited := time.Duration(0); waited < timeout; waited += 20 * time.Millisecond {
 		all := make([]serverState, l.n)
 		for i := range all {
@@ -122,7 +122,7 @@ func lateRequests(l *lab) {
 	l.blockInbound(candidate)
 	l.setLink(candidate, leader, closed)
 	l.setLink(candidate, voter, held)
-	l.until(electionWait, never)
+	l.waitUntil(electionWait, never)
 	l.setLink(candidate, voter, open)
 	l.Sleep(electionTimeout / 10)
 }
@@ -135,7 +135,7 @@ func fewVotes(l *lab) {
 	for i := l.n / 2; i < l.n; i++ {
 		l.setLink(candidate, (candidate+i)%l.n, closed)
 	}
-	l.until(electionWait, never)
+	l.waitUntil(electionWait, never)
 }
 
 // lateVote delivers a vote to a candidate after it has started its next election.
@@ -146,12 +146,12 @@ func lateVote(l *lab) {
 	l.setLink(candidate, leader, closed)
 	l.setLink(candidate, voter, repliesHeld)
 	term, _ := l.state(candidate)
-	l.until(electionWait, termAbove(candidate, term))
+	l.waitUntil(electionWait, termAbove(candidate, term))
 	l.Sleep(electionTimeout / 50)
 	l.setLink(candidate, voter, held|repliesHeld)
-	l.until(electionWait, termAbove(candidate, term+1))
+	l.waitUntil(electionWait, termAbove(candidate, term+1))
 	l.setLink(candidate, voter, held)
-	l.until(electionTimeout/10, never)
+	l.waitUntil(electionTimeout/10, never)
 }
 
 // oldRequest delays a vote request until its receiver, which has not voted since, follows a leader of a later term. The
@@ -164,11 +164,11 @@ func oldRequest(l *lab) {
 	l.setLink(first, voter, held)
 	l.setLink(second, voter, closed)
 	l.setLink(second, first, closed)
-	l.until(electionWait, leads(first))
+	l.waitUntil(electionWait, leads(first))
 	l.annotate(second, "it receives no requests")
 	l.setLink(second, first, open)
 	l.setLink(first, second, closed)
-	l.until(electionWait, leads(second))
+	l.waitUntil(electionWait, leads(second))
 	l.setLink(second, voter, open)
 	l.Sleep(electionTimeout / 5)
 	l.setLink(first, voter, open)
@@ -185,11 +185,11 @@ func rivals(l *lab) {
 	l.blockInbound(other)
 	l.setLink(other, one, held)
 	l.setLink(other, voter, held)
-	l.until(electionWait, leads(one))
-	l.until(electionWait, termAbove(other, term))
+	l.waitUntil(electionWait, leads(one))
+	l.waitUntil(electionWait, termAbove(other, term))
 	l.setLink(other, voter, open)
 	l.setLink(other, one, open)
-	l.until(electionWait/2, never)
+	l.waitUntil(electionWait/2, never)
 }
 
 // rivalsAfterRestart is like rivals, but the voter restarts between the two requests.
@@ -198,11 +198,11 @@ func rivalsAfterRestart(l *lab) {
 	l.annotate(first, "it receives no requests")
 	l.blockInbound(first)
 	l.setLink(first, second, closed)
-	l.until(electionWait, leads(first))
+	l.waitUntil(electionWait, leads(first))
 	l.annotate(second, "it receives no requests")
 	l.restart(voter)
 	l.blockInbound(second)
-	l.until(electionWait/2, never)
+	l.waitUntil(electionWait/2, never)
 }
 
 // shorterLog lets a server that has missed one entry ask for votes.
@@ -214,7 +214,7 @@ func shorterLog(l *lab) {
 	l.connect(candidate)
 	l.annotate(candidate, "it has missed an entry, and receives no requests")
 	l.blockInbound(candidate)
-	l.until(electionWait/2, never)
+	l.waitUntil(electionWait/2, never)
 }
 
 // entryOfLastTerm replicates an entry to all servers without its leader learning of that. The next leader must not
@@ -230,7 +230,7 @@ func entryOfLastTerm(l *lab) {
 	l.Sleep(electionTimeout / 5)
 	l.annotate(next, "it receives no requests")
 	l.blockInbound(next)
-	l.until(electionWait/2, never)
+	l.waitUntil(electionWait/2, never)
 }
 
 // laterConflict gives a follower an uncommitted entry whose term is higher than that of the leader's entry at the same
@@ -269,7 +269,7 @@ func lateReplies(l *lab) {
 	l.Sleep(2 * heartbeatWait)
 	term, _ := l.state(leader)
 	next := -1
-	l.until(electionWait, func(all []serverState) bool {
+	l.waitUntil(electionWait, func(all []serverState) bool {
 		next = slices.IndexFunc(all, func(s serverState) bool { return s.leads && s.term > term })
 		return next >= 0
 	})
@@ -281,12 +281,12 @@ func lateReplies(l *lab) {
 	l.annotate(leader, "it receives no requests")
 	l.blockInbound(leader)
 	reaches(repliesHeld, open, open)
-	l.until(electionWait, leads(leader))
+	l.waitUntil(electionWait, leads(leader))
 	reaches(repliesHeld|held, open, closed)
 	l.start(leader, l.rand())
 	l.Sleep(heartbeatWait)
 	reaches(held, open, closed)
-	l.until(heartbeatWait, never)
+	l.waitUntil(heartbeatWait, never)
 }
 
 // slowService commits more commands while the services are still processing earlier ones.

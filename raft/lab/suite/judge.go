@@ -31,7 +31,7 @@ const (
 // Failure reflect only the course's checks, and Beyond has the lab's finding. rerun must repeat the test with the same
 // seed in the given mode.
 func Judge(first Result, rerun func(Mode) (Result, error)) (r Result, err error) {
-	if r = first.separated(); r.verdictIsOpen() {
+	if r = first.withFindingSeparated(); r.verdictIsOpen() {
 		if r, err = rerun(CourseOnly); err != nil {
 			return first, err
 		}
@@ -64,7 +64,7 @@ func (r Result) isSuspicion() bool {
 
 // withFindingSeparated returns the result with a failure in the extra steps moved to Beyond. Such a failure does not
 // fail the course's test, which has already passed when the extra steps run.
-func (r Result) separated() Result {
+func (r Result) withFindingSeparated() Result {
 	if r.Verdict == Failed && r.Course == Passed {
 		r.Verdict, r.Failure, r.Beyond = Passed, nil, r.Failure
 	}

@@ -55,7 +55,7 @@ type lab struct {
 // Start implements Subject.
 func (l *lab) Start() {
 	l.net.LongDelays(true) // as in the Raft tests of all years
-	tester.SetNotes(l.note)
+	tester.SetNotes(l.addAnnotation)
 	for i := range l.n {
 		l.servers = append(l.servers, newServer(i))
 	}
@@ -126,7 +126,7 @@ func (l *lab) Report(r *Result) {
 
 // addAnnotation adds a student's annotation to the timeline. The annotation's tag usually ends with the server's
 // number, as in "Server 2".
-func (l *lab) note(n tester.Note) {
+func (l *lab) addAnnotation(n tester.Note) {
 	words := strings.Fields(n.Tag)
 	server := -1
 	if len(words) > 0 {

@@ -300,7 +300,7 @@ func (l *Base) result(stuck *Failure) Result {
 			r.Beyond, r.Course = &beyond, Passed
 		}
 	}
-	return r.separated()
+	return r.withFindingSeparated()
 }
 
 // explain adds the observer's and the subject's details to a result. For a failure, these are the violated rule, the

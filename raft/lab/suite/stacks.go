@@ -298,7 +298,7 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
 		// An RPC handler usually takes the lock first, so it is more likely to hold the lock than a goroutine that
 		// waits for other goroutines.
-		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handles() && g.onChannel() },
+		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.handlesRPC() && g.onChannel() },
 			"is blocked on a channel"},
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return g.state == "sync.WaitGroup.Wait" },
 			"waits for other goroutines"},
@@ -361,7 +361,7 @@ func callsWithLock(g goroutine, lockers stacks) bool {
 }
 
 // handlesRPC reports whether the goroutine is running an RPC handler, under the lab's labrpc or a course's.
-func (g goroutine) handles() bool {
+func (g goroutine) handlesRPC() bool {
 	return g.has("labrpc.(*call).run") || g.has("probe.(*Call).Handle")
 }
 

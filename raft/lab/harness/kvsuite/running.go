@@ -19,7 +19,7 @@ type Running struct {
 
 // ReplicatedService returns the first key/value service in the Lab that runs on Raft, or nil. Only such a service can
 // run across browser tabs.
-func (all Lab) Replicated() *Service {
+func (all Lab) ReplicatedService() *Service {
 	for i, s := range all {
 		if s.Kind == course.KVRaft || s.Kind == course.KVRaft1 || s.Kind == course.Shards {
 			return &all[i]
@@ -29,13 +29,13 @@ func (all Lab) Replicated() *Service {
 }
 
 // CanRun reports whether Run can start a server.
-func (all Lab) CanRun() bool { return all.Replicated() != nil }
+func (all Lab) CanRun() bool { return all.ReplicatedService() != nil }
 
 // Run starts server me of the Lab's ReplicatedService. ends has a ClientEnd for each server, and maxState is the
 // student's maxraftstate. The result is a *Running or a *RunningShards. The signature avoids this package's types, so
 // that package runner can call Run without linking all service tests.
 func (all Lab) Run(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error) {
-	f, err := all.Replicated().adapt()
+	f, err := all.ReplicatedService().adapt()
 	if err != nil {
 		return nil, err
 	}

@@ -323,7 +323,7 @@ var scriptSteps = map[string]func(s *shardRun, n []int){
 			g.start(n[0])
 		}
 	},
-	"without": func(s *shardRun, n []int) { s.without(tester.Tgid(n[0])) },
+	"without": func(s *shardRun, n []int) { s.checkWithGroupDown(tester.Tgid(n[0])) },
 	"write":   func(s *shardRun, n []int) { s.fill(firstOr(n, 0)) },
 	"append": func(s *shardRun, _ []int) {
 		s.inTime(func() {
@@ -386,7 +386,7 @@ func (s *shardRun) checkRejected([]int) {
 	for _, c := range s.shardKV.staleClients {
 		c.outside.reach(func(server int) bool { return server >= s.Servers })
 	}
-	answered, reads := s.tryAll(s.shardKV.staleClients)
+	answered, reads := s.tryAllReads(s.shardKV.staleClients)
 	s.checkShards()
 	cfg := s.sck.query()
 	for _, k := range s.keys {

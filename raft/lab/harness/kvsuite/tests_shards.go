@@ -48,14 +48,17 @@ func shardedTests(year course.Year) []test {
 		one("OneConcurrentClerkUnreliable5A", "one concurrent clerk unreliable ...", true, 1, whileGroupsChange),
 		one("ManyConcurrentClerkUnreliable5A", "many concurrent clerks unreliable...", true, 10, whileGroupsChange),
 		one("JoinLeave5B", "Join/leave while a shardgrp is down...", false, 1, changeWhileDown),
-		one("RecoverCtrler5B", "recover controller ...", false, 0, replaced(5, false)),
+		one("RecoverCtrler5B", "recover controller ...", false, 0, replacedCtrler(5, false)),
 		one("ConcurrentReliable5C", "Concurrent ctrlers ...", false, 1, rivalControllers),
 		one("AcquireLockConcurrentUnreliable5C", "Concurrent ctrlers ...", true, 1, rivalControllers),
 		one("PartitionControllerJoin5C", "partition controller in join...", false, 1, partitionDuringJoin),
-		one("PartitionRecoveryReliableNoClerk5C", "controllers with leased leadership ...", false, 0, replaced(5, true)),
-		one("PartitionRecoveryUnreliableNoClerk5C", "controllers with leased leadership ...", true, 0, replaced(3, true)),
-		one("PartitionRecoveryReliableClerks5C", "controllers with leased leadership ...", false, 5, replaced(5, true)),
-		one("PartitionRecoveryUnreliableClerks5C", "controllers with leased leadership ...", true, 5, replaced(3, true)),
+		one("PartitionRecoveryReliableNoClerk5C", "controllers with leased leadership ...", false, 0,
+			replacedCtrler(5, true)),
+		one("PartitionRecoveryUnreliableNoClerk5C", "controllers with leased leadership ...", true, 0,
+			replacedCtrler(3, true)),
+		one("PartitionRecoveryReliableClerks5C", "controllers with leased leadership ...", false, 5, replacedCtrler(5, true)),
+		one("PartitionRecoveryUnreliableClerks5C", "controllers with leased leadership ...", true, 5,
+			replacedCtrler(3, true)),
 	}
 	tests[0].body = initQuery
 	tests[3].maxState = 10 * maxState
@@ -162,7 +165,7 @@ func (s *shardRun) leaveAndEnd(c *controller, gid tester.Tgid) bool {
 
 // mustChange applies a configuration change to each of the groups, and fails the test unless all succeed. All groups
 // involved must be up, and no other controller may be active.
-func (s *shardRun) must(change func(*controller, tester.Tgid) bool, groups ...tester.Tgid) {
+func (s *shardRun) mustChange(change func(*controller, tester.Tgid) bool, groups ...tester.Tgid) {
 	for _, gid := range groups {
 		var done sync.WaitGroup
 		changed := false
@@ -199,7 +202,7 @@ func (s *shardRun) joinSome(n int) (groups []tester.Tgid) {
 	for range n {
 		groups = append(groups, s.newGid())
 	}
-	s.must(s.joinNew, groups...)
+	s.mustChange(s.joinNew, groups...)
 	return groups
 }
 
@@ -213,7 +216,7 @@ func (s *shardRun) readers() (readers []*client) {
 
 // tryAllReads lets each client read its key, and waits for a limited time. It returns the keys whose reads have
 // finished. The other reads keep running.
-func (s *shardRun) tryAll(readers []*client) (answered map[string]bool, reads *sync.WaitGroup) {
+func (s *shardRun) tryAllReads(readers []*client) (answered map[string]bool, reads *sync.WaitGroup) {
 	const patience = 2 * time.Second
 	reads = &sync.WaitGroup{}
 	ended := make([]atomic.Bool, len(s.keys))
@@ -232,9 +235,9 @@ func (s *shardRun) tryAll(readers []*client) (answered map[string]bool, reads *s
 }
 
 // checkWithGroupDown shuts a group down and reads all keys. Reads of that group's shards must block until it restarts.
-func (s *shardRun) without(gid tester.Tgid) {
+func (s *shardRun) checkWithGroupDown(gid tester.Tgid) {
 	s.of(gid).crashAll()
-	answered, reads := s.tryAll(s.readers())
+	answered, reads := s.tryAllReads(s.readers())
 	if !slices.Contains(slices.Collect(maps.Values(answered)), false) {
 		s.checkShards()
 		s.Failf(NotSharded, "group %d is down, but all keys can still be read, including those in its shards %v", gid,
@@ -267,7 +270,7 @@ func joinBasic(s *shardRun) {
 		s.Failf(WrongConfig, "after one group joined, the configuration number went from %d to %d", before, now)
 	}
 	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} {
-		s.without(gid)
+		s.checkWithGroupDown(gid)
 		s.check()
 	}
 	s.probeWrongGroups(shardcfg.Gid1, second)
@@ -307,15 +310,15 @@ func deleteBasic(s *shardRun) {
 func joinLeaveBasic(s *shardRun) {
 	s.fill(0)
 	second := s.joinSome(1)[0]
-	s.without(shardcfg.Gid1)
+	s.checkWithGroupDown(shardcfg.Gid1)
 	s.check()
-	s.must(s.leave, shardcfg.Gid1)
+	s.mustChange(s.leave, shardcfg.Gid1)
 	s.of(shardcfg.Gid1).crashAll()
 	s.check()
 	s.restart(shardcfg.Gid1)
-	s.must(s.join, shardcfg.Gid1)
+	s.mustChange(s.join, shardcfg.Gid1)
 	s.check()
-	s.without(second)
+	s.checkWithGroupDown(second)
 }
 
 // manyGroups is the number of groups that join and leave in the larger tests.
@@ -324,9 +327,9 @@ const manyGroups = 8
 func manyJoinLeave(s *shardRun) {
 	s.fill(0)
 	groups := s.joinSome(manyGroups)
-	s.without(groups[0])
+	s.checkWithGroupDown(groups[0])
 	s.check()
-	s.must(s.leaveAndEnd, groups...)
+	s.mustChange(s.leaveAndEnd, groups...)
 	s.check()
 }
 
@@ -334,7 +337,7 @@ func manyJoinLeave(s *shardRun) {
 func shutdown(s *shardRun) {
 	s.fill(0)
 	groups := append(s.joinSome(2), shardcfg.Gid1)
-	s.without(groups[0])
+	s.checkWithGroupDown(groups[0])
 	s.check()
 	for _, gid := range groups {
 		s.of(gid).crashAll()
@@ -386,8 +389,8 @@ func progressJoin(s *shardRun) {
 	var changes, reads sync.WaitGroup
 	s.Go(&changes, func() {
 		for !over.Load() {
-			s.must(s.joinNew, guest)
-			s.must(s.leaveAndEnd, guest)
+			s.mustChange(s.joinNew, guest)
+			s.mustChange(s.leaveAndEnd, guest)
 		}
 	})
 	n := 0
@@ -447,7 +450,7 @@ func (s *shardRun) withClients(steps func()) {
 func whileGroupsChange(s *shardRun) {
 	s.withClients(func() {
 		groups := s.joinSome(manyGroups)
-		s.must(s.leaveAndEnd, groups...)
+		s.mustChange(s.leaveAndEnd, groups...)
 	})
 }
 
@@ -552,9 +555,9 @@ func partitionDuringJoin(s *shardRun) {
 	s.check()
 }
 
-// replacedController returns a test that repeatedly partitions a controller in the middle of a configuration change. If
+// replacedCtrler returns a test that repeatedly partitions a controller in the middle of a configuration change. If
 // returns is set, each controller is reconnected after its successor has finished the change.
-func replaced(times int, returns bool) func(*shardRun) {
+func replacedCtrler(times int, returns bool) func(*shardRun) {
 	return func(s *shardRun) {
 		if s.clients == 0 {
 			s.fill(0)

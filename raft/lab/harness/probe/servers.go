@@ -357,13 +357,13 @@ func (g *group) onViolation(found rules.Finding) {
 		e := g.observer.Explain(rules.RuleBroken)
 		run.mu.Lock()
 		defer run.mu.Unlock()
-		take(f, e)
+		addExplanation(f, e)
 	}
 }
 
 // addExplanation copies an observer's explanation into a failure. A finding that was derived from the goroutine stacks
 // takes precedence.
-func take(f *suite.Failure, e rules.Explanation) {
+func addExplanation(f *suite.Failure, e rules.Explanation) {
 	if f.Finding == nil && e.Finding != nil {
 		finding := *e.Finding // the observer continues
 		f.Finding, f.Code = &finding, cmp.Or(f.Code, e.Code)
@@ -407,5 +407,5 @@ func (r *Run) explain(f *suite.Failure) {
 	if ofService != nil || r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {
 		e.Finding, e.Also, e.Code = ofService, nil, nil
 	}
-	take(f, e)
+	addExplanation(f, e)
 }

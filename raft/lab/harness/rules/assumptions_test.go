@@ -12,7 +12,7 @@ import (
 // unsure returns a scenario in which no guess has been confirmed.
 func unsure() *scenario {
 	p := newScenario()
-	p.confirmed = none
+	p.confirmed = assumeNothing
 	return p
 }
 
@@ -65,13 +65,13 @@ func TestIndexesAreConfirmedByCommands(t *testing.T) {
 		Term, LeaderId, PrevLogIndex, PrevLogTerm int
 		Entries                                   []entry
 	}
-	for shift, want := range map[int]assumptions{0: indexes, 1: none} {
+	for shift, want := range map[int]assumptions{0: assumeIndexes, 1: assumeNothing} {
 		synctest.Test(t, func(t *testing.T) {
 			p := unsure()
 			p.elect(0, 1)
 			p.start(0, 1, 1)
 			p.rpc(0, 1, "AppendEntries", args{Term: 1, PrevLogIndex: shift, Entries: []entry{{1, 101}}}, &appendReply{1, true})
-			if p.confirmed&indexes != want || p.refuted&indexes == want {
+			if p.confirmed&assumeIndexes != want || p.refuted&assumeIndexes == want {
 				t.Errorf("an index %d too high: confirmed %b, refuted %b", shift, p.confirmed, p.refuted)
 			}
 		})

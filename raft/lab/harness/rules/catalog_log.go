@@ -5,8 +5,8 @@ package rules
 var OldAppendAccepted = define("old-append-accepted", ruleInfo{
 	statement: "A server rejects AppendEntries with a stale term.",
 	source:    "Figure 2, AppendEntries 1 (5.1)",
-	question:  "Who sent this request, and is that server still the leader?",
-	tip:       "Compare the terms before anything else in AppendEntries.",
+	hint1:     "Who sent this request, and is that server still the leader?",
+	hint2:     "Compare the terms before anything else in AppendEntries.",
 	explains:  ranks{NoAgreement: 1, LostCommand: 1, ApplyDiffers: 1},
 	causes: []Rule{StateMachineSafety, ConflictKept, LogWentBack, StaleLogVote, TermWentBack,
 		OldTermVote, CommitUnchecked},
@@ -16,8 +16,8 @@ var OldAppendAccepted = define("old-append-accepted", ruleInfo{
 var LogNotChecked = define("log-not-checked", ruleInfo{
 	statement: "A server rejects AppendEntries if its log has no entry at prevLogIndex with term prevLogTerm.",
 	source:    "Figure 2, AppendEntries 2 (5.3)",
-	question:  "What does your log contain at prevLogIndex?",
-	tip:       "The check can fail in two ways: there is no entry at that index, or the entry has a different term.",
+	hint1:     "What does your log contain at prevLogIndex?",
+	hint2:     "The check can fail in two ways: there is no entry at that index, or the entry has a different term.",
 	certain:   true,
 	explains:  ranks{NoAgreement: 5, LostCommand: 2, ApplyDiffers: 2, Panicked: 2},
 	causes:    []Rule{StateMachineSafety, ConflictKept},
@@ -27,8 +27,8 @@ var AppendRefused = define("append-refused", ruleInfo{
 	statement: "A server accepts AppendEntries from the current leader if its log matches at prevLogIndex, even if " +
 		"that is its last entry.",
 	source:   "Figure 2, AppendEntries 2 (5.3)",
-	question: "What does your log contain at prevLogIndex, and what did the leader send as prevLogTerm?",
-	tip:      "Before the first entry, prevLogIndex is 0, which matches every log.",
+	hint1:    "What does your log contain at prevLogIndex, and what did the leader send as prevLogTerm?",
+	hint2:    "Before the first entry, prevLogIndex is 0, which matches every log.",
 	explains: ranks{NoAgreement: 5},
 	trigger:  func(e *event) bool { return e.is(handled, appendEntries) && e.reply.no },
 })
@@ -36,8 +36,8 @@ var AppendRefused = define("append-refused", ruleInfo{
 var LogNotSaved = define("log-not-saved", ruleInfo{
 	statement: "A server persists entries before it acknowledges them.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
-	question:  "The leader counts this server's copy. Would that copy survive a crash right now?",
-	tip:       "Find every line that changes the log, including the one in Start.",
+	hint1:     "The leader counts this server's copy. Would that copy survive a crash right now?",
+	hint2:     "Find every line that changes the log, including the one in Start.",
 	certain:   true,
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
 		return trigger.kind == sent && acknowledgedMore(trigger,
@@ -49,8 +49,8 @@ var LogMisstated = define("log-misstated", ruleInfo{
 	statement: "An RPC describes the sender's log correctly: prevLogTerm is the term at prevLogIndex, and " +
 		"lastLogTerm is the term at lastLogIndex.",
 	source:   "Figure 2, arguments of AppendEntries and RequestVote; section 7 for indexes after a snapshot",
-	question: "Which entry is at the index that this request names?",
-	tip:      "After a snapshot, your slice no longer starts at index 0. Convert indexes in a single function.",
+	hint1:    "Which entry is at the index that this request names?",
+	hint2:    "After a snapshot, your slice no longer starts at index 0. Convert indexes in a single function.",
 	certain:  true,
 	explains: ranks{NoAgreement: 6, LostCommand: 3, ApplyDiffers: 3},
 })
@@ -58,8 +58,8 @@ var LogMisstated = define("log-misstated", ruleInfo{
 var HeartbeatTruncates = define("heartbeat-truncates", ruleInfo{
 	statement: "A follower deletes entries only if they conflict with new ones, so a heartbeat deletes nothing.",
 	source:    "Figure 2, AppendEntries 3 (5.3)",
-	question:  "The request has no entries. What could it conflict with?",
-	tip:       "Truncate the log at the first conflicting entry, not after prevLogIndex.",
+	hint1:     "The request has no entries. What could it conflict with?",
+	hint2:     "Truncate the log at the first conflicting entry, not after prevLogIndex.",
 	certain:   true,
 	evidence:  []evidenceFunc{acceptedShorter, acknowledgedMore},
 })
@@ -68,8 +68,8 @@ var OldAppendTruncates = define("old-append-truncates", ruleInfo{
 	statement: "A follower deletes entries only if they conflict with new ones, so a delayed AppendEntries that " +
 		"matches deletes nothing.",
 	source:   "Figure 2, AppendEntries 3 and 4 (5.3)",
-	question: "A later request overtook this one. What is in the log by now?",
-	tip:      "Compare each entry of the request with your own before you truncate anything.",
+	hint1:    "A later request overtook this one. What is in the log by now?",
+	hint2:    "Compare each entry of the request with your own before you truncate anything.",
 	certain:  true,
 	evidence: []evidenceFunc{acceptedShorter, acknowledgedMore},
 })
@@ -77,8 +77,8 @@ var OldAppendTruncates = define("old-append-truncates", ruleInfo{
 var AcknowledgedLost = define("acknowledged-entries-lost", ruleInfo{
 	statement: "A server keeps the entries it has acknowledged, unless a leader's entries conflict with them.",
 	source:    "Figure 2, AppendEntries 3 (5.3)",
-	question:  "The leader relies on the acknowledged entries. Which line dropped them?",
-	tip: "Find every line that replaces all or part of the log, including the code that restores state after " +
+	hint1:     "The leader relies on the acknowledged entries. Which line dropped them?",
+	hint2: "Find every line that replaces all or part of the log, including the code that restores state after " +
 		"a restart.",
 	certain:  true,
 	evidence: []evidenceFunc{acknowledgedMore},
@@ -87,8 +87,8 @@ var AcknowledgedLost = define("acknowledged-entries-lost", ruleInfo{
 var LogWentBack = define("log-went-back", ruleInfo{
 	statement: "A server keeps the entries it has acknowledged, unless a leader's entries conflict with them.",
 	source:    "Figure 2, AppendEntries 3 (5.3)",
-	question:  "The server acknowledged more entries than it has now. Which message shortened its log?",
-	tip:       "Find every line that truncates the log, and check that the new entries really conflict.",
+	hint1:     "The server acknowledged more entries than it has now. Which message shortened its log?",
+	hint2:     "Find every line that truncates the log, and check that the new entries really conflict.",
 	certain:   true,
 	evidence:  []evidenceFunc{acknowledgedMore},
 })
@@ -96,9 +96,9 @@ var LogWentBack = define("log-went-back", ruleInfo{
 var ConflictKept = define("conflict-kept", ruleInfo{
 	statement: "A follower deletes an entry that conflicts with a new one, and all entries after it.",
 	source:    "Figure 2, AppendEntries 3 and 4 (5.3)",
-	question: "The follower kept its entry although the leader has a different one at that index. What does your " +
+	hint1: "The follower kept its entry although the leader has a different one at that index. What does your " +
 		"loop compare?",
-	tip:      "Two entries at the same index are equal only if their terms are equal.",
+	hint2:    "Two entries at the same index are equal only if their terms are equal.",
 	causes:   []Rule{StateMachineSafety},
 	trigger:  (*event).isApply,
 	evidence: []evidenceFunc{appliedElsewhere},
@@ -109,8 +109,8 @@ var ConflictKept = define("conflict-kept", ruleInfo{
 var AppliedUncommitted = define("applied-uncommitted", ruleInfo{
 	statement: "A server applies only committed entries.",
 	source:    "Figure 2, All servers: if commitIndex > lastApplied (5.3)",
-	question:  "Who told this server that the entry is committed?",
-	tip:       "Check the value of commitIndex when the entry is sent on applyCh.",
+	hint1:     "Who told this server that the entry is committed?",
+	hint2:     "Check the value of commitIndex when the entry is sent on applyCh.",
 	certain:   true,
 	evidence:  []evidenceFunc{learnedCommit},
 })
@@ -118,8 +118,8 @@ var AppliedUncommitted = define("applied-uncommitted", ruleInfo{
 var CommitUnchecked = define("commit-not-limited", ruleInfo{
 	statement: "A follower's commitIndex never passes the last entry that the leader's request has verified.",
 	source:    "Figure 2, AppendEntries 5: min(leaderCommit, index of last new entry)",
-	question:  "The leader has committed this index. Is your server's entry at that index the same as the leader's?",
-	tip:       "Only the entries that this request covers are known to match. What is the last index it covers?",
+	hint1:     "The leader has committed this index. Is your server's entry at that index the same as the leader's?",
+	hint2:     "Only the entries that this request covers are known to match. What is the last index it covers?",
 	certain:   true,
 	evidence:  []evidenceFunc{learnedCommit},
 })
@@ -127,8 +127,8 @@ var CommitUnchecked = define("commit-not-limited", ruleInfo{
 var CommitWithoutMajority = define("committed-without-majority", ruleInfo{
 	statement: "An entry is committed only when a majority has acknowledged it in the leader's term.",
 	source:    "Figure 2, Leaders: a majority of matchIndex[i] >= N (5.3)",
-	question:  "Which servers have this entry? The diagram shows their replies.",
-	tip:       "Check each server's matchIndex at this moment, and whether a rejected request can increase it.",
+	hint1:     "Which servers have this entry? The diagram shows their replies.",
+	hint2:     "Check each server's matchIndex at this moment, and whether a rejected request can increase it.",
 	certain:   true,
 	evidence:  []evidenceFunc{learnedCommit},
 })
@@ -136,8 +136,8 @@ var CommitWithoutMajority = define("committed-without-majority", ruleInfo{
 var OldTermCommit = define("old-term-committed-by-counting", ruleInfo{
 	statement: "A leader commits an entry by counting replicas only if the entry is from its current term.",
 	source:    "Figure 2, Leaders: log[N].term == currentTerm (5.3, 5.4.2, Figure 8)",
-	question:  "Work through Figure 8 on paper: what happens to this entry if the leader crashes now?",
-	tip:       "Look at the condition for advancing commitIndex. What does it require of the entry's term?",
+	hint1:     "Work through Figure 8 on paper: what happens to this entry if the leader crashes now?",
+	hint2:     "Look at the condition for advancing commitIndex. What does it require of the entry's term?",
 	certain:   true,
 	evidence:  []evidenceFunc{learnedCommit},
 })
@@ -146,8 +146,8 @@ var NotCommitted = define("majority-not-committed", ruleInfo{
 	statement: "A leader commits an entry of its current term as soon as a majority has it, including the leader " +
 		"itself.",
 	source:   "Figure 2, Leaders: a majority of matchIndex[i] >= N (5.3)",
-	question: "Which servers have the entry? Why does the leader not count them?",
-	tip:      "Check when your leader looks at matchIndex, and whether it counts itself.",
+	hint1:    "Which servers have the entry? Why does the leader not count them?",
+	hint2:    "Check when your leader looks at matchIndex, and whether it counts itself.",
 	explains: ranks{NoAgreement: 10},
 	trigger:  func(e *event) bool { return e.is(replied, appendEntries) && e.reply.yes },
 })
@@ -155,8 +155,8 @@ var NotCommitted = define("majority-not-committed", ruleInfo{
 var CommitNotSent = define("commit-not-told", ruleInfo{
 	statement: "A leader sends its commitIndex in every AppendEntries.",
 	source:    "Figure 2, AppendEntries: leaderCommit (5.3)",
-	question:  "How do followers learn which entries are committed?",
-	tip:       "Look at leaderCommit in the requests in the diagram.",
+	hint1:     "How do followers learn which entries are committed?",
+	hint2:     "Look at leaderCommit in the requests in the diagram.",
 	explains:  ranks{NoAgreement: 9},
 	evidence:  []evidenceFunc{atSameServer((*event).isApply)},
 })
@@ -166,8 +166,8 @@ var CommitNotSent = define("commit-not-told", ruleInfo{
 var StateMachineSafety = define("committed-entry-changed", ruleInfo{
 	statement: "No two servers apply different commands at the same index.",
 	source:    "Figure 3, State Machine Safety (5.4.3)",
-	question:  "Two servers have different commands at one index. Which leader wrote each of them?",
-	tip:       "Trace both entries back through the diagram to the first request that should have been rejected.",
+	hint1:     "Two servers have different commands at one index. Which leader wrote each of them?",
+	hint2:     "Trace both entries back through the diagram to the first request that should have been rejected.",
 	certain:   true,
 	trigger:   (*event).isApply,
 	evidence:  []evidenceFunc{appliedElsewhere},
@@ -176,8 +176,8 @@ var StateMachineSafety = define("committed-entry-changed", ruleInfo{
 var AppliedTwice = define("applied-twice", ruleInfo{
 	statement: "A server applies each index only once between restarts.",
 	source:    "Figure 2, All servers: increment lastApplied (5.3)",
-	question:  "Can two goroutines send the same entry on applyCh?",
-	tip:       "Apply from a single goroutine, and increment lastApplied where it takes the entry.",
+	hint1:     "Can two goroutines send the same entry on applyCh?",
+	hint2:     "Apply from a single goroutine, and increment lastApplied where it takes the entry.",
 	certain:   true,
 	trigger:   (*event).isApply,
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
@@ -188,8 +188,8 @@ var AppliedTwice = define("applied-twice", ruleInfo{
 var AppliedGap = define("applied-out-of-order", ruleInfo{
 	statement: "A server applies entries in log order, without gaps.",
 	source:    "Figure 2, All servers: increment lastApplied, apply log[lastApplied] (5.3)",
-	question:  "In which order do entries reach applyCh, and which goroutines send them?",
-	tip:       "Two goroutines that each send a batch of entries can overtake each other.",
+	hint1:     "In which order do entries reach applyCh, and which goroutines send them?",
+	hint2:     "Two goroutines that each send a batch of entries can overtake each other.",
 	certain:   true,
 	trigger:   (*event).isApply,
 	evidence:  []evidenceFunc{atSameServer((*event).isApply)},
@@ -198,8 +198,8 @@ var AppliedGap = define("applied-out-of-order", ruleInfo{
 var NothingApplied = define("committed-not-applied", ruleInfo{
 	statement: "A server applies every committed entry.",
 	source:    "Figure 2, All servers (5.3)",
-	question:  "The server knows that the entry is committed. What wakes up the goroutine that applies it?",
-	tip:       "Look at every line that advances commitIndex.",
+	hint1:     "The server knows that the entry is committed. What wakes up the goroutine that applies it?",
+	hint2:     "Look at every line that advances commitIndex.",
 	explains:  ranks{NoAgreement: 20},
 	trigger: func(e *event) bool {
 		return e.is(handled, appendEntries) && e.args.commit > 0 || e.is(replied, appendEntries)
@@ -209,8 +209,8 @@ var NothingApplied = define("committed-not-applied", ruleInfo{
 var EntryWithoutStart = define("entry-without-start", ruleInfo{
 	statement: "The log contains only commands that were passed to Start, because the course's tests count indexes.",
 	source:    "the lab's requirements; a production Raft does need the no-op entry of section 8",
-	question:  "Which entry is at this index, and who added it?",
-	tip: "In the lab, a new leader adds no entry. Entries from earlier terms are committed with the next " +
+	hint1:     "Which entry is at this index, and who added it?",
+	hint2: "In the lab, a new leader adds no entry. Entries from earlier terms are committed with the next " +
 		"command.",
 	explains: ranks{NoAgreement: 1, BadState: 1, ApplyOrder: 1, ApplyDiffers: 1, UnexpectedCommit: 1,
 		LostCommand: 1},
@@ -219,8 +219,8 @@ var EntryWithoutStart = define("entry-without-start", ruleInfo{
 var StartIndex = define("start-index", ruleInfo{
 	statement: "Start returns the index at which the command will be applied.",
 	source:    "the lab's requirements",
-	question:  "At which index did the command end up?",
-	tip:       "Indexes start at 1. After a snapshot, your slice starts at a later index.",
+	hint1:     "At which index did the command end up?",
+	hint2:     "Indexes start at 1. After a snapshot, your slice starts at a later index.",
 	explains:  ranks{NoAgreement: 11, BadState: 2},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
 		return e.server == trigger.server && e.kind == started && e.label == trigger.label
@@ -230,8 +230,8 @@ var StartIndex = define("start-index", ruleInfo{
 var StartWaits = define("start-waits", ruleInfo{
 	statement: "Start returns immediately.",
 	source:    "the lab's requirements",
-	question:  "What is Start waiting for?",
-	tip:       "The service learns about the commit from applyCh, not from Start.",
+	hint1:     "What is Start waiting for?",
+	hint2:     "The service learns about the commit from applyCh, not from Start.",
 	explains:  ranks{NoAgreement: 21, Timeout: 1, Blocked: 1},
 	trigger:   func(e *event) bool { return e.kind == started },
 })
@@ -239,8 +239,8 @@ var StartWaits = define("start-waits", ruleInfo{
 var StartUnwritten = define("start-not-written", ruleInfo{
 	statement: "From part B on, Start must be implemented: only the leader accepts a command.",
 	source:    "the lab's requirements",
-	question:  "Is Start still the stub from the skeleton? Part A works without it, but part B does not.",
-	tip:       "What must Start do on the leader, and what on the other servers?",
+	hint1:     "Is Start still the stub from the skeleton? Part A works without it, but part B does not.",
+	hint2:     "What must Start do on the leader, and what on the other servers?",
 	certain:   true,
 })
 
@@ -249,8 +249,8 @@ var StartUnwritten = define("start-not-written", ruleInfo{
 var NotRestored = define("state-not-restored", ruleInfo{
 	statement: "After a restart, Make decodes the same values that were persisted, in the same order.",
 	source:    "Figure 2, State: persistent",
-	question:  "Which values does Make decode, and which were encoded?",
-	tip:       "Compare the lines that encode with the lines that decode.",
+	hint1:     "Which values does Make decode, and which were encoded?",
+	hint2:     "Compare the lines that encode with the lines that decode.",
 	explains:  ranks{Panicked: 1},
 	trigger:   func(e *event) bool { return e.kind == saved },
 })
@@ -258,8 +258,8 @@ var NotRestored = define("state-not-restored", ruleInfo{
 var AppliedNotRestored = define("lastapplied-not-restored", ruleInfo{
 	statement: "After a restart, a server resumes applying after the last index of its snapshot.",
 	source:    "section 7: lastApplied and commitIndex start at the snapshot's last included index",
-	question:  "After a restart, the service already has the snapshot's state. What are lastApplied and commitIndex?",
-	tip:       "Look at what Make does after it has read the persisted state.",
+	hint1:     "After a restart, the service already has the snapshot's state. What are lastApplied and commitIndex?",
+	hint2:     "Look at what Make does after it has read the persisted state.",
 	certain:   true,
 	trigger:   (*event).isApply,
 	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == restarted })},
@@ -268,8 +268,8 @@ var AppliedNotRestored = define("lastapplied-not-restored", ruleInfo{
 var SnapshotRollback = define("snapshot-rolls-back", ruleInfo{
 	statement: "A server ignores a snapshot that is older than the entries it has applied.",
 	source:    "Figure 13, InstallSnapshot (7)",
-	question:  "What has this server already applied when the snapshot arrives?",
-	tip:       "Compare the snapshot's last index with your own indexes before you use it.",
+	hint1:     "What has this server already applied when the snapshot arrives?",
+	hint2:     "Compare the snapshot's last index with your own indexes before you use it.",
 	certain:   true,
 	trigger:   (*event).isApply,
 	evidence:  []evidenceFunc{atSameServer((*event).isApply)},
@@ -278,8 +278,8 @@ var SnapshotRollback = define("snapshot-rolls-back", ruleInfo{
 var SnapshotContent = define("snapshot-content", ruleInfo{
 	statement: "A server delivers a snapshot exactly as the service created it, with the matching index.",
 	source:    "Figure 13 (7)",
-	question:  "Which bytes and which index did the service pass to Snapshot?",
-	tip:       "A snapshot belongs to the index at which it was taken, not to the latest index.",
+	hint1:     "Which bytes and which index did the service pass to Snapshot?",
+	hint2:     "A snapshot belongs to the index at which it was taken, not to the latest index.",
 	certain:   true,
 	trigger:   (*event).isApply,
 })
@@ -287,8 +287,8 @@ var SnapshotContent = define("snapshot-content", ruleInfo{
 var SnapshotLost = define("snapshot-lost", ruleInfo{
 	statement: "Every save includes the current snapshot.",
 	source:    "section 7; Persister.Save replaces both",
-	question:  "Save replaces both the state and the snapshot. What do you pass as the snapshot?",
-	tip:       "Look at every call to Save, including those that have nothing to do with snapshots.",
+	hint1:     "Save replaces both the state and the snapshot. What do you pass as the snapshot?",
+	hint2:     "Look at every call to Save, including those that have nothing to do with snapshots.",
 	certain:   true,
 	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == saved && !e.flag })},
 })
@@ -296,8 +296,8 @@ var SnapshotLost = define("snapshot-lost", ruleInfo{
 var LogNotCompacted = define("log-not-cut", ruleInfo{
 	statement: "A snapshot replaces the log up to its index, in the persisted state as well.",
 	source:    "section 7",
-	question:  "What is left in your log after Snapshot, and what is in the persisted state?",
-	tip:       "Reslicing keeps the whole underlying array, and the persisted log only shrinks when you save again.",
+	hint1:     "What is left in your log after Snapshot, and what is in the persisted state?",
+	hint2:     "Reslicing keeps the whole underlying array, and the persisted log only shrinks when you save again.",
 	explains:  ranks{LogTooLarge: 1},
 	trigger:   func(e *event) bool { return e.kind == saved },
 })

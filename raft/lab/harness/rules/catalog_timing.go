@@ -5,8 +5,8 @@ package rules
 var TimerNotReset = define("timer-not-reset", ruleInfo{
 	statement: "AppendEntries from the current leader resets the election timer, even if it has no entries.",
 	source:    "Figure 2, Followers (5.2)",
-	question:  "This server had just heard from the leader. Why did it start an election?",
-	tip:       "A heartbeat comes from the leader too, and so does a request that you reject because of prevLogIndex.",
+	hint1:     "This server had just heard from the leader. Why did it start an election?",
+	hint2:     "A heartbeat comes from the leader too, and so does a request that you reject because of prevLogIndex.",
 	explains:  ranks{NoLeader: 9, NoAgreement: 17, BadState: 4, Unstable: 2, TooManyRPCs: 3, Timeout: 7},
 	evidence: []evidenceFunc{atSameServer(func(e *event) bool {
 		return e.is(handled, appendEntries) && e.reply.yes
@@ -16,8 +16,8 @@ var TimerNotReset = define("timer-not-reset", ruleInfo{
 var TimerNotResetByVote = define("timer-not-reset-by-vote", ruleInfo{
 	statement: "Granting a vote resets the election timer.",
 	source:    "Figure 2, Followers (5.2)",
-	question:  "This server has just voted. Does it give that candidate time to win?",
-	tip:       "Look at the code in RequestVote that grants the vote.",
+	hint1:     "This server has just voted. Does it give that candidate time to win?",
+	hint2:     "Look at the code in RequestVote that grants the vote.",
 	explains:  ranks{NoLeader: 10, NoAgreement: 18, BadState: 6, Unstable: 4},
 	evidence: []evidenceFunc{atSameServer(func(e *event) bool {
 		return e.is(handled, requestVote) && e.reply.yes
@@ -27,8 +27,8 @@ var TimerNotResetByVote = define("timer-not-reset-by-vote", ruleInfo{
 var TimerResetByOld = define("timer-reset-by-old-append", ruleInfo{
 	statement: "AppendEntries resets the election timer only if it comes from the current leader.",
 	source:    "Figure 2, Followers: AppendEntries RPC from current leader (5.2)",
-	question:  "A deposed leader keeps this server from starting an election. Which line allows that?",
-	tip:       "Reset the timer after the term check, not before it.",
+	hint1:     "A deposed leader keeps this server from starting an election. Which line allows that?",
+	hint2:     "Reset the timer after the term check, not before it.",
 	explains:  ranks{NoLeader: 7, NoAgreement: 15},
 	trigger:   func(e *event) bool { return e.is(handled, appendEntries) },
 })
@@ -36,8 +36,8 @@ var TimerResetByOld = define("timer-reset-by-old-append", ruleInfo{
 var TimerResetByRefused = define("timer-reset-by-refused-vote", ruleInfo{
 	statement: "RequestVote resets the election timer only if the vote is granted.",
 	source:    "Figure 2, Followers: granting vote to candidate (5.2)",
-	question:  "A candidate that cannot win keeps asking for votes. Can any other server ever start an election?",
-	tip:       "Look at where RequestVote resets the timer.",
+	hint1:     "A candidate that cannot win keeps asking for votes. Can any other server ever start an election?",
+	hint2:     "Look at where RequestVote resets the timer.",
 	explains:  ranks{NoLeader: 6, NoAgreement: 14},
 	trigger:   func(e *event) bool { return e.is(handled, requestVote) && !e.reply.yes },
 })
@@ -45,8 +45,8 @@ var TimerResetByRefused = define("timer-reset-by-refused-vote", ruleInfo{
 var CandidateStays = define("candidate-ignores-leader", ruleInfo{
 	statement: "A candidate that receives AppendEntries from the leader of its term becomes a follower.",
 	source:    "Figure 2, Candidates: if AppendEntries RPC received from new leader: convert to follower (5.2)",
-	question:  "This server has lost the election. How does it find out?",
-	tip:       "What does AppendEntries do if the receiver is a candidate in the same term?",
+	hint1:     "This server has lost the election. How does it find out?",
+	hint2:     "What does AppendEntries do if the receiver is a candidate in the same term?",
 	explains:  ranks{NoLeader: 3, NoAgreement: 4, BadState: 4, Unstable: 2, TooManyRPCs: 3, Timeout: 5},
 	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.is(handled, appendEntries) })},
 })
@@ -54,8 +54,8 @@ var CandidateStays = define("candidate-ignores-leader", ruleInfo{
 var TimeoutTooShort = define("election-timeout-too-short", ruleInfo{
 	statement: "The election timeout is several times longer than the heartbeat interval.",
 	source:    "section 5.6; at ten heartbeats per second, the paper's 150 to 300 ms are too short",
-	question:  "How many heartbeats fit into your shortest election timeout?",
-	tip:       "The network may drop two heartbeats in a row.",
+	hint1:     "How many heartbeats fit into your shortest election timeout?",
+	hint2:     "The network may drop two heartbeats in a row.",
 	explains:  ranks{NoLeader: 4, NoAgreement: 12, BadState: 5, Unstable: 3, TooManyRPCs: 4, Timeout: 6},
 	evidence:  []evidenceFunc{atSameServer((*event).resetsTimer)},
 })
@@ -63,8 +63,8 @@ var TimeoutTooShort = define("election-timeout-too-short", ruleInfo{
 var SameTimeouts = define("same-timeouts", ruleInfo{
 	statement: "Each election timeout is chosen at random, so that split votes do not repeat.",
 	source:    "section 5.2",
-	question:  "Two servers keep starting elections at the same moment. What should make them differ?",
-	tip:       "Do you choose the random timeout once, or again for each election?",
+	hint1:     "Two servers keep starting elections at the same moment. What should make them differ?",
+	hint2:     "Do you choose the random timeout once, or again for each election?",
 	explains:  ranks{NoLeader: 5, NoAgreement: 13, Unstable: 5, Timeout: 5},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
 		return e.is(sent, requestVote) && e.server != trigger.server && e.args.term == trigger.args.term
@@ -74,8 +74,8 @@ var SameTimeouts = define("same-timeouts", ruleInfo{
 var NeverCampaigns = define("never-campaigns", ruleInfo{
 	statement: "A follower that hears from no leader starts an election when its election timeout elapses.",
 	source:    "Figure 2, Followers (5.2)",
-	question:  "How does your server notice that it has heard nothing for a while?",
-	tip:       "Print a line each time your timer checks the clock.",
+	hint1:     "How does your server notice that it has heard nothing for a while?",
+	hint2:     "Print a line each time your timer checks the clock.",
 	explains:  ranks{NoLeader: 11, NoAgreement: 22},
 	trigger:   (*event).resetsTimer,
 })
@@ -86,8 +86,8 @@ var NoHeartbeats = define("no-heartbeats", ruleInfo{
 	statement: "A leader sends AppendEntries to all servers as soon as it is elected, and repeats them while idle " +
 		"to prevent election timeouts.",
 	source:   "Figure 2, Leaders (5.2)",
-	question: "How long does a follower wait before it starts an election?",
-	tip:      "Look at what a leader does right after its election, and when it has nothing to replicate.",
+	hint1:    "How long does a follower wait before it starts an election?",
+	hint2:    "Look at what a leader does right after its election, and when it has nothing to replicate.",
 	explains: ranks{NoLeader: 8, NoAgreement: 16, BadState: 3, Unstable: 1, TooManyRPCs: 2, Timeout: 2},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
 		return e.is(sent, appendEntries) && e.peer == trigger.server
@@ -97,8 +97,8 @@ var NoHeartbeats = define("no-heartbeats", ruleInfo{
 var TooManyHeartbeats = define("too-many-heartbeats", ruleInfo{
 	statement: "A leader sends each follower at most about ten heartbeats per second.",
 	source:    "the lab's requirements",
-	question:  "What makes your leader send again?",
-	tip:       "Look for a loop that sends without sleeping, or for several loops that send to the same server.",
+	hint1:     "What makes your leader send again?",
+	hint2:     "Look for a loop that sends without sleeping, or for several loops that send to the same server.",
 	explains:  ranks{NoAgreement: 23, TooManyRPCs: 1, TooManyBytes: 3},
 	evidence:  []evidenceFunc{sentBefore},
 })
@@ -106,8 +106,8 @@ var TooManyHeartbeats = define("too-many-heartbeats", ruleInfo{
 var SlowBackup = define("backs-up-one-by-one", ruleInfo{
 	statement: "A leader backs up nextIndex by more than one entry at a time.",
 	source:    "end of section 5.3; the lab requires this optimization",
-	question:  "How many requests does it take to find the index at which the logs match?",
-	tip:       "The end of section 5.3 describes what a follower can tell the leader to speed this up.",
+	hint1:     "How many requests does it take to find the index at which the logs match?",
+	hint2:     "The end of section 5.3 describes what a follower can tell the leader to speed this up.",
 	explains:  ranks{NoAgreement: 7, TooManyRPCs: 5, TooManyBytes: 2, Timeout: 3},
 	evidence:  []evidenceFunc{gotAppendReply},
 })
@@ -116,8 +116,8 @@ var NoBackup = define("never-backs-up", ruleInfo{
 	statement: "If AppendEntries fails because of log inconsistency, the leader decrements nextIndex and retries. " +
 		"If that entry has been compacted, it sends its snapshot.",
 	source:   "Figure 2, Leaders (5.3); section 7",
-	question: "The follower keeps rejecting the same request. What should change in the next one?",
-	tip:      "Look at how your leader handles a rejection, and what it does if the entry is no longer in its log.",
+	hint1:    "The follower keeps rejecting the same request. What should change in the next one?",
+	hint2:    "Look at how your leader handles a rejection, and what it does if the entry is no longer in its log.",
 	explains: ranks{NoAgreement: 8, Timeout: 4, Stalled: 1},
 	evidence: []evidenceFunc{gotAppendReply},
 })
@@ -126,8 +126,8 @@ var ResendsMatched = define("resends-what-matched", ruleInfo{
 	statement: "After a successful AppendEntries, matchIndex is prevLogIndex plus the number of entries sent, and " +
 		"nextIndex is one more.",
 	source:   "Figure 2, Leaders (5.3)",
-	question: "The follower already has these entries. Which entries does the leader think it has?",
-	tip:      "Compute matchIndex from the request that was answered, not from the current log.",
+	hint1:    "The follower already has these entries. Which entries does the leader think it has?",
+	hint2:    "Compute matchIndex from the request that was answered, not from the current log.",
 	explains: ranks{NoAgreement: 19, TooManyRPCs: 6, TooManyBytes: 1},
 	evidence: []evidenceFunc{func(trigger, e *event) bool {
 		return sameLink(trigger, e) && e.kind == replied && e.args.kind != requestVote && !e.reply.no
@@ -139,28 +139,28 @@ var ResendsMatched = define("resends-what-matched", ruleInfo{
 var RPCUnderLock = define("rpc-under-lock", ruleInfo{
 	statement: "A server does not hold its lock during an RPC.",
 	source:    "the lab's advice on locking",
-	question:  "Can anything else run on this server while it waits for the reply?",
-	tip:       "Copy what you need under the lock, unlock, make the call, and lock again.",
+	hint1:     "Can anything else run on this server while it waits for the reply?",
+	hint2:     "Copy what you need under the lock, unlock, make the call, and lock again.",
 })
 
 var ApplyUnderLock = define("apply-under-lock", ruleInfo{
 	statement: "A server does not hold its lock while it sends on applyCh, because the service may be waiting for " +
 		"that lock in Snapshot.",
-	source:   "the lab's advice on locking",
-	question: "The service may be calling Snapshot right now. What does Snapshot need?",
-	tip:      "Copy the entries under the lock, unlock, and then send them.",
+	source: "the lab's advice on locking",
+	hint1:  "The service may be calling Snapshot right now. What does Snapshot need?",
+	hint2:  "Copy the entries under the lock, unlock, and then send them.",
 })
 
 var WaitUnderLock = define("wait-under-lock", ruleInfo{
 	statement: "A server does not hold its lock while it waits for something else.",
 	source:    "the lab's advice on locking",
-	question:  "What has to happen for the wait to end, and does that need the same lock?",
-	tip:       "The stacks below show which goroutine holds the lock and which ones wait for it.",
+	hint1:     "What has to happen for the wait to end, and does that need the same lock?",
+	hint2:     "The stacks below show which goroutine holds the lock and which ones wait for it.",
 })
 
 var LockNotReleased = define("lock-not-released", ruleInfo{
 	statement: "A lock is released on every path out of a function.",
 	source:    "the lab's advice on locking",
-	question:  "Which path through the function does not unlock?",
-	tip:       "Look at every return between Lock and Unlock.",
+	hint1:     "Which path through the function does not unlock?",
+	hint2:     "Look at every return between Lock and Unlock.",
 })

@@ -36,7 +36,7 @@ func (k *appendChecker) checkClaim(s *server, id entryID, rpc rpcKind) {
 	if rpc == requestVote && s.possible.newest.olderThan(id) {
 		report = k.violation
 	}
-	report(LogMisstated, indexes, s.id,
+	report(LogMisstated, assumeIndexes, s.id,
 		"misreported its log in %v of term %d; it claims an entry of term %d at index %d, which it never received",
 		rpc, s.term, id.term, id.index)
 }
@@ -55,7 +55,7 @@ func (k *appendChecker) onElection(c *call, s *server) {
 		default:
 			cause = truncationCauses[rule]
 		}
-		k.violation(rule, all, s.id, "lost acknowledged entries%s; "+
+		k.violation(rule, assumeAll, s.id, "lost acknowledged entries%s; "+
 			"its log ends at index %d of term %d, but it had acknowledged index %d of term %d",
 			cause, c.index, c.logTerm, promised.index, promised.term)
 	}
@@ -99,7 +99,7 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 	k.heartbeatsSucceed = k.heartbeatsSucceed || c.reply.yes && c.count == 0
 	// A server may accept the entries, learn of a higher term, and only then reply negatively.
 	termRoseMeanwhile := c.reply.term > c.term && !k.isStale(c, s)
-	if !c.reply.no || k.confirmed&acks == 0 || termRoseMeanwhile {
+	if !c.reply.no || k.confirmed&assumeAcks == 0 || termRoseMeanwhile {
 		s.mayAccept(c)
 	} else if c.reply.term <= c.term {
 		s.possible.addRequest(c) // it may have kept some of the entries
@@ -121,7 +121,7 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 
 func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	if k.isStale(c, s) {
-		k.suspect(OldAppendAccepted, acks, s.id,
+		k.suspect(OldAppendAccepted, assumeAcks, s.id,
 			"accepted AppendEntries from server %d with the stale term %d; it had been in term %d since %s",
 			c.from, c.term, s.term, seconds(s.termSince))
 		s.log.forget(k.now) // the deposed leader's entries may have replaced its own
@@ -139,7 +139,7 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 		if c.count > 0 {
 			k.deferViolation(c, LogNotChecked, "%s", text)
 		} else {
-			k.suspect(LogNotChecked, indexes|acks, s.id, "%s", text)
+			k.suspect(LogNotChecked, assumeIndexes|assumeAcks, s.id, "%s", text)
 		}
 		return
 	}
@@ -219,12 +219,12 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 func (k *appendChecker) countUnjustified(c *call, s *server) {
 	if c.term == s.campaignTerm && s.electedTerm < c.term {
 		if k.rejectedAsCandidate++; k.rejectedAsCandidate >= maxRejections {
-			k.suspect(CandidateStays, none, s.id,
+			k.suspect(CandidateStays, assumeNothing, s.id,
 				"rejected AppendEntries from server %d, the leader of term %d; it was a candidate in that term", c.from, c.term)
 		}
 	} else if c.count > 0 {
 		if k.rejectedMatching++; k.rejectedMatching >= maxRejections {
-			k.suspect(AppendRefused, indexes, s.id, "rejected AppendEntries from server %d that matches its log; "+
+			k.suspect(AppendRefused, assumeIndexes, s.id, "rejected AppendEntries from server %d that matches its log; "+
 				"it has the entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
 		}
 	}
@@ -234,7 +234,7 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 // request in an unrecognized field of the reply. The violation is reported once the leader acts on the reply, by
 // advancing or decrementing nextIndex, or once the follower repeats its rejection.
 func (k *appendChecker) deferViolation(c *call, rule Rule, format string, args ...any) {
-	c.deferred = append(c.deferred, k.draft(rule, indexes|acks, c.to, format, args...))
+	c.deferred = append(c.deferred, k.draft(rule, assumeIndexes|assumeAcks, c.to, format, args...))
 }
 
 // onReply is called when a reply to AppendEntries reaches the leader. known is the newest entry that the leader knew
@@ -266,7 +266,7 @@ func (k *appendChecker) onSent(c *call) {
 		k.add(old.deferred...)
 	}
 	if c.index == end && old.reply.yes {
-		k.confirm(acks)
+		k.confirm(assumeAcks)
 		if !k.hasSnapshots { // with snapshots, a leader may always send everything after its snapshot
 			k.cover(AdvancesNextIndex)
 		}
@@ -274,7 +274,7 @@ func (k *appendChecker) onSent(c *call) {
 			k.acknowledge(old, to)
 		}
 	} else if c.index == end && old.reply.no {
-		k.refute(acks)
+		k.refute(assumeAcks)
 	}
 }
 
@@ -284,7 +284,7 @@ func (k *appendChecker) onPanic(s *server) {
 	for c := range s.handling {
 		if p := &s.possible; c.kind == appendEntries && c.hasLog && !p.entries[c.logPosition()] &&
 			c.index > p.compacted && !p.ownTerms[c.logTerm] {
-			k.suspect(LogNotChecked, indexes, s.id, "panicked in AppendEntries from server %d; "+
+			k.suspect(LogNotChecked, assumeIndexes, s.id, "panicked in AppendEntries from server %d; "+
 				"it never had an entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
 		}
 	}

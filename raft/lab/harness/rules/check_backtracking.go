@@ -57,18 +57,18 @@ func (k *backtrackChecker) onReply(c *call) {
 		if old := k.appendChecker.rejected[c.from][c.to]; old != nil {
 			k.add(old.deferred...)
 		}
-		k.suspect(NoBackup, acks, c.from, "does not back up nextIndex for server %d; "+
+		k.suspect(NoBackup, assumeAcks, c.from, "does not back up nextIndex for server %d; "+
 			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times", c.to, c.term, c.index, b.repeats)
 	}
 	if b.singleSteps >= maxSingleSteps {
-		k.suspect(SlowBackup, indexes|acks, c.from, "backs up nextIndex for server %d one entry at a time; "+
+		k.suspect(SlowBackup, assumeIndexes|assumeAcks, c.from, "backs up nextIndex for server %d one entry at a time; "+
 			"as leader of term %d, it took %d steps to reach index %d", c.to, c.term, b.singleSteps, c.index)
 	}
 }
 
 // onSent finds leaders that keep sending entries or a snapshot that the follower has already acknowledged.
 func (k *backtrackChecker) onSent(c *call, s *server) {
-	if c.kind == appendEntries && c.count == 0 || k.refuted&indexes != 0 {
+	if c.kind == appendEntries && c.count == 0 || k.refuted&assumeIndexes != 0 {
 		return
 	}
 	acked := 0
@@ -85,10 +85,10 @@ func (k *backtrackChecker) onSent(c *call, s *server) {
 	}
 	const reason = "; that server has acknowledged everything up to index %d in term %d"
 	if c.kind == installSnapshot {
-		k.suspect(ResendsMatched, indexes, s.id, "keeps sending server %d its snapshot up to index %d"+reason,
+		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d its snapshot up to index %d"+reason,
 			c.to, c.index, acked, c.term)
 	} else {
-		k.suspect(ResendsMatched, indexes, s.id, "keeps sending server %d the entries from index %d on"+reason,
+		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d the entries from index %d on"+reason,
 			c.to, c.index+1, acked, c.term)
 	}
 }

@@ -66,9 +66,9 @@ func (k *commitChecker) resultsOf(cmd any) []entryID {
 // the request's last command with the index that Start returned for that command.
 func (k *commitChecker) onDelivered(c *call, s *server, lastCommand any) {
 	if results := k.resultsOf(lastCommand); slices.Contains(results, c.lastEntry()) {
-		k.confirm(indexes)
+		k.confirm(assumeIndexes)
 	} else if len(results) > 0 {
-		k.refute(indexes)
+		k.refute(assumeIndexes)
 	}
 	if c.hasCommit {
 		k.states[s.id].received = max(k.states[s.id].received, c.commit)
@@ -82,7 +82,7 @@ func (k *commitChecker) onSent(c *call, s *server) {
 	}
 	k.states[s.id].announced = max(k.states[s.id].announced, c.commit)
 	if age := k.now - s.appliedAt; c.commit < s.lastApplied && age > reactionTime {
-		k.suspect(CommitNotSent, indexes, s.id,
+		k.suspect(CommitNotSent, assumeIndexes, s.id,
 			"sent the stale leaderCommit %d; as leader of term %d, it had applied index %d %s earlier",
 			c.commit, c.term, s.lastApplied, millis(age))
 	}
@@ -133,11 +133,12 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 		k.reportUncommitted(s, index)
 	}
 	if !isTestCommand(cmd) {
-		k.suspect(EntryWithoutStart, none, s.id, "applied %s at index %d; it was never passed to Start", Brief(cmd), index)
+		k.suspect(EntryWithoutStart, assumeNothing, s.id,
+			"applied %s at index %d; it was never passed to Start", Brief(cmd), index)
 	}
 	ids := k.resultsOf(cmd)
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id entryID) bool { return id.index == index }) {
-		k.suspect(StartIndex, none, s.id, "applied command %s at index %d; Start had returned index %d for it",
+		k.suspect(StartIndex, assumeNothing, s.id, "applied command %s at index %d; Start had returned index %d for it",
 			k.events.names.name(cmd), index, ids[0].index)
 	}
 	if _, known := k.firstApplied[index]; !known && s.log.termAt(index) != unknownTerm {
@@ -150,7 +151,7 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 func (k *commitChecker) checkCommitted(s *server, index int) {
 	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
 		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false, true) {
-		k.violation(LogNotSaved, indexes, s.id, "committed index %d by counting its own copy before persisting it; "+
+		k.violation(LogNotSaved, assumeIndexes, s.id, "committed index %d by counting its own copy before persisting it; "+
 			"as leader of term %d, it has saved nothing since Start returned index %d", index, s.leaderTerm, unsaved)
 	}
 	limit := max(s.commitLimit, s.storage.snapshotIndex)
@@ -159,15 +160,16 @@ func (k *commitChecker) checkCommitted(s *server, index int) {
 	}
 	for c := range s.handling { // the request may have taken effect before the reply
 		if c.kind == appendEntries || c.kind == installSnapshot {
-			limit = max(limit, min(s.knows.commit, s.verifiedAfter(c).index))
+			limit = max(limit, min(s.knows.commit, s.verifiedIfAccepted(c).index))
 		}
 	}
 	if s.mayBeLeader() {
 		limit = max(limit, s.knows.commit)
 	}
 	if index > limit {
-		k.violation(CommitUnchecked, indexes|acks, s.id, "applied index %d, which may not match the leader's entry; "+
-			"AppendEntries has verified its log only up to index %d", index, limit)
+		k.violation(CommitUnchecked, assumeIndexes|assumeAcks, s.id,
+			"applied index %d, which may not match the leader's entry; "+
+				"AppendEntries has verified its log only up to index %d", index, limit)
 	}
 }
 
@@ -181,13 +183,13 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		if !known {
 			leader = s.id
 		}
-		k.violation(CommitWithoutMajority, indexes, leader, "told server %d that index %d is committed; "+
+		k.violation(CommitWithoutMajority, assumeIndexes, leader, "told server %d that index %d is committed; "+
 			"in term %d, a majority has only the entries up to index %d", s.id, index, s.heard.term, s.knows.commit)
 	case !s.mayBeLeader():
-		k.violation(AppliedUncommitted, indexes, s.id, "applied index %d before it was committed; "+
+		k.violation(AppliedUncommitted, assumeIndexes, s.id, "applied index %d before it was committed; "+
 			"it is not leader, and no message it received can show a commit beyond index %d", index, s.knows.commit)
 	case term != unknownTerm && term < s.leaderTerm && s.majorityMayHave(entryID{index, term}):
-		f := k.draft(OldTermCommit, indexes, s.id, "committed index %d from term %d by counting replicas; "+
+		f := k.draft(OldTermCommit, assumeIndexes, s.id, "committed index %d from term %d by counting replicas; "+
 			"no entry from its own term %d is on a majority yet", index, term, s.leaderTerm)
 		if s.log.termAt(s.log.lastIndex()) == s.leaderTerm {
 			state.oldTermCommits = append(state.oldTermCommits, f)
@@ -196,7 +198,7 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		}
 	default:
 		state.oldTermCommits = nil
-		k.violation(CommitWithoutMajority, indexes, s.id, "committed index %d without a majority; "+
+		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "committed index %d without a majority; "+
 			"in term %d, a majority has acknowledged only the entries up to index %d", index, s.leaderTerm, s.knows.commit)
 	}
 }
@@ -204,7 +206,7 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 // onBadApply determines which rule s violated when it applied a command or snapshot that failed the test. previous is
 // the last index that s had applied before.
 func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
-	report := func(rule Rule, format string, args ...any) { k.violation(rule, none, s.id, format, args...) }
+	report := func(rule Rule, format string, args ...any) { k.violation(rule, assumeNothing, s.id, format, args...) }
 	var last eventKind
 	isOwnApply := func(e *event) bool { return int(e.server) == s.id && e.isApply() }
 	if i := k.events.lastBefore(k.events.next, isOwnApply); i >= 0 {
@@ -237,7 +239,7 @@ func (k *commitChecker) checkConflictKept(s *server, index int) {
 	id, other := entryID{index, first.term}, k.servers[first.server]
 	if known && !k.hasSnapshots && other != s && s.log.has(id) && s.possible.entries[id] && other.possible.entries[id] &&
 		(s.possible.hasConflict(id) || other.possible.hasConflict(id)) {
-		k.suspect(ConflictKept, none, s.id, "and server %d applied different commands at index %d; "+
+		k.suspect(ConflictKept, assumeNothing, s.id, "and server %d applied different commands at index %d; "+
 			"both acknowledged the entry from term %d, so one of them kept a conflicting entry", other.id, index, id.term)
 	}
 }
@@ -247,7 +249,7 @@ func (k *commitChecker) onFailure() {
 	for _, s := range k.servers {
 		known := max(s.knownCommit, k.states[s.id].announced)
 		if s.up && known > s.lastApplied && k.now-s.knownCommitAt > reactionTime {
-			k.suspect(NothingApplied, indexes, s.id,
+			k.suspect(NothingApplied, assumeIndexes, s.id,
 				"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",
 				known, s.lastApplied)
 		}
@@ -256,7 +258,7 @@ func (k *commitChecker) onFailure() {
 		state := k.states[s.id]
 		if s.up && s.leaderTerm > 0 && s.leaderTerm == s.term && state.committable > max(state.announced, s.lastApplied) &&
 			s.log.termAt(state.committable) == s.leaderTerm && k.now-state.committableAt > reactionTime {
-			k.suspect(NotCommitted, indexes|acks, s.id, "has not committed index %d as leader of term %d; "+
+			k.suspect(NotCommitted, assumeIndexes|assumeAcks, s.id, "has not committed index %d as leader of term %d; "+
 				"a majority acknowledged it at %s, but its lastApplied is %d and its leaderCommit is %d",
 				state.committable, s.leaderTerm, seconds(state.committableAt), s.lastApplied, state.announced)
 		}

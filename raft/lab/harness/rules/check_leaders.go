@@ -67,19 +67,19 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 	if k.firstVariant == 0 {
 		k.firstVariant, k.firstTerm = c.variant, c.term
 	} else if k.firstVariant != c.variant {
-		k.abandon(votes) // one of the variants may be something else, such as a pre-vote
+		k.abandon(assumeVotes) // one of the variants may be something else, such as a pre-vote
 	}
 	if !s.campaigned[c.term] && c.term < s.term && k.before(s.termSince, k.now-maxSendDelay) {
 		if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term {
-			k.violation(TermNotAdopted, votes, s.id,
+			k.violation(TermNotAdopted, assumeVotes, s.id,
 				"started an election for term %d; it had voted for server %d in term %d at %s, but replied with term %d",
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)
 		}
-		k.violation(TermWentBack, votes, s.id, "started an election for term %d; it had been in term %d since %s",
+		k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; it had been in term %d since %s",
 			c.term, s.term, seconds(s.termSince))
 	}
 	if age := k.now - k.candidates[s.id].startedAt; c.term == s.campaignTerm && age > maxRetryTime {
-		k.suspect(ElectionInOldTerm, none, s.id,
+		k.suspect(ElectionInOldTerm, assumeNothing, s.id,
 			"asked for votes in term %d again; it had started that election %.1f s earlier", c.term, age.Seconds())
 	}
 	return c.term > s.campaignTerm
@@ -92,7 +92,7 @@ func (k *leaderChecker) onElection(c *call, s *server) {
 		resumes := c.term == s.termAtRestart && s.campaigned[c.term]
 		if k.cfg.Persistence && c.term <= s.termAtRestart && !resumes {
 			s.forgotTerm = true
-			k.suspect(TermNotSaved, none, s.id,
+			k.suspect(TermNotSaved, assumeNothing, s.id,
 				"started an election for term %d after a restart; it had already reached term %d before the restart",
 				c.term, s.termAtRestart)
 		}
@@ -141,7 +141,7 @@ func (k *leaderChecker) onLeaderClaim(s *server, term int) {
 	s.timer.reset(k.now, byLeadership)
 	k.actsAsLeader(s, term)
 	if cand := &k.candidates[s.id]; term > cand.claimedTerm {
-		if cand.election.term == term && k.refuted&votes == 0 {
+		if cand.election.term == term && k.refuted&assumeVotes == 0 {
 			k.checkElection(s, cand.election)
 		}
 		cand.claimedTerm = term
@@ -149,7 +149,8 @@ func (k *leaderChecker) onLeaderClaim(s *server, term int) {
 	if other, taken := k.claimed[term]; !taken {
 		k.claimed[term] = s.id
 	} else if other != s.id {
-		k.violation(TwoLeadersInTerm, none, s.id, "became leader of term %d; server %d was already leader of that term",
+		k.violation(TwoLeadersInTerm, assumeNothing, s.id,
+			"became leader of term %d; server %d was already leader of that term",
 			term, other)
 	}
 }
@@ -184,7 +185,7 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	}
 	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
 	if e.previousTerm > 0 && e.campaignTerm != term { // not certain, because some followers forward the leader's entries
-		k.suspect(StaysLeader, votes, s.id, "sent entries in term %d without an election; it was leader of term %d",
+		k.suspect(StaysLeader, assumeVotes, s.id, "sent entries in term %d without an election; it was leader of term %d",
 			term, e.previousTerm)
 	}
 	k.checkOwnVote(s, term)
@@ -200,7 +201,7 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 	}
 	changedAt := s.storage.changedAt
 	if k.cfg.Persistence && !k.isInitial(term) && (changedAt < 0 || k.before(changedAt, s.lastSeenBelow(term))) {
-		k.violation(TermNotSaved, votes, s.id, "became leader of term %d without persisting the term or its own vote; "+
+		k.violation(TermNotSaved, assumeVotes, s.id, "became leader of term %d without persisting the term or its own vote; "+
 			"its saved state has not changed since an earlier term", term)
 	}
 	if v, voted := s.votes[term]; voted {
@@ -210,7 +211,7 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 		} else if detail != "" {
 			rule = TermNotAdopted
 		}
-		k.violation(rule, votes, s.id,
+		k.violation(rule, assumeVotes, s.id,
 			"counted its own vote to become leader of term %d; it also voted for server %d in that term at %s%s",
 			term, v.candidate, seconds(v.at), detail)
 	}
@@ -234,21 +235,22 @@ func (k *leaderChecker) isInitial(term int) bool { return k.firstVariant == 0 ||
 func (k *leaderChecker) checkElection(s *server, e election) {
 	if k.isMajority(e.votes) {
 		if !k.isMajority(e.votes-1) && e.lastGranted && !e.duplicate {
-			k.confirm(votes)
+			k.confirm(assumeVotes)
 			k.cover(WinsWithMajority)
 		}
 		return
 	}
-	assumes := votes
+	assumes := assumeVotes
 	if (e.campaignTerm == e.term || e.campaignTerm == 0) && !k.isMajority(e.replies) {
-		assumes = none // too few servers replied, whatever their replies mean
+		assumes = assumeNothing // too few servers replied, whatever their replies mean
 	}
 	report := func(rule Rule, format string) {
 		k.violation(rule, assumes, s.id, "became leader of term %d "+format, e.term, e.votes, len(k.servers))
 	}
 	switch {
 	case e.campaignTerm == 0 && k.isInitial(e.term):
-		k.suspect(ElectedWithoutMajority, none, s.id, "became leader of term %d without ever asking for votes", e.term)
+		k.suspect(ElectedWithoutMajority, assumeNothing, s.id,
+			"became leader of term %d without ever asking for votes", e.term)
 	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
 		k.violation(StaysLeader, assumes, s.id, "stayed leader in term %d without an election; it was elected in term %d",
 			e.term, e.previousTerm)
@@ -282,8 +284,9 @@ func (k *leaderChecker) onTermOver(s *server) {
 func (k *leaderChecker) onFailure() {
 	for _, s := range k.servers {
 		k.onTermOver(s)
-		if v := k.candidates[s.id].wasted; v.term > 0 && k.refuted&votes == 0 {
-			k.suspect(NotElected, none, s.id, "did not become leader of term %d; it had %d of %d votes, including its own",
+		if v := k.candidates[s.id].wasted; v.term > 0 && k.refuted&assumeVotes == 0 {
+			k.suspect(NotElected, assumeNothing, s.id,
+				"did not become leader of term %d; it had %d of %d votes, including its own",
 				v.term, v.votes, len(k.servers))
 		}
 	}

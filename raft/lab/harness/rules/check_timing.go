@@ -61,7 +61,8 @@ func (k *timingChecker) onSent(c *call) {
 
 func (k *timingChecker) checkHeartbeatRate(from, to int) {
 	if link := k.links[from][to]; link.heartbeats > maxHeartbeats {
-		k.suspect(TooManyHeartbeats, none, from, "sent %d heartbeats to server %d in %.1f s; the limit is ten per second",
+		k.suspect(TooManyHeartbeats, assumeNothing, from,
+			"sent %d heartbeats to server %d in %.1f s; the limit is ten per second",
 			link.heartbeats, to, (k.now - link.windowStart).Seconds())
 	}
 }
@@ -100,7 +101,7 @@ func (k *timingChecker) checkSilentLeader(s *server) {
 	}
 	silent := k.now - max(k.links[id][s.id].lastSentAt, leader.leaderSince, leader.connectedAt, s.connectedAt)
 	if silent > 2*minTimeout {
-		k.suspect(NoHeartbeats, none, id, "sent nothing to server %d for %s; "+
+		k.suspect(NoHeartbeats, assumeNothing, id, "sent nothing to server %d for %s; "+
 			"it was leader of term %d, and the follower timed out and started an election", s.id, millis(silent), s.term)
 	}
 }
@@ -113,7 +114,7 @@ func (k *timingChecker) canReach(leader, s *server, term int) bool {
 // reportEarly is called when s starts an election sooner after a reset than any plausible timeout.
 func (k *timingChecker) reportEarly(s *server, term int, waited time.Duration) {
 	report := func(rule Rule, format string, args ...any) {
-		k.suspect(rule, none, s.id, "started an election for term %d only %s after "+format,
+		k.suspect(rule, assumeNothing, s.id, "started an election for term %d only %s after "+format,
 			append([]any{term, millis(waited)}, args...)...)
 	}
 	switch t, c := s.timer, s.timer.request; {
@@ -144,10 +145,10 @@ func (k *timingChecker) checkLate(s *server, waited time.Duration) {
 	}
 	const late, usual = "waited %s before it started an election; ", ". All other timeouts were at most %s"
 	if t := s.timer; t.refusedVotes > 0 {
-		k.suspect(TimerResetByRefused, none, s.id, late+"it heard from no leader, but refused %s"+usual,
+		k.suspect(TimerResetByRefused, assumeNothing, s.id, late+"it heard from no leader, but refused %s"+usual,
 			millis(waited), plural(t.refusedVotes, "vote"), millis(k.longest))
 	} else {
-		k.suspect(TimerResetByOld, none, s.id, late+"it received only AppendEntries with a stale term (%d)"+usual,
+		k.suspect(TimerResetByOld, assumeNothing, s.id, late+"it received only AppendEntries with a stale term (%d)"+usual,
 			millis(waited), t.staleAppends, millis(k.longest))
 	}
 }
@@ -162,7 +163,7 @@ func (k *timingChecker) checkSplit(s *server, term int) {
 	} else if term == k.firstElection.term && !k.isSplit && k.now-k.firstElection.at <= splitWindow {
 		k.isSplit = true
 		if k.splits++; k.splits >= maxSplits {
-			k.suspect(SameTimeouts, none, s.id, "and server %d started elections for term %d at the same moment; "+
+			k.suspect(SameTimeouts, assumeNothing, s.id, "and server %d started elections for term %d at the same moment; "+
 				"two servers timed out together in each of the last %d terms", k.firstCandidate, term, k.splits)
 		}
 	}
@@ -174,15 +175,15 @@ func (k *timingChecker) checkOverdueElections() {
 		idle := k.now - max(s.timer.resetAt, s.timer.maybeResetAt, s.startedAt)
 		const overdue = "has not started an election for %.1f s; "
 		switch {
-		case k.refuted&votes != 0 || !s.up || s.term > 0 && s.leaderTerm == s.term || idle < maxTimeout:
+		case k.refuted&assumeVotes != 0 || !s.up || s.term > 0 && s.leaderTerm == s.term || idle < maxTimeout:
 		case s.timer.refusedVotes > 1:
-			k.suspect(TimerResetByRefused, none, s.id, overdue+"it heard from no leader, but refused %d votes",
+			k.suspect(TimerResetByRefused, assumeNothing, s.id, overdue+"it heard from no leader, but refused %d votes",
 				idle.Seconds(), s.timer.refusedVotes)
 		case s.timer.staleAppends > 1:
-			k.suspect(TimerResetByOld, none, s.id, overdue+"it received only AppendEntries with a stale term (%d)",
+			k.suspect(TimerResetByOld, assumeNothing, s.id, overdue+"it received only AppendEntries with a stale term (%d)",
 				idle.Seconds(), s.timer.staleAppends)
 		default:
-			k.suspect(NeverCampaigns, none, s.id, overdue+"it heard from no leader in that time", idle.Seconds())
+			k.suspect(NeverCampaigns, assumeNothing, s.id, overdue+"it heard from no leader in that time", idle.Seconds())
 		}
 	}
 }

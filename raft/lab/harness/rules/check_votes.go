@@ -26,15 +26,16 @@ type voteChecker struct {
 // onGetState checks the term that GetState returns.
 func (k *voteChecker) onGetState(s *server, term int) {
 	if last := s.lastState; term < last.term && k.before(last.at, k.now) && last.incarnation == s.incarnation {
-		k.violation(TermWentBack, none, s.id, "went back to term %d; GetState had returned term %d at %s",
+		k.violation(TermWentBack, assumeNothing, s.id, "went back to term %d; GetState had returned term %d at %s",
 			term, last.term, seconds(last.at))
 	} else if term < s.termAtRestart && k.cfg.Persistence && k.now-s.startedAt > restoreTime {
 		s.forgotTerm = true
-		k.suspect(TermNotSaved, none, s.id, "restarted in term %d; it had already reached term %d before the restart",
+		k.suspect(TermNotSaved, assumeNothing, s.id,
+			"restarted in term %d; it had already reached term %d before the restart",
 			term, s.termAtRestart)
 	}
 	if term < s.term && k.before(s.termSince, k.now) {
-		k.suspect(TermNotAdopted, none, s.id, "is still in term %d; it handled or sent an RPC of term %d at %s",
+		k.suspect(TermNotAdopted, assumeNothing, s.id, "is still in term %d; it handled or sent an RPC of term %d at %s",
 			term, s.term, seconds(s.termSince))
 	}
 }
@@ -42,12 +43,12 @@ func (k *voteChecker) onGetState(s *server, term int) {
 // checkReplyTerm checks the term with which s replies to any request.
 func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) {
-		k.suspect(TermWentBack, none, s.id, "replied with the stale term %d; it had been in term %d since %s",
+		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had been in term %d since %s",
 			c.term, s.term, seconds(s.termSince))
 	}
 	if c.reply.term > max(s.heard.term, s.campaignTerm) {
 		if k.inventedTerms++; k.inventedTerms >= maxInventedTerms {
-			k.suspect(TermNotAdopted, none, s.id,
+			k.suspect(TermNotAdopted, assumeNothing, s.id,
 				"replied to a request of term %d with term %d; no server has started an election in that term",
 				c.term, c.reply.term)
 		}
@@ -84,20 +85,21 @@ func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 		rule, detail = TermNotAdopted, fmt.Sprintf(". It is still in term %d, so it adopted neither request's term",
 			c.reply.term)
 	}
-	k.violation(rule, votes, s.id, "voted twice in term %d; it voted for server %d now, and for server %d at %s%s",
+	k.violation(rule, assumeVotes, s.id, "voted twice in term %d; it voted for server %d now, and for server %d at %s%s",
 		c.term, c.from, first.candidate, seconds(first.at), detail)
 }
 
 // checkGrant checks and records the first vote of s in a term.
 func (k *voteChecker) checkGrant(c *call, s *server) {
 	if k.isStale(c, s) {
-		k.violation(OldTermVote, votes, s.id, "voted for server %d in the stale term %d; it had been in term %d since %s",
+		k.violation(OldTermVote, assumeVotes, s.id,
+			"voted for server %d in the stale term %d; it had been in term %d since %s",
 			c.from, c.term, s.term, seconds(s.termSince))
 	}
 	// Consider only entries that s has shown it has since its last restart, because a restart may have lost its log.
 	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
 		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
-		k.violation(StaleLogVote, all, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+
+		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+
 			"the candidate's log ends at index %d of term %d, and its own has index %d of term %d",
 			c.term, c.from, c.index, c.logTerm, own.index, own.term)
 	}
@@ -120,19 +122,19 @@ func (k *voteChecker) checkVoteSaved(c *call, s *server) {
 		return
 	}
 	if 0 < c.reply.term && c.reply.term < s.lastVoted {
-		k.violation(TermNotAdopted, votes, s.id,
+		k.violation(TermNotAdopted, assumeVotes, s.id,
 			"voted for server %d in term %d but replied with term %d; it had already voted in term %d",
 			c.from, c.term, c.reply.term, s.lastVoted)
 	}
 	last, voted := s.votes[s.lastVoted]
 	sameCandidate := voted && last.candidate == c.from
 	if sameCandidate && savedAt <= last.at {
-		k.violation(TermNotSaved, votes, s.id, "voted for server %d in term %d without persisting the term; "+
+		k.violation(TermNotSaved, assumeVotes, s.id, "voted for server %d in term %d without persisting the term; "+
 			"its saved state has not changed since it voted for that server in term %d", c.from, c.term, s.lastVoted)
 	}
 	// Some Rafts keep votedFor in a new term. They may refuse other candidates, but this vote is already saved.
 	if !sameCandidate || s.campaignTerm >= s.lastVoted {
-		k.violation(VoteNotSaved, votes, s.id, "voted for server %d in term %d without persisting the vote; "+
+		k.violation(VoteNotSaved, assumeVotes, s.id, "voted for server %d in term %d without persisting the vote; "+
 			"its saved state has not changed since the request arrived%s", c.from, c.term, staleReplyHint(c.reply.term, c.term))
 	}
 }
@@ -142,13 +144,14 @@ func (k *voteChecker) checkRefusal(c *call, s *server) {
 	s.timer.refusedVotes, s.timer.ignoredAt = s.timer.refusedVotes+1, k.now
 	switch {
 	case s.hasVoted(c.term) || c.term < s.term || c.reply.term > c.term:
-	case k.refuted&indexes != 0 || !c.hasLog || c.logPosition().olderThan(s.possible.newest):
+	case k.refuted&assumeIndexes != 0 || !c.hasLog || c.logPosition().olderThan(s.possible.newest):
 	case !k.before(k.lastStartAt, c.deliveredAt-time.Millisecond) || !k.before(s.lastContact, c.deliveredAt-stickiness):
 	case c.reply.term > 0 && c.reply.term < c.term:
-		k.suspect(TermNotAdopted, none, s.id, "refused to vote for server %d in term %d; it stayed in term %d",
+		k.suspect(TermNotAdopted, assumeNothing, s.id, "refused to vote for server %d in term %d; it stayed in term %d",
 			c.from, c.term, c.reply.term)
 	default:
-		k.suspect(VoteRefused, none, s.id, "refused to vote for server %d in term %d; it had not voted in that term, "+
-			"and the candidate's log is at least as up-to-date as its own", c.from, c.term)
+		k.suspect(VoteRefused, assumeNothing, s.id,
+			"refused to vote for server %d in term %d; it had not voted in that term, "+
+				"and the candidate's log is at least as up-to-date as its own", c.from, c.term)
 	}
 }

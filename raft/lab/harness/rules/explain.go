@@ -25,7 +25,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		o.leaderChecker.onFailure()
 		isLargest := func(e *event) bool { return e.kind == saved && e.index >= o.largestSave }
 		if i := o.events.lastBefore(o.events.next, isLargest); kind == LogTooLarge && i >= 0 {
-			o.suspect(LogNotCompacted, none, int(o.events.at(i).server), "persisted %d bytes of Raft state; "+
+			o.suspect(LogNotCompacted, assumeNothing, int(o.events.at(i).server), "persisted %d bytes of Raft state; "+
 				"it still includes the entries that its snapshot covers", o.largestSave)
 		}
 		o.commitChecker.onFailure()
@@ -73,7 +73,7 @@ func (o *Observer) FullTimeline() *Timeline {
 // exempt, because the bug may prevent the election that would confirm it. The other assumptions, if true, are confirmed
 // as soon as entries are replicated.
 func (o *Observer) isPlausible(f Finding) bool {
-	return f.Certain || f.assumes&^votes&^o.confirmed == 0
+	return f.Certain || f.assumes&^assumeVotes&^o.confirmed == 0
 }
 
 // mainFinding selects the finding that best explains a failure. In order of preference, that is the root cause of the

@@ -20,16 +20,16 @@ type assumptions uint8
 const (
 	// assumeVotes is the assumption that a positive reply to RequestVote is a vote in the request's term. It is
 	// confirmed when a server becomes leader on exactly the reply that completes its majority.
-	votes assumptions = 1 << iota
+	assumeVotes assumptions = 1 << iota
 	// assumeIndexes is the assumption that the entries of AppendEntries, their terms, and prevLogIndex are decoded
 	// correctly. It is confirmed when a command is sent at the index that Start returned for it.
-	indexes
+	assumeIndexes
 	// assumeAcks is the assumption that a positive reply to AppendEntries means that the entries are in the log. It is
 	// confirmed when a leader continues with the next entries after such a reply.
-	acks
+	assumeAcks
 
-	none assumptions = 0
-	all              = votes | indexes | acks
+	assumeNothing assumptions = 0
+	assumeAll                 = assumeVotes | assumeIndexes | assumeAcks
 )
 
 // A Finding reports that a server has violated a rule, or is suspected of having done so.

@@ -72,7 +72,7 @@ func (o *Observer) Now() time.Duration {
 // empty Kill method keep running after the test has failed.
 func (o *Observer) observe(f func()) {
 	now := o.Now()
-	o.check(func() {
+	o.runChecks(func() {
 		if !o.stopped {
 			o.now, o.lastEventAt = now, max(o.lastEventAt, now)
 			f()
@@ -83,7 +83,7 @@ func (o *Observer) observe(f func()) {
 // checkAtEnd is like runChecks, with the current time set to that of the last event. Unlike observe, it may be called
 // from outside the test's synctest bubble.
 func (o *Observer) checkAtEnd(f func()) {
-	o.check(func() {
+	o.runChecks(func() {
 		o.now = o.lastEventAt
 		f()
 	})
@@ -91,7 +91,7 @@ func (o *Observer) checkAtEnd(f func()) {
 
 // runChecks runs f with the lock held, and then passes new certain findings to Config.OnViolation. f inspects values of
 // unknown types, so it may panic. A panic disables the Observer, but does not affect the test.
-func (o *Observer) check(f func()) {
+func (o *Observer) runChecks(f func()) {
 	o.mu.Lock()
 	if o.panicked == nil {
 		func() {
@@ -124,7 +124,7 @@ func (o *Observer) callers() stack {
 }
 
 // onTermReceived records that a message with the given term has reached s.
-func (o *Observer) hear(s *server, term int) {
+func (o *Observer) onTermReceived(s *server, term int) {
 	if s.timer.cause == byLeadership && term > s.leaderTerm {
 		s.timer.reset(o.now, byLeadership) // it steps down
 	} else if s.timer.cause == byElection && term > s.campaignTerm {
@@ -137,11 +137,11 @@ func (o *Observer) hear(s *server, term int) {
 }
 
 // onTermAdopted records that the behavior of s shows that it is in the given term or a higher term.
-func (o *Observer) adopt(s *server, term int) {
+func (o *Observer) onTermAdopted(s *server, term int) {
 	if term > s.term {
 		s.term, s.termSince = term, o.now
 	}
-	o.hear(s, term)
+	o.onTermReceived(s, term)
 }
 
 // Stop makes the Observer ignore all further events. It is called within the test's synctest bubble when the test has

@@ -47,7 +47,7 @@ func (o *Observer) onSent(e labrpc.Event, s, to *server) {
 	}
 	o.events.shift(&c.request)
 	if c.opaque {
-		o.refute(indexes)
+		o.refute(assumeIndexes)
 	}
 	if c.kind.inPaper() {
 		o.coverage.onSent(c, s)
@@ -56,7 +56,7 @@ func (o *Observer) onSent(e labrpc.Event, s, to *server) {
 	o.record(c.from, c.to, event{kind: sent, call: e.Call, args: c.request, code: c.stack})
 	switch c.kind {
 	case unknownRPC:
-		o.abandon(all)
+		o.abandon(assumeAll)
 	case preVote:
 		s.timer.maybeResetAt = o.now // the election may start later, or never
 	case requestVote:
@@ -78,8 +78,8 @@ func (o *Observer) onElection(c *call, s *server) {
 	} else { // the request may have been delayed until after s heard of the term, so its timing says nothing
 		s.timer.maybeResetAt = o.now
 	}
-	if o.hear(s, c.term); o.confirmed&votes != 0 {
-		o.adopt(s, c.term)
+	if o.onTermReceived(s, c.term); o.confirmed&assumeVotes != 0 {
+		o.onTermAdopted(s, c.term)
 	}
 	if c.hasLog {
 		o.appendChecker.onElection(c, s)
@@ -96,7 +96,7 @@ func (o *Observer) onLeaderRequest(c *call, s *server) {
 	}
 	o.leaderChecker.onAppendSent(c, s)
 	s.possible.ownTerms[c.term] = true
-	o.adopt(s, c.term)
+	o.onTermAdopted(s, c.term)
 	o.backtrack.onSent(c, s)
 	if c.kind == installSnapshot {
 		o.timing.onSent(c)
@@ -134,7 +134,7 @@ func (o *Observer) onDelivered(c *call, s *server, args any) {
 		o.hasSnapshots = true
 		o.appendChecker.onDelivered(c, s)
 	}
-	o.hear(s, c.term)
+	o.onTermReceived(s, c.term)
 	c.hasNewEntries = s.lacksEntries(c)
 	s.handling[c] = true
 }
@@ -142,9 +142,9 @@ func (o *Observer) onDelivered(c *call, s *server, args any) {
 // onHandled is called when the receiver's method returns.
 func (o *Observer) onHandled(c *call, s *server) {
 	if c.reply.opaque && c.kind == requestVote {
-		o.refute(votes)
+		o.refute(assumeVotes)
 	} else if c.reply.opaque && c.kind == appendEntries {
-		o.refute(acks)
+		o.refute(assumeAcks)
 	}
 	o.coverage.onHandled(c, s)
 	if c.kind.inPaper() {
@@ -164,14 +164,14 @@ func (o *Observer) onHandled(c *call, s *server) {
 	c.carries = s.outgoingKnowledge()
 	switch {
 	case !c.kind.inPaper():
-	case c.reply.term <= c.term && c.kind == requestVote && o.confirmed&votes == 0:
+	case c.reply.term <= c.term && c.kind == requestVote && o.confirmed&assumeVotes == 0:
 		// The request may be a pre-vote, whose term the receiver does not adopt.
 	case c.reply.term > c.term || c.reply.yes:
 		term := max(c.term, c.reply.term)
-		o.adopt(s, term)
+		o.onTermAdopted(s, term)
 		s.revealedTerm = max(s.revealedTerm, term)
 	case c.reply.term == c.term:
-		o.adopt(s, c.term)
+		o.onTermAdopted(s, c.term)
 	}
 }
 
@@ -181,7 +181,7 @@ func (o *Observer) onReplied(c *call, s *server) {
 	o.coverage.onMessage(s, c.reply.term, true)
 	known := s.knows.newest[c.to]
 	s.knows.merge(c.carries)
-	o.hear(s, c.reply.term) // even the reply to a pre-vote can bring a higher term
+	o.onTermReceived(s, c.reply.term) // even the reply to a pre-vote can bring a higher term
 	switch c.kind {
 	case requestVote:
 		o.leaderChecker.onVoteReply(c, s)

@@ -20,7 +20,7 @@ func (o *Observer) ServerStarted(id, incarnation, restoredIndex int) {
 		o.record(id, -1, event{kind: restarted})
 		s := o.servers[id]
 		if s.storage.hadSnapshot && !s.storage.hasSnapshot {
-			o.suspect(SnapshotLost, none, id,
+			o.suspect(SnapshotLost, assumeNothing, id,
 				"restarted without its snapshot; it had saved one, but a later Save had none as its second argument")
 		}
 		s.restart(incarnation, restoredIndex, o.now)
@@ -102,7 +102,7 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 			o.coverage.onNotLeader(s, term)
 			o.leaderChecker.onNotLeader(s)
 		}
-		o.adopt(s, term)
+		o.onTermAdopted(s, term)
 		s.lastState = getState{termAt{term, o.now}, incarnation, isLeader}
 	})
 }
@@ -120,12 +120,13 @@ func (o *Observer) StartReturned(
 			o.commitChecker.onStart(cmd, entryID{index, term})
 		}
 		if took > maxStartTime {
-			o.suspect(StartWaits, none, id, "took %v to return from Start; Start must not wait for the command to be committed",
+			o.suspect(StartWaits, assumeNothing, id,
+				"took %v to return from Start; Start must not wait for the command to be committed",
 				took.Round(time.Millisecond))
 		}
 		switch {
 		case isLeader && index < 0:
-			o.violation(StartUnwritten, none, id,
+			o.violation(StartUnwritten, assumeNothing, id,
 				"accepted a command without giving it an index; Start returned (%d, %d, true)", index, term)
 		case !s.isRunning(incarnation):
 		case isLeader:
@@ -138,11 +139,12 @@ func (o *Observer) StartReturned(
 
 func (o *Observer) onCommandAccepted(s *server, entry entryID, calledAt time.Duration) {
 	if entry.term <= 0 && s.campaignTerm == 0 {
-		o.suspect(ElectedWithoutMajority, none, s.id, "accepted a command as leader of term %d; it never asked for votes",
+		o.suspect(ElectedWithoutMajority, assumeNothing, s.id,
+			"accepted a command as leader of term %d; it never asked for votes",
 			entry.term)
 	}
 	o.leaderChecker.onLeaderClaim(s, entry.term)
-	o.adopt(s, entry.term)
+	o.onTermAdopted(s, entry.term)
 	if entry.index > 0 && entry.term > 0 {
 		s.log.set(entry, true, o.now)
 		s.possible.add(entry)
@@ -209,7 +211,7 @@ func (o *Observer) Panicked(id int, function string) {
 		if s := o.servers[id]; function != "Make" {
 			o.appendChecker.onPanic(s)
 		} else if s.storage.changedAt >= 0 {
-			o.suspect(NotRestored, none, id, "panicked in Make while restarting from its persisted state")
+			o.suspect(NotRestored, assumeNothing, id, "panicked in Make while restarting from its persisted state")
 		}
 	})
 }

@@ -48,7 +48,7 @@ func newScenario() *scenario {
 		p.ServerStarted(i, 1, 0)
 		p.save(i)
 	}
-	p.confirm(all) // most stories are not about guesses
+	p.confirm(assumeAll) // most stories are not about guesses
 	return p
 }
 
@@ -285,7 +285,7 @@ func TestCandidateIgnoresLeader(t *testing.T) {
 // A server that applies many entries takes one line of the diagram.
 func TestManyAppliedEntriesAreOneRow(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
-		p.abandon(all) // nobody has committed them
+		p.abandon(assumeAll) // nobody has committed them
 		for i := range 100 {
 			p.Applied(0, 1, i+1, i)
 			p.Applied(1, 1, i+1, i)

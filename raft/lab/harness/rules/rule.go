@@ -45,8 +45,8 @@ type ruleInfo struct {
 	source    string // where the paper or the course states the rule
 	// hint1 and hint2 lead the student to the bug without giving the solution. hint1 is a question, and hint2 is more
 	// specific.
-	question, tip string
-	service       bool // the rule is for a service on top of Raft
+	hint1, hint2 string
+	service      bool // the rule is for a service on top of Raft
 	// certain is set if a violation is reported even when the course's test passes.
 	certain bool
 
@@ -76,8 +76,8 @@ func define(code Rule, info ruleInfo) Rule {
 }
 
 // Define adds a rule for a service on top of Raft. Package causes defines and checks these rules.
-func Define(code Rule, statement, source, question, tip string) Rule {
-	return define(code, ruleInfo{statement: statement, source: source, question: question, tip: tip, service: true})
+func Define(code Rule, statement, source, hint1, hint2 string) Rule {
+	return define(code, ruleInfo{statement: statement, source: source, hint1: hint1, hint2: hint2, service: true})
 }
 
 // IsForService reports whether the rule is for a service on top of Raft.
@@ -87,7 +87,7 @@ func (r Rule) IsForService() bool { return catalog[r].service }
 func (r Rule) Statement() (sentence, source string) { return catalog[r].statement, catalog[r].source }
 
 // Hints returns two hints for finding the bug behind a violation, the less specific hint first.
-func (r Rule) Hints() []string { return []string{catalog[r].question, catalog[r].tip} }
+func (r Rule) Hints() []string { return []string{catalog[r].hint1, catalog[r].hint2} }
 
 // All returns every rule, sorted by code.
 func All() []Rule { return slices.Sorted(maps.Keys(catalog)) }

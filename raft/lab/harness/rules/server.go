@@ -205,12 +205,12 @@ func (s *server) lacksEntries(c *call) bool {
 // mayAccept records that the server may have accepted the entries of a request.
 func (s *server) mayAccept(c *call) {
 	s.possible.addRequest(c)
-	s.lastAppended, s.verified = newer(s.lastAppended, c.lastEntry()), s.verifiedAfter(c)
+	s.lastAppended, s.verified = newer(s.lastAppended, c.lastEntry()), s.verifiedIfAccepted(c)
 	s.commitLimit = max(s.commitLimit, min(s.knows.commit, s.verified.index))
 }
 
 // verifiedIfAccepted returns the value that s.verified has once the server has accepted request c.
-func (s *server) verifiedAfter(c *call) entryID {
+func (s *server) verifiedIfAccepted(c *call) entryID {
 	end := entryID{c.index + len(c.entries), c.term}
 	if s.verified.term >= c.term {
 		return newer(s.verified, end)

@@ -75,7 +75,7 @@ func (t *importer) additions(own, left []*file) []*file {
 	}
 	var all []*file
 	for _, f := range left {
-		if text := f.only(parts); text != "" {
+		if text := f.textWithOnly(parts); text != "" {
 			name := strings.TrimSuffix(f.name, ".go") + "_own.go" // test.go must not become a test
 			all = append(all, parse(name, text))
 			t.advise("Graders put the course's own %s in place of yours. What your Raft uses of it is in %s here: "+
@@ -141,7 +141,7 @@ var major = regexp.MustCompile(`^v\d+$`)
 
 // textWithOnly returns the text of the file with everything blanked out except the selected declarations, which
 // preserves line numbers. It returns "" if nothing was selected.
-func (f *file) only(parts []*declaration) string {
+func (f *file) textWithOnly(parts []*declaration) string {
 	text, uses := slices.Clone(f.text), map[string]bool{}
 	clear := func(from, to token.Pos) {
 		for i := f.fset.Position(from).Offset; i < f.fset.Position(to).Offset; i++ {

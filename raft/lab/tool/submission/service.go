@@ -121,14 +121,15 @@ func PartsOf(module fs.FS, folder, at string) []Part {
 	case course.KVRaft1, course.ShardKV:
 		first := map[course.Kind]course.Kind{course.KVRaft1: course.RSM, course.ShardKV: course.ShardCtrler}[kind]
 		root := strings.TrimSuffix(at, "/"+folder)
-		if to := below(module, folder, root, func(to string) bool { return ServiceIn(module, to) == first }); to != "" {
+		isFirst := func(to string) bool { return ServiceIn(module, to) == first }
+		if to := searchModuleImports(module, folder, root, isFirst); to != "" {
 			return []Part{{Kind: first, Import: root + "/" + to}, parts[0]}
 		}
 	case course.Shards:
 		parts[0].Below = map[string]string{}
 		root := strings.TrimSuffix(at, "/"+folder)
 		for _, name := range shardPackages {
-			found := below(module, folder, root, func(to string) bool { return path.Base(to) == name })
+			found := searchModuleImports(module, folder, root, func(to string) bool { return path.Base(to) == name })
 			if inside := subfolders(module, folder, name); found == "" && len(inside) > 0 {
 				found = inside[0] // the skeleton does not import the groups
 			}
@@ -191,7 +192,7 @@ func Program(parts []Part, year course.Year) (imports, value string) {
 // RaftBelow returns the folder of the Raft that the packages of a service import, or "". module is the
 // path of the module.
 func RaftBelow(files fs.FS, folder, module string) string {
-	return below(files, folder, module, hasMake(files))
+	return searchModuleImports(files, folder, module, hasMake(files))
 }
 
 // hasMake returns a function that reports whether a folder has a function Make.
@@ -203,7 +204,7 @@ func hasMake(files fs.FS) func(folder string) bool {
 }
 
 // searchModuleImports is like searchImports, for the packages of a module with the given path.
-func below(files fs.FS, folder, module string, wanted func(folder string) bool) string {
+func searchModuleImports(files fs.FS, folder, module string, wanted func(folder string) bool) string {
 	return searchImports(files, folder, func(importPath, _ string) (string, bool) {
 		inside, ok := strings.CutPrefix(importPath+"/", module+"/")
 		return path.Clean(inside), ok

@@ -116,7 +116,8 @@ func (l *analysis) committedBefore(op int, told *call) []*entry {
 	})
 }
 
-// wrongCommand finds a client that got a reply when a different command was applied at the index of its own.
+// wrongCommand finds a client that got a reply although a different command was applied at the log index of its
+// request.
 func (l *analysis) wrongCommand(op int, told *call) *rules.Finding {
 	id := told.server
 	for p, e := range l.entries {

@@ -54,18 +54,19 @@ type ShardKV struct {
 	*Recorder
 	Group func(server int) int
 	Shard func(key string) int
-	// Owners has the group of each shard, by configuration number. Since has the time of each configuration.
+	// Owners has the group of each shard, by configuration number. Since has the time at which each configuration was
+	// created.
 	Owners [][]int
 	Since  []time.Duration
 	// Restarts has the time of each group's last restart from a snapshot.
 	Restarts map[int]time.Duration
 }
 
-// A served is a request that a group has executed.
+// A served records a client request that a group has executed.
 type served struct {
 	*call
 	shard, group int
-	num          int // the earliest configuration under which that was possible
+	num          int // the earliest configuration in which the group can have executed it
 }
 
 // CheckOwnership finds a shard that two groups have served at once, or that a group has served without owning it.

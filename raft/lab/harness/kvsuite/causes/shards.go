@@ -20,9 +20,9 @@ import (
 var shardRules = map[rules.Rule]bool{}
 
 // define adds a rule for sharded services.
-func define(name rules.Rule, sentence, question, look string) rules.Rule {
+func define(name rules.Rule, sentence, hint1, hint2 string) rules.Rule {
 	shardRules[name] = true
-	return rules.Define(name, sentence, "the lab's requirements for shards", question, look)
+	return rules.Define(name, sentence, "the lab's requirements for shards", hint1, hint2)
 }
 
 // IsShardRule reports whether a rule applies only to sharded services.
@@ -63,7 +63,7 @@ type Shards struct {
 	restarts map[int]time.Duration // by group: when one of its servers last restarted from a snapshot
 }
 
-// A method is the kind of a request.
+// A method says which RPC of the sharded service a request calls.
 type method string
 
 const (

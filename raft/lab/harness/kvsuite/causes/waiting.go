@@ -51,7 +51,7 @@ var NoSnapshot = rules.Define("no-snapshot",
 	"Where do you compare the size of Raft's persisted state with maxraftstate, and how often?",
 	"Check the size after each applied command, and call Snapshot with that command's index.")
 
-// longWait is how long requests must go without progress before they can explain a failure.
+// longWait is the time without progress after which a pending request is considered as the cause of a failure.
 const longWait = time.Second
 
 // Unanswered explains why an operation has not returned.
