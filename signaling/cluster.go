@@ -195,9 +195,9 @@ func (c *cluster) handleNotice(b []byte) {
 			c.publish(notice{Kind: noticeRequestList, to: m})
 		}
 	case noticeRequestList:
-		c.sendList(m)
+		c.sendConnList(m)
 	case noticeList:
-		c.applyList(m, n)
+		c.applyConnList(m, n)
 	case noticeBye:
 		c.removeMachine(m, "it ended")
 	default:
@@ -220,9 +220,9 @@ func (c *cluster) apply(m *machine, n notice, p connInfo) {
 	}
 }
 
-// sendList sends the list of all client connections of this machine to the machine m, in chunks that can be applied
+// sendConnList sends the list of all client connections of this machine to the machine m, in chunks that can be applied
 // independently.
-func (c *cluster) sendList(m *machine) {
+func (c *cluster) sendConnList(m *machine) {
 	var conns []connInfo
 	for _, room := range c.s.rooms {
 		for _, p := range room {
@@ -251,8 +251,8 @@ func (c *cluster) sendList(m *machine) {
 	}
 }
 
-// applyList replaces m's connections in a range of rooms by those in a chunk of its list.
-func (c *cluster) applyList(m *machine, n notice) {
+// applyConnList replaces m's connections in a range of rooms by those in a chunk of its list.
+func (c *cluster) applyConnList(m *machine, n notice) {
 	listed := make(map[connInfo]bool, len(n.Conns))
 	for _, p := range n.Conns {
 		listed[p] = true

@@ -86,7 +86,7 @@ func (c *conn) open(ws *websocket.Conn) {
 	control := func(kind int) func(string) error {
 		return func(data string) error {
 			if !c.messages.take(c.srv.now(), c.srv.limits.MessagesPerSecond, float64(c.srv.limits.MessageBurst), 1) {
-				return c.flood()
+				return c.floodError()
 			}
 			if kind == websocket.PingMessage {
 				c.enqueue(outgoing{kind: websocket.PongMessage, data: []byte(data)})
@@ -151,7 +151,7 @@ func (c *conn) startWriter() {
 func (c *conn) startReader() {
 	if c.watched {
 		c.watched = false
-		c.srv.do(c.read)
+		c.srv.runInWorker(c.read)
 	}
 }
 
@@ -167,13 +167,13 @@ func (c *conn) wake(ended bool) {
 	}
 	all := c.sock.tryFill() && !ended
 	for c.sock.hasMessage() {
-		if reason := c.next(); reason != nil {
+		if reason := c.readNextMessage(); reason != nil {
 			c.fail(reason)
 			break
 		}
 	}
 	if !all || !c.sock.idle() || !c.resumeWatching() {
-		c.srv.do(c.read)
+		c.srv.runInWorker(c.read)
 	}
 }
 
@@ -197,7 +197,7 @@ func (c *conn) enqueue(m outgoing) {
 // read handles messages until the socket can be watched again, or until the connection ends.
 func (c *conn) read() {
 	for c.failure() == nil {
-		if reason := c.next(); reason != nil {
+		if reason := c.readNextMessage(); reason != nil {
 			c.fail(reason)
 		} else if c.sock.idle() && c.watch() {
 			return
@@ -237,8 +237,8 @@ func (c *conn) watch() bool {
 // inputs pools the buffers for incoming messages.
 var inputs = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// next reads one message and handles it. It returns the reason why the connection must end, or nil.
-func (c *conn) next() *Error {
+// readNextMessage reads one message and handles it. It returns the reason why the connection must end, or nil.
+func (c *conn) readNextMessage() *Error {
 	kind, r, err := c.ws.NextReader()
 	if err != nil {
 		return c.readError(err)
@@ -256,7 +256,7 @@ func (c *conn) next() *Error {
 	limits := &c.srv.limits
 	if !c.messages.take(now, limits.MessagesPerSecond, float64(limits.MessageBurst), 1) ||
 		!c.bytes.take(now, limits.BytesPerSecond, float64(limits.ByteBurst), float64(len(b))) {
-		return c.flood()
+		return c.floodError()
 	}
 	if kind != websocket.TextMessage {
 		b = nil // a binary message: Decode refuses it
@@ -293,7 +293,7 @@ func (c *conn) readError(err error) *Error {
 	return gone
 }
 
-func (c *conn) flood() *Error {
+func (c *conn) floodError() *Error {
 	return refuse(CodeFlood, "more than %v messages or %v bytes per second", c.srv.limits.MessagesPerSecond,
 		c.srv.limits.BytesPerSecond)
 }
@@ -326,7 +326,7 @@ func (c *conn) dispatch(m Message) *Error {
 	case TypePing:
 		c.send(Message{Type: TypePong})
 		return nil
-	case TypePong: // next has already recorded the activity
+	case TypePong: // readNextMessage has already recorded the activity
 		return nil
 	}
 	return refuse(CodeBadMessage, "a client in a room may send signal, ping and pong, not %s", m.Type)
@@ -346,7 +346,7 @@ func (c *conn) write(wait bool) {
 		if !wait && (reason != nil || c.sock.raw == nil ||
 			c.sock.unsent+c.queued+len(queue)*maxFrameHeader > bufferBytes) {
 			c.mu.Unlock()
-			c.srv.do(func() { c.write(true) })
+			c.srv.runInWorker(func() { c.write(true) })
 			return
 		}
 		c.queue, c.queued = nil, 0
@@ -372,7 +372,7 @@ func (c *conn) write(wait bool) {
 				c.fail(gone)
 			}
 		case !c.sock.tryUncork():
-			c.srv.do(func() { c.write(true) })
+			c.srv.runInWorker(func() { c.write(true) })
 			return
 		}
 	}

@@ -139,7 +139,7 @@ func TestTURNPasswordsAfterSleep(t *testing.T) {
 func TestClosedPortIsLogged(t *testing.T) {
 	for kind, reached := range map[Kind]bool{KindTab: false, KindNative: true, KindStudent: false} {
 		log := make(lines, 100)
-		_, web := start(t, Config{STUNPort: 3478, Reached: func() bool { return reached },
+		_, web := start(t, Config{STUNPort: 3478, STUNContacted: func() bool { return reached },
 			Limits: Limits{PingInterval: 10 * time.Millisecond}, Logger: slog.New(slog.NewTextHandler(log, nil))})
 		first := join(t, web, tokenA, classPeer(1, 1, kind))
 		if kind == KindStudent { // a class needs no such server

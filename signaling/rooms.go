@@ -29,7 +29,7 @@ func (s *Server) join(c *conn, p connInfo) *Error {
 		return goingAway()
 	}
 	room := s.rooms[p.Room]
-	present := others(room, p.Peer)
+	present := otherPeers(room, p.Peer)
 	if p.Peer.Kind.inClass() {
 		s.evictIfFull(room)
 	} else if len(present) >= s.limits.PeersPerRoom || len(room) >= 2*s.limits.PeersPerRoom {
@@ -162,9 +162,9 @@ func broadcast(room map[string]*presence, about *presence, m Message) {
 	}
 }
 
-// others lists the peers in a room, except the given peer. The list is truncated, because partitioned machines may
+// otherPeers lists the peers in a room, except the given peer. The list is truncated, because partitioned machines may
 // together have admitted more peers than a welcome may list.
-func others(room map[string]*presence, but Peer) []Peer {
+func otherPeers(room map[string]*presence, but Peer) []Peer {
 	peers := make([]Peer, 0, len(room))
 	for _, p := range room {
 		if p.Peer != but && p.Peer.Kind.canSee(but.Kind) {

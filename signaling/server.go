@@ -29,9 +29,9 @@ type Config struct {
 	STUNPort int
 	// Relay is set if the built-in server also offers TURN.
 	Relay bool
-	// Reached, if set, reports whether any client has contacted the built-in STUN server. If no client has, a warning
-	// is logged.
-	Reached func() bool
+	// STUNContacted, if set, reports whether any client has contacted the built-in STUN server. If no client has, a
+	// warning is logged.
+	STUNContacted func() bool
 	// Origins are the origins, such as https://raft.example, of pages from other hosts that may
 	// connect. Pages from the same host always may.
 	Origins []string
@@ -137,7 +137,7 @@ func New(cfg Config) (*Server, error) {
 		secret:   cfg.Secret,
 		stunPort: cfg.STUNPort,
 		relays:   cfg.Relay,
-		reached:  cfg.Reached,
+		reached:  cfg.STUNContacted,
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
@@ -254,8 +254,8 @@ func (s *Server) track(c *conn) {
 // workers is the size of the worker pool. Reusing goroutines avoids growing a new stack for each task.
 const workers = 16
 
-// do runs f in a goroutine.
-func (s *Server) do(f func()) {
+// runInWorker runs f in a goroutine.
+func (s *Server) runInWorker(f func()) {
 	select {
 	case s.work <- f:
 	default:

@@ -109,8 +109,8 @@ func (s *session) judgeCore(prefix string, c testCase, samples []*sample) {
 	for _, name := range []string{"etcd 3.6", window1.name} {
 		if k := find(samples, name); k != nil {
 			line := prefix + c.name + "/" + k.contender.program + variantSuffix(k.contender)
-			s.ratio(line+"/wall", first.median().OpsPerSecond(), k.median().OpsPerSecond())
-			s.ratio(line, 1e9/first.time(), 1e9/k.time())
+			s.addRatio(line+"/wall", first.median().OpsPerSecond(), k.median().OpsPerSecond())
+			s.addRatio(line, 1e9/first.time(), 1e9/k.time())
 		}
 	}
 	rival := find(samples, "etcd 3.6")
@@ -119,14 +119,14 @@ func (s *session) judgeCore(prefix string, c testCase, samples []*sample) {
 	}
 	times := rival.time() / first.time()
 	allocs := math.Round(first.allocs()*100) / 100
-	s.ratio(prefix+c.name+"/allocs", first.allocs(), rival.allocs())
+	s.addRatio(prefix+c.name+"/allocs", first.allocs(), rival.allocs())
 	switch c.request.Load {
 	case load.LoadOne:
-		s.want(times >= 2, "%s%s: %.2fx etcd 3.6, to be 2x", prefix, c.name, times)
-		s.want(allocs <= 5, "%s%s: %.2f allocs an operation, at most 5", prefix, c.name, allocs)
+		s.addGoal(times >= 2, "%s%s: %.2fx etcd 3.6, to be 2x", prefix, c.name, times)
+		s.addGoal(allocs <= 5, "%s%s: %.2f allocs an operation, at most 5", prefix, c.name, allocs)
 	case load.LoadSeparate:
-		s.want(times >= 5, "%s%s: %.2fx etcd 3.6, to be 5x", prefix, c.name, times)
-		s.want(allocs <= 1.3, "%s%s: %.2f allocs an operation, at most 1.3", prefix, c.name, allocs)
+		s.addGoal(times >= 5, "%s%s: %.2fx etcd 3.6, to be 5x", prefix, c.name, times)
+		s.addGoal(allocs <= 1.3, "%s%s: %.2f allocs an operation, at most 1.3", prefix, c.name, allocs)
 	}
 }
 

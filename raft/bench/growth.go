@@ -45,7 +45,7 @@ func benchLog(s *session) error {
 			heap[n][k.name] = float64(last.HeapBytes) / float64(n+ops+ops/5) / 3
 			rows = append(rows, append(row, fmt.Sprintf("%.0f", heap[n][k.name])))
 		}
-		s.ratio(fmt.Sprintf("growth/log/%d/heap-bytes-per-entry", n), heap[n][ours.name], heap[n][etcd36[0].name])
+		s.addRatio(fmt.Sprintf("growth/log/%d/heap-bytes-per-entry", n), heap[n][ours.name], heap[n][etcd36[0].name])
 	}
 	table("A growing log, not compacted: 3 servers, 100 B. Heap is that of one server, without the commands, which all share.", rows)
 	return nil
@@ -85,7 +85,7 @@ func benchServers(s *session) error {
 		}
 		for k, l := range []string{load.LoadOne, load.LoadSeparate} {
 			if us, them := all[i+k][0], all[i+k][1]; us.ok() && them.ok() {
-				s.ratio(fmt.Sprintf("growth/servers/%d/%s", n, l), 1e9/us.time(), 1e9/them.time())
+				s.addRatio(fmt.Sprintf("growth/servers/%d/%s", n, l), 1e9/us.time(), 1e9/them.time())
 			}
 		}
 	}

@@ -78,14 +78,15 @@ func (s *session) judgeNode(c testCase, samples []*sample) {
 	names := []string{"etcd36-rawnode", "etcd36-encoded", "hashicorp"}
 	for i, k := range []string{"etcd 3.6 RawNode", "etcd 3.6 RawNode, encoded", "hashicorp 1.8"} {
 		if rival := find(samples, k); rival != nil {
-			s.ratio("node/"+c.name+"/"+names[i], us, rival.median().OpsPerSecond())
+			s.addRatio("node/"+c.name+"/"+names[i], us, rival.median().OpsPerSecond())
 		}
 	}
 	if rival := find(samples, "etcd 3.6 RawNode"); rival != nil {
 		them := rival.median().OpsPerSecond()
-		s.ratio("node/"+c.name+"/cpu-ns", first.time(), rival.time())
-		s.ratio("node/"+c.name+"/p99-ns", float64(first.p99()), float64(rival.p99()))
-		s.want(us >= 2*them, "node/%s: %.2fx etcd 3.6's best driver, to be 2x", c.name, us/them)
-		s.want(first.p99() <= rival.p99(), "node/%s: p99 %s, etcd 3.6's best driver %s", c.name, duration(first.p99()), duration(rival.p99()))
+		s.addRatio("node/"+c.name+"/cpu-ns", first.time(), rival.time())
+		s.addRatio("node/"+c.name+"/p99-ns", float64(first.p99()), float64(rival.p99()))
+		s.addGoal(us >= 2*them, "node/%s: %.2fx etcd 3.6's best driver, to be 2x", c.name, us/them)
+		s.addGoal(first.p99() <= rival.p99(), "node/%s: p99 %s, etcd 3.6's best driver %s",
+			c.name, duration(first.p99()), duration(rival.p99()))
 	}
 }

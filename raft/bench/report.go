@@ -20,13 +20,13 @@ type goal struct {
 	met  bool
 }
 
-// ratio adds a comparison of two figures.
-func (s *session) ratio(name string, ours, theirs float64) {
+// addRatio adds a comparison of two figures.
+func (s *session) addRatio(name string, ours, theirs float64) {
 	s.lines = append(s.lines, line{name, ours, theirs})
 }
 
-// want records a performance target for the report, and whether it was met.
-func (s *session) want(met bool, format string, args ...any) {
+// addGoal records a performance target for the report, and whether it was met.
+func (s *session) addGoal(met bool, format string, args ...any) {
 	s.goals = append(s.goals, goal{fmt.Sprintf(format, args...), met})
 }
 

@@ -62,7 +62,7 @@ func (s *session) sideBySide(title string, measure func(programs [2]string, fs *
 	for _, f := range fs {
 		rows = append(rows, []string{f.name, f.text(0), f.text(1)})
 		if f.median(1) > 0 {
-			s.ratio("server/"+f.name, f.median(0), f.median(1))
+			s.addRatio("server/"+f.name, f.median(0), f.median(1))
 		}
 	}
 	table(title, rows)
@@ -93,7 +93,7 @@ func benchCommits(s *session) error {
 		return errors.Join(clusters[0].close(), clusters[1].close())
 	})
 	for _, f := range fs {
-		s.want(f.median(0) >= 2*f.median(1), "server/%s: %.2fx hashicorp, to be 2x", f.name, f.median(0)/f.median(1))
+		s.addGoal(f.median(0) >= 2*f.median(1), "server/%s: %.2fx hashicorp, to be 2x", f.name, f.median(0)/f.median(1))
 	}
 	return err
 }
@@ -136,9 +136,10 @@ func benchSnapshots(s *session) error {
 		switch f.name {
 		case "snapshot/time", "fill/time", "fill/memory": // for information
 		case "snapshot/elections":
-			s.want(slices.Max(f.rounds[0]) == 0, "server/%s: %s, to be none", f.name, f.text(0))
+			s.addGoal(slices.Max(f.rounds[0]) == 0, "server/%s: %s, to be none", f.name, f.text(0))
 		default:
-			s.want(f.median(0) <= f.median(1), "server/%s: %.2fx hashicorp, to be at most 1x", f.name, f.median(0)/f.median(1))
+			s.addGoal(f.median(0) <= f.median(1), "server/%s: %.2fx hashicorp, to be at most 1x",
+				f.name, f.median(0)/f.median(1))
 		}
 	}
 	return err
@@ -184,7 +185,8 @@ func benchLarge(s *session) error {
 	table("Large states in tabraft.", rows)
 	for i, name := range []string{"snapshot time", "leader's memory", "join time", "new member's memory"} {
 		growth := perByte[1][i] / perByte[0][i]
-		s.want(growth <= 1.5, "server/large: %s per byte is %.2fx at 4 times the state, to be at most 1.5x", name, growth)
+		s.addGoal(growth <= 1.5, "server/large: %s per byte is %.2fx at 4 times the state, to be at most 1.5x",
+			name, growth)
 	}
 	return nil
 }

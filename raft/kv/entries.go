@@ -70,12 +70,12 @@ func (es *entries) remove(key string) {
 	delete(es.byKey, key)
 	piece, place := es.find(key)
 	es.pieces[piece] = slices.Delete(es.pieces[piece], place, place+1)
-	es.join(piece)
-	es.join(piece - 1)
+	es.mergePieces(piece)
+	es.mergePieces(piece - 1)
 }
 
-// join removes a piece if it is empty, or merges it with the next piece if both are small.
-func (es *entries) join(piece int) {
+// mergePieces removes a piece if it is empty, or merges it with the next piece if both are small.
+func (es *entries) mergePieces(piece int) {
 	if piece < 0 || piece >= len(es.pieces) {
 		return
 	}

@@ -150,7 +150,7 @@ func (m *Map) set(key, value string) Result {
 	m.values.set(key, value)
 	m.written(key)
 	m.bytes += grow
-	m.own(key, owner{})
+	m.setOwner(key, owner{})
 	return Result{}
 }
 
@@ -158,7 +158,7 @@ func (m *Map) remove(key string) {
 	if value, found := m.values.get(key); found {
 		m.values.remove(key)
 		m.written(key)
-		m.own(key, owner{})
+		m.setOwner(key, owner{})
 		m.bytes -= entryOverhead + len(key) + len(value)
 	}
 }

@@ -119,8 +119,8 @@ func (m *Map) OwnedChanges() uint64 {
 	return m.ownedChanges
 }
 
-// own sets the owner of a key. The zero owner stands for none.
-func (m *Map) own(key string, o owner) {
+// setOwner sets the owner of a key. The zero owner stands for none.
+func (m *Map) setOwner(key string, o owner) {
 	if o.name != "" {
 		m.owners[key] = o
 	} else if _, owned := m.owners[key]; owned {
@@ -157,7 +157,7 @@ func (m *Map) update(index uint64, c *Command) Result {
 		}
 		m.set(w.Key, w.Value)
 		if w.Owned {
-			m.own(w.Key, owner{c.Owner, index})
+			m.setOwner(w.Key, owner{c.Owner, index})
 		}
 	}
 	return Result{}

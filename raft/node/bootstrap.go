@@ -90,7 +90,7 @@ func (n *Node) advanceBootstrap() {
 	if existing != 0 {
 		r.stored.Lost, r.bootstrap = "the storage is empty, but the cluster exists", Bootstrap{}
 		n.saveRecovery()
-		n.enter(existing)
+		n.enterCluster(existing)
 		n.membership.changes++
 		n.beginSurvey()
 		return

@@ -177,7 +177,7 @@ func (w *worker) maySession() (may, known bool) {
 		_, heard := n.protocols[id]
 		unheard = unheard || !heard && id != n.cfg.ID
 	}
-	current := len(n.outdated()) == 0
+	current := len(n.outdatedMembers()) == 0
 	switch {
 	case !conf.IsMember(n.cfg.ID):
 		return false, false
@@ -189,8 +189,8 @@ func (w *worker) maySession() (may, known bool) {
 	return current && !w.plainSeen, true
 }
 
-// settle answers the clients that wait for an applied EntrySession.
-func (w *worker) settle(o *outcome) {
+// answerSessionClients answers the clients that wait for an applied EntrySession.
+func (w *worker) answerSessionClients(o *outcome) {
 	n := w.n
 	if request, mine := n.proposals.stamped[o.stamp]; mine && o.server == n.cfg.ID {
 		switch o.verdict {

@@ -20,15 +20,15 @@ const (
 	awayShare = 4
 )
 
-// streams reports whether the state machine is a Streamer, whose snapshots can be taken at any time and size.
-func (w *worker) streams() bool {
+// isStreamer reports whether the state machine is a Streamer, whose snapshots can be taken at any time and size.
+func (w *worker) isStreamer() bool {
 	_, ok := w.machine.(Streamer)
 	return ok && w.sessionsSeen
 }
 
 // noteStep counts the bytes of applied entries, and records an index after every evictStep bytes.
 func (w *worker) noteStep(index uint64, size int) {
-	if w.stepBytes += size; w.stepBytes >= evictStep && w.streams() {
+	if w.stepBytes += size; w.stepBytes >= evictStep && w.isStreamer() {
 		w.steps, w.stepBytes = append(w.steps, index), 0
 	}
 }

@@ -80,7 +80,7 @@ func (l *Faults) Get(id raft.ID) Fault {
 func (l *Faults) Delay(id raft.ID) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.on(id, WayOut).Delay + l.on(id, WayIn).Delay
+	return l.faultOf(id, WayOut).Delay + l.faultOf(id, WayIn).Delay
 }
 
 // None reports whether there is no fault.
@@ -112,8 +112,8 @@ func (l *Faults) Blocked(id raft.ID) bool {
 	return l.isolated || l.faults[id].Block
 }
 
-// on returns the fault of the link to a server in one direction. The caller holds mu.
-func (l *Faults) on(id raft.ID, way Way) Fault {
+// faultOf returns the fault of the link to a server in one direction. The caller holds mu.
+func (l *Faults) faultOf(id raft.ID, way Way) Fault {
 	if l.isolated {
 		return Fault{Block: true}
 	}
@@ -129,7 +129,7 @@ func (l *Faults) on(id raft.ID, way Way) Fault {
 // delay.
 func (l *Faults) Pass(way Way, id raft.ID, extra time.Duration, then func()) {
 	l.mu.Lock()
-	f, q := l.on(id, way), l.late[way][id]
+	f, q := l.faultOf(id, way), l.late[way][id]
 	lost := f.Block || f.Drop > 0 && l.rand.Float64() < f.Drop || q != nil && len(q.waiting) >= maxDelayed
 	now := !lost && !l.delay(way, id, f.Delay+extra, then)
 	l.mu.Unlock()

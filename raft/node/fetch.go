@@ -17,8 +17,8 @@ import (
 // heartbeat.
 
 const (
-	// fetchWindow is how many blocks may be requested and not yet written. They fit into maxPeerBytes. A transfer begins
-	// with firstWindow, so that little is wasted if the leader has a newer snapshot soon.
+	// fetchWindow is how many blocks may be requested and not yet written. They fit into maxPeerBytes. A transfer
+	// begins with firstWindow, so that little is wasted if the leader has a newer snapshot soon.
 	fetchWindow = 24
 	firstWindow = 4
 	// fetchTimeout is the silence after which a follower requests blocks again.
@@ -97,7 +97,7 @@ func (w *worker) beginFetch(now time.Duration, ref reference) {
 				})
 			})
 		})
-		inLoop(func() { w.fetched(f, err) })
+		inLoop(func() { w.installFetched(f, err) })
 	})
 }
 
@@ -133,8 +133,8 @@ func (w *worker) requestBlocks(f *fetch) {
 	}
 }
 
-// fetched installs a snapshot whose file is durable.
-func (w *worker) fetched(f *fetch, err error) {
+// installFetched installs a snapshot whose file is durable.
+func (w *worker) installFetched(f *fetch, err error) {
 	now := w.n.now()
 	if err != nil {
 		w.endFetch()
@@ -214,7 +214,7 @@ func (w *worker) isCurrent(b wire.Block) bool {
 
 func (w *worker) blockFailed(ref reference, err error) {
 	if errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) {
-		w.n.end(unreadable(ref, err))
+		w.n.end(unreadableSnapshotError(ref, err))
 	} else { // too many open files, for example
 		w.n.snapshotFailed(fmt.Errorf("sending %s: %w", ref.name(), err))
 	}

@@ -239,7 +239,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	case member:
 		n.membership.leader = reply.Leader
 	default:
-		n.enter(f.Cluster)
+		n.enterCluster(f.Cluster)
 		if n.membership.leader != reply.Leader {
 			n.membership.leader = reply.Leader
 			n.membership.changes++
@@ -268,9 +268,9 @@ func (n *Node) noteLeader(now time.Duration) {
 	n.heardLeader = now
 }
 
-// enter stores the id of the cluster that admits this server. The server takes part in the cluster once the id is
-// durable.
-func (n *Node) enter(cluster uint64) {
+// enterCluster stores the id of the cluster that admits this server. The server takes part in the cluster once the id
+// is durable.
+func (n *Node) enterCluster(cluster uint64) {
 	if n.cluster != 0 || n.membership.entering {
 		return
 	}
@@ -318,7 +318,7 @@ func (n *Node) notifyRemoved(id raft.ID) bool {
 			n.cfg.Transport.Send(id, wire.AppendJoinReply(nil, n.header(), reply))
 		}
 	}}
-	if q.take(n, n.now()) != nil {
+	if q.register(n, n.now()) != nil {
 		return false
 	}
 	n.membership.notifying[id] = true

@@ -36,8 +36,8 @@ type latency struct {
 	nearerSince time.Duration // see placement.go
 }
 
-// measure reads the round-trip times from the Transport, once per measureInterval.
-func (n *Node) measure(now time.Duration) {
+// measureRoundTrips reads the round-trip times from the Transport, once per measureInterval.
+func (n *Node) measureRoundTrips(now time.Duration) {
 	by, ok := n.cfg.Transport.(Distant)
 	if d := &n.latency; ok && now >= d.next {
 		d.next = now + measureInterval

@@ -54,8 +54,8 @@ func (n *Node) checkTerm(m *raft.Message) error {
 	return errStranger
 }
 
-// load counts one peer's commands that are not committed yet, and their bytes.
-type load struct{ commands, bytes int }
+// forwardedLoad counts one peer's commands that are not committed yet, and their bytes.
+type forwardedLoad struct{ commands, bytes int }
 
 // mayForward reports whether a peer may forward another command of a size.
 func (ps *proposals) mayForward(peer raft.ID, size int) bool {
@@ -70,7 +70,7 @@ func (ps *proposals) await(index uint64, w waiter) {
 	ps.inLog.set(index, w)
 	if w.peer != raft.None {
 		l := ps.loads[w.peer]
-		ps.loads[w.peer] = load{l.commands + 1, l.bytes + w.size}
+		ps.loads[w.peer] = forwardedLoad{l.commands + 1, l.bytes + w.size}
 	}
 }
 
@@ -81,7 +81,7 @@ func (ps *proposals) forget(index uint64) (w waiter, found bool) {
 		return w, found
 	}
 	if l := ps.loads[w.peer]; l.commands > 1 {
-		ps.loads[w.peer] = load{l.commands - 1, l.bytes - w.size}
+		ps.loads[w.peer] = forwardedLoad{l.commands - 1, l.bytes - w.size}
 	} else {
 		delete(ps.loads, w.peer)
 	}

@@ -85,7 +85,7 @@ func (m *members) decide() (d decision) {
 		d.next = m.now + growInterval
 	}
 	var away []raft.ID
-	away, d.due = m.silent()
+	away, d.due = m.silentMembers()
 	if m.busy {
 		return d
 	}
@@ -134,9 +134,9 @@ func without(ids []raft.ID, id raft.ID) []raft.ID {
 	return slices.DeleteFunc(ids, func(x raft.ID) bool { return x == id })
 }
 
-// silent returns the members that are away, the longest silence first, and the times at which
+// silentMembers returns the members that are away, the longest silence first, and the times at which
 // silent members will be removed.
-func (m *members) silent() (away []raft.ID, due map[raft.ID]time.Duration) {
+func (m *members) silentMembers() (away []raft.ID, due map[raft.ID]time.Duration) {
 	if m.removeAfter == 0 {
 		return nil, nil
 	}
@@ -167,7 +167,7 @@ func (m *members) silent() (away []raft.ID, due map[raft.ID]time.Duration) {
 			continue
 		}
 		voters = append(voters, p.ID)
-		for _, id := range voters[:removable(len(m.conf.Voters), len(voters))] {
+		for _, id := range voters[:removableVoters(len(m.conf.Voters), len(voters))] {
 			if _, earlier := due[id]; !earlier {
 				due[id] = at
 			}
@@ -176,16 +176,16 @@ func (m *members) silent() (away []raft.ID, due map[raft.ID]time.Duration) {
 	return away, due
 }
 
-// removable returns how many of the disconnected voters may be removed, so that an odd number of voters is left.
-func removable(voters, away int) int {
+// removableVoters returns how many of the disconnected voters may be removed, so that an odd number of voters is left.
+func removableVoters(voters, away int) int {
 	if (voters-away)%2 == 0 {
 		away--
 	}
 	return max(away, 0)
 }
 
-// withoutAway removes the long-disconnected members in away from a new configuration, as far as removable allows. It
-// returns the remaining voters, the remaining learners and the removed members.
+// withoutAway removes the long-disconnected members in away from a new configuration, as far as removableVoters allows.
+// It returns the remaining voters, the remaining learners and the removed members.
 func withoutAway(voters, learners, away []raft.ID) (stay, learn, removed []raft.ID) {
 	var silent []raft.ID
 	for _, id := range away {
@@ -196,7 +196,7 @@ func withoutAway(voters, learners, away []raft.ID) (stay, learn, removed []raft.
 			removed = append(removed, id)
 		}
 	}
-	removed = append(removed, silent[:removable(len(voters), len(silent))]...)
+	removed = append(removed, silent[:removableVoters(len(voters), len(silent))]...)
 	out := func(id raft.ID) bool { return slices.Contains(removed, id) }
 	return slices.DeleteFunc(voters, out), slices.DeleteFunc(learners, out), removed
 }

@@ -35,7 +35,7 @@ func (w *worker) prepare(at ReadResult, reference []byte) {
 		return
 	}
 	snapshot := &raft.Snapshot{Index: at.Index, Term: at.Term, Data: reference, External: true}
-	for next, short := at.Index+1, 0; short < maxShortPasses && !closed(w.quit); snapshot = nil {
+	for next, short := at.Index+1, 0; short < maxShortPasses && !isClosed(w.quit); snapshot = nil {
 		n.mu.Lock()
 		if snapshot != nil {
 			snapshot.Configuration, snapshot.ConfigurationIndex = n.core.ConfigurationAt(at.Index)

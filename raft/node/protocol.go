@@ -23,8 +23,8 @@ func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 	n.protocols[peer] = protocol
 }
 
-// outdated returns the members that have announced an older protocol than this server's.
-func (n *Node) outdated() (old []raft.ID) {
+// outdatedMembers returns the members that have announced an older protocol than this server's.
+func (n *Node) outdatedMembers() (old []raft.ID) {
 	for _, id := range n.core.Configuration().Members() {
 		if protocol, heard := n.protocols[id]; heard && protocol < n.protocol {
 			old = append(old, id)

@@ -34,7 +34,7 @@ func (n *Node) processReady(now time.Duration) {
 			}
 		}
 		n.apply(rd.Committed)
-		n.grant(rd.Reads)
+		n.grantTickets(rd.Reads)
 		if rd.Save != nil {
 			n.takeSaveResults(now) // a fast storage has finished the save
 		}

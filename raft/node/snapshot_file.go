@@ -143,7 +143,7 @@ func (w *blockWriter) Write(b []byte) (n int, err error) {
 }
 
 func (w *blockWriter) flush() {
-	if w.err == nil && closed(w.quit) {
+	if w.err == nil && isClosed(w.quit) {
 		w.err = ErrStopped
 	}
 	if w.err != nil || len(w.block) == 0 {
@@ -193,7 +193,7 @@ func (r *blockReader) nextBlock() ([]byte, error) {
 	if r.got == r.want {
 		return nil, io.EOF
 	}
-	if closed(r.quit) {
+	if isClosed(r.quit) {
 		return nil, ErrStopped
 	}
 	block, err := readBlock(r.file, r.got.index, r.got.blocks(), r.buffer)
@@ -225,7 +225,7 @@ func (r *blockReader) sessions() (sessionTable, error) {
 	return decodeSessionTable(table)
 }
 
-func closed(c <-chan struct{}) bool {
+func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		return true

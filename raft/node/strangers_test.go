@@ -193,11 +193,11 @@ func TestReplacedEntryFreesItsShare(t *testing.T) {
 	ps.init()
 	ps.await(5, waiter{peer: 2, request: 1, size: 10, term: 1})
 	ps.await(6, waiter{peer: 2, request: 2, size: 20, term: 1})
-	if got := ps.loads[2]; got != (load{2, 30}) {
+	if got := ps.loads[2]; got != (forwardedLoad{2, 30}) {
 		t.Fatalf("%+v", got)
 	}
 	ps.await(5, waiter{request: 7, term: 2})
-	if got := ps.loads[2]; got != (load{1, 20}) {
+	if got := ps.loads[2]; got != (forwardedLoad{1, 20}) {
 		t.Fatalf("%+v", got)
 	}
 	ps.forget(6)

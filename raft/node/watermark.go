@@ -124,7 +124,7 @@ func (n *Node) Traces(to raft.ID) string {
 	stored, commit, durable := n.saving.stored, n.core.View().CommitIndex, n.core.Status().DurableIndex
 	t := storageReport{Cluster: n.cluster, Apart: n.diverged(to), Protocol: n.protocol, Mine: storageState{
 		watermark: watermark{Term: stored.Term, Vote: stored.Vote},
-		Commit:    commit, CommitTerm: n.termAt(commit), CommitSum: n.sum(commit),
+		Commit:    commit, CommitTerm: n.termAt(commit), CommitSum: n.entryChecksum(commit),
 	}}
 	if n.termAt(durable) == stored.Term {
 		t.Mine.Index = durable
@@ -243,8 +243,8 @@ func (n *Node) termAt(index uint64) uint64 {
 	return term
 }
 
-// sum returns the checksum of an entry, 0 if only a snapshot has the entry.
-func (n *Node) sum(index uint64) uint32 {
+// entryChecksum returns the checksum of an entry, 0 if only a snapshot has the entry.
+func (n *Node) entryChecksum(index uint64) uint32 {
 	es := n.core.Entries(index, index)
 	if index == 0 || len(es) == 0 {
 		return 0
@@ -263,7 +263,7 @@ func (n *Node) contradicts(its *storageState) bool {
 	case term != its.CommitTerm:
 		return its.Commit <= n.core.View().CommitIndex
 	}
-	sum := n.sum(its.Commit)
+	sum := n.entryChecksum(its.Commit)
 	return sum != 0 && its.CommitSum != 0 && sum != its.CommitSum
 }
 

@@ -24,11 +24,11 @@ const (
 )
 
 // background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use Start,
-// such as tabs, do not link it. propose and between may be called from any goroutine, and the other methods only from
-// the event loop.
+// such as tabs, do not link it. propose and betweenEntries may be called from any goroutine, and the other methods only
+// from the event loop.
 type background interface {
 	propose(command []byte, deadline time.Duration, done func(Result, error))
-	between(f func(ReadResult, error))
+	betweenEntries(f func(ReadResult, error))
 	maySession() (may, known bool)
 	apply(entries []raft.Entry)
 	restore(s *raft.Snapshot)
@@ -150,9 +150,9 @@ func (w *worker) apply(entries []raft.Entry) {
 	w.wake.Signal()
 }
 
-// between calls f on the worker's goroutine before the next entry is applied, with the position of the last applied
-// entry. If the state machine has failed or stopped, f gets the error.
-func (w *worker) between(f func(ReadResult, error)) {
+// betweenEntries calls f on the worker's goroutine before the next entry is applied, with the position of the last
+// applied entry. If the state machine has failed or stopped, f gets the error.
+func (w *worker) betweenEntries(f func(ReadResult, error)) {
 	w.mu.Lock()
 	err := w.err
 	if err == nil {
@@ -299,7 +299,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 			n.planSnapshot(int(o.restored.size))
 			continue
 		case o.entry.Kind == raft.EntrySession:
-			w.settle(o)
+			w.answerSessionClients(o)
 		default:
 			n.answer(o.entry, o.result, true)
 		}

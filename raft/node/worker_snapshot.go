@@ -44,14 +44,14 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 	case w.taking:
 	case slices.ContainsFunc(s.waiting, func(q snapshotWaiter) bool { return q.index > s.index }),
 		now >= w.takeAgain && w.n.core.NeedsSnapshot(),
-		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postpones(now):
+		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postponesSnapshot(now):
 		w.snapshot()
 	}
 }
 
-// postpones reports whether a snapshot that is due should wait. A leader keeps its log for a follower that is catching
-// up, because each new snapshot would restart a long transfer.
-func (w *worker) postpones(now time.Duration) bool {
+// postponesSnapshot reports whether a snapshot that is due should wait. A leader keeps its log for a follower that is
+// catching up, because each new snapshot would restart a long transfer.
+func (w *worker) postponesSnapshot(now time.Duration) bool {
 	n, s := w.n, &w.n.snapshots
 	if s.applied-s.due >= max(s.size, leastPostponed) {
 		return false
@@ -75,7 +75,7 @@ func (w *worker) postpones(now time.Duration) bool {
 func (w *worker) snapshot() {
 	w.taking = true
 	covered := w.n.snapshots.applied
-	w.between(func(at ReadResult, err error) {
+	w.betweenEntries(func(at ReadResult, err error) {
 		if err != nil {
 			return // the server stops
 		}
@@ -164,7 +164,7 @@ func (w *worker) restore(s *raft.Snapshot) {
 			p.file, err = w.store.Open(p.ref.name())
 		}
 		if err != nil {
-			w.n.end(unreadable(p.ref, err))
+			w.n.end(unreadableSnapshotError(p.ref, err))
 			return
 		}
 	}
@@ -184,7 +184,7 @@ func (w *worker) load(p *pendingRestore) (err error) {
 	if p.External {
 		r := newBlockReader(p.file, p.ref, w.quit)
 		if err = w.loadFile(r); r.err != nil && r.err != io.EOF {
-			return unreadable(p.ref, r.err) // even if the state machine accepted the damaged data
+			return unreadableSnapshotError(p.ref, r.err) // even if the state machine accepted the damaged data
 		}
 	} else {
 		w.sessions, err = nil, w.machine.Restore(p.Data)
@@ -209,6 +209,6 @@ func (w *worker) loadFile(r *blockReader) (err error) {
 	return w.machine.Restore(data)
 }
 
-func unreadable(ref reference, err error) error {
+func unreadableSnapshotError(ref reference, err error) error {
 	return fmt.Errorf("cannot read %s, so move the directory away and start again: %w", ref.name(), err)
 }

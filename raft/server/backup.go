@@ -33,7 +33,7 @@ const streamMagic = "tabraft stream\n"
 // committing. The state of a node.Streamer is not held in memory.
 func (s *Server) Backup(w io.Writer) error {
 	var write func(io.Writer) error
-	if err := s.view(context.Background(), func(at node.ReadResult) { write = s.capture(at) }); err != nil {
+	if err := s.view(context.Background(), func(at node.ReadResult) { write = s.captureBackup(at) }); err != nil {
 		return err
 	}
 	packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
@@ -43,8 +43,8 @@ func (s *Server) Backup(w io.Writer) error {
 	return packed.Close()
 }
 
-// capture returns a function that writes the content of a backup of the present state.
-func (s *Server) capture(at node.ReadResult) func(io.Writer) error {
+// captureBackup returns a function that writes the content of a backup of the present state.
+func (s *Server) captureBackup(at node.ReadResult) func(io.Writer) error {
 	head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(streamMagic), at.Index), at.Term)
 	if streamer, ok := s.machine.(node.Streamer); ok {
 		state := streamer.SnapshotStream()
@@ -92,9 +92,9 @@ func (w *watchedWriter) Write(b []byte) (int, error) {
 	return w.Writer.Write(b)
 }
 
-// restored copies the state of a backup into a server's directory, and returns the first save of a cluster that
+// restoreBackup copies the state of a backup into a server's directory, and returns the first save of a cluster that
 // begins with it.
-func restored(name, dir string, voters []raft.ID) (*raft.Save, error) {
+func restoreBackup(name, dir string, voters []raft.ID) (*raft.Save, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err

@@ -27,8 +27,8 @@ const (
 	idNotZero
 )
 
-// identify sets the fields of a node.Config that say which cluster the server belongs to.
-func identify(c *node.Config, log *wal.Log, cfg *Config) error {
+// setClusterIdentity sets the fields of a node.Config that say which cluster the server belongs to.
+func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	was, id := log.Meta(), raft.ID(cfg.ID)
 	if err := cfg.validate(log.IsNew() && !cfg.Join); err != nil {
 		return err
@@ -73,7 +73,7 @@ func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 	voters := slices.Sorted(maps.Keys(cfg.addresses()))
 	b = node.Bootstrap{First: raft.Found(voters...), Cluster: rand.Uint64()&^(idIsDigest|idRestored) | idNotZero}
 	if cfg.Restore != "" {
-		if b.First, err = restored(cfg.Restore, cfg.Dir, voters); err != nil {
+		if b.First, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
 		}
 		b.Cluster |= idRestored

@@ -31,7 +31,7 @@ func (s *Server) logEvent(e node.Event) {
 	case node.EventMembers:
 		if conf := s.Status().Configuration; !conf.Joint() && conf.String() != s.members && len(conf.Voters) > 0 {
 			s.members = conf.String()
-			s.log.Info("members", "voters", numbers(conf.Voters), "learners", numbers(conf.Learners))
+			s.log.Info("members", "voters", decimalIDs(conf.Voters), "learners", decimalIDs(conf.Learners))
 		}
 	case node.EventRecovery:
 		s.network.SendTraces()
@@ -81,18 +81,18 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 	switch {
 	case len(r.Mismatched) > 0:
 		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses and the same backup",
-			"differing", numbers(r.Mismatched))
+			"differing", decimalIDs(r.Mismatched))
 	case r.Phase == node.PhaseBootstrap:
 		s.log.Info("the directory is empty: waiting for all other servers to bootstrap a cluster, or for one that has it",
-			"waiting", numbers(r.Waiting))
+			"waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseSurvey:
 		s.log.Warn("this server may have lost data, and does not vote until it has heard all voters, or a leader that "+
 			"commits without it: start the missing servers, or call AcceptLoss if they are gone for good",
-			"reason", r.Reason, "waiting", numbers(r.Waiting))
+			"reason", r.Reason, "waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseMajorityLost:
 		s.log.Warn("a majority of the servers has lost data, so acknowledged commands may be gone: put their "+
 			"directories back, restore a backup, or call AcceptLoss to go on with the most complete log",
-			"reason", r.Reason, "waiting", numbers(r.Waiting))
+			"reason", r.Reason, "waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseCatchUp:
 		s.log.Info("recovering: catching up with the leader", "reason", r.Reason)
 	}
@@ -110,8 +110,8 @@ func (s *Server) logForeign(st node.Status) {
 	}
 }
 
-// remind repeats the warnings about conditions that persist, until the server stops.
-func (s *Server) remind() {
+// repeatWarnings repeats the warnings about conditions that persist, until the server stops.
+func (s *Server) repeatWarnings() {
 	tick := time.NewTicker(remindInterval)
 	defer tick.Stop()
 	for {
@@ -125,8 +125,8 @@ func (s *Server) remind() {
 	}
 }
 
-// numbers returns ids as the operator wrote them, in decimal.
-func numbers(ids []raft.ID) []uint64 {
+// decimalIDs returns ids as the operator wrote them, in decimal.
+func decimalIDs(ids []raft.ID) []uint64 {
 	all := make([]uint64, len(ids))
 	for i, id := range ids {
 		all[i] = uint64(id)

@@ -78,7 +78,7 @@ func Start(cfg Config) (_ *Server, err error) {
 			}
 		},
 	}
-	if err := identify(&c, log, &cfg); err != nil {
+	if err := setClusterIdentity(&c, log, &cfg); err != nil {
 		return nil, err
 	}
 	s.network, err = tlsnet.Listen(tlsnet.Config{
@@ -94,7 +94,7 @@ func Start(cfg Config) (_ *Server, err error) {
 	}
 	s.network.Attach(s.Node)
 	s.certificates.check(time.Now(), s.log)
-	go s.remind()
+	go s.repeatWarnings()
 	if cfg.OnLeaderChange != nil {
 		go s.changes.deliver(cfg.OnLeaderChange, s.Done())
 	}

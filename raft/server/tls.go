@@ -29,11 +29,11 @@ func (cfg *Config) tlsConfig() (*tls.Config, error) {
 	case cfg.Certificate != "" || cfg.Key != "" || cfg.Authority != "":
 		return nil, errors.New("set either TLS, or Certificate, Key and Authority")
 	}
-	return mutual(cfg.TLS)
+	return withMutualTLS(cfg.TLS)
 }
 
-// mutual returns a copy of the user's configuration that enforces mutual TLS.
-func mutual(given *tls.Config) (*tls.Config, error) {
+// withMutualTLS returns a copy of the user's configuration that enforces mutual TLS.
+func withMutualTLS(given *tls.Config) (*tls.Config, error) {
 	c := given.Clone()
 	if c.ClientCAs == nil {
 		c.ClientCAs = c.RootCAs
@@ -58,7 +58,7 @@ func mutual(given *tls.Config) (*tls.Config, error) {
 			if other == nil || err != nil {
 				return nil, err
 			}
-			return mutual(other)
+			return withMutualTLS(other)
 		}
 	}
 	return c, nil

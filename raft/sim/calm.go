@@ -38,7 +38,7 @@ func (w *world) runCalmPhase() {
 		final[i] = c.count + 2 // a write and a read
 	}
 	round := 0
-	w.until("progress", func() bool {
+	w.runCalmUntil("progress", func() bool {
 		w.calmClients(round, final)
 		round++
 		return w.settled(final)
@@ -48,8 +48,8 @@ func (w *world) runCalmPhase() {
 	w.checkHistories()
 }
 
-// until runs rounds of the calm phase until reached returns true. It reports a violation if that takes too long.
-func (w *world) until(what string, reached func() bool) {
+// runCalmUntil runs rounds of the calm phase until reached returns true. It reports a violation if that takes too long.
+func (w *world) runCalmUntil(what string, reached func() bool) {
 	deadline := w.now + calmTimeout*w.set.ElectionTimeout
 	for !reached() {
 		if w.end = w.now > deadline; w.end {
@@ -63,7 +63,7 @@ func (w *world) until(what string, reached func() bool) {
 func (w *world) calmRound() {
 	w.passTime()
 	for _, s := range w.servers {
-		if s.up() && s.core.NextDeadline() <= w.local(s) {
+		if s.up() && s.core.NextDeadline() <= w.localTime(s) {
 			w.do(Event{Kind: Tick, A: uint8(s.id)})
 		}
 	}
@@ -80,7 +80,7 @@ func (w *world) calmRound() {
 					e.N = fingerprint(m)
 				}
 				w.begin(&e)
-				w.take(l, 0, how)
+				w.deliverOrDrop(l, 0, how)
 			}
 		}
 	}

@@ -33,8 +33,8 @@ type timer struct {
 	suspended time.Duration // until when it is suspended
 }
 
-// wake is the scheduler's state for one client: its wake-up, its timeout and the server that it will ask.
-type wake struct {
+// clientSchedule is the scheduler's state for one client: its wake-up, its timeout and the server that it will ask.
+type clientSchedule struct {
 	n     uint32        // number of the latest wake
 	until time.Duration // when it stops waiting for an answer
 	hint  *server       // the server that it asks next; nil: any server
@@ -75,7 +75,7 @@ func (c *chaos) upTo(d time.Duration) time.Duration {
 	return time.Duration(c.rng.Int64N(int64(d)))
 }
 
-func (c *chaos) after(d time.Duration, what due) {
+func (c *chaos) after(d time.Duration, what scheduledItem) {
 	what.at = int64(c.w.now + d)
 	c.push(what)
 }
@@ -102,13 +102,13 @@ func (c *chaos) begin() {
 	for _, s := range c.w.servers {
 		s.timer = timer{at: never}
 		if set.Skew > 0 {
-			c.setClock(s, 0, c.rate())
+			c.setClock(s, 0, c.randomClockRate())
 		}
 		c.do(Event{Kind: Start, A: uint8(s.id)})
 	}
 	for _, cl := range c.w.clients {
 		c.wakeIn(cl, c.upTo(set.Think))
-		c.after(0, due{what: dueAgain, b: uint8(cl.name)})
+		c.after(0, scheduledItem{what: dueAgain, b: uint8(cl.name)})
 	}
 	for kind := range faultCount {
 		c.nextFault(kind)
@@ -131,7 +131,7 @@ func (c *chaos) do(e Event) {
 }
 
 // dispatch carries out an item of the queue.
-func (c *chaos) dispatch(d *due) {
+func (c *chaos) dispatch(d *scheduledItem) {
 	s := c.w.server(d.a)
 	if d.what <= dueReport {
 		to := s
@@ -151,16 +151,16 @@ func (c *chaos) dispatch(d *due) {
 	case dueReady:
 		c.ready(s)
 	case dueWrite, dueReport:
-		c.disk(s, *d)
+		c.handleDiskItem(s, *d)
 	case dueClient:
 		if cl := c.w.clients[d.b-1]; cl.wake.n == d.ref {
-			c.client(cl)
+			c.runClient(cl)
 		}
 	case dueAgain:
 		cl := c.w.clients[d.b-1]
 		if cl.wake.until <= c.w.now {
 			cl.wake.hint = nil
-			c.client(cl)
+			c.runClient(cl)
 		}
 		c.after(c.upTo(c.w.set.ElectionTimeout), *d)
 	case dueStart:
@@ -175,12 +175,12 @@ func (c *chaos) dispatch(d *due) {
 			c.heal()
 		}
 	case dueThaw:
-		c.setClock(s, 0, c.rate())
+		c.setClock(s, 0, c.randomClockRate())
 	}
 }
 
 // postpone delays an item until a suspended server resumes. Messages are then delivered before the timer fires.
-func (c *chaos) postpone(d due, until time.Duration) {
+func (c *chaos) postpone(d scheduledItem, until time.Duration) {
 	d.at = int64(until)
 	if d.what == dueTimer {
 		d.at++
@@ -198,7 +198,7 @@ func (c *chaos) afterInput(s *server) {
 		if c.w.set.Pace == 0 {
 			c.soon = append(c.soon, s)
 		} else {
-			c.after(c.upTo(c.w.set.Pace), due{what: dueReady, a: uint8(s.id)})
+			c.after(c.upTo(c.w.set.Pace), scheduledItem{what: dueReady, a: uint8(s.id)})
 		}
 	}
 	c.setTimer(s)
@@ -219,7 +219,7 @@ func (c *chaos) ready(s *server) {
 func (c *chaos) setTimer(s *server) {
 	if at := s.clock.when(s.core.NextDeadline()); at < s.timer.at {
 		s.timer.at = at
-		c.push(due{at: int64(max(at, c.w.now)), what: dueTimer, a: uint8(s.id)})
+		c.push(scheduledItem{at: int64(max(at, c.w.now)), what: dueTimer, a: uint8(s.id)})
 	}
 }
 
@@ -232,10 +232,10 @@ func (c *chaos) fireTimer(s *server) {
 	if !s.up() {
 		return
 	}
-	if s.core.NextDeadline() <= c.w.local(s) {
+	if s.core.NextDeadline() <= c.w.localTime(s) {
 		if c.chance(50) {
 			s.timer.at = c.w.now + c.upTo(c.w.set.HeartbeatInterval) + 1
-			c.push(due{at: int64(s.timer.at), what: dueTimer, a: uint8(s.id)})
+			c.push(scheduledItem{at: int64(s.timer.at), what: dueTimer, a: uint8(s.id)})
 			return
 		}
 		c.do(Event{Kind: Tick, A: uint8(s.id)})
@@ -245,8 +245,8 @@ func (c *chaos) fireTimer(s *server) {
 	}
 }
 
-// sent schedules the arrival of a message after a random delay.
-func (c *chaos) sent(l *link, n uint32) {
+// scheduleArrival schedules the arrival of a message after a random delay.
+func (c *chaos) scheduleArrival(l *link, n uint32) {
 	set, state := &c.w.set, &c.links[l.from.id-1][l.to.id-1]
 	d := set.DelayMin + c.upTo(set.DelayMax-set.DelayMin)
 	if state.slow {
@@ -258,13 +258,13 @@ func (c *chaos) sent(l *link, n uint32) {
 		d = max(d, state.last-c.w.now)
 		state.last = c.w.now + d
 	}
-	c.after(d, due{what: dueMessage, a: uint8(l.from.id), b: uint8(l.to.id), ref: n})
+	c.after(d, scheduledItem{what: dueMessage, a: uint8(l.from.id), b: uint8(l.to.id), ref: n})
 }
 
 // arrive decides at random whether an arriving message is delivered, duplicated or lost.
-func (c *chaos) arrive(from, to *server, d due) {
+func (c *chaos) arrive(from, to *server, d scheduledItem) {
 	l := from.outgoing[to.id-1]
-	i := l.numbered(d.ref)
+	i := l.positionOf(d.ref)
 	if i < 0 {
 		return
 	}
@@ -282,13 +282,13 @@ func (c *chaos) arrive(from, to *server, d due) {
 		e.M, e.N = uint8(m.Type), fingerprint(m)
 	}
 	c.w.begin(&e)
-	c.w.take(l, i, how)
+	c.w.deliverOrDrop(l, i, how)
 }
 
-// saving schedules the completion of a save after a random delay.
-func (c *chaos) saving(s *server) {
+// scheduleWrite schedules the completion of a save after a random delay.
+func (c *chaos) scheduleWrite(s *server) {
 	set := &c.w.set
-	d := due{what: dueWrite, a: uint8(s.id), ref: uint32(s.lives)}
+	d := scheduledItem{what: dueWrite, a: uint8(s.id), ref: uint32(s.lives)}
 	c.after(set.WriteMin+c.upTo(set.WriteMax-set.WriteMin), d)
 	if c.w.flaw == reportEarly {
 		d.what = dueReport
@@ -296,7 +296,7 @@ func (c *chaos) saving(s *server) {
 	}
 }
 
-func (c *chaos) disk(s *server, d due) {
+func (c *chaos) handleDiskItem(s *server, d scheduledItem) {
 	if !s.up() || d.ref != uint32(s.lives) {
 		return
 	}
@@ -312,10 +312,10 @@ func (c *chaos) disk(s *server, d due) {
 	}
 }
 
-// client makes a client begin or retry an operation.
-func (c *chaos) client(cl *client) {
+// runClient makes a client begin or retry an operation.
+func (c *chaos) runClient(cl *client) {
 	code := uint64(c.rng.IntN(int(opKinds) - 1))
-	if c.chance(c.reads(cl)) {
+	if c.chance(c.readChance(cl)) {
 		code = uint64(opRead)
 	}
 	s := c.pickServer(cl, code == uint64(opRead))
@@ -323,19 +323,19 @@ func (c *chaos) client(cl *client) {
 	cl.wake.n++
 	cl.wake.until = c.w.now + c.clientTimeout()
 	if !s.up() {
-		c.refused(cl, s)
+		c.scheduleRetry(cl, s)
 		return
 	}
 	c.do(Event{Kind: Client, A: uint8(s.id), B: uint8(cl.name), N: code})
 }
 
-// reader reports whether a client mostly reads, and often. Such a client is rarely blocked on a command when a leader
+// isReader reports whether a client mostly reads, and often. Such a client is rarely blocked on a command when a leader
 // is partitioned, so it can observe stale reads.
-func (c *chaos) reader(cl *client) bool { return c.w.set.Reads > 0 && cl.name%3 == 0 }
+func (c *chaos) isReader(cl *client) bool { return c.w.set.Reads > 0 && cl.name%3 == 0 }
 
-// reads returns the chance that a client's next operation is a read.
-func (c *chaos) reads(cl *client) int {
-	if c.reader(cl) {
+// readChance returns the chance that a client's next operation is a read.
+func (c *chaos) readChance(cl *client) int {
+	if c.isReader(cl) {
 		return 900
 	}
 	return c.w.set.Reads
@@ -370,12 +370,12 @@ func (c *chaos) clientTimeout() time.Duration {
 func (c *chaos) wakeIn(cl *client, d time.Duration) {
 	cl.wake.n++
 	cl.wake.until = never
-	c.after(d, due{what: dueClient, b: uint8(cl.name), ref: cl.wake.n})
+	c.after(d, scheduledItem{what: dueClient, b: uint8(cl.name), ref: cl.wake.n})
 }
 
-// refused schedules a client's retry after a server rejected its request or was down. The client then usually asks the
-// server that s believes to be the leader.
-func (c *chaos) refused(cl *client, s *server) {
+// scheduleRetry schedules a client's retry after a server rejected its request or was down. The client then usually
+// asks the server that s believes to be the leader.
+func (c *chaos) scheduleRetry(cl *client, s *server) {
 	cl.wake.hint = nil
 	if s.up() && s.view.Leader != raft.None && s.view.Leader != s.id && c.chance(800) {
 		cl.wake.hint = c.w.servers[s.view.Leader-1]
@@ -383,10 +383,10 @@ func (c *chaos) refused(cl *client, s *server) {
 	c.wakeIn(cl, c.w.set.HeartbeatInterval/2+c.upTo(2*c.w.set.HeartbeatInterval))
 }
 
-// idle schedules a client's next operation after a random think time.
-func (c *chaos) idle(cl *client) {
+// scheduleNextOp schedules a client's next operation after a random think time.
+func (c *chaos) scheduleNextOp(cl *client) {
 	think := c.w.set.Think
-	if c.reader(cl) {
+	if c.isReader(cl) {
 		think = min(think, c.w.set.HeartbeatInterval/2)
 	}
 	c.wakeIn(cl, c.upTo(think))

@@ -80,7 +80,7 @@ func (w *world) checkEntry(s *server, index uint64) {
 		if b.Term != e.Term {
 			continue
 		}
-		if b.previous != previous || !same(&b.Entry, e) {
+		if b.previous != previous || !sameEntry(&b.Entry, e) {
 			w.fail(ruleMatching, "server %d has another entry %d/%d, or another one before it, than was seen before", s.name(), index, e.Term)
 		}
 		return
@@ -89,7 +89,7 @@ func (w *world) checkEntry(s *server, index uint64) {
 	w.seen.first[index] = uint32(len(w.seen.all))
 }
 
-func same(a, b *raft.Entry) bool {
+func sameEntry(a, b *raft.Entry) bool {
 	return a.Index == b.Index && a.Term == b.Term && a.Kind == b.Kind && len(a.Data) == len(b.Data) &&
 		(unsafe.SliceData(a.Data) == unsafe.SliceData(b.Data) || bytes.Equal(a.Data, b.Data))
 }

@@ -43,7 +43,7 @@ func (w *world) applyEntry(s *server, e *raft.Entry) {
 	if e.Index != s.applied+1 {
 		w.fail(ruleMachine, "server %d applies %d when %d is due", s.name(), e.Index, s.applied+1)
 	}
-	if e.Index > w.committed() || !same(e, &w.commits[e.Index].Entry) {
+	if e.Index > w.committed() || !sameEntry(e, &w.commits[e.Index].Entry) {
 		w.fail(ruleMachine, "server %d applies %d/%d, which is not what was committed", s.name(), e.Index, e.Term)
 	}
 	s.applied++

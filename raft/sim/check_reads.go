@@ -25,7 +25,7 @@ type reading struct {
 func (w *world) askReads(s *server) {
 	waiting := s.asking
 	s.asking = nil
-	ticket, err := s.core.ReadIndex(w.local(s))
+	ticket, err := s.core.ReadIndex(w.localTime(s))
 	w.observe(s)
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrOverloaded):
@@ -84,9 +84,9 @@ func (w *world) checkLeases(s *server) {
 		if !other.up() || other.view.Role != raft.Leader || other.view.Term >= s.view.Term {
 			continue
 		}
-		if st := other.core.Status(); st.LeaseUntil > w.local(other) {
+		if st := other.core.Status(); st.LeaseUntil > w.localTime(other) {
 			w.fail(ruleLease, "server %d becomes leader in term %d while server %d has a lease for %v more in term %d",
-				s.name(), s.view.Term, other.name(), st.LeaseUntil-w.local(other), st.Term)
+				s.name(), s.view.Term, other.name(), st.LeaseUntil-w.localTime(other), st.Term)
 		}
 	}
 }

@@ -9,15 +9,16 @@ import "tabraft/raft"
 // noteTransfer records when a leader began a transfer.
 func (w *world) noteTransfer(s *server, was *raft.View) {
 	if s.view.Transferring != was.Transferring {
-		s.transferSince = w.local(s)
+		s.transferSince = w.localTime(s)
 	}
 }
 
 // checkTransferEnds checks a server whose timer has just fired.
 func (w *world) checkTransferEnds(s *server) {
 	if to := s.view.Transferring; to != raft.None &&
-		w.local(s) >= s.transferSince+s.cfg.ElectionTimeout+2*w.set.BroadcastTime {
-		w.fail(ruleTransferEnd, "server %d has been making way for server %d for %v", s.name(), to, w.local(s)-s.transferSince)
+		w.localTime(s) >= s.transferSince+s.cfg.ElectionTimeout+2*w.set.BroadcastTime {
+		w.fail(ruleTransferEnd, "server %d has been making way for server %d for %v",
+			s.name(), to, w.localTime(s)-s.transferSince)
 	}
 }
 

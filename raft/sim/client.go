@@ -66,7 +66,7 @@ type client struct {
 	count   int
 	seen    map[string]kv.Result // by key: the last value that it saw
 	attempt int                  // number of its last read request; replies to earlier ones are ignored
-	wake    wake                 // used by chaos
+	wake    clientSchedule       // used by chaos
 }
 
 // waiting is a command that a server has accepted and not yet answered.
@@ -170,7 +170,7 @@ func mustEncode(c *kv.Command) []byte {
 }
 
 func (w *world) propose(c *client, s *server, o *op, data []byte) {
-	index, term, err := s.core.Propose(w.local(s), data)
+	index, term, err := s.core.Propose(w.localTime(s), data)
 	switch {
 	case err == nil:
 		w.checkNotTransferring(s)
@@ -192,7 +192,7 @@ func (w *world) propose(c *client, s *server, o *op, data []byte) {
 // refused tells the random scheduler, if it is running, that server s has rejected a client's request.
 func (w *world) refused(c *client, s *server) {
 	if w.chaos != nil {
-		w.chaos.refused(c, s)
+		w.chaos.scheduleRetry(c, s)
 	}
 }
 
@@ -272,7 +272,7 @@ func (w *world) finish(c *client, r kv.Result) {
 // idle tells the random scheduler, if it is running, that a client may begin its next operation.
 func (w *world) idle(c *client) {
 	if w.chaos != nil {
-		w.chaos.idle(c)
+		w.chaos.scheduleNextOp(c)
 	}
 }
 

@@ -41,8 +41,8 @@ func (d *disk) stored() raft.Stored {
 	return raft.Stored{HardState: d.hard, Snapshot: d.snapshot, Entries: slices.Clone(d.entries)}
 }
 
-// forget drops the unfinished saves, which a crash loses.
-func (d *disk) forget() { d.writing, d.unreported = nil, nil }
+// dropPendingSaves drops the unfinished saves, which a crash loses.
+func (d *disk) dropPendingSaves() { d.writing, d.unreported = nil, nil }
 
 // write stores the oldest unfinished save.
 func (w *world) write(s *server) {

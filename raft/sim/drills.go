@@ -19,7 +19,7 @@ const (
 // drill runs all drills. Without pre-vote, CheckQuorum and stickiness the core guarantees less, so only the failover
 // drill runs.
 func (w *world) drill() {
-	if w.set.refined() && w.flaw != badClocks {
+	if w.set.hasRefinements() && w.flaw != badClocks {
 		w.drillStable("nothing happened")
 		w.drillTransfer()
 		w.drillReturn()
@@ -69,7 +69,8 @@ func (w *world) drillTransfer() {
 		w.end = true
 		w.fail(ruleTransfer, "server %d was asked to make way for server %d, which does not lead: %s", leader.name(), target.name(), w.describe())
 	}
-	w.until("commit after a transfer", func() bool { return target.view.TermCommitted || w.leaderNow() != target })
+	w.runCalmUntil("commit after a transfer",
+		func() bool { return target.view.TermCommitted || w.leaderNow() != target })
 }
 
 // drillReturn checks that a partitioned follower does not depose the leader when the partition heals.
@@ -91,7 +92,7 @@ func (w *world) drillFailover() {
 		return
 	}
 	w.do(Event{Kind: Crash, A: uint8(leader.id)})
-	w.until("new leader", func() bool {
+	w.runCalmUntil("new leader", func() bool {
 		now := w.leaderNow()
 		return now != nil && now.view.TermCommitted
 	})

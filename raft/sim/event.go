@@ -96,13 +96,13 @@ func (e Event) String() string {
 	case PeerDown, Transfer:
 		return s + fmt.Sprintf(" %d", e.B)
 	case Reconfigure:
-		return s + fmt.Sprintf(" %s %s", set(e.N&0xff), set(e.N>>8&0xff))
+		return s + fmt.Sprintf(" %s %s", formatServerSet(e.N&0xff), formatServerSet(e.N>>8&0xff))
 	}
 	return s
 }
 
-// set formats a bit set of servers, as in "1,3", or as "-" if it is empty.
-func set(bits uint64) string {
+// formatServerSet formats a bit set of servers, as in "1,3", or as "-" if it is empty.
+func formatServerSet(bits uint64) string {
 	var names []string
 	for i := range MaxServers {
 		if bits>>i&1 == 1 {

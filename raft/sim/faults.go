@@ -22,16 +22,16 @@ const (
 	faultCount
 )
 
-// every returns the mean time between two faults of a kind, or 0 if that kind is disabled.
-func (c *chaos) every(kind int) time.Duration {
+// faultInterval returns the mean time between two faults of a kind, or 0 if that kind is disabled.
+func (c *chaos) faultInterval(kind int) time.Duration {
 	set := &c.w.set
 	return [faultCount]time.Duration{set.PartitionEvery, set.CrashEvery, set.FailEvery, set.SuspendEvery, set.JumpEvery,
 		set.PeerDowns, set.ReconfigureEvery, set.TransferEvery, set.CompactEvery}[kind]
 }
 
 func (c *chaos) nextFault(kind int) {
-	if d := c.every(kind); d > 0 {
-		c.after(c.upTo(2*d), due{what: dueFault, ref: uint32(kind)})
+	if d := c.faultInterval(kind); d > 0 {
+		c.after(c.upTo(2*d), scheduledItem{what: dueFault, ref: uint32(kind)})
 	}
 }
 
@@ -54,18 +54,18 @@ func (c *chaos) fault(kind int) {
 			return
 		}
 		if c.chance(500) {
-			s = c.writing(s)
+			s = c.serverWithPendingSave(s)
 		}
 		c.crash(s, Crash)
 	case faultDisk:
-		if s := c.writing(s); len(s.disk.writing) > 0 {
+		if s := c.serverWithPendingSave(s); len(s.disk.writing) > 0 {
 			c.crash(s, DiskError)
 		}
 	case faultSuspend:
 		c.suspend(s)
 	case faultJump:
 		c.w.stats[ClockJumps]++
-		c.setClock(s, c.upTo(3*c.w.set.ElectionTimeout), c.rate())
+		c.setClock(s, c.upTo(3*c.w.set.ElectionTimeout), c.randomClockRate())
 	case faultHint:
 		if s.up() && s != other {
 			c.do(Event{Kind: PeerDown, A: uint8(other.id), B: a})
@@ -85,8 +85,8 @@ func (c *chaos) fault(kind int) {
 	}
 }
 
-// writing returns a server with unfinished saves, or the given server if there is none.
-func (c *chaos) writing(s *server) *server {
+// serverWithPendingSave returns a server with unfinished saves, or the given server if there is none.
+func (c *chaos) serverWithPendingSave(s *server) *server {
 	n := int(s.id)
 	for i := range c.w.servers {
 		if other := c.w.servers[(n+i)%len(c.w.servers)]; len(other.disk.writing) > 0 {
@@ -113,7 +113,7 @@ func (c *chaos) crash(s *server, how Kind) {
 	}
 	c.do(Event{Kind: how, A: uint8(s.id), N: uint64(c.rng.IntN(len(s.disk.writing) + 1))})
 	s.timer = timer{at: never, ready: s.timer.ready}
-	c.after(c.upTo(c.w.set.DownMax)+1, due{what: dueStart, a: uint8(s.id)})
+	c.after(c.upTo(c.w.set.DownMax)+1, scheduledItem{what: dueStart, a: uint8(s.id)})
 }
 
 // suspend stops a server's driver for some time. Its clock runs on or, more rarely, stands still.
@@ -127,12 +127,12 @@ func (c *chaos) suspend(s *server) {
 	if (!c.w.set.LeaseReads || c.w.flaw == badClocks) && c.chance(300) {
 		c.w.stats[FrozenClocks]++
 		c.setClock(s, 0, 0)
-		c.after(d, due{what: dueThaw, a: uint8(s.id)})
+		c.after(d, scheduledItem{what: dueThaw, a: uint8(s.id)})
 	}
 }
 
-// rate returns a random clock rate, in thousandths of the true rate.
-func (c *chaos) rate() int {
+// randomClockRate returns a random clock rate, in thousandths of the true rate.
+func (c *chaos) randomClockRate() int {
 	skew := c.w.set.Skew
 	return 1000 - skew + c.rng.IntN(2*skew+1)
 }
@@ -165,7 +165,8 @@ func (c *chaos) cutLinks(victim *server) {
 		}
 	}
 	c.w.meet.cut = true
-	c.after(c.upTo(c.w.set.PartitionEvery+partitionTimeouts*c.w.set.ElectionTimeout), due{what: dueHeal, ref: c.partition})
+	c.after(c.upTo(c.w.set.PartitionEvery+partitionTimeouts*c.w.set.ElectionTimeout),
+		scheduledItem{what: dueHeal, ref: c.partition})
 }
 
 // heal ends the partition.

@@ -59,8 +59,8 @@ func (w *world) flawedCrash(s *server) {
 	}
 }
 
-// flawed returns the settings that the injected bug needs.
-func (s Settings) flawed() Settings {
+// withFlawSettings returns the settings that the injected bug needs.
+func (s Settings) withFlawSettings() Settings {
 	if flaws[s.Flaw] == badClocks {
 		s.LeaseReads, s.NoCheckQuorum, s.NoStickiness = true, false, false
 		s.Skew, s.JumpEvery = min(s.Skew, leaseSkew), 0

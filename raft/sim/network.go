@@ -29,8 +29,8 @@ func (l *link) send(m *raft.Message) uint32 {
 	return l.count
 }
 
-// numbered returns the position of the message with a number, or -1 if it has left the link.
-func (l *link) numbered(n uint32) int {
+// positionOf returns the position of the message with a number, or -1 if it has left the link.
+func (l *link) positionOf(n uint32) int {
 	for i := range l.messages {
 		if l.messages[i].n == n {
 			return i

@@ -3,7 +3,7 @@ package sim
 // queue.go: a priority queue of scheduled items, ordered by time. It is a binary heap of small values. Items with the
 // same time come out in the order in which they were pushed.
 
-type due struct {
+type scheduledItem struct {
 	at   int64 // nanoseconds of true time
 	seq  uint32
 	ref  uint32
@@ -11,14 +11,16 @@ type due struct {
 	a, b uint8
 }
 
-func (d due) before(e due) bool { return d.at < e.at || d.at == e.at && d.seq < e.seq }
+func (d scheduledItem) before(e scheduledItem) bool {
+	return d.at < e.at || d.at == e.at && d.seq < e.seq
+}
 
 type queue struct {
-	heap []due
+	heap []scheduledItem
 	seq  uint32
 }
 
-func (q *queue) push(d due) {
+func (q *queue) push(d scheduledItem) {
 	q.seq++
 	d.seq = q.seq
 	q.heap = append(q.heap, d)
@@ -36,7 +38,7 @@ func (q *queue) push(d due) {
 }
 
 // pop removes and returns the first item. The queue must not be empty.
-func (q *queue) pop() due {
+func (q *queue) pop() scheduledItem {
 	h := q.heap
 	first, last := h[0], h[len(h)-1]
 	h = h[:len(h)-1]

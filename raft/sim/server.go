@@ -68,7 +68,7 @@ func (w *world) start(s *server) {
 	cfg.Rand = rand.New(&lowBiased{*rand.NewPCG(w.set.Seed, uint64(s.id)<<32|s.lives), uint64(w.set.Hasty)})
 	st := w.load(s)
 	w.flawedStart(s, &st)
-	core, err := raft.New(cfg, st, w.local(s))
+	core, err := raft.New(cfg, st, w.localTime(s))
 	if err != nil {
 		w.fail(ruleStart, "server %d does not start: %v", s.name(), err)
 	}
@@ -92,7 +92,7 @@ func (w *world) crash(s *server, n int) {
 		w.stats[LostWrites]++
 	}
 	w.flawedCrash(s)
-	s.disk.forget()
+	s.disk.dropPendingSaves()
 	s.core, s.machine, s.waiting, s.asking, s.reading = nil, nil, nil, nil, nil
 	clear(s.asked)
 }
@@ -100,7 +100,7 @@ func (w *world) crash(s *server, n int) {
 // Ready is called twice in one of readyTwice events, to check that the first call returned all output.
 const readyTwice = 64
 
-func (w *world) local(s *server) time.Duration { return s.clock.at(w.now) }
+func (w *world) localTime(s *server) time.Duration { return s.clock.at(w.now) }
 
 // ready calls the core's Ready, and sends, saves and applies its output.
 func (w *world) ready(s *server) {
@@ -122,7 +122,7 @@ func (w *world) ready(s *server) {
 			w.trace.save(rd.Save)
 		}
 		if w.chaos != nil {
-			w.chaos.saving(s)
+			w.chaos.scheduleWrite(s)
 		}
 	}
 	for i := range rd.Messages {
@@ -135,7 +135,7 @@ func (w *world) ready(s *server) {
 			w.trace.sent(m)
 		}
 		if w.chaos != nil {
-			w.chaos.sent(l, n)
+			w.chaos.scheduleArrival(l, n)
 		}
 	}
 	if rd.Snapshot != nil {

@@ -174,9 +174,9 @@ func (s *Settings) validate() error {
 	return nil
 }
 
-// refined reports whether pre-vote, CheckQuorum and stickiness are on. If so, a leader keeps its leadership as long as
-// there are no faults.
-func (s *Settings) refined() bool { return !s.NoPreVote && !s.NoCheckQuorum && !s.NoStickiness }
+// hasRefinements reports whether pre-vote, CheckQuorum and stickiness are on. If so, a leader keeps its leadership as
+// long as there are no faults.
+func (s *Settings) hasRefinements() bool { return !s.NoPreVote && !s.NoCheckQuorum && !s.NoStickiness }
 
 func (s *Settings) config(id raft.ID) raft.Config {
 	return raft.Config{

@@ -32,7 +32,7 @@ func (w *world) roundTrip(m *raft.Message) *raft.Message {
 }
 
 func sameEntries(a, b []raft.Entry) bool {
-	return slices.EqualFunc(a, b, func(x, y raft.Entry) bool { return same(&x, &y) })
+	return slices.EqualFunc(a, b, func(x, y raft.Entry) bool { return sameEntry(&x, &y) })
 }
 
 func sameChunk(a, b *raft.Chunk) bool {

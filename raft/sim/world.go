@@ -84,7 +84,7 @@ func newWorld(set Settings) (*world, error) {
 		return nil, err
 	}
 	w := &world{
-		set: set.flawed(), flaw: flaws[set.Flaw], now: time.Second,
+		set: set.withFlawSettings(), flaw: flaws[set.Flaw], now: time.Second,
 		oracle: kv.NewMap(), history: map[string]*keyHistory{},
 		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{},
 		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newMeetings(),
@@ -167,7 +167,7 @@ func (w *world) apply(e *Event) bool {
 		if i < 0 || e.Kind != Drop && !b.up() {
 			return false
 		}
-		w.take(l, i, e.Kind)
+		w.deliverOrDrop(l, i, e.Kind)
 		return true
 	case Start:
 		if a.up() {
@@ -205,7 +205,7 @@ func (w *world) applyUp(e *Event, a, b *server) bool {
 			return false
 		}
 		w.now = max(w.now, at)
-		a.core.Tick(w.local(a))
+		a.core.Tick(w.localTime(a))
 		w.input(a)
 		w.checkTransferEnds(a)
 	case Ready:
@@ -220,7 +220,7 @@ func (w *world) applyUp(e *Event, a, b *server) bool {
 		if e.N >= uint64(len(a.disk.unreported)) {
 			return false
 		}
-		w.report(a, int(e.N))
+		w.reportSave(a, int(e.N))
 	case Crash, DiskError:
 		if e.Kind == DiskError && len(a.disk.writing) == 0 {
 			return false
@@ -245,7 +245,7 @@ func (w *world) applyUp(e *Event, a, b *server) bool {
 			return false
 		}
 		w.stats[HandOvers]++
-		a.core.HandOver(w.local(a))
+		a.core.HandOver(w.localTime(a))
 		w.input(a)
 	case PeerDown, Transfer:
 		if b == nil || b == a {
@@ -258,7 +258,7 @@ func (w *world) applyUp(e *Event, a, b *server) bool {
 		if b.up() {
 			w.stats[WrongHints]++
 		}
-		a.core.PeerDown(w.local(a), b.id)
+		a.core.PeerDown(w.localTime(a), b.id)
 		w.input(a)
 	default:
 		return false
@@ -266,8 +266,8 @@ func (w *world) applyUp(e *Event, a, b *server) bool {
 	return true
 }
 
-// take delivers or loses a message, and removes it from its link unless it is repeated.
-func (w *world) take(l *link, i int, how Kind) {
+// deliverOrDrop delivers or loses a message, and removes it from its link unless it is repeated.
+func (w *world) deliverOrDrop(l *link, i int, how Kind) {
 	if i > 0 {
 		w.stats[Overtaken]++
 	}
@@ -289,7 +289,7 @@ func (w *world) take(l *link, i int, how Kind) {
 	}
 	w.countMessage(m)
 	s := l.to
-	if err := s.core.Step(w.local(s), *m); err != nil {
+	if err := s.core.Step(w.localTime(s), *m); err != nil {
 		w.fail(rulePossible, "server %d refuses what server %d sent: %v", s.name(), l.from.name(), err)
 	}
 	w.countInstall(s, m)
@@ -302,14 +302,14 @@ func (w *world) take(l *link, i int, how Kind) {
 	}
 }
 
-// report tells the core that a save is durable. n selects among the unreported saves, counted from 0.
-func (w *world) report(s *server, n int) {
+// reportSave tells the core that a save is durable. n selects among the unreported saves, counted from 0.
+func (w *world) reportSave(s *server, n int) {
 	seq := s.disk.unreported[n]
 	if n > 0 {
 		w.stats[OutOfOrder]++
 	}
 	s.disk.unreported = append(s.disk.unreported[:n], s.disk.unreported[n+1:]...)
-	if err := s.core.Saved(w.local(s), seq); err != nil {
+	if err := s.core.Saved(w.localTime(s), seq); err != nil {
 		w.fail(ruleDurable, "server %d: %v", s.name(), err)
 	}
 	w.input(s)
@@ -339,7 +339,7 @@ func (w *world) reconfigure(s *server, sets uint64) {
 }
 
 func (w *world) transfer(s, to *server) {
-	err := s.core.Transfer(w.local(s), to.id)
+	err := s.core.Transfer(w.localTime(s), to.id)
 	switch {
 	case err == nil:
 		w.stats[Transfers]++

@@ -24,7 +24,7 @@ var placeholders = map[string]func(*World) string{
 	// The servers that have stored the last committed entry.
 	"{holders}": func(w *World) string {
 		last := w.commits[len(w.commits)-1].Entry
-		return enumerate(w.names(func(h *host) bool { return w.has(&h.disk, last) }))
+		return enumerate(w.names(func(h *host) bool { return w.diskHasEntry(&h.disk, last) }))
 	},
 	"{value}":     func(w *World) string { return w.valueAt(w.committed()) },
 	"{refusal}":   func(w *World) string { return w.lastRefusal },

@@ -125,8 +125,8 @@ func (w *World) addCommit(e raft.Entry, term uint64) {
 	w.commits = append(w.commits, committedEntry{e, term, h.Sum(nil), w.mark(`"commitIndex"`)})
 }
 
-// has reports whether a disk holds an entry, in its log or in its snapshot.
-func (w *World) has(d *raft.Stored, e raft.Entry) bool {
+// diskHasEntry reports whether a disk holds an entry, in its log or in its snapshot.
+func (w *World) diskHasEntry(d *raft.Stored, e raft.Entry) bool {
 	if d.Snapshot != nil && e.Index <= d.Snapshot.Index {
 		return e.Index <= w.committed() && w.commits[e.Index-1].Term == e.Term
 	}
@@ -159,14 +159,15 @@ func (w *World) observe(h *host) {
 }
 
 // checkLog checks Leader Append-Only and Log Matching.
-func (w *World) checkLog(h *host, was *seen) {
+func (w *World) checkLog(h *host, was *checkedState) {
 	log, old := &h.seen.log, &was.log
-	for i := log.same(old) + 1; i <= old.last(); i++ {
+	for i := log.lastCommonIndex(old) + 1; i <= old.last(); i++ {
 		if e := old.at(i); e.Kind == raft.EntryCommand {
 			w.lastDiscard = fmt.Sprintf("S%d has discarded %s", h.id, e.Data)
 		}
 	}
-	if was.Role == raft.Leader && h.seen.Role == raft.Leader && was.Term == h.seen.Term && log.same(old) < old.last() {
+	if was.Role == raft.Leader && h.seen.Role == raft.Leader && was.Term == h.seen.Term &&
+		log.lastCommonIndex(old) < old.last() {
 		w.fail(ruleAppendOnly, h, "S%d leads in term %d and deletes from its own log", h.id, was.Term)
 	}
 	for i := log.last(); i > log.base; i-- {
@@ -212,7 +213,7 @@ func (w *World) checkLeader(h *host) {
 }
 
 // checkCommit checks State Machine Safety, and that a committed entry is on the disks of a quorum.
-func (w *World) checkCommit(h *host, was *seen) {
+func (w *World) checkCommit(h *host, was *checkedState) {
 	log := &h.seen.log
 	for i := max(was.CommitIndex, log.base) + 1; i <= h.seen.CommitIndex; i++ {
 		e := *log.at(i)
@@ -241,7 +242,7 @@ func (w *World) checkCommit(h *host, was *seen) {
 func (w *World) onQuorumOfDisks(ids []raft.ID, e raft.Entry) bool {
 	have := 0
 	for _, id := range ids {
-		if h := w.host(id); h != nil && w.has(&h.disk, e) {
+		if h := w.host(id); h != nil && w.diskHasEntry(&h.disk, e) {
 			have++
 		}
 	}
@@ -279,7 +280,7 @@ func (w *World) checkWritten(h *host, s *raft.Save, was *raft.Stored) {
 	for _, old := range was.Entries {
 		// A server that does not know the committing leader's term may still accept a different
 		// entry from an earlier leader.
-		if i := old.Index; i <= w.committed() && w.commits[i-1].Term == old.Term && !w.has(&h.disk, old) &&
+		if i := old.Index; i <= w.committed() && w.commits[i-1].Term == old.Term && !w.diskHasEntry(&h.disk, old) &&
 			s.HardState.Term >= w.commits[i-1].committedIn {
 			w.fail(ruleMachine, h, "S%d deletes the committed entry %d", h.id, i)
 		}
@@ -330,7 +331,7 @@ func (w *World) checkDurable(h *host, m raft.Message) {
 		}
 		if l := w.host(m.To); l != nil && l.core != nil && l.seen.Role == raft.Leader && l.seen.Term == m.Term &&
 			m.LogIndex > l.seen.log.base &&
-			!w.has(&h.disk, *l.seen.log.at(m.LogIndex)) {
+			!w.diskHasEntry(&h.disk, *l.seen.log.at(m.LogIndex)) {
 			w.fail(ruleCore, h, "S%d acknowledges entry %d, its disk has another one than the leader", h.id, m.LogIndex)
 		}
 	}

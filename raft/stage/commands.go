@@ -246,7 +246,7 @@ func (w *World) storage(a args) {
 	w.printf("ok")
 	w.output(h)
 	if !h.manual {
-		w.complete(h, nil)
+		w.completeSaves(h, nil)
 		w.output(h)
 	}
 }
@@ -263,6 +263,6 @@ func (w *World) save(a args) {
 		seqs = append(seqs, seq)
 	}
 	w.beginInput(0)
-	w.complete(h, seqs)
+	w.completeSaves(h, seqs)
 	w.output(h)
 }

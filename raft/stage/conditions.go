@@ -68,7 +68,7 @@ var conditions = map[string]func(what string) condition{
 				return false
 			}
 			last := w.commits[len(w.commits)-1].Entry
-			return w.countHosts(func(h *host) bool { return w.has(&h.disk, last) }) == int(number(n))
+			return w.countHosts(func(h *host) bool { return w.diskHasEntry(&h.disk, last) }) == int(number(n))
 		}
 	},
 	// same logs: all servers are up and have the same log, all of it committed.

@@ -127,7 +127,7 @@ func (w *World) showSent(f *flight) {
 		o.bool("reply", true)
 		o.bool("yes", !f.Reject)
 	}
-	if entries := w.carried(&f.Message); len(entries) > 0 {
+	if entries := w.carriedEntries(&f.Message); len(entries) > 0 {
 		terms := make([]string, len(entries))
 		for i := range entries {
 			terms[i] = strconv.FormatUint(entries[i].Term, 10)
@@ -139,8 +139,8 @@ func (w *World) showSent(f *flight) {
 	w.add(o)
 }
 
-// carried returns the entries in a message or, for a reply, the entries that it newly acknowledges.
-func (w *World) carried(m *raft.Message) []raft.Entry {
+// carriedEntries returns the entries in a message or, for a reply, the entries that it newly acknowledges.
+func (w *World) carriedEntries(m *raft.Message) []raft.Entry {
 	leader, h := w.host(m.To), w.host(m.From)
 	if m.Type != raft.AppendEntriesReply || m.Reject || !leader.leads() {
 		return m.Entries
@@ -212,8 +212,8 @@ type eventRef struct {
 // mark returns a reference to the next event that contains text, for use as evidence of a violation.
 func (w *World) mark(text string) eventRef { return eventRef{len(w.events), text} }
 
-// shown is a server's state as of the last event about it.
-type shown struct {
+// displayedState is a server's state as of the last event about it.
+type displayedState struct {
 	up, cut               bool
 	role                  string
 	term, commit, applied uint64
@@ -256,7 +256,7 @@ func (w *World) show(h *host) {
 		w.server(o, "leader", is.leader)
 	}
 	if was.votes != is.votes {
-		o.raw("votes", w.set(is.votes))
+		o.raw("votes", w.serverSetJSON(is.votes))
 	}
 	if was.commit != is.commit {
 		o.number("commitIndex", int(is.commit))
@@ -282,7 +282,7 @@ func (w *World) show(h *host) {
 }
 
 // displayState returns a server's current state for display, or its last state if it is down.
-func (w *World) displayState(h *host) shown {
+func (w *World) displayState(h *host) displayedState {
 	is := h.shown
 	apart := 0
 	for l := range w.cutLinks {
@@ -323,7 +323,7 @@ func (w *World) displayState(h *host) shown {
 	return is
 }
 
-func (is *shown) timerText() string {
+func (is *displayedState) timerText() string {
 	if is.timer == "" || is.role == "learner" {
 		return "null"
 	}
@@ -334,7 +334,7 @@ func (is *shown) timerText() string {
 	return o.end()
 }
 
-func (w *World) set(servers uint16) string {
+func (w *World) serverSetJSON(servers uint16) string {
 	var places []string
 	for i, h := range w.hosts {
 		if servers>>h.id&1 == 1 {
@@ -345,7 +345,7 @@ func (w *World) set(servers uint16) string {
 }
 
 func (w *World) showLog(h *host, was, is *log) {
-	same := is.same(was)
+	same := is.lastCommonIndex(was)
 	if same >= is.last() && same >= was.last() {
 		return
 	}

@@ -38,7 +38,7 @@ func (w *World) flaw(a args) {
 	for _, h := range w.runningHosts(nil) {
 		was := h.seen
 		w.observe(h) // counting alone may already commit entries
-		w.changes(h, &was)
+		w.printChanges(h, &was)
 		w.output(h)
 	}
 }

@@ -24,14 +24,14 @@ type host struct {
 	unreported []uint64     // on disk, not yet reported to the core
 	lastSave   raft.Save    // the last save since the server started
 
-	seen    seen
+	seen    checkedState
 	counted uint64 // with the flaw commitByCounting: the last entry committed by counting alone
 	clients clients
-	shown   shown
+	shown   displayedState
 }
 
-// seen is a server's state after its last input. The next state is checked against it.
-type seen struct {
+// checkedState is a server's state after its last input. The next state is checked against it.
+type checkedState struct {
 	raft.View
 	applied uint64
 	conf    raft.Configuration
@@ -68,8 +68,9 @@ func (l *log) at(index uint64) *raft.Entry { return &l.entries[index-l.base-1] }
 // after returns the entries after index.
 func (l *log) after(index uint64) []raft.Entry { return l.entries[index-l.base:] }
 
-// same returns the last index up to which two logs are equal, ignoring entries that either log has compacted.
-func (l *log) same(other *log) uint64 {
+// lastCommonIndex returns the last index up to which two logs are equal, ignoring entries that either log has
+// compacted.
+func (l *log) lastCommonIndex(other *log) uint64 {
 	i := max(l.base, other.base)
 	for i < l.last() && i < other.last() && l.term(i+1) == other.term(i+1) {
 		i++
@@ -106,7 +107,7 @@ func (w *World) start(h *host) {
 		panic(usagef("server %d does not start: %v", h.id, err))
 	}
 	h.core, h.writing, h.unreported, h.lastSave = core, nil, nil, raft.Save{HardState: st.HardState}
-	h.seen = seen{conf: *core.Configuration()}
+	h.seen = checkedState{conf: *core.Configuration()}
 	h.seen.Term, h.seen.Vote, h.seen.CommitIndex = st.HardState.Term, st.HardState.Vote, core.SnapshotIndex()
 	h.clients, h.counted = clients{}, 0
 	w.observe(h)
@@ -135,8 +136,8 @@ func (w *World) write(h *host) {
 	w.checkWritten(h, s, &was)
 }
 
-// report tells the core that a save is on disk.
-func (w *World) report(h *host, seq uint64) {
+// reportSave tells the core that a save is on disk.
+func (w *World) reportSave(h *host, seq uint64) {
 	h.unreported = slices.DeleteFunc(h.unreported, func(s uint64) bool { return s == seq })
 	w.do(h, func(c *raft.Core) {
 		if err := c.Saved(h.now, seq); err != nil {

@@ -9,8 +9,8 @@ import (
 
 // network.go: the commands for messages in flight and for the links between servers.
 
-// chosen returns the messages in flight that have the given numbers and match the command's filters.
-func (w *World) chosen(a args) []flight {
+// selectMessages returns the messages in flight that have the given numbers and match the command's filters.
+func (w *World) selectMessages(a args) []flight {
 	first := a.has("first")
 	var ids []raft.ID
 	for _, word := range a.words {
@@ -37,7 +37,7 @@ func (w *World) chosen(a args) []flight {
 }
 
 func (w *World) deliver(a args) {
-	for _, f := range w.chosen(a) {
+	for _, f := range w.selectMessages(a) {
 		if a.name == "drop" {
 			w.beginInput(0)
 			w.take(&f)
@@ -57,7 +57,7 @@ func (w *World) deliver(a args) {
 func (w *World) delay(a args) {
 	d := duration(a.word(max(0, len(a.words)-1)))
 	a.words = a.words[:len(a.words)-1]
-	for _, f := range w.chosen(a) {
+	for _, f := range w.selectMessages(a) {
 		w.beginInput(0)
 		i := slices.IndexFunc(w.net, func(g flight) bool { return g.number == f.number })
 		w.net[i].due += d
@@ -131,7 +131,7 @@ func (w *World) deliverAll() {
 			if len(h.writing)+len(h.unreported) > 0 {
 				idle = false
 				w.beginInput(0)
-				w.complete(h, nil)
+				w.completeSaves(h, nil)
 				w.output(h)
 			}
 		}

@@ -241,7 +241,7 @@ func (w *World) input(h *host, input func(*raft.Core)) {
 	was := h.seen
 	w.do(h, input)
 	w.show(h)
-	w.changes(h, &was)
+	w.printChanges(h, &was)
 }
 
 // output processes a server's Ready until it is empty: messages go to the network, and saves to storage.
@@ -270,14 +270,14 @@ func (w *World) output(h *host) {
 			}
 		}
 		if !h.manual {
-			w.complete(h, nil)
+			w.completeSaves(h, nil)
 		}
 	}
 }
 
-// complete puts waiting saves on disk and reports them to the core. With seqs, it stops after the
+// completeSaves puts waiting saves on disk and reports them to the core. With seqs, it stops after the
 // highest of them, and reports only these saves, in this order.
-func (w *World) complete(h *host, seqs []uint64) {
+func (w *World) completeSaves(h *host, seqs []uint64) {
 	for len(h.writing) > 0 && (len(seqs) == 0 || h.writing[0].Seq <= slices.Max(seqs)) {
 		w.write(h)
 	}
@@ -286,7 +286,7 @@ func (w *World) complete(h *host, seqs []uint64) {
 	}
 	for _, seq := range seqs {
 		was := h.seen
-		w.report(h, seq)
-		w.changes(h, &was)
+		w.reportSave(h, seq)
+		w.printChanges(h, &was)
 	}
 }

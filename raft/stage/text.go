@@ -9,7 +9,7 @@ import (
 
 // text.go: formats servers, messages and entries for command output. Entries are written index/term.
 
-func (w *World) changes(h *host, was *seen) {
+func (w *World) printChanges(h *host, was *checkedState) {
 	is := &h.seen
 	var news []string
 	if is.Role != was.Role || is.Term != was.Term {
@@ -28,7 +28,7 @@ func (w *World) changes(h *host, was *seen) {
 	if is.SnapshotIndex > was.SnapshotIndex {
 		news = append(news, fmt.Sprintf("snapshot of %d, log from %d on", is.SnapshotIndex, is.log.base+1))
 	}
-	same := is.log.same(&was.log)
+	same := is.log.lastCommonIndex(&was.log)
 	if same < was.log.last() {
 		news = append(news, "deletes "+entriesText(was.log.after(same)))
 	}

@@ -80,7 +80,7 @@ func (w *World) addHost(id raft.ID, disk raft.Stored) *host {
 	if w.host(id) != nil {
 		panic(usagef("server %d already exists", id))
 	}
-	h := &host{id: id, cfg: w.cfg, disk: disk, seed: uint64(id) + w.seed*1_000_000, shown: shown{up: true}}
+	h := &host{id: id, cfg: w.cfg, disk: disk, seed: uint64(id) + w.seed*1_000_000, shown: displayedState{up: true}}
 	h.cfg.ID = id
 	w.hosts = append(w.hosts, h)
 	return h

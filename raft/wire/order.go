@@ -28,8 +28,8 @@ func termAt(st *raft.Stored, index uint64) (term uint64, known bool) {
 	return st.Entries[index-from-1].Term, true
 }
 
-// follows checks that the save s is a valid successor of the stored state st.
-func follows(st *raft.Stored, s *raft.Save) error {
+// checkSaveOrder checks that the save s is a valid successor of the stored state st.
+func checkSaveOrder(st *raft.Stored, s *raft.Save) error {
 	was, hs := st.HardState, s.HardState
 	switch {
 	case hs.Term < was.Term:
@@ -40,13 +40,13 @@ func follows(st *raft.Stored, s *raft.Save) error {
 	next := raft.Stored{Snapshot: s.Snapshot, Entries: s.Entries}
 	if s.Snapshot == nil {
 		next.Snapshot, next.Entries = st.Snapshot, st.Entries
-	} else if err := replaces(st, s); err != nil {
+	} else if err := checkSnapshotSave(st, s); err != nil {
 		return err
 	}
 	last := base(&next) + uint64(len(next.Entries))
 	if n := len(s.Entries); n > 0 {
 		if s.Snapshot == nil {
-			if err := extends(st, s.Entries); err != nil {
+			if err := checkNewEntries(st, s.Entries); err != nil {
 				return err
 			}
 		}
@@ -61,9 +61,9 @@ func follows(st *raft.Stored, s *raft.Save) error {
 	return nil
 }
 
-// replaces checks that the save s, which has a snapshot, can replace the stored state st. Every entry that st knows to
-// be committed must be in the snapshot or among the entries of s.
-func replaces(st *raft.Stored, s *raft.Save) error {
+// checkSnapshotSave checks that the save s, which has a snapshot, can replace the stored state st. Every entry that st
+// knows to be committed must be in the snapshot or among the entries of s.
+func checkSnapshotSave(st *raft.Stored, s *raft.Save) error {
 	snap := s.Snapshot
 	switch {
 	case snap.Term == 0 || snap.Term > s.HardState.Term:
@@ -73,7 +73,7 @@ func replaces(st *raft.Stored, s *raft.Save) error {
 	case snap.Index < base(st):
 		return fmt.Errorf("%w: a snapshot up to entry %d after one up to entry %d", ErrOrder, snap.Index, base(st))
 	}
-	if err := continues(s.Entries, snap.Index, snap.Term); err != nil {
+	if err := checkEntriesFollow(s.Entries, snap.Index, snap.Term); err != nil {
 		return err
 	}
 	committed := max(st.HardState.Commit, base(st))
@@ -85,8 +85,9 @@ func replaces(st *raft.Stored, s *raft.Save) error {
 	return keepsCommitted(st, s.Entries, snap.Index+1)
 }
 
-// extends checks that the new entries in fresh can be put into the stored log of st. Their first index is at least 1.
-func extends(st *raft.Stored, fresh []raft.Entry) error {
+// checkNewEntries checks that the new entries in fresh can be put into the stored log of st. Their first index is at
+// least 1.
+func checkNewEntries(st *raft.Stored, fresh []raft.Entry) error {
 	first, from := fresh[0].Index, base(st)
 	if first <= from {
 		return fmt.Errorf("%w: entry %d after a snapshot up to entry %d", ErrOrder, first, from)
@@ -95,14 +96,15 @@ func extends(st *raft.Stored, fresh []raft.Entry) error {
 		return fmt.Errorf("%w: entry %d after entry %d", ErrOrder, first, last)
 	}
 	before, _ := termAt(st, first-1)
-	if err := continues(fresh, first-1, before); err != nil {
+	if err := checkEntriesFollow(fresh, first-1, before); err != nil {
 		return err
 	}
 	return keepsCommitted(st, fresh, first)
 }
 
-// continues checks that entries can follow the entry (index, term). The caller ensures that they are consecutive.
-func continues(entries []raft.Entry, index, term uint64) error {
+// checkEntriesFollow checks that entries can follow the entry (index, term). The caller ensures that they are
+// consecutive.
+func checkEntriesFollow(entries []raft.Entry, index, term uint64) error {
 	if len(entries) == 0 {
 		return nil
 	}

@@ -125,7 +125,7 @@ func replay(st *raft.Stored, record []byte) error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := follows(st, &s); err != nil {
+	if err := checkSaveOrder(st, &s); err != nil {
 		return err
 	}
 	st.HardState = s.HardState

@@ -105,7 +105,7 @@ func fromFields(link input.Link) (Room, error) {
 		return Room{}, fmt.Errorf("%w: it contains an invalid character; %s", ErrDamagedKey, copyAgain)
 	}
 	copy(r.Key[:], raw)
-	if check := r.check(); string(check[:]) != string(raw[keyBytes:]) {
+	if check := r.linkChecksum(); string(check[:]) != string(raw[keyBytes:]) {
 		return Room{}, fmt.Errorf("%w: a character of the room's name or of the key was changed; %s", ErrDamagedKey,
 			copyAgain)
 	}
@@ -114,13 +114,13 @@ func fromFields(link input.Link) (Room, error) {
 
 // Fragment returns the room as a fragment without the `#`, for [ParseFragment].
 func (r Room) Fragment() string {
-	check := r.check()
+	check := r.linkChecksum()
 	return "room=" + r.Name + "&key=" + base64.RawURLEncoding.EncodeToString(append(r.Key[:], check[:]...))
 }
 
-// check returns the checksum of the link. Without it, a damaged link would lead to another, empty
+// linkChecksum returns the checksum of the link. Without it, a damaged link would lead to another, empty
 // room.
-func (r Room) check() (sum [checkBytes]byte) {
+func (r Room) linkChecksum() (sum [checkBytes]byte) {
 	h := sha256.New()
 	h.Write([]byte("tabraft key check\n" + r.Name + "\n"))
 	h.Write(r.Key[:])

@@ -106,7 +106,7 @@ func (s *session) serve() error {
 			if err := s.sendPing(); err != nil {
 				return err
 			}
-		case <-s.reprobe():
+		case <-s.retryRequests():
 			if s.pingWait == ProbeWait {
 				continue // a probe is running
 			}
@@ -120,8 +120,8 @@ func (s *session) serve() error {
 	}
 }
 
-// reprobe returns the channel of Retry, or nil while the client is not in the room.
-func (s *session) reprobe() <-chan struct{} {
+// retryRequests returns the channel of Retry, or nil while the client is not in the room.
+func (s *session) retryRequests() <-chan struct{} {
 	if s.since.IsZero() {
 		return nil
 	}

@@ -94,8 +94,8 @@ func (s *Server) ServeStream(conn net.Conn) {
 // Close closes the UDP socket and all allocations.
 func (s *Server) Close() error { return s.turn.Close() }
 
-// Reached reports whether any client has contacted this STUN and TURN server.
-func (s *Server) Reached() bool { return s.reached.Load() }
+// WasContacted reports whether any client has contacted this STUN and TURN server.
+func (s *Server) WasContacted() bool { return s.reached.Load() }
 
 // Allocations returns the number of open allocations.
 func (s *Server) Allocations() int {

@@ -307,8 +307,8 @@ func TestRetransmittedAllocateSucceeds(t *testing.T) {
 	}
 	mismatch := c.expect(c.request(stun.MethodAllocate, overUDP), stun.CodeAllocMismatch)
 	must.Succeed(t, c.integrity().Check(mismatch))
-	if s.Allocations() != 1 || !s.Reached() {
-		t.Errorf("%d allocations, reached: %v", s.Allocations(), s.Reached())
+	if s.Allocations() != 1 || !s.WasContacted() {
+		t.Errorf("%d allocations, reached: %v", s.Allocations(), s.WasContacted())
 	}
 }
 

@@ -41,11 +41,11 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stdout, "tabraft", version())
 		return exitOK
 	}
-	return choose(ctx, "tabraft", commands, usage, args, stdout, stderr)
+	return runSubcommand(ctx, "tabraft", commands, usage, args, stdout, stderr)
 }
 
-// choose runs the subcommand that args start with. parent is the command that they belong to.
-func choose(ctx context.Context, parent string, commands []command, usage func(io.Writer), args []string, stdout,
+// runSubcommand runs the subcommand that args start with. parent is the command that they belong to.
+func runSubcommand(ctx context.Context, parent string, commands []command, usage func(io.Writer), args []string, stdout,
 	stderr io.Writer) int {
 	if len(args) == 0 {
 		usage(stderr)
@@ -68,8 +68,8 @@ func choose(ctx context.Context, parent string, commands []command, usage func(i
 	return exitUsage
 }
 
-// ended prints a command's error, if any, and returns its exit status.
-func ended(name string, err error, stderr io.Writer) int {
+// exitStatus prints a command's error, if any, and returns its exit status.
+func exitStatus(name string, err error, stderr io.Writer) int {
 	if err != nil {
 		fmt.Fprintf(stderr, "tabraft %s: %v\n", name, err)
 		return exitFailed

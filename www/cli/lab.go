@@ -28,7 +28,7 @@ var labCommands = []command{
 
 // runLab is `tabraft lab`.
 func runLab(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return choose(ctx, "tabraft lab", labCommands, labUsage, args, stdout, stderr)
+	return runSubcommand(ctx, "tabraft lab", labCommands, labUsage, args, stdout, stderr)
 }
 
 func labUsage(w io.Writer) {

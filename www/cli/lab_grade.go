@@ -77,7 +77,7 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
-	return ended("lab grade", f.run(ctx, dir, stdout, stderr), stderr)
+	return exitStatus("lab grade", f.run(ctx, dir, stdout, stderr), stderr)
 }
 
 func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writer) error {
@@ -161,7 +161,7 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 	if needs := grade.GradescopeNeeds(points, runs); needs > f.time {
 		return fmt.Errorf("%s of each test would take about %v on Gradescope, and unfinished tests get no points: "+
 			"raise the timeout in Gradescope's settings, to at most 40 minutes, and pass it here: -time 40m",
-			counted(runs, "run"), needs)
+			countWithNoun(runs, "run"), needs)
 	}
 	autograder := grade.Autograder{
 		Program: program, Points: text, Course: points.Course, Runs: runs, Limit: f.time,
@@ -172,7 +172,7 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 	}
 	if runs != points.Runs {
 		fmt.Fprintf(stdout, "On Gradescope each test gets %s instead of %d, because a submission has %v and half a "+
-			"CPU. -count overrides this.\n", counted(runs, "run"), points.Runs, f.time)
+			"CPU. -count overrides this.\n", countWithNoun(runs, "run"), points.Runs, f.time)
 	}
 	if now := time.Now(); f.tells.At(now) != f.tells.At(now.AddDate(100, 0, 0)) {
 		fmt.Fprintln(stdout, "Gradescope stores the results at submission time. "+
@@ -202,7 +202,7 @@ func (f *gradeFlags) writeExams(ctx context.Context, submissions []*grade.Submis
 		return err
 	}
 	fmt.Fprintf(stdout, "Wrote %s with %s and an answer key. Open it in a browser and print it.\n",
-		name, counted(len(sheets), "exam"))
+		name, countWithNoun(len(sheets), "exam"))
 	if len(onTextbook) > 0 {
 		fmt.Fprintf(stdout, "Asked about the textbook Raft, because their own passes too few scenarios: %s.\n",
 			strings.Join(onTextbook, "; "))

@@ -37,11 +37,11 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	for _, m := range all {
 		points := fmt.Sprint(m.Points)
 		if m.Remedy != "" {
-			points, undecided = "-", append(undecided, label(m.Identity))
+			points, undecided = "-", append(undecided, studentLabel(m.Identity))
 		} else if m.Problem != "" {
-			zero = append(zero, label(m.Identity))
+			zero = append(zero, studentLabel(m.Identity))
 		}
-		line := fmt.Sprintf("%8s of %v  %s", points, m.MaxPoints, label(m.Identity))
+		line := fmt.Sprintf("%8s of %v  %s", points, m.MaxPoints, studentLabel(m.Identity))
 		if reason := m.Reason(); reason != "" {
 			line += "  " + reason
 		}
@@ -98,7 +98,7 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 		upload = " Upload it."
 	}
 	fmt.Fprintf(c.out, "%s is a copy of your table, with %s in the column %q.%s\n",
-		name, counted(filled.Written, "new grade"), filled.Column, upload)
+		name, countWithNoun(filled.Written, "new grade"), filled.Column, upload)
 	c.listRows(filled)
 	return filled, nil
 }

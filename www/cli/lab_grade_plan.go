@@ -58,7 +58,7 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	for _, p := range download.Platforms() {
 		platforms = append(platforms, string(p))
 	}
-	fmt.Fprintf(c.out, "Found %s in %s: %s.\n\n", counted(len(c.submissions), "submission"), c.dir,
+	fmt.Fprintf(c.out, "Found %s in %s: %s.\n\n", countWithNoun(len(c.submissions), "submission"), c.dir,
 		strings.Join(platforms, "; "))
 	var planned []*grade.Scorecard
 	for _, h := range c.submissions {
@@ -82,8 +82,8 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 	return nil
 }
 
-// label returns a student's name, together with the student's id on the course platform.
-func label(who grade.Identity) string {
+// studentLabel returns a student's name, together with the student's id on the course platform.
+func studentLabel(who grade.Identity) string {
 	if who.ID == "" || strings.HasSuffix(who.Name, who.ID) {
 		return who.Name
 	}
@@ -103,7 +103,7 @@ func (c *gradedClass) printSelection(who grade.Identity, s grade.Selection) {
 	if who.Late {
 		what += " (late)"
 	}
-	fmt.Fprintf(c.out, "  %s: %s\n", label(who), what)
+	fmt.Fprintf(c.out, "  %s: %s\n", studentLabel(who), what)
 	if s.Note != "" {
 		fmt.Fprintf(c.out, "      %s\n", s.Note)
 	}
@@ -121,7 +121,7 @@ func (c *gradedClass) printAdvice(decide string) {
 
 func (c *gradedClass) printPoints() {
 	p := c.options.Points
-	runs := fmt.Sprintf("%s of each", counted(p.Runs, "run"))
+	runs := fmt.Sprintf("%s of each", countWithNoun(p.Runs, "run"))
 	if p.Adaptive {
 		runs = fmt.Sprintf("up to %s, fewer if the results agree", runs)
 	}
@@ -156,7 +156,7 @@ func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
 		scale = fmt.Sprintf("%v for the full %v points", filled.Max, c.options.Points.Total())
 	}
 	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s. Its copy %s gets, in the column %q, %s.\n", c.table,
-		cmp.Or(string(filled.Platform), "your own list"), filled.Format, counted(filled.Rows, "row"),
+		cmp.Or(string(filled.Platform), "your own list"), filled.Format, countWithNoun(filled.Rows, "row"),
 		c.tableCopy(filepath.Ext(c.table)), filled.Column, scale)
 	c.listRows(filled)
 	return nil
@@ -195,7 +195,7 @@ func (c *gradedClass) list(title string, items []string) {
 	}
 }
 
-func counted(n int, thing string) string {
+func countWithNoun(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
 	}

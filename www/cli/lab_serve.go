@@ -55,7 +55,7 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 		o.mount = (&labFolder{dir: dir, tells: plan}).mount
 		err = listenAndServe(ctx, o, stdout, stderr)
 	}
-	return ended("lab serve", err, stderr)
+	return exitStatus("lab serve", err, stderr)
 }
 
 // A labFolder is a student's package that /lab/ shows. The page fetches its files and compiles them itself.

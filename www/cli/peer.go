@@ -209,15 +209,15 @@ func exitCode(err error) int {
 	return exitOK
 }
 
-// replaced describes a stopped server that a new one should replace.
-type replaced struct {
+// stoppedServer describes a stopped server that a new one should replace.
+type stoppedServer struct {
 	id    string
 	why   error
 	force *tab.ForceRequest // set if the new server forces a new cluster
 }
 
 // runServer runs one server until ctx ends or the server stops.
-func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout io.Writer) (*replaced, error) {
+func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout io.Writer) (*stoppedServer, error) {
 	store, err := tab.OpenDir(o.dir, o.room, logger)
 	if err != nil {
 		return nil, err
@@ -251,17 +251,17 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	if o.calls != nil {
 		o.calls.server.Store(server)
 	}
-	err = watch(ctx, server, changed, stdout)
+	err = printStateChanges(ctx, server, changed, stdout)
 	if tab.Rejoins(server.Err()) {
 		why := <-ended // wait until the server has finished with its store
-		return &replaced{server.State().ID.String(), why, store.ForceRequested()}, nil
+		return &stoppedServer{server.State().ID.String(), why, store.ForceRequested()}, nil
 	}
 	return nil, err
 }
 
-// watch prints a line whenever the role, the term or the number of servers changes, until ctx is done or the server
-// stops. The error says why it stopped.
-func watch(ctx context.Context, server *tab.Server, changed <-chan struct{}, stdout io.Writer) error {
+// printStateChanges prints a line whenever the role, the term or the number of servers changes, until ctx is done or
+// the server stops. The error says why it stopped.
+func printStateChanges(ctx context.Context, server *tab.Server, changed <-chan struct{}, stdout io.Writer) error {
 	s := server.State()
 	fmt.Fprintf(stdout, "tabraft peer: this is %s (%v), room %s\n", s.Name, s.ID, s.Room.Name)
 	ticker := time.NewTicker(time.Second) // State().Reason can also change with time alone

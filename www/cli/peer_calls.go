@@ -63,7 +63,7 @@ type callAnswer struct {
 func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxCallLine)
-	answers := &answers{to: json.NewEncoder(out)}
+	answers := &answerWriter{to: json.NewEncoder(out)}
 	answers.to.SetEscapeHTML(false)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
@@ -81,13 +81,14 @@ func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) erro
 	return lines.Err()
 }
 
-// answers serializes the lines of standard output, because replies and watch notifications come from two goroutines.
-type answers struct {
+// answerWriter serializes the lines of standard output, because replies and watch notifications come from two
+// goroutines.
+type answerWriter struct {
 	mu sync.Mutex
 	to *json.Encoder
 }
 
-func (a *answers) write(line any) error {
+func (a *answerWriter) write(line any) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.to.Encode(line)

@@ -83,7 +83,7 @@ type keysLine struct {
 }
 
 // notifyLoop writes a line for each change, until ctx is done.
-func (p *peerCalls) notifyLoop(ctx context.Context, to *answers) {
+func (p *peerCalls) notifyLoop(ctx context.Context, to *answerWriter) {
 	for {
 		select {
 		case <-ctx.Done():

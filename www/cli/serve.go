@@ -97,7 +97,7 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	return ended("serve", listenAndServe(ctx, o, stdout, stderr), stderr)
+	return exitStatus("serve", listenAndServe(ctx, o, stdout, stderr), stderr)
 }
 
 // listenAndServe serves until ctx ends.
@@ -130,7 +130,7 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 		return errors.Join(err, tcp.Close())
 	}
 	defer turn.Close()
-	config.Reached = turn.Reached
+	config.STUNContacted = turn.WasContacted
 	sockets := newListener(tcp, maxSockets, logger, turn)
 	defer sockets.closeSockets()
 	for _, address := range signaling.BlockedRelays(relays...) {

@@ -81,7 +81,8 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	sum, err := s.Run(ctx, func(sum *sim.Summary) {
 		if time.Since(shown) > simProgress {
 			shown = time.Now()
-			fmt.Fprintf(stderr, "%d of %d runs, %s, %d failed\n", sum.Runs, s.Seeds, speed(sum, time.Since(begin)),
+			fmt.Fprintf(stderr, "%d of %d runs, %s, %d failed\n",
+				sum.Runs, s.Seeds, formatSimSpeed(sum, time.Since(begin)),
 				len(sum.Broken))
 		}
 	})
@@ -90,7 +91,7 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	}
 	took := time.Since(begin)
 	fmt.Fprint(stdout, sum.Stats.String())
-	fmt.Fprintf(stdout, "%d runs, %s\n", sum.Runs, speed(&sum, took))
+	fmt.Fprintf(stdout, "%d runs, %s\n", sum.Runs, formatSimSpeed(&sum, took))
 	if o.seed == 0 {
 		if missing := sum.Stats.Missing(); len(missing) > 0 {
 			fmt.Fprintf(stdout, "never happened: %v\n", missing)
@@ -111,7 +112,7 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	return ctx.Err()
 }
 
-func speed(sum *sim.Summary, took time.Duration) string {
+func formatSimSpeed(sum *sim.Summary, took time.Duration) string {
 	s := took.Seconds()
 	return fmt.Sprintf("%.1f runs/s, %.0f events/s, %.0f deliveries/s", float64(sum.Runs)/s,
 		float64(sum.Stats[sim.Steps])/s, float64(sum.Stats[sim.Delivered])/s)

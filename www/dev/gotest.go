@@ -75,7 +75,7 @@ func tier(name string, tests func(*testRun) error) func(*shell) error {
 // match.
 func (r *testRun) noMatch(name string) error {
 	text := "no test of the " + name + " tier matches RUN and PKG"
-	for _, t := range r.choose(func(test) bool { return true }) {
+	for _, t := range r.selectTests(func(test) bool { return true }) {
 		if hint := "; the " + t.tier + " tier has one"; !strings.Contains(text, hint) {
 			text += hint
 		}
@@ -83,8 +83,8 @@ func (r *testRun) noMatch(name string) error {
 	return errors.New(text)
 }
 
-// choose returns the tests that satisfy a predicate and match the settings RUN and PKG.
-func (r *testRun) choose(such func(test) bool) []test {
+// selectTests returns the tests that satisfy a predicate and match the settings RUN and PKG.
+func (r *testRun) selectTests(such func(test) bool) []test {
 	top, _, _ := strings.Cut(r.pattern, "/")
 	names, err := regexp.Compile(top)
 	folder := path.Clean(strings.TrimSuffix(r.folder, "..."))

@@ -24,15 +24,15 @@ var (
 	// staticcheck is built for this computer, because `go tool` under GOOS=js would build it for js.
 	staticcheck = &artifact{
 		name: "staticcheck", doing: "building staticcheck", inputs: []string{"go.mod"},
-		outputs: []string{tool("staticcheck")},
+		outputs: []string{toolPath("staticcheck")},
 		step: func(sh *shell) error {
-			return sh.run("go", "build", "-o", tool("staticcheck"), "honnef.co/go/tools/cmd/staticcheck")
+			return sh.run("go", "build", "-o", toolPath("staticcheck"), "honnef.co/go/tools/cmd/staticcheck")
 		},
 	}
 	// actionlint is not in go.mod, so that its dependencies are not those of the programs that import tabraft.
 	actionlint = &artifact{
 		name: "actionlint", doing: "building actionlint", settings: []string{actionlintPackage},
-		outputs: []string{tool("actionlint")},
+		outputs: []string{toolPath("actionlint")},
 		step: func(sh *shell) error {
 			return sh.with("GOBIN="+sh.abs("build/tools")).run("go", "install", actionlintPackage)
 		},
@@ -41,10 +41,10 @@ var (
 
 const actionlintPackage = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12"
 
-func tool(name string) string { return executable("build/tools/"+name, runtime.GOOS) }
+func toolPath(name string) string { return executable("build/tools/"+name, runtime.GOOS) }
 
 func lint(sh *shell) error {
-	return together(func() error { return lintGo(sh) },
+	return runConcurrently(func() error { return lintGo(sh) },
 		func() error { return errors.Join(lintPages(sh), lintWorkflows(sh)) })
 }
 
@@ -69,7 +69,7 @@ func lintGo(sh *shell) error {
 	}
 	both := func(sh *shell, packages ...string) error {
 		return errors.Join(sh.check("go", append([]string{"vet"}, packages...)...),
-			sh.check(sh.abs(tool("staticcheck")), packages...))
+			sh.check(sh.abs(toolPath("staticcheck")), packages...))
 	}
 	return errors.Join(err,
 		sh.check("go", "mod", "tidy", "-diff"),
@@ -85,7 +85,7 @@ func lintGo(sh *shell) error {
 }
 
 func lintPages(sh *shell) error {
-	if !has("npm") {
+	if !isInstalled("npm") {
 		if os.Getenv("TABRAFT_TEST_STRICT") != "" {
 			return errors.New("linting the pages needs npm")
 		}
@@ -111,7 +111,7 @@ func format(sh *shell) error {
 	if err := sh.run(sh.gofmt(), append([]string{"-w"}, topFolders...)...); err != nil {
 		return err
 	}
-	if !has("npm") {
+	if !isInstalled("npm") {
 		sh.say("skip\tformatting the pages: that needs Node (https://nodejs.org)")
 		return nil
 	}
@@ -130,5 +130,5 @@ func lintWorkflows(sh *shell) error {
 	if err := errors.Join(err, sh.build(actionlint)); err != nil {
 		return err
 	}
-	return sh.check(tool("actionlint"), workflows...)
+	return sh.check(toolPath("actionlint"), workflows...)
 }

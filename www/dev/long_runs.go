@@ -19,7 +19,7 @@ func testMutants(r *testRun) error {
 		if folder == "raft/lab/tool/mutants" {
 			flags = append(flags, strings.Fields(os.Getenv("UPDATE"))...)
 		}
-		tests := r.choose(func(t test) bool { return path.Dir(t.file) == folder && native("lab", "nightly")(t) })
+		tests := r.selectTests(func(t test) bool { return path.Dir(t.file) == folder && native("lab", "nightly")(t) })
 		if err := r.goTest(r.shell, tests, flags...); err != nil {
 			return err
 		}
@@ -27,28 +27,29 @@ func testMutants(r *testRun) error {
 	return nil
 }
 
-// one selects the test with the given name. The setting RUN selects among its subtests, and defaults to parts.
-func (r *testRun) one(name, parts string) []test {
+// selectByName selects the test with the given name. The setting RUN selects among its subtests, and defaults to parts.
+func (r *testRun) selectByName(name, parts string) []test {
 	r.verbose, r.pattern = true, "^"+name+"$/"+setting("RUN", parts)
-	return r.choose(func(test) bool { return true })
+	return r.selectTests(func(test) bool { return true })
 }
 
 func testModels(r *testRun) error {
-	return r.goTest(r.shell, r.one("TestModelWide", ""), "-count=1", "-timeout=3h")
+	return r.goTest(r.shell, r.selectByName("TestModelWide", ""), "-count=1", "-timeout=3h")
 }
 
 func soak(r *testRun) error {
 	r.freshSeed()
-	return r.inBrowsers(r.one("TestSoak", ""), r.anySite(), "TABRAFT_LONG=1", "MINUTES="+setting("MINUTES", "10"))
+	return r.inBrowsers(r.selectByName("TestSoak", ""), r.anySite(),
+		"TABRAFT_LONG=1", "MINUTES="+setting("MINUTES", "10"))
 }
 
 func bench(r *testRun) error {
-	return r.inBrowsers(r.one("TestBench", ""), bestSite, "TABRAFT_BENCH=1")
+	return r.inBrowsers(r.selectByName("TestBench", ""), bestSite, "TABRAFT_BENCH=1")
 }
 
 // benchWeak simulates slow computers: it measures with Chromium limited to a half and to a quarter of a core.
 func benchWeak(r *testRun) error {
-	tests := r.one("TestBench", "^(start|join|lesson|lab|together)$")
+	tests := r.selectByName("TestBench", "^(start|join|lesson|lab|together)$")
 	for _, percent := range []string{"50", "25"} {
 		if err := r.inBrowsers(tests, bestSite, "TABRAFT_BENCH=1", "TABRAFT_PROCESSOR="+percent); err != nil {
 			return err
@@ -58,9 +59,9 @@ func benchWeak(r *testRun) error {
 }
 
 func benchNetwork(r *testRun) error {
-	return r.inBrowsers(r.one("TestBenchNetwork", ""), bestSite, "TABRAFT_BENCH=1")
+	return r.inBrowsers(r.selectByName("TestBenchNetwork", ""), bestSite, "TABRAFT_BENCH=1")
 }
 
 func screenshot(r *testRun) error {
-	return r.inBrowsers(r.one("TestScreenshot", ""), r.anySite(), "TABRAFT_SHOT=1")
+	return r.inBrowsers(r.selectByName("TestScreenshot", ""), r.anySite(), "TABRAFT_SHOT=1")
 }

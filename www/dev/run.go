@@ -40,7 +40,7 @@ func run(sh *shell) error {
 	background := *sh
 	var stop context.CancelFunc
 	background.ctx, stop = context.WithCancel(sh.ctx)
-	return together(func() error {
+	return runConcurrently(func() error {
 		defer stop()
 		return sh.serve(executable("build/run/tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
 	}, func() error {
@@ -60,7 +60,7 @@ func (sh *shell) buildLive(folder string, programs ...string) error {
 	} else {
 		sh.say("building the server (up to a minute the first time)")
 	}
-	return together(func() error { return sh.build(tabProgram) }, func() error {
+	return runConcurrently(func() error { return sh.build(tabProgram) }, func() error {
 		return sh.run("go", append([]string{"build", "-tags", tags, "-ldflags=-s -w", "-o", folder}, programs...)...)
 	})
 }

@@ -65,7 +65,7 @@ func (sh shell) in(dir string) *shell {
 }
 
 func (sh *shell) command(name string, args ...string) *exec.Cmd {
-	if sh.nice && has("nice") {
+	if sh.nice && isInstalled("nice") {
 		name, args = "nice", append([]string{"-n", "19", name}, args...)
 	}
 	c := exec.CommandContext(sh.ctx, name, args...)
@@ -99,8 +99,8 @@ func (sh *shell) say(format string, args ...any) { fmt.Fprintf(sh.out, format+"\
 // abs returns the absolute path of a file of the repository.
 func (sh *shell) abs(name string) string { return filepath.Join(sh.root, name) }
 
-// together runs steps at the same time, and waits for all of them.
-func together(steps ...func() error) error {
+// runConcurrently runs steps at the same time, and waits for all of them.
+func runConcurrently(steps ...func() error) error {
 	errs := make([]error, len(steps))
 	var wg sync.WaitGroup
 	for i, step := range steps {
@@ -110,8 +110,8 @@ func together(steps ...func() error) error {
 	return errors.Join(errs...)
 }
 
-// has reports whether a program is installed.
-func has(program string) bool {
+// isInstalled reports whether a program is installed.
+func isInstalled(program string) bool {
 	_, err := exec.LookPath(program)
 	return err == nil
 }

@@ -38,8 +38,8 @@ func (sh *shell) anySite() *artifact {
 	return quickSite
 }
 
-// packArguments returns the arguments of www/cmd/pack. The pages that need the artifacts in later say that they are still
-// being built.
+// packArguments returns the arguments of www/cmd/pack. The pages that need the artifacts in later say that they are
+// still being built.
 func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
 	return slices.Concat(flags, []string{"-later", strings.Join(outputsOf(later), " ")},
 		outputsOf(pageFiles), []string{sh.wasmExec(), seededScript})
@@ -133,7 +133,7 @@ var npmPackage = &artifact{
 	name: "package", doing: "making build/packages/tabraft.tgz", needs: []*artifact{npmFiles},
 	inputs: npmPackageSources, outputs: []string{"build/packages/tabraft.tgz"},
 	step: func(sh *shell) error {
-		if !has("npm") {
+		if !isInstalled("npm") {
 			return errors.New("npm makes the package: install Node")
 		}
 		const staged = "build/packages/staged"

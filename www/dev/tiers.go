@@ -48,8 +48,8 @@ func inBrowser(tiers ...string) func(test) bool {
 	return func(t test) bool { return t.module == browserModule && slices.Contains(tiers, t.tier) }
 }
 
-// missing skips a part that needs a program which is not installed. With TABRAFT_TEST_STRICT, as in CI, it fails.
-func (r *testRun) missing(part, advice string) error {
+// skipMissing skips a part that needs a program which is not installed. With TABRAFT_TEST_STRICT, as in CI, it fails.
+func (r *testRun) skipMissing(part, advice string) error {
 	if os.Getenv("TABRAFT_TEST_STRICT") != "" {
 		r.failed = append(r.failed, part+": "+advice)
 		return nil
@@ -60,7 +60,7 @@ func (r *testRun) missing(part, advice string) error {
 }
 
 func testFast(r *testRun) error {
-	if err := r.goTest(r.shell, r.choose(native("fast"))); err != nil {
+	if err := r.goTest(r.shell, r.selectTests(native("fast"))); err != nil {
 		return err
 	}
 	if r.folder == "" {
@@ -71,10 +71,10 @@ func testFast(r *testRun) error {
 	return smoke(r)
 }
 
-func testLong(r *testRun) error { return r.goTest(r.shell, r.choose(native("long"))) }
+func testLong(r *testRun) error { return r.goTest(r.shell, r.selectTests(native("long"))) }
 
 // testLab does not use Go's cache of results, which does not see the sources that these tests compile.
-func testLab(r *testRun) error { return r.goTest(r.shell, r.choose(native("lab")), "-count=1") }
+func testLab(r *testRun) error { return r.goTest(r.shell, r.selectTests(native("lab")), "-count=1") }
 
 // testPages runs the pages' unit tests in Node. RUN selects files.
 func testPages(r *testRun) error {
@@ -84,14 +84,15 @@ func testPages(r *testRun) error {
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	if !has("node") {
-		return r.missing("the pages' unit tests", "they need Node (https://nodejs.org)")
+	if !isInstalled("node") {
+		return r.skipMissing("the pages' unit tests", "they need Node (https://nodejs.org)")
 	}
 	const out = "build/www-test"
 	if err := os.RemoveAll(out); err != nil {
 		return err
 	}
-	// `go run` reuses the esbuild that was compiled for www/cmd/pack, while `go tool` ignores GOFLAGS and compiles it again.
+	// `go run` reuses the esbuild that was compiled for www/cmd/pack, while `go tool` ignores GOFLAGS and compiles it
+	// again.
 	if err := r.run("go", append([]string{"run", "github.com/evanw/esbuild/cmd/esbuild", "--bundle", "--charset=utf8",
 		"--target=es2022", "--log-level=warning", "--platform=node", "--format=esm", "--out-extension:.js=.mjs",
 		"--outbase=www", "--outdir=" + out}, files...)...); err != nil {
@@ -126,13 +127,13 @@ func testPages(r *testRun) error {
 // own, so that a `make run` in another terminal keeps its site.
 func smoke(r *testRun) error {
 	const part, folder = "the smoke test in a browser", "build/smoke/"
-	tests := r.choose(inBrowser("fast"))
+	tests := r.selectTests(inBrowser("fast"))
 	if len(tests) == 0 {
 		return nil
 	}
 	sh, advice := r.withChromium()
 	if advice != "" {
-		return r.missing(part, advice)
+		return r.skipMissing(part, advice)
 	}
 	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", "./www/cmd/pack"); err != nil {
 		return err
@@ -165,7 +166,7 @@ func findChromium(named string, applications ...string) string {
 			candidates = append(candidates, filepath.Join(folder, name+".app", "Contents", "MacOS", name))
 		}
 	}
-	if i := slices.IndexFunc(candidates, has); named == "" && i >= 0 {
+	if i := slices.IndexFunc(candidates, isInstalled); named == "" && i >= 0 {
 		return candidates[i]
 	}
 	return named
@@ -178,13 +179,13 @@ func (r *testRun) inBrowsers(tests []test, site *artifact, env ...string) error 
 	}
 	sh, advice := r.withChromium()
 	if advice != "" {
-		return r.missing("the browser tests", advice)
+		return r.skipMissing("the browser tests", advice)
 	}
 	_, err := sh.forBrowser() // some tests compile packages in this workspace
 	if err := cmp.Or(err, sh.link(site, program)); err != nil {
 		return err
 	}
-	if has("npm") {
+	if isInstalled("npm") {
 		needs := []*artifact{npmPackage, npmProject}
 		if slices.ContainsFunc(tests, inBrowser("nightly")) {
 			needs = append(needs, npmManagers)
@@ -196,11 +197,13 @@ func (r *testRun) inBrowsers(tests []test, site *artifact, env ...string) error 
 	return r.goTest(sh.with(env...), tests, "-timeout=24h")
 }
 
-func testBrowser(r *testRun) error { return r.inBrowsers(r.choose(inBrowser("browser")), r.anySite()) }
+func testBrowser(r *testRun) error {
+	return r.inBrowsers(r.selectTests(inBrowser("browser")), r.anySite())
+}
 
-// again returns the gating tests of some packages, for a tier that repeats them in another configuration.
-func (r *testRun) again(packages []string, tiers ...string) []test {
-	return r.choose(func(t test) bool { return native(tiers...)(t) && slices.Contains(packages, path.Dir(t.file)) })
+// testsToRepeat returns the gating tests of some packages, for a tier that repeats them in another configuration.
+func (r *testRun) testsToRepeat(packages []string, tiers ...string) []test {
+	return r.selectTests(func(t test) bool { return native(tiers...)(t) && slices.Contains(packages, path.Dir(t.file)) })
 }
 
 func testRace(r *testRun) error {
@@ -208,8 +211,8 @@ func testRace(r *testRun) error {
 	if err != nil {
 		return err
 	}
-	if compiler, _, _ = strings.Cut(compiler, " "); !has(compiler) {
-		return r.missing("the race detector", "it needs a C compiler")
+	if compiler, _, _ = strings.Cut(compiler, " "); !isInstalled(compiler) {
+		return r.skipMissing("the race detector", "it needs a C compiler")
 	}
 	if err := r.build(pionWithoutRace); err != nil {
 		return err
@@ -218,7 +221,7 @@ func testRace(r *testRun) error {
 	if err != nil {
 		return err
 	}
-	return r.goTest(sh, r.again(racePackages, "fast", "long", "lab"), "-race", "-short")
+	return r.goTest(sh, r.testsToRepeat(racePackages, "fast", "long", "lab"), "-race", "-short")
 }
 
 const pion = "github.com/pion/webrtc/v3"
@@ -245,15 +248,16 @@ var pionWithoutRace = &artifact{
 }
 
 func testJS(r *testRun) error {
-	if !has("node") {
-		return r.missing("the tests under GOOS=js", "they need Node (https://nodejs.org)")
+	if !isInstalled("node") {
+		return r.skipMissing("the tests under GOOS=js", "they need Node (https://nodejs.org)")
 	}
 	js, err := r.forBrowser()
 	if err != nil {
 		return err
 	}
 	loader := filepath.Join(filepath.Dir(r.wasmExec()), "wasm_exec_node.js")
-	return r.goTest(js, r.again(jsPackages, "fast"), "-short", fmt.Sprintf(`-exec=node --stack-size=8192 "%s"`, loader))
+	return r.goTest(js, r.testsToRepeat(jsPackages, "fast"),
+		"-short", fmt.Sprintf(`-exec=node --stack-size=8192 "%s"`, loader))
 }
 
 // freshSeed replaces the fixed seed, unless SEED asks for one.
@@ -266,23 +270,23 @@ func (r *testRun) freshSeed() {
 func testNightly(r *testRun) error {
 	r.freshSeed()
 	r.nightly = true
-	tests := r.choose(func(t test) bool {
+	tests := r.selectTests(func(t test) bool {
 		return native("fast", "long", "lab")(t) ||
 			t.tier == "nightly" && t.module != browserModule && t.module != deployModule
 	})
 	if err := r.goTest(r.shell, tests, "-count=1", "-timeout=5h"); err != nil {
 		return err
 	}
-	return errors.Join(r.inBrowsers(r.choose(inBrowser("browser", "nightly")), r.anySite()), testDeploy(r))
+	return errors.Join(r.inBrowsers(r.selectTests(inBrowser("browser", "nightly")), r.anySite()), testDeploy(r))
 }
 
 func testDeploy(r *testRun) error {
-	tests := r.choose(func(t test) bool { return t.module == deployModule })
+	tests := r.selectTests(func(t test) bool { return t.module == deployModule })
 	if len(tests) == 0 {
 		return nil
 	}
 	if runtime.GOOS != "linux" {
-		return r.missing("the deployment tests", "they need Linux")
+		return r.skipMissing("the deployment tests", "they need Linux")
 	}
 	if err := r.link(r.anySite(), program); err != nil {
 		return err

@@ -19,7 +19,7 @@ const maxOutput = 1 << 20
 // runLimited runs a command for at most timeout. Where /proc shows the memory of a process, it also kills a command
 // that uses more than maxMemory.
 func runLimited(ctx context.Context, cmd *exec.Cmd, timeout time.Duration) (string, error) {
-	out := &head{limit: maxOutput}
+	out := &cappedWriter{limit: maxOutput}
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Start(); err != nil {
 		return "", err
@@ -64,13 +64,13 @@ func memoryOf(pid int) int64 {
 	return resident * int64(os.Getpagesize())
 }
 
-// head is an io.Writer that keeps the first limit bytes and discards the rest.
-type head struct {
+// cappedWriter is an io.Writer that keeps the first limit bytes and discards the rest.
+type cappedWriter struct {
 	bytes.Buffer
 	limit int
 }
 
-func (h *head) Write(p []byte) (int, error) {
+func (h *cappedWriter) Write(p []byte) (int, error) {
 	if room := h.limit - h.Len(); room > 0 {
 		h.Buffer.Write(p[:min(len(p), room)])
 	}

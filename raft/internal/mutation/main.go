@@ -77,15 +77,15 @@ func run(ctx context.Context, pattern string, workers, seeds, wide int) error {
 	if err := lab.baseline(ctx); err != nil {
 		return fmt.Errorf("without a mutation: %w", err)
 	}
-	results := lab.tryAll(ctx, chosen, max(1, workers))
+	results := lab.testMutants(ctx, chosen, max(1, workers))
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	return report(os.Stdout, results, time.Since(began))
 }
 
-// tryAll tests the mutants with the given number of parallel workers, and prints their results in order.
-func (l *runner) tryAll(ctx context.Context, ms []mutant, workers int) []result {
+// testMutants tests the mutants with the given number of parallel workers, and prints their results in order.
+func (l *runner) testMutants(ctx context.Context, ms []mutant, workers int) []result {
 	results := make([]result, len(ms))
 	done := make([]chan struct{}, len(ms))
 	for i := range done {
@@ -96,7 +96,7 @@ func (l *runner) tryAll(ctx context.Context, ms []mutant, workers int) []result 
 	for range workers {
 		wg.Go(func() {
 			for i := range next {
-				results[i] = l.try(ctx, i, ms[i])
+				results[i] = l.testMutant(ctx, i, ms[i])
 				close(done[i])
 			}
 		})

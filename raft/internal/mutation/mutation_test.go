@@ -124,7 +124,7 @@ func TestMutantIsNoticed(t *testing.T) {
 	defer l.close()
 	for i, m := range mutants() {
 		if m.name == "half is a majority" {
-			r := l.try(t.Context(), i, m)
+			r := l.testMutant(t.Context(), i, m)
 			if r.err != nil || r.stage != ownStage || r.by != "TestBug45Majority" || len(r.faults()) > 0 {
 				t.Fatalf("%+v", r)
 			}

@@ -104,8 +104,8 @@ func (l *runner) baseline(ctx context.Context) error {
 	return nil
 }
 
-// try runs a mutant through the stages until one kills it.
-func (l *runner) try(ctx context.Context, i int, m mutant) result {
+// testMutant runs a mutant through the stages until one kills it.
+func (l *runner) testMutant(ctx context.Context, i int, m mutant) result {
 	r := result{mutant: m}
 	began := time.Now()
 	defer func() { r.took = time.Since(began) }()

@@ -25,9 +25,9 @@ type failures struct {
 	logged map[string]time.Time
 }
 
-// due reports whether a failed connection with a peer should be logged, or repeats a recent warning.
-func (f *failures) due(peer string, err error) bool {
-	key, now := peer+" "+cause(err), time.Now()
+// shouldLog reports whether a failed connection with a peer should be logged, or repeats a recent warning.
+func (f *failures) shouldLog(peer string, err error) bool {
+	key, now := peer+" "+stableErrorText(err), time.Now()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	maps.DeleteFunc(f.logged, func(_ string, at time.Time) bool { return now.Sub(at) >= repeatAfter })
@@ -41,9 +41,9 @@ func (f *failures) due(peer string, err error) bool {
 	return true
 }
 
-// cause returns the text of an error without the details that differ with each attempt: the local port, and the time
-// at which a certificate was found to have expired.
-func cause(err error) string {
+// stableErrorText returns the text of an error without the details that differ with each attempt: the local port, and
+// the time at which a certificate was found to have expired.
+func stableErrorText(err error) string {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}

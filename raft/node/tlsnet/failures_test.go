@@ -54,14 +54,14 @@ func TestFailuresDifferByHostAndCauseOnly(t *testing.T) {
 						Err: x509.CertificateInvalidError{Reason: x509.Expired, Detail: fmt.Sprint("now is ", attempt)},
 					},
 				} {
-					if due := f.due(from.IP.String(), err); due != (attempt == 0) {
+					if due := f.shouldLog(from.IP.String(), err); due != (attempt == 0) {
 						t.Errorf("attempt %d from %v with %q: due is %v", attempt, from, err, due)
 					}
 				}
 			}
 		}
 		for i := range 2 * maxFailures {
-			f.due("", fmt.Errorf("cause %d", i))
+			f.shouldLog("", fmt.Errorf("cause %d", i))
 		}
 		if len(f.logged) != maxFailures {
 			t.Errorf("%d failures are remembered", len(f.logged))

@@ -51,7 +51,7 @@ func Files(certificate, key, authority string) (*tls.Config, error) {
 		ClientAuth:           tls.RequireAnyClientCert,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			_, cas, _ := load()
-			return signed(s.PeerCertificates, cas)
+			return verifyChain(s.PeerCertificates, cas)
 		},
 	}, nil
 }
@@ -74,9 +74,9 @@ func forDialing(base *tls.Config, host string) *tls.Config {
 	return config
 }
 
-// signed verifies a certificate chain against the CAs. It accepts a certificate for server authentication only, as most
-// tools issue them, although our servers also use it as a client certificate.
-func signed(chain []*x509.Certificate, by *x509.CertPool) error {
+// verifyChain verifies a certificate chain against the CAs. It accepts a certificate for server authentication only, as
+// most tools issue them, although our servers also use it as a client certificate.
+func verifyChain(chain []*x509.Certificate, by *x509.CertPool) error {
 	if len(chain) == 0 {
 		return errors.New("it shows no certificate")
 	}

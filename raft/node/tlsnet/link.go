@@ -59,11 +59,11 @@ func (l *link) send(frame []byte) bool {
 	}
 	l.frames = append(l.frames, frame)
 	l.waiting += len(frame)
-	l.nudge()
+	l.wakeWriter()
 	return true
 }
 
-func (l *link) nudge() {
+func (l *link) wakeWriter() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
@@ -145,14 +145,14 @@ func (l *link) read(n *node.Node) error {
 			l.mu.Lock()
 			l.pong = true
 			l.mu.Unlock()
-			l.nudge()
+			l.wakeWriter()
 		case kindPong:
-			l.answered()
+			l.handlePong()
 		}
 	}
 }
 
-func (l *link) answered() {
+func (l *link) handlePong() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.pingSent.IsZero() {
@@ -163,7 +163,7 @@ func (l *link) answered() {
 	}
 	l.trips = append(l.trips, max(time.Since(l.pingSent), 1))
 	l.pingSent = time.Time{}
-	l.nudge()
+	l.wakeWriter()
 }
 
 // roundTrip returns the fastest of the latest round trips, or 0.

@@ -165,7 +165,7 @@ func (t *Transport) accept() {
 			l, err := t.handshake(conn, raft.None)
 			<-t.handshakes
 			if err != nil {
-				if host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); t.refusals.due(host, err) {
+				if host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); t.refusals.shouldLog(host, err) {
 					t.cfg.Logger.Warn("tlsnet: refused a connection", "from", conn.RemoteAddr(), "error", err)
 				}
 				return
@@ -196,16 +196,16 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 		if t.pause(wait); t.ctx.Err() != nil || t.link(id) != nil {
 			continue
 		}
-		l, err := t.call(id, address)
+		l, err := t.connectTo(id, address)
 		if err == nil {
 			t.serve(l)
-		} else if t.ctx.Err() == nil && said.due(address, err) {
+		} else if t.ctx.Err() == nil && said.shouldLog(address, err) {
 			t.cfg.Logger.Warn("tlsnet: not connected", "server", uint64(id), "address", address, "error", err)
 		}
 	}
 }
 
-func (t *Transport) call(id raft.ID, address string) (*link, error) {
+func (t *Transport) connectTo(id raft.ID, address string) (*link, error) {
 	ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout)
 	defer cancel()
 	conn, err := t.dial(ctx, address)

@@ -220,7 +220,7 @@ func TestStrangerIsRefused(t *testing.T) {
 			stranger.TLS.InsecureSkipVerify, stranger.TLS.VerifyConnection = true, func(tls.ConnectionState) error { return nil }
 			transport := newTransport(stranger, town.listen("localhost:4"), town.dial)
 			transport.node = nodes[1]
-			if l, err := transport.call(1, "localhost:1"); err == nil {
+			if l, err := transport.connectTo(1, "localhost:1"); err == nil {
 				t.Errorf("a server with %s certificate is connected to %d", name, l.peer)
 			}
 			transport.Close()
@@ -256,7 +256,7 @@ func TestSilentConnectionEnds(t *testing.T) {
 		silent := newTransport(Config{ID: 4, Servers: all[0].cfg.Servers, TLS: all[0].cfg.TLS}, town.listen(""), town.dial)
 		defer silent.Close()
 		silent.node = nodes[1]
-		l, err := silent.call(1, "localhost:1")
+		l, err := silent.connectTo(1, "localhost:1")
 		must.Succeed(t, err)
 		defer l.conn.NetConn().Close()
 		synctest.Wait()
@@ -281,8 +281,8 @@ func TestBothCallAtOnce(t *testing.T) {
 			synctest.Wait()
 			var both sync.WaitGroup
 			for _, call := range []func() (*link, error){
-				func() (*link, error) { return a.call(2, "localhost:2") },
-				func() (*link, error) { return b.call(1, "localhost:1") },
+				func() (*link, error) { return a.connectTo(2, "localhost:2") },
+				func() (*link, error) { return b.connectTo(1, "localhost:1") },
 			} {
 				both.Go(func() {
 					l, err := call()

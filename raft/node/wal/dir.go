@@ -71,7 +71,7 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 
 // Close closes the files, and unlocks the directory.
 func (d *Dir) Close() error {
-	return errors.Join(d.release(), d.Files.Close(), d.length.Close(), d.lock.Close())
+	return errors.Join(d.truncatePadding(), d.Files.Close(), d.length.Close(), d.lock.Close())
 }
 
 type diskFile struct{ *os.File }

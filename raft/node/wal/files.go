@@ -68,7 +68,7 @@ func (s *Files) Load(f func(record []byte) error) error {
 // load implements Load. unacknowledged reports whether a torn record at s.size is known never to have been
 // acknowledged.
 func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) error {
-	if err := s.choose(); err != nil {
+	if err := s.chooseLogFile(); err != nil {
 		return err
 	}
 	log := s.log()
@@ -98,9 +98,9 @@ func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) er
 	}())
 }
 
-// choose finds the file that has the log, preferring the newer generation if both files have a log. If neither has a
-// log, it starts a new log. It empties the other file: see Replace.
-func (s *Files) choose() error {
+// chooseLogFile finds the file that has the log, preferring the newer generation if both files have a log. If neither
+// has a log, it starts a new log. It empties the other file: see Replace.
+func (s *Files) chooseLogFile() error {
 	at, longest := -1, int64(0)
 	for i, f := range s.files {
 		size, err := f.Size()
@@ -135,7 +135,7 @@ func (s *Files) choose() error {
 	if err := s.log().Sync(); err != nil {
 		return withName(s.log(), err)
 	}
-	return empty(other)
+	return emptyFile(other)
 }
 
 func newHeader(generation uint64, whole int64) header {
@@ -166,8 +166,8 @@ func write(f File, b []byte, offset int64) error {
 	}
 }
 
-// empty truncates a file to length 0, and syncs it.
-func empty(f File) error {
+// emptyFile truncates a file to length 0, and syncs it.
+func emptyFile(f File) error {
 	err := f.Truncate(0)
 	if err == nil {
 		err = f.Sync()
@@ -202,11 +202,11 @@ func (s *Files) Replace(record []byte) error {
 		err = write(next, h.bytes(), 0)
 	}
 	if err != nil {
-		empty(next) // the disk may be full
+		emptyFile(next) // the disk may be full
 		return err
 	}
 	s.at, s.header, s.size = 1-s.at, h, h.whole
-	return empty(old)
+	return emptyFile(old)
 }
 
 // HasSpace implements Store. It writes padding after the log and truncates it again. After a crash in between, Load

@@ -70,8 +70,8 @@ func readHeader(f File, size int64) (*header, error) {
 
 var errNoHeader = fmt.Errorf("offset 0: %w: not the beginning of a log", ErrCorrupt)
 
-// check returns the check field for a record at offset with a payload of length bytes.
-func check(salt []byte, offset int64, length uint32) uint32 {
+// recordCheck returns the check field for a record at offset with a payload of length bytes.
+func recordCheck(salt []byte, offset int64, length uint32) uint32 {
 	var b [saltSize + 12]byte
 	copy(b[:], salt)
 	binary.BigEndian.PutUint64(b[saltSize:], uint64(offset))
@@ -83,7 +83,7 @@ func check(salt []byte, offset int64, length uint32) uint32 {
 func finishRecord(record, salt []byte, offset int64) {
 	length := uint32(len(record) - RecordHeader)
 	binary.BigEndian.PutUint32(record, length)
-	binary.BigEndian.PutUint32(record[4:], check(salt, offset, length))
+	binary.BigEndian.PutUint32(record[4:], recordCheck(salt, offset, length))
 	binary.BigEndian.PutUint32(record[8:], crc32.Checksum(record[RecordHeader:], castagnoli))
 }
 
@@ -161,7 +161,7 @@ func readRecord(in io.Reader, salt []byte, offset, size int64) (payload []byte, 
 	}
 	length := binary.BigEndian.Uint32(h[:])
 	switch {
-	case binary.BigEndian.Uint32(h[4:]) != check(salt, offset, length):
+	case binary.BigEndian.Uint32(h[4:]) != recordCheck(salt, offset, length):
 		return nil, "a record's header is damaged", nil
 	case length == 0 || length > maxPayload:
 		return nil, fmt.Sprintf("a record of %d bytes", length), nil
@@ -193,7 +193,7 @@ func findRecord(log io.ReaderAt, salt []byte, from, size int64) (offset int64, f
 				continue
 			}
 			at := from + int64(i)
-			if binary.BigEndian.Uint32(buf[i+4:]) == check(salt, at, length) {
+			if binary.BigEndian.Uint32(buf[i+4:]) == recordCheck(salt, at, length) {
 				return at, true, nil
 			}
 		}

@@ -11,9 +11,9 @@ import (
 // ErrLocked: another server has the directory open.
 var ErrLocked = errors.New("in use by another server")
 
-// locked returns the error for a directory that is locked. It names the process if the lock file
+// lockedError returns the error for a directory that is locked. It names the process if the lock file
 // does.
-func locked(path, hint string) error {
+func lockedError(path, hint string) error {
 	b, _ := os.ReadFile(path)
 	if pid, err := strconv.Atoi(strings.TrimSpace(string(b))); err == nil {
 		return fmt.Errorf("%w: process %d%s", ErrLocked, pid, hint)

@@ -26,7 +26,7 @@ func lockDir(path string) (*dirLock, error) {
 	if err != nil {
 		f.Close()
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, locked(path, "")
+			return nil, lockedError(path, "")
 		}
 		return nil, err
 	}

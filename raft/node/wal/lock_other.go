@@ -14,7 +14,7 @@ type dirLock struct{ path string }
 func lockDir(path string) (*dirLock, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, os.ErrExist) {
-		return nil, locked(path, "; if that does not run any more, delete "+path)
+		return nil, lockedError(path, "; if that does not run any more, delete "+path)
 	}
 	if err != nil {
 		return nil, err

@@ -163,7 +163,7 @@ func (l *Log) Save(s *raft.Save, done func(error)) {
 	}
 	replaces := s.Snapshot != nil
 	if replaces {
-		s, l.promote = l.unprepared(s)
+		s, l.promote = l.unpreparedPart(s)
 	}
 	l.add(itemSave, wire.SaveSize(s), replaces, func(b []byte) []byte {
 		if s.Snapshot == nil {
@@ -257,7 +257,7 @@ func (l *Log) write() {
 		case promote:
 			err = l.store.(stager).promote(record)
 		case replace:
-			err = l.store.Replace(insert(record, at, snapshot))
+			err = l.store.Replace(insertSnapshot(record, at, snapshot))
 		default:
 			err = l.store.Append(record)
 		}
@@ -278,9 +278,9 @@ func (l *Log) write() {
 	}
 }
 
-// insert returns a copy of record with the snapshot inserted at an offset. It copies in parts and yields between them,
-// so that a browser's server is not blocked.
-func insert(record []byte, at int, snapshot []byte) []byte {
+// insertSnapshot returns a copy of record with the snapshot inserted at an offset. It copies in parts and yields
+// between them, so that a browser's server is not blocked.
+func insertSnapshot(record []byte, at int, snapshot []byte) []byte {
 	whole := append(make([]byte, 0, len(record)+len(snapshot)), record[:at]...)
 	for len(snapshot) > maxPart {
 		whole, snapshot = append(whole, snapshot[:maxPart]...), snapshot[maxPart:]

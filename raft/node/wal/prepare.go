@@ -66,9 +66,9 @@ func (l *Log) Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error {
 	return err
 }
 
-// unprepared returns the part of a snapshot's save that Prepare has not written, and whether that part follows staged
-// records. The caller holds l.mu.
-func (l *Log) unprepared(s *raft.Save) (rest *raft.Save, staged bool) {
+// unpreparedPart returns the part of a snapshot's save that Prepare has not written, and whether that part follows
+// staged records. The caller holds l.mu.
+func (l *Log) unpreparedPart(s *raft.Save) (rest *raft.Save, staged bool) {
 	p := l.prepared
 	if l.prepared = nil; p == nil || p.snapshot.Index != s.Snapshot.Index ||
 		!bytes.Equal(p.snapshot.Data, s.Snapshot.Data) || p.last-p.snapshot.Index > uint64(len(s.Entries)) {
@@ -85,7 +85,7 @@ func (s *Files) clearSpare() error {
 	if s.staged = nil; !s.spareUsed {
 		return nil
 	}
-	err := empty(s.spare())
+	err := emptyFile(s.spare())
 	s.spareUsed = err != nil
 	return err
 }

@@ -54,8 +54,8 @@ func pad(f File, from, to int64) error {
 	return nil
 }
 
-// release truncates the padding.
-func (d *Dir) release() error {
+// truncatePadding truncates the padding.
+func (d *Dir) truncatePadding() error {
 	if d.reserved <= d.size {
 		return nil
 	}

@@ -53,7 +53,7 @@ func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 	count := functions.number()
 	light := binary.AppendUvarint(nil, count)
 	for range count {
-		function := functions.sized()
+		function := functions.lengthPrefixed()
 		if functions.short {
 			return nil, errProgram
 		}

@@ -38,7 +38,7 @@ func (a *splitter) split(function []byte) []byte {
 	if f == nil {
 		return function
 	}
-	cuts := f.cuts(a.size)
+	cuts := f.chooseCuts(a.size)
 	if len(cuts) == 2 {
 		return function
 	}
@@ -58,16 +58,16 @@ func (a *splitter) split(function []byte) []byte {
 		}
 	}
 	for i, segments := range led {
-		a.parts = append(a.parts, a.part(p, cuts[i], cuts[i+1], segments))
+		a.parts = append(a.parts, a.buildPart(p, cuts[i], cuts[i+1], segments))
 	}
-	code := call([]byte{0, opLoop, noResult}, append(places, entries...))
+	code := appendPartCall([]byte{0, opLoop, noResult}, append(places, entries...))
 	return append(code, opLocalGet, 0, opI32Const, 2, opI32GeU, opIf, noResult,
 		opLocalGet, 0, opI32Const, 2, opI32Sub, opLocalSet, 0, opBr, 1, opEnd, opEnd, opLocalGet, 0, opEnd)
 }
 
-// cuts chooses where to split a function, preferring places that few jumps cross. It returns the first segment of each
-// part, followed by the number of segments.
-func (f *goFunction) cuts(smallest int) []int {
+// chooseCuts chooses where to split a function, preferring places that few jumps cross. It returns the first segment of
+// each part, followed by the number of segments.
+func (f *goFunction) chooseCuts(smallest int) []int {
 	crossing := make([]int, len(f.segments)+1)
 	for i, s := range f.segments {
 		for _, e := range s.exits {
@@ -129,8 +129,9 @@ func (f *goFunction) entrySegments(cuts []int) [][]int {
 // first, which the part renumbers to the value of the field as.
 type span struct{ first, part, as int }
 
-// call appends code that calls the part which has the resume point in local 0, and stores the result in local 0.
-func call(code []byte, spans []span) []byte {
+// appendPartCall appends code that calls the part which has the resume point in local 0, and stores the result in local
+// 0.
+func appendPartCall(code []byte, spans []span) []byte {
 	if len(spans) == 1 {
 		code = appendInt(append(code, opLocalGet, 0), spans[0].first-spans[0].as)
 		code = appendOp(append(code, opI32Sub), opCall, spans[0].part)
@@ -138,8 +139,8 @@ func call(code []byte, spans []span) []byte {
 	}
 	middle := len(spans) / 2
 	code = appendInt(append(code, opLocalGet, 0), spans[middle].first)
-	code = call(append(code, opI32LtU, opIf, noResult), spans[:middle])
-	return append(call(append(code, opElse), spans[middle:]), opEnd)
+	code = appendPartCall(append(code, opI32LtU, opIf, noResult), spans[:middle])
+	return append(appendPartCall(append(code, opElse), spans[middle:]), opEnd)
 }
 
 // splitFunction is a function that is being split.
@@ -149,9 +150,9 @@ type splitFunction struct {
 	entry map[int]int // by segment: the resume point by which other parts enter it
 }
 
-// part returns the code of a new function that contains the segments from begin to end. led lists the segments among
-// them that other parts jump to.
-func (a *splitter) part(f splitFunction, begin, end int, led []int) []byte {
+// buildPart returns the code of a new function that contains the segments from begin to end. led lists the segments
+// among them that other parts jump to.
+func (a *splitter) buildPart(f splitFunction, begin, end int, led []int) []byte {
 	code, blocks := append(slices.Clone(f.head), opLoop, noResult), len(led)+end-begin
 	code = append(code, slices.Repeat([]byte{opBlock, noResult}, blocks)...)
 	first := f.resumePoint(begin)
@@ -169,11 +170,11 @@ func (a *splitter) part(f splitFunction, begin, end int, led []int) []byte {
 			code = appendOp(append(appendInt(code, f.resumePoint(segment)-first), opLocalSet, 0), opBr, open)
 			return
 		}
-		code = a.pass(code, f, segment, false)
+		code = a.appendLocalsCopy(code, f, segment, false)
 		code = append(appendInt(code, 2+f.entry[segment]), opReturn)
 	}
 	for i, segment := range led {
-		code = a.pass(append(code, opEnd), f, segment, true)
+		code = a.appendLocalsCopy(append(code, opEnd), f, segment, true)
 		leave(segment, blocks-1-i)
 	}
 	for i, s := range f.segments[begin:end] {
@@ -195,14 +196,15 @@ func (a *splitter) part(f splitFunction, begin, end int, led []int) []byte {
 	return append(code, f.tail...)
 }
 
-// pass appends instructions that carry local variables between the parts of a split function. They copy the locals that
-// are live at the start of a code segment into global variables or, if back is set, from those globals into the locals.
-func (a *splitter) pass(code []byte, f splitFunction, segment int, back bool) []byte {
+// appendLocalsCopy appends instructions that carry local variables between the parts of a split function. They copy the
+// locals that are live at the start of a code segment into global variables or, if back is set, from those globals into
+// the locals.
+func (a *splitter) appendLocalsCopy(code []byte, f splitFunction, segment int, back bool) []byte {
 	for local := range f.types {
 		if f.needs[segment]>>local&1 == 0 {
 			continue
 		}
-		global := a.variable(f.types, local)
+		global := a.globalForLocal(f.types, local)
 		if back {
 			code = appendOp(appendOp(code, opGlobalGet, global), opLocalSet, local)
 		} else {
@@ -212,8 +214,8 @@ func (a *splitter) pass(code []byte, f splitFunction, segment int, back bool) []
 	return code
 }
 
-// variable returns the number of the global variable for a local.
-func (a *splitter) variable(types []byte, local int) int {
+// globalForLocal returns the number of the global variable for a local.
+func (a *splitter) globalForLocal(types []byte, local int) int {
 	before := bytes.Count(types[:local], types[local:local+1]) // locals of the same type
 	for i, kind := range a.globals {
 		if kind != types[local] {
@@ -225,7 +227,7 @@ func (a *splitter) variable(types []byte, local int) int {
 		before--
 	}
 	a.globals = append(a.globals, types[local])
-	return a.variable(types, local)
+	return a.globalForLocal(types, local)
 }
 
 func appendOp(code []byte, op byte, operand int) []byte {

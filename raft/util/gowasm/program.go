@@ -50,7 +50,7 @@ func rewrite(program []byte, split, directEntry bool) ([]byte, error) {
 	var sections []section
 	in := reader{bytes: program, at: len(Magic)}
 	for in.at < len(program) {
-		sections = append(sections, section{in.next(), in.sized()})
+		sections = append(sections, section{in.next(), in.lengthPrefixed()})
 	}
 	if in.short {
 		return nil, errProgram
@@ -88,7 +88,7 @@ func readData(section []byte) (memory []byte, err error) {
 		form := []byte{in.next(), in.next()}
 		address := int(in.number())
 		form = append(form, in.next())
-		piece := in.sized()
+		piece := in.lengthPrefixed()
 		if in.short || string(form) != "\x00\x41\x0b" {
 			return nil, errProgram
 		}

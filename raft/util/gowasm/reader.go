@@ -39,8 +39,8 @@ func (r *reader) signed() int64 {
 	}
 }
 
-// sized reads a length-prefixed sequence of bytes.
-func (r *reader) sized() []byte {
+// lengthPrefixed reads a length-prefixed sequence of bytes.
+func (r *reader) lengthPrefixed() []byte {
 	size := r.number()
 	if r.short || size > uint64(len(r.bytes)-r.at) {
 		r.short = true

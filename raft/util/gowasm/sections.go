@@ -40,7 +40,7 @@ func splitLargeFunctions(sections []section, size int) error {
 	a, code := splitter{size: size, first: imported + int(count), global: int(variables)}, []byte(nil)
 	newTypes, newGlobals := slices.Clip(types.bytes[types.at:]), slices.Clip(globals.bytes[globals.at:])
 	for range count {
-		kind, body := types.number(), bodies.sized()
+		kind, body := types.number(), bodies.lengthPrefixed()
 		if bodies.short || types.short {
 			return errProgram
 		}
@@ -80,8 +80,8 @@ func importedFunctions(in *reader) (count int, ok bool) {
 	}
 	count = int(in.number())
 	for range count {
-		in.sized()
-		in.sized()
+		in.lengthPrefixed()
+		in.lengthPrefixed()
 		if in.next() != 0 || in.short {
 			return 0, false
 		}

@@ -21,33 +21,33 @@ const hashDigits = 12
 // assets are the files that pages refer to, by the names that the pages use.
 type assets struct {
 	names  []string // in the order in which pages name them
-	pieces map[string]*piece
+	pieces map[string]*siteFile
 }
 
-func (a *assets) find(name string) (*piece, error) {
+func (a *assets) find(name string) (*siteFile, error) {
 	if p := a.pieces[name]; p != nil {
 		return p, nil
 	}
 	return nil, fmt.Errorf("no asset %q", name) // impossible: readAssets noted all names
 }
 
-func (a *assets) all() []*piece {
-	pieces := make([]*piece, len(a.names))
+func (a *assets) all() []*siteFile {
+	pieces := make([]*siteFile, len(a.names))
 	for i, name := range a.names {
 		pieces[i] = a.pieces[name]
 	}
 	return pieces
 }
 
-// beside reports whether a file is outside www/src, like the source files that the manual links to.
-func beside(name string) bool { return strings.HasPrefix(name, "../") }
+// isOutsideSrc reports whether a file is outside www/src, like the source files that the manual links to.
+func isOutsideSrc(name string) bool { return strings.HasPrefix(name, "../") }
 
 func (a *assets) add(name string, raw []byte) {
 	ext := path.Ext(name)
 	switch {
-	case ext == ".ts" && !beside(name):
+	case ext == ".ts" && !isOutsideSrc(name):
 		ext = ".js"
-	case ext != ".png" && beside(name):
+	case ext != ".png" && isOutsideSrc(name):
 		ext = ".txt" // so that browsers show the text
 	}
 	base := strings.TrimSuffix(path.Base(name), path.Ext(name))
@@ -61,7 +61,7 @@ func (a *assets) add(name string, raw []byte) {
 	case name == moduleSource:
 		target = "tabraft.js"
 	}
-	a.pieces[name] = &piece{source: base + ext, raw: raw, target: target}
+	a.pieces[name] = &siteFile{source: base + ext, raw: raw, target: target}
 }
 
 // WebAssembly programs of more than largeProgram bytes have their large functions split (package gowasm). A browser
@@ -70,16 +70,16 @@ const largeProgram = 16 << 20
 
 // readAssets reads or bundles all files that the pages and the module refer to.
 func readAssets(o options, pages []page) (*assets, error) {
-	a := &assets{pieces: make(map[string]*piece)}
-	note := func(name string) (*piece, error) {
+	a := &assets{pieces: make(map[string]*siteFile)}
+	note := func(name string) (*siteFile, error) {
 		if a.pieces[name] == nil {
 			a.names = append(a.names, name)
-			a.pieces[name] = &piece{}
+			a.pieces[name] = &siteFile{}
 		}
 		return a.pieces[name], nil
 	}
 	for _, p := range pages {
-		if _, err := p.render(surroundings{src: o.src, later: o.later, asset: note}); err != nil {
+		if _, err := p.render(templateContext{src: o.src, later: o.later, asset: note}); err != nil {
 			return nil, err
 		}
 	}
@@ -92,7 +92,7 @@ func readAssets(o options, pages []page) (*assets, error) {
 	}
 	var bundled []string
 	for _, name := range a.names {
-		if ext := path.Ext(name); built[name] == "" && !beside(name) && (ext == ".ts" || ext == ".css") {
+		if ext := path.Ext(name); built[name] == "" && !isOutsideSrc(name) && (ext == ".ts" || ext == ".css") {
 			bundled = append(bundled, name)
 			continue
 		}

@@ -41,7 +41,7 @@ func encodeGzip(raw []byte, level int) ([]byte, error) {
 }
 
 // compressAll compresses every file of the site in each encoding, all concurrently, because there are few files.
-func compressAll(pieces []*piece, cache string, fast bool) error {
+func compressAll(pieces []*siteFile, cache string, fast bool) error {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
 	}
@@ -70,13 +70,13 @@ func compressAll(pieces []*piece, cache string, fast bool) error {
 }
 
 // cacheKey returns the prefix of the file names under which a file's compressed forms are cached.
-func cacheKey(p *piece) string {
+func cacheKey(p *siteFile) string {
 	sum := sha256.Sum256(p.raw)
 	return hex.EncodeToString(sum[:])
 }
 
 // prune removes the cached files that belong to no current file of the site, such as those of an older build.
-func prune(cache string, pieces []*piece) error {
+func prune(cache string, pieces []*siteFile) error {
 	current := make(map[string]bool)
 	for _, p := range pieces {
 		current[cacheKey(p)] = true
@@ -97,8 +97,8 @@ func prune(cache string, pieces []*piece) error {
 	return nil
 }
 
-// cached returns the compressed form from the cache, or compresses the piece.
-func (c compressor) cached(cache string, p *piece) ([]byte, error) {
+// cached returns the compressed form from the cache, or compresses the file.
+func (c compressor) cached(cache string, p *siteFile) ([]byte, error) {
 	name := filepath.Join(cache, fmt.Sprintf("%s-%d%s", cacheKey(p), c.level, c.suffix))
 	if body, err := os.ReadFile(name); err == nil {
 		return body, nil

@@ -147,7 +147,7 @@ func plainText(n ast.Node, source []byte) string {
 	return all.String()
 }
 
-func (c *chapter) render(s surroundings) ([]byte, error) {
+func (c *chapter) render(s templateContext) ([]byte, error) {
 	doc := c.parse()
 	if err := c.rewriteLinks(doc, s); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.file, err)
@@ -216,7 +216,7 @@ func (c *chapter) embedSimulators(doc ast.Node) {
 }
 
 // rewriteLinks replaces the destinations of links and images with their addresses on the site.
-func (c *chapter) rewriteLinks(doc ast.Node, s surroundings) error {
+func (c *chapter) rewriteLinks(doc ast.Node, s templateContext) error {
 	var destinations []*[]byte
 	for _, image := range descendants[*ast.Image](doc) {
 		destinations = append(destinations, &image.Destination)
@@ -243,7 +243,7 @@ func (c *chapter) rewriteLinks(doc ast.Node, s surroundings) error {
 }
 
 // resolve returns the address of a link's destination on the site, or "" if the site does not have it.
-func (c *chapter) resolve(destination string, s surroundings) (string, error) {
+func (c *chapter) resolve(destination string, s templateContext) (string, error) {
 	to, err := url.Parse(destination)
 	if err != nil || to.IsAbs() {
 		return destination, err

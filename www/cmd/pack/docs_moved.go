@@ -55,6 +55,6 @@ func findRedirects(folder string, all manual) (pages []page, _ error) {
 
 func (r *redirect) address() string { return chapterAddress(r.name) }
 
-func (r *redirect) render(s surroundings) ([]byte, error) {
+func (r *redirect) render(s templateContext) ([]byte, error) {
 	return s.fill("manual/moved.html", r.address(), r)
 }

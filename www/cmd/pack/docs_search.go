@@ -26,7 +26,7 @@ type indexedSection struct {
 
 func (searchIndex) address() string { return "docs/search.json" }
 
-func (all searchIndex) render(surroundings) ([]byte, error) {
+func (all searchIndex) render(templateContext) ([]byte, error) {
 	sections := []*indexedSection{}
 	for _, file := range slices.Sorted(maps.Keys(all)) {
 		if file != "README.md" {

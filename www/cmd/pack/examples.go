@@ -18,12 +18,12 @@ var (
 )
 
 // examples returns the files of all examples in a folder.
-func examples(folder string) ([]*piece, error) {
+func examples(folder string) ([]*siteFile, error) {
 	names, err := filepath.Glob(filepath.Join(folder, "*.html"))
 	if err != nil {
 		return nil, err
 	}
-	var pieces []*piece
+	var pieces []*siteFile
 	for _, name := range names {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -36,21 +36,21 @@ func examples(folder string) ([]*piece, error) {
 				if err != nil {
 					return nil, err
 				}
-				pieces = append(pieces, &piece{source: "examples/" + module, target: "examples/" + module, raw: body})
+				pieces = append(pieces, &siteFile{source: "examples/" + module, target: "examples/" + module, raw: body})
 			}
 		}
 		take := func(pattern *regexp.Regexp, ext, tag string) {
 			text = pattern.ReplaceAllFunc(text, func(found []byte) []byte {
 				body := pattern.FindSubmatch(found)[1]
 				body = []byte(strings.ReplaceAll(string(body), `"./tabraft.js"`, `"../tabraft.js"`))
-				pieces = append(pieces, &piece{source: target + ext, target: target + ext, raw: body})
+				pieces = append(pieces, &siteFile{source: target + ext, target: target + ext, raw: body})
 				return []byte(tag)
 			})
 		}
 		base := filepath.Base(target)
 		take(exampleStyle, ".css", `<link rel="stylesheet" href="`+base+`.css">`)
 		take(exampleScript, ".js", `<script type="module" src="`+base+`.js"></script>`)
-		pieces = append(pieces, &piece{source: target + ".html", target: target + ".html", raw: text})
+		pieces = append(pieces, &siteFile{source: target + ".html", target: target + ".html", raw: text})
 	}
 	return pieces, nil
 }

@@ -103,7 +103,7 @@ func run(o options) error {
 	if err != nil {
 		return err
 	}
-	pages, err = o.waiting(append(pages, manual...))
+	pages, err = o.withWaitingPages(append(pages, manual...))
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func run(o options) error {
 	}
 	pieces := append(files.all(), shown...)
 	for _, p := range pages {
-		body, err := p.render(surroundings{src: o.src, signal: o.signal, later: o.later, asset: files.find})
+		body, err := p.render(templateContext{src: o.src, signal: o.signal, later: o.later, asset: files.find})
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func run(o options) error {
 		if filepath.Ext(target) == "" {
 			target += "index.html"
 		}
-		pieces = append(pieces, &piece{source: p.address(), target: target, raw: body})
+		pieces = append(pieces, &siteFile{source: p.address(), target: target, raw: body})
 	}
 	if err := compressAll(pieces, o.cache, o.fast); err != nil {
 		return err
@@ -145,8 +145,8 @@ func run(o options) error {
 	return nil
 }
 
-// piece is one file of the site in all its forms.
-type piece struct {
+// siteFile is one file of the site in all its forms.
+type siteFile struct {
 	source string // its name in the table of sizes
 	target string // path below the output folder, "assets/tab-0123456789ab.wasm"
 	raw    []byte
@@ -155,7 +155,7 @@ type piece struct {
 
 // write replaces the files that an earlier run wrote into the folder. It does not touch other files there, since the
 // folder may hold more than this site. Obsolete files are removed last, since the folder may be served meanwhile.
-func write(out string, pieces []*piece, plain bool) error {
+func write(out string, pieces []*siteFile, plain bool) error {
 	var written []string
 	for _, p := range pieces {
 		forms := map[string][]byte{}

@@ -40,7 +40,7 @@ func (a *assets) addModule(src, signal string) error {
 		define[name] = string(quoted)
 	}
 	a.names = append(a.names, moduleSource, moduleTypes)
-	a.pieces[moduleTypes] = &piece{source: moduleTypes, target: moduleTypes, raw: types}
+	a.pieces[moduleTypes] = &siteFile{source: moduleTypes, target: moduleTypes, raw: types}
 	return a.bundle(src, []string{moduleSource}, api.BuildOptions{Format: api.FormatESModule, Define: define})
 }
 
@@ -54,13 +54,13 @@ func runPackage(o options) error {
 	if err := a.addModule(o.src, ""); err != nil {
 		return err
 	}
-	pieces := []*piece{a.pieces[moduleSource], a.pieces[moduleTypes], a.pieces[moduleProgram]}
+	pieces := []*siteFile{a.pieces[moduleSource], a.pieces[moduleTypes], a.pieces[moduleProgram]}
 	for _, name := range []string{"react.js", "react.d.ts"} { // an example that is in the package, too
 		text, err := os.ReadFile(filepath.Join(o.docs, "../examples", name))
 		if err != nil {
 			return err
 		}
-		pieces = append(pieces, &piece{source: name, target: name, raw: text})
+		pieces = append(pieces, &siteFile{source: name, target: name, raw: text})
 	}
 	testing, err := a.testingModule(o.src)
 	if err != nil {
@@ -70,7 +70,7 @@ func runPackage(o options) error {
 }
 
 // testingModule returns the files of tabraft/testing, which runs the program in Node.
-func (a *assets) testingModule(src string) ([]*piece, error) {
+func (a *assets) testingModule(src string) ([]*siteFile, error) {
 	const source = "client/testing.ts"
 	runtime, err := json.Marshal(string(a.pieces["wasm_exec.js"].raw))
 	if err != nil {
@@ -83,7 +83,7 @@ func (a *assets) testingModule(src string) ([]*piece, error) {
 	}
 	types, err := os.ReadFile(filepath.Join(src, "client/testing-api.ts"))
 	types = bytes.Replace(types, []byte(`"./api"`), []byte(`"./tabraft.js"`), 1)
-	return []*piece{
+	return []*siteFile{
 		{source: source, target: "testing.js", raw: a.pieces[source].raw},
 		{source: "testing.d.ts", target: "testing.d.ts", raw: types},
 	}, err

@@ -250,7 +250,7 @@ func TestThousands(t *testing.T) {
 func TestEqualFilesAreCompressedAtTheSameTime(t *testing.T) {
 	for range 20 {
 		raw := []byte(strings.Repeat("the same ", 1000))
-		pieces := []*piece{{source: "a", raw: raw}, {source: "b", raw: raw}, {source: "c", raw: raw}}
+		pieces := []*siteFile{{source: "a", raw: raw}, {source: "b", raw: raw}, {source: "c", raw: raw}}
 		must.Succeed(t, compressAll(pieces, t.TempDir(), true))
 	}
 }

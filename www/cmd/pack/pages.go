@@ -18,15 +18,15 @@ import (
 // page is a page of the site. It can be rendered before the names of the assets are known.
 type page interface {
 	address() string // below the top of the site: "", "lab/room/"
-	render(s surroundings) ([]byte, error)
+	render(s templateContext) ([]byte, error)
 }
 
-// surroundings holds what a page's template can refer to.
-type surroundings struct {
+// templateContext holds what a page's template can refer to.
+type templateContext struct {
 	src    string // folder of all templates
 	signal string
 	later  []string // names of assets that are still being built
-	asset  func(name string) (*piece, error)
+	asset  func(name string) (*siteFile, error)
 }
 
 // templatePage is the index.html of a folder. Its value is the folder's address.
@@ -51,7 +51,7 @@ func findPages(src string) ([]page, error) {
 
 func (p templatePage) address() string { return string(p) }
 
-func (p templatePage) render(s surroundings) ([]byte, error) {
+func (p templatePage) render(s templateContext) ([]byte, error) {
 	return s.fill(p.address()+"index.html", p.address(), nil)
 }
 
@@ -79,7 +79,7 @@ func socketOf(signal string) string {
 }
 
 // fill executes the named template for the page at an address.
-func (s surroundings) fill(name, address string, data any) ([]byte, error) {
+func (s templateContext) fill(name, address string, data any) ([]byte, error) {
 	root := rootFrom(address)
 	signal, elsewhere := s.signal, ""
 	switch {

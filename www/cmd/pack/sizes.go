@@ -6,7 +6,7 @@ import (
 )
 
 // sizes returns the table of sizes that pack prints. All pages together have one line.
-func sizes(pieces []*piece) string {
+func sizes(pieces []*siteFile) string {
 	var b strings.Builder
 	var pages, total [3]int
 	line := func(name string, n [3]int) {
@@ -15,7 +15,7 @@ func sizes(pieces []*piece) string {
 	fmt.Fprintf(&b, "  %-28s %12s %12s %12s\n", "bytes", "raw", "gzip", "brotli")
 	count := 0
 	for _, p := range pieces {
-		n := [3]int{len(p.raw), p.sent(".gz"), p.sent(".br")}
+		n := [3]int{len(p.raw), p.transferSize(".gz"), p.transferSize(".br")}
 		for i := range n {
 			total[i] += n[i]
 		}
@@ -33,8 +33,8 @@ func sizes(pieces []*piece) string {
 	return b.String()
 }
 
-// sent returns how many bytes a client downloads for a file, if it accepts the encoding with the given suffix.
-func (p *piece) sent(suffix string) int {
+// transferSize returns how many bytes a client downloads for a file, if it accepts the encoding with the given suffix.
+func (p *siteFile) transferSize(suffix string) int {
 	if body, ok := p.packed[suffix]; ok {
 		return len(body)
 	}

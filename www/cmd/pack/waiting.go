@@ -35,7 +35,7 @@ func (p waitingPage) Door() string {
 	return door
 }
 
-func (p waitingPage) render(s surroundings) ([]byte, error) {
+func (p waitingPage) render(s templateContext) ([]byte, error) {
 	return s.fill("waiting/waiting.html", p.address(), p)
 }
 
@@ -59,19 +59,19 @@ func (o *options) leaveOutUnmade() {
 	})
 }
 
-// waiting replaces the pages that need a file that is still being made.
-func (o options) waiting(pages []page) ([]page, error) {
+// withWaitingPages replaces the pages that need a file that is still being made.
+func (o options) withWaitingPages(pages []page) ([]page, error) {
 	if len(o.later) == 0 {
 		return pages, nil
 	}
 	for i, p := range pages {
 		_, needs := p.(waitingPage) // the manual, in the program of live.go
 		why := ""
-		note := func(name string) (*piece, error) {
+		note := func(name string) (*siteFile, error) {
 			needs, why = needs || slices.Contains(o.later, name), cmp.Or(why, o.unmade[name])
-			return &piece{}, nil
+			return &siteFile{}, nil
 		}
-		if _, err := p.render(surroundings{src: o.src, later: o.later, asset: note}); err != nil {
+		if _, err := p.render(templateContext{src: o.src, later: o.later, asset: note}); err != nil {
 			return nil, err
 		}
 		if needs {

@@ -16,8 +16,8 @@ import (
 // checksums is the name of the file that lists the SHA-256 of every release file, for sha256sum --check.
 const checksums = "checksums.txt"
 
-// files writes the files of the release from its tree.
-func (o options) files(tree string) error {
+// writeFiles writes the files of the release from its tree.
+func (o options) writeFiles(tree string) error {
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (o options) files(tree string) error {
 			return err
 		}
 	}
-	return o.sum()
+	return o.writeChecksums()
 }
 
 // starts has, for each system, the command that starts the program and the warning that the system shows for an
@@ -105,8 +105,8 @@ func writeZip(w io.Writer, folder string) error {
 	return errors.Join(files.AddFS(os.DirFS(folder)), files.Close())
 }
 
-// sum writes the checksums of all files in the folder.
-func (o options) sum() error {
+// writeChecksums writes the checksums of all files in the folder.
+func (o options) writeChecksums() error {
 	entries, err := os.ReadDir(o.out)
 	if err != nil {
 		return err

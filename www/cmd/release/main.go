@@ -87,13 +87,13 @@ func (o options) run() error {
 	if err := run(".", nil, "git", "clone", "--quiet", "--shared", ".", tree); err != nil {
 		return err
 	}
-	if err := errors.Join(fill(tree, o), rename(tree, o.module)); err != nil {
+	if err := errors.Join(addBuiltFiles(tree, o), renameModule(tree, o.module)); err != nil {
 		return err
 	}
 	if err := o.commit(tree); err != nil {
 		return err
 	}
-	if err := o.files(tree); err != nil {
+	if err := o.writeFiles(tree); err != nil {
 		return err
 	}
 	// The tag comes last, so a release that failed can be made again.

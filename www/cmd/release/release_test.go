@@ -100,7 +100,7 @@ func TestRenameChangesImportsOnly(t *testing.T) {
 		"raft/raft.go": strings.Replace(program, `"tabraft/`, `"example.org/tabraft/`, 1),
 	}
 	write(t, tree, files)
-	must.Succeed(t, rename(tree, "example.org/tabraft"))
+	must.Succeed(t, renameModule(tree, "example.org/tabraft"))
 	for name, before := range files {
 		if want[name] == "" {
 			want[name] = before

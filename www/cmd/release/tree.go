@@ -26,8 +26,8 @@ run:
 	@echo "This commit is a release, which can only be run. To build and test, take the one before it: git checkout HEAD~1"; exit 1
 `
 
-// fill copies the built files into the tree, and gives the npm package its version.
-func fill(tree string, o options) error {
+// addBuiltFiles copies the built files into the tree, and gives the npm package its version.
+func addBuiltFiles(tree string, o options) error {
 	for _, folder := range built {
 		to := filepath.Join(tree, folder)
 		if err := os.RemoveAll(to); err != nil {
@@ -47,9 +47,9 @@ func fill(tree string, o options) error {
 	return run(tree, nil, "npm", "pkg", "delete", "scripts") // nothing has to be built after an installation
 }
 
-// rename gives the module in the tree another path, and changes its imports. Other modules in the
+// renameModule gives the module in the tree another path, and changes its imports. Other modules in the
 // tree are left out of releases by Go, and stay as they are.
-func rename(tree, path string) error {
+func renameModule(tree, path string) error {
 	name := filepath.Join(tree, "go.mod")
 	text, err := os.ReadFile(name)
 	if err != nil {
