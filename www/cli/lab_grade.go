@@ -218,14 +218,17 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	name := filepath.Join(dir, pointsFile)
+	name, next := filepath.Join(dir, pointsFile), dir
+	if f.points != "" {
+		name, next = f.points, "-points "+f.points+" "+dir
+	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return err // an existing file is never replaced
 	}
 	_, err = io.WriteString(file, text)
 	if err = errors.Join(err, file.Close()); err == nil {
-		fmt.Fprintf(stdout, "Wrote %s. Edit the points in it, then run: tabraft lab grade %s\n", name, dir)
+		fmt.Fprintf(stdout, "Wrote %s. Edit the points in it, then run: tabraft lab grade %s\n", name, next)
 	}
 	return err
 }

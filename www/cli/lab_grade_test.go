@@ -106,3 +106,14 @@ func TestUploadIsAdvisedOnlyWithNewGrades(t *testing.T) {
 		}
 	}
 }
+
+func TestExampleIsWrittenToThePointsFileAndNeverReplacesIt(t *testing.T) {
+	points := filepath.Join(t.TempDir(), "lab3.txt")
+	args := []string{"grade", "-example", "6.5840", "-points", points, t.TempDir()}
+	if status, out, errs := lab(t, args...); status != exitOK || !strings.Contains(out, "-points "+points) {
+		t.Fatal(status, out, errs)
+	}
+	if status, _, errs := lab(t, args...); status != exitFailed || !strings.Contains(errs, "lab3.txt") {
+		t.Error(status, errs)
+	}
+}
