@@ -41,6 +41,16 @@ func TestReferencedFilesAreReadHoweverLargeOrHidden(t *testing.T) {
 	}
 }
 
+func TestCopyOfTheLabIsNotListedFileByFile(t *testing.T) {
+	const lab = "tabraft/raft/lab/harness/toolchain/"
+	s, selection := stageFiles(t, files{
+		lab + "patch.go": "package toolchain\n\n//go:embed a.patch\nvar patches embed.FS\n", lab + "a.patch": "a",
+	}, false)
+	if s == nil || len(s.embedded) != 0 || !slices.Equal(selection.Unused, []string{courseFilesLabel}) {
+		t.Errorf("%+v", selection)
+	}
+}
+
 func TestPlatformFilesAreThoseOfLinuxUnlessThereIsAFallback(t *testing.T) {
 	const plain = "package raft\n"
 	only := func(constraint string) string { return "//go:build " + constraint + "\n\n" + plain }

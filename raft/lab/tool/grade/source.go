@@ -346,7 +346,10 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 		files[name] = string(file.Data)
 		for inside, text := range builder.Embedded(c.small, path.Dir(name), files[name]) {
 			at := path.Join(path.Dir(name), inside)
-			files[at], s.embedded[path.Join(c.prefix, at)] = text, text
+			files[at] = text
+			if !strings.Contains("/"+name, "/tabraft/raft/lab/") { // `lab new` copies these; they are not the student's
+				s.embedded[path.Join(c.prefix, at)] = text
+			}
 		}
 	}
 	s.renamed = selectPlatformFiles(files)
