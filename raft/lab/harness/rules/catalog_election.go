@@ -8,6 +8,7 @@ var DoubleVote = define("double-vote", ruleInfo{
 	hint1:     "Does RequestVote check votedFor before it grants a vote? If so, which lines change votedFor?",
 	hint2:     "A candidate or leader that becomes a follower in the same term has still voted in that term.",
 	certain:   true,
+	causes:    []Rule{TwoLeadersInTerm},
 	evidence:  []evidenceFunc{votedBefore},
 })
 
@@ -17,6 +18,7 @@ var VoteNotSaved = define("vote-not-saved", ruleInfo{
 	hint1:     "Suppose the server crashes right after it replies. What does it know after the restart?",
 	hint2:     "Check that you persist between setting votedFor and returning.",
 	certain:   true,
+	causes:    []Rule{TwoLeadersInTerm},
 	evidence:  []evidenceFunc{votedBefore},
 })
 
@@ -100,6 +102,7 @@ var VotesOfOtherTerms = define("votes-of-other-terms", ruleInfo{
 	hint1:       "The reply was delayed. What may have happened to your server since it sent the request?",
 	hint2:       "Remember the term of the request, and compare it with currentTerm when the reply arrives.",
 	certain:     true,
+	causes:      []Rule{TwoLeadersInTerm},
 	atTermStart: true,
 	evidence: []evidenceFunc{gotVote, func(trigger, e *event) bool {
 		return gotVote(trigger, e) && e.args.term < trigger.leaderTerm()
@@ -112,6 +115,7 @@ var VoteCountedTwice = define("vote-counted-twice", ruleInfo{
 	hint1:       "Can one server's vote reach the candidate twice?",
 	hint2:       "Do you only count votes, or do you record who has voted?",
 	certain:     true,
+	causes:      []Rule{TwoLeadersInTerm},
 	atTermStart: true,
 	evidence:    []evidenceFunc{gotVote, gotVote},
 })
@@ -150,7 +154,11 @@ var TermWentBack = define("term-went-back", ruleInfo{
 	certain:   true,
 	explains:  ranks{LostCommand: 4, ApplyDiffers: 4},
 	causes:    []Rule{StateMachineSafety, ConflictKept, LogWentBack, OldTermVote},
-	evidence:  []evidenceFunc{knewHigherTerm},
+	evidence: []evidenceFunc{func(trigger, e *event) bool {
+		setTerm := trigger.is(sent, requestVote) && e.server == trigger.server && e.kind == replied &&
+			e.args.term < e.reply.term && e.reply.term == trigger.args.term-1
+		return setTerm || knewHigherTerm(trigger, e)
+	}},
 })
 
 var TermNotSaved = define("term-not-saved", ruleInfo{

@@ -70,7 +70,11 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 		k.abandon(assumeVotes) // one of the variants may be something else, such as a pre-vote
 	}
 	if !s.campaigned[c.term] && c.term < s.term && k.before(s.termSince, k.now-maxSendDelay) {
-		if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term {
+		if r := s.staleReply; r.term > 0 && r.term == c.term-1 && r.at >= s.termSince {
+			k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; "+
+				"it had been in term %d since %s, and received a delayed reply with term %d at %s",
+				c.term, s.term, seconds(s.termSince), r.term, seconds(r.at))
+		} else if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term {
 			k.violation(TermNotAdopted, assumeVotes, s.id,
 				"started an election for term %d; it had voted for server %d in term %d at %s, but replied with term %d",
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)

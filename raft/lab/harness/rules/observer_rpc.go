@@ -10,6 +10,9 @@ func (o *Observer) RPC(e labrpc.Event) {
 	}
 	o.observe(func() {
 		from, to, c := o.servers[link.From], o.servers[link.To], o.inFlight[e.Call]
+		if c == nil && e.Step == labrpc.Delivered && !from.isRunning(link.Life) && to.up {
+			c = o.onSentAfterCrash(e, link.Life, from, to)
+		}
 		switch {
 		case e.Step == labrpc.Sent:
 			if from.isRunning(link.Life) { // goroutines of an earlier incarnation may have survived Kill
@@ -40,23 +43,41 @@ func (o *Observer) RPC(e labrpc.Event) {
 	})
 }
 
-func (o *Observer) onSent(e labrpc.Event, s, to *server) {
+// newCall records a request that s sends, and tracks it until its reply arrives or is lost.
+func (o *Observer) newCall(e labrpc.Event, incarnation int, s, to *server, code stack) *call {
 	c := &call{
-		request: readRequest(e.Method, e.Args), from: s.id, to: to.id, fromIncarnation: s.incarnation, sentAt: o.now,
-		carries: s.outgoingKnowledge(), stack: o.callers(),
+		request: readRequest(e.Method, e.Args), from: s.id, to: to.id, fromIncarnation: incarnation, sentAt: o.now,
+		carries: s.outgoingKnowledge(), stack: code,
 	}
 	o.events.shift(&c.request)
 	if c.opaque {
 		o.refute(assumeIndexes)
 	}
-	if c.kind.inPaper() {
-		o.coverage.onSent(c, s)
+	if c.kind == unknownRPC {
+		o.abandon(assumeAll)
 	}
 	o.inFlight[e.Call] = c
 	o.record(c.from, c.to, event{kind: sent, call: e.Call, args: c.request, code: c.stack})
+	return c
+}
+
+// onSentAfterCrash is called when a request arrives that s sent after it had crashed. The tester of 2025 reconnects
+// crashed servers, whose goroutines may still be running. Only the receiver is checked, because the Observer no longer
+// follows the sender.
+func (o *Observer) onSentAfterCrash(e labrpc.Event, incarnation int, s, to *server) *call {
+	o.record(s.id, 0, event{kind: noted, label: "still sends after Kill"})
+	c := o.newCall(e, incarnation, s, to, nil)
+	c.carries.commit = max(c.carries.commit, c.commit)
+	return c
+}
+
+func (o *Observer) onSent(e labrpc.Event, s, to *server) {
+	c := o.newCall(e, s.incarnation, s, to, o.callers())
+	if c.kind.inPaper() {
+		o.coverage.onSent(c, s)
+	}
 	switch c.kind {
 	case unknownRPC:
-		o.abandon(assumeAll)
 	case preVote:
 		s.timer.maybeResetAt = o.now // the election may start later, or never
 	case requestVote:
@@ -182,6 +203,9 @@ func (o *Observer) onReplied(c *call, s *server) {
 	known := s.knows.newest[c.to]
 	s.knows.merge(c.carries)
 	o.onTermReceived(s, c.reply.term) // even the reply to a pre-vote can bring a higher term
+	if c.term < c.reply.term && c.reply.term < s.term {
+		s.staleReply = termAt{c.reply.term, o.now}
+	}
 	switch c.kind {
 	case requestVote:
 		o.leaderChecker.onVoteReply(c, s)

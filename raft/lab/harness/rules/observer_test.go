@@ -249,6 +249,20 @@ func TestStories(t *testing.T) {
 			p.rpc(0, 2, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{3, false})
 			p.GetStateReturned(0, 1, 3, true)
 		}},
+		"a term that a delayed reply sets back": {TermWentBack, func(p *scenario) {
+			p.rpc(0, 1, "RequestVote", voteArgs{9, 0, 0, 0}, &voteReply{5, true}) // it fills in the reply first
+			p.rpc(1, 2, "AppendEntries", appendArgs{Term: 2, LeaderId: 1}, &appendReply{5, false})
+			time.Sleep(time.Second)
+			p.rpc(1, 2, "RequestVote", voteArgs{6, 1, 0, 0}, &voteReply{6, true})
+		}},
+		"a commit that a crashed leader announces": {"", func(p *scenario) {
+			p.elect(0, 1)
+			p.start(0, 1, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
+			p.ServerCrashed(0)
+			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
+			p.Applied(2, 1, 1, 101)
+		}},
 		"a term that goes back": {TermWentBack, func(p *scenario) {
 			p.GetStateReturned(1, 1, 4, false)
 			time.Sleep(time.Millisecond)
@@ -262,6 +276,22 @@ func TestStories(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A double vote explains two leaders even if no election has confirmed the meaning of the replies.
+func TestDoubleVoteExplainsTwoLeaders(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.confirmed = assumeNothing
+		for _, candidate := range []int{0, 1} {
+			p.rpc(candidate, 2, "RequestVote", voteArgs{1, candidate, 0, 0}, &voteReply{1, true})
+			p.rpc(candidate, 1-candidate, "RequestVote", voteArgs{1, candidate, 0, 0}, &voteReply{1, false})
+		}
+		p.GetStateReturned(0, 1, 1, true)
+		p.GetStateReturned(1, 1, 1, true)
+		if e := p.Explain(TwoLeaders); e.Finding.Rule != DoubleVote || e.Also[0].Rule != TwoLeadersInTerm {
+			t.Errorf("%+v, also %+v", e.Finding, e.Also)
+		}
+	})
 }
 
 // A candidate hears the leader of its term, and begins the next election all the same.

@@ -59,6 +59,8 @@ type volatile struct {
 	termSince     time.Duration
 	termAtRestart int  // revealedTerm when it restarted
 	forgotTerm    bool // it restarted in a term below termAtRestart
+	// staleReply is the last reply whose term was higher than its request's, but lower than the server's.
+	staleReply termAt
 
 	campaignTerm int // the last term in which it asked for votes
 	electedTerm  int // the last term in which it acted as leader, which includes saying so in GetState or Start
