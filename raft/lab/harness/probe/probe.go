@@ -229,6 +229,15 @@ func kindOf(message string) rules.Kind {
 	return rules.BadState
 }
 
+// seconds returns the duration of the run on the clock that the findings use. A goroutine outside the bubble reads a
+// clock that is years away, so it gets an approximation.
+func (r *Run) seconds() float64 {
+	if exact := time.Since(r.began); 0 <= exact && exact < 24*time.Hour {
+		return exact.Seconds()
+	}
+	return r.external.Elapsed().Seconds()
+}
+
 // fail records and explains the first failure.
 func (r *Run) fail(f *suite.Failure) {
 	r.mu.Lock()
@@ -238,7 +247,7 @@ func (r *Run) fail(f *suite.Failure) {
 	}
 	r.mu.Unlock()
 	if first {
-		f.At = r.external.Elapsed().Seconds()
+		f.At = r.seconds()
 		r.explain(f)
 	}
 }
@@ -256,7 +265,7 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	}
 	r.ended = true
 	result := suite.Result{
-		Test: r.Test, Seed: r.Seed, Verdict: verdict, Service: r.Service, Seconds: r.external.Elapsed().Seconds(),
+		Test: r.Test, Seed: r.Seed, Verdict: verdict, Service: r.Service, Seconds: r.seconds(),
 		RPCs: int(r.net.calls), Bytes: r.net.bytes(), Commits: r.cluster.commits, Agreed: r.net.operations,
 	}
 	groups, found := r.cluster.all, r.cluster.found

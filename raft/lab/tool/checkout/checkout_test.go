@@ -116,6 +116,9 @@ func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {
 	if r.Beyond != nil || strings.Contains(r.Failure.Code.File, "config.go") {
 		t.Errorf("%+v, %+v", r.Beyond, r.Failure.Code)
 	}
+	if found := r.Failure.Finding.At.Seconds(); r.Failure.At < found {
+		t.Errorf("the test failed at %v s, before its cause at %v s", r.Failure.At, found)
+	}
 }
 
 func TestFindingDoesNotChangeTheVerdict(t *testing.T) {
