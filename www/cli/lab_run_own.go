@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
@@ -113,7 +114,7 @@ func selectOwn(tests []string, pattern string) ([]string, error) {
 		})
 	}
 	if len(chosen) == 0 {
-		return nil, fmt.Errorf("no test of the checkout matches %q; it has %v", pattern, tests)
+		return nil, fmt.Errorf("no test of the checkout matches %q; it has %s", pattern, strings.Join(tests, ", "))
 	}
 	return chosen, nil
 }
