@@ -108,7 +108,8 @@ func (c *Core) checkChunk(m *Message) error {
 		return fmt.Errorf("a snapshot of %d bytes, at most %d are accepted", k.Size, c.cfg.MaxSnapshotBytes)
 	case k.Offset > k.Size || uint64(len(k.Data)) > k.Size-k.Offset:
 		return fmt.Errorf("%d bytes at offset %d of a snapshot of %d", len(k.Data), k.Offset, k.Size)
-	case m.LogIndex >= c.log.base && m.LogIndex <= c.commitIndex && c.log.term(m.LogIndex) != m.LogTerm && m.Term >= c.currentTerm:
+	case m.LogIndex >= c.log.base && m.LogIndex <= c.commitIndex &&
+		c.log.term(m.LogIndex) != m.LogTerm && m.Term >= c.currentTerm:
 		return fmt.Errorf("its snapshot would change the committed entry %d", m.LogIndex)
 	}
 	_, err := DecodeConfiguration(k.Configuration)

@@ -255,7 +255,8 @@ func (c *Core) hearLeader(m Message) {
 // acknowledge tells the leader that our log matches its log up to index. It answers a heartbeat at
 // once, for the durable part of the log: slow storage must not look like a crashed server.
 func (c *Core) acknowledge(m Message, index uint64, heartbeat bool) {
-	reply := Message{Type: AppendEntriesReply, From: c.cfg.ID, To: m.From, Term: c.currentTerm, Round: m.Round, LogIndex: index}
+	reply := Message{Type: AppendEntriesReply, From: c.cfg.ID, To: m.From, Term: c.currentTerm,
+		Round: m.Round, LogIndex: index}
 	if heartbeat && c.saves.hardIsDurable(c.hardState()) {
 		reply.LogIndex = min(index, c.saves.durableIndex)
 		c.out = append(c.out, reply)
@@ -316,7 +317,8 @@ func (c *Core) handleAppendReply(m Message) {
 // follower's hint, and skips our entries whose terms are later than the follower's term there. It ignores stale
 // rejections, and those of heartbeats that have overtaken entries.
 func (c *Core) handleRefusal(p *progress, m Message) {
-	if m.LogIndex <= p.match || p.snapshot != nil || p.probing && m.LogIndex != p.next-1 || !p.probing && c.mayBeInFlight(p) {
+	if m.LogIndex <= p.match || p.snapshot != nil || p.probing && m.LogIndex != p.next-1 ||
+		!p.probing && c.mayBeInFlight(p) {
 		return
 	}
 	p.probe()

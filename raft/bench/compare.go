@@ -100,7 +100,8 @@ func (s *session) compare(rounds int, cases []testCase) [][]*sample {
 		for _, k := range all[i] {
 			slices.SortFunc(k.results, func(a, b load.Result) int { return cmp.Compare(a.OpsPerSecond(), b.OpsPerSecond()) })
 			if k.err != nil {
-				s.failures = append(s.failures, fmt.Sprintf("%s, %s %s: %v", cases[i].name, k.contender.name, k.contender.variant, k.err))
+				s.failures = append(s.failures, fmt.Sprintf("%s, %s %s: %v", cases[i].name, k.contender.name,
+					k.contender.variant, k.err))
 			}
 		}
 		all[i] = bestOfEach(all[i])

@@ -41,9 +41,12 @@ func benchCore(s *session) error {
 		}
 	}
 	all := s.compare(rounds, cases)
-	printCore("Core loop: messages by function call, memory as storage. One: a command at a time until all servers applied it;\n"+
-		"answered: until the leader did; separate: 64 calls of Propose, then until all applied them; batch: one call for 64.\n"+
-		"Ops/s are by the clock; CPU/op, by which it is compared, is the processor time in the median round, garbage collection included.", cases, all)
+	printCore("Core loop: messages by function call, memory as storage. One: a command at a time until all servers "+
+		"applied it;\n"+
+		"answered: until the leader did; separate: 64 calls of Propose, then until all applied them; batch: one call "+
+		"for 64.\n"+
+		"Ops/s are by the clock; CPU/op, by which it is compared, is the processor time in the median round, garbage "+
+		"collection included.", cases, all)
 	for i, c := range cases {
 		s.judgeCore("core/", c, all[i])
 	}
@@ -75,7 +78,8 @@ func coreCase(servers, size int, l string, millis int, wasm bool) testCase {
 }
 
 func printCore(title string, cases []testCase, all [][]*sample) {
-	rows := [][]string{{"servers", "command", "load", "implementation", "ops/s, median", "best", "CPU/op", "allocs/op", "B/op", "ours is"}}
+	rows := [][]string{{"servers", "command", "load", "implementation", "ops/s, median", "best", "CPU/op", "allocs/op",
+		"B/op", "ours is"}}
 	for i, c := range cases {
 		first := find(all[i], ours.name)
 		for j, k := range all[i] {

@@ -26,7 +26,8 @@ func benchLog(s *session) error {
 	}
 	mine := ours
 	mine.variant = "discard"
-	rows := [][]string{{"entries", "implementation", "one: CPU ns/op", "allocs/op", "separate: CPU ns/op", "allocs/op", "heap B/entry"}}
+	rows := [][]string{{"entries", "implementation", "one: CPU ns/op", "allocs/op", "separate: CPU ns/op", "allocs/op",
+		"heap B/entry"}}
 	heap := map[int]map[string]float64{}
 	for _, n := range lengths {
 		heap[n] = map[string]float64{}
@@ -34,12 +35,14 @@ func benchLog(s *session) error {
 			row := []string{fmt.Sprint(n), k.name}
 			var last load.Result
 			for _, l := range []string{load.LoadOne, load.LoadSeparate} {
-				req := load.Request{Bench: "growth", Variant: k.variant, Load: l, Servers: 3, Size: 100, Ops: ops, Keep: true, Prefill: n}
+				req := load.Request{Bench: "growth", Variant: k.variant, Load: l, Servers: 3, Size: 100, Ops: ops, Keep: true,
+					Prefill: n}
 				res, err := s.ask(k.program, false, req)
 				if err != nil {
 					return err
 				}
-				row = append(row, fmt.Sprintf("%.0f", (&sample{results: []load.Result{res}}).time()), fmt.Sprintf("%.2f", float64(res.Allocs)/float64(res.Ops)))
+				row = append(row, fmt.Sprintf("%.0f", (&sample{results: []load.Result{res}}).time()), fmt.Sprintf("%.2f",
+					float64(res.Allocs)/float64(res.Ops)))
 				last = res
 			}
 			heap[n][k.name] = float64(last.HeapBytes) / float64(n+ops+ops/5) / 3
@@ -47,7 +50,8 @@ func benchLog(s *session) error {
 		}
 		s.addRatio(fmt.Sprintf("growth/log/%d/heap-bytes-per-entry", n), heap[n][ours.name], heap[n][etcd36[0].name])
 	}
-	table("A growing log, not compacted: 3 servers, 100 B. Heap is that of one server, without the commands, which all share.", rows)
+	table("A growing log, not compacted: 3 servers, 100 B. Heap is that of one server, without the commands, which "+
+		"all share.", rows)
 	return nil
 }
 
@@ -68,7 +72,8 @@ func benchServers(s *session) error {
 		}
 	}
 	all := s.compare(rounds, cases)
-	rows := [][]string{{"servers", "implementation", "one: CPU ns/op", "a follower", "allocs/op", "separate: CPU ns/op", "a follower", "allocs/op"}}
+	rows := [][]string{{"servers", "implementation", "one: CPU ns/op", "a follower", "allocs/op", "separate: CPU ns/op",
+		"a follower", "allocs/op"}}
 	for i := 0; i < len(cases); i += 2 {
 		n := cases[i].request.Servers
 		for j, k := range cases[i].contenders {
@@ -79,7 +84,8 @@ func benchServers(s *session) error {
 					continue
 				}
 				each := samples[j].time()
-				row = append(row, fmt.Sprintf("%.0f", each), fmt.Sprintf("%.0f", each/float64(max(n-1, 1))), fmt.Sprintf("%.2f", samples[j].allocs()))
+				row = append(row, fmt.Sprintf("%.0f", each), fmt.Sprintf("%.0f", each/float64(max(n-1, 1))), fmt.Sprintf("%.2f",
+					samples[j].allocs()))
 			}
 			rows = append(rows, row)
 		}

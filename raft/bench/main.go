@@ -49,7 +49,8 @@ func main() {
 	flag.BoolVar(&o.short, "short", false, "a rough run of about a minute")
 	flag.StringVar(&only, "only", "",
 		"only these parts, separated by commas: core, node, growth, wasm, commits, snapshots, large (needs 16 GB of memory)")
-	flag.StringVar(&o.cpuprofile, "cpuprofile", "", "also write CPU profiles of our part: `prefix` is continued with the case and .prof")
+	flag.StringVar(&o.cpuprofile, "cpuprofile", "",
+		"also write CPU profiles of our part: `prefix` is continued with the case and .prof")
 	flag.StringVar(&o.allocprofile, "allocprofile", "", "the same for allocations")
 	flag.Parse()
 	if only != "" {

@@ -38,7 +38,8 @@ func benchNode(s *session) error {
 		})
 	}
 	all := s.compare(rounds, cases)
-	rows := [][]string{{"outstanding", "implementation", "ops/s, median", "best", "p50", "p99", "CPU/op", "allocs/op", "B/op", "ours is"}}
+	rows := [][]string{{"outstanding", "implementation", "ops/s, median", "best", "p50", "p99", "CPU/op", "allocs/op",
+		"B/op", "ours is"}}
 	for i, c := range cases {
 		first := find(all[i], ours.name)
 		for j, k := range all[i] {
@@ -63,8 +64,10 @@ func benchNode(s *session) error {
 			return err
 		}
 	}
-	table("Clusters of 3 servers with goroutines in one process, 100 B, memory as storage. \"Encoded\" and tabraft turn messages\n"+
-		"into bytes and back, as a network would have it; the others hand over pointers. CPU/op is the processor time of the\n"+
+	table("Clusters of 3 servers with goroutines in one process, 100 B, memory as storage. \"Encoded\" and tabraft "+
+		"turn messages\n"+
+		"into bytes and back, as a network would have it; the others hand over pointers. CPU/op is the processor time "+
+		"of the\n"+
 		"whole process, with the load; it suffers least from what else the machine does.", rows)
 	return nil
 }

@@ -25,9 +25,10 @@ var (
 	ErrKeyTooLarge   = fmt.Errorf("the key is too long, at most %d bytes", MaxKey)
 	ErrValueTooLarge = fmt.Errorf("the value is too long, at most %d bytes", MaxValue)
 	// ErrUpdateTooLarge: an Update exceeds MaxUpdate.
-	ErrUpdateTooLarge = fmt.Errorf("too much for one update, at most %d bytes of keys and values, old ones included", MaxUpdate-64-MaxOwner)
-	ErrNotUTF8        = errors.New("not UTF-8 text")
-	ErrMalformed      = errors.New("malformed")
+	ErrUpdateTooLarge = fmt.Errorf("too much for one update, at most %d bytes of keys and values, old ones included",
+		MaxUpdate-64-MaxOwner)
+	ErrNotUTF8   = errors.New("not UTF-8 text")
+	ErrMalformed = errors.New("malformed")
 )
 
 func appendText(dst []byte, s string) []byte {

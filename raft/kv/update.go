@@ -32,7 +32,8 @@ func NewBatch(checks, writes map[string]*string, owned bool) *Batch {
 		b.Checks = append(b.Checks, Check{Key: key, Value: valueOr(value), Absent: value == nil})
 	}
 	for key, value := range writes {
-		b.Writes = append(b.Writes, Write{Key: key, Value: valueOr(value), Delete: value == nil, Owned: owned && value != nil})
+		b.Writes = append(b.Writes, Write{Key: key, Value: valueOr(value), Delete: value == nil, Owned: owned &&
+			value != nil})
 	}
 	return b.Sorted()
 }

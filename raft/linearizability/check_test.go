@@ -272,7 +272,8 @@ func TestOneOfManyAppendsTwice(t *testing.T) {
 		}
 	}
 	v := Check(p.get(0, value).ops)
-	if len(v.Ops) != 1 || v.Text != `Client 0 read key x with "x 10 24 y" twice, but client 10 had appended it only once.` {
+	if len(v.Ops) != 1 ||
+		v.Text != `Client 0 read key x with "x 10 24 y" twice, but client 10 had appended it only once.` {
 		t.Errorf("%d operations: %s", len(v.Ops), v.Text)
 	}
 }

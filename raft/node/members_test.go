@@ -23,14 +23,15 @@ func TestDecide(t *testing.T) {
 		busy             bool
 		want             string // voters, learners, removed because they are away, and due for that
 	}{
-		"nothing to do":                                {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, want: "-"},
-		"a new server becomes a learner":               {voters: []raft.ID{1}, joining: []raft.ID{2}, want: "[1] [2] [] []"},
-		"two new servers in one change":                {voters: []raft.ID{1}, joining: []raft.ID{2, 3}, want: "[1] [2 3] [] []"},
-		"not during another change":                    {voters: []raft.ID{1}, joining: []raft.ID{2}, busy: true, want: "-"},
-		"a learner with the log becomes a voter":       {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: here}, want: "[1 2] [] [] []"},
-		"a silent learner does not":                    {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: time.Second}, want: "-"},
-		"the sixth server stands by":                   {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6}, silence: silence{2: here, 3: here, 4: here, 5: here, 6: here}, want: "-"},
-		"it replaces a voter that is gone":             {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6}, silence: silence{2: here, 3: here, 4: here, 5: replaceVoterAfter, 6: here}, want: "[1 2 3 4 6] [5] [] []"},
+		"nothing to do":                          {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, want: "-"},
+		"a new server becomes a learner":         {voters: []raft.ID{1}, joining: []raft.ID{2}, want: "[1] [2] [] []"},
+		"two new servers in one change":          {voters: []raft.ID{1}, joining: []raft.ID{2, 3}, want: "[1] [2 3] [] []"},
+		"not during another change":              {voters: []raft.ID{1}, joining: []raft.ID{2}, busy: true, want: "-"},
+		"a learner with the log becomes a voter": {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: here}, want: "[1 2] [] [] []"},
+		"a silent learner does not":              {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: time.Second}, want: "-"},
+		"the sixth server stands by":             {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6}, silence: silence{2: here, 3: here, 4: here, 5: here, 6: here}, want: "-"},
+		"it replaces a voter that is gone": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
+			silence: silence{2: here, 3: here, 4: here, 5: replaceVoterAfter, 6: here}, want: "[1 2 3 4 6] [5] [] []"},
 		"people remove a voter":                        {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, leaving: []raft.ID{3}, want: "[1 2] [] [] []"},
 		"people remove one, and another one comes":     {voters: []raft.ID{1, 2}, silence: silence{2: here}, leaving: []raft.ID{2}, joining: []raft.ID{3}, want: "[1] [3] [] []"},
 		"one of three that is away stays":              {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: time.Hour}, want: "-"},
@@ -76,14 +77,17 @@ func TestWhomToAsk(t *testing.T) {
 		conf  raft.Configuration
 		want  string // the server for each of five questions, and whether it knows that it was a member
 	}{
-		"a new server asks one after the other":           {joiner{lost: -1}, raft.View{}, outside, "4 5 2 4 5 false"},
-		"it asks the leader that another server named":    {joiner{lost: -1, leader: 5}, raft.View{}, outside, "5 5 5 5 4 false"},
-		"a removed server knows that it was a member":     {joiner{lost: -1, leader: 5}, raft.View{LeftOut: true}, outside, "5 5 5 5 4 true"},
+		"a new server asks one after the other": {joiner{lost: -1}, raft.View{}, outside, "4 5 2 4 5 false"},
+		"it asks the leader that another server named": {joiner{lost: -1, leader: 5}, raft.View{}, outside,
+			"5 5 5 5 4 false"},
+		"a removed server knows that it was a member": {joiner{lost: -1, leader: 5}, raft.View{LeftOut: true}, outside,
+			"5 5 5 5 4 true"},
 		"a member with a leader does not ask":             {joiner{lost: 0}, raft.View{Leader: 1}, voter, "0 0 0 0 0 false"},
 		"a member without a leader waits first":           {joiner{lost: -1}, raft.View{}, voter, "0 0 0 0 0 false"},
 		"then a voter asks servers that it does not know": {joiner{lost: 0}, raft.View{}, voter, "5 4 5 4 5 true"},
 		"a learner asks any server":                       {joiner{lost: 0}, raft.View{}, learner, "4 5 2 4 5 true"},
-		"perhaps it was never let in":                     {joiner{lost: 0}, raft.View{ConfigurationIndex: 1}, learner, "4 5 2 4 5 false"},
+		"perhaps it was never let in": {joiner{lost: 0}, raft.View{ConfigurationIndex: 1}, learner,
+			"4 5 2 4 5 false"},
 	} {
 		got, expelled := "", false
 		for range 5 {

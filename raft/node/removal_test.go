@@ -465,7 +465,10 @@ func TestStandbyReplacesLostVoter(t *testing.T) {
 			t.Errorf("after a reload the voters are %v", v)
 		}
 		back.crash()
-		c.until("another takes its place", 2*replaceVoterAfter, func() bool { return slices.Contains(c.voters(), 4) && !slices.Contains(c.voters(), gone.id) })
+		c.until("another takes its place", 2*replaceVoterAfter, func() bool {
+			return slices.Contains(c.voters(), 4) &&
+				!slices.Contains(c.voters(), gone.id)
+		})
 		back = c.start(gone.id)
 		c.untilLearner(back)
 		c.propose(back, "it stands by")

@@ -25,7 +25,8 @@ import (
 //     because only a person can decide whose entries to keep.
 
 // ErrWentBack: the storage was rolled back. Its state is older than a state that this server reported to its peers.
-var ErrWentBack = errors.New("what is stored here is older than what this server has told the others, as if a backup had been restored")
+var ErrWentBack = errors.New("what is stored here is older than what this server has told the others, as if a " +
+	"backup had been restored")
 
 // maxReported is how many servers' storage states a node remembers.
 const maxReported = 2 * raft.MaxMembers

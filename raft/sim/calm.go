@@ -162,7 +162,8 @@ func (w *world) leaderNow() *server {
 // settled reports whether all clients are done and all members have applied everything.
 func (w *world) settled(final []int) bool {
 	leader := w.leaderNow()
-	if leader == nil || leader.conf.Joint() || leader.view.ConfigurationIndex > leader.view.CommitIndex || !leader.view.TermCommitted {
+	if leader == nil || leader.conf.Joint() || leader.view.ConfigurationIndex > leader.view.CommitIndex ||
+		!leader.view.TermCommitted {
 		return false
 	}
 	for i, c := range w.clients {

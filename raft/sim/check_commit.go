@@ -46,7 +46,8 @@ func (w *world) checkQuorum(index uint64) {
 			}
 		}
 		if len(half) > 0 && 2*have <= len(half) {
-			w.fail(ruleQuorum, "%d/%d is committed by the leader of term %d, and only %d of the voters %d have stored it", index, f.Term, f.by, have, half)
+			w.fail(ruleQuorum, "%d/%d is committed by the leader of term %d, and only %d of the voters %d have stored it",
+				index, f.Term, f.by, have, half)
 		}
 	}
 }
@@ -54,7 +55,8 @@ func (w *world) checkQuorum(index uint64) {
 // checkReplacing checks that a server is allowed to replace or delete its log entry with the given index and term.
 func (w *world) checkReplacing(s *server, index, term uint64) {
 	if f := &w.commits[index]; f.Term == term && f.by <= s.view.Term {
-		w.fail(ruleCommitted, "server %d in term %d deletes %d/%d, which the leader of term %d has committed", s.name(), s.view.Term, index, term, f.by)
+		w.fail(ruleCommitted, "server %d in term %d deletes %d/%d, which the leader of term %d has committed", s.name(),
+			s.view.Term, index, term, f.by)
 	}
 }
 
@@ -63,7 +65,8 @@ func (w *world) checkReplacing(s *server, index, term uint64) {
 func (w *world) checkDeleted(s *server, first uint64, terms []raft.Entry) {
 	for i := range terms {
 		e := &terms[i]
-		if e.Index >= first && e.Index <= w.committed() && w.commits[e.Index].Term == e.Term && s.disk.term(e.Index) != e.Term {
+		if e.Index >= first && e.Index <= w.committed() && w.commits[e.Index].Term == e.Term &&
+			s.disk.term(e.Index) != e.Term {
 			w.checkQuorum(e.Index)
 		}
 	}
@@ -79,6 +82,7 @@ func (w *world) checkReplaced(s *server, save *raft.Save) {
 		w.fail(ruleSnapshot, "server %d stores a snapshot of %d over one of %d", s.name(), snap.Index, s.disk.base)
 	}
 	if len(save.Entries) > 0 && save.Entries[0].Index != snap.Index+1 {
-		w.fail(ruleDurable, "server %d: save %d goes on with %d after a snapshot of %d", s.name(), save.Seq, save.Entries[0].Index, snap.Index)
+		w.fail(ruleDurable, "server %d: save %d goes on with %d after a snapshot of %d", s.name(), save.Seq,
+			save.Entries[0].Index, snap.Index)
 	}
 }

@@ -28,7 +28,8 @@ func (w *world) checkElectors(s *server) {
 			}
 		}
 		if len(half) > 0 && 2*have <= len(half) {
-			w.fail(ruleVotes, "server %d becomes leader in term %d with %d votes of the voters %d", s.name(), s.view.Term, have, half)
+			w.fail(ruleVotes, "server %d becomes leader in term %d with %d votes of the voters %d", s.name(), s.view.Term,
+				have, half)
 		}
 	}
 }

@@ -59,7 +59,8 @@ func (w *world) checkHistories() {
 // observed converts the operation for the linearizability checker. No client writes an empty value, so "" stands for an
 // absent key. Operations of the same event may have happened in either order.
 func (o *op) observed() linearizability.Op {
-	told := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1), Err: linearizability.OK}
+	told := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1),
+		Err: linearizability.OK}
 	switch o.kind {
 	case opPut:
 		told.Kind = linearizability.Put

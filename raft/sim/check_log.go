@@ -70,7 +70,8 @@ func (w *world) checkEntry(s *server, index uint64) {
 	e := &s.core.Entries(index, index)[0]
 	previous, known := s.core.Term(index - 1)
 	if !known || e.Index != index {
-		w.fail(ruleMatching, "server %d has entry %d where %d should be, behind one of an unknown term", s.name(), e.Index, index)
+		w.fail(ruleMatching, "server %d has entry %d where %d should be, behind one of an unknown term", s.name(), e.Index,
+			index)
 	}
 	for uint64(len(w.seen.first)) <= index {
 		w.seen.first = append(w.seen.first, 0)
@@ -81,7 +82,8 @@ func (w *world) checkEntry(s *server, index uint64) {
 			continue
 		}
 		if b.previous != previous || !sameEntry(&b.Entry, e) {
-			w.fail(ruleMatching, "server %d has another entry %d/%d, or another one before it, than was seen before", s.name(), index, e.Term)
+			w.fail(ruleMatching, "server %d has another entry %d/%d, or another one before it, than was seen before",
+				s.name(), index, e.Term)
 		}
 		return
 	}

@@ -59,7 +59,8 @@ func (w *world) applyEntry(s *server, e *raft.Entry) {
 func (w *world) applyToOwn(s *server, e *raft.Entry) {
 	r, err := kv.DecodeResult(s.machine.Apply(e.Index, e.Data))
 	if err != nil || r != w.results[e.Index] {
-		w.fail(ruleMachine, "server %d: entry %d gives %+v (%v), elsewhere it gave %+v", s.name(), e.Index, r, err, w.results[e.Index])
+		w.fail(ruleMachine, "server %d: entry %d gives %+v (%v), elsewhere it gave %+v", s.name(), e.Index, r, err,
+			w.results[e.Index])
 	}
 }
 
@@ -71,7 +72,8 @@ func (w *world) snapshot(s *server, index uint64) []byte {
 	}
 	data := s.machine.Snapshot()
 	if before, again := w.snapshots[s.applied]; again && !bytes.Equal(data, before) {
-		w.fail(ruleSnapshot, "server %d takes a snapshot of %d with %d bytes, and another has one with other %d bytes", s.name(), s.applied, len(data), len(before))
+		w.fail(ruleSnapshot, "server %d takes a snapshot of %d with %d bytes, and another has one with other %d bytes",
+			s.name(), s.applied, len(data), len(before))
 	}
 	w.snapshots[s.applied] = data
 	return data
@@ -113,9 +115,11 @@ func (w *world) checkRestored(s *server, snap *raft.Snapshot) {
 	case snap.Index <= s.applied:
 		w.fail(ruleSnapshot, "server %d goes back from %d applied to a snapshot of %d", s.name(), s.applied, snap.Index)
 	case snap.Index > w.committed() || w.commits[snap.Index].Term != snap.Term:
-		w.fail(ruleSnapshot, "server %d restores a snapshot of %d/%d, which is not committed", s.name(), snap.Index, snap.Term)
+		w.fail(ruleSnapshot, "server %d restores a snapshot of %d/%d, which is not committed", s.name(), snap.Index,
+			snap.Term)
 	case !bytes.Equal(snap.Data, w.snapshotData(snap.Index)):
-		w.fail(ruleSnapshot, "server %d restores a snapshot of %d whose %d bytes are not those of that state", s.name(), snap.Index, len(snap.Data))
+		w.fail(ruleSnapshot, "server %d restores a snapshot of %d whose %d bytes are not those of that state", s.name(),
+			snap.Index, len(snap.Data))
 	}
 	w.checkSnapshotConfiguration(s, snap)
 }

@@ -8,7 +8,8 @@ import "tabraft/raft"
 func (w *world) checkOrder(s *server) {
 	v := &s.view
 	compacted := s.core.FirstIndex() - 1
-	if compacted > v.SnapshotIndex || v.SnapshotIndex > v.CommitIndex || s.applied > v.CommitIndex || v.CommitIndex > v.LastIndex {
+	if compacted > v.SnapshotIndex || v.SnapshotIndex > v.CommitIndex || s.applied > v.CommitIndex ||
+		v.CommitIndex > v.LastIndex {
 		w.fail(ruleOrder, "server %d has compacted up to %d, a snapshot of %d, applied %d, committed %d, last %d",
 			s.name(), compacted, v.SnapshotIndex, s.applied, v.CommitIndex, v.LastIndex)
 	}
@@ -31,6 +32,7 @@ func (w *world) checkSave(s *server, save *raft.Save) {
 	case hard.Term < last.HardState.Term || hard.Commit < last.HardState.Commit:
 		w.fail(ruleMonotonic, "server %d: save %d goes back from %+v to %+v", s.name(), save.Seq, last.HardState, *hard)
 	case hard.Term == last.HardState.Term && last.HardState.Vote != raft.None && hard.Vote != last.HardState.Vote:
-		w.fail(ruleMonotonic, "server %d: save %d changes the vote in term %d from %d to %d", s.name(), save.Seq, hard.Term, last.HardState.Vote, hard.Vote)
+		w.fail(ruleMonotonic, "server %d: save %d changes the vote in term %d from %d to %d", s.name(), save.Seq,
+			hard.Term, last.HardState.Vote, hard.Vote)
 	}
 }

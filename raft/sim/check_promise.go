@@ -37,7 +37,8 @@ func (w *world) checkPromise(s *server, m *raft.Message) {
 
 func (w *world) checkStoredVote(s *server, term uint64, candidate raft.ID) {
 	if hard := s.disk.hard; hard.Term == term && hard.Vote != candidate {
-		w.fail(rulePromise, "server %d tells of its vote for %d in term %d, its disk says %d", s.name(), candidate, term, hard.Vote)
+		w.fail(rulePromise, "server %d tells of its vote for %d in term %d, its disk says %d", s.name(), candidate, term,
+			hard.Vote)
 	}
 	w.checkVote(s, term, candidate)
 }

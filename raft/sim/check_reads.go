@@ -49,7 +49,8 @@ func (w *world) checkRead(s *server, r raft.Read) {
 	}
 	delete(s.asked, r.Ticket)
 	if r.Index < a.committed {
-		w.fail(ruleRead, "server %d may serve a read at index %d; %d was committed before it was asked for", s.name(), r.Index, a.committed)
+		w.fail(ruleRead, "server %d may serve a read at index %d; %d was committed before it was asked for", s.name(),
+			r.Index, a.committed)
 	}
 	s.reading = append(s.reading, reading{r.Index, a.askers})
 }

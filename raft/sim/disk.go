@@ -69,7 +69,8 @@ func (w *world) write(s *server) {
 	}
 	first := save.Entries[0].Index
 	if first > d.last()+1 || first <= d.base {
-		w.fail(ruleDurable, "server %d: save %d begins at %d, the disk has %d to %d", s.name(), save.Seq, first, d.base+1, d.last())
+		w.fail(ruleDurable, "server %d: save %d begins at %d, the disk has %d to %d", s.name(), save.Seq, first, d.base+1,
+			d.last())
 	}
 	kept := d.entries[:first-d.base-1]
 	if deleted := d.entries[len(kept):]; len(deleted) > 0 {

@@ -67,7 +67,8 @@ func (w *world) drillTransfer() {
 	}
 	if w.leaderNow() != target {
 		w.end = true
-		w.fail(ruleTransfer, "server %d was asked to make way for server %d, which does not lead: %s", leader.name(), target.name(), w.describe())
+		w.fail(ruleTransfer, "server %d was asked to make way for server %d, which does not lead: %s", leader.name(),
+			target.name(), w.describe())
 	}
 	w.runCalmUntil("commit after a transfer",
 		func() bool { return target.view.TermCommitted || w.leaderNow() != target })

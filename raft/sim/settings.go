@@ -157,14 +157,19 @@ func (s *Settings) validate() error {
 	case s.Servers < 1 || s.Servers > MaxServers || s.Founders < 1 || s.Founders > s.Servers:
 		return fmt.Errorf("sim: %d founders of %d servers, there may be 1 to %d", s.Founders, s.Servers, MaxServers)
 	case s.Clients < 0 || s.Clients > MaxClients || s.Keys < 1 || s.Keys > maxKeys:
-		return fmt.Errorf("sim: %d clients and %d keys, there may be up to %d and 1 to %d", s.Clients, s.Keys, MaxClients, maxKeys)
+		return fmt.Errorf("sim: %d clients and %d keys, there may be up to %d and 1 to %d", s.Clients, s.Keys, MaxClients,
+			maxKeys)
 	case s.Steps < 0 || s.Steps > MaxSteps:
 		return fmt.Errorf("sim: %d steps, there may be up to %d", s.Steps, MaxSteps)
-	case min(s.DelayMin, s.DelayMax-s.DelayMin, s.WriteMin, s.WriteMax-s.WriteMin, s.Think, s.Long, s.Pace, s.DownMax, s.SuspendMax) < 0,
-		min(s.PartitionEvery, s.FailEvery, s.CrashEvery, s.SuspendEvery, s.JumpEvery, s.PeerDowns, s.ReconfigureEvery, s.TransferEvery, s.CompactEvery) < 0:
+	case min(s.DelayMin, s.DelayMax-s.DelayMin, s.WriteMin, s.WriteMax-s.WriteMin, s.Think, s.Long, s.Pace, s.DownMax,
+		s.SuspendMax) < 0,
+		min(s.PartitionEvery, s.FailEvery, s.CrashEvery, s.SuspendEvery, s.JumpEvery, s.PeerDowns, s.ReconfigureEvery,
+			s.TransferEvery, s.CompactEvery) < 0:
 		return fmt.Errorf("sim: a duration is negative")
-	case min(s.CompactEntries, s.SnapshotBytes, s.SnapshotChunkBytes) < 0 || max(s.SnapshotBytes, s.SnapshotChunkBytes) > maxBytes:
-		return fmt.Errorf("sim: snapshots every %d entries, of %d bytes, in chunks of %d, cannot be", s.CompactEntries, s.SnapshotBytes, s.SnapshotChunkBytes)
+	case min(s.CompactEntries, s.SnapshotBytes, s.SnapshotChunkBytes) < 0 ||
+		max(s.SnapshotBytes, s.SnapshotChunkBytes) > maxBytes:
+		return fmt.Errorf("sim: snapshots every %d entries, of %d bytes, in chunks of %d, cannot be", s.CompactEntries,
+			s.SnapshotBytes, s.SnapshotChunkBytes)
 	case s.Skew < 0 || s.Skew >= 1000:
 		return fmt.Errorf("sim: clocks cannot run at 1000 ± %d thousandths", s.Skew)
 	}

@@ -136,7 +136,8 @@ func messageText(m *raft.Message) string {
 
 func describeStatus(s *server, st *raft.Status) string {
 	text := fmt.Sprintf("%d: %s of term %d, leader %d, log %d to %d (stored to %d), committed %d, snapshot of %d, %s",
-		s.name(), st.Role, st.Term, st.Leader, st.FirstIndex, st.LastIndex, st.DurableIndex, st.CommitIndex, st.SnapshotIndex, st.Configuration)
+		s.name(), st.Role, st.Term, st.Leader, st.FirstIndex, st.LastIndex, st.DurableIndex, st.CommitIndex,
+		st.SnapshotIndex, st.Configuration)
 	for _, p := range st.Progress {
 		text += fmt.Sprintf("; %d %s, match %d, next %d", p.ID, p.State, p.Match, p.Next)
 	}

@@ -25,7 +25,8 @@ func (w *world) roundTrip(m *raft.Message) *raft.Message {
 	}
 	came := &f.Messages[0]
 	came.To = m.To // a frame does not name its receiver
-	if came.From != m.From || fingerprint(came) != fingerprint(m) || !sameEntries(came.Entries, m.Entries) || !sameChunk(came.Chunk, m.Chunk) {
+	if came.From != m.From || fingerprint(came) != fingerprint(m) || !sameEntries(came.Entries, m.Entries) ||
+		!sameChunk(came.Chunk, m.Chunk) {
 		w.fail(ruleWire, "%s arrives as %s", messageText(m), messageText(came))
 	}
 	return came

@@ -100,7 +100,8 @@ func newWorld(set Settings) (*world, error) {
 	w.commit(committedEntry{founding, 1, &conf})
 	for i := range set.Servers {
 		id := raft.ID(i + 1)
-		s := &server{id: id, cfg: w.set.config(id), clock: clock{rate: 1000}, asked: map[uint64]readRequest{}, terms: []uint64{0}}
+		s := &server{id: id, cfg: w.set.config(id), clock: clock{rate: 1000}, asked: map[uint64]readRequest{},
+			terms: []uint64{0}}
 		if i < set.Founders {
 			s.disk.hard = raft.HardState{Term: 1, Commit: 1}
 			s.disk.entries = []raft.Entry{founding}

@@ -266,7 +266,8 @@ func TestBrokenRuleIsExplained(t *testing.T) {
 		{10, "S1 answers x=1, but x=2 was committed before the read began", []string{`"commitIndex"`, "answers: x=1"}},
 		{11, "S1 and S2 both lead in term 2: S3 has voted for S1 and for S2",
 			[]string{`"server":0,"role":"leader"`, `"server":1,"role":"leader"`, `"from":2,"to":0`, `"from":2,"to":1`}},
-		{105, "Client 2 read x=1 after client 1 had written x=2", []string{"write x=1", "write x=2", `"asked","operation":3`, "x=1"}},
+		{105, "Client 2 read x=1 after client 1 had written x=2", []string{"write x=1", "write x=2",
+			`"asked","operation":3`, "x=1"}},
 		{107, "Client 2 read x=1 after it had written x=2", []string{`"text":"read"`, "write x=2", `"text":"read"`, "x=1"}},
 	} {
 		lessons := readLessons()

@@ -27,7 +27,8 @@ func chunkSize(c *raft.Chunk) int {
 	if c == nil {
 		c = &noChunk
 	}
-	return uvSize(c.Offset) + uvSize(c.Size) + uvSize(c.ConfigurationIndex) + bytesSize(c.Configuration) + bytesSize(c.Data)
+	return uvSize(c.Offset) + uvSize(c.Size) + uvSize(c.ConfigurationIndex) + bytesSize(c.Configuration) +
+		bytesSize(c.Data)
 }
 
 // chunk reads a chunk, or returns nil after an error. The core checks whether the chunk fits the

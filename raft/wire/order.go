@@ -67,9 +67,11 @@ func checkSnapshotSave(st *raft.Stored, s *raft.Save) error {
 	snap := s.Snapshot
 	switch {
 	case snap.Term == 0 || snap.Term > s.HardState.Term:
-		return fmt.Errorf("%w: a snapshot up to entry %d of term %d in term %d", ErrOrder, snap.Index, snap.Term, s.HardState.Term)
+		return fmt.Errorf("%w: a snapshot up to entry %d of term %d in term %d", ErrOrder, snap.Index, snap.Term,
+			s.HardState.Term)
 	case snap.ConfigurationIndex > snap.Index:
-		return fmt.Errorf("%w: a snapshot up to entry %d with the configuration of entry %d", ErrOrder, snap.Index, snap.ConfigurationIndex)
+		return fmt.Errorf("%w: a snapshot up to entry %d with the configuration of entry %d", ErrOrder, snap.Index,
+			snap.ConfigurationIndex)
 	case snap.Index < base(st):
 		return fmt.Errorf("%w: a snapshot up to entry %d after one up to entry %d", ErrOrder, snap.Index, base(st))
 	}

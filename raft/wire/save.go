@@ -68,7 +68,8 @@ func saveVersion(s *raft.Save) byte {
 
 // SaveSize returns the exact length of the record that AppendSave makes of s, in bytes.
 func SaveSize(s *raft.Save) int {
-	n := 1 + uvSize(s.HardState.Term) + 8 + uvSize(s.HardState.Commit) + snapshotSize(s.Snapshot) + uvSize(uint64(len(s.Entries)))
+	n := 1 + uvSize(s.HardState.Term) + 8 + uvSize(s.HardState.Commit) + snapshotSize(s.Snapshot) +
+		uvSize(uint64(len(s.Entries)))
 	if len(s.Entries) > 0 {
 		n += uvSize(s.Entries[0].Index) + entriesSize(0, s.Entries)
 	}

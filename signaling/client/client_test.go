@@ -177,7 +177,8 @@ func TestConversation(t *testing.T) {
 		}
 		must.Succeed(t, w.client.Send(bob, []byte("offer")))
 		sent := <-s.sent
-		if payload, err := golden.Decrypt(alice, aliceInc, bob, sent.Payload); err != nil || string(payload) != "offer" || sent.To != bob {
+		if payload, err := golden.Decrypt(alice, aliceInc, bob, sent.Payload); err != nil || string(payload) != "offer" ||
+			sent.To != bob {
 			t.Fatalf("sent %+v: %q, %v", sent, payload, err)
 		}
 		sealed, _ := golden.Encrypt(bob, bobInc, alice, []byte("answer"))

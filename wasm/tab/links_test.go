@@ -80,7 +80,8 @@ func TestIsolateAFollower(t *testing.T) {
 		rest := without(servers, s)
 		s.Faults().Isolate(true)
 		state := s.State()
-		if state.Problem != "isolated" || !strings.Contains(state.Reason, "until the partition heals") || (state.Quorum != view.Quorum{Alive: 1, Needed: 2, Voters: 3}) {
+		if state.Problem != "isolated" || !strings.Contains(state.Reason, "until the partition heals") ||
+			(state.Quorum != view.Quorum{Alive: 1, Needed: 2, Voters: 3}) {
 			t.Errorf("%s: %s, %+v", state.Problem, state.Reason, state.Quorum)
 		}
 		for _, m := range state.Members {
@@ -204,7 +205,8 @@ func TestSignalingServerGone(t *testing.T) {
 	})
 	for _, s := range servers {
 		state := s.State()
-		if state.Signaling != "offline" || !strings.HasPrefix(state.Reason, "The signaling server cannot be reached. The cluster keeps running") || state.Quorum.Alive != 3 {
+		if state.Signaling != "offline" || !strings.HasPrefix(state.Reason,
+			"The signaling server cannot be reached. The cluster keeps running") || state.Quorum.Alive != 3 {
 			t.Errorf("%s: %s", state.Problem, state.Reason)
 		}
 		s.must(put("by "+state.Name, "x"))
@@ -245,7 +247,8 @@ func TestSignalingServerRefuses(t *testing.T) {
 	w.await("the signaling server refuses one of them", func() bool { return s.State().Problem == "signaling" || late.State().Problem == "signaling" })
 	w.await("the reason is in its state", func() bool {
 		return strings.Contains(late.State().Reason, "The signaling server rejects this server, which keeps retrying: ") ||
-			strings.Contains(s.State().Reason, "The cluster works, but the signaling server rejects this server, which keeps retrying: ")
+			strings.Contains(s.State().Reason,
+				"The cluster works, but the signaling server rejects this server, which keeps retrying: ")
 	})
 }
 
@@ -256,7 +259,8 @@ func TestServerWaitsAloneForACluster(t *testing.T) {
 	w.await("it reports that it is alone", func() bool { return s.State().Problem == "alone" })
 	state := s.State()
 	if state.Role != "joining" || state.Cluster != "" || len(state.Members) != 1 || state.Members[0].Role != "joining" ||
-		!strings.Contains(state.Reason, "joins automatically") || (state.Quorum != view.Quorum{}) || state.Timer != (view.TimerState{Kind: "none"}) {
+		!strings.Contains(state.Reason, "joins automatically") || (state.Quorum != view.Quorum{}) ||
+		state.Timer != (view.TimerState{Kind: "none"}) {
 		t.Errorf("%+v", state)
 	}
 	other := w.join()

@@ -145,7 +145,8 @@ func (u *lockUsers) start(s *testServer) {
 func (u *lockUsers) hold(s *testServer, l *Lock, random *rand.Rand) {
 	for range 1 + random.IntN(3) {
 		u.use(u.t, l.Fence(), s.id)
-		a, err := s.doSync(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{l.Check()}, Writes: []kv.Write{{Key: "x", Value: s.id.String()}}}})
+		a, err := s.doSync(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{l.Check()},
+			Writes: []kv.Write{{Key: "x", Value: s.id.String()}}}})
 		u.mu.Lock()
 		if err == nil {
 			u.writes[a.Index] = l.Fence()

@@ -177,7 +177,8 @@ func TestFoundationInADirectory(t *testing.T) {
 	heir, old := mustOpenDir(t, dir+"/new", room), mustOpenDir(t, dir+"/old", room)
 	defer heir.Close()
 	defer old.Close()
-	if heir.ID() == h.ID() || old.ID() != h.ID() || !replacesCluster(heir.Cluster(), f.After) || heir.meta().Secret == old.meta().Secret {
+	if heir.ID() == h.ID() || old.ID() != h.ID() || !replacesCluster(heir.Cluster(), f.After) ||
+		heir.meta().Secret == old.meta().Secret {
 		t.Errorf("%v of cluster %x after %v of %x", heir.ID(), heir.Cluster(), old.ID(), old.Cluster())
 	}
 	stored, err := heir.log.Load()

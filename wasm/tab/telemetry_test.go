@@ -345,7 +345,10 @@ func TestTelemetryChangesNothing(t *testing.T) {
 		})
 		forged.Lesson = &lesson{Version: 1 << 40, Teaching: view.Teaching{Slow: view.MaxSlow + 1}}
 		r.mesh.Send(leader.id, forged.frame())
-		w.await("impossible settings to be refused", func() bool { return leader.refusedOf(s.id, "slow is a slowdown factor") })
+		w.await("impossible settings to be refused", func() bool {
+			return leader.refusedOf(s.id,
+				"slow is a slowdown factor")
+		})
 		leader.must(put("k", "v"))
 		if after := leader.State(); after.Role != "leader" || after.Term != before.Term || after.Problem != before.Problem {
 			t.Errorf("before %+v\nafter %+v", before, after)

@@ -37,7 +37,8 @@ func TestLab(t *testing.T) {
 	if status, _, errs := lab(t, "new", dir); status != exitFailed || !strings.Contains(errs, "not empty") {
 		t.Fatal(status, errs)
 	}
-	if status, out, errs := lab(t, "run", "-run", "2A|BasicAgree", dir); status != exitFailed || strings.Count(out, "What happened at the end") != 1 || strings.Count(out, "for the same reason as") != 3 {
+	if status, out, errs := lab(t, "run", "-run", "2A|BasicAgree", dir); status != exitFailed ||
+		strings.Count(out, "What happened at the end") != 1 || strings.Count(out, "for the same reason as") != 3 {
 		t.Error(status, out, errs)
 	}
 	textbook := filepath.Join("..", "..", "raft", "lab", "textbook")

@@ -20,7 +20,8 @@ func TestSimRunsWorlds(t *testing.T) {
 func TestSimShrinksBrokenWorlds(t *testing.T) {
 	dir := t.TempDir()
 	status, out, errs := simCommand(t, "-seed", "1", "-steps", "3000", "-flaw", "report-early", "-o", dir)
-	if status != exitFailed || errs != "" || !strings.Contains(out, "rerun: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -flaw report-early") {
+	if status != exitFailed || errs != "" ||
+		!strings.Contains(out, "rerun: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -flaw report-early") {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	status, out, errs = simCommand(t, "-replay", filepath.Join(dir, "sim-1.trace"))

@@ -38,7 +38,8 @@ var (
 
 	// pageFiles are in the order in which `make run` builds them.
 	pageFiles = []*artifact{
-		tabProgram, stageProgram, wasmProgram("labroom", "./wasm/cmd/labroom"), wasmProgram("labfiles", "./wasm/cmd/labfiles"),
+		tabProgram, stageProgram, wasmProgram("labroom", "./wasm/cmd/labroom"), wasmProgram("labfiles",
+			"./wasm/cmd/labfiles"),
 		labCompiler, labPackages, labBugs, labExam,
 	}
 )

@@ -28,7 +28,8 @@ func limitsPage(t *testing.T) string {
 	})
 }
 
-var durations = strings.NewReplacer("time.Millisecond", "1e6", "time.Second", "1e9", "time.Minute", "60e9", "time.Hour", "3600e9")
+var durations = strings.NewReplacer("time.Millisecond", "1e6", "time.Second", "1e9", "time.Minute", "60e9",
+	"time.Hour", "3600e9")
 
 // constantIn evaluates the only constant expression that a folder's source assigns to a name.
 func constantIn(t *testing.T, folder, name string) int64 {

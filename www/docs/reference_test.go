@@ -19,7 +19,8 @@ var update = flag.Bool("update", false, "write the generated reference")
 const generatedMark = "<!-- Generated from the code by `go generate ./www/docs`. Do not edit. -->"
 
 func TestReferenceIsCurrent(t *testing.T) {
-	for file, want := range map[string]string{"reference/commands.md": commandsPage(t), "reference/limits.md": limitsPage(t)} {
+	for file, want := range map[string]string{"reference/commands.md": commandsPage(t),
+		"reference/limits.md": limitsPage(t)} {
 		if *update {
 			must.Succeed(t, os.WriteFile(file, []byte(want), 0o644))
 		} else if doctest.Read(t, "www/docs/"+file) != want {
@@ -64,7 +65,8 @@ func describe(t *testing.T, command ...string) (page string) {
 	}
 	about, _, _ := strings.Cut(help, "\n\nUsage:")
 	about = regexp.MustCompile(`(?m)^ +`).ReplaceAllString(about, "")
-	page = fmt.Sprintf("\n## tabraft %s\n\n%s\n\n| Flag | Meaning |\n|---|---|\n", strings.Join(command, " "), escape.Replace(about))
+	page = fmt.Sprintf("\n## tabraft %s\n\n%s\n\n| Flag | Meaning |\n|---|---|\n", strings.Join(command, " "),
+		escape.Replace(about))
 	for _, m := range flags {
 		page += fmt.Sprintf("| `%s` | %s |\n", m[1], escape.Replace(strings.Join(strings.Fields(m[2]), " ")))
 	}

@@ -78,11 +78,14 @@ func measure(operations []operation) availability {
 func summarise(operations []operation) string {
 	a := measure(operations)
 	var out strings.Builder
-	fmt.Fprintf(&out, "%d operations: %d answered, %d cas mismatched, %d refused, %d unknown\n", len(operations), a.answered, a.mismatched, a.refused, a.unknown)
+	fmt.Fprintf(&out, "%d operations: %d answered, %d cas mismatched, %d refused, %d unknown\n", len(operations),
+		a.answered, a.mismatched, a.refused, a.unknown)
 	for _, why := range sortedKeys(a.why) {
 		fmt.Fprintf(&out, "  %d %s\n", a.why[why], why)
 	}
-	fmt.Fprintf(&out, "  answered after %v (p50), %v (p99)\n", a.p50.Round(100*time.Microsecond), a.p99.Round(100*time.Microsecond))
-	fmt.Fprintf(&out, "  %d of %d windows of 1 s with an acknowledged command, longest outage %v", a.served, a.windows, a.longest.Round(time.Millisecond))
+	fmt.Fprintf(&out, "  answered after %v (p50), %v (p99)\n", a.p50.Round(100*time.Microsecond),
+		a.p99.Round(100*time.Microsecond))
+	fmt.Fprintf(&out, "  %d of %d windows of 1 s with an acknowledged command, longest outage %v", a.served, a.windows,
+		a.longest.Round(time.Millisecond))
 	return out.String()
 }

@@ -71,5 +71,8 @@ func TestSiteOnBroker(t *testing.T) {
 
 	teacher, link := b.openClass(site)
 	mia := me(t, b.openAs(link))
-	waitBoard(t, teacher, "the student", spreadTimeout, func(p []boardRow) bool { return len(p) == 1 && p[0].Here && p[0].ID == mia.ID })
+	waitBoard(t, teacher, "the student", spreadTimeout, func(p []boardRow) bool {
+		return len(p) == 1 && p[0].Here &&
+			p[0].ID == mia.ID
+	})
 }

@@ -174,7 +174,8 @@ func (b *browser) flags() []chromedp.ExecAllocatorOption {
 	if b.options.display == "" {
 		// Nobody sees the tabs and buttons around the pages. Without a graphics card, drawing them takes as much
 		// processor time as a page.
-		options = append(options, chromedp.Headless, chromedp.Flag("kiosk", true), chromedp.Flag("screen-info", fmt.Sprintf("{%dx%d}", windowWidth, windowHeight)))
+		options = append(options, chromedp.Headless, chromedp.Flag("kiosk", true), chromedp.Flag("screen-info",
+			fmt.Sprintf("{%dx%d}", windowWidth, windowHeight)))
 	} else {
 		options = append(options, chromedp.Env("DISPLAY="+b.options.display))
 	}

@@ -106,7 +106,8 @@ func checkLinear(on []operation, left content) error {
 		}
 		ops = append(ops, on[i].inHistory())
 	}
-	ops = append(ops, linear.Op{Kind: linear.Get, Key: on[0].key, Call: end + 1, Return: end + 2, Got: left.text, Err: linear.OK})
+	ops = append(ops, linear.Op{Kind: linear.Get, Key: on[0].key, Call: end + 1, Return: end + 2, Got: left.text,
+		Err: linear.OK})
 	switch v := linear.Explained(ops); {
 	case v.Undecided:
 		return errors.New(v.Text)

@@ -52,7 +52,8 @@ type boardRow struct {
 }
 
 // waitBoard waits until the teacher's board is as wanted.
-func waitBoard(t *testing.T, teacher *tab, what string, limit time.Duration, wanted func([]boardRow) bool) (people []boardRow) {
+func waitBoard(t *testing.T, teacher *tab, what string, limit time.Duration,
+	wanted func([]boardRow) bool) (people []boardRow) {
 	t.Helper()
 	waitFor(t, what, limit, func() error {
 		people = nil
@@ -132,7 +133,10 @@ func TestClass(t *testing.T) {
 		return types.tryEval(fmt.Sprintf(`(() => { document.querySelector("input").value = %q; document.querySelector("form").requestSubmit(); })()`, strings.ToLower(letters)), nil)
 	})
 	first, second := me(t, scans), me(t, types)
-	waitBoard(t, teacher, "both students", spreadTimeout, func(p []boardRow) bool { return len(p) == 2 && p[0].Here && p[1].Here && p[0].Lesson == 1 })
+	waitBoard(t, teacher, "both students", spreadTimeout, func(p []boardRow) bool {
+		return len(p) == 2 && p[0].Here &&
+			p[1].Here && p[0].Lesson == 1
+	})
 
 	stageHas(t, scans, "a first leader", stageLeads)
 	scans.eval(firstLesson, nil)
@@ -149,7 +153,10 @@ func TestClass(t *testing.T) {
 	if again := me(t, types); again.ID != second.ID || again.Name != second.Name {
 		t.Errorf("after a reload %+v is %+v", second, again)
 	}
-	waitBoard(t, teacher, "the class after reloads", loadTimeout, func(p []boardRow) bool { return done(p) && p[0].Here && p[1].Here })
+	waitBoard(t, teacher, "the class after reloads", loadTimeout, func(p []boardRow) bool {
+		return done(p) &&
+			p[0].Here && p[1].Here
+	})
 	teacher.eval("classroom.to(3)", nil)
 	for _, student := range []*tab{scans, types} {
 		waitText(t, student, ".which", "Lesson 3", spreadTimeout)
@@ -178,7 +185,8 @@ func TestClass(t *testing.T) {
 	scans.eval(`classroom.rename("Alexandria Montgomery-Smythe")`, nil)
 	scans.view(1366, 768, "light")
 	var hidden int
-	scans.eval(`(({ scrollWidth: all, clientWidth: seen }) => all - seen)(document.querySelector("tabraft-header"))`, &hidden)
+	scans.eval(`(({ scrollWidth: all, clientWidth: seen }) => all - seen)(document.querySelector("tabraft-header"))`,
+		&hidden)
 	if hidden > 0 {
 		t.Errorf("a long name hides %d pixels of the header", hidden)
 	}

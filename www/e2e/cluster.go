@@ -238,9 +238,11 @@ func sameLogs[T tabLike](t testing.TB, tabs []T) {
 		first := tabs[0].state()
 		for _, tb := range tabs[1:] {
 			if s := tb.state(); s.LastApplied != first.LastApplied || s.LastIndex != first.LastIndex {
-				return fmt.Errorf("%v has applied %d of %d, %v %d of %d", tabs[0], first.LastApplied, first.LastIndex, tb, s.LastApplied, s.LastIndex)
+				return fmt.Errorf("%v has applied %d of %d, %v %d of %d", tabs[0], first.LastApplied, first.LastIndex, tb,
+					s.LastApplied, s.LastIndex)
 			}
-			if from := max(first.FirstIndex, tb.state().FirstIndex); !slices.Equal(tb.log(from, first.LastIndex), tabs[0].log(from, first.LastIndex)) {
+			if from := max(first.FirstIndex, tb.state().FirstIndex); !slices.Equal(tb.log(from, first.LastIndex),
+				tabs[0].log(from, first.LastIndex)) {
 				return fmt.Errorf("%v and %v have different logs", tabs[0], tb)
 			}
 		}

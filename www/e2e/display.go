@@ -33,7 +33,8 @@ func startDisplay(t testing.TB) string {
 	defer number.Close()
 	// Without -noreset, Xvfb resets when its only client disconnects, and refuses clients for a
 	// moment.
-	screen, err := startProcessWith(processOptions{file: write}, path, "-displayfd", "3", "-screen", "0", "1400x1000x24", "-nolisten", "tcp", "-noreset")
+	screen, err := startProcessWith(processOptions{file: write}, path, "-displayfd", "3", "-screen", "0",
+		"1400x1000x24", "-nolisten", "tcp", "-noreset")
 	write.Close()
 	must.Succeed(t, err)
 	t.Cleanup(screen.kill)

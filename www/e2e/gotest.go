@@ -126,7 +126,8 @@ func runGoTest(t *testing.T, where, packagePath string, quota float64, arguments
 	args := append([]string{"test.wasm", "-test.v", "-test.timeout=" + goTestTimeout.String()}, arguments...)
 	encoded, err := json.Marshal(args)
 	must.Succeed(t, err)
-	err = tb.evalWithin(goTestTimeout+callTimeout, fmt.Sprintf("%s(%s)", map[string]string{"page": "runTests", "worker": "runInWorker"}[where], encoded), &code)
+	err = tb.evalWithin(goTestTimeout+callTimeout, fmt.Sprintf("%s(%s)", map[string]string{"page": "runTests",
+		"worker": "runInWorker"}[where], encoded), &code)
 	if err != nil {
 		t.Fatalf("the tests of %s did not end: %v", packagePath, err)
 	}

@@ -80,7 +80,8 @@ func TestJavaScriptGuide(t *testing.T) {
 		` + strings.Join(doctest.Blocks(t), "")
 	tb := startBrowser(t, browserOptions{}).open(pageWith(t, func() string { return script }))
 	waitTrue(t, tb, "the lock and the poller", gatherTimeout, `window.token > 0 && window.polls === true`)
-	for key, want := range map[string]string{"color": "green", "n": "1", "owner": "Mia", "online/mia": "Mia", "last job": "7"} {
+	for key, want := range map[string]string{"color": "green", "n": "1", "owner": "Mia", "online/mia": "Mia",
+		"last job": "7"} {
 		if got := tb.get(key).value(); got != want {
 			t.Errorf("%s is %s, want %s", key, got, want)
 		}

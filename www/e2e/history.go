@@ -113,7 +113,8 @@ func (o *operation) String() string {
 	s += fmt.Sprintf(", called at %v", o.call.Round(time.Microsecond))
 	switch o.outcome {
 	case answered:
-		s += fmt.Sprintf(", answered at %v: %v at index %d of term %d", o.ret.Round(time.Microsecond), o.result, o.index, o.term)
+		s += fmt.Sprintf(", answered at %v: %v at index %d of term %d", o.ret.Round(time.Microsecond), o.result, o.index,
+			o.term)
 	case "":
 		s += ", under way"
 	case mismatched:

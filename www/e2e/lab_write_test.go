@@ -75,7 +75,8 @@ func TestFirstGapInThePage(t *testing.T) {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
 	})
 	tb.pressCtrlEnter()
-	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" || !contains(r.Report, "votedFor is for the current term") {
+	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" ||
+		!contains(r.Report, "votedFor is for the current term") {
 		t.Errorf("the test of the next gap %s: %s", r.State, r.Report)
 	}
 	// The result names the broken rule, shows the student's own variables, and links to the gap that is
@@ -222,7 +223,8 @@ func bringCheckout(t *testing.T, tb *tab) {
 		data.items.add(new File([Uint8Array.from(atob(%q), (c) => c.charCodeAt(0))], "homework.zip"));
 		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
 	})()`, base64.StdEncoding.EncodeToString(packed.Bytes())), nil)
-	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File, Earlier versions.", loadTimeout)
+	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File, Earlier versions.",
+		loadTimeout)
 	var found string
 	tb.eval(`lab.build().then((problems) => lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found)
 	if found != "old.go persister.go raft.go: " {

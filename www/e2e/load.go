@@ -60,7 +60,8 @@ type loadKey struct {
 // startLoad makes a load without clients. It ends with the test. All its keys begin with prefix,
 // and nothing else may use such keys.
 func startLoad(t testing.TB, prefix string, seed uint64, pause time.Duration) *load {
-	l := &load{history: newHistory(), t: t, prefix: prefix, pause: pause, enough: make(chan struct{}), random: rand.New(rand.NewPCG(seed, 0x10ad))}
+	l := &load{history: newHistory(), t: t, prefix: prefix, pause: pause, enough: make(chan struct{}),
+		random: rand.New(rand.NewPCG(seed, 0x10ad))}
 	l.ctx, l.end = context.WithCancel(context.Background())
 	t.Cleanup(func() { l.end(); l.stop() })
 	return l
@@ -323,7 +324,8 @@ func sameMaps[T tabLike](t testing.TB, limit time.Duration, tabs []T) (final map
 				first = s
 			}
 			if s.LastApplied != first.LastApplied || s.CommitIndex != s.LastApplied || s.LastIndex != s.CommitIndex {
-				return fmt.Errorf("%v has applied %d of %d, %v %d of %d", tabs[0], first.LastApplied, first.LastIndex, tb, s.LastApplied, s.LastIndex)
+				return fmt.Errorf("%v has applied %d of %d, %v %d of %d", tabs[0], first.LastApplied, first.LastIndex, tb,
+					s.LastApplied, s.LastIndex)
 			}
 		}
 		for i, tb := range tabs {

@@ -45,7 +45,8 @@ func recordFailover(t *testing.T) {
 	leader := r.waitCluster(3, rec.tabs...)
 	for _, tb := range rec.tabs {
 		tb.view(paneWidth, paneHeight, "light")
-		tb.eval(fmt.Sprintf("document.adoptedStyleSheets = [new CSSStyleSheet()], document.adoptedStyleSheets[0].replaceSync(%q)",
+		tb.eval(fmt.Sprintf("document.adoptedStyleSheets = [new CSSStyleSheet()], "+
+			"document.adoptedStyleSheets[0].replaceSync(%q)",
 			paneStyle), nil)
 	}
 	followers := except(rec.tabs, leader)

@@ -106,7 +106,8 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	c.waitLeader(gatherTimeout, 3, except(tabs, leader)...)
 
 	shareTodoList(t, b, site)
-	for page, shows := range map[string][2]string{"docs/": {"main", "glossary"}, "learn/": {"stage-scene", "leader"}, "lab/": {"h1", "write your raft"}} {
+	for page, shows := range map[string][2]string{"docs/": {"main", "glossary"}, "learn/": {"stage-scene", "leader"},
+		"lab/": {"h1", "write your raft"}} {
 		tb := b.open(site + page)
 		waitText(t, tb, shows[0], shows[1], loadTimeout)
 		for _, m := range tb.messages() {

@@ -68,7 +68,8 @@ type fault struct {
 }
 
 func newSoak(f *fleet, seed uint64) *soak {
-	return &soak{fleet: f, random: rand.New(rand.NewPCG(seed, 0x50a4)), began: time.Now(), busy: map[*tab]bool{}, counts: map[string]int{}}
+	return &soak{fleet: f, random: rand.New(rand.NewPCG(seed, 0x50a4)), began: time.Now(), busy: map[*tab]bool{},
+		counts: map[string]int{}}
 }
 
 // run causes faults for a time.
@@ -173,7 +174,10 @@ func (s *soak) pick(ok func(*tab) bool) *tab {
 // alone reports whether a tab's renderer is known and no other tab uses it. A duplicated tab shares
 // the renderer of its original.
 func (s *soak) alone(tb *tab) bool {
-	return tb.renderer != 0 && !slices.ContainsFunc(tb.browser.live(), func(other *tab) bool { return other != tb && other.renderer == tb.renderer })
+	return tb.renderer != 0 && !slices.ContainsFunc(tb.browser.live(), func(other *tab) bool {
+		return other != tb &&
+			other.renderer == tb.renderer
+	})
 }
 
 // mayLose reports whether the cluster keeps its majority without n more servers. It also returns
@@ -264,6 +268,7 @@ func (s *soak) report(history *history) string {
 	out.WriteString(summarise(operations))
 	a := measure(operations)
 	from := history.began.Add(a.from)
-	fmt.Fprintf(&out, "\nwhat happened in the longest outage, and in the second before:\n%s", s.written(from.Add(-time.Second), from.Add(a.longest)))
+	fmt.Fprintf(&out, "\nwhat happened in the longest outage, and in the second before:\n%s",
+		s.written(from.Add(-time.Second), from.Add(a.longest)))
 	return out.String()
 }

@@ -130,7 +130,8 @@ func (s *soak) deleteSaves(b *browser) bool {
 	var ids []string
 	for _, tb := range calm {
 		state, err := tb.tryState()
-		if err != nil || len(state.Members) != len(calm) || state.Quorum.Voters != min(len(calm), mostVoters) || state.Quorum.Alive != state.Quorum.Voters ||
+		if err != nil || len(state.Members) != len(calm) || state.Quorum.Voters != min(len(calm), mostVoters) ||
+			state.Quorum.Alive != state.Quorum.Voters ||
 			len(tabs) > state.Quorum.Voters-state.Quorum.Needed ||
 			slices.ContainsFunc(state.Members, func(m Member) bool { return slices.Contains(s.deleted, m.ID) }) {
 			return false
@@ -159,7 +160,8 @@ func (s *soak) faultStranger() bool {
 		return false
 	}
 	s.note("a stranger attacks")
-	h := attack(s.t, state, strangerID, "forges", "4 GiB", "4 GiB in a frame", "answers for another", "replays", "raises the term", "says it is removed")
+	h := attack(s.t, state, strangerID, "forges", "4 GiB", "4 GiB in a frame", "answers for another", "replays",
+		"raises the term", "says it is removed")
 	s.later(longAway/2+s.upTo(longAway), "the stranger goes", h.kill)
 	return true
 }
@@ -270,9 +272,11 @@ func (s *soak) faultLink(fault, mended string) bool {
 	peer := peers[s.random.IntN(len(peers))]
 	fault = fmt.Sprintf(fault, []string{"both", "in", "out"}[s.random.IntN(3)])
 	lasts := longCut/10 + s.upTo(longCut)
-	s.note("the link of %v of browser %d to %s becomes %s for %v", tb, tb.browser.number, peer, fault, lasts.Round(time.Millisecond))
+	s.note("the link of %v of browser %d to %s becomes %s for %v", tb, tb.browser.number, peer, fault,
+		lasts.Round(time.Millisecond))
 	// The page itself mends the link, since the tab may be stopped then and would not answer the test.
-	tb.eval(fmt.Sprintf("tabraft.link(%[1]q, %[2]s).then(() => { setTimeout(() => tabraft.link(%[1]q, %[3]s).catch(() => {}), %[4]d); })",
+	tb.eval(fmt.Sprintf("tabraft.link(%[1]q, %[2]s).then(() => { setTimeout(() => tabraft.link(%[1]q, "+
+		"%[3]s).catch(() => {}), %[4]d); })",
 		peer, fault, mended, lasts.Milliseconds()), nil)
 	return true
 }

@@ -67,7 +67,8 @@ func attack(t testing.TB, s State, id string, ways ...string) *hostile {
 	cluster, err := strconv.ParseUint(s.Cluster, 16, 64)
 	must.Succeed(t, err)
 	start := func() *process {
-		return startStranger(t, "-id", id, "-attacks", strings.Join(ways, ","), "-room", s.Room.Link, "-cluster", fmt.Sprint(cluster), "-leader", s.ID)
+		return startStranger(t, "-id", id, "-attacks", strings.Join(ways, ","), "-room", s.Room.Link, "-cluster",
+			fmt.Sprint(cluster), "-leader", s.ID)
 	}
 	return &hostile{ways: ways, start: start, process: start()}
 }

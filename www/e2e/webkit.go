@@ -80,7 +80,8 @@ func startWebKit(t testing.TB) *webkit {
 	}
 	traceFolder(t)
 	// Safari has the private file system, which this MiniBrowser has switched off.
-	w.life = start(path, "--automation", "--features=+FileSystem,+StorageAPI", "--enable-write-console-messages-to-stdout=true")
+	w.life = start(path, "--automation", "--features=+FileSystem,+StorageAPI",
+		"--enable-write-console-messages-to-stdout=true")
 	w.driver = start("WebKitWebDriver", "--port="+port, "--target="+inspector)
 	w.session = "http://127.0.0.1:" + port + "/session"
 	var session struct{ SessionID string }
@@ -234,7 +235,8 @@ func (tb *webkitTab) press(keys string) {
 	for _, key := range strings.Split(keys, "") {
 		strokes = append(strokes, object{"type": "keyDown", "value": key}, object{"type": "keyUp", "value": key})
 	}
-	tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{{"type": "key", "id": "keys", "actions": strokes}}}, nil)
+	tb.mustDo(http.MethodPost, "/actions", object{"actions": []object{{"type": "key", "id": "keys",
+		"actions": strokes}}}, nil)
 }
 
 // keepTraces writes the browser's output, with the consoles of its pages, and the state of every

@@ -166,7 +166,8 @@ func oneLeader(said []testimony) error {
 			s.Leader = who
 			leads[o] = s
 		} else if before.Leader != who {
-			return fmt.Errorf("term %d of cluster %s has two leaders: %s said %s, %s said %s", s.Term, s.Cluster, before.ID, before.Leader, s.ID, who)
+			return fmt.Errorf("term %d of cluster %s has two leaders: %s said %s, %s said %s", s.Term, s.Cluster, before.ID,
+				before.Leader, s.ID, who)
 		}
 	}
 	return nil
@@ -200,7 +201,8 @@ func oneOfEach(said []testimony) error {
 		for i, a := range all {
 			for _, b := range all[i+1:] {
 				if a.page != b.page && a.from+slack < b.until && b.from+slack < a.until {
-					return fmt.Errorf("server %s ran twice: in page %s from %d to %d, in page %s from %d to %d", id, a.page, a.from, a.until, b.page, b.from, b.until)
+					return fmt.Errorf("server %s ran twice: in page %s from %d to %d, in page %s from %d to %d", id, a.page, a.from,
+						a.until, b.page, b.from, b.until)
 				}
 			}
 		}

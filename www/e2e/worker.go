@@ -26,7 +26,8 @@ func (tb *tab) noteWorker(event any) {
 			tb.workers = append(tb.workers, event)
 		}
 	case *target.EventDetachedFromTarget:
-		tb.workers = slices.DeleteFunc(tb.workers, func(w *target.EventAttachedToTarget) bool { return w.SessionID == event.SessionID })
+		tb.workers = slices.DeleteFunc(tb.workers,
+			func(w *target.EventAttachedToTarget) bool { return w.SessionID == event.SessionID })
 	}
 }
 

@@ -56,7 +56,9 @@ func openCluster(variant string, machines []*load.Machine, answers *load.Answers
 	return c, c.waitForLeader()
 }
 
-func newServer(i int, variant string, members raft.Configuration, t *raft.InmemTransport, m machine) (*raft.Raft, error) {
+func newServer(
+	i int, variant string, members raft.Configuration, t *raft.InmemTransport, m machine,
+) (*raft.Raft, error) {
 	cfg := raft.DefaultConfig()
 	cfg.LocalID = members.Servers[i].ID
 	cfg.Logger = hclog.NewNullLogger()

@@ -18,5 +18,6 @@ var progressMutants = []mutant{
 	{name: "bytes in flight not limited", rule: "doc.go: limits",
 		old: "len(w.inflight) >= messages || len(w.inflight) > 0 && w.bytes >= bytes", new: "len(w.inflight) >= messages"},
 	{name: "messages in flight not limited", rule: "doc.go: limits",
-		old: "len(w.inflight) >= messages || len(w.inflight) > 0 && w.bytes >= bytes", new: "len(w.inflight) > 0 && w.bytes >= bytes"},
+		old: "len(w.inflight) >= messages || len(w.inflight) > 0 && w.bytes >= bytes",
+		new: "len(w.inflight) > 0 && w.bytes >= bytes"},
 }

@@ -17,8 +17,9 @@ var quorumMutants = []mutant{
 		old: "n = min(n, quorumIndex(c.Outgoing, match))", new: "n = max(n, quorumIndex(c.Outgoing, match))"},
 	{name: "quorum scan over an unsorted list", rule: "Figure 2, leaders: a majority of matchIndex", bugs: []int{34},
 		old: "\tslices.Sort(all)\n", new: "\tslices.Contains(all, 0)\n"},
-	{name: "the quorum's index is one server's too many", rule: "Figure 2, leaders: a majority of matchIndex", bugs: []int{34},
-		old: "return all[len(all)-majority(len(all))]", new: "return all[len(all)/2]"},
+	{name: "the quorum's index is one server's too many", rule: "Figure 2, leaders: a majority of matchIndex",
+		bugs: []int{34},
+		old:  "return all[len(all)-majority(len(all))]", new: "return all[len(all)/2]"},
 	{name: "nobody decides for a cluster of nobody", rule: "6: a server that knows of no cluster",
 		old: "if len(voters) == 0 {\n\t\treturn ballotLost", new: "if len(voters) == 0 {\n\t\treturn ballotWon"},
 }

@@ -121,7 +121,8 @@ func (l *runner) testMutant(ctx context.Context, i int, m mutant) result {
 		for _, bug := range m.bugs {
 			names = append(names, l.bugs[bug]...)
 		}
-		stages = append([]stage{{name: ownStage, args: []string{"-test.run=" + testPattern(names)}, timeout: minTimeout}}, stages...)
+		stages = append([]stage{{name: ownStage, args: []string{"-test.run=" + testPattern(names)}, timeout: minTimeout}},
+			stages...)
 	}
 	for _, s := range stages {
 		by, err := l.runStage(ctx, s, bin, overlay)
@@ -178,7 +179,8 @@ func (l *runner) build(ctx context.Context, i int, m mutant) (bin, overlay strin
 func (l *runner) runStage(ctx context.Context, s stage, bin, overlay string) (string, error) {
 	var cmd *exec.Cmd
 	if s.packages != nil {
-		args := append([]string{"test", "-p=1", "-failfast", "-count=1", "-timeout=" + s.timeout.String(), "-overlay=" + overlay}, append(s.packages, s.args...)...)
+		args := append([]string{"test", "-p=1", "-failfast", "-count=1", "-timeout=" + s.timeout.String(), "-overlay=" +
+			overlay}, append(s.packages, s.args...)...)
 		cmd = exec.Command("go", args...)
 		cmd.Dir = l.tree.root
 	} else {

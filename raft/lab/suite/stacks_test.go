@@ -37,7 +37,8 @@ created by myraft.Make in goroutine 29
 	if !reflect.DeepEqual(g, want) || lab != "17" || bubble != "4" {
 		t.Errorf("%+v %q %q", g, lab, bubble)
 	}
-	if own := g.studentFrames(); len(own) != 2 || own[0].line() != 149 || g.where() != "myraft.(*Raft).apply (raft.go:149)" {
+	if own := g.studentFrames(); len(own) != 2 || own[0].line() != 149 ||
+		g.where() != "myraft.(*Raft).apply (raft.go:149)" {
 		t.Errorf("%v %s", own, g.where())
 	}
 }

@@ -61,7 +61,8 @@ func readHeader(f File, size int64) (*header, error) {
 	if len(b) >= 12 && string(b[:8]) == magic && binary.BigEndian.Uint32(b[8:]) != Version {
 		return nil, fmt.Errorf("%w (format %d, here %d)", ErrVersion, binary.BigEndian.Uint32(b[8:]), Version)
 	}
-	if len(b) < headerSize || string(b[:8]) != magic || crc32.Checksum(b[:36], castagnoli) != binary.BigEndian.Uint32(b[36:]) {
+	if len(b) < headerSize || string(b[:8]) != magic ||
+		crc32.Checksum(b[:36], castagnoli) != binary.BigEndian.Uint32(b[36:]) {
 		return nil, errNoHeader
 	}
 	return &header{salt: [saltSize]byte(b[12:20]), generation: binary.BigEndian.Uint64(b[20:]),
@@ -133,7 +134,8 @@ func replay(log io.ReaderAt, h *header, size int64, f func(payload []byte) error
 			continue
 		}
 		if end < h.whole {
-			return 0, fmt.Errorf("offset %d: %w: %s, among the %d bytes that were there from the beginning", end, ErrCorrupt, torn, h.whole)
+			return 0, fmt.Errorf("offset %d: %w: %s, among the %d bytes that were there from the beginning", end, ErrCorrupt,
+				torn, h.whole)
 		}
 		later, found, err := findRecord(log, salt, end+1, size)
 		if err != nil {
@@ -145,7 +147,8 @@ func replay(log io.ReaderAt, h *header, size int64, f func(payload []byte) error
 		break
 	}
 	if end < h.whole {
-		return 0, fmt.Errorf("offset %d: %w: the log is cut off, %d bytes were there from the beginning", end, ErrCorrupt, h.whole)
+		return 0, fmt.Errorf("offset %d: %w: the log is cut off, %d bytes were there from the beginning", end, ErrCorrupt,
+			h.whole)
 	}
 	return end, nil
 }

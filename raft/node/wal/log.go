@@ -144,7 +144,8 @@ func (l *Log) SetMeta(m Meta) error {
 	l.mu.Lock()
 	l.meta = m
 	text := encodeJSON(m)
-	l.add(itemMeta, len(text), false, func(b []byte) []byte { return append(b, text...) }, func(err error) { stored <- err })
+	l.add(itemMeta, len(text), false, func(b []byte) []byte { return append(b, text...) },
+		func(err error) { stored <- err })
 	l.mu.Unlock()
 	return <-stored
 }

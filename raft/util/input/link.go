@@ -62,7 +62,8 @@ func cut(text, field string) (page, fragment string) {
 // trimPage removes any text before a page's address.
 func trimPage(page string) string {
 	lower := strings.ToLower(page)
-	if at := max(strings.LastIndex(lower, "http://"), strings.LastIndex(lower, "https://")); at >= 0 && len(lower) == len(page) {
+	if at := max(strings.LastIndex(lower, "http://"), strings.LastIndex(lower, "https://")); at >= 0 &&
+		len(lower) == len(page) {
 		return page[at:]
 	}
 	return strings.TrimLeft(page, around)
@@ -93,7 +94,8 @@ func (l Link) Has(name string) bool {
 // includes the > with which mail programs quote lines.
 func normalizeRune(r rune) rune {
 	switch {
-	case unicode.IsSpace(r), r == '\\', r == '>', r == '\u00ad', r >= '\u200b' && r <= '\u200f', r >= '\u202a' && r <= '\u202e', r == '\u2060', r == '\ufeff':
+	case unicode.IsSpace(r), r == '\\', r == '>', r == '\u00ad', r >= '\u200b' && r <= '\u200f', r >= '\u202a' &&
+		r <= '\u202e', r == '\u2060', r == '\ufeff':
 		return -1
 	case r >= '\u2010' && r <= '\u2013', r == '\u2212': // hyphens and dashes of word processors
 		return '-'

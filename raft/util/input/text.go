@@ -43,7 +43,8 @@ func Text(file []byte) (string, error) {
 	text := string(file)
 	if order != nil {
 		if len(file)%2 != 0 {
-			return "", fmt.Errorf("%w: it begins like UTF-16, and ends in the middle of a character; save it again, as UTF-8", ErrNotText)
+			return "", fmt.Errorf("%w: it begins like UTF-16, and ends in the middle of a character; save it again, as UTF-8",
+				ErrNotText)
 		}
 		text = fromUTF16(file, order)
 	}
@@ -55,7 +56,8 @@ func Text(file []byte) (string, error) {
 		return "", fmt.Errorf("%w: line %d has a zero byte", ErrNotText, lineOf(text, at))
 	}
 	if at := firstInvalid(text); at >= 0 {
-		return "", fmt.Errorf("%w: line %d is not UTF-8; save the file as UTF-8 in your editor", ErrEncoding, lineOf(text, at))
+		return "", fmt.Errorf("%w: line %d is not UTF-8; save the file as UTF-8 in your editor", ErrEncoding, lineOf(text,
+			at))
 	}
 	return strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n"), nil
 }

@@ -221,7 +221,8 @@ func pages(t *testing.T) (lines []string) {
 		})
 		must.Succeed(t, err)
 	}
-	for _, moved := range regexp.MustCompile(`(?m)^(\w+) `).FindAllStringSubmatch(doctest.Read(t, "www/docs/moved.txt"), -1) {
+	for _, moved := range regexp.MustCompile(`(?m)^(\w+) `).FindAllStringSubmatch(doctest.Read(t, "www/docs/moved.txt"),
+		-1) {
 		lines = append(lines, "route /docs/"+moved[1]+"/")
 	}
 	return lines

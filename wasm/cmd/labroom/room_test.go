@@ -218,14 +218,18 @@ func TestDisagreement(t *testing.T) {
 	}{
 		{"", func(*room.Digest) {}},
 		{"both leader in term 3", func(b *room.Digest) { b.Leader = true }},
-		{`At index 2, S0 applied "y" but S1 applied "z"`, func(b *room.Digest) { b.Recent = []room.Applied{{Index: 2, Text: "z"}} }},
+		{`At index 2, S0 applied "y" but S1 applied "z"`, func(b *room.Digest) {
+			b.Recent = []room.Applied{{Index: 2,
+				Text: "z"}}
+		}},
 		{"different commands up to index 2", func(b *room.Digest) { b.Hash = 6 }},
 		{"S1: it broke", func(b *room.Digest) { b.Problem = "it broke" }},
 	} {
 		b := a
 		b.Leader = false
 		c.change(&b)
-		if got := safetyViolation([]Seat{{Digest: &Digest{Raft: &a}}, {Digest: &Digest{Raft: &b}}}); got == "" != (c.want == "") || !strings.Contains(got, c.want) {
+		if got := safetyViolation([]Seat{{Digest: &Digest{Raft: &a}},
+			{Digest: &Digest{Raft: &b}}}); got == "" != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	}

@@ -20,7 +20,8 @@ var write = flag.Bool("write", false, "write what is older than the comments in 
 // If not, run: go generate ./wasm/cmd/tab
 func TestWritten(t *testing.T) {
 	code := readCode(t)
-	looking, commands, changing := code.rows(t, "calls.go", "queries"), code.rows(t, "calls.go", "commands"), code.rows(t, "calls.go", "controls")
+	looking, commands, changing := code.rows(t, "calls.go", "queries"), code.rows(t, "calls.go", "commands"),
+		code.rows(t, "calls.go", "controls")
 	events := code.rows(t, "events.go", "frequent")
 	var types string
 	rewrite(t, "../../../www/src/client/api.ts", func(text string) string {

@@ -240,7 +240,8 @@ func TestServersOfARoom(t *testing.T) {
 	_, err = d.Take("r", listed[0])
 	want(t, err, ErrTaken) // it was put aside since it was listed
 	ok(t, d.run(storeServers, func(x *tx) {
-		x.put(storeServers, Server{ID: id + 1, Room: "r", ArchiveReason: "removed", LastIndex: 1, ChangedAt: Now() - float64(ArchiveRetention.Milliseconds()) - 1000})
+		x.put(storeServers, Server{ID: id + 1, Room: "r", ArchiveReason: "removed", LastIndex: 1,
+			ChangedAt: Now() - float64(ArchiveRetention.Milliseconds()) - 1000})
 	}))
 	if got, want := servers(), []raft.ID{id}; !reflect.DeepEqual(got, want) {
 		t.Errorf("servers %v, want %v", got, want)

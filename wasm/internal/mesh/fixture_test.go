@@ -50,7 +50,8 @@ func inWorld(t *testing.T, test func(w *world)) {
 
 func newWorld(t *testing.T) *world {
 	return &world{t: t, random: tier.Rand(t), room: client.RandomRoom(),
-		clock: node.NewSystemClock(), air: meshtest.NewBrowser(), network: meshtest.NewBrowser(), conns: map[string]*fakeConnection{}}
+		clock: node.NewSystemClock(), air: meshtest.NewBrowser(), network: meshtest.NewBrowser(),
+		conns: map[string]*fakeConnection{}}
 }
 
 // change runs do with the lock.

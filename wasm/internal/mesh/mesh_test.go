@@ -588,7 +588,8 @@ func TestNoise(t *testing.T) {
 		a.told()
 		station, _ := w.air.Tab().Open(a.roomChannelName(), func([]byte) {})
 		defer station.Close()
-		for _, text := range []string{"", "?", "hello", strings.Repeat("0", 32), strings.Repeat("x", 32), a.self.key(), strings.Repeat("z", 1<<20)} {
+		for _, text := range []string{"", "?", "hello", strings.Repeat("0", 32), strings.Repeat("x", 32), a.self.key(),
+			strings.Repeat("z", 1<<20)} {
 			station.Post([]byte(text))
 		}
 		for id := range raft.ID(1000) {

@@ -59,7 +59,8 @@ func TestConnectionCarriesFrames(t *testing.T) {
 // promises that they wait for never settle.
 func TestConnectionClosedAtWorkStops(t *testing.T) {
 	for range 20 {
-		c, err := newConnection(nil, true, callbacks{candidate: func(string) {}, opened: func() {}, received: func([]byte) {}, state: func(string) {}, ended: func() {}})
+		c, err := newConnection(nil, true, callbacks{candidate: func(string) {}, opened: func() {},
+			received: func([]byte) {}, state: func(string) {}, ended: func() {}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -119,7 +119,8 @@ func TestFramesArriveWholeAndOnce(t *testing.T) {
 		runs = min(runs, 10)
 	}
 	for name, options := range map[string][2][]how{
-		"both network": {}, "one browser": {{unsignalled}, {unsignalled}}, "an older page": {{unsignalled}, {unsignalled, old}},
+		"both network": {}, "one browser": {{unsignalled}, {unsignalled}}, "an older page": {{unsignalled}, {unsignalled,
+			old}},
 	} {
 		for seed := range runs {
 			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) {

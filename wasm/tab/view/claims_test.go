@@ -29,15 +29,24 @@ var (
 
 var claims = []claim{
 	{"This server is cut off from all others.", func(f *Facts) bool { return f.Run.Isolated }},
-	{"It cannot commit anything until the partition heals.", func(f *Facts) bool { return f.Run.Isolated && !f.commits() }},
-	{"The browser's storage is not responding. .*? open one again.", func(f *Facts) bool { return f.Node.StorageSilent > 0 }},
-	{"This server's committed log differs from that of Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Foreign[2] == f.Node.Cluster }},
+	{"It cannot commit anything until the partition heals.", func(f *Facts) bool {
+		return f.Run.Isolated &&
+			!f.commits()
+	}},
+	{"The browser's storage is not responding. .*? open one again.",
+		func(f *Facts) bool { return f.Node.StorageSilent > 0 }},
+	{"This server's committed log differs from that of Calm Badger. .*? for a week.",
+		func(f *Facts) bool { return f.Node.Foreign[2] == f.Node.Cluster }},
 	{"This server belongs to a different cluster, so the room's cluster rejects it: .*? site's data first.",
 		func(f *Facts) bool { return f.isNew() && errors.Is(f.Run.JoinError, node.ErrOtherCluster) }},
 
-	{"This browser has no WebRTC, so only its own tabs can admit this server, and none has yet. If the room is elsewhere, .*? another browser.",
+	{"This browser has no WebRTC, so only its own tabs can admit this server, and none has yet. If the room is " +
+		"elsewhere, .*? another browser.",
 		func(f *Facts) bool { return f.isNew() && f.Run.NoWebRTC }},
-	{"Asking the other tabs of this browser to admit this server.", func(f *Facts) bool { return f.isNew() && f.any(near) }},
+	{"Asking the other tabs of this browser to admit this server.", func(f *Facts) bool {
+		return f.isNew() &&
+			f.any(near)
+	}},
 	{`Asking the cluster to admit this server\.`, func(f *Facts) bool { return f.isNew() && f.any(connected) }},
 	{"Connecting to the room's other servers.",
 		func(f *Facts) bool { return f.isNew() && f.any(present) && !f.any(connected) }},
@@ -80,9 +89,11 @@ var claims = []claim{
 		func(f *Facts) bool { return f.isNew() && f.signals(mesh.SignalingConnected) && !f.any(present) }},
 	{"All servers that are here now are in a browser without WebRTC, .*? in another browser.",
 		func(f *Facts) bool {
-			return f.isNew() && !f.Run.NoWebRTC && f.any(present) && !f.any(func(k mesh.LinkStatus) bool { return k.State != "down" })
+			return f.isNew() && !f.Run.NoWebRTC && f.any(present) &&
+				!f.any(func(k mesh.LinkStatus) bool { return k.State != "down" })
 		}},
-	{"The signaling server rejects this server: this page is older than its server: reload it.", func(f *Facts) bool { return f.Run.Mesh.Refusal == error(errOld) }},
+	{"The signaling server rejects this server: this page is older than its server: reload it.",
+		func(f *Facts) bool { return f.Run.Mesh.Refusal == error(errOld) }},
 	{"The signaling server rejects this server, which keeps retrying: .*?room-full.",
 		func(f *Facts) bool { return !f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
 
@@ -96,21 +107,27 @@ var claims = []claim{
 			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
 		}},
 	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
-		return !f.commits() && f.Now-f.Run.LeaderlessSince >= 10*time.Second && !f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
+		return !f.commits() && f.Now-f.Run.LeaderlessSince >= 10*time.Second &&
+			!f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
 	}},
 	{`This server knows no leader at the moment` + slowWords480 + `. Commands wait a few seconds for an election.`,
 		func(f *Facts) bool { return f.Node.Leader == raft.None }},
 	{"This room has two clusters: this server's, 0{15}5, and 0{15}6, with Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Cluster == 5 && f.Node.Foreign[2] == 6 }},
 
 	{"This browser has no WebRTC, so only its own tabs can take part. For others to join, .*? another browser.", func(f *Facts) bool { return f.Run.NoWebRTC }},
-	{"The cluster works, but the signaling server rejects this server, which keeps retrying: .*?room-full.", func(f *Facts) bool { return f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
-	{"The signaling server cannot be reached. The cluster keeps running without it, but no server from elsewhere can join until it is back. If it also serves this page .*? not open again.",
+	{"The cluster works, but the signaling server rejects this server, which keeps retrying: .*?room-full.",
+		func(f *Facts) bool { return f.commits() && f.Run.Mesh.Refusal == error(errRefused) }},
+	{"The signaling server cannot be reached. The cluster keeps running without it, but no server from elsewhere " +
+		"can join until it is back. If it also serves this page .*? not open again.",
 		func(f *Facts) bool { return f.commits() && f.signals(mesh.SignalingOffline) }},
-	{"The cluster works, but WebRTC has not connected this tab with others yet. Tabs of this browser use BroadcastChannel instead. If this persists, .*? the network.",
+	{"The cluster works, but WebRTC has not connected this tab with others yet. Tabs of this browser use " +
+		"BroadcastChannel instead. If this persists, .*? the network.",
 		func(f *Facts) bool {
-			return f.commits() && f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.Broadcast }) && !f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.WebRTC })
+			return f.commits() && f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.Broadcast }) &&
+				!f.any(func(k mesh.LinkStatus) bool { return k.Transport == mesh.WebRTC })
 		}},
-	{"Another tab of this browser has a newer version of this page. This server keeps running. .*? update it.", func(f *Facts) bool { return f.Outdated }},
+	{"Another tab of this browser has a newer version of this page. This server keeps running. .*? update it.",
+		func(f *Facts) bool { return f.Outdated }},
 }
 
 // slowWords480 may follow a sentence.
@@ -170,7 +187,8 @@ func anyFacts(r *rand.Rand) *Facts {
 			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // keeps the place of server 3
 		}
 	}
-	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == raft.None || !k.Listed && k.Transport == "" })
+	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links,
+		func(k mesh.LinkStatus) bool { return k.Peer.ID == raft.None || !k.Listed && k.Transport == "" })
 	if one(3) {
 		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-time.Duration(r.IntN(20))*time.Second
 	}

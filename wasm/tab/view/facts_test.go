@@ -18,14 +18,16 @@ import (
 func well(n int) *Facts {
 	f := &Facts{Now: time.Minute, ID: 1, Kind: signaling.KindTab, Room: client.RandomRoom(), Settings: DefaultSettings, Teaching: DefaultTeaching,
 		Storage: "files", Node: node.Status{Status: raft.Status{ID: 1}, Cluster: 5, Now: time.Minute},
-		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Started: true}, LeaderlessSince: -1, Reports: map[raft.ID]Report{}}}
+		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Started: true}, LeaderlessSince: -1,
+			Reports: map[raft.ID]Report{}}}
 	f.Node.Leader, f.Node.Term, f.Node.CommitIndex, f.Node.LastIndex = 2, 3, 9, 9
 	for id := range raft.ID(n + 1) {
 		if id > 0 {
 			f.Node.Configuration.Voters = append(f.Node.Configuration.Voters, id)
 		}
 		if id > 1 {
-			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{Peer: mesh.Peer{ID: id}, Listed: true, Transport: mesh.WebRTC, State: "open"})
+			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{Peer: mesh.Peer{ID: id}, Listed: true,
+				Transport: mesh.WebRTC, State: "open"})
 			f.Run.Reports[id] = Report{At: f.Now - time.Second, Standing: Standing{Role: "follower", LastIndex: 9}}
 		}
 	}

@@ -20,7 +20,8 @@ func TestChangeText(t *testing.T) {
 		{&conf{Voters: ids(a), Learners: ids(b)}, conf{Voters: ids(a, b), Outgoing: ids(a)}, "joint: " + Name(b) + " votes"},
 		{&conf{Voters: ids(a, b), Outgoing: ids(a)}, conf{Voters: ids(a, b)}, "configuration: 2 voters"},
 		{&conf{Voters: ids(a, b), Outgoing: ids(a)}, conf{Voters: ids(a)}, "configuration: 1 voter"},
-		{&conf{Voters: ids(a, b), Learners: ids(c)}, conf{Voters: ids(a, c), Outgoing: ids(a, b)}, "joint: " + Name(c) + " votes, − " + Name(b)},
+		{&conf{Voters: ids(a, b), Learners: ids(c)}, conf{Voters: ids(a, c), Outgoing: ids(a, b)}, "joint: " + Name(c) +
+			" votes, − " + Name(b)},
 		{&conf{Voters: ids(a, b)}, conf{Voters: ids(a, b, c), Outgoing: ids(a, b)}, "joint: + " + Name(c)},
 		{&conf{Voters: ids(a), Learners: ids(b)}, conf{Voters: ids(a)}, "− " + Name(b)},
 		{&conf{Voters: ids(a, b)}, conf{Voters: ids(c)}, Name(c) + " forces a new cluster"},

@@ -37,19 +37,24 @@ func TestProblems(t *testing.T) {
 		contains string
 		lacks    string
 	}{
-		"all is well":       {change: func(f *Facts) {}},
-		"earlier trouble":   {change: func(f *Facts) { f.Run.JoinError = errors.New("a frame was refused") }},
-		"leading":           {change: func(f *Facts) { f.Node.Role, f.Node.Leader = raft.Leader, 1 }},
-		"connecting again":  {change: func(f *Facts) { f.Run.Mesh.Signaling = mesh.SignalingConnecting }},
-		"isolated":          {func(f *Facts) { f.Run.Isolated, f.Run.Mesh.Refusal = true, full }, Isolated, "until the partition heals", ""},
+		"all is well":      {change: func(f *Facts) {}},
+		"earlier trouble":  {change: func(f *Facts) { f.Run.JoinError = errors.New("a frame was refused") }},
+		"leading":          {change: func(f *Facts) { f.Node.Role, f.Node.Leader = raft.Leader, 1 }},
+		"connecting again": {change: func(f *Facts) { f.Run.Mesh.Signaling = mesh.SignalingConnecting }},
+		"isolated": {func(f *Facts) { f.Run.Isolated, f.Run.Mesh.Refusal = true, full }, Isolated,
+			"until the partition heals", ""},
 		"slow storage":      {func(f *Facts) { f.Node.StorageSilent = time.Minute }, SlowStorage, "is not responding", ""},
 		"left just now":     {func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second) }, NoQuorum, closedTab, "link"},
 		"alone for long":    {func(f *Facts) { f.away(2, time.Minute); f.away(3, time.Minute) }, NoQuorum, "If the others have made a new link", ""},
 		"extras start":      {change: func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second); f.Run.StartsExtras = true }},
 		"no quorum of five": {func(f *Facts) { *f = *well(5); f.away(2, 1); f.away(3, 1); f.away(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
-		"a partition":       {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition, "1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
-		"no leader":         {func(f *Facts) { f.Node.Leader = raft.None }, NoLeader, "Commands wait a few seconds for an election", ""},
-		"refused":           {func(f *Facts) { f.Run.Mesh.Refusal = full }, Signaling, "The cluster works, but the signaling server rejects this server, which keeps retrying: signaling: the room is full", ""},
+		"a partition": {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition,
+			"1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
+		"no leader": {func(f *Facts) { f.Node.Leader = raft.None }, NoLeader,
+			"Commands wait a few seconds for an election", ""},
+		"refused": {func(f *Facts) { f.Run.Mesh.Refusal = full }, Signaling,
+			"The cluster works, but the signaling server rejects this server, which keeps retrying: signaling: the room " +
+				"is full", ""},
 		"older than its server": {func(f *Facts) {
 			f.joins()
 			f.Run.Mesh.Refusal = &signaling.Error{Code: signaling.CodeVersion, Text: "this page is older than its server: reload it"}
@@ -65,29 +70,45 @@ func TestProblems(t *testing.T) {
 		"no WebRTC, no server":   {change: func(f *Facts) { oneBrowser(f); f.Run.NoWebRTC, f.Run.Mesh.Signaling = true, mesh.SignalingNone }},
 		"no WebRTC any more":     {func(f *Facts) { beyond(f); f.Run.NoWebRTC = true }, NoQuorum, "cannot reach servers in other browsers", ""},
 		"two clusters":           {func(f *Facts) { f.Node.Foreign = map[raft.ID]uint64{9: 6} }, TwoClusters, "This room has two clusters", ""},
-		"two histories":          {func(f *Facts) { f.Node.Foreign = map[raft.ID]uint64{3: 5} }, TwoClusters, "This server's committed log differs from that of " + Name(3), ""},
+		"two histories": {func(f *Facts) { f.Node.Foreign = map[raft.ID]uint64{3: 5} }, TwoClusters,
+			"This server's committed log differs from that of " + Name(3), ""},
 		"a learner": {change: func(f *Facts) {
 			f.Node.Configuration = raft.Configuration{Voters: []raft.ID{2, 3}, Learners: []raft.ID{1}}
 		}},
 
-		"joining without WebRTC":        {func(f *Facts) { f.joins(); beyond(f); f.Run.NoWebRTC = true }, Alone, "open the link in another browser", ""},
+		"joining without WebRTC": {func(f *Facts) { f.joins(); beyond(f); f.Run.NoWebRTC = true }, Alone,
+			"open the link in another browser", ""},
 		"joining a room without WebRTC": {func(f *Facts) { f.joins(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
-		"joining, some without WebRTC":  {func(f *Facts) { f.joins(); f.Run.Mesh.Links[0].Transport, f.Run.Mesh.Links[0].State = "", "down" }, Joining, "Asking the cluster", ""},
-		"joining in one browser":        {func(f *Facts) { f.joins(); oneBrowser(f); offline(f) }, Joining, "Asking the other tabs of this browser to admit this server. The signaling", ""},
+		"joining, some without WebRTC": {func(f *Facts) {
+			f.joins()
+			f.Run.Mesh.Links[0].Transport,
+				f.Run.Mesh.Links[0].State = "", "down"
+		}, Joining, "Asking the cluster", ""},
+		"joining in one browser": {func(f *Facts) { f.joins(); oneBrowser(f); offline(f) }, Joining,
+			"Asking the other tabs of this browser to admit this server. The signaling", ""},
 		"joining in one browser, refused": {func(f *Facts) {
 			f.joins()
 			oneBrowser(f)
 			offline(f)
 			f.Run.JoinError = errors.New("no leader is known")
 		}, Joining, "Not yet: no leader is known.", ""},
-		"joining":                          {func(f *Facts) { f.joins() }, Joining, "Asking the cluster", ""},
-		"joining a full one":               {func(f *Facts) { f.joins(); f.Run.JoinError = node.ErrFull }, Joining, "Not yet: the cluster is full: 64 servers", ""},
-		"joining and alone":                {func(f *Facts) { f.joins(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
-		"joining, connecting":              {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting }, Joining, "Connecting to the signaling server", ""},
-		"joining, offline":                 {func(f *Facts) { f.joins(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
-		"joining, refused":                 {func(f *Facts) { f.joins(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
-		"joining another cluster":          {func(f *Facts) { f.joins(); f.Run.JoinError = fmt.Errorf("%w: this is 1", node.ErrOtherCluster) }, OtherCluster, "open the link in another browser", ""},
-		"of another cluster, and isolated": {func(f *Facts) { f.joins(); f.Run.JoinError, f.Run.Isolated = node.ErrOtherCluster, true }, Isolated, "until the partition heals", ""},
+		"joining": {func(f *Facts) { f.joins() }, Joining, "Asking the cluster", ""},
+		"joining a full one": {func(f *Facts) { f.joins(); f.Run.JoinError = node.ErrFull }, Joining,
+			"Not yet: the cluster is full: 64 servers", ""},
+		"joining and alone":   {func(f *Facts) { f.joins(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
+		"joining, connecting": {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting }, Joining, "Connecting to the signaling server", ""},
+		"joining, offline":    {func(f *Facts) { f.joins(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
+		"joining, refused":    {func(f *Facts) { f.joins(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
+		"joining another cluster": {func(f *Facts) {
+			f.joins()
+			f.Run.JoinError = fmt.Errorf("%w: this is 1",
+				node.ErrOtherCluster)
+		}, OtherCluster, "open the link in another browser", ""},
+		"of another cluster, and isolated": {func(f *Facts) {
+			f.joins()
+			f.Run.JoinError,
+				f.Run.Isolated = node.ErrOtherCluster, true
+		}, Isolated, "until the partition heals", ""},
 	} {
 		f := well(3)
 		c.change(f)

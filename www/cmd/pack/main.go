@@ -62,7 +62,8 @@ func main() {
 	flag.StringVar(&o.docs, "docs", "www/docs", "folder of the manual")
 	flag.StringVar(&o.out, "out", "www/dist", "folder to write")
 	flag.StringVar(&o.cache, "cache", "build/pack", "folder that keeps compressed forms between runs")
-	flag.StringVar(&o.signal, "signal", "signal", "where the pages find signaling: a place in the site, or the `address` of a tabraft serve or of an MQTT broker elsewhere; empty for none")
+	flag.StringVar(&o.signal, "signal", "signal", "where the pages find signaling: a place in the site, or the "+
+		"`address` of a tabraft serve or of an MQTT broker elsewhere; empty for none")
 	flag.BoolVar(&o.fast, "fast", false, "compress quickly rather than well")
 	flag.BoolVar(&o.plain, "plain", false, "write uncompressed files, too, for a plain file server")
 	flag.BoolVar(&o.npm, "package", false, "write the files of the npm package instead of the site")

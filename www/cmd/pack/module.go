@@ -32,7 +32,8 @@ func (a *assets) addModule(src, signal string) error {
 		worker += string(a.pieces[name].raw) + "\n"
 	}
 	define := make(map[string]string)
-	for name, text := range map[string]string{"PROGRAM": "./" + a.pieces[moduleProgram].target, "WORKER": worker, "SIGNAL": signal} {
+	for name, text := range map[string]string{"PROGRAM": "./" + a.pieces[moduleProgram].target, "WORKER": worker,
+		"SIGNAL": signal} {
 		quoted, err := json.Marshal(text)
 		if err != nil {
 			return err

@@ -38,7 +38,8 @@ func (o options) writeFiles(tree string) error {
 		}
 		fmt.Println("compiling for", platform)
 		err := run(tree, []string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + processor},
-			"go", "build", "-trimpath", "-ldflags=-s -w", "-buildvcs=true", "-o", filepath.Join(folder, program), "./signaling/cmd/tabraft")
+			"go", "build", "-trimpath", "-ldflags=-s -w", "-buildvcs=true", "-o", filepath.Join(folder, program),
+			"./signaling/cmd/tabraft")
 		if err != nil {
 			return err
 		}
@@ -52,7 +53,8 @@ func (o options) writeFiles(tree string) error {
 		if err != nil {
 			return err
 		}
-		if err := writeArchive(filepath.Join(o.out, fmt.Sprintf("tabraft-%s-%s-%s%s", o.tag, system, processor, ending)), folder, pack); err != nil {
+		if err := writeArchive(filepath.Join(o.out, fmt.Sprintf("tabraft-%s-%s-%s%s", o.tag, system, processor, ending)),
+			folder, pack); err != nil {
 			return err
 		}
 		if err := os.RemoveAll(folder); err != nil {

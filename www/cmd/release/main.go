@@ -39,7 +39,8 @@ func main() {
 	flag.StringVar(&o.module, "module", "", "the module's `path`: the address of the Git repository without https://")
 	flag.StringVar(&o.site, "site", "", "folder with the site as plain files, for any web server")
 	flag.StringVar(&o.out, "out", "build/release", "folder for the archives")
-	platforms := flag.String("platforms", "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd64,windows/arm64", "platforms of the archives")
+	platforms := flag.String("platforms",
+		"linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd64,windows/arm64", "platforms of the archives")
 	check := flag.Bool("check", false, "only say whether this release is possible, before anything is built for it")
 	flag.Parse()
 	o.platforms = strings.Split(*platforms, ",")
@@ -59,7 +60,8 @@ func (o options) check() error {
 		return fmt.Errorf("the tag %q is not a version such as v1.0.0 (Go wants another path for v2)", o.tag)
 	}
 	if err := module.CheckPath(o.module); err != nil {
-		return fmt.Errorf("-module is the address of the Git repository without https://, such as github.com/NAME/tabraft: %w", err)
+		return fmt.Errorf("-module is the address of the Git repository without https://, such as "+
+			"github.com/NAME/tabraft: %w", err)
 	}
 	host, _, _ := strings.Cut(o.module, "/")
 	if strings.HasSuffix(o.module, ".git") && (host == "github.com" || host == "bitbucket.org") {

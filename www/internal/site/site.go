@@ -43,7 +43,8 @@ const (
 // can restart offline. Each page also has the policy in a meta tag, for static hosts.
 func Policy(signal string) string {
 	return "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; " +
-		strings.TrimSpace("connect-src 'self' "+signal) + "; img-src 'self' data:; worker-src 'self' blob:; frame-src 'self'; manifest-src 'self'; " +
+		strings.TrimSpace("connect-src 'self' "+signal) +
+		"; img-src 'self' data:; worker-src 'self' blob:; frame-src 'self'; manifest-src 'self'; " +
 		"base-uri 'none'; form-action 'none'"
 }
 

@@ -15,7 +15,9 @@ const maxNameLength = 30;
 /** Generates a name from a student's id. Each value of `tries` gives a different name. */
 export function generatedName(id: string, tries = 0): string {
   const number = Number.parseInt(id.slice(0, 8), 16) + tries * 1009;
-  return `${adjectives[number % adjectives.length]} ${animals[Math.floor(number / adjectives.length) % animals.length]}`;
+  return (
+    `${adjectives[number % adjectives.length]} ` + `${animals[Math.floor(number / adjectives.length) % animals.length]}`
+  );
 }
 
 /** Strings that are offensive even inside a longer word. */

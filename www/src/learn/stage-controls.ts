@@ -131,8 +131,12 @@ class LeaderTimeline {
     const colour = (term: number) => (term === 0 ? "var(--line)" : `var(--term-${term % 6})`);
     const stops = this.#list.map(
       ({ at, term }, i) =>
-        `${colour(term)} ${((100 * at) / end).toFixed(2)}% ${((100 * (this.#list[i + 1]?.at ?? end)) / end).toFixed(2)}%`,
+        `${colour(term)} ${((100 * at) / end).toFixed(2)}% ` +
+        `${((100 * (this.#list[i + 1]?.at ?? end)) / end).toFixed(2)}%`,
     );
-    return `linear-gradient(90deg, var(--line) ${((100 * (this.#list[0]?.at ?? end)) / end).toFixed(2)}%${stops.map((stop) => `, ${stop}`).join("")})`;
+    return (
+      `linear-gradient(90deg, var(--line) ` +
+      `${((100 * (this.#list[0]?.at ?? end)) / end).toFixed(2)}%${stops.map((stop) => `, ${stop}`).join("")})`
+    );
   }
 }

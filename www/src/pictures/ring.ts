@@ -194,5 +194,8 @@ function cross(a: Point, b: Point, radius: number): string {
   const x = (a.x + b.x) / 2,
     y = (a.y + b.y) / 2,
     arm = radius * 0.3;
-  return `M${from.x} ${from.y}L${to.x} ${to.y}M${x - arm} ${y - arm}l${2 * arm} ${2 * arm}m0 ${-2 * arm}l${-2 * arm} ${2 * arm}`;
+  return (
+    `M${from.x} ${from.y}L${to.x} ${to.y}M${x - arm} ${y - arm}l${2 * arm} ${2 * arm}m0 ` +
+    `${-2 * arm}l${-2 * arm} ${2 * arm}`
+  );
 }

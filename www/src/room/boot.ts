@@ -43,7 +43,8 @@ export async function boot(report: BootReport): Promise<void> {
   if (missing.length > 0) {
     await null; // the page has no elements yet
     report.failed(
-      `This browser lacks ${missing.join("; and ")}. Open the page in a current Chrome, Edge, Firefox or Safari window.`,
+      `This browser lacks ${missing.join("; and ")}. Open the page in a current Chrome, Edge, Firefox or Safari ` +
+        `window.`,
       "",
     );
     return;

@@ -262,7 +262,8 @@ test("the words for a new link name the servers that are away", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   assert.equal(
     newLinkText(state()),
-    "The link above will stop working, and every server in the room will get the new one. To exclude someone, remove their servers and replace the link right away, because until then they can rejoin.",
+    "The link above will stop working, and every server in the room will get the new one. To exclude someone, " +
+      "remove their servers and replace the link right away, because until then they can rejoin.",
   );
   const away = newLinkText(
     state({ members: [{ ...lynx, reachable: false }, otter, { ...heron, reachable: false, blocked: true }] }),

@@ -228,7 +228,10 @@ export function newLinkText(state: State): string {
     .map((member) => member.name);
   const missing =
     away.length === 0 ? "" : ` Away: ${away.join(", ")}. Send their owners the new link so that they can return.`;
-  return `The link above will stop working, and every server in the room will get the new one. To exclude someone, remove their servers and replace the link right away, because until then they can rejoin.${missing}`;
+  return (
+    `The link above will stop working, and every server in the room will get the new one. To exclude ` +
+    `someone, remove their servers and replace the link right away, because until then they can rejoin.${missing}`
+  );
 }
 
 /** The status line of a healthy cluster. */
@@ -243,7 +246,10 @@ export function healthyStatus(state: State): string {
     (alive < voters ? `${alive} of ${voters} servers connected` : all) + (here > 0 ? `, ${here + 1} in this tab` : "");
   const lost = lostLeader(state);
   if (lost)
-    return `The leader ${lost.blocked ? "is partitioned from this tab" : "cannot be reached"}. The first server to time out starts an election.`;
+    return (
+      `The leader ${lost.blocked ? "is partitioned from this tab" : "cannot be reached"}. The first server ` +
+      `to time out starts an election.`
+    );
   const leader = state.leader
     ? state.leader === state.id
       ? "this tab leads"
@@ -288,5 +294,8 @@ export function welcomeBackText(state: State, now: Date): string {
     last.toDateString() === now.toDateString()
       ? last.toLocaleTimeString("en", { hour: "numeric", minute: "2-digit" })
       : last.toLocaleDateString("en", { day: "numeric", month: "long" });
-  return `Welcome back, nothing is lost: ${here.length === 1 ? "this server is" : `these ${here.length} servers are`} yours, from ${when}.`;
+  return (
+    `Welcome back, nothing is lost: ` +
+    `${here.length === 1 ? "this server is" : `these ${here.length} servers are`} yours, from ${when}.`
+  );
 }

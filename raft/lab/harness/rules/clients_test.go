@@ -23,7 +23,8 @@ func TestStoryOfClients(t *testing.T) {
 	}
 	ops := []linearizability.Op{op(1, 1, 2, linearizability.Put, "x", "1"), op(1, 3, 5, linearizability.Put, "x", "2"), op(3, 4, 6, linearizability.Put, "y", "9"), op(2, 7, 9, linearizability.Get, "x", "1")}
 	ops[3].Server = 1
-	s := &Timeline{End: 8, Events: []TimelineEvent{{"at": 2.0, "kind": "note", "text": "first"}, {"at": 8.0, "kind": "server", "server": 0, "cut": true}}}
+	s := &Timeline{End: 8, Events: []TimelineEvent{{"at": 2.0, "kind": "note", "text": "first"}, {"at": 8.0,
+		"kind": "server", "server": 0, "cut": true}}}
 	s.AddClientOps(ops, linearizability.Check(ops), nil)
 	var got []any
 	for _, e := range s.Events {
@@ -37,7 +38,8 @@ func TestStoryOfClients(t *testing.T) {
 		7.0, "asked", "get x",
 		8.0, "server", nil,
 		9.0, "answered", "1",
-		9.0, "broken", "Client 2 read x=1 after client 1 had written x=2. The reply came from server 0, which had been partitioned from the majority since 0.008 s.",
+		9.0, "broken", "Client 2 read x=1 after client 1 had written x=2. The reply came from server 0, which had " +
+			"been partitioned from the majority since 0.008 s.",
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
@@ -66,7 +68,8 @@ func TestNewLeaderIsNotAccused(t *testing.T) {
 // their proofs.
 func TestBrokenRuleOfServiceIsInStory(t *testing.T) {
 	why := &Finding{Rule: "a-rule", At: 3 * time.Millisecond, Server: 1, Text: "server 1 does it"}
-	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0, "kind": "note", "text": "last"}}}
+	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0,
+		"kind": "note", "text": "last"}}}
 	s.AddClientOps(nil, linearizability.Verdict{OK: true}, why)
 	var got []any
 	for _, e := range s.Events {

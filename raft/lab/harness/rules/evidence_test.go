@@ -32,7 +32,8 @@ func TestForgottenProofIsReplaced(t *testing.T) {
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 		}
 		e := p.Explain(TooManyRPCs)
-		if e.Finding == nil || e.Finding.Rule != TooManyHeartbeats || len(e.Finding.evidence) == 0 || e.Finding.evidence[0] < p.events.next-maxEvents {
+		if e.Finding == nil || e.Finding.Rule != TooManyHeartbeats || len(e.Finding.evidence) == 0 ||
+			e.Finding.evidence[0] < p.events.next-maxEvents {
 			t.Errorf("%+v", e.Finding)
 		}
 	})

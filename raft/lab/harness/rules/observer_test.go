@@ -43,7 +43,8 @@ func inScenario(t *testing.T, test func(t *testing.T, p *scenario)) {
 
 func newScenario() *scenario {
 	p := &scenario{incarnation: 1}
-	p.Observer = New(Config{Servers: 3, StartTime: time.Now(), Virtual: true, Persistence: true, OnViolation: func(f Finding) { p.broken = append(p.broken, f.Rule) }})
+	p.Observer = New(Config{Servers: 3, StartTime: time.Now(), Virtual: true, Persistence: true,
+		OnViolation: func(f Finding) { p.broken = append(p.broken, f.Rule) }})
 	for i := range 3 {
 		p.ServerStarted(i, 1, 0)
 		p.save(i)
@@ -60,7 +61,8 @@ func (p *scenario) save(server int) {
 // rpc plays an RPC that arrives and is answered. The receiver saves its state before it replies.
 func (p *scenario) rpc(from, to int, method string, args, reply any) {
 	p.call++
-	e := labrpc.Event{Call: p.call, End: labrpc.Link{From: from, To: to, Life: p.incarnation}, Method: "Raft." + method, From: from, To: to}
+	e := labrpc.Event{Call: p.call, End: labrpc.Link{From: from, To: to, Life: p.incarnation}, Method: "Raft." + method,
+		From: from, To: to}
 	for _, step := range []labrpc.Step{labrpc.Sent, labrpc.Delivered, labrpc.Handled, labrpc.Replied} {
 		time.Sleep(time.Millisecond)
 		if step == labrpc.Handled && !p.lazy {
@@ -356,7 +358,8 @@ func TestTwoGroups(t *testing.T) {
 		vote(1, 0, 1)
 		groups[0].expect(t, "")
 		groups[1].expect(t, DoubleVote)
-		if f := groups[1].Explain(RuleBroken).Finding; !strings.HasPrefix(f.Text, "group 1: server 1 voted twice in term 1; it voted for server 0") {
+		if f := groups[1].Explain(RuleBroken).Finding; !strings.HasPrefix(f.Text,
+			"group 1: server 1 voted twice in term 1; it voted for server 0") {
 			t.Error(f.Text)
 		}
 	})

@@ -76,7 +76,8 @@ func (rf *Raft) call(m raft.Message) {
 	case raft.RequestPreVote, raft.RequestVote:
 		var reply RequestVoteReply
 		answered = end.Call("Raft.RequestVote", &RequestVoteArgs{Term: int(m.Term), CandidateId: int(m.From) - 1,
-			LastLogIndex: int(m.LogIndex), LastLogTerm: int(m.LogTerm), PreVote: m.Type == raft.RequestPreVote}, &reply) && reply.Answered
+			LastLogIndex: int(m.LogIndex), LastLogTerm: int(m.LogTerm), PreVote: m.Type == raft.RequestPreVote}, &reply) &&
+			reply.Answered
 		answer.Type, answer.Term, answer.Reject, answer.LogIndex = m.Type+1, uint64(reply.Term), !reply.VoteGranted, 0
 	case raft.AppendEntries:
 		var reply AppendEntriesReply
@@ -146,7 +147,8 @@ func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply
 	m := raft.Message{Type: raft.AppendEntries, From: raft.ID(args.LeaderId + 1), To: rf.id, Term: uint64(args.Term),
 		LogIndex: uint64(args.PrevLogIndex), LogTerm: uint64(args.PrevLogTerm), Commit: uint64(args.LeaderCommit)}
 	for _, e := range args.Entries {
-		m.Entries = append(m.Entries, raft.Entry{Index: uint64(e.Index), Term: uint64(e.Term), Kind: raft.EntryKind(e.Kind), Data: e.Data})
+		m.Entries = append(m.Entries, raft.Entry{Index: uint64(e.Index), Term: uint64(e.Term),
+			Kind: raft.EntryKind(e.Kind), Data: e.Data})
 	}
 	r, ok := rf.step(m)
 	*reply = AppendEntriesReply{Answered: ok, Term: int(r.Term), Success: ok && !r.Reject}
@@ -159,7 +161,8 @@ func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply
 
 // InstallSnapshot takes a part of a snapshot from the leader.
 func (rf *Raft) InstallSnapshot(args *InstallSnapshotArgs, reply *InstallSnapshotReply) {
-	r, ok := rf.step(raft.Message{Type: raft.InstallSnapshot, From: raft.ID(args.LeaderId + 1), To: rf.id, Term: uint64(args.Term),
+	r, ok := rf.step(raft.Message{Type: raft.InstallSnapshot, From: raft.ID(args.LeaderId + 1), To: rf.id,
+		Term:     uint64(args.Term),
 		LogIndex: uint64(args.LastIncludedIndex), LogTerm: uint64(args.LastIncludedTerm),
 		Chunk: &raft.Chunk{Offset: uint64(args.Offset), Size: uint64(args.Size), Data: args.Data,
 			Configuration: args.Configuration, ConfigurationIndex: uint64(args.ConfigurationIndex)}})

@@ -98,7 +98,8 @@ func TestSkippedTestsHaveNotFailed(t *testing.T) {
 		{Result: suite.Result{Test: "SnapshotBasic2D", Verdict: suite.Skipped, Why: "this Raft has no Snapshot"}},
 	}}
 	text := r.Table(func(suite.Result) string { return "" })
-	if !r.Passed() || !strings.Contains(text, "1 run passed, 1 skipped") || !strings.Contains(text, "this Raft has no Snapshot") {
+	if !r.Passed() || !strings.Contains(text, "1 run passed, 1 skipped") ||
+		!strings.Contains(text, "this Raft has no Snapshot") {
 		t.Error(text)
 	}
 }
@@ -137,7 +138,8 @@ func TestServiceExpectsItsSnapshot(t *testing.T) {
 	result := func(verdict suite.Verdict, rule rules.Rule) Result {
 		return Result{Result: suite.Result{Verdict: verdict, Failure: &suite.Failure{Finding: &rules.Finding{Rule: rule}}}}
 	}
-	unread, other, passed := result(suite.Failed, causes.SnapshotNotRead), result(suite.Failed, causes.NewRequestSkipped), result(suite.Passed, "")
+	unread, other, passed := result(suite.Failed, causes.SnapshotNotRead), result(suite.Failed,
+		causes.NewRequestSkipped), result(suite.Passed, "")
 	for _, c := range []struct {
 		results []Result
 		want    bool

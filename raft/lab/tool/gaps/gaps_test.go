@@ -135,7 +135,8 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 			}
 		}
 		for _, r := range failed {
-			if r.Verdict != suite.Failed || r.Failure.Kind != g.Kinds[0] || r.Failure.Finding != nil && !r.Failure.Finding.Rule.IsForService() {
+			if r.Verdict != suite.Failed || r.Failure.Kind != g.Kinds[0] ||
+				r.Failure.Finding != nil && !r.Failure.Finding.Rule.IsForService() {
 				t.Errorf("with gap %d open, %s (seed %d) does not say %q:\n%s", len(All())+i+1, g.Test, r.Seed, g.Kinds[0], r.Text(""))
 			}
 		}

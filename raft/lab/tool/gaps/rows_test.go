@@ -150,7 +150,8 @@ var inFolder = map[string][]int{
 // A panic in a goroutine of the student's ends the program. The answers before it remain.
 func TestPanicLeavesEarlierRows(t *testing.T) {
 	tier.Lab(t)
-	program := compiled(t, "", []mutants.Mutant{answered("panics", map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
+	program := compiled(t, "", []mutants.Mutant{answered("panics",
+		map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
 	if answers := answersOf(t.Context(), t, program, 7, 8, 9); len(answers) != 2 {
 		t.Errorf("%d gaps have answers: %+v", len(answers), answers)
 	}

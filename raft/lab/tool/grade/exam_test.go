@@ -24,7 +24,8 @@ func TestExams(t *testing.T) {
 		{Identity: Identity{Name: "Ada"}, parts: []part{{path: dir, name: "."}}},
 		{Identity: Identity{Name: "Bob"}, parts: []part{{path: t.TempDir(), name: "."}}},
 	}
-	sheets, others, err := Exams(t.Context(), submissions, Options{Folder: t.TempDir(), Host: []string{os.Args[0]}, Parallel: 1})
+	sheets, others, err := Exams(t.Context(), submissions, Options{Folder: t.TempDir(), Host: []string{os.Args[0]},
+		Parallel: 1})
 	if err != nil || !slices.Equal(others, []string{"Bob"}) || len(sheets) != 2 {
 		t.Fatalf("%d exams, about another Raft %q, %v", len(sheets), others, err)
 	}

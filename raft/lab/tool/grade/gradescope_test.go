@@ -25,11 +25,12 @@ func TestGradescopeTimeIsUp(t *testing.T) {
 	points, err := ParsePoints([]byte("runs 1\nInitialElection 5\nReElection 5\nManyElections 5\n"))
 	must.Succeed(t, err)
 	ctx, stop := context.WithCancelCause(t.Context())
-	o := Options{Points: points, Host: []string{os.Args[0]}, Parallel: 1, Lab: "http://localhost:8080/lab/", OnProgress: func(_ string, done, _ int) {
-		if done == 1 {
-			stop(context.DeadlineExceeded)
-		}
-	}}
+	o := Options{Points: points, Host: []string{os.Args[0]}, Parallel: 1, Lab: "http://localhost:8080/lab/",
+		OnProgress: func(_ string, done, _ int) {
+			if done == 1 {
+				stop(context.DeadlineExceeded)
+			}
+		}}
 	results := filepath.Join(t.TempDir(), "results.json")
 	must.Succeed(t, GradeOne(ctx, dir, results, o))
 	text, err := os.ReadFile(results)

@@ -25,7 +25,8 @@ func TestPoints(t *testing.T) {
 	}
 	p, err := ParsePoints([]byte("\xef\xbb\xbfRuns: 10\r\nreliable 90 # percent\r\n3a 20\r\nTestManyElections3A 5,5\r\nBackup = 2\r\n"))
 	must.Succeed(t, err)
-	if p.Runs != 10 || p.Reliable != 0.9 || p.ByTest["InitialElection2A"] != 10 || p.ByTest["ManyElections2A"] != 5.5 || p.Total() != 27.5 {
+	if p.Runs != 10 || p.Reliable != 0.9 || p.ByTest["InitialElection2A"] != 10 || p.ByTest["ManyElections2A"] != 5.5 ||
+		p.Total() != 27.5 {
 		t.Errorf("%+v", p)
 	}
 	for passed, want := range map[int]float64{10: 10, 9: 10, 8: 0, 0: 0} {

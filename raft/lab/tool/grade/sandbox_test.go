@@ -49,7 +49,8 @@ func TestBuildingUsesNoNetworkUnlessAsked(t *testing.T) {
 		with(t, "func Make(", "var _ = logger.New()\n\nfunc Make(").
 		with(t, "import (", "import (\n\"example.org/logger\"").below("kim")))
 	m := gradeFolder(t, dir, Options{})[0]
-	if len(requests) > 0 || !strings.Contains(m.Remedy, "-download") || !strings.Contains(m.Problem, "example.org/logger") {
+	if len(requests) > 0 || !strings.Contains(m.Remedy, "-download") ||
+		!strings.Contains(m.Problem, "example.org/logger") {
 		t.Errorf("%d requests, %q, %q", len(requests), m.Problem, m.Remedy)
 	}
 	if gradeFolder(t, dir, Options{Download: true}); len(requests) == 0 {

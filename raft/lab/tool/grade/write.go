@@ -375,7 +375,8 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	overview, err := page(overviewReport)
 	junit, err2 := JUnit(all)
 	text, err3 := json.MarshalIndent(overviewReport, "", " ")
-	return errors.Join(write("index.html", overview, err), write("junit.xml", junit, err2), write("marks.json", text, err3))
+	return errors.Join(write("index.html", overview, err), write("junit.xml", junit, err2), write("marks.json", text,
+		err3))
 }
 
 // replayLink returns the URL that reproduces a test's failure in the browser lab.

@@ -38,7 +38,8 @@ var deeds = map[rules.Rule]string{
 
 	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries", rules.CommitNotSent: "sends|asks AppendEntries",
 	rules.ResendsMatched: "asks",
-	rules.SlowBackup:     "receives AppendEntries", rules.NoBackup: "receives AppendEntries", rules.NotCommitted: "receives",
+	rules.SlowBackup:     "receives AppendEntries", rules.NoBackup: "receives AppendEntries",
+	rules.NotCommitted: "receives",
 
 	rules.OldTermCommit: "applies", rules.CommitWithoutMajority: "applies", rules.AppliedUncommitted: "applies",
 	rules.CommitUnchecked: "applies",

@@ -117,7 +117,8 @@ func TestTakeOverKeepsLabImports(t *testing.T) {
 		t.Error("it is taken for a checkout")
 	}
 	w, err := Import(files, ".", "myraft")
-	if err != nil || w.Package != "mine" || w.Files["raft.go"] != raft || w.Files["persister.go"] != persister || len(w.Files) != 2 || len(w.Omitted)+len(w.Advice) > 0 {
+	if err != nil || w.Package != "mine" || w.Files["raft.go"] != raft || w.Files["persister.go"] != persister ||
+		len(w.Files) != 2 || len(w.Omitted)+len(w.Advice) > 0 {
 		t.Errorf("%+v, %v", w, err)
 	}
 }
@@ -178,7 +179,9 @@ func TestLanguageFollowsTheCourse(t *testing.T) {
 func TestTakeOverOfPackageMain(t *testing.T) {
 	files := unpack(t, "-- raft.go --\npackage main\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n\nfunc main() {}\n")
 	w, err := Import(files, ".", "myraft")
-	if err != nil || !NeedsImport(files, ".") || w.Package != "raft" || !strings.HasPrefix(w.Files["raft.go"], "package raft\n") || !strings.Contains(strings.Join(w.Advice, ""), "package main") {
+	if err != nil || !NeedsImport(files, ".") || w.Package != "raft" ||
+		!strings.HasPrefix(w.Files["raft.go"], "package raft\n") ||
+		!strings.Contains(strings.Join(w.Advice, ""), "package main") {
 		t.Errorf("%+v, %v", w, err)
 	}
 }
@@ -189,7 +192,8 @@ func TestTakeOverOfFilesThatDoNotParse(t *testing.T) {
 	if err != nil || !strings.Contains(w.Files["raft.go"], "func broken( {") {
 		t.Errorf("%+v, %v", w, err)
 	}
-	if _, err := Import(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err, ErrNoRaft) {
+	if _, err := Import(unpack(t, "-- main.go --\npackage main\n\nimport \"labrpc\"\n"), ".", "myraft"); !errors.Is(err,
+		ErrNoRaft) {
 		t.Error(err)
 	}
 }

@@ -43,7 +43,8 @@ func TestBringToThePage(t *testing.T) {
 		"a file with a mark":        {[]txtar.File{entry("log.go", "\ufeffpackage raft\r\n")}, "log.go", "package raft\n", false, ""},
 		"a part of a course's Raft": {[]txtar.File{entry("log.go", "package raft\n\nimport \"6.5840/labgob\"\n")}, "log.go", "package raft\n\nimport \"6.5840/labgob\"\n", false, ""},
 		"all files of a folder": {
-			[]txtar.File{entry("raft.go", lab), entry("log.go", "package raft\n"), entry("go.mod", "module mine\n"), entry("raft.log", "hello")}, "raft.go log.go", lab, false, "raft.log is not a Go file",
+			[]txtar.File{entry("raft.go", lab), entry("log.go", "package raft\n"), entry("go.mod", "module mine\n"),
+				entry("raft.log", "hello")}, "raft.go log.go", lab, false, "raft.log is not a Go file",
 		},
 	} {
 		b, err := ReadUpload(c.files)

@@ -86,7 +86,8 @@ export class ForceCluster extends HTMLElement {
     say(this.#happened, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
     say(
       this.#kept,
-      `This browser's previous data is kept until ${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be restored.`,
+      `This browser's previous data is kept until ` +
+        `${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be restored.`,
     );
   }
 
@@ -102,14 +103,18 @@ export class ForceCluster extends HTMLElement {
     if (gone === "") {
       this.#show(undefined, "Keep this cluster?", "Keep this one", [
         "A new cluster is started from this side's data.",
-        "The servers of the other side join as new ones. Their data is not merged, but archived in their browsers for a week.",
+        "The servers of the other side join as new ones. Their data is not merged, but archived in their " +
+          "browsers for a week.",
       ]);
       return;
     }
     this.#show(undefined, `Continue without ${gone}?`, "Force a new cluster", [
-      "Do this only if they are gone for good. Otherwise open their tabs again or, if the room got a new link, open that link. Then nothing is lost.",
-      "The connected servers form a new cluster, with new names and the longest of their logs. Recent writes are lost if only the others had stored them.",
-      "If the others come back, they join as new servers. Their writes are not merged, even if they are the majority, but archived in their browsers for a week.",
+      "Do this only if they are gone for good. Otherwise open their tabs again or, if the room got a new link, " +
+        "open that link. Then nothing is lost.",
+      "The connected servers form a new cluster, with new names and the longest of their logs. Recent writes " +
+        "are lost if only the others had stored them.",
+      "If the others come back, they join as new servers. Their writes are not merged, even if they are the " +
+        "majority, but archived in their browsers for a week.",
     ]);
   }
 

@@ -80,7 +80,8 @@ export class InviteDialog extends HTMLElement {
         : !hasWebRTC()
           ? "This browser has no WebRTC, so the link opens the room in other tabs of this browser only."
           : links.length === 0
-            ? "The link works on this computer only. To invite others, open this page by the computer's address in its network, such as http://192.168.1.5:8080/, and press Invite there."
+            ? "The link works on this computer only. To invite others, open this page by the computer's address " +
+              "in its network, such as http://192.168.1.5:8080/, and press Invite there."
             : "Scan the code or open the link: the tab joins this room as one more server.",
     );
   }

@@ -237,7 +237,8 @@ export class LogTable extends HTMLElement {
           ? unread > 0
             ? `${count(state.lastIndex, "entry", "entries")}, ${unread} not shown`
             : `${count(state.lastIndex, "entry", "entries")} in storage`
-          : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ${open <= 0 ? "all committed" : `${open} pending`}`,
+          : `${count(state.lastIndex - state.firstIndex + 1, "entry", "entries")}, ` +
+            `${open <= 0 ? "all committed" : `${open} pending`}`,
     );
     const hidden =
       first > Math.max(1, state.firstIndex)

@@ -9,7 +9,8 @@ const key = "tabraft.safari";
 
 const remedies: Record<string, string> = {
   cluster:
-    "To keep it, add this page to the Home Screen or, on a Mac, to the Dock. Then open it from there while this tab is open: it joins the cluster and gets a copy of everything.",
+    "To keep it, add this page to the Home Screen or, on a Mac, to the Dock. Then open it from there while this " +
+    "tab is open: it joins the cluster and gets a copy of everything.",
   lab: "If you may be away for longer, save your Raft as a file, or copy its link.",
 };
 
@@ -24,7 +25,8 @@ export class SafariNote extends HTMLElement {
       h(
         "p",
         {},
-        "Safari deletes what this page has stored after seven days without a visit. If something was here before, that is why it is gone. ",
+        "Safari deletes what this page has stored after seven days without a visit. If something was here " +
+          "before, that is why it is gone. ",
         remedies[this.getAttribute("for")!]!,
       ),
       button("Dismiss", () => {

@@ -30,7 +30,8 @@ export class ServerDetails extends HTMLElement {
   #away = h(
     "p",
     { class: "away" },
-    "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser brings this server back.",
+    "It crashed (press Restart in its tab), its tab is closed, or its computer sleeps. A new tab in its browser " +
+      "brings this server back.",
   );
   #facts = h("dl");
   #lead = button("Make leader", () => this.#do(() => live.api?.transfer(this.#id)));
@@ -42,7 +43,8 @@ export class ServerDetails extends HTMLElement {
         if (live.state?.leader && live.state.teaching.stickiness)
           say(
             this.#trouble,
-            "It has started an election, but servers that still hear from the leader refuse to vote. To change the leader, press “Make leader”.",
+            "It has started an election, but servers that still hear from the leader refuse to vote. To change " +
+              "the leader, press “Make leader”.",
           );
       }),
     { title: "Its election timeout expires, and it starts an election" },
@@ -228,7 +230,10 @@ function sendingText(member: Member): string {
   const progress = member.progress!;
   if (!member.reachable) return "paused until it is back";
   if (progress.state === "snapshot") {
-    return `receiving the snapshot, ${snapshotShare(progress)} %: ${bytes(progress.snapshotReceived)} of ${bytes(progress.snapshotSize)}`;
+    return (
+      `receiving the snapshot, ${snapshotShare(progress)} %: ${bytes(progress.snapshotReceived)} of ` +
+      `${bytes(progress.snapshotSize)}`
+    );
   }
   if (progress.state === "probe") return "probing for the last matching entry";
   return progress.inflight === 0 ? "streaming" : `streaming, ${count(progress.inflight, "message")} in flight`;

@@ -109,11 +109,14 @@ export const realLessons: Record<number, RealLesson> = {
       three,
       slower(10, "An election takes a tenth of a second. Slow time down, in all tabs at once, to watch one."),
       cutLeader(
-        "Who will lead next? Guess, then cut the leader off. Each tab shows its own election timeout as an arc. The first to time out starts an election.",
+        "Who will lead next? Guess, then cut the leader off. Each tab shows its own election timeout as an arc. " +
+          "The first to time out starts an election.",
       ),
       heal("The old leader still has its old term. What will it do when it hears of the new one?"),
     ],
-    seen: "The first server to time out asked for votes and got a majority. The old leader saw the higher term and stepped down.",
+    seen:
+      "The first server to time out asked for votes and got a majority. The old leader saw the higher term " +
+      "and stepped down.",
   },
   2: {
     title: "Committing a write",
@@ -121,7 +124,9 @@ export const realLessons: Record<number, RealLesson> = {
       three,
       slowWrite,
       {
-        text: "How many replies does the leader need to commit a write? Guess, then write, and watch the entry travel to the other logs.",
+        text:
+          "How many replies does the leader need to commit a write? Guess, then write, and watch the entry " +
+          "travel to the other logs.",
         act: { label: "Write colour = green", run: (api) => api.put("colour", "green") },
         done: (now, then) => most(now.members, (m) => m.lastIndex) > committed(then),
       },
@@ -130,7 +135,9 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now, then) => committed(now) >= most(then.members, (m) => m.lastIndex),
       },
     ],
-    seen: "Once a quorum had stored the entry, it was committed. The leader did not wait for the remaining servers, which got it anyway.",
+    seen:
+      "Once a quorum had stored the entry, it was committed. The leader did not wait for the remaining " +
+      "servers, which got it anyway.",
   },
   3: {
     title: "Losing the leader",
@@ -142,7 +149,9 @@ export const realLessons: Record<number, RealLesson> = {
         done: (_, __, more) => more.entries["kept"] === "yes",
       },
       {
-        text: "What gets lost with the leader? Close the tab that leads. If that is this tab, have another one lead first.",
+        text:
+          "What gets lost with the leader? Close the tab that leads. If that is this tab, have another one " +
+          "lead first.",
         act: {
           label: "Have another tab lead",
           run: (api, now) =>
@@ -152,14 +161,18 @@ export const realLessons: Record<number, RealLesson> = {
       },
       { text: "Is it still there?", done: (now, _, more) => now.leader !== "" && more.entries["kept"] === "yes" },
     ],
-    seen: "Nothing was lost. What is committed is in the logs of a majority, and only a server that has it can win an election.",
+    seen:
+      "Nothing was lost. What is committed is in the logs of a majority, and only a server that has it can " +
+      "win an election.",
   },
   4: {
     title: "A split vote",
     steps: [
       three,
       {
-        text: "First, no leader at all: cut every server off from every other one. The leader notices that nobody answers, and steps down.",
+        text:
+          "First, no leader at all: cut every server off from every other one. The leader notices that " +
+          "nobody answers, and steps down.",
         act: {
           label: "Cut all links",
           run: (api, now) => api.teach({ slow: 10, groups: voters(now).map((m) => [m.id]) }),
@@ -167,7 +180,9 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now) => now.teaching.groups.length > 1 && leaders(now).length === 0,
       },
       {
-        text: "Now a bare quorum is reconnected, and two of its servers start an election at the same moment. Each has voted for itself. Who wins?",
+        text:
+          "Now a bare quorum is reconnected, and two of its servers start an election at the same moment. " +
+          "Each has voted for itself. Who wins?",
         act: { label: "Let two campaign", run: splitVote },
         done: (now) => now.members.filter((m) => m.role === "candidate" && !m.stale && m.term === term(now)).length > 1,
       },
@@ -177,7 +192,8 @@ export const realLessons: Record<number, RealLesson> = {
         done: hasNewerLeader,
       },
       heal(
-        "Randomness ended it: each server picks its own election timeout, so one of them was first. Now heal the partition.",
+        "Randomness ended it: each server picks its own election timeout, so one of them was first. Now heal " +
+          "the partition.",
       ),
     ],
     seen: "An election can have no winner. Randomized election timeouts make repeated split votes unlikely.",
@@ -208,7 +224,9 @@ export const realLessons: Record<number, RealLesson> = {
     steps: [
       three,
       {
-        text: "With check-quorum, a leader steps down if it does not hear from a quorum. Turn it off and cut the leader off. How many leaders will there be?",
+        text:
+          "With check-quorum, a leader steps down if it does not hear from a quorum. Turn it off and cut " +
+          "the leader off. How many leaders will there be?",
         act: {
           label: "Cut off a leader that does not notice",
           run: (api, now) => api.teach({ checkQuorum: false, groups: [[now.leader]] }),
@@ -216,15 +234,20 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now) => new Set(leaders(now).map((m) => m.term)).size > 1,
       },
       {
-        text: "There are two leaders, in different terms. Write something here, and something else in a tab on the other side of the partition. Which write survives?",
+        text:
+          "There are two leaders, in different terms. Write something here, and something else in a tab on " +
+          "the other side of the partition. Which write survives?",
         act: { label: "Write here", run: (api, now) => api.put("survivor", now.name) },
         done: (_, __, more) => more.acted,
       },
       heal(
-        "Only the side with a majority could commit. Heal the partition, and look at the log: whose entry is discarded?",
+        "Only the side with a majority could commit. Heal the partition, and look at the log: whose entry is " +
+          "discarded?",
       ),
     ],
-    seen: "The old leader saw the higher term, stepped down and discarded its uncommitted entry, which no client had been promised. A tab that is still waiting retries its write with the new leader.",
+    seen:
+      "The old leader saw the higher term, stepped down and discarded its uncommitted entry, which no " +
+      "client had been promised. A tab that is still waiting retries its write with the new leader.",
   },
   7: {
     title: "The election restriction",
@@ -241,11 +264,14 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now) => voters(now).some((m) => m.lastIndex !== null && m.lastIndex < committed(now)),
       },
       cutLeader(
-        "Now the others lose their leader, and meet the one that was left behind. It has waited as long as they did. Can it win?",
+        "Now the others lose their leader, and meet the one that was left behind. It has waited as long as they " +
+          "did. Can it win?",
       ),
       heal("It cannot: the other server's log is more up-to-date, so it refuses its vote. Heal the partition."),
     ],
-    seen: "A server votes only for a log at least as up-to-date as its own: the later term of the last entry wins, then the longer log. So the winner has everything that is committed.",
+    seen:
+      "A server votes only for a log at least as up-to-date as its own: the later term of the last entry " +
+      "wins, then the longer log. So the winner has everything that is committed.",
   },
   10: {
     title: "A stale read",
@@ -257,7 +283,9 @@ export const realLessons: Record<number, RealLesson> = {
         done: (now) => now.leader === now.id,
       },
       {
-        text: "Cut it off, with check-quorum off, so that it still believes that it leads. The others elect another leader.",
+        text:
+          "Cut it off, with check-quorum off, so that it still believes that it leads. The others elect " +
+          "another leader.",
         act: {
           label: "Cut this leader off",
           run: (api, now) => api.teach({ slow: 10, checkQuorum: false, groups: [[now.id]] }),
@@ -294,10 +322,13 @@ export const realLessons: Record<number, RealLesson> = {
         done: (_, __, more) => more.acted,
       },
       heal(
-        "The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know the new one, and says nothing. Heal the partition.",
+        "The other tab had its answer before you asked, so the old value would be wrong. This tab cannot know " +
+          "the new one, and says nothing. Heal the partition.",
       ),
     ],
-    seen: "The history was linearizable: every answer was as if there were a single copy of x. A server that could not be sure did not answer.",
+    seen:
+      "The history was linearizable: every answer was as if there were a single copy of x. A server that " +
+      "could not be sure did not answer.",
   },
   107: {
     title: "Exactly once",
@@ -313,15 +344,20 @@ export const realLessons: Record<number, RealLesson> = {
       },
       slowWrite,
       {
-        text: "Write something, and lose the leader before it answers. Nobody is that fast, so the button does both. What will this tab do without an answer?",
+        text:
+          "Write something, and lose the leader before it answers. Nobody is that fast, so the button does " +
+          "both. What will this tab do without an answer?",
         act: { label: "Write sent = once, and cut the leader off", run: writeUnanswered },
         done: hasNewerLeader,
       },
       heal(
-        "It did not know whether the write was committed, so it retried with the next leader. Heal the partition, and look for the write in the log.",
+        "It did not know whether the write was committed, so it retried with the next leader. Heal the " +
+          "partition, and look for the write in the log.",
       ),
     ],
-    seen: "If the next leader had the write already, the log has it twice. It took effect once, because each write has a sequence number that the servers remember.",
+    seen:
+      "If the next leader had the write already, the log has it twice. It took effect once, because each " +
+      "write has a sequence number that the servers remember.",
   },
   12: {
     title: "Membership changes",
@@ -336,7 +372,9 @@ export const realLessons: Record<number, RealLesson> = {
           now.quorum.voters > then.quorum.voters,
       },
       {
-        text: "It first copies the log as a learner. Then comes joint consensus: the old and the new majority must both agree.",
+        text:
+          "It first copies the log as a learner. Then comes joint consensus: the old and the new majority " +
+          "must both agree.",
         done: (now) =>
           !now.members.some((m) => m.role === "learner") &&
           now.configuration.outgoing.length === 0 &&

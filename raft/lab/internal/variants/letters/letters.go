@@ -23,7 +23,8 @@ type Raft struct {
 type Letter struct{ Messages []machine.Message }
 
 func Make(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyCh chan raftapi.ApplyMsg) *Raft {
-	rf := &Raft{shell: machine.NewShell(len(peers), me, persister, applyCh), peers: peers, outbox: make([][]machine.Message, len(peers))}
+	rf := &Raft{shell: machine.NewShell(len(peers), me, persister, applyCh), peers: peers,
+		outbox: make([][]machine.Message, len(peers))}
 	go rf.ticker()
 	return rf
 }

@@ -93,17 +93,20 @@ func (rf *Raft) step(m machine.Message) (reply machine.Message) {
 }
 
 func (rf *Raft) Elect(args *ElectArgs, reply *ElectReply) {
-	r := rf.step(machine.Message{Kind: machine.Ballot, From: args.Candidate, Term: args.ElectionTerm, Index: args.LastLogIdx, IndexTerm: args.LastLogTerm})
+	r := rf.step(machine.Message{Kind: machine.Ballot, From: args.Candidate, Term: args.ElectionTerm,
+		Index: args.LastLogIdx, IndexTerm: args.LastLogTerm})
 	reply.TheTerm, reply.Agreed = r.Term, r.Yes
 }
 
 func (rf *Raft) Sync(args *SyncArgs, reply *SyncReply) {
-	r := rf.step(machine.Message{Kind: machine.Append, From: args.Leader, Term: args.LeaderTerm, Index: args.PreviousIdx, IndexTerm: args.PreviousTerm, Entries: args.Slots, Commit: args.Committed})
+	r := rf.step(machine.Message{Kind: machine.Append, From: args.Leader, Term: args.LeaderTerm,
+		Index: args.PreviousIdx, IndexTerm: args.PreviousTerm, Entries: args.Slots, Commit: args.Committed})
 	reply.TheTerm, reply.Fits, reply.Next = r.Term, r.Yes, r.Index
 }
 
 func (rf *Raft) Restore(args *RestoreArgs, reply *RestoreReply) {
-	reply.TheTerm = rf.step(machine.Message{Kind: machine.Install, From: args.Leader, Term: args.LeaderTerm, Index: args.SnapIndex, IndexTerm: args.SnapTerm, Snapshot: args.Content}).Term
+	reply.TheTerm = rf.step(machine.Message{Kind: machine.Install, From: args.Leader, Term: args.LeaderTerm,
+		Index: args.SnapIndex, IndexTerm: args.SnapTerm, Snapshot: args.Content}).Term
 }
 
 // call sends a request, and gives the reply to the machine.
@@ -114,15 +117,18 @@ func (rf *Raft) call(m machine.Message) {
 	switch m.Kind {
 	case machine.Ballot:
 		reply := &ElectReply{}
-		ok = peer.Call("Raft.Elect", &ElectArgs{ElectionTerm: m.Term, Candidate: m.From, LastLogIdx: m.Index, LastLogTerm: m.IndexTerm}, reply)
+		ok = peer.Call("Raft.Elect", &ElectArgs{ElectionTerm: m.Term, Candidate: m.From, LastLogIdx: m.Index,
+			LastLogTerm: m.IndexTerm}, reply)
 		back.Term, back.Yes = reply.TheTerm, reply.Agreed
 	case machine.Append:
 		reply := &SyncReply{}
-		ok = peer.Call("Raft.Sync", &SyncArgs{LeaderTerm: m.Term, Leader: m.From, PreviousIdx: m.Index, PreviousTerm: m.IndexTerm, Slots: m.Entries, Committed: m.Commit}, reply)
+		ok = peer.Call("Raft.Sync", &SyncArgs{LeaderTerm: m.Term, Leader: m.From, PreviousIdx: m.Index,
+			PreviousTerm: m.IndexTerm, Slots: m.Entries, Committed: m.Commit}, reply)
 		back.Term, back.Yes, back.Index = reply.TheTerm, reply.Fits, reply.Next
 	case machine.Install:
 		reply := &RestoreReply{}
-		ok = peer.Call("Raft.Restore", &RestoreArgs{LeaderTerm: m.Term, Leader: m.From, SnapIndex: m.Index, SnapTerm: m.IndexTerm, Content: m.Snapshot}, reply)
+		ok = peer.Call("Raft.Restore", &RestoreArgs{LeaderTerm: m.Term, Leader: m.From, SnapIndex: m.Index,
+			SnapTerm: m.IndexTerm, Content: m.Snapshot}, reply)
 		back.Term, back.Yes, back.Index = reply.TheTerm, true, m.Index
 	}
 	if ok && back.Term > 0 {

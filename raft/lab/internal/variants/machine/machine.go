@@ -142,7 +142,8 @@ func (n *Node) replicate(peer int) {
 		return
 	}
 	prev := n.next[peer] - 1
-	n.send(Message{Kind: Append, To: peer, Index: prev, IndexTerm: n.at(prev).Term, Entries: slices.Clone(n.Log[prev+1-n.First:]), Commit: n.Commit})
+	n.send(Message{Kind: Append, To: peer, Index: prev, IndexTerm: n.at(prev).Term,
+		Entries: slices.Clone(n.Log[prev+1-n.First:]), Commit: n.Commit})
 }
 
 // Step handles a message. After a request, Out has one reply.

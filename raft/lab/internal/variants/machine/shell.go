@@ -55,13 +55,15 @@ func (s *Shell) Settle() []Message {
 	}
 	s.mu.Lock()
 	if s.Install && s.First > s.applied {
-		s.queue = append(s.queue, raftapi.ApplyMsg{SnapshotValid: true, Snapshot: s.Snapshot, SnapshotIndex: s.First, SnapshotTerm: s.Log[0].Term})
+		s.queue = append(s.queue, raftapi.ApplyMsg{SnapshotValid: true, Snapshot: s.Snapshot, SnapshotIndex: s.First,
+			SnapshotTerm: s.Log[0].Term})
 		s.applied = s.First
 	}
 	s.Install = false
 	for s.applied < s.Commit {
 		s.applied++
-		s.queue = append(s.queue, raftapi.ApplyMsg{CommandValid: true, Command: s.Entry(s.applied).Command, CommandIndex: s.applied})
+		s.queue = append(s.queue, raftapi.ApplyMsg{CommandValid: true, Command: s.Entry(s.applied).Command,
+			CommandIndex: s.applied})
 	}
 	s.mu.Unlock()
 	s.some.Signal()

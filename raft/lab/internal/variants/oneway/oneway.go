@@ -90,7 +90,8 @@ func (rf *Raft) send(m machine.Message) {
 func (rf *Raft) step(m machine.Message) { rf.do(func() { rf.shell.Step(m) }) }
 
 func (rf *Raft) RequestVote(a *RequestVoteArgs, _ *Empty) {
-	rf.step(machine.Message{Kind: machine.Ballot, From: a.CandidateId, Term: a.Term, Index: a.LastLogIndex, IndexTerm: a.LastLogTerm})
+	rf.step(machine.Message{Kind: machine.Ballot, From: a.CandidateId, Term: a.Term, Index: a.LastLogIndex,
+		IndexTerm: a.LastLogTerm})
 }
 
 func (rf *Raft) RequestVoteReply(a *RequestVoteReplyArgs, _ *Empty) {
@@ -98,15 +99,18 @@ func (rf *Raft) RequestVoteReply(a *RequestVoteReplyArgs, _ *Empty) {
 }
 
 func (rf *Raft) AppendEntries(a *AppendEntriesArgs, _ *Empty) {
-	rf.step(machine.Message{Kind: machine.Append, From: a.LeaderId, Term: a.Term, Index: a.PrevLogIndex, IndexTerm: a.PrevLogTerm, Entries: a.Entries, Commit: a.LeaderCommit})
+	rf.step(machine.Message{Kind: machine.Append, From: a.LeaderId, Term: a.Term, Index: a.PrevLogIndex,
+		IndexTerm: a.PrevLogTerm, Entries: a.Entries, Commit: a.LeaderCommit})
 }
 
 func (rf *Raft) AppendEntriesReply(a *AppendEntriesReplyArgs, _ *Empty) {
-	rf.step(machine.Message{Kind: machine.Append, Reply: true, From: a.FollowerId, Term: a.Term, Yes: a.Success, Index: a.MatchIndex})
+	rf.step(machine.Message{Kind: machine.Append, Reply: true, From: a.FollowerId, Term: a.Term, Yes: a.Success,
+		Index: a.MatchIndex})
 }
 
 func (rf *Raft) InstallSnapshot(a *InstallSnapshotArgs, _ *Empty) {
-	rf.step(machine.Message{Kind: machine.Install, From: a.LeaderId, Term: a.Term, Index: a.LastIncludedIndex, IndexTerm: a.LastIncludedTerm, Snapshot: a.Data})
+	rf.step(machine.Message{Kind: machine.Install, From: a.LeaderId, Term: a.Term, Index: a.LastIncludedIndex,
+		IndexTerm: a.LastIncludedTerm, Snapshot: a.Data})
 }
 
 func (rf *Raft) Start(command any) (index, term int, leads bool) {

@@ -229,7 +229,8 @@ func (rf *Raft) broadcastAppendEntries() {
 		if i != rf.me && rf.state == STATE_LEADER {
 			prev := rf.log[rf.nextIndex[i]-1]
 			entries := append([]LogEntry(nil), rf.log[prev.LogIndex+1:]...)
-			go rf.sendAppendEntries(i, AppendEntriesArgs{rf.currentTerm, rf.me, prev.LogTerm, prev.LogIndex, entries, rf.commitIndex})
+			go rf.sendAppendEntries(i, AppendEntriesArgs{rf.currentTerm, rf.me, prev.LogTerm, prev.LogIndex, entries,
+				rf.commitIndex})
 		}
 	}
 }

@@ -116,17 +116,20 @@ func (rf *Raft) answer(m machine.Message) machine.Message {
 }
 
 func (rf *Raft) RequestVote(a *RequestVoteArgs, reply *RequestVoteReply) {
-	r := rf.answer(machine.Message{Kind: machine.Ballot, From: a.CandidateId, Term: a.Term, Index: a.LastLogIndex + 1, IndexTerm: real(a.LastLogTerm)})
+	r := rf.answer(machine.Message{Kind: machine.Ballot, From: a.CandidateId, Term: a.Term, Index: a.LastLogIndex + 1,
+		IndexTerm: real(a.LastLogTerm)})
 	reply.Term, reply.VoteGranted = r.Term, r.Yes
 }
 
 func (rf *Raft) AppendEntries(a *AppendEntriesArgs, reply *AppendEntriesReply) {
-	r := rf.answer(machine.Message{Kind: machine.Append, From: a.LeaderId, Term: a.Term, Index: a.PrevLogIndex + 1, IndexTerm: real(a.PrevLogTerm), Entries: a.Entries, Commit: a.LeaderCommit + 1})
+	r := rf.answer(machine.Message{Kind: machine.Append, From: a.LeaderId, Term: a.Term, Index: a.PrevLogIndex + 1,
+		IndexTerm: real(a.PrevLogTerm), Entries: a.Entries, Commit: a.LeaderCommit + 1})
 	reply.Term, reply.Success, reply.XIndex = r.Term, r.Yes, r.Index
 }
 
 func (rf *Raft) InstallSnapshot(a *InstallSnapshotArgs, reply *InstallSnapshotReply) {
-	reply.Term = rf.answer(machine.Message{Kind: machine.Install, From: a.LeaderId, Term: a.Term, Index: a.LastIncludedIndex + 1, IndexTerm: a.LastIncludedTerm, Snapshot: a.Data}).Term
+	reply.Term = rf.answer(machine.Message{Kind: machine.Install, From: a.LeaderId, Term: a.Term,
+		Index: a.LastIncludedIndex + 1, IndexTerm: a.LastIncludedTerm, Snapshot: a.Data}).Term
 }
 
 func (rf *Raft) call(m machine.Message) {
@@ -135,15 +138,18 @@ func (rf *Raft) call(m machine.Message) {
 	switch m.Kind {
 	case machine.Ballot:
 		reply := &RequestVoteReply{}
-		ok = rf.peers[m.To].Call("Raft.RequestVote", &RequestVoteArgs{m.Term, m.From, m.Index - 1, wire(m.Index, m.IndexTerm)}, reply)
+		ok = rf.peers[m.To].Call("Raft.RequestVote", &RequestVoteArgs{m.Term, m.From, m.Index - 1, wire(m.Index,
+			m.IndexTerm)}, reply)
 		back.Term, back.Yes = reply.Term, reply.VoteGranted
 	case machine.Append:
 		reply := &AppendEntriesReply{}
-		ok = rf.peers[m.To].Call("Raft.AppendEntries", &AppendEntriesArgs{m.Term, m.From, m.Index - 1, wire(m.Index, m.IndexTerm), m.Entries, m.Commit - 1}, reply)
+		ok = rf.peers[m.To].Call("Raft.AppendEntries", &AppendEntriesArgs{m.Term, m.From, m.Index - 1, wire(m.Index,
+			m.IndexTerm), m.Entries, m.Commit - 1}, reply)
 		back.Term, back.Yes, back.Index = reply.Term, reply.Success, reply.XIndex
 	case machine.Install:
 		reply := &InstallSnapshotReply{}
-		ok = rf.peers[m.To].Call("Raft.InstallSnapshot", &InstallSnapshotArgs{m.Term, m.From, m.Index - 1, m.IndexTerm, m.Snapshot}, reply)
+		ok = rf.peers[m.To].Call("Raft.InstallSnapshot", &InstallSnapshotArgs{m.Term, m.From, m.Index - 1, m.IndexTerm,
+			m.Snapshot}, reply)
 		back.Term, back.Yes, back.Index = reply.Term, true, m.Index
 	}
 	if ok && back.Term > 0 {

@@ -66,7 +66,8 @@ type proof struct {
 func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer {
 	labgob.Register(WriteArgs{})
 	labgob.Register(Mark{})
-	kv := &KVServer{ch: make(chan raft.ApplyMsg), size: maxraftstate, queues: map[int64]chan func(){}, table: map[string]string{}, applied: map[int64]int64{}}
+	kv := &KVServer{ch: make(chan raft.ApplyMsg), size: maxraftstate, queues: map[int64]chan func(){},
+		table: map[string]string{}, applied: map[int64]int64{}}
 	kv.nonces.Store(time.Now().UnixNano())
 	kv.restore(persister.ReadSnapshot())
 	kv.rf = raft.Make(servers, me, persister, kv.ch)
