@@ -23,8 +23,8 @@ type Store interface {
 	ID() raft.ID
 	// Cluster returns the ID of the server's cluster, or 0 until the server has been admitted to one.
 	Cluster() uint64
-	// Begin opens the log for one incarnation. If the storage fails between saves, the callback failed is called at
-	// most once. The callback must not block.
+	// Begin opens the log for one incarnation. If the storage fails between two saves, Begin's callback is called with
+	// the error, at most once. The callback must not block.
 	Begin(failed func(error)) (node.Storage, error)
 	// SetCluster stores the ID of the cluster that has admitted the server.
 	SetCluster(cluster uint64) error

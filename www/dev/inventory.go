@@ -15,7 +15,7 @@ type test struct {
 	tier               string
 }
 
-// pkg returns the test's package as the go command takes it in the module's folder.
+// pkg returns the path of the test's package relative to its module, such as ./raft/kv.
 func (t test) pkg() string {
 	return strings.TrimSuffix("./"+path.Dir(strings.TrimPrefix(t.file, t.module+"/")), "/.")
 }

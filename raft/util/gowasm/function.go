@@ -51,7 +51,7 @@ func parseGoFunction(function []byte) *goFunction {
 		}
 	}
 	var blocks int
-	f.table, blocks = in.table()
+	f.table, blocks = in.peekJumpTable()
 	if blocks == 0 || !inOrder(f.table, blocks) {
 		return nil
 	}

@@ -92,7 +92,7 @@ func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
 			}
 			if op == opLoop && table == nil {
 				var blocks int
-				if table, blocks = in.table(); table != nil {
+				if table, blocks = in.peekJumpTable(); table != nil {
 					loop, first, open = depth, depth+blocks, depth+blocks
 				}
 				if table != nil && directEntry {
@@ -136,8 +136,8 @@ func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
 	return append(light, function[copied:]...), nil
 }
 
-// table peeks at the br_table of Go's dispatch loop, and returns it with the number of blocks before it.
-func (r reader) table() (places []uint64, blocks int) {
+// peekJumpTable peeks at the br_table of Go's dispatch loop, and returns it with the number of blocks before it.
+func (r reader) peekJumpTable() (places []uint64, blocks int) {
 	for block := r; block.next() == opBlock && block.next() == noResult; blocks++ {
 		r = block
 	}

@@ -48,8 +48,8 @@ type tab struct {
 	page struct {
 		Signal, Base, Fragment string
 		Memory                 map[string]string
-		// Seat is the seat that the page prefers, or -1. If Extra is set, the page runs this seat in addition to its
-		// own, until another tab asks for it.
+		// Seat is the number of the server that the page prefers to run, or -1. If Extra is set, the page hosts this
+		// server besides its main one, until another tab takes it over.
 		Seat  int
 		Extra bool
 	}

@@ -122,7 +122,8 @@ func (t Table) runCase(p *program, r Row) (a Answer, ok bool) {
 	return a, ok
 }
 
-// answers runs all cases. It returns nil if the student's code lacks something that the table needs.
+// answers runs all cases of a gap, and returns the answer of the student's code to each. It returns nil if that code
+// lacks a field or function that the cases need.
 func (t Table) answers(student any) []Answer {
 	p := &program{make: student}
 	var all []Answer

@@ -143,7 +143,7 @@ func (r *Report) Summary() string {
 	if skipped > 0 {
 		fmt.Fprintf(&b, ", %d skipped", skipped)
 	}
-	fmt.Fprintf(&b, " (seed %d). %s", r.Seed, r.source())
+	fmt.Fprintf(&b, " (seed %d). %s", r.Seed, r.describeTests())
 	if failed := r.failed(); len(failed) > 0 && len(failed) < len(r.cases) {
 		fmt.Fprintf(&b, "\nFailed: %s.", strings.Join(failed, ", "))
 	}
@@ -160,8 +160,8 @@ func (r *Report) Summary() string {
 	return b.String()
 }
 
-// source returns a sentence that says whose tests ran, and in virtual or real time.
-func (r *Report) source() string {
+// describeTests returns a sentence that says whose tests ran, and in virtual or real time.
+func (r *Report) describeTests() string {
 	tests, time := "the lab's own", "virtual time"
 	if r.Tests == CheckoutTests {
 		tests = "the checkout's own"

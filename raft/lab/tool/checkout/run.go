@@ -29,7 +29,7 @@ type Program struct {
 // in real time with a warning.
 func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Result, error) {
 	request := runner.Request{Test: test, Seed: seed, Real: p.Real || p.needsRealTime.Load()}
-	r, err := p.once(ctx, request)
+	r, err := p.runOnce(ctx, request)
 	if err != nil || request.Real || r.Verdict != suite.Untested {
 		return r, err
 	}
@@ -39,13 +39,13 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Re
 		which = "this test and the following ones run"
 	}
 	request.Real = true
-	r, err = p.once(ctx, request)
+	r, err = p.runOnce(ctx, request)
 	r.Warnings = append(r.Warnings,
 		fmt.Sprintf("%s in real time, because virtual time did not work: %s", which, why))
 	return r, err
 }
 
-func (p *Program) once(ctx context.Context, request runner.Request) (r builder.Result, err error) {
+func (p *Program) runOnce(ctx context.Context, request runner.Request) (r builder.Result, err error) {
 	process, began := &builder.Process{Path: p.Path, Dir: p.Dir}, time.Now()
 	err = process.Run(ctx, request, func(_ string, value []byte) error { return json.Unmarshal(value, &r.Result) })
 	if r.Verdict == "" {

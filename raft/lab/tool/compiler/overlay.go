@@ -28,7 +28,7 @@ func patchCompiler(source *toolchain.Source) error {
 	o := &overlay{source}
 	for _, step := range []func() error{
 		o.AddsPackages, o.checkModuleData, func() error { return o.Apply(patches, "patches") },
-		o.removeArchitectures, o.removeSIMD, o.removeAssemblers,
+		o.removeArchitectures, o.removeSIMD, o.removeOtherBackEnds,
 	} {
 		if err := step(); err != nil {
 			return err
@@ -95,9 +95,9 @@ func (o *overlay) removeSIMD() error {
 	})
 }
 
-// removeAssemblers removes the LinkArch variables of other architectures, which makes their assemblers dead code. The
+// removeOtherBackEnds removes the LinkArch variables of other architectures, which makes their assemblers dead code. The
 // packages stay, because the compiler refers to their opcodes.
-func (o *overlay) removeAssemblers() error {
+func (o *overlay) removeOtherBackEnds() error {
 	files, err := filepath.Glob(o.Path("cmd/internal/obj/*/*.go"))
 	if err != nil {
 		return err
