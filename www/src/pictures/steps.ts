@@ -55,10 +55,15 @@ export interface Step {
 
 /** Returns the steps of a story, in order. */
 export function stepsOf(story: Story): Step[] {
-  const steps = group(story);
-  let moment = momentOf(story, steps[0]?.start ?? 0);
+  const initial = initialEvents(story);
+  const steps = group(story, initial);
+  let moment = momentOf(story, 0);
   let states = moment.servers.map(laneState);
   for (const step of steps) {
+    if (moment.place < initial.end && step.start >= initial.end) {
+      moment = momentOf(story, initial.end, moment);
+      states = moment.servers.map(laneState);
+    }
     const events = story.events.slice(step.start, step.end).filter(({ kind }) => kind !== "lost");
     const before = step.lane === null ? undefined : states[step.lane];
     moment = momentOf(story, step.end, moment);
@@ -87,7 +92,7 @@ function isRoutine({ received, sent }: Step, events: readonly StoryEvent[]): boo
 }
 
 /** Splits the events into steps, and links each message to the steps that send and receive it. */
-function group(story: Story): Step[] {
+function group(story: Story, initial: Span): Step[] {
   const steps: Step[] = [];
   const messages = new Map<number, Message>();
   const calls = new Map<number, Step>();
@@ -98,7 +103,8 @@ function group(story: Story): Step[] {
     if (event.kind === "answered") return calls.get(event.operation)?.lane ?? null;
     return event.server;
   };
-  for (let place = initialEvents(story); place < story.events.length; place++) {
+  for (let place = 0; place < story.events.length; place++) {
+    if (place >= initial.start && place < initial.end) continue;
     const event = story.events[place]!;
     if (event.kind === "lost" && messages.has(event.message)) messages.get(event.message)!.lost = true;
     if (event.kind === "lost" || event.kind === "broken" || (event.kind === "server" && event.variables)) continue;
@@ -134,17 +140,29 @@ function group(story: Story): Step[] {
 
 /** Reports whether an event starts a new step, even though the same server has just acted at the same instant. */
 function startsStep(event: StoryEvent, last: Step): boolean {
+  if (event.kind === "note") return event.service !== undefined;
   if (event.kind === "server") return event.up !== undefined || event.cut !== undefined;
   if (event.kind === "log") return !last.received || last.received.reply === true; // a call of Start
   return event.kind === "received" || event.kind === "asked" || event.kind === "answered";
 }
 
-/** Returns the number of events that only give the servers' initial state. The story of a long run omits its
- * beginning, and opens with several servers' states at one instant. */
-function initialEvents({ events }: Story): number {
-  const end = events.findIndex(({ at, kind }) => at !== events[0]!.at || (kind !== "server" && kind !== "log"));
-  const servers = new Set(events.slice(0, Math.max(0, end)).map((event) => "server" in event && event.server));
-  return servers.size > 1 ? end : 0;
+type Span = Pick<Step, "start" | "end">;
+
+/**
+ * Returns the events that only give the servers' initial state. The story of a long run omits its beginning, and opens
+ * with several servers' states at one instant. Only evidence about a service can precede them.
+ */
+function initialEvents({ events }: Story): Span {
+  const isEvidence = (event: StoryEvent) =>
+    event.kind === "asked" || event.kind === "answered" || (event.kind === "note" && event.service !== undefined);
+  const start = Math.max(
+    0,
+    events.findIndex((event) => !isEvidence(event)),
+  );
+  const rest = events.slice(start);
+  const length = rest.findIndex(({ at, kind }) => at !== rest[0]!.at || (kind !== "server" && kind !== "log"));
+  const servers = new Set(rest.slice(0, Math.max(0, length)).map((event) => "server" in event && event.server));
+  return servers.size > 1 ? { start, end: start + length } : { start: 0, end: 0 };
 }
 
 /** Returns the step that contains the event with the given index, or else the last step before that event. */

@@ -88,8 +88,14 @@ export type StoryEvent = { at: number } & (
   /** A client invokes an operation, such as "get x", and waits for the result. */
   | { kind: "asked"; operation: number; client: number; text: string }
   | { kind: "answered"; operation: number; text: string }
-  /** An action of the user, or a remark of a server or a test. */
-  | { kind: "note"; server: number | null; text: string; by: "person" | "raft" | "test" }
+  /** An action of the user, or a remark of a server or a test. `service` is its part in explaining a service's bug. */
+  | {
+      kind: "note";
+      server: number | null;
+      text: string;
+      by: "person" | "raft" | "test";
+      service?: "evidence" | "fault";
+    }
   | ({ kind: "broken" } & Violation)
 );
 

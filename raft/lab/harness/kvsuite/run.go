@@ -231,6 +231,12 @@ func (l *testRun) Report(r *suite.Result) {
 	if l.shards != nil && (f.Finding == nil || why != nil) {
 		l.drawGroup(f, why, ops, *verdict)
 	}
+	if f.Story != nil && l.shards == nil && len(verdict.Ops) > 0 {
+		// The history is checked long after the wrong reply, so the last events of the run are irrelevant.
+		if t := l.group().watch.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
+			f.Story = t
+		}
+	}
 	if f.Story != nil {
 		if cause := f.Story.AddClientOps(ops, *verdict, why); cause != "" {
 			f.Message += " " + cause

@@ -115,6 +115,9 @@ func TestStaleReadIsExplained(t *testing.T) {
 	if last["rule"] != rules.NotLinearizable || asked < 2 || asked > 4 {
 		t.Errorf("the story ends with %v", last)
 	}
+	if reply := f.Story.Events[slices.Max(proof)]; f.Story.End != reply["at"] {
+		t.Errorf("the story ends at %v, not with the wrong reply: %v", f.Story.End, reply)
+	}
 }
 
 // firstAnswer returns the first answer again and again.

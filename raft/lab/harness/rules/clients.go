@@ -14,6 +14,19 @@ import (
 // linearizable.
 const NotLinearizable = "not linearizable"
 
+// A Note describes an event of a service that Raft's messages do not show.
+type Note struct {
+	At     time.Duration
+	Server int // -1 if unknown
+	Text   string
+}
+
+// event returns the note as evidence for a timeline. part is "evidence" or "fault".
+func (n Note) event(part string) mergedEvent {
+	return mergedEvent{TimelineEvent{"kind": "note", "text": n.Text, "by": "test", "server": serverOrNil(n.Server),
+		"at": milliseconds(n.At), "proof": true, "service": part}, true, -1}
+}
+
 // AddClientOps adds the operations of a service's clients to the timeline. If the history is not linearizable, it adds
 // only the operations on the affected key, and ends the timeline with that violation. cause, if not nil, is the
 // service's bug, and becomes a note. The result is a sentence about the server that gave the wrong reply, or "".
@@ -28,10 +41,11 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	}
 	added := clientEvents(ops, verdict, start)
 	if cause != nil {
-		at := max(milliseconds(cmp.Or(cause.At, time.Duration(t.End*float64(time.Millisecond)))), start)
-		note := TimelineEvent{"kind": "note", "text": cause.Text, "by": "test", "server": serverOrNil(cause.Server), "at": at,
-			"proof": true}
-		added = append(added, mergedEvent{note, true, -1})
+		for _, note := range cause.Notes {
+			added = append(added, note.event("evidence"))
+		}
+		at := cmp.Or(cause.At, time.Duration(t.End*float64(time.Millisecond)))
+		added = append(added, Note{at, cause.Server, cause.Text}.event("fault"))
 	}
 	proof := t.merge(added)
 	if !violated {

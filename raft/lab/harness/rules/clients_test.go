@@ -98,3 +98,17 @@ func TestDuplicatedAppendIsEvidence(t *testing.T) {
 		t.Errorf("the evidence starts with %v", first)
 	}
 }
+
+// The notes about a service's bug keep their times, even if the servers' events from then are no longer kept.
+func TestServiceNotesKeepTheirTimes(t *testing.T) {
+	why := &Finding{At: 3 * time.Millisecond, Text: "executed twice", Notes: []Note{{2 * time.Millisecond, 0, "logs it"}}}
+	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 8.0, "kind": "note"}}}
+	s.AddClientOps(nil, linearizability.Verdict{OK: true}, why)
+	var got []any
+	for _, i := range s.Events[len(s.Events)-1]["proof"].([]int) {
+		got = append(got, s.Events[i]["at"], s.Events[i]["service"])
+	}
+	if want := []any{2.0, "evidence", 3.0, "fault"}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -3,6 +3,7 @@ package rules
 import (
 	"maps"
 	"slices"
+	"time"
 )
 
 // maxAlso is the maximum number of secondary findings in an Explanation.
@@ -60,6 +61,14 @@ func (o *Observer) Timeline(f *Finding) *Timeline {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.timeline(f, maxShown, o.variables)
+}
+
+// TimelineUntil returns the timeline that ends at the given time. It has no steps if those events are no longer kept.
+func (o *Observer) TimelineUntil(end time.Duration) *Timeline {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	events := slices.DeleteFunc(o.events.forDisplay(), func(e event) bool { return e.at > end })
+	return o.timelineOf(events, nil, maxShown, o.variables)
 }
 
 // FullTimeline returns all events that are still kept.

@@ -49,6 +49,8 @@ type Finding struct {
 	// Proof explains, for some rules of services, why the Raft cannot be the cause.
 	Proof string   `json:"proof,omitempty"`
 	Hints []string `json:"hints"`
+	// Notes are the events that led to a service's bug. Timeline.AddClientOps shows them as evidence.
+	Notes []Note `json:"-"`
 
 	provable    bool // it becomes certain when its assumptions are confirmed
 	assumes     assumptions

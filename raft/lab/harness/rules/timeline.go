@@ -36,7 +36,7 @@ type TimelineServer struct {
 }
 
 // A TimelineEvent has the keys "at" and "kind", and further keys that depend on the kind. A note that only exists as
-// evidence has the key "proof".
+// evidence has the key "proof". In a note about a service's bug, the key "service" is "evidence" or "fault".
 type TimelineEvent map[string]any
 
 // A TimelineEntry is a log entry in an event of kind "log".
@@ -50,7 +50,12 @@ func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 // timeline returns up to limit events that end at a finding, or at the end of the run if f is nil. It starts earlier if
 // the evidence does. variables, by server, are attached at the end.
 func (c *cluster) timeline(f *Finding, limit int, variables []Variables) *Timeline {
-	events, first := c.events.forDisplay(), c.events.first()
+	return c.timelineOf(c.events.forDisplay(), f, limit, variables)
+}
+
+// timelineOf is like timeline, for a prefix of the kept events.
+func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []Variables) *Timeline {
+	first := c.events.first()
 	if f != nil && f.position > first && !c.cfg.KeepAfterViolation {
 		events = events[:f.position-first]
 	}

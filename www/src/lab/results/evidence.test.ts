@@ -103,3 +103,24 @@ test("a finding is called broken only if harm was observed", () => {
   assert.deepEqual(states(found), ["passed", "suspected"]);
   assert.deepEqual(states({ ...found, harm: "two leaders" }), ["passed", "broken"]);
 });
+
+test("a service's fault has its own row, also if it precedes the servers' first events", () => {
+  const note = { kind: "note", server: 0, by: "test" } as const;
+  const duplicate = outcome("failed", [
+    { at: 1, kind: "asked", operation: 0, client: 0, text: "append x a" },
+    { ...note, at: 2, text: "logs append x a again at index 2", service: "evidence" },
+    { ...note, at: 2, text: "server 0 executed append x a twice", service: "fault" },
+    { at: 5, kind: "server", server: 0, role: "leader", term: 1 },
+    { at: 5, kind: "server", server: 1, term: 1 },
+    { at: 6, kind: "asked", operation: 1, client: 0, text: "get x" },
+    { at: 7, kind: "answered", operation: 1, text: "aa" },
+    { at: 7, kind: "broken", server: 0, rule: "not linearizable", text: "", proof: [0, 1, 2, 5, 6] },
+  ]);
+  assert.deepEqual(lines([analyze(duplicate)]), [
+    "Evidence C0 calls append x a",
+    "Evidence S0 logs append x a again at index 2",
+    "Fault S0 executed append x a twice",
+    "Evidence C0 calls get x",
+    "Evidence C0 gets aa from get x",
+  ]);
+});

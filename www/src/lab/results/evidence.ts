@@ -35,7 +35,10 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   const last = story!.events.at(-1);
   const broken = last?.kind === "broken" ? last : undefined;
   const proof = [...(broken?.proof ?? [])].sort((a, b) => a - b).flatMap((place) => stepAt(steps, place) ?? []);
-  const fault = proof.at(-1) ?? addEnding(story!, steps, "The run ends here.");
+  // A service's fault precedes the wrong reply that reveals it.
+  const isCause = (event?: StoryEvent) => event?.kind === "note" && event.service === "fault";
+  const cause = proof.find(({ start }) => isCause(story!.events[start]));
+  const fault = cause ?? proof.at(-1) ?? addEnding(story!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
   const decisive = deliveryOf(steps, broken?.decisive)?.received ?? fault.received;
@@ -44,7 +47,8 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   if (new Set(lanes).size < 2) lanes.push(...(broken?.involved ?? []));
   const isInvolved = involvedIn(new Set(proof.length > 0 ? lanes : []));
   const notable = before.filter((step) => !step.routine && isInvolved(step));
-  const context = proof.length > 0 ? contextOf(notable, causes, fault) : notable.slice(-lastSteps);
+  const relevant = cause ? notable.filter(({ landmark }) => landmark) : notable;
+  const context = proof.length > 0 ? contextOf(relevant, causes, fault) : notable.slice(-lastSteps);
   const tags = new Map<Step, Tag>(evidence.map((step) => [step, { kind: "evidence", text: "Evidence" }]));
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";

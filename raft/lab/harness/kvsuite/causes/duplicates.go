@@ -2,8 +2,11 @@ package causes
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
@@ -47,8 +50,34 @@ var AppendAtEnd = rules.Define("append-adds-at-end",
 	"What was the value before, and what is it after the Append?",
 	"Look at the line that changes the data.")
 
+// attempts describes the lost replies and the log entries of a write.
+func (l *analysis) attempts(write int) (notes []rules.Note) {
+	add := func(at time.Duration, server int, format string, args ...any) {
+		notes = append(notes, rules.Note{At: at, Server: server, Text: fmt.Sprintf(format, args...)})
+	}
+	for _, c := range l.delivered(write) {
+		if c.handled > 0 && c.why != 0 && outcomeOf(c.reply) != refused {
+			add(c.handled, c.server, "replies to %s, but the reply is lost", l.client(write))
+		}
+	}
+	again := ""
+	for _, e := range l.committedOf(write) {
+		add(e.sent, e.from, "logs %v%s at index %d", &l.ops[write], again, e.index)
+		again = " again"
+	}
+	return notes
+}
+
 // executedTwice explains why a write took effect twice. read is the operation that observed it.
 func (l *analysis) executedTwice(write, read int) *rules.Finding {
+	f := l.duplicateCause(write, read)
+	if f != nil {
+		f.Notes = l.attempts(write)
+	}
+	return f
+}
+
+func (l *analysis) duplicateCause(write, read int) *rules.Finding {
 	o, calls, entries, id := &l.ops[write], l.delivered(write), l.committedOf(write), l.ops[read].Server-1
 	if len(calls) > 1 {
 		if f := l.retryWithoutID(write, calls); f != nil {
@@ -71,7 +100,8 @@ func (l *analysis) executedTwice(write, read int) *rules.Finding {
 	}
 	switch {
 	case len(entries) > 1:
-		return newFinding(DuplicateExecuted, entries[1].sent, id, "That is wrong with any Raft.",
+		return newFinding(DuplicateExecuted, cmp.Or(entries[1].replicatedAt, entries[1].sent), id,
+			"That is wrong with any Raft.",
 			"server %d executed %v more than once; it is in the log at %s", id, o, indexes(entries))
 	case len(calls) > 1:
 		return newFinding(DuplicateExecuted, calls[1].delivered, id, "",
