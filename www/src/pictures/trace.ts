@@ -93,6 +93,11 @@ export class Trace {
     if (folded) {
       const heartbeats = slots.flat().every((step) => !step || (step.routine && step.sent.every(isHeartbeat)));
       element.className = "fold";
+      set(
+        element,
+        "data-second",
+        slots.every(([first]) => !first),
+      );
       element.append(h("span", { class: "text" }, count(slots.length, heartbeats ? "heartbeat step" : "more step")));
       return element;
     }

@@ -9,7 +9,7 @@ import { describeMessage, messageFields } from "../../pictures/step-text";
 import type { Message, Step } from "../../pictures/steps";
 import { seconds } from "../../pictures/story";
 import { legend, Trace } from "../../pictures/trace";
-import type { Investigation } from "../run/investigation";
+import { delays, type Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
 import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
 
@@ -28,6 +28,8 @@ export class Debugger {
   #runs = h("div", { class: "runs", role: "group", "aria-label": "Run to show" }, this.#original, this.#shorter);
   #search = h("span", { class: "search", role: "status" });
   #closeWhatIf = keyButton("Back to the original run", "Esc", () => this.investigation.closeWhatIf());
+  #longer = keyButton("Even later", "W", () => this.askWhatIf(false));
+  #never = button("Never", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
   readonly timeline = h(
     "section",
     { class: "timeline", "aria-label": "Trace" },
@@ -38,6 +40,8 @@ export class Debugger {
       button("↓", () => this.#trace.move(1), { "aria-label": "Next step", title: "Next step" }),
       this.#toFault,
       this.#closeWhatIf,
+      this.#longer,
+      this.#never,
       this.#allStepsLabel,
       this.#search,
       this.#runs,
@@ -96,7 +100,13 @@ export class Debugger {
     const outcome = current?.outcome.story ? current.outcome : undefined;
     const other = whatIf?.outcome?.story ? whatIf.outcome : undefined;
     this.timeline.hidden = this.inspector.hidden = !outcome;
+    const hadFocus = [this.inspector, this.#closeWhatIf, this.#longer, this.#never].some((element) =>
+      element.contains(document.activeElement),
+    );
+    const late = other && isOpen("seed") && !test.filesChanged ? whatIf?.variant.changes.at(-1)?.late : undefined;
     this.#closeWhatIf.hidden = !other;
+    this.#never.hidden = !late;
+    this.#longer.hidden = !late || !delays.some((delay) => delay > late);
     this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
     this.#runs.hidden = !shorter || other !== undefined;
     say(this.#search, searching ? "Looking for a shorter run…" : searched && !shorter ? "No shorter run found" : "");
@@ -111,7 +121,6 @@ export class Debugger {
     say(this.#whatIfNote, test.filesChanged ? "The code has changed. Run the test again first." : running);
     if (!outcome || (outcome === this.#drawn[0] && other === this.#drawn[1])) return;
     this.#drawn = [outcome, other];
-    const hadFocus = this.inspector.contains(document.activeElement) || document.activeElement === this.#closeWhatIf;
     this.#showRun();
     if (hadFocus) this.focus();
   }
@@ -136,9 +145,14 @@ export class Debugger {
     if (step) this.#trace.select(step);
   }
 
+  /** Delays or drops the selected message. While two runs are compared, it changes the same message further. */
   askWhatIf(lost: boolean): void {
-    if (!this.#message || this.#later.disabled || this.#tracks.length > 1) return;
-    void this.investigation.ask(this.#message.message, lost);
+    const change = this.investigation.whatIf?.variant.changes.at(-1);
+    if (this.#tracks.length > 1 && change) {
+      if ((lost ? this.#never : this.#longer).hidden) return;
+      const longer = delays.find((delay) => delay > change.late!);
+      void this.investigation.ask(2 * change.call + (change.reply ? 1 : 0), lost, longer);
+    } else if (this.#message && !this.#later.disabled) void this.investigation.ask(this.#message.message, lost);
   }
 
   #switchRun(shorter: boolean): void {

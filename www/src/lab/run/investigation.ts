@@ -6,8 +6,8 @@ import type { Builds } from "../compile/builds";
 import type { Outcome, Program, Variant } from "./program";
 import type { TestRuns } from "./test-runs";
 
-/** How long a "what if" run delays a message, in nanoseconds. It exceeds a typical election timeout. */
-const delay = 400e6;
+/** The delays that a "what if" run offers, in nanoseconds. The first exceeds a typical election timeout. */
+export const delays = [400e6, 2e9, 8e9] as const;
 /** A failure within this many milliseconds is short enough already. */
 const shortEnough = 1500;
 /** A run counts as shorter if it takes less than this fraction of the original run's time. */
@@ -103,7 +103,7 @@ export class Investigation {
   }
 
   /** Repeats the current run with one message delayed or lost. */
-  async ask(message: number, lost: boolean): Promise<void> {
+  async ask(message: number, lost: boolean, delay: number = delays[0]): Promise<void> {
     const { variant } = this.current!;
     const [call, reply] = [Math.floor(message / 2), message % 2 === 1];
     const same = variant.changes.find((change) => change.call === call && Boolean(change.reply) === reply);
