@@ -7,7 +7,7 @@ import type { Code, Outcome } from "../run/program";
 import { variablesTable } from "./variables";
 
 /** The largest number of lines in the excerpt. */
-const excerptLines = 7;
+const excerptLines = 14;
 
 export class RunDetails {
   #source = h("section", { class: "source" });
@@ -49,17 +49,24 @@ export class RunDetails {
     const name = this.files.resolve(file);
     if (!name) return [];
     const all = this.files.read(name)!.split("\n");
-    // The excerpt surrounds the line, but stays within its function.
+    // The excerpt surrounds the line, but stays within its function. It omits comments and empty lines.
     const start = all.slice(0, line).reduce((found, text, i) => (text.startsWith("func ") ? i + 1 : found), 1);
     const end = all.indexOf("}", line - 1) + 1 || all.length;
-    const first = Math.max(start, Math.min(line - 2, end - excerptLines + 1));
-    const lines = all.slice(first - 1, Math.min(end, first - 1 + excerptLines));
-    const indent = Math.min(...lines.filter((text) => text.trim()).map((text) => /^\t*/.exec(text)![0].length));
-    const rows = lines.map((text, i) =>
+    const code = all
+      .map((text, i) => ({ text, number: i + 1 }))
+      .slice(start - 1, end)
+      .filter(({ text, number }) => number === line || !/^\s*(\/\/|$)/.test(text));
+    const first = Math.max(
+      0,
+      Math.min(code.findIndex(({ number }) => number === line) - 2, code.length - excerptLines),
+    );
+    const lines = code.slice(first, first + excerptLines);
+    const indent = Math.min(...lines.map(({ text }) => /^\t*/.exec(text)![0].length));
+    const rows = lines.map(({ text, number }) =>
       h(
-        first + i === line ? "mark" : "span",
+        number === line ? "mark" : "span",
         {},
-        `${String(first + i).padStart(3)}  ${text.slice(indent).replaceAll("\t", "  ")}`,
+        `${String(number).padStart(3)}  ${text.slice(indent).replaceAll("\t", "  ")}`,
       ),
     );
     return [h("h4", {}, `${functionName(func)} in ${name}`), h("pre", { tabindex: 0 }, ...rows)];
