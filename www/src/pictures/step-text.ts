@@ -43,7 +43,9 @@ function receiving(story: Story, { sent }: Step, message: Message, before: LaneS
     return `receives ${from}'s ${message.yes ? "vote" : "refusal"}${term || ` for term ${message.term}`}`;
   if (message.reply) {
     const request = message.sentIn.received;
-    if (!message.yes && message.type === "AppendEntries") return `learns that ${from} rejected its request${term}`;
+    const ahead = message.term > before.term ? ` is in term ${message.term} and` : "";
+    if (!message.yes && message.type === "AppendEntries")
+      return `learns that ${from}${ahead} rejected its request${term}`;
     if (request?.index === undefined || message.type !== "AppendEntries") return `receives ${from}'s reply${term}`;
     return `learns that ${from}'s log matches up to index ${request.index + (request.entries?.length ?? 0)}${term}`;
   }

@@ -211,6 +211,9 @@ func (r *run) holders(i, index int, e entry) string {
 			names = append(names, name(id))
 		}
 	}
+	if last := len(names) - 1; last > 1 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
 	return strings.Join(names, " and ")
 }
 

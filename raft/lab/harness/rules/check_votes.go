@@ -100,7 +100,7 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
 		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
 		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+
-			"the candidate's log ends at index %d of term %d, and its own has index %d of term %d",
+			"the candidate's log ends at index %d of term %d, but the voter's log has index %d of term %d",
 			c.term, c.from, c.index, c.logTerm, own.index, own.term)
 	}
 	if k.cfg.Persistence && c.from != s.id {

@@ -173,13 +173,14 @@ class PuzzleView {
   #checkStep(step: Step): void {
     const fault = this.#fault;
     const offender = laneName(this.#puzzle.story, fault.lane!);
+    const direction = step.start < fault.start ? "later" : "earlier";
     const wrong = (feedback: string) => this.#wrong(feedback, () => this.#showFault());
     if (step === fault) this.#showFault();
     else if (this.#proof.includes(step))
       wrong("This step matters, but it is allowed. Which later step contradicts it?");
-    else if (step.lane === fault.lane)
-      wrong(`${offender} is the right server, but look ${step.start < fault.start ? "later" : "earlier"} in the run.`);
-    else wrong(`That is not the first violation.${this.#misses > 0 ? ` Look at ${offender}.` : ""}`);
+    else if (step.lane === fault.lane) wrong(`${offender} is the right server, but look ${direction} in the run.`);
+    else if (this.#misses > 0) wrong(`That is not the first violation. Look at ${offender}.`);
+    else wrong(`That is not the first violation. Look ${direction} in the run.`);
   }
 
   #showFault(): void {
@@ -189,12 +190,12 @@ class PuzzleView {
     this.#stepCard.previousElementSibling!.remove();
     this.#stepCard.remove();
     this.#trace.element.parentElement!.append(this.#state);
-    this.#correct(splitSentence(this.#puzzle.finding.text).join(" "));
+    this.#correct(splitSentence(this.#puzzle.finding.text)[0]); // the rest would give away the next answer
     this.#askRule();
   }
 
   #askRule(): void {
-    const { sentence, where } = this.#puzzle.finding;
+    const { sentence, where, text } = this.#puzzle.finding;
     // The wrong choices are the rules of other puzzles, in a fixed order.
     const others = this.puzzles.map((_, i) => this.puzzles[(this.index + 3 * i) % this.puzzles.length]!);
     const rules = [...new Set(others.map(({ finding }) => finding.sentence))].filter((rule) => rule !== sentence);
@@ -202,7 +203,7 @@ class PuzzleView {
     rules.splice(this.index % ruleChoices, 0, sentence);
     const solve = () => {
       list.remove();
-      this.#correct(`${sentence} (${where})`);
+      this.#correct(`${sentence} (${where}) ${splitSentence(text)[1]}`.trim());
       this.#askLine();
     };
     const choose = (rule: string) => (rule === sentence ? solve() : this.#wrong("This step obeys that rule.", solve));

@@ -81,7 +81,7 @@ class Exam {
     const runs = runNumbers(questions);
     const run = `run ${runs[this.#index]} of ${own ? "your Raft" : "the reference Raft"}`;
     const isOther = this.#index > 0 && runs[this.#index] !== runs[this.#index - 1];
-    return isOther ? `A different run from the previous question: ${run}.` : `This is ${run}.`;
+    return isOther ? `This is a different run: ${run}.` : `This is ${run}.`;
   }
 
   /** The remaining time of a class test, in milliseconds. Practice has no limit. */

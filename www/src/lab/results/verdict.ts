@@ -43,7 +43,8 @@ export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
   const isNew = course === "failed" && finding?.certain && !line.includes(finding.text);
   const results: Result[] = [{ source: "Course test", state: course, detail: isNew ? message : "" }];
   if (finding || course === "passed") {
-    const detail = harm ? splitSentence(harm).join(" ").trim() : "No harm was observed.";
+    const unproven = course === "failed" ? "This may be why the test fails." : "No harm was observed.";
+    const detail = harm ? splitSentence(harm).join(" ").trim() : unproven;
     const repeats = harm === line || (finding && harm?.includes(finding.text));
     results.push({ source: "Lab check", state: harm ? "broken" : "suspected", detail: repeats ? "" : detail });
   }
