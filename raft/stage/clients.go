@@ -88,7 +88,7 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 			return false
 		case c.index == e.Index && c.term == e.Term:
 			w.written = true
-			w.note("raft", h, fmt.Sprintf("S%d confirms: %s is committed", h.id, e.Data))
+			w.note("raft", h, fmt.Sprintf("S%d confirms %s", h.id, e.Data))
 			w.repeated = w.repeated || !w.flaws[runTwice] && w.isDuplicateWrite(e.Index)
 			w.answer(h, c.op, "written")
 		default:

@@ -104,6 +104,11 @@ function stickyTerms(pen: Pen, layout: DiagramLayout, view: View, ink: Palette):
       return;
     const x = view.left + (server + 0.5) * view.column,
       text = `term ${band.term}`;
+    const nearTop = layout.marks.slice(
+      prefixLength(layout.marks, (mark) => mark.y < view.top - ink.em / 2),
+      prefixLength(layout.marks, (mark) => mark.y < view.top + 2 * ink.em),
+    );
+    if (nearTop.some((mark) => mark.server === server && mark.text === text)) return;
     drawOutlinedText(pen, text, x, y, ink.terms[band.term % 6]!.tint, ink.soft);
   });
 }
