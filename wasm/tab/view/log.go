@@ -24,7 +24,7 @@ func Log(entries []raft.Entry, earlier func() []raft.Entry, repeated func(index 
 		case raft.EntryCommand:
 			out[i].Text = commandText(e.Data, repeated(e.Index))
 		case raft.EntryNoop:
-			out[i].Text = "no-op of a new leader"
+			out[i].Text = "no-op from a new leader"
 		case raft.EntryUpgrade:
 			out[i].Kind = raft.EntryCommand.String() // the JavaScript API has no kind for upgrades
 			out[i].Text = fmt.Sprintf("commands of version %d may follow", e.Data[0])

@@ -11,6 +11,7 @@ export class RoomConsole extends CommandLine {
   begin(model: RoomModel): void {
     this.#model = model;
     const draw = () => {
+      if (!model.seats.some(({ digest }) => digest?.raft)) return; // the kind of program is not known yet
       const now = model.sharding ? "shards" : model.hasDatabase ? "database" : "Raft";
       if (now === this.#offered) return;
       this.#offered = now;

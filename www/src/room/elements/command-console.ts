@@ -15,7 +15,7 @@ export class CommandConsole extends CommandLine {
   override connectedCallback(): void {
     super.connectedCallback();
     this.offer(
-      ["put colour green", "get colour", "cas colour green blue", "help"],
+      ["put color green", "get color", "cas color green blue", "help"],
       h("span", { class: "keyboard" }, h("kbd", {}, "/"), " to type, "),
       h("kbd", {}, "help"),
       " for commands",
