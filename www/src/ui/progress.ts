@@ -64,8 +64,15 @@ export interface Progress extends LabProgress {
 }
 
 /** Records progress in the lab. Absent fields are unchanged. */
-export function noteLab(change: Partial<LabProgress>): void {
+export function noteLab(change: Partial<LabProgress> & ServiceGaps): void {
   note(keys.lab, { ...rememberedAs<Partial<LabProgress>>(keys.lab, {}), ...change });
+}
+
+/** The number of solved gaps in the database or in the sharded service, and their total. */
+type ServiceGaps = Partial<Record<"serviceGaps" | "shardsGaps", { done: number; of: number }>>;
+
+export function serviceGaps(): ServiceGaps {
+  return rememberedAs<ServiceGaps>(keys.lab, {});
 }
 
 /** Records progress in a lesson. Absent fields are unchanged. */

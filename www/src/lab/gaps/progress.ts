@@ -16,8 +16,12 @@ export function recordProgress({ runs, gaps, files }: Model): void {
     for (const folder of files.present) {
       const tests = runs.ofService(folder),
         done = tests.filter((test) => test.passedEveryTime).length;
+      const steps = gaps.stepsIn(folder),
+        solved = { done: steps.filter((step) => step.done).length, of: steps.length };
       noteLab(
-        folder === sharded ? { shards: done, shardsOf: tests.length } : { service: done, serviceOf: tests.length },
+        folder === sharded
+          ? { shards: done, shardsOf: tests.length, shardsGaps: solved }
+          : { service: done, serviceOf: tests.length, serviceGaps: solved },
       );
     }
     const steps = gaps.stepsIn("");

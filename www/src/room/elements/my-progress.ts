@@ -1,7 +1,7 @@
 // The "My progress" dialog, which the header of every page opens.
 
 import { button, dialog, h, set, showOnce } from "../../ui/dom";
-import { progress, lessons, type Progress } from "../../ui/progress";
+import { progress, lessons, type Progress, serviceGaps } from "../../ui/progress";
 import { at } from "../../ui/site";
 
 /** One part of the curriculum: its name, description and progress, and the label and URL of its next step. */
@@ -10,6 +10,8 @@ export interface CurriculumPart {
   is: string;
   done: number;
   of: number;
+  /** What `done` and `of` count, if the name does not say so. */
+  unit?: string;
   next: string;
   page: string;
 }
@@ -34,7 +36,7 @@ export function openMyProgress(apart: boolean): void {
     h(
       "ol",
       {},
-      ...parts.map(({ what, is, done, of, next: step, page }, i) => {
+      ...parts.map(({ what, is, done, of, unit, next: step, page }, i) => {
         const all = done >= of,
           link = h("a", { href: at(page), ...away }, all ? "Again" : step);
         link.addEventListener("click", () => shown.close()); // it can lead to another part of the same page
@@ -43,7 +45,7 @@ export function openMyProgress(apart: boolean): void {
           {},
           h("strong", {}, what),
           h("p", {}, is),
-          h("span", {}, all ? "✓ done" : of === 1 ? "not yet" : `${done} of ${of}`),
+          h("span", {}, all ? "✓ done" : of === 1 ? "not yet" : `${done} of ${of}${unit ? ` ${unit}` : ""}`),
           h("progress", { value: Math.min(done, of), max: of, "aria-label": what }),
           link,
         );
@@ -65,6 +67,14 @@ export function partsOf(now: Progress): CurriculumPart[] {
   const lesson = lessons.find((number) => !now.lessons.includes(number)) ?? 1,
     gap = firstUnfinished(now.gaps, now.gapsOf),
     bug = firstUnfinished(now.bugs, bugs);
+  const solved = serviceGaps();
+  const service = (is: string, done: number, of: number, gaps = { done: 0, of: 0 }) => ({
+    is: gaps.done > 0 ? `${gaps.done} of ${gaps.of} gaps solved` : is,
+    done,
+    of,
+    unit: "tests",
+    next: done + gaps.done > 0 ? "Continue" : "Start",
+  });
   return [
     {
       what: "Lessons",
@@ -107,19 +117,13 @@ export function partsOf(now: Progress): CurriculumPart[] {
       page: "lab/",
     },
     {
-      what: "A database on your Raft",
-      is: "A linearizable key-value service",
-      done: now.service,
-      of: now.serviceOf,
-      next: now.service > 0 ? "Go on" : "Begin",
+      what: "Database",
+      ...service("A linearizable key-value service", now.service, now.serviceOf, solved.serviceGaps),
       page: "lab/#part=E",
     },
     {
       what: "Shards",
-      is: "Several Raft groups, each with some of the keys",
-      done: now.shards,
-      of: now.shardsOf,
-      next: now.shards > 0 ? "Go on" : "Begin",
+      ...service("Several Raft groups, each with some of the keys", now.shards, now.shardsOf, solved.shardsGaps),
       page: "lab/#part=F",
     },
   ];
