@@ -186,3 +186,29 @@ func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 	tb.waitWord("current")
 	waitText(t, tb, "select[aria-label=File]", "before shards, with 5 gaps", loadTimeout)
 }
+
+func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb.labPress(".chapters", "Database")
+	waitText(t, tb, "dialog[open]", "Go to the code", loadTimeout)
+	tb.labPress("dialog[open]", "Go to the code")
+	waitText(t, tb, ".path .warning", "your Raft has 9 unsolved gaps", loadTimeout)
+	waitFor(t, "the editor to have the focus", loadTimeout, func() error {
+		return tb.tryEval(`if (!document.activeElement.matches(".code")) throw new Error("it has not")`, nil)
+	})
+	tb.press("// typed")
+	tb.waitWord("typed")
+	var got struct {
+		Indented bool
+		Tabs     string
+	}
+	tb.eval(`({
+		indented: lab.files().some(({ text }) => text.includes("\n\t// typed\n")),
+		tabs: document.querySelector(".files").innerText,
+	})`, &got)
+	if !got.Indented || !contains(got.Tabs, "kvraft/client.go") || contains(got.Tabs, "election.go") {
+		t.Errorf("want indented code and only the database's files, got %+v", got)
+	}
+}

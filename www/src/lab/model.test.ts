@@ -577,6 +577,25 @@ test("the debugger opens at a failure, unless an unfilled gap explains it or the
   assert.equal(model.debug.active, true);
 });
 
+test("the debugger opens at a service's failure only once the Raft's gaps are filled", async () => {
+  const { model } = begin(() => failed("double-vote"));
+  const service = lab.services.kvraft.files;
+  model.files.replace([...given, ...service], service[0]!.name);
+  await model.runs.run(model.runs.find("Basic4A")!, 1);
+  assert.equal(model.debug.active, false);
+  model.files.write("election.go", given[0]!.text.replace("false", "true"));
+  model.files.write("leader.go", given[1]!.text.replace("commit()", "commit(1)"));
+  await model.runs.run(model.runs.find("Basic4A")!, 1);
+  assert.equal(model.debug.active, true);
+});
+
+test("the Raft's tab opens a file of the Raft, even if a service's files come first", () => {
+  const { model } = begin();
+  model.files.replace([...lab.services.kvraft.files, { name: "raft.go", text: "package raft\n" }]);
+  model.gaps.resume("");
+  assert.equal(model.files.open, "raft.go");
+});
+
 test("the search for a shorter failure changes neither the displayed run nor the counts", async () => {
   const { model } = begin(({ seed, shorten }) =>
     shorten ? {} : seed === "5" ? failed("another-rule", 100) : failed("double-vote", seed === "7" ? 2000 : 9000),

@@ -12,7 +12,7 @@ import { Workspace } from "./workspace/workspace";
 import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
 import type { Model } from "./model";
-import { nextService } from "./gaps/services";
+import { guidedServices, nextService } from "./gaps/services";
 import { recordProgress } from "./gaps/progress";
 import type { Reader } from "./workspace/reader";
 import { TestPanel } from "./results/test-panel";
@@ -38,7 +38,10 @@ export function drawPage(
     bench = document.createElement("lab-tests") as TestRunner;
   const figure = new Figure2Checklist(model.runs),
     workspace = new Workspace(model, lab, editor, reader);
-  editor.init(model.files);
+  editor.init(
+    model.files,
+    guidedServices(lab.services).map(({ folder }) => folder),
+  );
   bench.init(model);
   figure.init(lab.figure);
   model.runs.changed.on(() => figure.draw());

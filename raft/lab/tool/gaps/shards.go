@@ -90,7 +90,7 @@ has DeleteShard(shard, cfg.Num).`,
 			Rule: "Answer Get and Put only for a shard that your group serves. Having its frozen data is not enough.",
 			Task: `This code answers whenever the group has a shard's data, but
 during a move two groups have it. Which field of the type shard,
-below, says that this group may answer?`,
+above, says that this group may answer?`,
 			Test:  "JoinLeave5B",
 			Hint:  "A frozen shard still has its data, but s.serves is false. Get and Put need the same condition.",
 			Kinds: []rules.Kind{rules.RuleBroken, kvsuite.NotSharded, kvsuite.Contradiction},

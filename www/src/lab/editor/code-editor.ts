@@ -12,6 +12,9 @@ const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 /** On a phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
 const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
+/** In a narrower window nearly every line would wrap, so the code scrolls sideways instead. */
+const wrapsLines = matchMedia("(min-width: 761px)");
+
 const fields = { history: cm.historyField };
 
 const highlighting = cm.HighlightStyle.define([
@@ -50,6 +53,7 @@ const theme = cm.EditorView.theme({
 
 export class CodeEditor extends HTMLElement {
   #files!: Files;
+  #parts: readonly string[] = [];
   /** Each file's editor state and text, by name. */
   #states = new Map<string, { state: cm.EditorState; text: string }>();
   #view!: cm.EditorView;
@@ -57,9 +61,10 @@ export class CodeEditor extends HTMLElement {
   #overlayHeight = 0;
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
-  /** Connects the editor to the files. */
-  init(files: Files): void {
+  /** Connects the editor to the files. The files in each folder of `parts` are listed apart from all others. */
+  init(files: Files, parts: readonly string[]): void {
     this.#files = files;
+    this.#parts = parts;
     const box = h("div", { class: "code" });
     this.append(this.#tabs, box);
     const root = box.attachShadow({ mode: "open" });
@@ -219,6 +224,9 @@ export class CodeEditor extends HTMLElement {
         ),
       );
     }
+    const partOf = (name: string) => this.#parts.find((folder) => name.startsWith(`${folder}/`));
+    for (const tab of this.#tabs.children)
+      set(tab, "data-other-part", !this.#files.readOnly && partOf(tab.textContent!) !== partOf(this.#open));
     for (const tab of this.#tabs.children) {
       const open = tab.textContent === this.#open;
       if (open && tab.getAttribute("aria-selected") !== "true") this.#scrollToTab(tab as HTMLElement);
@@ -239,6 +247,8 @@ export class CodeEditor extends HTMLElement {
   #state(file: EditedFile): cm.EditorState {
     const extensions: cm.Extension = [
       cm.lineNumbers(),
+      wrapsLines.matches ? cm.EditorView.lineWrapping : [],
+      cm.EditorView.inputHandler.of(indentBelowComment),
       cm.highlightActiveLine(),
       cm.highlightActiveLineGutter(),
       cm.highlightSpecialChars(),
@@ -271,6 +281,17 @@ export class CodeEditor extends HTMLElement {
     }
     return cm.EditorState.create({ doc: file.text, extensions });
   }
+}
+
+/** Indents text typed into an empty line like the comment above it. An empty gap is such a line. */
+function indentBelowComment(view: cm.EditorView, from: number, to: number, text: string): boolean {
+  const { doc } = view.state;
+  if (from === 0 || from !== to || doc.lineAt(from).text !== "" || !/^[^\s}]/.test(text)) return false;
+  const indent = /^\s+(?=\/\/)/.exec(doc.lineAt(from - 1).text)?.[0];
+  if (!indent) return false;
+  const insert = indent + text;
+  view.dispatch({ changes: { from, insert }, selection: { anchor: from + insert.length }, scrollIntoView: true });
+  return true;
 }
 
 /** Returns the smallest single replacement that turns one text into another, which keeps the cursor in place. */

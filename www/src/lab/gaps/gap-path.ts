@@ -2,6 +2,7 @@
 // gap of the current part, and the task of the current gap.
 
 import { button, drawOnce, h, say, set } from "../../ui/dom";
+import { count } from "../../ui/labels";
 import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
 import type { Model } from "../model";
@@ -19,7 +20,9 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
     task = h("span"),
     lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" }),
     introduction = button("Introduction", () => showIntroduction(files.service), { class: "link" });
-  const warning = h("p", { class: "warning" });
+  const unfinished = h("span"),
+    toRaft = button("Finish your Raft", () => gaps.resume(""), { class: "link" }),
+    warning = h("p", { class: "warning" }, unfinished, " ", toRaft);
   const tabs = h("nav", { class: "chapters", "aria-label": "Parts of the lab" }, ...parts.map(({ tab }) => tab));
   const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
   const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text, warning);
@@ -46,9 +49,9 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
       set(step, "data-done", done);
     });
     text.hidden = !current;
-    const unsolved = here && gaps.next(gaps.stepsIn(""));
-    warning.hidden = !unsolved;
-    if (unsolved) say(warning, `This part needs a working Raft: solve gap ${unsolved.number} first.`);
+    const unsolved = here ? gaps.stepsIn("").filter(({ done }) => !done).length : 0;
+    warning.hidden = unsolved === 0;
+    say(unfinished, `These tests can fail because your Raft has ${count(unsolved, "unsolved gap")}.`);
     if (!current) return;
     say(title, `Gap ${current.number}: ${current.title}.`);
     say(task, current.rule);

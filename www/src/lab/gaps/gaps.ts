@@ -162,7 +162,7 @@ export class Gaps {
     return this.steps(this.#parse("all", this.files)).filter((gap) => this.folderOf(gap) === folder);
   }
 
-  folderOf({ file }: Gap): string {
+  folderOf({ file }: Pick<Gap, "file">): string {
     return this.files.services.find((folder) => file.startsWith(`${folder}/`)) ?? "";
   }
 
@@ -174,7 +174,7 @@ export class Gaps {
       last = steps.find(({ number }) => number === this.#visited[folder]);
     const step = last && !last.done ? last : (this.next(steps) ?? last ?? steps[0]);
     if (step) return this.go(step.number);
-    const inFolder = ({ name }: SourceFile) => !folder || name.startsWith(`${folder}/`);
+    const inFolder = ({ name }: SourceFile) => this.folderOf({ file: name }) === folder;
     this.files.choose(this.files.list.find(inFolder)?.name ?? "");
     this.runs.choose(this.runs.parts.at(folder ? -1 : 0)!);
   }

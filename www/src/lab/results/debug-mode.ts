@@ -24,6 +24,8 @@ export class DebugMode {
       // Do not open the debugger if the cases of an unfinished gap explain the failure better, or if the student has
       // edited the code since the run.
       const gap = gaps.blamed(test);
+      // A correct service can fail on a Raft with unfilled gaps.
+      if (test.service && gaps.stepsIn("").some(({ changed }) => !changed)) return;
       if (!test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
     });
     runs.changed.on(() => {

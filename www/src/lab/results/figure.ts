@@ -47,7 +47,9 @@ export class Figure2Checklist {
   }
 
   draw(): void {
-    this.element.hidden = !isOpen("rule");
+    const { part, raft } = this.runs,
+      testsRaft = part === "" || raft.some(({ test }) => test.part === part);
+    this.element.hidden = !isOpen("rule") || !testsRaft;
     const lines = this.states(),
       seen = this.runs.trials;
     const kept = lines.filter(({ state }) => state === "kept").length;

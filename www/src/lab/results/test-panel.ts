@@ -204,7 +204,7 @@ export class TestPanel extends HTMLElement {
       const seed = runs > 1 ? ` with seed ${outcome.seed}` : "";
       return outdated
         ? ["This test passed before your last change.", ""]
-        : [`Your ${service ? "service" : "Raft"} passes${seed}.`, outcome.line];
+        : [`Your ${service ? "service" : "Raft"} passes this test${seed}.`, outcome.line];
     }
     // For a service, the gap at fault says more than an uncertain finding.
     const { finding: found, ...withoutFinding } = outcome;

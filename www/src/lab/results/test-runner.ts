@@ -243,7 +243,7 @@ export class TestRunner extends HTMLElement {
     say(
       this.#next,
       this.#step
-        ? `Next: gap ${this.#step.number}, ${this.#step.title}`
+        ? `Next: gap ${this.#step.number} (${this.#step.title})`
         : all
           ? `Next: ${service?.name ?? "many seeds"}`
           : runs.next
