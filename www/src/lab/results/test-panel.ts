@@ -198,7 +198,7 @@ export class TestPanel extends HTMLElement {
   #verdict(outcome: Outcome | undefined, debugging: boolean): Verdict {
     const { test, service, runs, outdated } = this.#test;
     if (!outcome)
-      return debugging ? ["Reproducing the run…", this.#model.builds.status] : [`Tests: ${test.title}.`, ""];
+      return debugging ? ["Reproducing the run…", this.#model.builds.status] : [`This test checks: ${test.title}.`, ""];
     if (outcome.verdict === "skipped") return ["Skipped.", outcome.line];
     if (outcome.verdict === "passed") {
       const seed = runs > 1 ? ` with seed ${outcome.seed}` : "";
@@ -260,6 +260,7 @@ export class TestPanel extends HTMLElement {
   #toggleEditor(): void {
     this.#model.debug.showCode(!this.#model.debug.showsCode);
     this.revealCode();
+    this.focus(); // in the editor, the next shortcut would be typed into the code
   }
 
   /** Moves the cursor to the line at fault, if the editor is beside the debugger. */
