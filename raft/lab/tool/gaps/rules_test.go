@@ -58,13 +58,7 @@ var literal = map[int]string{
 	16: `for i := range old.Shards {
 			if old.Shards[i] != cfg.Shards[i] && !sck.move(shardcfg.Tshid(i), old, cfg) { return }
 		}
-		sck.store.Put(currentKey, cfg.String(), version)
-		for i := range old.Shards {
-			if old.Shards[i] != cfg.Shards[i] {
-				shardgrp.MakeClerk(sck.clnt, old.Groups[old.Shards[i]]).DeleteShard(shardcfg.Tshid(i), cfg.Num)
-			}
-		}
-	`,
+	` + gapOf(16).Guess,
 	17: strings.ReplaceAll(gapOf(17).Guess, "s.data != nil", "s.data != nil && s.serves"),
 	18: `if num == s.num { return rpc.OK }
 		if num < s.num { return rpc.ErrWrongGroup }

@@ -45,18 +45,29 @@ func Shards() []Gap {
 		}
 	}
 `,
-			Rule: "Move every shard whose group changes, and stop if a move fails. Then publish the new " +
-				"configuration, and delete the old copies.",
-			Task: `old.Shards[i] and cfg.Shards[i] are the old and the new group of
-shard i. With shard := shardcfg.Tshid(i):
-Move: sck.move(shard, old, cfg) freezes and installs. It returns
-false if another controller has taken over.
-Publish: sck.store.Put(currentKey, cfg.String(), version)
-Delete: shardgrp.MakeClerk(sck.clnt, old.Groups[old.Shards[i]])
-has DeleteShard(shard, cfg.Num).`,
+			Guess: `
+	// Publish the new configuration.
+	if sck.store.Put(currentKey, cfg.String(), version) == rpc.ErrVersion {
+		return // another controller has finished this change
+	}
+	// Delete the old copies.
+	for shard := range shardcfg.Tshid(shardcfg.NShards) {
+		if old.Shards[shard] != cfg.Shards[shard] {
+			from := old.Groups[old.Shards[shard]]
+			shardgrp.MakeClerk(sck.clnt, from).DeleteShard(shard, cfg.Num)
+		}
+	}
+`,
+			Rule: "Move every shard whose group changes before you publish the new configuration, and stop if a " +
+				"move fails.",
+			Task: `The code below publishes and deletes, but moves nothing yet.
+Add a loop above it, like the one that deletes:
+1. For each shard whose group changes, call
+sck.move(shard, old, cfg), which freezes and installs it.
+2. Return if that is false: another controller has taken over.`,
 			Test: "JoinBasic5A",
-			Hint: "Write two loops over the shards with old.Shards[i] != cfg.Shards[i]: one that moves and one that " +
-				"deletes. Publish between them.",
+			Hint: "Copy the loop that deletes to the top of the function, and replace the body of its if with: " +
+				"if !sck.move(shard, old, cfg) { return }",
 			Kinds: []rules.Kind{kvsuite.WrongConfig, kvsuite.NoAnswer, kvsuite.Contradiction},
 		},
 		{
