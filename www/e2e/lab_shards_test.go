@@ -24,6 +24,8 @@ func TestShardsInTabs(t *testing.T) {
 	ask(`room.ask("put x 1")`)
 	first.labPress("section.trouble", "Add group 2")
 	waitText(t, first, answers, "group 2 has joined", labBuildTimeout)
+	waitTrue(t, first, "the console's examples after a command", loadTimeout,
+		`document.querySelector("tabraft-console .examples button").checkVisibility()`)
 	waitText(t, first, "lab-groups [aria-label='Group 2']", "serves 6 shards", loadTimeout)
 
 	const keys = `const { keys, now } = room.state().seats[0].digest.raft.database.shards;

@@ -11,6 +11,9 @@ import type { Shard, ShardGroup, Sharding } from "./sharding";
 const shardMoveDuration = 900;
 const stagger = 90;
 
+/** The seats of each group. */
+export type Layout = readonly (readonly number[])[];
+
 /** The callbacks for clicks in the picture. */
 export interface Actions {
   /** Selects a server. */
@@ -21,20 +24,25 @@ export interface Actions {
 
 export class RoomGroups extends HTMLElement {
   #actions: Actions | undefined;
+  #expected: Layout | undefined;
   #rings: RoomRing[] = [];
   #views: GroupView[] = [];
   #squares: HTMLLIElement[] = [];
   #drawn = "";
 
-  begin(actions: Actions): void {
+  /** `expected` lists the seats of each group, if they are known before any server has reported them. */
+  begin(actions: Actions, expected?: Layout): void {
     this.#actions = actions;
+    this.#expected = expected;
   }
 
   draw(state: RoomState, sharding: Sharding | undefined): void {
-    const groups = JSON.stringify(sharding?.groups.map(({ seats }) => seats));
+    const expected = this.#expected?.flat().length === state.seats?.length ? this.#expected : undefined,
+      layout = sharding?.groups.map(({ seats }) => seats) ?? expected,
+      groups = JSON.stringify(layout);
     if (groups !== this.#drawn || this.#rings.length === 0) {
       this.#drawn = groups;
-      this.#make(sharding?.groups);
+      this.#make(layout);
     }
     for (const ring of this.#rings) ring.draw(state);
     if (!sharding) return;
@@ -46,7 +54,7 @@ export class RoomGroups extends HTMLElement {
     for (const ring of this.#rings) ring.send(...frame);
   }
 
-  #make(groups: readonly ShardGroup[] | undefined): void {
+  #make(groups: Layout | undefined): void {
     const picked = (seat: number) => this.#actions!.select(seat);
     set(this, "data-groups", groups ? groups.length : false);
     this.#squares = [];
@@ -56,8 +64,8 @@ export class RoomGroups extends HTMLElement {
       this.replaceChildren(this.#rings[0]!.ring);
       return;
     }
-    this.#rings = groups.map(({ seats }) => new RoomRing(h("story-ring"), picked, seats));
-    this.#views = groups.map(({ number }, i) => new GroupView(number, this.#rings[i]!));
+    this.#rings = groups.map((seats) => new RoomRing(h("story-ring"), picked, seats));
+    this.#views = this.#rings.map((ring, i) => new GroupView(i + 1, ring));
     this.replaceChildren(...this.#views.map(({ element }) => element));
   }
 

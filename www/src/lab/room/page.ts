@@ -8,7 +8,7 @@ import { at } from "../../ui/site";
 import { showInTabStrip } from "../../ui/tab-strip";
 import { variablesTable } from "../results/variables";
 import { RoomConsole } from "./console";
-import { RoomGroups } from "./groups";
+import { type Layout, RoomGroups } from "./groups";
 import { roleOf, withRoleName } from "./labels";
 import type { RoomModel } from "./model";
 import { RoomOperations } from "./operations";
@@ -24,7 +24,7 @@ customElements.define("tabraft-console", RoomConsole);
 customElements.define("tabraft-invite", InviteDialog);
 
 /** Builds the page. Returns the picture of the servers, so that the caller can add messages to it. */
-export function drawRoom(model: RoomModel, server: RoomServer): RoomGroups {
+export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout): RoomGroups {
   const groups = document.createElement("lab-groups") as RoomGroups,
     inviteDialog = document.createElement("tabraft-invite") as InviteDialog,
     commands = document.createElement("tabraft-console") as RoomConsole,
@@ -63,7 +63,7 @@ export function drawRoom(model: RoomModel, server: RoomServer): RoomGroups {
   );
   commands.begin(model);
   model.entered.on((line) => void commands.show(line, model.execute(line)));
-  groups.begin({ select: (seat) => seats[seat]?.open(), enter: (line) => model.entered.emit(line) });
+  groups.begin({ select: (seat) => seats[seat]?.open(), enter: (line) => model.entered.emit(line) }, expected);
 
   const draw = () => {
     banner.draw();
@@ -82,7 +82,7 @@ export function drawRoom(model: RoomModel, server: RoomServer): RoomGroups {
       room: { name: state.room },
     });
     if (document.hidden) return;
-    say(title, sharding ? "Shards" : hasDatabase ? "Your database" : raft ? "Your Raft" : "Lab room");
+    say(title, sharding || expected ? "Shards" : hasDatabase ? "Your database" : raft ? "Your Raft" : "Lab room");
     invite.hidden = model.parts.startExtra !== undefined; // other browsers cannot reach extras
     say(write, model.writing ? "Stop writing" : "Start writing");
     write.hidden = !hasDatabase || model.advice.action?.label === write.textContent;

@@ -62,7 +62,9 @@ const model: RoomModel = new RoomModel({
   signaling: signalAddress() !== "",
   webRTC: hasWebRTC(),
 });
-const groups = drawRoom(model, server);
+/** The demo's two groups are drawn from the start, so that the picture does not change once its servers run. */
+const demoGroups = [0, 3].map((first) => [first, first + 1, first + 2]);
+const groups = drawRoom(model, server, demo ? demoGroups : undefined);
 
 /**
  * Starts an instance of the room's program (wasm/cmd/labroom). `seat` is the seat that it should take, or -1 for any.

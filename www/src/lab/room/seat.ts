@@ -61,7 +61,8 @@ export class RoomSeat extends HTMLElement {
       local = model.local(n);
     const group = model.sharding?.groups.find(({ seats }) => seats.includes(n))?.number;
     set(this, "data-tint", raft ? (group ?? raft.term) % 6 : false);
-    set(this, "data-role", !raft ? "down" : raft.leader ? "leader" : "server");
+    const idle = ["starting", "not started"].includes(status(seat)) ? "starting" : "down";
+    set(this, "data-role", !raft ? idle : raft.leader ? "leader" : "server");
     const cutOff = this.#others.length > 0 && this.#disconnected ? ", cut off" : "";
     say(this.#status, status(seat) + (raft ? `, term ${raft.term}` : "") + cutOff);
     say(this.#place, local ? "this tab" : seat.up ? "another tab" : "");
