@@ -32,7 +32,8 @@ export function describeStep(
     event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
   );
   const subject = new RegExp(`^(S|[Ss]erver )${step.lane} `); // the trace names it already
-  const all = [...clauses, ...notes.map((note) => note.replace(subject, ""))];
+  const predicate = (note: string) => note.replace(subject, "").replace(/^the test: /, "is targeted by the test: ");
+  const all = [...clauses, ...notes.map(predicate)];
   return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
 }
 

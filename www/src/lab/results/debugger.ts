@@ -109,6 +109,7 @@ export class Debugger {
     this.#longer.hidden = !late || !delays.some((delay) => delay > late);
     this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
     this.#runs.hidden = !shorter || other !== undefined;
+    this.#search.hidden = other !== undefined;
     say(this.#search, searching ? "Looking for a shorter run…" : searched && !shorter ? "No shorter run found" : "");
     if (shorter) {
       say(this.#original, `This run: ${duration(test.shown!)}`);

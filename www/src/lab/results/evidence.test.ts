@@ -89,6 +89,19 @@ test("a what-if run shares the time axis with the original, and its answer comes
   assert.match(answer(doubleVote), /^Still fails if /);
 });
 
+test("a what-if run shows the new term that made the message stale", () => {
+  const vote = rpc(60, 4, 1, 2, "RequestVote");
+  const stale: StoryEvent[] = [
+    ...vote.slice(0, 3),
+    { at: 70, kind: "server", server: 1, role: "candidate", term: 2 },
+    { at: 80, kind: "received", message: 9 },
+  ];
+  const broken: StoryEvent = { at: 80, kind: "broken", server: 1, rule: "stale", text: "", proof: [4] };
+  const change = { call: 4, reply: true, lost: true };
+  const tracks = compare(outcome("failed", [...stale, broken]), outcome("passed", stale.slice(0, -1)), change);
+  for (const { visible } of tracks) assert.ok([...visible].some(({ at, lane }) => at === 70 && lane === 1));
+});
+
 test("a finding splits into a headline and a reason", () => {
   assert.deepEqual(splitSentence("server 0 votes for server 2 in term 3; it voted for server 1 at 2.110 s"), [
     "S0 votes for S2 in term 3.",

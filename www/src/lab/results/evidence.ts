@@ -144,12 +144,22 @@ export function changedMessage({ steps }: Track, { call, reply }: Change): Messa
   return steps.flatMap(({ sent }) => sent).find(({ message }) => message === 2 * call + (reply ? 1 : 0));
 }
 
+/** Returns the last step in which a message's receiver changed its term while the message was in flight, if any. */
+function termChangeBefore(steps: readonly Step[], message: Message | undefined): Step | undefined {
+  if (!message?.receivedIn) return undefined;
+  const { to, sentIn, receivedIn } = message;
+  const inFlight = steps.slice(steps.indexOf(sentIn), steps.indexOf(receivedIn));
+  return inFlight.filter(({ states }, i) => i > 0 && states[to]?.term !== inFlight[i - 1]!.states[to]?.term).at(-1);
+}
+
 /** Returns the tracks of a run and of its "what if" run, which both have a story. They show the changed message, its
  * first consequences, and how each run ends. */
 export function compare(original: Outcome, whatIf: Outcome, change: Change): [Analysis, Analysis] {
   const [left, right] = [analyze(original), analyze(whatIf)];
   left.title = "Original run";
   right.title = change.lost ? "With the message lost" : "With the message delayed";
+  const onTime = changedMessage(left, change);
+  const termChange = termChangeBefore(left.steps, onTime);
   for (const track of [left, right]) {
     const message = changedMessage(track, change);
     const ending = track.fault ?? addEnding(track.story, track.steps as Step[], "The run ends.");
@@ -158,12 +168,12 @@ export function compare(original: Outcome, whatIf: Outcome, change: Change): [An
     if (!message) continue;
     const arrival = message.receivedIn;
     track.visible.add(message.sentIn).add(arrival ?? message.sentIn);
+    for (const step of track.steps) if (termChange && sameStep(step, termChange)) track.visible.add(step);
     const undelivered = `${change.reply ? "Reply" : "Request"} ${change.lost ? "lost" : "delayed"}`;
     const text = track === left ? "On time" : arrival ? "Late" : undelivered;
     const marked = arrival ?? message.sentIn;
     if (marked !== track.fault) track.tags.set(marked, { kind: "changed", text });
   }
-  const onTime = changedMessage(left, change);
   const from = onTime?.receivedIn?.at ?? 0;
   const known = left.steps.filter(({ at }) => at >= from);
   const news = right.steps.filter(
