@@ -151,7 +151,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	return c.finish(all)
 }
 
-func reportPage(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
+var reportPage = func(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
 
 func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
 	runs := f.count

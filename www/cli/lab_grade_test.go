@@ -101,8 +101,8 @@ func TestGradingChangesNoInput(t *testing.T) {
 func TestUploadIsAdvisedOnlyWithNewGrades(t *testing.T) {
 	for flag, want := range map[string]string{"-overwrite": "Upload it.", "-overwrite=false": "nothing to upload."} {
 		dir := classFolder(t, map[string]string{"table.csv": worksheet})
-		if _, out, errs := lab(t, "grade", flag, "-table", filepath.Join(dir, "table.csv"), dir); !strings.Contains(out,
-			want) {
+		_, out, errs := lab(t, "grade", flag, "-table", filepath.Join(dir, "table.csv"), dir)
+		if !strings.Contains(out, want) {
 			t.Errorf("%s: %s%s", flag, out, errs)
 		}
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +21,8 @@ import (
 
 // TestMain lets lab grade start this program as its sandbox, as it starts tabraft.
 func TestMain(m *testing.M) {
+	// These tests run before the site is built. The browser tests check the real pages of a report.
+	reportPage = func(data any) ([]byte, error) { return json.Marshal(data) }
 	if len(os.Args) > 1 && os.Args[1] == grade.HostCommand {
 		os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 	}
