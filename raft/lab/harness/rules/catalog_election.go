@@ -104,7 +104,7 @@ var VotesOfOtherTerms = define("votes-of-other-terms", ruleInfo{
 	certain:     true,
 	causes:      []Rule{TwoLeadersInTerm},
 	atTermStart: true,
-	evidence: []evidenceFunc{gotVote, func(trigger, e *event) bool {
+	evidence: []evidenceFunc{func(trigger, e *event) bool {
 		return gotVote(trigger, e) && e.args.term < trigger.leaderTerm()
 	}},
 })
