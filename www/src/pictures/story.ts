@@ -139,14 +139,6 @@ export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-/** Returns the events that prove the broken rule at the end of a story, and the time of the last one.
- * Without a proof it is the time of the story's last event. */
-export function causeIn({ events }: Story): { proof: readonly number[]; at: number } {
-  const last = events.at(-1),
-    proof = last?.kind === "broken" ? (last.proof ?? []) : [];
-  return { proof, at: (events[Math.max(...proof)] ?? last)?.at ?? 0 };
-}
-
 /** A server at one moment. */
 export interface ServerNow {
   up: boolean;
