@@ -194,7 +194,8 @@ export function momentOf(story: Story, place: number, earlier?: Moment): Moment 
   return moment;
 }
 
-function newServer(): ServerNow {
+/** Returns a follower in term 0 with an empty log. */
+export function newServer(): ServerNow {
   return {
     up: true,
     cut: false,

@@ -9,7 +9,7 @@ import { TextDebouncer } from "../debounce";
 import { live } from "../live";
 import { cutLinks } from "../network";
 import type { Pick, RingServer } from "../../pictures/ring";
-import type { Role, ServerNow } from "../../pictures/story";
+import { newServer, type Role, type ServerNow } from "../../pictures/story";
 import type { Square } from "../../pictures/ring-node";
 import { Traffic } from "../../pictures/traffic";
 import {
@@ -40,21 +40,7 @@ const vacant: RingServer = {
   vacant: true,
   description: "An empty slot: open a tab to add a server",
 };
-const emptySlot: ServerNow = {
-  up: true,
-  cut: false,
-  role: "follower",
-  term: 0,
-  votedFor: null,
-  leader: null,
-  votes: [],
-  commitIndex: 0,
-  lastApplied: 0,
-  firstIndex: 1,
-  timer: null,
-  variables: {},
-  log: [],
-};
+const emptySlot = newServer();
 
 export class ServerRing extends HTMLElement {
   #ring = h("story-ring");
