@@ -108,8 +108,8 @@ func (m module) addTests(parts []submission.Part, year course.Year) {
 	m.files[serviceTestFile] = string(text)
 }
 
-// asText is the suffix that disables a test file which does not compile in the new module.
-const asText = ".txt"
+// disabledSuffix is appended to the name of a test file that does not compile in the new module.
+const disabledSuffix = ".txt"
 
 // checkTests compiles a new module's tests and checks that the lab accepts the student's Make. It disables the
 // student's own tests that depend on the course's tester, and adds all problems to work.Advice.
@@ -125,13 +125,13 @@ func checkTests(ctx context.Context, dir string, work *submission.Work) error {
 				!strings.Contains(output, name+":") {
 				continue
 			}
-			if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, name+asText)); err != nil {
+			if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, name+disabledSuffix)); err != nil {
 				return err
 			}
 			delete(work.Files, name)
 			disabled++
 			work.Advice = append(work.Advice,
-				fmt.Sprintf("%s does not compile without the course's tests. It is called %s now.", name, name+asText))
+				fmt.Sprintf("%s does not compile without the course's tests. It is called %s now.", name, name+disabledSuffix))
 		}
 		if disabled > 0 {
 			continue

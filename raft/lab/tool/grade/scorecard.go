@@ -18,7 +18,8 @@ type Scorecard struct {
 	Selection
 	Points    float64 `json:"points"`
 	MaxPoints float64 `json:"of"`
-	// TextbookPoints is the score of a service on the textbook Raft, if that is higher than Points.
+	// TextbookPoints is what the student's service scores on the textbook's Raft instead of the student's own. It is
+	// set only if that is higher than Points.
 	TextbookPoints float64 `json:"ours,omitempty"`
 	Tests          []*Test `json:"tests"`
 	// Lines has the text of the source lines that failures point to, keyed by location, such as "your/raft/raft.go:12".
