@@ -21,7 +21,7 @@ func lockDir(path string) (*dirLock, error) {
 	handle, err := syscall.CreateFile(name, syscall.GENERIC_READ|syscall.GENERIC_WRITE, syscall.FILE_SHARE_READ, nil,
 		syscall.OPEN_ALWAYS, syscall.FILE_ATTRIBUTE_NORMAL, 0)
 	if errors.Is(err, errSharingViolation) {
-		return nil, locked(path, "")
+		return nil, lockedError(path, "")
 	}
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: path, Err: err}
