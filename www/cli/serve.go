@@ -103,7 +103,7 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // listenAndServe serves until ctx ends.
 func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Writer) error {
 	logger := o.logs.logger(stderr, o.verbose)
-	certificate, err := o.certificate()
+	certificate, err := loadCertificate(o.cert, o.key, logger)
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 	}
 	serve := func() error { return server.Serve(sockets) }
 	if certificate != nil {
-		server.TLSConfig = &tls.Config{GetCertificate: certificate}
+		server.TLSConfig = &tls.Config{GetCertificate: certificate.get}
 		serve = func() error { return server.ServeTLS(sockets, "", "") }
 	}
 	if !www.Site().Built() {
@@ -255,25 +255,6 @@ func (o *serveOptions) forHosts(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-// certificate returns a function that reads the certificate for a connection, or nil without
-// -tls-cert.
-func (o *serveOptions) certificate() (func(*tls.ClientHelloInfo) (*tls.Certificate, error), error) {
-	if o.cert == "" && o.key == "" {
-		return nil, nil
-	}
-	if o.cert == "" || o.key == "" {
-		return nil, errors.New("https needs both -tls-cert and -tls-key")
-	}
-	read := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(o.cert, o.key)
-		return &pair, err
-	}
-	if _, err := read(nil); err != nil {
-		return nil, fmt.Errorf("-tls-cert and -tls-key: %w", err)
-	}
-	return read, nil
 }
 
 // listen listens on addr. Its errors say what to do.
