@@ -134,7 +134,8 @@ func (f *firefox) start() {
 	args := []string{"--remote-debugging-port=0", "--remote-allow-system-access", "--no-remote", "--new-instance",
 		"--profile", f.profile,
 		"--headless", fmt.Sprintf("--width=%d", windowWidth), fmt.Sprintf("--height=%d", windowHeight)}
-	env := append(os.Environ(), "MOZ_CRASHREPORTER_DISABLE=1")
+	// Firefox refuses to run as root if HOME belongs to another user, as it does in GitHub's container jobs.
+	env := append(os.Environ(), "HOME="+f.profile, "MOZ_CRASHREPORTER_DISABLE=1")
 	life, err := startProcessWith(processOptions{env: env}, firefoxPath(f.t), args...)
 	must.Succeed(f.t, err)
 	f.life = life
