@@ -19,6 +19,8 @@ import (
 type staticHost struct {
 	url     string
 	down    atomic.Bool
+	silent  atomic.Bool // requests get no answer, as if the network dropped the packets
+	stalls  atomic.Bool // likewise, but only after the headers and the first bytes
 	updated atomic.Bool // every asset has a new name, which ends in "v2", and the old ones are gone
 	noWasm  atomic.Bool // the programs are missing, as in the middle of a deployment
 	gotLab  atomic.Bool // the lab's compiler was requested
@@ -42,6 +44,12 @@ func startStaticHost(t *testing.T) *staticHost {
 		switch {
 		case h.down.Load():
 			panic(http.ErrAbortHandler)
+		case h.stalls.Load():
+			_, _ = io.WriteString(w, "<!doctype html>")
+			_ = http.NewResponseController(w).Flush()
+			fallthrough
+		case h.silent.Load():
+			<-t.Context().Done()
 		case path == "/learn/offline.service.js":
 			w.Header().Set("Content-Type", "text/javascript")
 			_, _ = io.WriteString(w, learnOnlyWorker)
@@ -82,7 +90,8 @@ func wantVersion(t *testing.T, tb *tab, updated bool) {
 	}
 }
 
-// The first page reloads offline, and has the files of a single version before, during and after an update.
+// The first page reloads if the server is down or silent, and has the files of a single version before, during and
+// after an update.
 func TestFirstPageOffline(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -117,6 +126,13 @@ func TestFirstPageOffline(t *testing.T) {
 	waitTrue(t, tb, "the stored value", loadTimeout, `tabraft.get("kept").then(({ value }) => value === "yes")`)
 	if host.gotLab.Load() {
 		t.Error("the lab was downloaded although it was never opened")
+	}
+
+	host.down.Store(false)
+	for _, fault := range []*atomic.Bool{&host.silent, &host.stalls} {
+		fault.Store(true)
+		tb.reload()
+		wantVersion(t, tb, true)
 	}
 }
 

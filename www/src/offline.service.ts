@@ -31,6 +31,8 @@ const root = new URL("./", location.href).href;
 /** One origin can host several copies of the site. */
 const cacheName = `tabraft ${root}`;
 const sandboxFrame = "lab/frame/";
+/** How long a stored page waits for the server's version. Wi-Fi without an uplink drops packets and reports nothing. */
+const networkTimeoutMs = 1500;
 
 /** The pages that can be stored, each with the pages that it shows in frames. */
 const pages = new Map([
@@ -76,9 +78,15 @@ async function cacheFirst(request: Request, path: string): Promise<Response> {
 }
 
 async function networkFirst(request: Request, path: string): Promise<Response> {
-  const response = await fetch(request).catch(() => Response.error());
-  const unreachable = response.type === "error" || response.status >= 500; // a proxy answers 502 for a stopped server
-  return (unreachable && (await lookUp(path))) || response;
+  const fetched = fetch(request),
+    stored = await lookUp(path);
+  if (!stored) return fetched;
+  const complete = fetched.then(async (response) => {
+    await response.clone().arrayBuffer(); // the network can also go silent after the headers
+    return response.status >= 500 ? stored : response; // a proxy answers 502 for a stopped server
+  });
+  const timeout = new Promise<Response>((resolve) => setTimeout(resolve, networkTimeoutMs, stored));
+  return Promise.race([complete.catch(() => stored), timeout]);
 }
 
 /** Returns the paths of the files that a page needs. Link previews and prefetches for other pages do not count. */
