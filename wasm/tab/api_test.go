@@ -16,29 +16,30 @@ import (
 
 // Every State has all fields that the page reads, and its lists are never null.
 func TestStateInJSON(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	w.await("it leads", func() bool { return s.State().Problem == "" && s.State().Signaling == "connected" })
-	well := s.State()
-	s.Crash()
-	for name, state := range map[string]view.State{"leading": well, "crashed": s.State(), "failed": FailedState(w.room, os.ErrNotExist)} {
-		b, err := json.Marshal(state)
-		must.Succeed(t, err)
-		var o map[string]any
-		must.Succeed(t, json.Unmarshal(b, &o))
-		if _, ok := o["members"].([]any); !ok {
-			t.Errorf("%s: members are %v", name, o["members"])
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		w.await("it leads", func() bool { return s.State().Problem == "" && s.State().Signaling == "connected" })
+		well := s.State()
+		s.Crash()
+		for name, state := range map[string]view.State{"leading": well, "crashed": s.State(), "failed": FailedState(w.room, os.ErrNotExist)} {
+			b, err := json.Marshal(state)
+			must.Succeed(t, err)
+			var o map[string]any
+			must.Succeed(t, json.Unmarshal(b, &o))
+			if _, ok := o["members"].([]any); !ok {
+				t.Errorf("%s: members are %v", name, o["members"])
+			}
+			if c, _ := o["configuration"].(map[string]any); !isList(c["voters"]) || !isList(c["outgoing"]) || !isList(c["learners"]) {
+				t.Errorf("%s: the configuration is %v", name, o["configuration"])
+			}
+			if _, ok := o["term"].(float64); !ok || o["reason"] == nil || o["problem"] == nil {
+				t.Errorf("%s: %s", name, b)
+			}
 		}
-		if c, _ := o["configuration"].(map[string]any); !isList(c["voters"]) || !isList(c["outgoing"]) || !isList(c["learners"]) {
-			t.Errorf("%s: the configuration is %v", name, o["configuration"])
+		if b, _ := json.Marshal(s.Log(1, 5)); string(b) != "[]" {
+			t.Errorf("the log of a crashed server is %s", b)
 		}
-		if _, ok := o["term"].(float64); !ok || o["reason"] == nil || o["problem"] == nil {
-			t.Errorf("%s: %s", name, b)
-		}
-	}
-	if b, _ := json.Marshal(s.Log(1, 5)); string(b) != "[]" {
-		t.Errorf("the log of a crashed server is %s", b)
-	}
+	})
 }
 
 func isList(v any) bool {

@@ -16,14 +16,6 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// inFlight opens a room of one browser without signaling, and so without WebRTC.
-func inFlight(t *testing.T) *world {
-	w := newWorld(t)
-	w.air, w.problem = meshtest.NewBrowser(), "signaling"
-	w.closeSignaling()
-	return w
-}
-
 // ofThree runs a test in virtual time with three tabs of one browser.
 func ofThree(t *testing.T, test func(t *testing.T, w *world, servers []*testServer)) {
 	t.Helper()
@@ -138,55 +130,58 @@ func TestIsolateOverBroadcast(t *testing.T) {
 
 // When the network comes back, the links move to WebRTC. No peer goes down.
 func TestMoveToWebRTC(t *testing.T) {
-	w := inFlight(t)
-	servers := w.tabs(3, "broadcast")
-	w.awaitLeader(servers...)
-	w.openSignaling(w.addr)
-	for _, s := range servers {
-		s.Retry()
-	}
-	w.awaitVia("webrtc", servers...)
-	servers[0].must(put("over WebRTC", "1"))
-	w.awaitSame(servers...)
-	for _, s := range servers {
-		if n := s.count(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Peer != raft.None && !p.Up }); n != 0 {
-			t.Errorf("%d peers went down", n)
+	virtualWorld(t, func(t *testing.T, w *world) {
+		servers := w.tabs(3, "broadcast")
+		w.awaitLeader(servers...)
+		w.network.StartSignaling()
+		for _, s := range servers {
+			s.Retry()
 		}
-	}
-	leader := w.awaitLeader(servers...)
-	leader.Leave()
-	w.awaitLeader(without(servers, leader)...)
+		w.awaitVia("webrtc", servers...)
+		servers[0].must(put("over WebRTC", "1"))
+		w.awaitSame(servers...)
+		for _, s := range servers {
+			if n := s.count(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Peer != raft.None && !p.Up }); n != 0 {
+				t.Errorf("%d peers went down", n)
+			}
+		}
+		leader := w.awaitLeader(servers...)
+		leader.Leave()
+		w.awaitLeader(without(servers, leader)...)
+	})
 }
 
 // Two tabs of one browser and a native server: all use WebRTC.
 func TestTabsAndANativeServer(t *testing.T) {
-	w := newWorld(t)
-	w.air = meshtest.NewBrowser()
-	servers := []*testServer{w.found(), w.join()}
-	native := w.start(signaling.KindNative, w.newHome())
-	w.awaitVia("webrtc", append(servers, native)...)
-	if native.radio != nil {
-		t.Error("a native server has a Broadcaster")
-	}
-	servers[1].must(put("k", "v"))
+	inRoom(t, func(t *testing.T, w *world) {
+		w.air = meshtest.NewBrowser()
+		servers := []*testServer{w.found(), w.join()}
+		native := w.start(signaling.KindNative, w.newHome())
+		w.awaitVia("webrtc", append(servers, native)...)
+		if native.radio != nil {
+			t.Error("a native server has a Broadcaster")
+		}
+		servers[1].must(put("k", "v"))
+	})
 }
 
 // The tabs of a browser without WebRTC are a cluster. A guest from elsewhere learns why it cannot
 // join.
 func TestBrowserWithoutWebRTC(t *testing.T) {
-	w := newWorld(t)
-	w.air, w.noWebRTC, w.problem = meshtest.NewBrowser(), true, "broadcast"
-	servers := w.tabs(3, "broadcast")
-	guest := w.start(signaling.KindNative, w.newHome())
-	servers[2].must(put("k", "v"))
-	w.awaitSame(servers...)
-	w.await("all know the reason", func() bool {
-		for _, s := range servers {
-			if state := s.State(); state.Problem != "broadcast" || !strings.Contains(state.Reason, "This browser has no WebRTC") {
-				return false
+	inRoom(t, func(t *testing.T, w *world) {
+		w.air, w.noWebRTC, w.problem = meshtest.NewBrowser(), true, "broadcast"
+		servers := w.tabs(3, "broadcast")
+		guest := w.start(signaling.KindNative, w.newHome())
+		servers[2].must(put("k", "v"))
+		w.awaitSame(servers...)
+		w.await("all know the reason", func() bool {
+			for _, s := range servers {
+				if state := s.State(); state.Problem != "broadcast" || !strings.Contains(state.Reason, "This browser has no WebRTC") {
+					return false
+				}
 			}
-		}
-		state := guest.State()
-		return state.Problem == "alone" && strings.Contains(state.Reason, "in a browser without WebRTC")
+			state := guest.State()
+			return state.Problem == "alone" && strings.Contains(state.Reason, "in a browser without WebRTC")
+		})
 	})
 }

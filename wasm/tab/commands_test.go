@@ -116,20 +116,21 @@ func TestCommandsWaitForTheSession(t *testing.T) {
 // Commands enter the log in the order of the calls. Some wait for the session, and some come while
 // it opens.
 func TestCommandsKeepTheirOrder(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	replies := []<-chan reply{s.ask(put("k", "x"))}
-	for len(replies) < kv.MaxOutstanding/2 && len(replies[0]) == 0 {
-		replies = append(replies, s.ask(put("k", "x")))
-	}
-	var last uint64
-	for i, ch := range replies {
-		r := w.answered(ch)
-		if r.err != nil || r.Index <= last {
-			t.Fatalf("command %d: %+v %v, the previous one has index %d", i, r.Result, r.err, last)
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		replies := []<-chan reply{s.ask(put("k", "x"))}
+		for len(replies) < kv.MaxOutstanding/2 && len(replies[0]) == 0 {
+			replies = append(replies, s.ask(put("k", "x")))
 		}
-		last = r.Index
-	}
+		var last uint64
+		for i, ch := range replies {
+			r := w.answered(ch)
+			if r.err != nil || r.Index <= last {
+				t.Fatalf("command %d: %+v %v, the previous one has index %d", i, r.Result, r.err, last)
+			}
+			last = r.Index
+		}
+	})
 }
 
 func TestManyCommandsOnAFollower(t *testing.T) {
@@ -175,23 +176,24 @@ func TestManyCommandsOnAFollower(t *testing.T) {
 }
 
 func TestCommandsBeyondALimit(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	for name, c := range map[string]kv.Command{
-		"no key":          put("", "x"),
-		"a long key":      put(strings.Repeat("k", kv.MaxKey+1), "x"),
-		"a long value":    put("k", strings.Repeat("v", kv.MaxValue+1)),
-		"no text":         put("k", "\xff"),
-		"no such command": {Op: 77, Key: "k"},
-	} {
-		if r := w.answered(s.ask(c)); r.err == nil || r.err.Code != CodeInvalid || r.err.Message == "" {
-			t.Errorf("%s: %+v, %+v", name, r.Result, r.err)
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		for name, c := range map[string]kv.Command{
+			"no key":          put("", "x"),
+			"a long key":      put(strings.Repeat("k", kv.MaxKey+1), "x"),
+			"a long value":    put("k", strings.Repeat("v", kv.MaxValue+1)),
+			"no text":         put("k", "\xff"),
+			"no such command": {Op: 77, Key: "k"},
+		} {
+			if r := w.answered(s.ask(c)); r.err == nil || r.err.Code != CodeInvalid || r.err.Message == "" {
+				t.Errorf("%s: %+v, %+v", name, r.Result, r.err)
+			}
 		}
-	}
-	if last := s.State().LastIndex; last > 2 {
-		t.Errorf("the log grew to %d", last)
-	}
-	s.must(put(strings.Repeat("k", kv.MaxKey), strings.Repeat("v", kv.MaxValue)))
+		if last := s.State().LastIndex; last > 2 {
+			t.Errorf("the log grew to %d", last)
+		}
+		s.must(put(strings.Repeat("k", kv.MaxKey), strings.Repeat("v", kv.MaxValue)))
+	})
 }
 
 // Only a limited number of commands can wait for a leader.
@@ -232,23 +234,24 @@ func TestCommandWithoutALeaderFails(t *testing.T) {
 
 // A session that the map has forgotten is replaced, without a restart.
 func TestSessionExpires(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	s.must(put("k", "1"))
-	l, _ := s.current()
-	opened := make(chan error, kv.MaxSessions)
-	for range kv.MaxSessions { // they displace the server's session
-		l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) { opened <- err })
-	}
-	w.await("the sessions are open", func() bool { return len(opened) == kv.MaxSessions })
-	r := w.answered(s.ask(put("k", "2")))
-	if r.err == nil || r.err.Code != CodeUncertain || !strings.Contains(r.err.Message, "session expired") {
-		t.Errorf("%+v, %+v", r.Result, r.err)
-	}
-	if a := s.must(get("k")); *a.Value != "1" {
-		t.Errorf("the value is %q", *a.Value)
-	}
-	s.must(put("k", "3"))
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		s.must(put("k", "1"))
+		l, _ := s.current()
+		opened := make(chan error, kv.MaxSessions)
+		for range kv.MaxSessions { // they displace the server's session
+			l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) { opened <- err })
+		}
+		w.await("the sessions are open", func() bool { return len(opened) == kv.MaxSessions })
+		r := w.answered(s.ask(put("k", "2")))
+		if r.err == nil || r.err.Code != CodeUncertain || !strings.Contains(r.err.Message, "session expired") {
+			t.Errorf("%+v, %+v", r.Result, r.err)
+		}
+		if a := s.must(get("k")); *a.Value != "1" {
+			t.Errorf("the value is %q", *a.Value)
+		}
+		s.must(put("k", "3"))
+	})
 }
 
 // If the map refuses a command, its reason is passed on. An answer that cannot be decoded counts as

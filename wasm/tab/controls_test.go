@@ -180,8 +180,7 @@ func TestTransferLeadership(t *testing.T) {
 // over broadcast. The request is sent before Leave closes the connections.
 func TestLeaderHandsOver(t *testing.T) {
 	t.Run("WebRTC", func(t *testing.T) {
-		w, servers := cluster(t, 3)
-		w.leaderLeaves(true, servers)
+		inRoom(t, func(_ *testing.T, w *world) { w.leaderLeaves(true, w.cluster(3)) })
 	})
 	for name, asks := range map[string]bool{"broadcast": true, "off": false} {
 		t.Run(name, func(t *testing.T) {
@@ -252,20 +251,21 @@ func TestAwayServerIsRemoved(t *testing.T) {
 }
 
 func TestSettings(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	if got := s.State().Settings; got != view.DefaultSettings || got.RemoveAfterMs != 60_000 || !got.HandOver {
-		t.Errorf("the first settings are %+v", got)
-	}
-	s.SetSettings(view.Settings{RemoveAfterMs: 1 << 60, HandOver: true})
-	if got := s.Settings().RemoveAfter(); got < 200*365*24*time.Hour {
-		t.Errorf("%v", got)
-	}
-	s.Crash()
-	s.SetSettings(view.Settings{RemoveAfterMs: 5000})
-	must.Succeed(t, s.Restart())
-	r, _ := s.current()
-	w.await("the new run has them", func() bool { return r.node.Status().RemoveAfter == 5*time.Second })
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		if got := s.State().Settings; got != view.DefaultSettings || got.RemoveAfterMs != 60_000 || !got.HandOver {
+			t.Errorf("the first settings are %+v", got)
+		}
+		s.SetSettings(view.Settings{RemoveAfterMs: 1 << 60, HandOver: true})
+		if got := s.Settings().RemoveAfter(); got < 200*365*24*time.Hour {
+			t.Errorf("%v", got)
+		}
+		s.Crash()
+		s.SetSettings(view.Settings{RemoveAfterMs: 5000})
+		must.Succeed(t, s.Restart())
+		r, _ := s.current()
+		w.await("the new run has them", func() bool { return r.node.Status().RemoveAfter == 5*time.Second })
+	})
 }
 
 // While a long snapshot comes over a slow network, a new server says how much has come.

@@ -31,34 +31,36 @@ func (h *memoryHome) copied(t *testing.T) *memoryHome {
 // other server and stops. Its state is put aside, not deleted, and a new server may take its place.
 // The original goes on, whether it leads or follows.
 func TestCopiedProfile(t *testing.T) {
-	w, servers := cluster(t, 3)
-	leader := w.awaitLeader(servers...)
-	for _, original := range []*testServer{leader, without(servers, leader)[0]} {
-		original.must(put("before", "1"))
-		second := w.start(signaling.KindTab, original.home.copied(t))
-		w.await("the copy stops", func() bool { return second.State().Problem == "copied" })
-		if s := second.State(); s.Role != "stopped" {
-			t.Errorf("%+v", s)
+	inRoom(t, func(t *testing.T, w *world) {
+		servers := w.cluster(3)
+		leader := w.awaitLeader(servers...)
+		for _, original := range []*testServer{leader, without(servers, leader)[0]} {
+			original.must(put("before", "1"))
+			second := w.start(signaling.KindTab, original.home.copied(t))
+			w.await("the copy stops", func() bool { return second.State().Problem == "copied" })
+			if s := second.State(); s.Role != "stopped" {
+				t.Errorf("%+v", s)
+			}
+			checkWords(t, second.State().Problem, second.State().Reason)
+			w.await("a new server should take its place", func() bool { return second.rejoins.Load() == 1 })
+			second.home.mu.Lock()
+			if !second.home.aside {
+				t.Errorf("the copy: put aside: %v", second.home.aside)
+			}
+			second.home.mu.Unlock()
+			if second.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up }) {
+				t.Error("the copy was connected")
+			}
+			if err := second.Restart(); !errors.Is(err, ErrDuplicate) {
+				t.Errorf("it restarts: %v", err)
+			}
+			if s := original.State(); s.Role == "stopped" || s.Leader == raft.None {
+				t.Errorf("the original: %+v", s)
+			}
+			original.must(put("after", "1"))
 		}
-		checkWords(t, second.State().Problem, second.State().Reason)
-		w.await("a new server should take its place", func() bool { return second.rejoins.Load() == 1 })
-		second.home.mu.Lock()
-		if !second.home.aside {
-			t.Errorf("the copy: put aside: %v", second.home.aside)
-		}
-		second.home.mu.Unlock()
-		if second.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up }) {
-			t.Error("the copy was connected")
-		}
-		if err := second.Restart(); !errors.Is(err, ErrDuplicate) {
-			t.Errorf("it restarts: %v", err)
-		}
-		if s := original.State(); s.Role == "stopped" || s.Leader == raft.None {
-			t.Errorf("the original: %+v", s)
-		}
-		original.must(put("after", "1"))
-	}
-	w.awaitVoters(servers...)
+		w.awaitVoters(servers...)
+	})
 }
 
 // A server that learns that it is a copy closes its links and stops its node at once, even while
@@ -94,47 +96,50 @@ func TestCopyIsSilentWhileItIsPutAside(t *testing.T) {
 // the copies may come first and form a cluster. Then the originals stop. One server of each pair
 // goes on.
 func TestCopiedProfileWhileSignalingIsDown(t *testing.T) {
-	w := newWorld(t)
-	a := w.found()
-	servers := []*testServer{a, w.join(), w.join()}
-	w.awaitVoters(servers...)
-	w.closeSignaling()
-	var copies []*testServer
-	for _, s := range servers {
-		w.await("it lost signaling", func() bool { return s.State().Signaling != "connected" })
-	}
-	for _, s := range servers {
-		copies = append(copies, w.start(signaling.KindTab, s.home.copied(t)))
-	}
-	w.openSignaling(w.addr)
-	w.await("one of each pair has stopped", func() bool {
-		for i, s := range servers {
-			if s.State().Role != "stopped" && copies[i].State().Role != "stopped" {
-				return false
+	inRoom(t, func(t *testing.T, w *world) {
+		a := w.found()
+		servers := []*testServer{a, w.join(), w.join()}
+		w.awaitVoters(servers...)
+		w.network.StopSignaling()
+		var copies []*testServer
+		for _, s := range servers {
+			w.await("it lost signaling", func() bool { return s.State().Signaling != "connected" })
+		}
+		for _, s := range servers {
+			copies = append(copies, w.start(signaling.KindTab, s.home.copied(t)))
+		}
+		w.network.StartSignaling()
+		w.await("one of each pair has stopped", func() bool {
+			for i, s := range servers {
+				if s.State().Role != "stopped" && copies[i].State().Role != "stopped" {
+					return false
+				}
+			}
+			return true
+		})
+		for _, s := range slices.Concat(servers, copies) {
+			if state := s.State(); state.Role == "stopped" && state.Problem != "copied" {
+				t.Errorf("%s stopped: %s", state.Name, state.Reason)
 			}
 		}
-		return true
 	})
-	for _, s := range slices.Concat(servers, copies) {
-		if state := s.State(); state.Role == "stopped" && state.Problem != "copied" {
-			t.Errorf("%s stopped: %s", state.Name, state.Reason)
-		}
-	}
 }
 
 // A server that crashes and restarts at once is not taken for a copy of itself.
 func TestQuickRestartIsNoCopy(t *testing.T) {
-	w, servers := cluster(t, 3)
-	for range 10 {
-		for _, s := range servers[:2] {
-			s.Crash()
-			must.Succeed(t, s.Restart())
+	inRoom(t, func(t *testing.T, w *world) {
+		servers := w.cluster(3)
+		for range 10 {
+			for _, s := range servers[:2] {
+				s.Crash()
+				must.Succeed(t, s.Restart())
+			}
 		}
-	}
-	w.awaitVoters(servers...)
-	for _, s := range servers {
-		if s.State().Role == "stopped" {
-			t.Errorf("%+v", s.State())
+		w.awaitVoters(servers...)
+		for _, s := range servers {
+			if s.State().Role == "stopped" {
+				t.Errorf("%+v", s.State())
+			}
 		}
-	}
+	})
 }

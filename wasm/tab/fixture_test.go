@@ -6,12 +6,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -37,6 +34,8 @@ const (
 	patience = time.Minute
 	// glance is the time between two checks if there is no event: some results depend on time only.
 	glance = 20 * time.Millisecond
+	// latency is the delay of a simulated data channel.
+	latency = 500 * time.Microsecond
 )
 
 // world is a room with a signaling server, and the servers that were started in it.
@@ -45,7 +44,8 @@ type world struct {
 	room  client.Room
 	clock node.Clock
 	addr  string // of the signaling server
-	hush  func() // ends the signaling server; nil while it does not run
+	// network is nil in real time, where the servers use real sockets.
+	network *meshtest.Network
 	// problem is a State.Problem that healthy servers may have.
 	problem view.Problem
 	// settings are those of the servers that are started next.
@@ -58,8 +58,6 @@ type world struct {
 	isDeaf bool
 	// noWebRTC: the tabs' browser has no WebRTC.
 	noWebRTC bool
-	// limits are those of the signaling server that is started next.
-	limits signaling.Limits
 	// isOld is Config.isOld of the servers that are started next.
 	isOld bool
 	// version is their Config.version.
@@ -86,77 +84,61 @@ type testServer struct {
 	events []view.Event // without messages, of which there are thousands, except TimeoutNow
 }
 
-// TestMain runs four tests in parallel, however few processors there are. Most of the time the
-// tests wait: for elections, and until a cut is noticed. With many more of them, a small machine is
-// too busy for elections.
-func TestMain(m *testing.M) {
-	flag.Set("test.parallel", "4")
-	os.Exit(m.Run())
-}
-
-// newWorld opens a room with a signaling server. The test runs in parallel with others.
-func newWorld(t *testing.T) *world {
+// inRoom runs a test in virtual time, in a room with simulated signaling and WebRTC. Waiting takes no real time, so no
+// machine is too slow for an election.
+func inRoom(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	t.Parallel()
-	w := newDarkWorld(t)
-	w.openSignaling("127.0.0.1:0")
-	return w
+	synctest.Test(t, func(t *testing.T) { test(t, newVirtualWorld(t)) })
 }
 
-// virtualWorld runs a test in virtual time, in a room of one browser without signaling, and so
-// without WebRTC. Waiting takes no real time, so no machine is too slow for an election.
+// virtualWorld is like inRoom for the tabs of one browser, while the signaling server is down.
 func virtualWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		w := newDarkWorld(t)
+	inRoom(t, func(t *testing.T, w *world) {
+		w.network.StopSignaling()
 		w.air, w.problem = meshtest.NewBrowser(), "signaling"
 		test(t, w)
 	})
 }
 
-// newDarkWorld opens a room without a signaling server.
-func newDarkWorld(t *testing.T) *world {
+// newVirtualWorld opens a room inside synctest.Test.
+func newVirtualWorld(t *testing.T) *world {
+	t.Cleanup(func() { time.Sleep(time.Second) }) // the simulated network delivers its last events
+	w := newWorld(t)
+	w.network, w.addr = meshtest.NewNetwork(), "localhost"
+	return w
+}
+
+func newWorld(t *testing.T) *world {
 	w := &world{t: t, random: tier.Rand(t), room: client.RandomRoom(), settings: view.DefaultSettings,
 		clock: node.NewSystemClock(), changed: make(chan struct{})}
-	w.addr = "127.0.0.1:1" // no program listens on this reserved port
 	t.Cleanup(func() {
 		for _, s := range w.all() {
 			s.Leave()
 		}
-		w.closeSignaling()
 	})
 	return w
 }
 
-// openSignaling starts the signaling server. To bring a stopped one back, use its address again.
-func (w *world) openSignaling(addr string) {
-	w.t.Helper()
-	listener, err := net.Listen("tcp", addr)
-	must.Succeed(w.t, err)
-	w.addr = listener.Addr().String()
-	signals, err := signaling.New(signaling.Config{Limits: w.limits})
-	must.Succeed(w.t, err)
-	site := httptest.NewUnstartedServer(signals)
-	site.Listener.Close()
-	site.Listener = listener
-	site.Start()
-	w.hush = func() {
+// newRealWorld opens a room with a real signaling server, whose servers use pion and real time. Its tests belong to the
+// long tier, and may wait only for states that last.
+func newRealWorld(t *testing.T, limits signaling.Limits) *world {
+	t.Parallel()
+	signals, err := signaling.New(signaling.Config{Limits: limits})
+	must.Succeed(t, err)
+	site := httptest.NewServer(signals)
+	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
 		if err := signals.Shutdown(ctx); err != nil {
-			w.t.Error(err)
+			t.Error(err)
 		}
 		site.Close()
-	}
-}
-
-// closeSignaling ends the signaling server, if it runs.
-func (w *world) closeSignaling() {
-	if w.hush != nil {
-		w.hush()
-		w.hush = nil
-	}
+	})
+	w := newWorld(t)
+	w.addr = site.Listener.Addr().String()
+	return w
 }
 
 func (w *world) all() []*testServer {
@@ -178,6 +160,12 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		}
 		radio = s.radio
 	}
+	var network mesh.Network
+	if w.network != nil {
+		host := w.network.Host()
+		host.Delay(latency)
+		network = host
+	}
 	signal := ""
 	if w.addr != "" {
 		signal = "ws://" + w.addr + signaling.Path
@@ -192,7 +180,7 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true }, Seed: w.draw(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
-		version: w.version,
+		version: w.version, network: network,
 	})
 	s.Server = server
 	w.mu.Lock()
@@ -216,9 +204,8 @@ func (w *world) join() *testServer {
 
 // cluster starts n servers, the last of them native, and waits until all are voters and have a
 // leader.
-func cluster(t *testing.T, n int) (*world, []*testServer) {
-	t.Helper()
-	w := newWorld(t)
+func (w *world) cluster(n int) []*testServer {
+	w.t.Helper()
 	servers := []*testServer{w.found()}
 	for len(servers) < n-1 {
 		servers = append(servers, w.join())
@@ -227,7 +214,7 @@ func cluster(t *testing.T, n int) (*world, []*testServer) {
 		servers = append(servers, w.start(signaling.KindNative, w.newHome()))
 	}
 	w.awaitVoters(servers...)
-	return w, servers
+	return servers
 }
 
 func (s *testServer) ended(why error) {
@@ -264,13 +251,17 @@ func (s *testServer) count(such func(view.Event) bool) (n int) {
 // heard reports whether there was such an event.
 func (s *testServer) heard(such func(view.Event) bool) bool { return s.count(such) > 0 }
 
-// await waits until ok returns true.
+// await waits until ok returns true. In virtual time it checks only when all goroutines are blocked, so that the
+// scheduler does not decide which states it sees.
 func (w *world) await(what string, ok func() bool) {
 	w.t.Helper()
 	limit := time.After(patience)
 	look := time.NewTicker(glance)
 	defer look.Stop()
 	for {
+		if w.network != nil {
+			synctest.Wait()
+		}
 		w.mu.Lock()
 		changed := w.changed
 		w.mu.Unlock()

@@ -13,15 +13,14 @@ import (
 )
 
 // largeRoom opens five voters, and then standbys that are not connected to one another.
-func largeRoom(t *testing.T, standbys int) (w *world, shelves []*shelf, tabs []*testServer) {
-	w = newWorld(t)
+func (w *world) largeRoom(standbys int) (shelves []*shelf, tabs []*testServer) {
 	w.smallRoom = 5
 	for range 5 + standbys {
 		shelves = append(shelves, &shelf{w: w})
 		tabs = append(tabs, shelves[len(shelves)-1].open())
 		w.awaitVoters(tabs...)
 	}
-	return w, shelves, tabs
+	return shelves, tabs
 }
 
 // sees returns what a server knows about a member.
@@ -34,59 +33,65 @@ func (s *testServer) sees(other *testServer) view.Member {
 }
 
 func TestStandbysSeeEachOtherThroughAHub(t *testing.T) {
-	w, _, tabs := largeRoom(t, 2)
-	a, b := tabs[5], tabs[6]
-	index := a.must(put("colour", "green")).Index
-	b.SetHidden(true)
-	hub := raft.None
-	w.await("the report of the other standby", func() bool {
-		m := a.sees(b)
-		hub = m.Via
-		return m.Reachable && m.Via != raft.None && m.Hidden && m.LastIndex >= index && m.Role == view.RoleStandby
-	})
-	for _, s := range tabs {
-		if s.id == hub {
-			s.Faults().Isolate(true) // its links stay open
+	inRoom(t, func(t *testing.T, w *world) {
+		_, tabs := w.largeRoom(2)
+		a, b := tabs[5], tabs[6]
+		index := a.must(put("colour", "green")).Index
+		b.SetHidden(true)
+		hub := raft.None
+		w.await("the report of the other standby", func() bool {
+			m := a.sees(b)
+			hub = m.Via
+			return m.Reachable && m.Via != raft.None && m.Hidden && m.LastIndex >= index && m.Role == view.RoleStandby
+		})
+		for _, s := range tabs {
+			if s.id == hub {
+				s.Faults().Isolate(true) // its links stay open
+			}
 		}
-	}
-	w.await("another hub", func() bool { m := a.sees(b); return m.Reachable && m.Via != hub })
-	b.close()
-	w.await("the closed standby to be away", func() bool { return !a.sees(b).Reachable })
+		w.await("another hub", func() bool { m := a.sees(b); return m.Reachable && m.Via != hub })
+		b.close()
+		w.await("the closed standby to be away", func() bool { return !a.sees(b).Reachable })
+	})
 }
 
 func TestOlderPageHasAllServersConnect(t *testing.T) {
-	w, _, tabs := largeRoom(t, 2)
-	w.isOld, w.smallRoom = true, raft.MaxMembers
-	w.join()
-	w.await("a connection of the newer standbys", func() bool {
-		m := tabs[5].sees(tabs[6])
-		return m.Reachable && m.Via == raft.None
+	inRoom(t, func(t *testing.T, w *world) {
+		_, tabs := w.largeRoom(2)
+		w.isOld, w.smallRoom = true, raft.MaxMembers
+		w.join()
+		w.await("a connection of the newer standbys", func() bool {
+			m := tabs[5].sees(tabs[6])
+			return m.Reachable && m.Via == raft.None
+		})
 	})
 }
 
 // All voters are gone. The standby with the longest log is no hub, and neither is the one whose button is pressed.
 func TestFoundAnewFromAStandbyBehindAHub(t *testing.T) {
 	tier.Once(t)
-	w, shelves, tabs := largeRoom(t, 6)
-	behind, asks, longest := tabs[5:10], tabs[9], tabs[10]
-	for _, s := range behind {
-		s.Faults().Isolate(true)
-	}
-	fill(longest, "a", 5)
-	w.await("the entries", func() bool { return longest.has("a", 5) })
-	for _, s := range tabs[:5] {
-		s.Crash()
-	}
-	for _, s := range behind {
-		s.Faults().Isolate(false)
-	}
-	w.await("the voters to be gone", func() bool { return asks.gone() == 5 })
-	if m := asks.sees(longest); m.Via == raft.None {
-		t.Fatalf("the two standbys are connected: %+v", m)
-	}
-	must.Succeed(t, asks.ForceNewCluster(raft.None))
-	w.settle(shelves[5:], tabs[5:])
-	if !tabs[9].has("a", 5) {
-		t.Error("the new cluster lacks what only one standby had")
-	}
+	inRoom(t, func(t *testing.T, w *world) {
+		shelves, tabs := w.largeRoom(6)
+		behind, asks, longest := tabs[5:10], tabs[9], tabs[10]
+		for _, s := range behind {
+			s.Faults().Isolate(true)
+		}
+		fill(longest, "a", 5)
+		w.await("the entries", func() bool { return longest.has("a", 5) })
+		for _, s := range tabs[:5] {
+			s.Crash()
+		}
+		for _, s := range behind {
+			s.Faults().Isolate(false)
+		}
+		w.await("the voters to be gone", func() bool { return asks.gone() == 5 })
+		if m := asks.sees(longest); m.Via == raft.None {
+			t.Fatalf("the two standbys are connected: %+v", m)
+		}
+		must.Succeed(t, asks.ForceNewCluster(raft.None))
+		w.settle(shelves[5:], tabs[5:])
+		if !tabs[9].has("a", 5) {
+			t.Error("the new cluster lacks what only one standby had")
+		}
+	})
 }

@@ -58,8 +58,8 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 		diagnostics: diagnostics{leaderless: s.cfg.Clock.Now()}}
 	inc.mesh = mesh.Open(mesh.Config{
 		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster,
-		NoWebRTC: s.cfg.NoWebRTC,
-		Clock:    s.cfg.Clock, Logger: s.cfg.Logger, Loopback: s.cfg.Loopback, Prove: s.cfg.Store.Prove,
+		NoWebRTC: s.cfg.NoWebRTC, Network: s.cfg.network,
+		Clock: s.cfg.Clock, Logger: s.cfg.Logger, Loopback: s.cfg.Loopback, Prove: s.cfg.Store.Prove,
 		Greet:       inc.greeting,
 		MayOvertake: wire.MayOvertake, SmallRoom: cmp.Or(s.cfg.smallRoom, smallRoom), Rand: newRand(),
 	})

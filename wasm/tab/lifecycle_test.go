@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -145,10 +144,12 @@ func TestManyRestartsDuringCalls(t *testing.T) {
 					s.Map().Entries()
 					s.Log(1, 10)
 					<-s.ask(put("k", "v"))
+					time.Sleep(time.Millisecond) // virtual time passes only while all goroutines wait
 				}
 			}
 		}()
 		for range 10 {
+			time.Sleep(time.Millisecond) // the caller wakes up at the same instant
 			s.Crash()
 			must.Succeed(t, s.Restart())
 		}
@@ -197,37 +198,39 @@ func TestLeave(t *testing.T) {
 
 // A crashed server cannot be restarted after its tab was closed.
 func TestLeaveAfterCrash(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	s.Crash()
-	s.Leave()
-	if err := s.Restart(); !errors.Is(err, ErrLeft) {
-		t.Errorf("restart: %v", err)
-	}
-	if state := s.State(); state.Problem != "left" {
-		t.Errorf("%+v", state)
-	}
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		s.Crash()
+		s.Leave()
+		if err := s.Restart(); !errors.Is(err, ErrLeft) {
+			t.Errorf("restart: %v", err)
+		}
+		if state := s.State(); state.Problem != "left" {
+			t.Errorf("%+v", state)
+		}
+	})
 }
 
 // A tab that is closed while its server starts leaves no server behind.
 func TestLeaveWhileStarting(t *testing.T) {
-	w := newWorld(t)
-	home := w.founderHome()
-	s := w.start(signaling.KindTab, home)
-	s.Crash()
-	home.slow = make(chan struct{})
-	restarted := make(chan error)
-	go func() { restarted <- s.Restart() }()
-	home.slow <- struct{}{} // it waits for storage
-	s.Leave()
-	s.Crash()
-	home.slow <- struct{}{}
-	if err := <-restarted; !errors.Is(err, ErrLeft) {
-		t.Errorf("restart: %v", err)
-	}
-	if state := s.State(); state.Problem != "left" || state.Role != "stopped" {
-		t.Errorf("%+v", state)
-	}
+	inRoom(t, func(t *testing.T, w *world) {
+		home := w.founderHome()
+		s := w.start(signaling.KindTab, home)
+		s.Crash()
+		home.slow = make(chan struct{})
+		restarted := make(chan error)
+		go func() { restarted <- s.Restart() }()
+		home.slow <- struct{}{} // it waits for storage
+		s.Leave()
+		s.Crash()
+		home.slow <- struct{}{}
+		if err := <-restarted; !errors.Is(err, ErrLeft) {
+			t.Errorf("restart: %v", err)
+		}
+		if state := s.State(); state.Problem != "left" || state.Role != "stopped" {
+			t.Errorf("%+v", state)
+		}
+	})
 }
 
 func TestStorageFails(t *testing.T) {
@@ -284,74 +287,76 @@ func TestFullDisk(t *testing.T) {
 
 // A failure of the storage between two saves stops the server, too.
 func TestStorageFailsBetweenSaves(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	gone := errors.New("the browser closed the database")
-	s.home.useless(gone)
-	w.await("the server stops", func() bool { return s.State().Role == "stopped" })
-	if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, gone.Error()) {
-		t.Errorf("%+v", state)
-	}
-	old := s.home.failed
-	must.Succeed(t, s.Restart())
-	old(gone) // reports a failure to the earlier run, which has ended
-	s.must(put("k", "v"))
-	if state := s.State(); state.Problem != "" {
-		t.Errorf("%+v", state)
-	}
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		gone := errors.New("the browser closed the database")
+		s.home.useless(gone)
+		w.await("the server stops", func() bool { return s.State().Role == "stopped" })
+		if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, gone.Error()) {
+			t.Errorf("%+v", state)
+		}
+		old := s.home.failed
+		must.Succeed(t, s.Restart())
+		old(gone) // reports a failure to the earlier run, which has ended
+		s.must(put("k", "v"))
+		if state := s.State(); state.Problem != "" {
+			t.Errorf("%+v", state)
+		}
+	})
 }
 
 // If another tab takes the server over, this tab becomes another server by itself. It leaves the
 // storage to the other tab.
 func TestTakenServerRejoins(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	s.home.useless(causeError(view.CauseTaken))
-	w.await("a new server should take its place", func() bool { return s.rejoins.Load() == 1 })
-	if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.aside || s.Restart() == nil {
-		t.Errorf("%+v", state)
-	}
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		s.home.useless(causeError(view.CauseTaken))
+		w.await("a new server should take its place", func() bool { return s.rejoins.Load() == 1 })
+		if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.aside || s.Restart() == nil {
+			t.Errorf("%+v", state)
+		}
+	})
 }
 
 // A failure of the storage during the start stops the server.
 func TestStorageFailsDuringStart(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	s.Crash()
-	s.home.stillborn = errors.New("the browser closed the database")
-	s.home.slow = make(chan struct{})
-	go func() {
-		s.home.slow <- struct{}{}
-		for range 1000 {
-			runtime.Gosched() // so that the failure is reported before there is a run
-		}
-		s.home.slow <- struct{}{}
-	}()
-	s.Restart()
-	w.await("the server stops", func() bool { return s.State().Problem == "storage" })
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		s.Crash()
+		s.home.stillborn = errors.New("the browser closed the database")
+		s.home.slow = make(chan struct{})
+		go func() {
+			s.home.slow <- struct{}{}
+			time.Sleep(time.Millisecond) // so that the failure is reported before there is a run
+			s.home.slow <- struct{}{}
+		}()
+		s.Restart()
+		w.await("the server stops", func() bool { return s.State().Problem == "storage" })
+	})
 }
 
 func TestStorageRefuses(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	s.Crash()
-	taken := errors.New("another tab took this server over")
-	s.home.refuse(taken)
-	if err := s.Restart(); !errors.Is(err, taken) {
-		t.Errorf("restart: %v", err)
-	}
-	if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, taken.Error()) {
-		t.Errorf("%+v", state)
-	}
-	if !s.heard(func(e view.Event) bool {
-		return e == view.Event{Kind: "storage", Data: view.ErrorEvent{Message: taken.Error()}}
-	}) {
-		t.Error("there was no event for the failure")
-	}
-	s.home.refuse(nil)
-	if err := s.Restart(); err != nil {
-		t.Error(err)
-	}
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		s.Crash()
+		taken := errors.New("another tab took this server over")
+		s.home.refuse(taken)
+		if err := s.Restart(); !errors.Is(err, taken) {
+			t.Errorf("restart: %v", err)
+		}
+		if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, taken.Error()) {
+			t.Errorf("%+v", state)
+		}
+		if !s.heard(func(e view.Event) bool {
+			return e == view.Event{Kind: "storage", Data: view.ErrorEvent{Message: taken.Error()}}
+		}) {
+			t.Error("there was no event for the failure")
+		}
+		s.home.refuse(nil)
+		if err := s.Restart(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // Remove returns when its context is cancelled.
@@ -369,19 +374,20 @@ func TestRemoveIsCancelled(t *testing.T) {
 
 // A server needs no Observer. Its connections may open before NewServer returns.
 func TestServerWithoutObserver(t *testing.T) {
-	w := newWorld(t)
-	founder := w.found()
-	s := &testServer{world: w, home: w.newHome()}
-	cfg := founder.cfg
-	cfg.Store, cfg.Observer = s.home, nil
-	var err error
-	if s.Server, err = NewServer(cfg); err != nil {
-		t.Fatal(err)
-	}
-	w.mu.Lock()
-	w.servers = append(w.servers, s)
-	w.mu.Unlock()
-	w.await("it is let in", func() bool { return founder.State().Quorum.Voters == 2 })
+	inRoom(t, func(t *testing.T, w *world) {
+		founder := w.found()
+		s := &testServer{world: w, home: w.newHome()}
+		cfg := founder.cfg
+		cfg.Store, cfg.Observer = s.home, nil
+		var err error
+		if s.Server, err = NewServer(cfg); err != nil {
+			t.Fatal(err)
+		}
+		w.mu.Lock()
+		w.servers = append(w.servers, s)
+		w.mu.Unlock()
+		w.await("it is let in", func() bool { return founder.State().Quorum.Voters == 2 })
+	})
 }
 
 // Crashes, restarts and failures of the storage may come in any order. A server always has at most
@@ -390,7 +396,8 @@ func TestServerWithoutObserver(t *testing.T) {
 func TestRunsInAnyOrder(t *testing.T) {
 	for seed := range uint64(60) {
 		synctest.Test(t, func(t *testing.T) {
-			w := newDarkWorld(t)
+			w := newVirtualWorld(t)
+			w.network.StopSignaling()
 			w.air = meshtest.NewBrowser()
 			s, home, random := w.found(), (*memoryHome)(nil), rand.New(rand.NewPCG(seed, 0))
 			home = s.home

@@ -11,6 +11,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/signaling"
 	"tabraft/wasm/tab/view"
 )
@@ -193,58 +194,60 @@ func TestDropOnALink(t *testing.T) {
 
 // The signaling server only introduces servers. A cluster goes on without it.
 func TestSignalingServerGone(t *testing.T) {
-	w, servers := cluster(t, 3)
-	w.closeSignaling()
-	w.await("they notice", func() bool {
-		for _, s := range servers {
-			if s.State().Problem != "signaling" {
-				return false
+	inRoom(t, func(t *testing.T, w *world) {
+		servers := w.cluster(3)
+		w.network.StopSignaling()
+		w.await("they notice", func() bool {
+			for _, s := range servers {
+				if s.State().Problem != "signaling" {
+					return false
+				}
 			}
+			return true
+		})
+		for _, s := range servers {
+			state := s.State()
+			if state.Signaling != "offline" || !strings.HasPrefix(state.Reason,
+				"The signaling server cannot be reached. The cluster keeps running") || state.Quorum.Alive != 3 {
+				t.Errorf("%s: %s", state.Problem, state.Reason)
+			}
+			s.must(put("by "+state.Name, "x"))
 		}
-		return true
-	})
-	for _, s := range servers {
-		state := s.State()
-		if state.Signaling != "offline" || !strings.HasPrefix(state.Reason,
-			"The signaling server cannot be reached. The cluster keeps running") || state.Quorum.Alive != 3 {
-			t.Errorf("%s: %s", state.Problem, state.Reason)
-		}
-		s.must(put("by "+state.Name, "x"))
-	}
-	leader := w.awaitLeader(servers...)
-	leader.Crash()
-	left := without(servers, leader)
-	w.awaitLeader(left...)
-	left[0].must(put("after an election", "x"))
+		leader := w.awaitLeader(servers...)
+		leader.Crash()
+		left := without(servers, leader)
+		w.awaitLeader(left...)
+		left[0].must(put("after an election", "x"))
 
-	late := w.join()
-	w.await("the new server cannot reach the signaling server", func() bool { return late.State().Signaling == "offline" })
-	w.openSignaling(w.addr)
-	late.Retry()
-	must.Succeed(t, leader.Restart())
-	servers = append(servers, late)
-	w.await("all are connected again", func() bool {
-		for _, s := range servers {
-			if s.State().Signaling != "connected" {
-				return false
+		late := w.join()
+		w.await("the new server cannot reach the signaling server", func() bool { return late.State().Signaling == "offline" })
+		w.network.StartSignaling()
+		late.Retry()
+		must.Succeed(t, leader.Restart())
+		servers = append(servers, late)
+		w.await("all are connected again", func() bool {
+			for _, s := range servers {
+				if s.State().Signaling != "connected" {
+					return false
+				}
 			}
-		}
-		return true
+			return true
+		})
+		w.awaitVoters(servers...)
+		late.must(put("by the newcomer", "x"))
+		w.awaitSame(servers...)
 	})
-	w.awaitVoters(servers...)
-	late.must(put("by the newcomer", "x"))
-	w.awaitSame(servers...)
 }
 
 func TestSignalingServerRefuses(t *testing.T) {
-	w := newWorld(t)
+	tier.Long(t)
+	w := newRealWorld(t, signaling.Limits{PeersPerRoom: 1})
 	s := w.found()
 	w.await("it is in the room", func() bool { return s.State().Signaling == "connected" })
-	w.closeSignaling()
-	w.limits = signaling.Limits{PeersPerRoom: 1}
-	w.openSignaling(w.addr)
 	late := w.join()
-	w.await("the signaling server refuses one of them", func() bool { return s.State().Problem == "signaling" || late.State().Problem == "signaling" })
+	w.await("the signaling server refuses one of them", func() bool {
+		return s.State().Problem == "signaling" || late.State().Problem == "signaling"
+	})
 	w.await("the reason is in its state", func() bool {
 		return strings.Contains(late.State().Reason, "The signaling server rejects this server, which keeps retrying: ") ||
 			strings.Contains(s.State().Reason,
@@ -253,22 +256,23 @@ func TestSignalingServerRefuses(t *testing.T) {
 }
 
 func TestServerWaitsAloneForACluster(t *testing.T) {
-	w := newWorld(t)
-	s := w.join()
-	w.await("it is in the room", func() bool { return s.State().Signaling == "connected" })
-	w.await("it reports that it is alone", func() bool { return s.State().Problem == "alone" })
-	state := s.State()
-	if state.Role != "joining" || state.Cluster != "" || len(state.Members) != 1 || state.Members[0].Role != "joining" ||
-		!strings.Contains(state.Reason, "joins automatically") || (state.Quorum != view.Quorum{}) ||
-		state.Timer != (view.TimerState{Kind: "none"}) {
-		t.Errorf("%+v", state)
-	}
-	other := w.join()
-	w.await("it sees the other server", func() bool { return s.State().Problem == "joining" })
-	other.Leave()
-	w.await("it sees that the other server has left", func() bool { return s.State().Problem == "alone" })
-	w.found()
-	w.await("it is let in", func() bool { return s.State().Quorum.Voters == 2 && s.State().Problem == "" })
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.join()
+		w.await("it is in the room", func() bool { return s.State().Signaling == "connected" })
+		w.await("it reports that it is alone", func() bool { return s.State().Problem == "alone" })
+		state := s.State()
+		if state.Role != "joining" || state.Cluster != "" || len(state.Members) != 1 || state.Members[0].Role != "joining" ||
+			!strings.Contains(state.Reason, "joins automatically") || (state.Quorum != view.Quorum{}) ||
+			state.Timer != (view.TimerState{Kind: "none"}) {
+			t.Errorf("%+v", state)
+		}
+		other := w.join()
+		w.await("it sees the other server", func() bool { return s.State().Problem == "joining" })
+		other.Leave()
+		w.await("it sees that the other server has left", func() bool { return s.State().Problem == "alone" })
+		w.found()
+		w.await("it is let in", func() bool { return s.State().Quorum.Voters == 2 && s.State().Problem == "" })
+	})
 }
 
 // A leader whose frames are all lost gives up, also if its connections stay open and answer pings.

@@ -19,50 +19,52 @@ import (
 )
 
 func TestThreeServersBecomeACluster(t *testing.T) {
-	w, servers := cluster(t, 3)
-	leader := w.awaitLeader(servers...)
-	for _, s := range servers {
-		w.await("it heard the others", func() bool {
-			for _, m := range s.State().Members {
-				if !m.Self && (m.AgeMs == nil || m.RTTMs == nil || m.Link != "open") {
-					return false
+	inRoom(t, func(t *testing.T, w *world) {
+		servers := w.cluster(3)
+		leader := w.awaitLeader(servers...)
+		for _, s := range servers {
+			w.await("it heard the others", func() bool {
+				for _, m := range s.State().Members {
+					if !m.Self && (m.AgeMs == nil || m.RTTMs == nil || m.Link != "open") {
+						return false
+					}
 				}
+				return true
+			})
+			state := s.State()
+			if state.ID != s.id || state.Name != view.Name(s.id) ||
+				state.Cluster != fmt.Sprintf("%016x", servers[0].home.cluster) || state.Cluster != fmt.Sprintf("%016x", s.home.Cluster()) ||
+				state.Room.Name != w.room.Name || !strings.HasSuffix(state.Room.Link, "#"+w.room.Fragment()) ||
+				state.Leader != leader.id || state.Signaling != "connected" || state.Storage.Kind != "memory" || state.Storage.Error != nil ||
+				(state.Quorum != view.Quorum{Alive: 3, Needed: 2, Voters: 3}) || state.Problem != "" || state.Reason != "" {
+				t.Errorf("%+v", state)
 			}
-			return true
-		})
-		state := s.State()
-		if state.ID != s.id || state.Name != view.Name(s.id) ||
-			state.Cluster != fmt.Sprintf("%016x", servers[0].home.cluster) || state.Cluster != fmt.Sprintf("%016x", s.home.Cluster()) ||
-			state.Room.Name != w.room.Name || !strings.HasSuffix(state.Room.Link, "#"+w.room.Fragment()) ||
-			state.Leader != leader.id || state.Signaling != "connected" || state.Storage.Kind != "memory" || state.Storage.Error != nil ||
-			(state.Quorum != view.Quorum{Alive: 3, Needed: 2, Voters: 3}) || state.Problem != "" || state.Reason != "" {
-			t.Errorf("%+v", state)
+			if kind := map[bool]string{true: "heartbeat", false: "election"}[s == leader]; state.Timer.Kind != kind || state.Timer.TotalMs <= 0 {
+				t.Errorf("timer of a %s: %+v", state.Role, state.Timer)
+			}
+			checkMembers(t, state, s == leader)
 		}
-		if kind := map[bool]string{true: "heartbeat", false: "election"}[s == leader]; state.Timer.Kind != kind || state.Timer.TotalMs <= 0 {
-			t.Errorf("timer of a %s: %+v", state.Role, state.Timer)
+		for kind, such := range map[string]func(view.Event) bool{
+			"leads": func(e view.Event) bool {
+				r, ok := e.Data.(view.RoleEvent)
+				return ok && r.Leader == leader.id && r.Role == "leader"
+			},
+			"commits": func(e view.Event) bool {
+				i, ok := e.Data.(view.IndexEvent)
+				return ok && e.Kind == "commit" && i.Index > 0
+			},
+			"applies": func(e view.Event) bool {
+				a, ok := e.Data.(view.AppliedEvent)
+				return ok && e.Kind == "apply" && a.From > 0 && a.Index >= a.From && a.Term > 0
+			},
+			"members": func(e view.Event) bool { return e == view.Event{Kind: "peer", Data: view.PeerEvent{Reason: "members"}} },
+			"met":     func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer != leader.id },
+		} {
+			if !leader.heard(such) {
+				t.Errorf("there was no event on the leader for %q", kind)
+			}
 		}
-		checkMembers(t, state, s == leader)
-	}
-	for kind, such := range map[string]func(view.Event) bool{
-		"leads": func(e view.Event) bool {
-			r, ok := e.Data.(view.RoleEvent)
-			return ok && r.Leader == leader.id && r.Role == "leader"
-		},
-		"commits": func(e view.Event) bool {
-			i, ok := e.Data.(view.IndexEvent)
-			return ok && e.Kind == "commit" && i.Index > 0
-		},
-		"applies": func(e view.Event) bool {
-			a, ok := e.Data.(view.AppliedEvent)
-			return ok && e.Kind == "apply" && a.From > 0 && a.Index >= a.From && a.Term > 0
-		},
-		"members": func(e view.Event) bool { return e == view.Event{Kind: "peer", Data: view.PeerEvent{Reason: "members"}} },
-		"met":     func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer != leader.id },
-	} {
-		if !leader.heard(such) {
-			t.Errorf("there was no event on the leader for %q", kind)
-		}
-	}
+	})
 }
 
 // checkMembers checks the members of a healthy cluster in one server's state. leads is set for the
@@ -173,16 +175,17 @@ func TestRemove(t *testing.T) {
 }
 
 func TestRemoveTheLast(t *testing.T) {
-	w := newWorld(t)
-	s := w.found()
-	s.must(put("k", "v"))
-	if err := s.Remove(t.Context(), s.id); !errors.Is(err, node.ErrLastVoter) {
-		t.Errorf("the last one: %v", err)
-	}
-	if err := s.Remove(t.Context(), raft.ID(7)); !errors.Is(err, node.ErrNotMember) {
-		t.Errorf("a stranger: %v", err)
-	}
-	s.must(put("k", "w"))
+	inRoom(t, func(t *testing.T, w *world) {
+		s := w.found()
+		s.must(put("k", "v"))
+		if err := s.Remove(t.Context(), s.id); !errors.Is(err, node.ErrLastVoter) {
+			t.Errorf("the last one: %v", err)
+		}
+		if err := s.Remove(t.Context(), raft.ID(7)); !errors.Is(err, node.ErrNotMember) {
+			t.Errorf("a stranger: %v", err)
+		}
+		s.must(put("k", "w"))
+	})
 }
 
 // A server is removed while it writes. It is sound, so no page says that its messages are refused, and
@@ -265,33 +268,34 @@ func TestServerOfAnotherCluster(t *testing.T) {
 // Copied or deleted storage can lead to two clusters in one room. They do not disturb each other,
 // and their servers report the problem.
 func TestTwoClustersInOneRoom(t *testing.T) {
-	w := newWorld(t)
-	a, b := w.found(), w.found()
-	up := func(s, other *testServer) bool {
-		return s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
-	}
-	w.await("they are connected", func() bool { return up(a, b) && up(b, a) })
-	c := w.join() // it joins one of them
-	w.await("a third is let in", func() bool { return c.State().Leader != raft.None })
-	for _, s := range []*testServer{a, b, c} {
-		w.await("all servers report two clusters", func() bool {
-			state := s.State()
-			return state.Problem == "two-clusters" && strings.Contains(state.Reason, a.State().Cluster) && strings.Contains(state.Reason, b.State().Cluster) &&
-				strings.Contains(state.Reason, "press the button in one of its tabs")
-		})
-		checkWords(t, s.State().Problem, s.State().Reason)
-	}
-	a.must(put("k", "a"))
-	b.must(put("k", "b"))
-	w.problem = "two-clusters"
-	for s, want := range map[*testServer]string{a: "a", b: "b"} {
-		if got := s.must(get("k")); *got.Value != want {
-			t.Errorf("%s has %q", s.id, *got.Value)
+	inRoom(t, func(t *testing.T, w *world) {
+		a, b := w.found(), w.found()
+		up := func(s, other *testServer) bool {
+			return s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
 		}
-		if s.State().Cluster == c.State().Cluster {
-			w.awaitVoters(s, c)
-		} else {
-			w.awaitVoters(s)
+		w.await("they are connected", func() bool { return up(a, b) && up(b, a) })
+		c := w.join() // it joins one of them
+		w.await("a third is let in", func() bool { return c.State().Leader != raft.None })
+		for _, s := range []*testServer{a, b, c} {
+			w.await("all servers report two clusters", func() bool {
+				state := s.State()
+				return state.Problem == "two-clusters" && strings.Contains(state.Reason, a.State().Cluster) && strings.Contains(state.Reason, b.State().Cluster) &&
+					strings.Contains(state.Reason, "press the button in one of its tabs")
+			})
+			checkWords(t, s.State().Problem, s.State().Reason)
 		}
-	}
+		a.must(put("k", "a"))
+		b.must(put("k", "b"))
+		w.problem = "two-clusters"
+		for s, want := range map[*testServer]string{a: "a", b: "b"} {
+			if got := s.must(get("k")); *got.Value != want {
+				t.Errorf("%s has %q", s.id, *got.Value)
+			}
+			if s.State().Cluster == c.State().Cluster {
+				w.awaitVoters(s, c)
+			} else {
+				w.awaitVoters(s)
+			}
+		}
+	})
 }

@@ -54,6 +54,8 @@ type Config struct {
 	version uint8
 	// smallRoom, if set, overrides the constant smallRoom (the largest room that forms a full mesh), for tests.
 	smallRoom int
+	// network, if set, replaces WebRTC and the signaling client, for tests.
+	network mesh.Network
 }
 
 // Extras are the callbacks through which a server asks its page to run extra servers.

@@ -82,45 +82,46 @@ func TestOpenDirFails(t *testing.T) {
 
 // A server in a directory comes back as the same member, with its log.
 func TestServerInADirectory(t *testing.T) {
-	w := newWorld(t)
-	founder := w.found()
-	dir := t.TempDir()
-	start := func() (*DirStore, *testServer) {
-		t.Helper()
-		h := mustOpenDir(t, dir, w.room)
-		t.Cleanup(h.Close)
-		return h, w.start(signaling.KindNative, h)
-	}
-	h, s := start()
-	w.awaitVoters(founder, s)
-	s.must(put("k", "v"))
-	last := s.State().LastIndex
-	s.Crash()
-	if err := s.Restart(); err != nil {
-		t.Errorf("a second run: %v", err)
-	}
-	s.Leave()
-	h.Close()
+	inRoom(t, func(t *testing.T, w *world) {
+		founder := w.found()
+		dir := t.TempDir()
+		start := func() (*DirStore, *testServer) {
+			t.Helper()
+			h := mustOpenDir(t, dir, w.room)
+			t.Cleanup(h.Close)
+			return h, w.start(signaling.KindNative, h)
+		}
+		h, s := start()
+		w.awaitVoters(founder, s)
+		s.must(put("k", "v"))
+		last := s.State().LastIndex
+		s.Crash()
+		if err := s.Restart(); err != nil {
+			t.Errorf("a second run: %v", err)
+		}
+		s.Leave()
+		h.Close()
 
-	_, again := start()
-	if again.id != s.id {
-		t.Errorf("it came back as %v, was %v", again.id, s.id)
-	}
-	if state := again.State(); state.LastIndex < last-1 || state.Role == "joining" || state.Storage.Kind != "file" {
-		t.Errorf("it came back with %+v", state)
-	}
-	w.awaitVoters(founder, again)
-	if a := again.must(get("k")); a.Value == nil || *a.Value != "v" {
-		t.Errorf("it has lost a value: %+v", a)
-	}
-	must.Succeed(t, founder.Remove(t.Context(), again.id))
-	w.await("it stops", func() bool { return again.State().Problem == "removed" })
-	if reason := again.State().Reason; !strings.HasSuffix(reason, "start it with a new directory.") {
-		t.Errorf("reason %q", reason)
-	}
-	if err := again.Restart(); !errors.Is(err, node.ErrRemoved) {
-		t.Errorf("restart: %v", err)
-	}
+		_, again := start()
+		if again.id != s.id {
+			t.Errorf("it came back as %v, was %v", again.id, s.id)
+		}
+		if state := again.State(); state.LastIndex < last-1 || state.Role == "joining" || state.Storage.Kind != "file" {
+			t.Errorf("it came back with %+v", state)
+		}
+		w.awaitVoters(founder, again)
+		if a := again.must(get("k")); a.Value == nil || *a.Value != "v" {
+			t.Errorf("it has lost a value: %+v", a)
+		}
+		must.Succeed(t, founder.Remove(t.Context(), again.id))
+		w.await("it stops", func() bool { return again.State().Problem == "removed" })
+		if reason := again.State().Reason; !strings.HasSuffix(reason, "start it with a new directory.") {
+			t.Errorf("reason %q", reason)
+		}
+		if err := again.Restart(); !errors.Is(err, node.ErrRemoved) {
+			t.Errorf("restart: %v", err)
+		}
+	})
 }
 
 // The answer to a challenge depends on the storage of the server. It is the same after a restart,

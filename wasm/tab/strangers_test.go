@@ -154,7 +154,9 @@ func TestStrangerFloods(t *testing.T) {
 // A stranger that knows the room's token, but not its key, is connected to no server. The signaling
 // server, for example, knows the token.
 func TestStrangerWithAWrongKey(t *testing.T) {
-	w, servers := cluster(t, 3)
+	tier.Long(t)
+	w := newRealWorld(t, signaling.Limits{})
+	servers := w.cluster(3)
 	other := client.RandomRoom()
 	// The token is that of the room. Only the key that seals the signals is wrong.
 	fake := &tokenThief{addr: w.addr, token: w.room.Token(), seal: other}

@@ -1,12 +1,26 @@
 // Package must fails a test at the first unexpected error.
 package must
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // Succeed ends the test if err is not nil.
 func Succeed(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// Eventually polls until ok returns true, and ends the test if that takes a minute. It is for tests with real sockets,
+// and only for a state that lasts, such as a freed resource, because polling can miss a state that passes.
+func Eventually(t testing.TB, what string, ok func() bool) {
+	t.Helper()
+	for hang := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {
+		if time.Now().After(hang) {
+			t.Fatalf("timed out waiting for: %s", what)
+		}
 	}
 }

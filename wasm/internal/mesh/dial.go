@@ -52,31 +52,6 @@ const (
 	signalProof     = "proof"
 )
 
-// connection is a WebRTC connection with an ordered and an unordered data channel. pion.go implements it for native
-// processes, and pion_js.go for browsers.
-type connection interface {
-	Channel
-	// PostUnordered sends a message on the unordered channel.
-	PostUnordered(message []byte) error
-	// describe creates the answer to offer, or a new offer if offer is empty.
-	describe(offer string) (description string, err error)
-	// start sets the result of describe as the local description, which starts ICE gathering.
-	start() error
-	accept(answer string) error
-	candidate(text string) error
-}
-
-// callbacks receive the events of a connection, from any goroutine. They do not block.
-type callbacks struct {
-	candidate func(text string)
-	opened    func()
-	received  func(message []byte) // takes ownership of message, which is nil for a text message
-	state     func(state string)   // a value of RTCPeerConnection.connectionState
-	ended     func()
-}
-
-type connector func(servers []signaling.ICEServer, loopback bool, r callbacks) (connection, error)
-
 // offers reports whether this server makes the offers to a peer. Tabs offer to native servers, because older native
 // servers need 1 s instead of 0.2 s to connect when they offer.
 func (m *Mesh) offers(p *peer) bool {
@@ -152,21 +127,21 @@ func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
 			}
 		})
 	}
-	c, err := m.connect(m.iceServers, m.cfg.Loopback, callbacks{
-		candidate: func(candidate string) {
+	c, err := m.cfg.Network.Connect(m.iceServers, m.cfg.Loopback, Callbacks{
+		Candidate: func(candidate string) {
 			on(func(time.Duration) {
 				m.signal(p.Peer, signal{Kind: signalCandidate, Number: number, Text: candidate})
 			})
 		},
-		opened: func() {
+		Opened: func() {
 			on(func(now time.Duration) {
 				if !l.ready {
 					l.start(now)
 				}
 			})
 		},
-		received: func(message []byte) { m.handleMessage(l, message) },
-		state: func(state string) {
+		Received: func(message []byte) { m.handleMessage(l, message) },
+		State: func(state string) {
 			on(func(now time.Duration) {
 				switch state {
 				case "disconnected": // it may recover
@@ -176,7 +151,7 @@ func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
 				}
 			})
 		},
-		ended: func() { on(func(now time.Duration) { m.closeLink(now, l, errEnded) }) },
+		Ended: func() { on(func(now time.Duration) { m.closeLink(now, l, errEnded) }) },
 	})
 	if err != nil {
 		m.cfg.Logger.Warn("no connection", "peer", p.ID, "error", err)
@@ -191,9 +166,9 @@ func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
 }
 
 // negotiate exchanges session descriptions and ICE candidates with the peer until the link closes.
-func (m *Mesh) negotiate(l *link, c connection, number uint32, offers bool) {
+func (m *Mesh) negotiate(l *link, c Connection, number uint32, offers bool) {
 	describe := func(kind, offer string) error {
-		description, err := c.describe(offer)
+		description, err := c.Describe(offer)
 		if err != nil {
 			return err
 		}
@@ -203,7 +178,7 @@ func (m *Mesh) negotiate(l *link, c connection, number uint32, offers bool) {
 		if err != nil {
 			return err
 		}
-		return c.start()
+		return c.Start()
 	}
 	err := func() (err error) {
 		defer func() {
@@ -223,9 +198,9 @@ func (m *Mesh) negotiate(l *link, c connection, number uint32, offers bool) {
 			case signalOffer:
 				err = describe(signalAnswer, s.Text)
 			case signalAnswer:
-				err = c.accept(s.Text)
+				err = c.Accept(s.Text)
 			case signalCandidate:
-				if err := c.candidate(s.Text); err != nil { // for example, an unsupported address family
+				if err := c.AddCandidate(s.Text); err != nil { // for example, an unsupported address family
 					m.cfg.Logger.Debug("candidate refused", "peer", l.peer.ID, "error", err)
 				}
 			}

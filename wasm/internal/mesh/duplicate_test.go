@@ -90,7 +90,7 @@ func TestOthersKeepToTheOriginal(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio(alone, keeps("secret"))
 		b.told()
-		a.client.(*socket).leave()
+		a.leaveSignaling()
 		copied := w.join(1, alone, keeps("secret"))
 		time.Sleep(time.Minute)
 		copied.Send(3, []byte("from the copy"))
@@ -112,7 +112,7 @@ func TestOthersKeepToTheOriginal(t *testing.T) {
 // If signaling does not answer, a server waits only for beginWithin.
 func TestTabsMeetWhileSignalingIsAway(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.change(func() { w.away = true })
+		w.network.SetUnreachable(true)
 		a, b := w.join(1), w.join(2)
 		time.Sleep(startTimeout - 10*time.Millisecond)
 		a.linked()

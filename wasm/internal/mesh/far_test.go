@@ -57,7 +57,7 @@ func TestFarServerIsSentManyFramesAtOnce(t *testing.T) {
 func TestFarServerStaysUpWithoutSignaling(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.farTrio(800 * time.Millisecond)
-		b.client.(*socket).leave()
+		b.leaveSignaling()
 		time.Sleep(time.Minute)
 		a.linked(b, c)
 		if told := a.told(); len(told) > 0 {

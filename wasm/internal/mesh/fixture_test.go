@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -25,17 +24,13 @@ type world struct {
 	room    client.Room
 	clock   node.Clock
 	air     *meshtest.Browser // the browser
-	network *meshtest.Browser // the network
+	network *meshtest.Network
 
-	mu      sync.Mutex
-	random  *rand.Rand
-	away    bool // the signaling server cannot be reached
-	present []*socket
-	conns   map[string]*fakeConnection
-	made    int  // number of connections so far
-	real    bool // WebRTC connections and time are real
+	mu     sync.Mutex
+	random *rand.Rand
+	real   bool // WebRTC connections and time are real
 	// tamper, if set, reports whether a signal is lost.
-	tamper func(from, to Peer, kind string) (lost bool)
+	tamper func(from signaling.Peer, kind string) (lost bool)
 }
 
 // inWorld runs a test in a world.
@@ -49,9 +44,13 @@ func inWorld(t *testing.T, test func(w *world)) {
 }
 
 func newWorld(t *testing.T) *world {
-	return &world{t: t, random: tier.Rand(t), room: client.RandomRoom(),
-		clock: node.NewSystemClock(), air: meshtest.NewBrowser(), network: meshtest.NewBrowser(),
-		conns: map[string]*fakeConnection{}}
+	w := &world{t: t, random: tier.Rand(t), room: client.RandomRoom(),
+		clock: node.NewSystemClock(), air: meshtest.NewBrowser(), network: meshtest.NewNetwork()}
+	w.network.LosesSignal = func(from signaling.Peer, payload []byte) (lost bool) {
+		w.change(func() { lost = w.tamper != nil && w.tamper(from, kindOf(payload)) })
+		return lost
+	}
+	return w
 }
 
 // change runs do with the lock.
@@ -72,8 +71,8 @@ type guest struct {
 	*Mesh
 	world *world
 	self  Peer
-	tab   *meshtest.Tab // in the browser
-	nic   *meshtest.Tab // to the network
+	tab   *meshtest.Tab  // in the browser
+	nic   *meshtest.Host // to the network
 
 	mu     sync.Mutex
 	up     map[raft.ID]Peer
@@ -104,13 +103,16 @@ func (w *world) join(id raft.ID, options ...how) *guest {
 
 func (w *world) joinAs(self Peer, options ...how) *guest {
 	w.t.Helper()
-	g := &guest{world: w, self: self, tab: w.air.Tab(), nic: w.network.Tab(), up: map[raft.ID]Peer{}}
-	cfg := Config{Self: self, Room: w.room, Clock: w.clock, Broadcaster: g.tab, Signal: "yes",
+	g := &guest{world: w, self: self, tab: w.air.Tab(), nic: w.network.Host(), up: map[raft.ID]Peer{}}
+	cfg := Config{Self: self, Room: w.room, Clock: w.clock, Broadcaster: g.tab, Signal: "yes", Network: g.nic,
 		Rand: rand.New(rand.NewPCG(w.draw(), 0))}
+	if w.real {
+		cfg.Network = realWebRTC{g.nic}
+	}
 	for _, change := range options {
 		change(&cfg)
 	}
-	g.Mesh = open(cfg, g.connect, func(h roomHandler) signaler { return w.enter(g, h, cfg.Signal != "") })
+	g.Mesh = Open(cfg)
 	go g.Run(g.handle)
 	w.t.Cleanup(g.Close)
 	return g
@@ -221,196 +223,16 @@ func (g *guest) kill() {
 	g.client.Close()
 }
 
-// socket is a client of the signaling server.
-type socket struct {
-	world *world
-	room  client.Room
-	guest *guest
-	calls chan func(client.Handler) // nil when it is closed
-}
-
-func (w *world) enter(g *guest, h roomHandler, server bool) signaler {
-	calls := make(chan func(client.Handler), 10_000)
-	s := &socket{world: w, room: h.room, guest: g, calls: calls}
-	go func() {
-		for call := range calls {
-			time.Sleep(time.Millisecond)
-			call(h)
-		}
-	}()
-	if !server {
-		s.calls <- func(h client.Handler) { h.Connection(false, client.ErrNoServer) }
-		return s
-	}
-	s.Retry()
-	return s
-}
-
-var errAway = errors.New("signaling is away")
-
-// Retry enters the room if the guest is not in it.
-func (s *socket) Retry() {
-	w := s.world
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if slices.Contains(w.present, s) || s.calls == nil {
-		return
-	}
-	if w.away {
-		s.calls <- func(h client.Handler) { h.Connection(false, errAway) }
-		return
-	}
-	var peers []signaling.Peer
-	for _, o := range w.others(s) {
-		peers = append(peers, o.guest.self.signaling())
-		o.calls <- func(h client.Handler) { h.Joined(s.guest.self.signaling()) }
-	}
-	w.present = append(w.present, s)
-	s.calls <- func(h client.Handler) {
-		h.Connection(true, nil)
-		h.Welcome(peers)
-	}
-}
-
-// others returns the other clients in the same room.
-func (w *world) others(s *socket) []*socket {
-	return slices.DeleteFunc(slices.Clone(w.present), func(o *socket) bool { return o == s || o.room != s.room })
-}
-
 func (p Peer) signaling() signaling.Peer {
 	return signaling.Peer{ID: p.ID.String(), Incarnation: p.Incarnation, Kind: p.Kind}
 }
 
-// Close leaves the room.
-func (s *socket) Close() {
-	s.leave()
-	s.world.mu.Lock()
-	defer s.world.mu.Unlock()
-	if s.calls != nil {
-		close(s.calls)
-		s.calls = nil
-	}
+// realWebRTC is a host whose signaling is simulated, but whose connections are real.
+type realWebRTC struct{ *meshtest.Host }
+
+func (realWebRTC) Connect(servers []signaling.ICEServer, _ bool, r Callbacks) (Connection, error) {
+	return newConnection(servers, true, r)
 }
 
-// leave makes the others see that the guest left signaling. The guest is not told.
-func (s *socket) leave() {
-	w := s.world
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	i := slices.Index(w.present, s)
-	if i < 0 {
-		return
-	}
-	w.present = slices.Delete(w.present, i, i+1)
-	for _, o := range w.others(s) {
-		o.calls <- func(h client.Handler) { h.Left(s.guest.self.signaling()) }
-	}
-}
-
-func (s *socket) Send(to string, payload []byte) error {
-	w := s.world
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if !slices.Contains(w.present, s) {
-		return errAway
-	}
-	for _, o := range w.others(s) {
-		if o.guest.self.ID.String() != to {
-			continue
-		}
-		if w.tamper != nil && w.tamper(s.guest.self, o.guest.self, kindOf(payload)) {
-			continue
-		}
-		o.calls <- func(h client.Handler) { h.Signal(s.guest.self.signaling(), payload) }
-	}
-	return nil
-}
-
-// fakeConnection is a connection on the world's network.
-type fakeConnection struct {
-	guest       *guest
-	reports     callbacks
-	name, other string
-	started     bool
-	partner     *fakeConnection
-	channel     Channel
-	unordered   Channel
-}
-
-func (g *guest) connect(_ []signaling.ICEServer, _ bool, r callbacks) (connection, error) {
-	if g.world.real {
-		return newConnection(nil, true, r)
-	}
-	g.world.mu.Lock()
-	defer g.world.mu.Unlock()
-	g.world.made++
-	c := &fakeConnection{guest: g, reports: r, name: fmt.Sprint("connection ", g.world.made)}
-	g.world.conns[c.name] = c
-	return c, nil
-}
-
-func (c *fakeConnection) describe(offer string) (string, error) {
-	time.Sleep(time.Millisecond)
-	return c.name, c.set(func() { c.other = offer })
-}
-
-func (c *fakeConnection) start() error {
-	c.reports.candidate("an address")
-	return c.set(func() { c.started = true })
-}
-
-func (c *fakeConnection) accept(answer string) error { return c.set(func() { c.other = answer }) }
-
-func (c *fakeConnection) candidate(string) error { return nil }
-
-// set changes a connection. If both ends know each other now, it opens their channels.
-func (c *fakeConnection) set(change func()) error {
-	w := c.guest.world
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if c.partner != nil {
-		return errors.New("the connection is made already")
-	}
-	change()
-	o := w.conns[c.other]
-	if o == nil || !o.started || !c.started || o.other != c.name {
-		return nil
-	}
-	c.partner, o.partner = o, c
-	for _, end := range []*fakeConnection{c, o} {
-		channel, err := end.guest.nic.Open(c.name, end.reports.received)
-		if err != nil {
-			return err
-		}
-		end.channel = channel
-		if end.unordered, err = end.guest.nic.Open(c.name+" unordered", end.reports.received); err != nil {
-			return err
-		}
-		time.AfterFunc(5*time.Millisecond, end.reports.opened)
-	}
-	return nil
-}
-
-func (c *fakeConnection) Post(message []byte) error {
-	c.guest.world.mu.Lock()
-	channel := c.channel
-	c.guest.world.mu.Unlock()
-	return channel.Post(message)
-}
-
-func (c *fakeConnection) PostUnordered(message []byte) error { return c.unordered.Post(message) }
-
-func (c *fakeConnection) Close() <-chan struct{} {
-	w := c.guest.world
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.conns, c.name)
-	if c.channel != nil {
-		c.channel.Close()
-		c.unordered.Close()
-	}
-	if o := c.partner; o != nil && !c.guest.nic.Unreachable() {
-		time.AfterFunc(10*time.Millisecond, func() { o.reports.ended() })
-	}
-	return nil
-}
+// leaveSignaling makes the others see that the guest has left the signaling server. The guest is not told.
+func (g *guest) leaveSignaling() { g.client.(*meshtest.Socket).Leave() }

@@ -7,6 +7,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/util/tier"
+	"tabraft/signaling"
 )
 
 func fewLinks(cfg *Config) { cfg.SmallRoom = 4 }
@@ -40,11 +41,9 @@ func TestConnectionsGrowWithTheServers(t *testing.T) {
 		for _, g := range all[5:] {
 			g.linked(hubs...)
 		}
-		w.change(func() {
-			if pairs := 5*59 + 10; w.made != 2*pairs {
-				t.Errorf("%d ends of connections were made for %d pairs", w.made, pairs)
-			}
-		})
+		if pairs, made := 5*59+10, w.network.Made(); made != 2*pairs {
+			t.Errorf("%d ends of connections were made for %d pairs", made, pairs)
+		}
 	})
 }
 
@@ -85,8 +84,8 @@ func TestHubMakesFewConnectionsAtATime(t *testing.T) {
 		all := w.crowd(30)
 		hub, calls := all[29], 0
 		w.change(func() {
-			w.tamper = func(from, _ Peer, kind string) bool {
-				if from == hub.self && (kind == signalOffer || kind == signalRequest) {
+			w.tamper = func(from signaling.Peer, kind string) bool {
+				if from.Incarnation == hub.self.Incarnation && (kind == signalOffer || kind == signalRequest) {
 					calls++
 				}
 				return true

@@ -56,6 +56,8 @@ type Config struct {
 	Logger      node.Logger
 	// Loopback restricts a native server to 127.0.0.1 and ::1, for tests and for hosts without a network.
 	Loopback bool
+	// Network, if set, replaces WebRTC and the signaling client, so that tests can run in virtual time.
+	Network Network
 }
 
 // EventKind is the type of an Event.
@@ -97,16 +99,14 @@ type Event struct {
 
 // Mesh connects a server with the other servers of its room. It is safe for concurrent use, and only Run blocks.
 type Mesh struct {
-	cfg         Config // Room is guarded by mu
-	connect     connector
-	newSignaler func(roomHandler) signaler
-	timer       node.Timer
-	wake        chan struct{} // signaled when there are events
+	cfg   Config // Room is guarded by mu
+	timer node.Timer
+	wake  chan struct{} // signaled when there are events
 
 	// mu guards the fields below. It may be held while posting a message, but never while blocking.
 	mu      sync.Mutex
 	closed  bool
-	client  signaler // for the current room
+	client  Signaler // for the current room
 	events  []Event
 	peers   map[Peer]*peer
 	up      map[raft.ID]*peer
@@ -124,34 +124,30 @@ type Mesh struct {
 	iceServers []signaling.ICEServer
 }
 
-// signaler is the part of the signaling client that the mesh uses.
-type signaler interface {
-	Send(to string, payload []byte) error
-	Retry()
-	Close()
-}
-
 // Open starts discovering the other servers. Run reports the events.
 func Open(cfg Config) *Mesh {
-	return open(cfg, newConnection, func(h roomHandler) signaler {
-		return client.Start(client.Config{URL: cfg.Signal, Room: h.room, Handler: h, ICE: h.useICE, Logger: cfg.Logger,
-			Peer: signaling.Peer{ID: cfg.Self.ID.String(), Incarnation: cfg.Self.Incarnation, Kind: cfg.Self.Kind}})
-	})
-}
-
-func open(cfg Config, connect connector, newSignaler func(roomHandler) signaler) *Mesh {
+	if cfg.Network == nil {
+		cfg.Network = realNetwork{}
+	}
 	if cfg.Logger == nil {
 		cfg.Logger = node.NoLog{}
 	}
-	m := &Mesh{cfg: cfg, connect: connect, newSignaler: newSignaler, wake: make(chan struct{}, 1),
+	m := &Mesh{cfg: cfg, wake: make(chan struct{}, 1),
 		peers: map[Peer]*peer{}, up: map[raft.ID]*peer{},
 		challenges: map[string]string{}, signaling: SignalingConnecting, startAt: cfg.Clock.Now() + startTimeout}
 	m.timer = cfg.Clock.Timer(func() { m.do(m.tick) })
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.client = newSignaler(roomHandler{m, cfg.Room})
+	m.client = m.startSignaling()
 	m.arm()
 	return m
+}
+
+// startSignaling enters the current room. The caller holds mu.
+func (m *Mesh) startSignaling() Signaler {
+	h, self := roomHandler{m, m.cfg.Room}, m.cfg.Self
+	return m.cfg.Network.Signal(client.Config{URL: m.cfg.Signal, Room: h.room, Handler: h, ICE: h.useICE,
+		Logger: m.cfg.Logger, Peer: signaling.Peer{ID: self.ID.String(), Incarnation: self.Incarnation, Kind: self.Kind}})
 }
 
 // Move switches to another room. Connections to cluster members are kept, and all others are closed.
@@ -163,7 +159,7 @@ func (m *Mesh) Move(room client.Room, member func(raft.ID) bool) {
 	}
 	left := m.client
 	m.cfg.Room = room
-	m.client = m.newSignaler(roomHandler{m, room})
+	m.client = m.startSignaling()
 	if m.roomChannel != nil {
 		m.roomChannel.Close()
 		m.openRoomChannel()

@@ -86,7 +86,7 @@ func TestBrowserWithoutWebRTC(t *testing.T) {
 			}
 		}
 		tried := func() (made int) {
-			w.change(func() { made = w.made })
+			made = w.network.Made()
 			return made
 		}
 		before := tried()
@@ -232,7 +232,7 @@ func TestKilledIsDown(t *testing.T) {
 		b.kill()
 		time.Sleep(leftPingTimeout + 50*time.Millisecond)
 		a.linked(c)
-		w.change(func() { w.away = true })
+		w.network.SetUnreachable(true)
 		c.tab.Kill()
 		c.nic.Kill()
 		time.Sleep(keepaliveInterval + pingTimeout + keepaliveInterval)
@@ -245,9 +245,9 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.air.DetectsClosedTabs = true
 		a, b, c := w.trio()
-		w.change(func() { w.away = true })
+		w.network.SetUnreachable(true)
 		a.told()
-		made := w.made
+		made := w.network.Made()
 		b.tab.Kill()
 		b.nic.Kill()
 		a.linked(c) // no time has passed
@@ -255,7 +255,7 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 			t.Errorf("%q", told)
 		}
 		time.Sleep(time.Second)
-		if w.made != made {
+		if w.network.Made() != made {
 			t.Error("a new connection is made to the tab that has ended")
 		}
 		c.Close() // tells the same twice
@@ -268,7 +268,7 @@ func TestPeerStaysUpWithoutSignaling(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		a.told()
-		b.client.(*socket).leave()
+		b.leaveSignaling()
 		time.Sleep(time.Minute)
 		a.linked(b, c)
 		a.sends(b, "still here")
@@ -282,13 +282,13 @@ func TestPeerStaysUpWithoutSignaling(t *testing.T) {
 func TestConnectionsOutliveSignaling(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
-		w.change(func() { w.away = true })
-		b.client.(*socket).leave()
+		w.network.SetUnreachable(true)
+		b.leaveSignaling()
 		time.Sleep(time.Minute)
 		a.sends(b, "x")
 		a.sendInvalid(b)
 		time.Sleep(time.Minute)
-		w.change(func() { w.away = false })
+		w.network.SetUnreachable(false)
 		b.Retry()
 		time.Sleep(5 * time.Second)
 		a.sends(b, "y")
@@ -417,7 +417,7 @@ func TestLostSignals(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				lost := 0
-				w.tamper = func(_, _ Peer, k string) bool {
+				w.tamper = func(_ signaling.Peer, k string) bool {
 					if k == kind {
 						lost++
 					}
@@ -469,15 +469,15 @@ func TestOfferOfAServerThatLeft(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.join(1, alone), w.join(2, alone)
 		time.Sleep(time.Second)
-		a.client.(*socket).leave()
+		a.leaveSignaling()
 		time.Sleep(time.Second)
 		b.linked(a)
 		var before, after int
-		w.change(func() { before = w.made })
+		before = w.network.Made()
 		offer := signal{To: b.self.Incarnation, Kind: signalOffer, Number: math.MaxUint32, Text: "connection 1"}
 		payload, _ := json.Marshal(offer)
 		roomHandler{b.Mesh, w.room}.Signal(a.self.signaling(), payload)
-		w.change(func() { after = w.made })
+		after = w.network.Made()
 		if after != before {
 			t.Error("a connection to a forgotten peer")
 		}
@@ -627,7 +627,7 @@ func chaos(w *world, random *rand.Rand) {
 	all := []*guest{w.join(1, options...), w.join(2, options...), w.join(3, options...)}
 	calm := false
 	luck := rand.New(rand.NewPCG(8, random.Uint64()))
-	w.change(func() { w.tamper = func(Peer, Peer, string) bool { return !calm && luck.IntN(4) == 0 } })
+	w.change(func() { w.tamper = func(signaling.Peer, string) bool { return !calm && luck.IntN(4) == 0 } })
 	for range 60 {
 		time.Sleep(time.Duration(random.Int64N(int64(2 * time.Second))))
 		i := random.IntN(3)
@@ -638,7 +638,7 @@ func chaos(w *world, random *rand.Rand) {
 		case 1:
 			g.nic.Thaw()
 		case 2:
-			g.client.(*socket).leave()
+			g.leaveSignaling()
 		case 3:
 			g.Retry()
 		case 4:

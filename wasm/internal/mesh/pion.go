@@ -19,7 +19,7 @@ import (
 	"tabraft/signaling"
 )
 
-// This file implements connection for native processes; pion_js.go implements it for browsers. Apart from these two,
+// This file implements Connection for native processes; pion_js.go implements it for browsers. Apart from these two,
 // only stun_native.go depends on pion/webrtc v3.
 
 const (
@@ -30,17 +30,17 @@ const (
 	linger = 20 * time.Millisecond
 )
 
-// pionConnection implements connection.
+// pionConnection implements Connection.
 type pionConnection struct {
 	pc        *webrtc.PeerConnection
 	dc        *webrtc.DataChannel
 	unordered *webrtc.DataChannel
-	local     webrtc.SessionDescription // made by describe, for start
+	local     webrtc.SessionDescription // made by Describe, for Start
 	// stopReading ends the readers of both channels.
 	stopReading func()
 }
 
-func newConnection(servers []signaling.ICEServer, loopback bool, r callbacks) (connection, error) {
+func newConnection(servers []signaling.ICEServer, loopback bool, r Callbacks) (Connection, error) {
 	var s webrtc.SettingEngine
 	logs := logging.NewDefaultLoggerFactory()
 	logs.DefaultLogLevel = logging.LogLevelDisabled
@@ -88,17 +88,17 @@ func newConnection(servers []signaling.ICEServer, loopback bool, r callbacks) (c
 	}
 	reading, stopReading := context.WithCancel(context.Background())
 	dc.OnOpen(func() {
-		r.opened()
-		readChannel(reading, dc, r.received)
-		r.ended()
+		r.Opened()
+		readChannel(reading, dc, r.Received)
+		r.Ended()
 	})
-	unordered.OnOpen(func() { readChannel(reading, unordered, r.received) })
+	unordered.OnOpen(func() { readChannel(reading, unordered, r.Received) })
 	pc.OnICECandidate(func(c *webrtc.ICECandidate) {
 		if c != nil {
-			r.candidate(c.ToJSON().Candidate)
+			r.Candidate(c.ToJSON().Candidate)
 		}
 	})
-	pc.OnConnectionStateChange(func(s webrtc.PeerConnectionState) { r.state(s.String()) })
+	pc.OnConnectionStateChange(func(s webrtc.PeerConnectionState) { r.State(s.String()) })
 	return &pionConnection{pc: pc, dc: dc, unordered: unordered, stopReading: stopReading}, nil
 }
 
@@ -125,7 +125,7 @@ func readChannel(ctx context.Context, dc *webrtc.DataChannel, received func(mess
 	}
 }
 
-func (c *pionConnection) describe(offer string) (string, error) {
+func (c *pionConnection) Describe(offer string) (string, error) {
 	var err error
 	if offer == "" {
 		c.local, err = c.pc.CreateOffer(nil)
@@ -137,13 +137,13 @@ func (c *pionConnection) describe(offer string) (string, error) {
 	return c.local.SDP, err
 }
 
-func (c *pionConnection) start() error { return c.pc.SetLocalDescription(c.local) }
+func (c *pionConnection) Start() error { return c.pc.SetLocalDescription(c.local) }
 
-func (c *pionConnection) accept(answer string) error {
+func (c *pionConnection) Accept(answer string) error {
 	return c.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer})
 }
 
-func (c *pionConnection) candidate(text string) error {
+func (c *pionConnection) AddCandidate(text string) error {
 	line := uint16(0)
 	return c.pc.AddICECandidate(webrtc.ICECandidateInit{Candidate: text, SDPMLineIndex: &line})
 }

@@ -10,7 +10,7 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// This file implements connection for browsers; pion.go implements it for native processes. pion creates the
+// This file implements Connection for browsers; pion.go implements it for native processes. pion creates the
 // RTCPeerConnection, but everything else uses the JavaScript object directly, because pion v3
 //
 //   - waits for promises that never settle if the connection is closed in the meantime;
@@ -21,16 +21,16 @@ import (
 // HasWebRTC reports whether this browser supports WebRTC and has it enabled.
 func HasWebRTC() bool { return js.Global().Get("RTCPeerConnection").Type() == js.TypeFunction }
 
-// browserConnection implements connection.
+// browserConnection implements Connection.
 type browserConnection struct {
 	pc, dc, unordered js.Value
-	local             js.Value        // made by describe, for start
+	local             js.Value        // made by Describe, for Start
 	open              context.Context // canceled when the connection is closed
 	close             func()
 	off               []func() // each removes an event handler
 }
 
-func newConnection(servers []signaling.ICEServer, _ bool, r callbacks) (_ connection, err error) {
+func newConnection(servers []signaling.ICEServer, _ bool, r Callbacks) (_ Connection, err error) {
 	var cfg webrtc.Configuration
 	for _, one := range servers {
 		cfg.ICEServers = append(cfg.ICEServers,
@@ -52,23 +52,23 @@ func newConnection(servers []signaling.ICEServer, _ bool, r callbacks) (_ connec
 		return nil, err
 	}
 	c.open, c.close = context.WithCancel(context.Background())
-	received := func(event js.Value) { r.received(browser.Bytes(event.Get("data"), maxMessage)) }
+	received := func(event js.Value) { r.Received(browser.Bytes(event.Get("data"), maxMessage)) }
 	c.off = []func(){
-		browser.On(c.dc, "onopen", func(js.Value) { r.opened() }),
-		browser.On(c.dc, "onclose", func(js.Value) { r.ended() }),
+		browser.On(c.dc, "onopen", func(js.Value) { r.Opened() }),
+		browser.On(c.dc, "onclose", func(js.Value) { r.Ended() }),
 		browser.On(c.dc, "onmessage", received),
 		browser.On(c.unordered, "onmessage", received),
 		browser.On(c.pc, "onicecandidate", func(event js.Value) {
 			if candidate := event.Get("candidate"); candidate.Truthy() {
-				r.candidate(candidate.Get("candidate").String())
+				r.Candidate(candidate.Get("candidate").String())
 			}
 		}),
-		browser.On(c.pc, "onconnectionstatechange", func(js.Value) { r.state(c.pc.Get("connectionState").String()) }),
+		browser.On(c.pc, "onconnectionstatechange", func(js.Value) { r.State(c.pc.Get("connectionState").String()) }),
 	}
 	return c, nil
 }
 
-func (c *browserConnection) describe(offer string) (string, error) {
+func (c *browserConnection) Describe(offer string) (string, error) {
 	method := "createOffer"
 	if offer != "" {
 		if err := c.setRemote("offer", offer); err != nil {
@@ -84,19 +84,19 @@ func (c *browserConnection) describe(offer string) (string, error) {
 	return description.Get("sdp").String(), nil
 }
 
-func (c *browserConnection) start() error {
+func (c *browserConnection) Start() error {
 	_, err := c.await("setLocalDescription", c.local)
 	return err
 }
 
-func (c *browserConnection) accept(answer string) error { return c.setRemote("answer", answer) }
+func (c *browserConnection) Accept(answer string) error { return c.setRemote("answer", answer) }
 
 func (c *browserConnection) setRemote(kind, description string) error {
 	_, err := c.await("setRemoteDescription", map[string]any{"type": kind, "sdp": description})
 	return err
 }
 
-func (c *browserConnection) candidate(text string) error {
+func (c *browserConnection) AddCandidate(text string) error {
 	_, err := c.await("addIceCandidate", map[string]any{"candidate": text, "sdpMLineIndex": 0})
 	return err
 }

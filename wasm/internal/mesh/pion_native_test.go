@@ -6,7 +6,15 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
+
+func TestConnectionCarriesFrames(t *testing.T) {
+	tier.Long(t)
+	connectionCarriesFrames(t)
+}
 
 // A connection can be closed at any moment while it is being made. Then nothing of it may go on, although pion reads a
 // part of its state without the lock: see pionWithoutRace in www/dev.
@@ -14,31 +22,31 @@ func TestClosedWhileConnecting(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for round := range 40 {
 		candidates := [2]chan string{make(chan string, 100), make(chan string, 100)}
-		var ends [2]connection
+		var ends [2]Connection
 		for i := range ends {
-			end, err := newConnection(nil, true, callbacks{candidate: func(c string) { candidates[i] <- c },
-				opened: func() {}, received: func([]byte) {}, state: func(string) {}, ended: func() {}})
+			end, err := newConnection(nil, true, Callbacks{Candidate: func(c string) { candidates[i] <- c },
+				Opened: func() {}, Received: func([]byte) {}, State: func(string) {}, Ended: func() {}})
 			if err != nil {
 				t.Fatal(err)
 			}
 			ends[i] = end
 		}
-		offer, err := ends[0].describe("")
+		offer, err := ends[0].Describe("")
 		if err == nil {
-			err = ends[0].start()
+			err = ends[0].Start()
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := ends[1].describe(offer)
+		answer, err := ends[1].Describe(offer)
 		if err == nil {
-			err = ends[1].start()
+			err = ends[1].Start()
 		}
 		if err == nil {
-			err = ends[0].accept(answer)
+			err = ends[0].Accept(answer)
 		}
 		if err == nil {
-			err = ends[1].candidate(<-candidates[0])
+			err = ends[1].AddCandidate(<-candidates[0])
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -48,5 +56,5 @@ func TestClosedWhileConnecting(t *testing.T) {
 			<-end.Close()
 		}
 	}
-	soon(t, "the end of all that the connections began", func() bool { return runtime.NumGoroutine() <= before })
+	must.Eventually(t, "the end of all that the connections began", func() bool { return runtime.NumGoroutine() <= before })
 }

@@ -80,16 +80,16 @@ func answerSTUN(t *testing.T, answers func(asked *stun.Message) []*stun.Message)
 // gather makes a connection that looks for its candidates.
 func gather(t *testing.T, server signaling.ICEServer, found func(candidate string)) {
 	t.Helper()
-	c, err := newConnection([]signaling.ICEServer{server}, true, callbacks{
-		candidate: found, opened: func() {}, received: func([]byte) {}, state: func(string) {}, ended: func() {}})
+	c, err := newConnection([]signaling.ICEServer{server}, true, Callbacks{
+		Candidate: found, Opened: func() {}, Received: func([]byte) {}, State: func(string) {}, Ended: func() {}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	if _, err := c.describe(""); err != nil {
+	if _, err := c.Describe(""); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.start(); err != nil {
+	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
 }

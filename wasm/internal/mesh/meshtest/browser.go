@@ -1,4 +1,5 @@
-// Package meshtest simulates BroadcastChannel in memory, for the tests of package mesh and its users.
+// Package meshtest simulates BroadcastChannel, WebRTC and the signaling server in memory, so that the tests of package
+// mesh and its users can run in virtual time.
 package meshtest
 
 import (

@@ -1,0 +1,5 @@
+package mesh
+
+import "testing"
+
+func TestConnectionCarriesFramesInABrowser(t *testing.T) { connectionCarriesFrames(t) }
