@@ -46,12 +46,9 @@ func start(t *testing.T, cfg Config) (*Server, *httptest.Server) {
 			t.Errorf("shutdown: %v", err)
 		}
 		web.Close()
-		for deadline := time.Now().Add(patience); strings.Contains(stacks(), "signaling.(*conn)"); runtime.Gosched() { // a goroutine may be about to end
-			if time.Now().After(deadline) {
-				t.Errorf("a connection's goroutine outlived the server:\n%s", stacks())
-				break
-			}
-		}
+		must.Eventually(t, "the end of all connections' goroutines", func() bool {
+			return !strings.Contains(stacks(), "signaling.(*conn)")
+		})
 		if h := s.Health(); h.Rooms != 0 || h.Peers != 0 || h.Connections != 0 {
 			t.Errorf("something is left: %+v", h)
 		}
@@ -396,11 +393,7 @@ func TestRoomLimits(t *testing.T) {
 
 	// An empty room disappears.
 	b.ws.Close()
-	for deadline := time.Now().Add(patience); s.Health().Rooms > 1; runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatal("an empty room stays")
-		}
-	}
+	must.Eventually(t, "the empty room to disappear", func() bool { return s.Health().Rooms <= 1 })
 }
 
 // A peer that has lost its network does not answer pings. The others see it leave.
@@ -428,8 +421,7 @@ func TestAnsweredClientWasHeard(t *testing.T) {
 }
 
 func TestSlowReceiver(t *testing.T) {
-	const grace = 10 * time.Second // time for the slow receiver to read the last messages
-	s, web := start(t, Config{Limits: Limits{MessageBurst: 1 << 20, ByteBurst: 1 << 30, CloseGrace: grace}})
+	s, web := start(t, Config{Limits: Limits{MessageBurst: 1 << 20, ByteBurst: 1 << 30}})
 	slow := join(t, web, tokenA, peer(2, 1))
 	sender := join(t, web, tokenA, peer(1, 1), slow.peer)
 	receiver := slow.conn(s)

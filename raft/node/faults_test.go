@@ -41,40 +41,42 @@ func (w *wires) noted(list *[]string) []string {
 }
 
 func TestLinkFaultsByDirection(t *testing.T) {
-	for name, c := range map[string]struct {
-		fault    Fault
-		out, in  bool
-		isolated bool
-	}{
-		"none":           {out: true, in: true},
-		"block":          {fault: Fault{Block: true}},
-		"block out":      {fault: Fault{Block: true, Way: WayOut}, in: true},
-		"block in":       {fault: Fault{Block: true, Way: WayIn}, out: true},
-		"drop all in":    {fault: Fault{Drop: 1, Way: WayIn}, out: true},
-		"drop more":      {fault: Fault{Drop: 7}},
-		"a way alone":    {fault: Fault{Way: WayOut}, out: true, in: true},
-		"isolated":       {isolated: true},
-		"isolated again": {fault: Fault{Block: true, Way: WayIn}, isolated: true},
-	} {
-		w := newWires()
-		w.Set(1, c.fault)
-		w.Isolate(c.isolated)
-		w.Send(1, "x")
-		w.Receive(1, "y")
-		if (len(w.noted(&w.sent)) == 1) != c.out || (len(w.noted(&w.received)) == 1) != c.in {
-			t.Errorf("%s: sent %q, received %q", name, w.noted(&w.sent), w.noted(&w.received))
+	synctest.Test(t, func(t *testing.T) {
+		for name, c := range map[string]struct {
+			fault    Fault
+			out, in  bool
+			isolated bool
+		}{
+			"none":           {out: true, in: true},
+			"block":          {fault: Fault{Block: true}},
+			"block out":      {fault: Fault{Block: true, Way: WayOut}, in: true},
+			"block in":       {fault: Fault{Block: true, Way: WayIn}, out: true},
+			"drop all in":    {fault: Fault{Drop: 1, Way: WayIn}, out: true},
+			"drop more":      {fault: Fault{Drop: 7}},
+			"a way alone":    {fault: Fault{Way: WayOut}, out: true, in: true},
+			"isolated":       {isolated: true},
+			"isolated again": {fault: Fault{Block: true, Way: WayIn}, isolated: true},
+		} {
+			w := newWires()
+			w.Set(1, c.fault)
+			w.Isolate(c.isolated)
+			w.Send(1, "x")
+			w.Receive(1, "y")
+			if (len(w.noted(&w.sent)) == 1) != c.out || (len(w.noted(&w.received)) == 1) != c.in {
+				t.Errorf("%s: sent %q, received %q", name, w.noted(&w.sent), w.noted(&w.received))
+			}
+			if blocked := c.isolated || c.fault.Block; w.Blocked(1) != blocked || w.Blocked(2) != c.isolated {
+				t.Errorf("%s: blocked is %v", name, w.Blocked(1))
+			}
+			w.Isolate(false)
+			w.Set(1, Fault{})
+			w.Send(1, "z")
+			w.Receive(1, "z")
+			if !slices.Contains(w.noted(&w.sent), "1z") || !slices.Contains(w.noted(&w.received), "1z") {
+				t.Errorf("%s: the fault is still there", name)
+			}
 		}
-		if blocked := c.isolated || c.fault.Block; w.Blocked(1) != blocked || w.Blocked(2) != c.isolated {
-			t.Errorf("%s: blocked is %v", name, w.Blocked(1))
-		}
-		w.Isolate(false)
-		w.Set(1, Fault{})
-		w.Send(1, "z")
-		w.Receive(1, "z")
-		if !slices.Contains(w.noted(&w.sent), "1z") || !slices.Contains(w.noted(&w.received), "1z") {
-			t.Errorf("%s: the fault is still there", name)
-		}
-	}
+	})
 }
 
 func TestDelayKeepsOrder(t *testing.T) {

@@ -162,11 +162,7 @@ func TestRelayWithinARoom(t *testing.T) {
 
 func awaitAllocations(t *testing.T, s *Server, want int) {
 	t.Helper()
-	for deadline := time.Now().Add(timeout); s.Allocations() != want; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d allocations, want %d", s.Allocations(), want)
-		}
-	}
+	must.Eventually(t, fmt.Sprint(want, " allocations"), func() bool { return s.Allocations() == want })
 }
 
 func TestClosingTheTCPConnectionFreesItsAllocation(t *testing.T) {

@@ -11,10 +11,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
@@ -22,61 +24,63 @@ import (
 
 // Each line is a call and its answer, as far as the answer does not depend on the log.
 func TestPeerCalls(t *testing.T) {
-	base := startServe(t, "-addr", "127.0.0.1:0").base
-	calls := newPeerCalls()
-	calls.server.Store(startServer(t, client.RandomRoom(), base, true))
-	script := []struct{ call, answer string }{
-		{"\ufeff" + `["put", "colour", "green"]` + "\r\n \r", ``},
-		{`["get", "colour"]`, `value green`},
-		{`["cas", "colour", "red", "blue"]`, `code mismatch`},
-		{`["cas", "first", null, "1"]`, ``},
-		{`["delete", "colour"]`, `value green`},
-		{`["updateAll", {"first": "1", "second": null}, {"first": null, "second": "1"}]`, ``},
-		{`["updateAll", {"first": "1"}, {"first": "2"}]`, `code mismatch`},
-		{`["get", "second"]`, `value 1`},
-		{`["putWhileOpen", "here", "yes"]`, ``},
-		{`["updateAll", {}, {"job": "0"}, "printer"]`, `code lost`},
-		{`["lock", "printer"]`, `fence`},
-		{`["updateAll", {}, {"job": "1"}, "printer"]`, ``},
-		{`["unlock", "printer"]`, ``},
-		{`["updateAll", {}, {"job": "2"}, "printer"]`, `code lost`},
-		{`["get", "job"]`, `value 1`},
-		{`["put", "a"]`, `code invalid`},
-		{`["put", "a", 1]`, `code invalid`},
-		{`["push", "a"]`, `code invalid`},
-		{`put a b`, `code invalid`},
-		{`["lock", ""]`, `code invalid`},
-		{`["lock", "printer", {"waitMs": 0}]`, `fence`},
-		{`["cas", "seat", null, "mia", {"whileOpen": true}]`, ``},
-		{`["cas", "seat", null, "tom", {"whileOpen": true}]`, `code mismatch`},
-		{`["cas", "seat", "mia", null]`, `code invalid`},
-		{`["lock", "printer", {"wait": 0}]`, `code invalid`},
-		{`["entries", "se"]`, `values map[seat:mia second:1]`},
-		{`["entries"]`, `code invalid`},
-		{`["watch", 1]`, `code invalid`},
-		{`["state"]`, `role leader`},
-	}
-	var in, out strings.Builder
-	for _, s := range script {
-		in.WriteString(s.call + "\n")
-	}
-	must.Succeed(t, calls.serve(t.Context(), strings.NewReader(in.String()), &out))
-	answers := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if len(answers) != len(script) {
-		t.Fatalf("%d answers to %d calls:\n%s", len(answers), len(script), out.String())
-	}
-	for i, s := range script {
-		var answer map[string]any
-		must.Succeed(t, json.Unmarshal([]byte(answers[i]), &answer))
-		field, value, _ := strings.Cut(s.answer, " ")
-		if is := answer[field]; field != "" && (is == nil || value != "" && fmt.Sprint(is) != value) || field == "" && answer["code"] != nil {
-			t.Errorf("%s is answered by %s, want %s", s.call, answers[i], s.answer)
+	synctest.Test(t, func(t *testing.T) {
+		calls := newPeerCalls()
+		calls.server.Store(startServer(t, client.RandomRoom(), "", true))
+		script := []struct{ call, answer string }{
+			{"\ufeff" + `["put", "colour", "green"]` + "\r\n \r", ``},
+			{`["get", "colour"]`, `value green`},
+			{`["cas", "colour", "red", "blue"]`, `code mismatch`},
+			{`["cas", "first", null, "1"]`, ``},
+			{`["delete", "colour"]`, `value green`},
+			{`["updateAll", {"first": "1", "second": null}, {"first": null, "second": "1"}]`, ``},
+			{`["updateAll", {"first": "1"}, {"first": "2"}]`, `code mismatch`},
+			{`["get", "second"]`, `value 1`},
+			{`["putWhileOpen", "here", "yes"]`, ``},
+			{`["updateAll", {}, {"job": "0"}, "printer"]`, `code lost`},
+			{`["lock", "printer"]`, `fence`},
+			{`["updateAll", {}, {"job": "1"}, "printer"]`, ``},
+			{`["unlock", "printer"]`, ``},
+			{`["updateAll", {}, {"job": "2"}, "printer"]`, `code lost`},
+			{`["get", "job"]`, `value 1`},
+			{`["put", "a"]`, `code invalid`},
+			{`["put", "a", 1]`, `code invalid`},
+			{`["push", "a"]`, `code invalid`},
+			{`put a b`, `code invalid`},
+			{`["lock", ""]`, `code invalid`},
+			{`["lock", "printer", {"waitMs": 0}]`, `fence`},
+			{`["cas", "seat", null, "mia", {"whileOpen": true}]`, ``},
+			{`["cas", "seat", null, "tom", {"whileOpen": true}]`, `code mismatch`},
+			{`["cas", "seat", "mia", null]`, `code invalid`},
+			{`["lock", "printer", {"wait": 0}]`, `code invalid`},
+			{`["entries", "se"]`, `values map[seat:mia second:1]`},
+			{`["entries"]`, `code invalid`},
+			{`["watch", 1]`, `code invalid`},
+			{`["state"]`, `role leader`},
 		}
-	}
+		var in, out strings.Builder
+		for _, s := range script {
+			in.WriteString(s.call + "\n")
+		}
+		must.Succeed(t, calls.serve(t.Context(), strings.NewReader(in.String()), &out))
+		answers := strings.Split(strings.TrimSpace(out.String()), "\n")
+		if len(answers) != len(script) {
+			t.Fatalf("%d answers to %d calls:\n%s", len(answers), len(script), out.String())
+		}
+		for i, s := range script {
+			var answer map[string]any
+			must.Succeed(t, json.Unmarshal([]byte(answers[i]), &answer))
+			field, value, _ := strings.Cut(s.answer, " ")
+			if is := answer[field]; field != "" && (is == nil || value != "" && fmt.Sprint(is) != value) || field == "" && answer["code"] != nil {
+				t.Errorf("%s is answered by %s, want %s", s.call, answers[i], s.answer)
+			}
+		}
+	})
 }
 
 // A program makes a room, and watches it. Another one joins by its link, and learns that a lock is taken.
 func TestPeerMakesRoom(t *testing.T) {
+	tier.Long(t)
 	base := startServe(t, "-addr", "127.0.0.1:0").base
 	first := startCalls(t, base+"#new", t.TempDir())
 	first.say(`["watch", "item/"]`)
@@ -161,12 +165,13 @@ func (p *program) hear(part string) string {
 }
 
 func TestPeerCallsOfTheManual(t *testing.T) {
-	base := startServe(t, "-addr", "127.0.0.1:0").base
-	calls := newPeerCalls()
-	calls.server.Store(startServer(t, client.RandomRoom(), base, true))
-	var out strings.Builder
-	must.Succeed(t, calls.serve(t.Context(), strings.NewReader(doctest.Blocks(t)[0]), &out))
-	if answers := out.String(); strings.Contains(answers, `"code"`) || !strings.Contains(answers, `{"color":"blue"}`) {
-		t.Errorf("the answers are:\n%s", answers)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		calls := newPeerCalls()
+		calls.server.Store(startServer(t, client.RandomRoom(), "", true))
+		var out strings.Builder
+		must.Succeed(t, calls.serve(t.Context(), strings.NewReader(doctest.Blocks(t)[0]), &out))
+		if answers := out.String(); strings.Contains(answers, `"code"`) || !strings.Contains(answers, `{"color":"blue"}`) {
+			t.Errorf("the answers are:\n%s", answers)
+		}
+	})
 }

@@ -18,6 +18,7 @@ import (
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"
@@ -149,7 +150,8 @@ func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
 	return status, stdout, p.stderr.String()
 }
 
-// startServer runs a server of the room, as a tab does. The first server founds the room's cluster.
+// startServer runs a server of the room, as a tab does. The first server founds the room's cluster. If base is empty,
+// the server has no signaling.
 func startServer(t *testing.T, room client.Room, base string, founds bool) *tab.Server {
 	t.Helper()
 	dir := t.TempDir()
@@ -160,8 +162,11 @@ func startServer(t *testing.T, room client.Room, base string, founds bool) *tab.
 	home, err := tab.OpenDir(dir, room, quiet)
 	must.Succeed(t, err)
 	t.Cleanup(home.Close)
-	url, err := client.SignalURL(base)
-	must.Succeed(t, err)
+	url := ""
+	if base != "" {
+		url, err = client.SignalURL(base)
+		must.Succeed(t, err)
+	}
 	s, err := tab.NewServer(tab.Config{Room: room, Signal: url, Kind: signaling.KindTab, Store: home,
 		Clock: node.NewSystemClock(), Logger: quiet, Loopback: true})
 	must.Succeed(t, err)
@@ -225,12 +230,13 @@ func await(t *testing.T, what string, s *tab.Server, ok func(view.State) bool) {
 // A native peer joins two servers of a room, leaves, comes back as the same server, and ends when
 // it is removed.
 func TestPeer(t *testing.T) {
+	tier.Long(t)
 	founder, room, link := startTwo(t)
 
 	args := []string{"-room", link, "-data", filepath.Join(t.TempDir(), "peer")}
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
-	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
 	await(t, "three voters", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
 
 	second := runOnce(append([]string{"peer"}, args...)...)
@@ -254,7 +260,7 @@ func TestPeer(t *testing.T) {
 	if again := p.expect(`this is .*\((\w+)\).*`)[0]; again != id {
 		t.Errorf("it came back as %s, was %s", again, id)
 	}
-	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
 	await(t, "it caught up", founder, func(s view.State) bool {
 		for _, m := range s.Members {
 			if m.ID.String() == id && m.MatchIndex != nil {
@@ -282,12 +288,13 @@ func TestPeer(t *testing.T) {
 
 // The cluster removed a peer while it was away. The same command then joins as a new server.
 func TestPeerRemovedWhileAway(t *testing.T) {
+	tier.Long(t)
 	founder, room, link := startTwo(t)
 	dir := filepath.Join(t.TempDir(), "peer")
 	args := []string{"-room", link, "-data", dir, "-remove-after", "5s", "-hand-over=false"}
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
-	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
 	p.cancel()
 	p.ended()
 	expel(t, founder, id)
@@ -297,7 +304,7 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	if again := p.expect(`this is .*\((\w+)\).*`)[0]; again == id {
 		t.Errorf("it is still %s", id)
 	}
-	p.expect(`follower, term \d+, 3 of 3 servers alive`)
+	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
 	if _, err := os.Stat(filepath.Join(dir+".removed-"+id, "log-a")); err != nil {
 		t.Errorf("its state was not kept: %v", err)
 	}

@@ -11,11 +11,13 @@ import (
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // The lab's own work is no loop of the student's, however long it takes. The student's code may also run for a moment
 // after that work. The first loop below counts as the lab's work, because it stands in the lab's package.
 func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
+	tier.Long(t)
 	if runtime.GOOS == "js" {
 		t.Skip("needs a second thread")
 	}

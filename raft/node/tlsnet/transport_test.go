@@ -22,6 +22,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 	"tabraft/raft/wire"
 )
 
@@ -134,6 +135,7 @@ func commit(t *testing.T, n *node.Node, command string) {
 
 // Three servers find one another over real sockets. Of two servers, the later one knows the earlier one's address.
 func TestClusterOverSockets(t *testing.T) {
+	tier.Long(t)
 	secure := certificate(t)
 	known := map[raft.ID]string{}
 	var nodes []*node.Node

@@ -196,18 +196,21 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 
 // Invalid messages change nothing.
 func TestBadMessages(t *testing.T) {
-	tabs, header := openTabs(t, 2, 0), strings.Repeat("\x00", messageHeader-1)
-	for _, message := range []string{
-		"", "\x00", "\x09abc", "\x01", "\x01" + header, "\x01" + header + "?", "\x02" + header + "{", "\x02" + header + strings.Repeat(" ", maxDigest+1),
-		"\x03", "\x03" + header[:8] + "\xff\xff\xff\xff", "\x04" + header + "x",
-		"\x02" + header + `{"program":{"number":9,"size":99999999}}`, "\x02" + header + `{"cuts":{"version":9,"links":[[0,7]]}}`,
-	} {
-		tabs[0].Receive(1, []byte(message))
-	}
-	tabs[0].Receive(7, []byte("\x02"+header+"{}"))
-	if v := tabs[0].View(); len(v.Cuts) != 0 || v.Arrived != 0 || len(tabs[0].runs) != 0 {
-		t.Errorf("%+v", v)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Second) // until the tabs' own messages have arrived
+		tabs, header := openTabs(t, 2, 0), strings.Repeat("\x00", messageHeader-1)
+		for _, message := range []string{
+			"", "\x00", "\x09abc", "\x01", "\x01" + header, "\x01" + header + "?", "\x02" + header + "{", "\x02" + header + strings.Repeat(" ", maxDigest+1),
+			"\x03", "\x03" + header[:8] + "\xff\xff\xff\xff", "\x04" + header + "x",
+			"\x02" + header + `{"program":{"number":9,"size":99999999}}`, "\x02" + header + `{"cuts":{"version":9,"links":[[0,7]]}}`,
+		} {
+			tabs[0].Receive(1, []byte(message))
+		}
+		tabs[0].Receive(7, []byte("\x02"+header+"{}"))
+		if v := tabs[0].View(); len(v.Cuts) != 0 || v.Arrived != 0 || len(tabs[0].runs) != 0 {
+			t.Errorf("%+v", v)
+		}
+	})
 }
 
 func TestDisagreement(t *testing.T) {

@@ -5,6 +5,7 @@ package main
 import (
 	"encoding/json"
 	"testing"
+	"testing/synctest"
 
 	"tabraft/raft/util/must"
 	"tabraft/wasm/tab"
@@ -29,39 +30,41 @@ func TestRows(t *testing.T) {
 
 // Calls are answered with a result in JSON, or with a code.
 func TestCalls(t *testing.T) {
-	p, messages := open(t)
-	for _, c := range []struct{ name, arguments, want string }{
-		{"settings", `{}`, `{"handOver":true,"removeAfterMs":60000}`},
-		{"settings", `{"change": {"handOver": false}}`, `{"handOver":false,"removeAfterMs":60000}`},
-		{"settings", `{"change": {"handover": 1}}`, "invalid"},
-		{"settings", `{"change": {"hand": true}}`, "invalid"},
-		{"settings", `{}`, `{"handOver":false,"removeAfterMs":60000}`},
-		{"log", `{"from": 1, "to": 9007199254740991}`, `[]`},
-		{"log", `{"from": "a"}`, "invalid"},
-		{"entries", `{}`, `{}`},
-		{"first", `{}`, `{"count":0,"entries":[]}`},
-		{"teach", `{"change": {"slow": 0}}`, "invalid"},
-		{"teach", `{"change": {"slow": 1}}`, `null`},
-		{"partition", `{"groups": [["000000000000000a"], ["000000000000000a"]]}`, "invalid"},
-		{"partition", `{"groups": []}`, `null`},
-		{"link", `{"change": {"block": true}}`, "invalid"},
-		{"link", `{"id": "000000000000000a", "change": {"way": "up"}}`, "invalid"},
-		{"link", `{"id": "000000000000000a", "change": {"way": "in", "delayMs": 1.5}}`, `null`},
-		{"link", `{"id": "000000000000000a"}`, `null`},
-		{"transfer", `{}`, "invalid"},
-		{"transfer", `{"id": "a server"}`, "invalid"},
-		{"transfer", `{"id": "000000000000000a"}`, "failed"},    // no voter
-		{"campaign", `{"ids": ["000000000000000a"]}`, "failed"}, // it is not connected
-		{"campaign", `{}`, `null`},
-		{"crash", `{}`, `null`},
-		{"put", `k`, tab.CodeStopped},
-		{"transfer", `{"id": "000000000000000a"}`, tab.CodeStopped},
-		{"restart", `{}`, `null`},
-	} {
-		if got := ask(t, p, messages, c.name, c.arguments); got != c.want {
-			t.Errorf("%s %s: %s, not %s", c.name, c.arguments, got, c.want)
+	synctest.Test(t, func(t *testing.T) {
+		p, messages := open(t)
+		for _, c := range []struct{ name, arguments, want string }{
+			{"settings", `{}`, `{"handOver":true,"removeAfterMs":60000}`},
+			{"settings", `{"change": {"handOver": false}}`, `{"handOver":false,"removeAfterMs":60000}`},
+			{"settings", `{"change": {"handover": 1}}`, "invalid"},
+			{"settings", `{"change": {"hand": true}}`, "invalid"},
+			{"settings", `{}`, `{"handOver":false,"removeAfterMs":60000}`},
+			{"log", `{"from": 1, "to": 9007199254740991}`, `[]`},
+			{"log", `{"from": "a"}`, "invalid"},
+			{"entries", `{}`, `{}`},
+			{"first", `{}`, `{"count":0,"entries":[]}`},
+			{"teach", `{"change": {"slow": 0}}`, "invalid"},
+			{"teach", `{"change": {"slow": 1}}`, `null`},
+			{"partition", `{"groups": [["000000000000000a"], ["000000000000000a"]]}`, "invalid"},
+			{"partition", `{"groups": []}`, `null`},
+			{"link", `{"change": {"block": true}}`, "invalid"},
+			{"link", `{"id": "000000000000000a", "change": {"way": "up"}}`, "invalid"},
+			{"link", `{"id": "000000000000000a", "change": {"way": "in", "delayMs": 1.5}}`, `null`},
+			{"link", `{"id": "000000000000000a"}`, `null`},
+			{"transfer", `{}`, "invalid"},
+			{"transfer", `{"id": "a server"}`, "invalid"},
+			{"transfer", `{"id": "000000000000000a"}`, "failed"},    // no voter
+			{"campaign", `{"ids": ["000000000000000a"]}`, "failed"}, // it is not connected
+			{"campaign", `{}`, `null`},
+			{"crash", `{}`, `null`},
+			{"put", `k`, tab.CodeStopped},
+			{"transfer", `{"id": "000000000000000a"}`, tab.CodeStopped},
+			{"restart", `{}`, `null`},
+		} {
+			if got := ask(t, p, messages, c.name, c.arguments); got != c.want {
+				t.Errorf("%s %s: %s, not %s", c.name, c.arguments, got, c.want)
+			}
 		}
-	}
+	})
 }
 
 // Without a server, the page can still say what concerns only the page.

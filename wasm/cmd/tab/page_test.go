@@ -38,6 +38,8 @@ func open(t *testing.T) (*page, <-chan batch) {
 	t.Cleanup(func() {
 		server.Leave()
 		home.Close()
+		time.Sleep(time.Second) // until the page has the last update
+		close(p.flush)
 	})
 	return p, messages
 }
@@ -77,15 +79,17 @@ func callPage(t *testing.T, p *page, messages <-chan batch, name, arguments stri
 // When a call has changed the state, the page has the new state together with the answer. Without the cut,
 // this server may have other problems, since it waits for a cluster.
 func TestStateIsNewWhenACallIsAnswered(t *testing.T) {
-	p, messages := open(t)
-	for range 20 {
-		for _, cut := range []bool{true, false} {
-			s, a := callPage(t, p, messages, "isolate", fmt.Sprintf(`{"On": %v}`, cut))
-			if a.Failure != nil || s == nil || (s.Problem == view.Isolated) != cut {
-				t.Fatalf("after isolate(%v): %+v, %+v", cut, s, a)
+	synctest.Test(t, func(t *testing.T) {
+		p, messages := open(t)
+		for range 20 {
+			for _, cut := range []bool{true, false} {
+				s, a := callPage(t, p, messages, "isolate", fmt.Sprintf(`{"On": %v}`, cut))
+				if a.Failure != nil || s == nil || (s.Problem == view.Isolated) != cut {
+					t.Fatalf("after isolate(%v): %+v, %+v", cut, s, a)
+				}
 			}
 		}
-	}
+	})
 }
 
 // While a new leader is elected, the page hears nothing. Then it hears all that happened, with the state.

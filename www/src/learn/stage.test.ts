@@ -8,6 +8,26 @@ import { Player } from "./player";
 import { Stage } from "./stage";
 import type { Call } from "./stage.worker";
 
+/** The timers of the Worker's replies and of animation frames that have not fired yet. */
+const pending = new Set<number>();
+
+function later(run: () => void, ms: number): number {
+  const timer = Number(
+    setTimeout(() => {
+      pending.delete(timer);
+      run();
+    }, ms),
+  );
+  pending.add(timer);
+  return timer;
+}
+
+/** Waits until no reply and no frame is pending, however long that takes. */
+async function rest(): Promise<void> {
+  do await new Promise((resolve) => setTimeout(resolve, 1));
+  while (pending.size > 0);
+}
+
 /** A program in which each command takes 1 ms, and "play 5ms" 5 ms. It answers a little later. */
 class FakeWorker {
   onmessage: (event: unknown) => void = () => {};
@@ -20,7 +40,7 @@ class FakeWorker {
   postMessage(message: Call): void {
     if (!("call" in message)) return;
     const { call, verb, at, text } = message;
-    setTimeout(() => {
+    later(() => {
       if (verb === "run" && at < this.end) this.branches++;
       if (verb === "play") this.end = at + parseFloat(text);
       if (verb === "open") this.opened = text;
@@ -48,8 +68,11 @@ class FakeWorker {
   }
 }
 
-globalThis.requestAnimationFrame = (frame) => setTimeout(() => frame(performance.now()), 1) as unknown as number;
-globalThis.cancelAnimationFrame = (frame) => clearTimeout(frame);
+globalThis.requestAnimationFrame = (frame) => later(() => frame(performance.now()), 1);
+globalThis.cancelAnimationFrame = (frame) => {
+  clearTimeout(frame);
+  pending.delete(frame);
+};
 
 test("a lesson that waits for an act does not play before it, and then plays by itself", async () => {
   const worker = new FakeWorker();
@@ -135,10 +158,6 @@ test("the pictures follow the playhead, and ask for no frame while it stands", a
     asked++;
     return ask(frame);
   };
-  const rest = () =>
-    new Promise((resolve) => {
-      setTimeout(resolve, 20);
-    });
   await rest();
   assert.equal(shown.at(-1), 2);
   assert.equal(asked, 0);
